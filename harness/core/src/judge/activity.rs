@@ -1,6 +1,6 @@
 //! Summarizes what each action did and what each rule saw, so that a user can spot one that tests nothing.
 
-use std::collections::{BTreeMap, BTreeSet};
+use std::collections::BTreeMap;
 
 use netsplit_checker::Kind;
 use serde::Serialize;
@@ -10,11 +10,13 @@ use super::checks::describe::code;
 use crate::config::application::action_record::ActionRecord;
 use crate::plan::Plan;
 use crate::recording::Recording;
-use crate::recording::checks::{Assumption, Subject};
 use crate::text::format_count;
 
 /// The maximum number of actions, and of rules, that [`Activity::lines`] lists.
 const MAX_LINES: usize = 12;
+
+/// The maximum length of the sample of an action, in characters.
+const MAX_SAMPLE_CHARS: usize = 50;
 
 /// The activity of the actions and rules of one run.
 #[derive(Clone, Debug, Default)]
@@ -24,8 +26,8 @@ pub struct Activity {
     pub actions: BTreeMap<String, ActionCounts>,
     /// The rules of the config. Broken and inconclusive rules come first.
     pub rules: Vec<RuleActivity>,
-    /// The actions whose responses count as successes only by a guess.
-    guessed_successes: BTreeSet<String>,
+    /// The last response that acknowledged each action, so that a user can spot one that is not a success.
+    samples: BTreeMap<String, String>,
 }
 
 /// The number of operations with each outcome.
@@ -73,10 +75,14 @@ impl Activity {
             cluster.application.actions.iter().filter(|(_, action)| plan.runs_actions() && action.weight != Some(0));
         let mut actions: BTreeMap<_, _> =
             used_actions.map(|(name, _)| (name.clone(), ActionCounts::default())).collect();
+        let mut samples = BTreeMap::new();
         for event in recording.history.events.iter().filter(|event| event.kind != Kind::Invoke) {
             let Some((counts, record)) = actions.get_mut(&*event.f).zip(ActionRecord::from_event(event)) else {
                 continue;
             };
+            if event.kind == Kind::Ok && record.response.is_some() {
+                samples.extend(record.format_response().map(|response| (event.f.to_string(), response)));
+            }
             match event.kind {
                 Kind::Ok => counts.ok += 1,
                 _ if record.is_unexpected_refusal() => counts.unexpected += 1,
@@ -96,12 +102,7 @@ impl Activity {
             errors: record.error_count,
             sample: record.sample.clone(),
         });
-        let guesses = recording.contents.annotations.guesses.iter();
-        let guessed_successes = guesses.filter_map(|guess| match (&guess.subject, &guess.assumption) {
-            (Subject::Action(name), Assumption::PageIsSuccess) => Some(name.clone()),
-            _ => None,
-        });
-        Activity { actions, rules: rules.collect(), guessed_successes: guessed_successes.collect() }
+        Activity { actions, rules: rules.collect(), samples }
     }
 
     /// Returns one line for each action and each rule. The lines contain untrusted text.
@@ -112,12 +113,10 @@ impl Activity {
             let counts = counts.values().into_iter().zip(ActionCounts::LABELS);
             let parts: Vec<String> = counts
                 .filter(|(count, label)| *count > 0 || *label == "ok")
-                .map(|(count, label)| match label {
-                    "ok" if self.guessed_successes.contains(name) => format!("{count} ok by a guess"),
-                    _ => format!("{count} {label}"),
-                })
+                .map(|(count, label)| format!("{count} {label}"))
                 .collect();
-            format!("action {name}: {}", parts.join(", "))
+            let sample = self.samples.get(name).map(|response| format!(", saw {}", code(&shorten(response))));
+            format!("action {name}: {}{}", parts.join(", "), sample.unwrap_or_default())
         });
         let rule_lines = self.rules.iter().map(|rule| {
             let evaluations = format_count(usize::try_from(rule.evaluations).unwrap_or(usize::MAX), "evaluation");
@@ -127,6 +126,10 @@ impl Activity {
         });
         [truncate(action_lines.collect(), "actions"), truncate(rule_lines.collect(), "rules")].concat()
     }
+}
+
+fn shorten(text: &str) -> String {
+    text.char_indices().nth(MAX_SAMPLE_CHARS).map_or_else(|| text.to_owned(), |(end, _)| format!("{}…", &text[..end]))
 }
 
 fn truncate(mut lines: Vec<String>, noun: &str) -> Vec<String> {

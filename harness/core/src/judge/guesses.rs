@@ -11,6 +11,10 @@ use crate::untrusted::sanitize;
 /// The maximum length of the name of an action or a rule.
 const MAX_NAME_CHARS: usize = 120;
 
+/// The settings that say how to read a whole list.
+pub const PAGING_ADVICE: &str = "Read all pages with `{offset}`, `{page0}` or `{page1}` under the parameter name that the \
+    server expects, or set `next_page = \"none\"` if there are no pages";
+
 /// Returns one description for each guess of a run, without the final period.
 pub fn describe_all(recording: &Recording) -> Vec<String> {
     recording.contents.annotations.guesses.iter().map(describe).collect()
@@ -39,6 +43,11 @@ fn describe(Guess { subject, assumption, .. }: &Guess) -> String {
              action, list a part of such a response in `unknown`, `refused` or `ok`",
             code(action)
         ),
+        Assumption::ResponseIsSuccess(response) => format!(
+            "counted responses such as {} as successes, although only missing IDs got them. If they are refusals, list a \
+             part of them in the action's `refused`",
+            code(response)
+        ),
         Assumption::PageIsSuccess => "got an HTML page with status 200, which counted as a success although it may \
             show an error. List a text of the success page in `ok`, and set `refused = 200`"
             .to_owned(),
@@ -46,9 +55,9 @@ fn describe(Guess { subject, assumption, .. }: &Guess) -> String {
             "repeated the requests that seem to log in, because the login had ended. If they do, set {} at the top level",
             setting("login_paths", paths.clone().into())
         ),
-        Assumption::ListIsComplete => "assumed that the response is the whole list, but it looks like one page. Read \
-            all pages with `{page}` or `{offset}`, or set `next_page = \"none\"`"
-            .to_owned(),
+        Assumption::ListIsComplete => {
+            format!("assumed that it read the whole list, but a page may be missing. {PAGING_ADVICE}")
+        }
         Assumption::LinksToNextPage(pointer) => format!(
             "followed a link in the response as the next page. If it is one, set {}. If not, set `next_page = \"none\"`",
             setting("next_page", pointer.clone().into())

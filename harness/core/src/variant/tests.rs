@@ -121,7 +121,7 @@ fn a_preset_runs_exactly_like_its_parameters() {
             let short_run = Config { time_limit: Duration::from_secs(8), ..config(preset, 5, "partition") };
             let case = Case::generate(1, &short_run, &Registry::builtin()).unwrap();
             let spelled_out = case.on_variant(&format!("{}{parameters}", design.system)).unwrap();
-            let [expected, actual] = [case, spelled_out].map(|case| crate::simulate::run(&case).unwrap());
+            let [expected, actual] = [&case, &spelled_out].map(|case| crate::simulate::run(case).unwrap());
             assert!(expected.history == actual.history && expected.record == actual.record, "{preset}");
         }
     }

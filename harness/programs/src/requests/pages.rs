@@ -8,7 +8,7 @@ use crate::requests::selector::{Pick, Selector};
 use crate::requests::{HttpResponse, Values};
 
 /// The placeholders with which a query asks for a page.
-pub(crate) const PLACEHOLDERS: [&str; 3] = ["page", "offset", "page0"];
+pub(crate) const PLACEHOLDERS: [&str; 4] = ["page", "offset", "page0", "page1"];
 
 /// The names of members that describe a page, in lower case and without underscores.
 const MORE_FLAGS: [&str; 4] = ["hasmore", "hasnext", "hasnextpage", "more"];
@@ -45,8 +45,8 @@ pub(crate) struct Paging {
     pub(crate) has_placeholder: bool,
     /// Whether the query has `{offset}`. A server that honors an offset never repeats a page.
     pub(crate) uses_offset: bool,
-    /// Whether the query has `{page0}`, which counts from 0.
-    pub(crate) starts_at_zero: bool,
+    /// Whether the query has `{page0}` or `{page1}`, which say what the number of the first page is.
+    pub(crate) knows_first_page: bool,
 }
 
 /// The request for one page.
@@ -67,7 +67,7 @@ impl Page {
 
     pub(crate) fn values(&self) -> Values {
         let number_from_zero = self.position.as_u64().unwrap_or(1).saturating_sub(1);
-        let values = [self.position.clone(), self.offset.into(), number_from_zero.into()];
+        let values = [self.position.clone(), self.offset.into(), number_from_zero.into(), self.position.clone()];
         PLACEHOLDERS.map(String::from).into_iter().zip(values).collect()
     }
 }
@@ -80,6 +80,11 @@ impl Paging {
     /// Returns whether only an empty, missing or repeated page shows the end of the list.
     pub(crate) fn counts_pages(&self) -> bool {
         self.has_placeholder && self.selector.is_none()
+    }
+
+    /// Returns whether the number of the first page is a guess.
+    pub(crate) fn guesses_first_page(&self) -> bool {
+        self.counts_pages() && !self.uses_offset && !self.knows_first_page
     }
 
     pub(crate) fn first(&self) -> Page {

@@ -32,9 +32,9 @@ class Handler(http.server.BaseHTTPRequestHandler):
             return self.respond("<!doctype html><form>This field is required.</form>")
         if self.path.startswith("/posts/"):
             return self.do_DELETE()
-        if self.path == "/busy" and len(posts) == 3:
+        if self.path != "/posts" and len(posts) == 3:
             posts.append("filler")
-            return self.respond({"error": "busy"})
+            return self.respond({"error": "busy"} if self.path == "/busy" else {"outcome": "NONE_LEFT"})
         posts.append(json.loads(body)["id"])
         return self.respond({"id": posts[-1], "debug": leak()})
 

@@ -43,19 +43,27 @@ fn the_output_names_the_setting_that_replaces_a_guess() {
 #[test]
 fn a_response_with_status_200_is_not_interpreted_in_silence() {
     let form = project("actions.edit = { post = '/form', form.titel = 'a' }");
-    form.run(0).assert_output_contains("ok by a guess").assert_output_contains("`refused = 200`");
+    form.run(0).assert_output_contains("ok, saw `200 <!doctype").assert_output_contains("`refused = 200`");
     assert!(form.read("runs/latest/report.html").contains("refused = 200"));
     let form = form.replace_in_config("form.titel", "ok = 'Saved', refused = 200, form.titel");
     form.run(2).assert_output_contains("`edit` never succeeded").assert_output_contains("This field is required");
 
     let busy = project(&format!("{LISTED}\nget = '/all'")).replace_in_config("'/posts'", "'/busy'");
     busy.run(0).assert_output_contains("looked like failures");
+    let sold_out = project(&format!("{LISTED}\nget = '/all'")).replace_in_config("'/posts'", "'/sold-out'");
+    sold_out.run(1).assert_output_contains("NONE_LEFT");
     assert!(!busy.replace_in_config("weight", "unknown = 'busy', weight").run(0).output.contains("looked like"));
 }
 
 #[test]
-fn page0_counts_from_zero() {
+fn a_wrong_first_page_or_parameter_is_noticed() {
     project(&format!("{LISTED}\nget = '/page?page={{page0}}'")).run(0);
+    for query in ["page={page}", "p={page0}"] {
+        project(&format!("{LISTED}\nget = '/page?{query}'")).run(1).assert_output_contains("`{page0}`");
+        project(&format!("always.rule = {{ get = '/page?{query}', unique = true }}"))
+            .run(2)
+            .assert_output_contains("`{page0}`");
+    }
 }
 
 #[test]

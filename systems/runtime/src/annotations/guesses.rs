@@ -35,6 +35,8 @@ pub enum Assumption {
     DoesNotDelete(Vec<String>),
     /// A response of this action reports a failure despite its status, which excused a missing ID.
     ResponseIsFailure(String),
+    /// A response of this form acknowledges a write, although no ID with such a response was found.
+    ResponseIsSuccess(String),
     /// A page that directly answers a write acknowledges it.
     PageIsSuccess,
     /// The requests to these paths log in, so they were repeated after the login had ended.

@@ -7,6 +7,7 @@ use netsplit_core::config::application::Application;
 use netsplit_core::config::application::actions::Action;
 use netsplit_core::config::application::checks::{Check, Condition};
 use netsplit_core::judge::checks::describe::code;
+use netsplit_core::judge::guesses;
 use netsplit_core::recording::checks::{Assumption, Inconclusive};
 use netsplit_core::simulate::checks::CheckContext;
 
@@ -14,7 +15,7 @@ use super::deletes::{Deleters, is_write};
 use super::ids::IdLedger;
 use super::page_limit::{PageLimit, Suspicion};
 use super::query::Reply;
-use super::rows::Content;
+use super::session::Session;
 
 /// The state that shows whether a different guess would have changed the result of a rule.
 pub(super) struct Doubts {
@@ -39,9 +40,8 @@ impl Doubts {
     }
 
     /// Adds a response that counts as a whole list. The history had `query_start` events when the query started.
-    pub(super) fn add_list(&mut self, context: &CheckContext, query_start: usize, reply: &Reply, length: usize) {
-        let Content::Body(body) = &reply.content else { return };
-        context.with_history(|events| self.page_limit.add(&events[..query_start], body, length));
+    pub(super) fn add_list(&mut self, session: &Session<'_>, query_start: usize, reply: &Reply, length: usize) {
+        session.context.with_history(|events| self.page_limit.add(&events[..query_start], &session.list_text, length));
         self.last_list = (reply.query.clone(), length);
     }
 
@@ -64,9 +64,9 @@ impl Doubts {
         }
         let (query, length) = &self.last_list;
         let reason = format!(
-            "{} stayed at {length} rows while writes succeeded, so it is probably one page. Read all pages with \
-             `{{page}}` or `{{offset}}`, or set `next_page = \"none\"` if the list is complete",
-            code(query)
+            "{} returned {length} rows but omitted other acknowledged writes, so it is probably not the whole list. {}",
+            code(query),
+            guesses::PAGING_ADVICE
         );
         Some(Inconclusive::NoData { reason, redis_keys: Vec::new() })
     }

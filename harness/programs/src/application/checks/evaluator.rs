@@ -20,6 +20,7 @@ use super::deletes::Deleters;
 use super::doubts::Doubts;
 use super::evidence::{self, Evidence, Weight};
 use super::ids::IdLedger;
+use super::page_limit::MIN_ROWS;
 use super::query::{Reply, Source, Status, no_replica_error};
 use super::rows::{Presence, Rows, Shape};
 use super::session::Session;
@@ -116,6 +117,7 @@ impl<'c> Evaluator<'c> {
             is_independent: check.status.is_some() || check.user.is_some() || has_own_credentials(check),
             logins: client_logins.unwrap_or_else(|| vec![setup_login]),
             user: 0,
+            list_text: String::new(),
             assumptions: BTreeSet::new(),
         };
         let ledger = check
@@ -265,8 +267,8 @@ impl<'c> Evaluator<'c> {
         comparison.possible_mistake =
             self.sources.own.describe_miss(reply, &rows).filter(|_| condition != Condition::SomeRows);
         let unfit = |message| reply.error(ErrorKind::Unfit, message);
-        if key.is_none() && self.session.logins.len() == 1 && self.sources.own.assumes_one_page(&rows) {
-            self.doubts.add_list(self.session.context, event_count, reply, rows.items.len());
+        if key.is_none() && self.session.logins.len() == 1 && rows.may_be_partial {
+            self.doubts.add_list(&self.session, event_count, reply, rows.items.len());
         }
         if !self.check.allow_missing && self.kind != CheckKind::Sometimes {
             let assumption = nulls::interpret(condition, self.kind, &reply.content, &rows).map_err(unfit)?;
@@ -287,6 +289,12 @@ impl<'c> Evaluator<'c> {
                 };
                 let ids = conditions::ids(&rows.items).map_err(unfit)?;
                 let mismatch = ledger.compare(query_start, &ids);
+                if mismatch.is_some() {
+                    // Page 1 of a short list is empty if the server counts from 0.
+                    let is_short = rows.items.len() < MIN_ROWS && self.sources.own.guesses_first_page();
+                    self.session.assumptions.extend(is_short.then_some(Assumption::ListIsComplete));
+                    self.session.assumptions.extend(ledger.doubtful_acknowledgment(query_start, &ids));
+                }
                 self.session.assumptions.extend(match mismatch {
                     None => ledger.excuses(query_start, &ids),
                     Some(_) => Vec::from_iter(self.doubts.about_missing_ids(self.session.context, query_start, &ids)),

@@ -219,6 +219,20 @@ impl IdLedger {
         actions.into_iter().map(str::to_owned).collect()
     }
 
+    /// Returns the guess that a response is a success, if only the IDs that are not in `present` got responses of its form.
+    pub(super) fn doubtful_acknowledgment(&self, query_start: u64, present: &BTreeSet<String>) -> Option<Assumption> {
+        let absent = self.absent_creations(query_start, present);
+        let acknowledged = self.creations().filter(|creation| creation.outcome_before(query_start) == Some(Kind::Ok));
+        let (missing, found): (Vec<_>, Vec<_>) =
+            acknowledged.partition(|creation| absent.iter().any(|other| other.invoked_at == creation.invoked_at));
+        let form = |creation: &&IdOperation| without_numbers(&creation.record.format_response().unwrap_or_default());
+        let found_forms: BTreeSet<String> = found.iter().map(form).collect();
+        let missing_forms: BTreeSet<String> = missing.iter().map(form).collect();
+        let is_doubtful =
+            !found_forms.is_empty() && missing_forms.len() == 1 && missing_forms.is_disjoint(&found_forms);
+        missing_forms.into_iter().next().filter(|_| is_doubtful).map(Assumption::ResponseIsSuccess)
+    }
+
     /// Returns the guesses without which `present` would lack an ID.
     pub(super) fn excuses(&self, query_start: u64, present: &BTreeSet<String>) -> Vec<Assumption> {
         let mut excuses = Vec::new();
@@ -257,6 +271,21 @@ impl IdLedger {
             present.first().filter(|_| missing.total >= MIN_MISSING_FOR_HINT && !has_known_id).cloned();
         Some(Mismatch::Ids { missing, refused, unrelated_value })
     }
+}
+
+/// Replaces each word with a digit, such as an ID, with an ellipsis. The status at the start is kept.
+fn without_numbers(response: &str) -> String {
+    let (status, body) = response.split_at(response.find(' ').unwrap_or(response.len()));
+    let is_separator = |c: char| !c.is_alphanumeric() && c != '-';
+    let blank_word = |piece: &str| {
+        let word = piece.trim_end_matches(is_separator);
+        if word.contains(|c: char| c.is_ascii_digit()) {
+            format!("…{}", &piece[word.len()..])
+        } else {
+            piece.to_owned()
+        }
+    };
+    status.to_owned() + &body.split_inclusive(is_separator).map(blank_word).collect::<String>()
 }
 
 /// The reason for which an ID must be in a result, or must not be.

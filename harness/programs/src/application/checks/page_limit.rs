@@ -1,4 +1,4 @@
-//! Notices a list that is only one page of a longer list, although nothing in the response says so.
+//! Notices a list that is only a part of a longer list, although nothing in the response says so.
 //!
 //! A server with a default limit returns a bare list. The sign is that the list stops growing while writes succeed.
 
@@ -12,7 +12,7 @@ use netsplit_core::config::application::action_record::ActionRecord;
 use crate::requests::values::to_plain_text;
 
 /// The smallest plausible page, and the number of writes that must be absent from it.
-const MIN_ROWS: usize = 5;
+pub(super) const MIN_ROWS: usize = 5;
 
 /// A fault this close to the last or first listed write explains why the other writes are absent.
 const FAULT_MARGIN: Duration = Duration::from_secs(1);
@@ -174,7 +174,7 @@ mod tests {
             assert_eq!(suspicion(is_polled, &[], |ids| ids.rev().take(10).collect()), Suspicion::Strong);
         }
         let shuffled = |ids: std::ops::Range<u64>| {
-            let mut ids = Vec::from_iter(ids);
+            let mut ids: Vec<u64> = ids.collect();
             ids.sort_by_key(|id| id * 7 % 30);
             ids.truncate(10);
             ids

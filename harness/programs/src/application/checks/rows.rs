@@ -64,6 +64,8 @@ pub(super) struct Rows {
     pub(super) presence: Presence,
     /// Whether the rows come from several requests.
     pub(super) is_paged: bool,
+    /// Whether the rows count as the whole list, although neither the config nor the responses show that they are.
+    pub(super) may_be_partial: bool,
     /// The keys of a Redis command whose reply is the same as for keys that do not exist.
     pub(super) empty_redis_keys: Vec<String>,
     /// The key or the field of each row, if a Redis command names several.

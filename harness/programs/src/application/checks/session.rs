@@ -62,6 +62,8 @@ pub(super) struct Session<'c> {
     pub(super) logins: Vec<Login>,
     /// The position of the login that the next request uses.
     pub(super) user: usize,
+    /// The bodies of all pages of the last list.
+    pub(super) list_text: String,
     /// The guesses of the current evaluation.
     pub(super) assumptions: BTreeSet<Assumption>,
 }

@@ -37,15 +37,13 @@ impl Source {
             return Ok(rows);
         }
         let first_page_length = rows.items.len();
+        session.list_text = first_response.text().into_owned();
         let record_count = self.append_later_pages(session, first_reply, key, &mut rows).await?;
+        rows.may_be_partial |= self.paging.guesses_first_page() || !self.paging.is_configured() && !rows.is_paged;
         if rows.is_paged && !self.paging.is_configured() {
             session.assumptions.extend(pages::guessed_link_pointer(first_response).map(Assumption::LinksToNextPage));
         }
-        if !self.paging.counts_pages()
-            || self.paging.uses_offset
-            || self.paging.starts_at_zero
-            || !pages::may_start_at_zero(first_response, record_count)
-        {
+        if !self.paging.guesses_first_page() || !pages::may_start_at_zero(first_response, record_count) {
             return Ok(rows);
         }
         // A server that counts from 1 rejects page 0, or returns page 1 for it.
@@ -63,9 +61,9 @@ impl Source {
         Ok(all_rows)
     }
 
-    /// Returns whether `rows` count as the whole list, although neither the config nor the response says so.
-    pub(in crate::application::checks) fn assumes_one_page(&self, rows: &Rows) -> bool {
-        self.needs_all_pages && !self.paging.is_configured() && !rows.is_paged && rows.shape == Shape::List
+    /// Returns whether a server that counts its pages from 0 would explain a short list.
+    pub(in crate::application::checks) fn guesses_first_page(&self) -> bool {
+        self.paging.guesses_first_page()
     }
 
     /// Appends the pages after `first_reply` to `rows`. Returns the number of records on all of these pages.
@@ -94,6 +92,8 @@ impl Source {
                 let is_ignored = !rows.is_paged
                     && (self.paging.uses_offset && reply.status.is_success()
                         || pages::announces_more(response, &parse_json(&response.text()).unwrap_or_default()));
+                // A server that ignores the parameter looks like one that repeats its only page.
+                rows.may_be_partial = !rows.is_paged && reply.status.is_success();
                 return if is_ignored {
                     Err(undecided("the query does not reach the second page; check the name of the parameter"))
                 } else {
@@ -109,6 +109,9 @@ impl Source {
             }
             if page_rows.presence != Presence::Values && (is_past_end || page_rows.shape == Shape::Single) {
                 return Ok(total);
+            }
+            if let Status::Http(response) = &reply.status {
+                session.list_text.push_str(&response.text());
             }
             row_count = page_rows.items.len();
             rows.append(Rows { is_paged: true, ..page_rows });

@@ -132,7 +132,7 @@ impl Source {
             selector: next_page.map(|text| parse_selector("next_page", text)).transpose()?,
             has_placeholder: pages::PLACEHOLDERS.into_iter().any(|name| uses(name) && !shared_names.contains(name)),
             uses_offset: uses("offset"),
-            starts_at_zero: uses("page0"),
+            knows_first_page: uses("page0") || uses("page1"),
         };
         let is_http = keys.request.urls().next().is_some();
         if !is_http && (paging.is_configured() || keys.skipped.iter().any(|list| !list.statuses.is_empty())) {
