@@ -68,7 +68,8 @@ pub(super) fn has_spec(dir: &Path) -> bool {
 /// Claims the files of a campaign in `dir`. Fails if the user has a file with one of their names.
 pub(super) fn claim(dir: &Path) -> Result<Claim, CampaignError> {
     let names = [&OTHER_ENTRIES[..], &[RESULTS_FILE, SPEC_FILE]].concat();
-    Claim::new(dir, &names).map_err(|error| CampaignError::Files(dir.to_owned(), error))
+    let claim = Claim::new(dir, &names).map_err(|error| CampaignError::Files(dir.to_owned(), error))?;
+    Ok(claim.without_checksum(JOURNAL_FILE))
 }
 
 /// Archives a finished campaign in `dir`. An unfinished campaign is an error.

@@ -14,7 +14,7 @@ fn run_netsplit(arguments: &[&str], out_dir: &Path, expected_exit_code: i32) -> 
 }
 
 /// Returns the contents of every file under `dir`, keyed by relative path. Replay commands contain the path of the
-/// directory, so that path is replaced with `OUT`.
+/// directory, so that path is replaced with `OUT`, and the lists of checksums are omitted.
 fn read_tree(dir: &Path) -> BTreeMap<String, String> {
     let mut files = BTreeMap::new();
     let mut pending_paths = vec![dir.to_path_buf()];
@@ -23,7 +23,7 @@ fn read_tree(dir: &Path) -> BTreeMap<String, String> {
             pending_paths.extend(
                 std::fs::read_dir(&path).expect("the file exists").map(|entry| entry.expect("the file exists").path()),
             );
-        } else {
+        } else if !path.ends_with(".netsplit-files.json") {
             let text = String::from_utf8_lossy(&std::fs::read(&path).expect("the file exists")).into_owned();
             let text = text.replace(dir.to_str().expect("the path is UTF-8"), "OUT");
             files.insert(path.strip_prefix(dir).expect("the path is inside the directory").display().to_string(), text);

@@ -13,6 +13,18 @@ fn run_matrix(out_dir: &Path, flags: &[&str]) -> (i32, String) {
     (result.code, result.combined_output())
 }
 
+/// Makes `dir` look like a clone of the repository, which has the files of an older version but not their checksums.
+fn remove_checksums(dir: &Path) {
+    for entry in std::fs::read_dir(dir).unwrap() {
+        let path = entry.unwrap().path();
+        if path.is_dir() {
+            remove_checksums(&path);
+        } else if path.ends_with(".netsplit-files.json") {
+            std::fs::remove_file(path).unwrap();
+        }
+    }
+}
+
 #[test]
 fn check_accepts_generated_files_and_rejects_modified_files() {
     let dir = tempfile::tempdir().unwrap();
@@ -42,7 +54,9 @@ fn check_accepts_generated_files_and_rejects_modified_files() {
         assert!(code == 1 && stdout.contains(file) && stdout.contains("Regenerate it"), "{file}: {code}, {stdout}");
         std::fs::write(&path, text).unwrap();
     }
-    std::fs::write(out_dir.join(counterexample_dir).join("report.html"), "in other words").unwrap();
+    let page_path = out_dir.join(counterexample_dir).join("report.html");
+    std::fs::write(&page_path, std::fs::read_to_string(&page_path).unwrap() + "in other words").unwrap();
+    remove_checksums(out_dir);
     assert_eq!(run_matrix(out_dir, &["--retell"]).0, 0);
     assert_eq!(run_matrix(out_dir, &["--check"]).0, 0, "the gallery is rendered again as it was");
     // Without flags that select systems or nemeses, the check uses the scope recorded in matrix.md.
@@ -58,6 +72,8 @@ fn only_the_named_systems_are_measured_again() {
     let read_table = || std::fs::read_to_string(dir.path().join("matrix.csv")).unwrap();
     let table = read_table();
     std::fs::write(dir.path().join("matrix.csv"), table.replace("register+", "outdated+")).unwrap();
+    assert_eq!(run_matrix(dir.path(), &["--only=redis"]).0, 64, "an edited file is not replaced");
+    remove_checksums(dir.path());
     assert_eq!(run_matrix(dir.path(), &["--only=raft"]).0, 64);
     assert_eq!(run_matrix(dir.path(), &["--only=redis", "--nodes=3"]).0, 64);
     assert_eq!(run_matrix(dir.path(), &["--only=redis"]).0, 0);
@@ -76,6 +92,7 @@ fn check_rejects_a_modified_lesson() {
     std::fs::write(&lesson_path, text.replace("soup", "salad")).unwrap();
     let (code, stdout) = run_matrix(out_dir, &["--check"]);
     assert!(code == 1 && stdout.replace('\\', "/").contains("lessons/raft.html: out of date"), "{code}, {stdout}");
+    remove_checksums(out_dir);
     assert_eq!(run_matrix(out_dir, &["--render-only"]).0, 0);
     assert_eq!(std::fs::read_to_string(&lesson_path).unwrap(), text);
 }

@@ -44,6 +44,8 @@ pub struct Claim {
     names: Vec<String>,
     /// The files of other programs in the entries, such as `.DS_Store`.
     hidden_files: BTreeSet<PathBuf>,
+    /// See [`Claim::without_checksum`].
+    unchecked_name: Option<String>,
 }
 
 impl Claim {
@@ -62,7 +64,14 @@ impl Claim {
         }
         manifest.write()?;
         let names = names.iter().map(|name| name.as_ref().to_owned()).collect();
-        Ok(Claim { dir: dir.to_owned(), names, hidden_files })
+        Ok(Claim { dir: dir.to_owned(), names, hidden_files, unchecked_name: None })
+    }
+
+    /// Lets the entry `name` remain netsplit's whatever it contains later, as a journal that a power loss can tear.
+    #[must_use]
+    pub fn without_checksum(mut self, name: &str) -> Claim {
+        self.unchecked_name = Some(name.to_owned());
+        self
     }
 
     /// Deletes the earlier output in the claimed entries.
@@ -99,6 +108,9 @@ impl Claim {
         // Another claim may have changed other entries in the meantime.
         let mut manifest = Manifest::read(&self.dir);
         for name in &self.names {
+            if self.unchecked_name.as_ref() == Some(name) && self.dir.join(name).exists() {
+                continue;
+            }
             manifest.forget(name);
             // A file stays out of this manifest if the manifest of its own directory lists it.
             for file in survey::unlisted_files(&self.dir.join(name), &self.hidden_files)? {

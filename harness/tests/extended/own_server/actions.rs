@@ -86,7 +86,8 @@ fn retries_and_steps_have_sound_outcomes() {
         let unknown = if keys.contains("500") { "unknown = 500" } else { "" };
         format!("[actions.a{index}]\n{keys}\n{body}\nretries = 2\n{unknown}\ntimeout = '200ms'\n")
     });
-    let run = run(&project(&actions.collect::<String>()), 0, SHORT_RUN);
+    // Most of these actions never succeed, which makes the run inconclusive.
+    let run = run(&project(&actions.collect::<String>()), 2, SHORT_RUN);
     for (index, (outcome, keys)) in cases.into_iter().enumerate() {
         let name = format!("a{index}");
         let count = run.count_events("invoke", &name);
