@@ -70,6 +70,8 @@ mod program_log;
 mod protocol_decoders;
 mod protocol_trace;
 mod rates;
+#[doc(hidden)]
+pub mod replicas;
 mod run_setup;
 mod space_time;
 mod statistics;

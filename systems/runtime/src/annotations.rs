@@ -8,6 +8,8 @@ pub mod checks;
 pub mod crashes;
 #[doc(hidden)]
 pub mod guesses;
+#[doc(hidden)]
+pub mod storage;
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
@@ -169,6 +171,9 @@ pub struct Annotations {
     pub roles: BTreeMap<String, Role>,
     /// The version numbers of stored values, keyed by the index of the node state that reports the value.
     pub versions: BTreeMap<usize, u64>,
+    /// The values, log entries and disk writes of the nodes.
+    #[doc(hidden)]
+    pub storage: storage::StorageLog,
     /// The starts, handoffs and stops of supervised child processes, in order.
     pub placements: Vec<PlacementEvent>,
     /// The results of an application's checks and assertions.

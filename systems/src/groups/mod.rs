@@ -25,7 +25,7 @@ use std::sync::Arc;
 
 use futures::future::try_join;
 
-use crate::membership::roster::{DeadNodePolicy, Roster, RosterRequest};
+use crate::membership::roster::{DeadNodePolicy, Roster, RosterRequest, RosterResponse};
 use crate::net::http;
 use crate::net::peers;
 use crate::node::monitor::states::StateLog;
@@ -98,24 +98,38 @@ struct Groups {
 }
 
 impl Groups {
-    /// Records the current local members of `group` in the state log.
-    fn log_local_members(&self, group: &str) {
-        let members = self.roster.with_local(|local_members| local_members.get(group).cloned().unwrap_or_default());
-        self.state_log.record_value(group, Some(format!("{members:?}")));
+    /// Records the members of `group` that this node lists in the state log.
+    fn report_members(&self, group: &str) {
+        let members: Vec<String> = self.members(group).into_iter().collect();
+        self.state_log.record_value(group, (!members.is_empty()).then(|| members.join(", ")));
+    }
+
+    /// Handles a peer's request, and reports the groups that an announcement may have changed.
+    fn handle_request(&self, from: Arc<str>, request: RosterRequest<LocalMembers>) -> RosterResponse {
+        let is_announcement = matches!(request, RosterRequest::Told(_));
+        let response = self.roster.handle_request(from, request);
+        if is_announcement {
+            let peer_states = self.roster.visible_peer_states().into_iter();
+            let names: BTreeSet<String> = peer_states.flat_map(|(_, groups)| groups.into_keys()).collect();
+            for name in &names {
+                self.report_members(name);
+            }
+        }
+        response
     }
 }
 
 impl GroupService for Groups {
     fn join(&self, group: &str, member: String) {
         self.roster.update_local(|local_members| local_members.entry(group.to_owned()).or_default().insert(member));
-        self.log_local_members(group);
+        self.report_members(group);
     }
 
     fn leave(&self, group: &str, member: &str) -> bool {
         let was_removed = self
             .roster
             .update_local(|local_members| local_members.get_mut(group).is_some_and(|members| members.remove(member)));
-        self.log_local_members(group);
+        self.report_members(group);
         was_removed
     }
 
@@ -132,9 +146,9 @@ fn start(node: Node, dead_node_policy: DeadNodePolicy) -> NodeFuture {
     Box::pin(async move {
         let state_log = StateLog::new(&node.id, &node.board);
         let groups = Groups { roster: Roster::start(&node, dead_node_policy).await?, state_log };
-        let roster = groups.roster.clone();
+        let peer_service = groups.clone();
         let handler = move |from: Arc<str>, message: RosterRequest<LocalMembers>| {
-            let reply = roster.handle_request(from, message);
+            let reply = peer_service.handle_request(from, message);
             async move { reply }
         };
         try_join(peers::serve(&node, handler), http::serve(&node.net, api::router(groups))).await.map(|_| ())

@@ -46,6 +46,7 @@ pub use crate::compat::in_leader::*;
 use crate::net::http;
 use crate::net::peers::{self, Peers};
 use crate::node::clock::Clock;
+use crate::node::monitor::states::StateLog;
 use crate::node::{Node, NodeFuture, spawn};
 use crate::system::description::SystemDescription;
 use crate::system::{BASELINE_FAULTS, Claim, Level, Offer, System};
@@ -162,7 +163,8 @@ fn start(node: Node, rules: SafetyRules) -> NodeFuture {
             // Deliberate bug in `leader-wall-clock`.
             ClockKind::WallClock => LeaseClock::WallClock(node.clock.clone()),
         };
-        let voter = Voter::open(&node.disk, lease_clock.clone(), LEASE_DURATION * node.net.timeout_scale(), rules)?;
+        let voter = Voter::open(&node.disk, lease_clock.clone(), LEASE_DURATION * node.net.timeout_scale(), rules)?
+            .reporting_to(StateLog::new(&node.id, &node.board));
         node.board.check_recovered(&node.id, quorum::PROMISED_TOKEN_LABEL, |_| Some((voter.promised_token(), 0)));
         node.board.check_recovered(&node.id, quorum::CHECKPOINT_LABEL, |_| Some(voter.stored_checkpoint()));
         let quorum = QuorumClient::new(&node, Peers::new(&node), voter.clone());

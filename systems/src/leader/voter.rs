@@ -11,6 +11,7 @@ use serde::{Deserialize, Serialize};
 use super::{LeaseClock, Reply, Request, SafetyRules};
 use crate::node::disk::{Disk, DiskError};
 use crate::node::journal::{Journal, JournalError};
+use crate::node::monitor::states::StateLog;
 
 /// The job's state: the last allocated number and the token of the leader that stored it. A later checkpoint compares
 /// as greater.
@@ -48,6 +49,7 @@ pub(super) struct Voter {
     lease_clock: LeaseClock,
     lease_duration: Duration,
     enforces_fencing: bool,
+    state_log: StateLog,
 }
 
 impl Voter {
@@ -73,7 +75,21 @@ impl Voter {
             lease_clock,
             lease_duration,
             enforces_fencing: rules.enforces_fencing,
+            state_log: StateLog::default(),
         })
+    }
+
+    /// Reports the recovered state and every later state to `state_log`.
+    pub(super) fn reporting_to(self, state_log: StateLog) -> Voter {
+        let voter = Voter { state_log, ..self };
+        voter.report_state();
+        voter
+    }
+
+    fn report_state(&self) {
+        let DurableState { promised, stored: Checkpoint { token, number } } = self.durable_state();
+        self.state_log.record_value("vote", (promised > 0).then(|| format!("token {promised}")));
+        self.state_log.record_value("job", (number > 0).then(|| format!("number {number} from token {token}")));
     }
 
     /// Returns the node to which this voter last granted the lease, if known.
@@ -183,6 +199,7 @@ impl Voter {
         if self.durable_state() != new_state {
             self.journal.write(&new_state).await?;
             self.lock_state().0 = new_state;
+            self.report_state();
         }
         Ok(())
     }

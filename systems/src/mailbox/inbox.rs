@@ -4,6 +4,7 @@ use std::collections::BTreeMap;
 use std::sync::{Arc, Mutex, MutexGuard};
 
 use super::{ConnectionId, ReceivedMessage};
+use crate::node::monitor::states::StateLog;
 
 /// A node's inbox. Clones share the same messages.
 #[derive(Clone, Debug, Default)]
@@ -14,9 +15,15 @@ struct InboxState {
     messages: Vec<ReceivedMessage>,
     /// The newest connection seen from each sender.
     latest_connections: BTreeMap<Arc<str>, ConnectionId>,
+    state_log: StateLog,
 }
 
 impl Inbox {
+    /// Creates an empty inbox that reports its latest message to `state_log`.
+    pub(super) fn new(state_log: StateLog) -> Inbox {
+        Inbox(Arc::new(Mutex::new(InboxState { state_log, ..InboxState::default() })))
+    }
+
     /// Stores a message, unless a message has already arrived on a newer connection from the same sender. Storing it in
     /// that case would violate FIFO order.
     pub(super) fn deliver(&self, from: Arc<str>, connection: ConnectionId, text: String) {
@@ -26,6 +33,7 @@ impl Inbox {
             return tracing::debug!("drops {text:?} from {from} because it arrived on an outdated connection");
         }
         *latest_connection = connection;
+        state.state_log.record_value("inbox", Some(format!("{text:?} at position {}", state.messages.len() + 1)));
         state.messages.push(ReceivedMessage { from, text });
     }
 

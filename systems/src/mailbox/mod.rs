@@ -29,6 +29,7 @@ use serde::{Deserialize, Serialize};
 pub use crate::compat::in_mailbox::*;
 use crate::net::http;
 use crate::net::peers::{self, Peers};
+use crate::node::monitor::states::StateLog;
 use crate::node::{Node, NodeFuture};
 use crate::system::description::{FailureMode, SystemDescription};
 use crate::system::{Claim, Level, Offer, System, baseline_faults_without};
@@ -131,7 +132,7 @@ fn start(node: Node, delivery_mode: DeliveryMode) -> NodeFuture {
         let mailbox = Mailbox {
             node_id: node.id.clone(),
             channels: Arc::new(node.peers.iter().map(start_channel).collect()),
-            inbox: Inbox::default(),
+            inbox: Inbox::new(StateLog::new(&node.id, &node.board)),
         };
         let inbox = mailbox.inbox.clone();
         let handler = move |from: Arc<str>, message: PeerMessage| {

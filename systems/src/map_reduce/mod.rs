@@ -37,6 +37,7 @@ use crate::net::call::CallError;
 use crate::net::http;
 use crate::net::peers::{self, Peers};
 use crate::node::monitor::InvariantMonitor;
+use crate::node::monitor::states::StateLog;
 use crate::node::{Node, NodeFuture, spawn};
 use crate::system::description::{FailureMode, SystemDescription};
 use crate::system::{BASELINE_FAULTS, Claim, Level, Offer, System};
@@ -190,7 +191,7 @@ fn start(node: Node, delivery_key: DeliveryKey) -> NodeFuture {
             node_id: node.id.clone(),
             all_nodes: node.all_nodes().into(),
             peers: Peers::new(&node),
-            reducer: Reducer::new(delivery_key),
+            reducer: Reducer::new(delivery_key, StateLog::new(&node.id, &node.board)),
             coordinator,
             monitor: node.board.clone(),
         };

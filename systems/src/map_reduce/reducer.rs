@@ -5,6 +5,7 @@ use std::collections::{BTreeMap, BTreeSet};
 use std::sync::{Arc, Mutex, MutexGuard};
 
 use super::words::{WordCounts, sum_counts};
+use crate::node::monitor::states::StateLog;
 
 /// Selects the key under which a reducer stores each delivery.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -15,19 +16,20 @@ pub(super) enum DeliveryKey {
     ByArrival,
 }
 
-/// The counts delivered for one job, by delivery key.
-type Deliveries = BTreeMap<u32, WordCounts>;
+/// The counts delivered for one job, each with its chunk number, by delivery key.
+type Deliveries = BTreeMap<u32, (u32, WordCounts)>;
 
 /// One node's reducer. Clones share the same state.
 #[derive(Clone, Debug)]
 pub(super) struct Reducer {
     deliveries_by_job: Arc<Mutex<BTreeMap<String, Deliveries>>>,
     delivery_key: DeliveryKey,
+    state_log: StateLog,
 }
 
 impl Reducer {
-    pub(super) fn new(delivery_key: DeliveryKey) -> Reducer {
-        Reducer { deliveries_by_job: Arc::default(), delivery_key }
+    pub(super) fn new(delivery_key: DeliveryKey, state_log: StateLog) -> Reducer {
+        Reducer { deliveries_by_job: Arc::default(), delivery_key, state_log }
     }
 
     /// Stores the counts that a worker computed for a chunk.
@@ -39,14 +41,17 @@ impl Reducer {
             // Deliberate bug in `map-reduce-no-ids`.
             DeliveryKey::ByArrival => u32::try_from(deliveries.len()).unwrap_or(u32::MAX),
         };
-        deliveries.insert(key, counts);
+        deliveries.insert(key, (chunk_index, counts));
+
+        let chunks: Vec<String> = deliveries.values().map(|(chunk, _)| chunk.to_string()).collect();
+        self.state_log.record_value(job, Some(format!("chunks {}", chunks.join(" + "))));
     }
 
     /// Returns the keys of the deliveries received for `job`, and the sum of their counts.
     pub(super) fn collect_counts(&self, job: &str) -> (BTreeSet<u32>, WordCounts) {
         let jobs = self.lock_jobs();
         let Some(deliveries) = jobs.get(job) else { return (BTreeSet::new(), WordCounts::new()) };
-        (deliveries.keys().copied().collect(), sum_counts(deliveries.values()))
+        (deliveries.keys().copied().collect(), sum_counts(deliveries.values().map(|(_, counts)| counts)))
     }
 
     fn lock_jobs(&self) -> MutexGuard<'_, BTreeMap<String, Deliveries>> {
@@ -56,13 +61,13 @@ impl Reducer {
 
 #[cfg(test)]
 mod tests {
-    use super::{DeliveryKey, Reducer};
+    use super::{DeliveryKey, Reducer, StateLog};
     use crate::map_reduce::words::count_words;
 
     #[test]
     fn duplicate_delivery_counts_once_only_when_keyed_by_chunk() {
         for (delivery_key, expected_count) in [(DeliveryKey::ByChunk, 3), (DeliveryKey::ByArrival, 5)] {
-            let reducer = Reducer::new(delivery_key);
+            let reducer = Reducer::new(delivery_key, StateLog::default());
             for (chunk, words) in [(0, "a a"), (1, "a"), (0, "a a")] {
                 reducer.deliver("job", chunk, count_words(words));
             }

@@ -14,6 +14,7 @@ use tokio::time::Instant;
 
 use super::consensus::{self, Raft};
 use super::durable::{PersistentState, Record};
+use super::log::Entry;
 use super::parameters::{self, ReadKind};
 use super::service::{RaftLinks, Service};
 use super::{SafetyRule, SafetyRules};
@@ -131,6 +132,10 @@ pub(super) fn start_serving(node: Node, rules: SafetyRules, build_router: fn(Raf
             raft.election_deadline += 2 * raft.election_timeout.minimum();
         }
         node.board.check_log(&node.id, raft.term(), raft.log.last_position().index, |index| raft.log.term_at(index));
+        let state_log = StateLog::new(&node.id, &node.board);
+        for (index, entry) in (1..).zip(raft.log.entries_from(1, usize::MAX)) {
+            report_entry(&state_log, index, &entry);
+        }
         let replica = Replica {
             raft: Raft { rules, ..raft },
             clock: node.clock.clone(),
@@ -139,7 +144,7 @@ pub(super) fn start_serving(node: Node, rules: SafetyRules, build_router: fn(Raf
             event_sender: event_sender.clone(),
             leader,
             monitor: node.board.clone(),
-            state_log: StateLog::new(&node.id, &node.board),
+            state_log,
             reported_role: None,
             incarnation,
             applied_index: 0,
@@ -167,6 +172,11 @@ pub(super) async fn submit_request(event_sender: EventSender, from: Arc<str>, re
     // If the loop has stopped, the reply sender is dropped, which is handled below.
     let _send_result = event_sender.send(Event::RequestReceived(from, request, reply_sender));
     reply_receiver.await.unwrap_or(Reply::NotLeader)
+}
+
+fn report_entry(state_log: &StateLog, index: u64, entry: &Entry<Proposal>) {
+    let write = entry.command.as_ref().and_then(|proposal| proposal.command.written_link());
+    state_log.report_log_entry(index, entry.term, write);
 }
 
 async fn sync_periodically(journal: Journal<Record<Proposal>>) {
@@ -311,6 +321,9 @@ impl Replica {
         let effects = self.raft.take_effects();
         for record in &effects.records {
             self.journal.append(record)?;
+            if let Record::Entry(index, entry) = record {
+                report_entry(&self.state_log, *index, entry);
+            }
         }
         // Deliberate bug in `raft-no-fsync`.
         if self.raft.rules.is_enabled(SafetyRule::SyncBeforeSend) && !effects.records.is_empty() {

@@ -30,6 +30,7 @@ pub use crate::net::call::Unavailable;
 #[doc(hidden)]
 pub use crate::compat::in_shortener::*;
 use async_trait::async_trait;
+use netsplit_runtime::annotations::storage::StoredValue;
 use serde::{Deserialize, Serialize};
 
 /// The destination of a link.
@@ -177,8 +178,10 @@ fn unsupported<T>(feature: &'static str) -> Result<T, Unavailable> {
 }
 
 /// Describes a target and its redirect count for run reports.
-fn describe_link(url: &str, redirect_count: u64) -> String {
-    if redirect_count == 0 { url.to_owned() } else { format!("{url}, followed {redirect_count} times") }
+fn describe_link(url: &str, redirect_count: u64) -> StoredValue {
+    let mut value = StoredValue::new(url);
+    value.visits = redirect_count;
+    value
 }
 
 #[cfg(test)]

@@ -20,6 +20,7 @@ use super::transaction::{TransactionView, Write, accessed_codes};
 use super::{
     FencedWriteResult, Links, LockResult, MicroOperation, Target, TransactionResult, Unavailable, WriteResult, api,
 };
+use crate::annotations::storage::StoredValue;
 #[doc(hidden)]
 pub use crate::compat::in_shortener_redis::*;
 use crate::net::http;
@@ -39,7 +40,9 @@ impl Cache {
     }
 
     fn insert(&self, code: &str, url: &str) {
-        self.state_log.record_value(code, Some(url.to_owned()));
+        let mut value = StoredValue::new(url);
+        value.is_cached = true;
+        self.state_log.report_value(code, Some(value));
         self.urls.lock().expect("the mutex is not poisoned").insert(code.to_owned(), url.to_owned());
     }
 }

@@ -13,6 +13,7 @@ use serde::{Deserialize, Serialize};
 
 use super::transaction::{TransactionView, Write, accessed_codes, written_codes};
 use super::{FencedWriteResult, LockResult, MicroOperation, TransactionResult, WriteResult, describe_link};
+use crate::annotations::storage::StoredValue;
 use crate::node::monitor::states::StateLog;
 
 /// A command for the state machine.
@@ -62,6 +63,18 @@ pub(crate) enum Command {
 }
 
 impl Command {
+    /// Returns the code and the new target, if this command sets the target of one link.
+    pub(crate) fn written_link(&self) -> Option<(&str, &str)> {
+        match self {
+            Command::Create { code, url }
+            | Command::Claim { alias: code, url }
+            | Command::Retarget { code, url }
+            | Command::CompareAndSet { code, new: url, .. }
+            | Command::RetargetFenced { code, url, .. } => Some((code, url)),
+            _ => None,
+        }
+    }
+
     /// Returns the codes of the links that this command may change.
     pub(crate) fn affected_codes(&self) -> BTreeSet<&str> {
         match self {
@@ -174,8 +187,8 @@ impl StateMachine {
     pub(crate) fn publish<'c>(&self, codes: impl IntoIterator<Item = &'c str>, state_log: &StateLog) {
         for code in codes {
             let link_description = self.links.get(code).map(|link| describe_link(&link.url, link.redirects));
-            let history_description = self.histories.get(code).map(|history| format!("{history:?}"));
-            state_log.record_value(code, link_description.or(history_description));
+            let history_description = self.histories.get(code).map(|history| StoredValue::new(format!("{history:?}")));
+            state_log.report_value(code, link_description.or(history_description));
         }
     }
 

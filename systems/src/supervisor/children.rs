@@ -11,6 +11,7 @@ use serde::{Deserialize, Serialize};
 
 use crate::node::disk::{Disk, DiskError};
 use crate::node::journal::{Journal, JournalError};
+use crate::node::monitor::states::StateLog;
 
 /// The IDs of the jobs that a child has completed.
 pub(super) type JobIds = BTreeSet<u64>;
@@ -35,6 +36,19 @@ pub(super) struct PersistentChild {
     pub(super) runs: bool,
 }
 
+impl PersistentChild {
+    /// Describes the child for run reports, as in `a backup with jobs 1, 2`.
+    fn describe(&self) -> String {
+        let kind = if self.runs { "an instance" } else { "a backup" };
+        let jobs: Vec<String> = self.done.iter().map(u64::to_string).collect();
+        match jobs.as_slice() {
+            [] => format!("{kind} with no jobs"),
+            [job] => format!("{kind} with job {job}"),
+            _ => format!("{kind} with jobs {}", jobs.join(", ")),
+        }
+    }
+}
+
 /// How a child combines its state with the state from a handoff.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(super) enum MergeStrategy {
@@ -49,6 +63,7 @@ pub(super) enum MergeStrategy {
 pub(super) struct ChildStore {
     state: Arc<Mutex<BTreeMap<String, Child>>>,
     journal: Journal<(String, PersistentChild)>,
+    state_log: StateLog,
 }
 
 impl ChildStore {
@@ -65,7 +80,15 @@ impl ChildStore {
         journal.rewrite(&records)?;
         let children =
             records.into_iter().map(|(name, persistent_state)| (name, Child { persistent_state, ..Child::default() }));
-        Ok(ChildStore { state: Arc::new(Mutex::new(children.collect())), journal })
+        Ok(ChildStore { state: Arc::new(Mutex::new(children.collect())), journal, state_log: StateLog::default() })
+    }
+
+    /// Reports the jobs of the recovered children, and every later change, to `state_log`.
+    pub(super) fn reporting_to(self, state_log: StateLog) -> ChildStore {
+        for (name, child) in self.state().iter() {
+            state_log.record_value(name, Some(child.persistent_state.describe()));
+        }
+        ChildStore { state_log, ..self }
     }
 
     /// Returns the names of all known children and the names of the children that run on this node.
@@ -143,6 +166,7 @@ impl ChildStore {
         let result = apply_change(&mut child);
         if child.persistent_state != old_state {
             self.journal.append(&(name.to_owned(), child.persistent_state.clone()))?;
+            self.state_log.record_value(name, Some(child.persistent_state.describe()));
             child.backup_node = None;
         }
         state.insert(name.to_owned(), child);

@@ -59,6 +59,7 @@ use crate::net::http;
 use crate::net::peers::{self, Peers};
 use crate::node::fail_stop::FailStop;
 use crate::node::monitor::InvariantMonitor;
+use crate::node::monitor::states::StateLog;
 use crate::node::{Node, NodeFuture, spawn};
 use crate::system::description::SystemDescription;
 use crate::system::{BASELINE_FAULTS, Claim, Level, Offer, System};
@@ -173,7 +174,8 @@ impl Supervisor {
 fn start(node: Node, disabled_rule: Option<Rule>) -> NodeFuture {
     Box::pin(async move {
         // Deliberate bug in `supervisor-no-resume`.
-        let children = ChildStore::open(&node.disk, disabled_rule != Some(Rule::ResumeChildren))?;
+        let children = ChildStore::open(&node.disk, disabled_rule != Some(Rule::ResumeChildren))?
+            .reporting_to(StateLog::new(&node.id, &node.board));
         let recovered_job_version = |job: &str| {
             let (child, job) = job.rsplit_once('/')?;
             children.get(child).persistent_state.done.contains(&job.parse().ok()?).then_some((1, 0))

@@ -160,7 +160,8 @@ fn record(case: &Case, log_buffer: &log::Log, inspector: &mut Inspector<'_>) -> 
     let (impacts, supervisor, monitor) = (FaultImpacts::default(), Supervisor::default(), InvariantMonitor::default());
     let hosts = Hosts::new(case, recorder.clone(), redis, supervisor.clone(), monitor.clone())?;
     let programs = hosts.programs();
-    inspector.observe(hosts.disks(), history_writer.clone());
+    let disks = hosts.disks();
+    inspector.observe(disks.clone(), history_writer.clone());
     let crash_collector = core_dumps::CrashCollector::new(programs.as_ref(), inspector);
     inspector.prepare(programs.as_ref(), &recorder);
     let result = log::capture(log_buffer, || {
@@ -205,6 +206,8 @@ fn record(case: &Case, log_buffer: &log::Log, inspector: &mut Inspector<'_>) -> 
     };
     let (message_log, mut contents) = recorder.take_with_contents();
     contents.annotations = monitor.take_annotations();
+    contents.annotations.storage.disk_writes =
+        disks.into_iter().filter_map(|(host, disk)| Some((host, disk.take_writes()?))).collect();
     contents.annotations.crashes = crashes;
     (contents.annotations.program_output, contents.annotations.search_paths) = (program_output, search_paths);
     contents.annotations.errors = error_kinds::take_error_kinds();

@@ -2,13 +2,13 @@
 //! target. An entry that has not been validated recently is served only if Redis is unreachable.
 
 use std::collections::BTreeMap;
-use std::fmt;
 use std::sync::{Arc, Mutex, MutexGuard};
 use std::time::Duration;
 
 use serde::{Deserialize, Serialize};
 use tokio::time::Instant;
 
+use crate::annotations::storage::{StoredValue, Version};
 use crate::node::monitor::states::StateLog;
 
 /// One version of a link.
@@ -21,11 +21,13 @@ pub(super) struct Entry {
     pub(super) url: Option<String>,
 }
 
-/// Formats the entry for run reports, as in `a copy of https://a (version 3)`.
-impl fmt::Display for Entry {
-    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        write!(f, "a copy of {}", self.url.as_deref().unwrap_or("a deletion"))?;
-        if self.version > 0 { write!(f, " (version {})", self.version) } else { Ok(()) }
+impl Entry {
+    /// Describes the entry for run reports.
+    fn describe(&self) -> StoredValue {
+        let mut value = StoredValue::new(self.url.as_deref().unwrap_or("a deletion"));
+        value.version = (self.version > 0).then_some(Version::Counter(self.version, None));
+        value.is_cached = true;
+        value
     }
 }
 
@@ -70,11 +72,7 @@ impl Cache {
         match entries.get(code) {
             Some(cached_entry) if cached_entry.entry.version > entry.version => cached_entry.entry.clone(),
             _ => {
-                self.state_log.record_versioned_value(
-                    code,
-                    entry.to_string(),
-                    (entry.version > 0).then_some(entry.version),
-                );
+                self.state_log.report_value(code, Some(entry.describe()));
                 entries
                     .insert(code.to_owned(), CachedEntry { entry: entry.clone(), validated_at: Some(Instant::now()) });
                 entry

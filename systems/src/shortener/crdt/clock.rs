@@ -4,6 +4,8 @@
 //! Source: Kulkarni, Demirbas, Madappa, Avva and Leone, "Logical Physical Clocks" (OPODIS 2014). As in section 6 of the
 //! paper, the physical and logical parts are packed into a single integer.
 
+use std::time::Duration;
+
 use serde::{Deserialize, Serialize};
 
 use crate::node::clock::Clock;
@@ -15,6 +17,13 @@ const LOGICAL_BITS: u32 = 16;
 /// millisecond.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize)]
 pub(super) struct Timestamp(pub(super) u64);
+
+impl Timestamp {
+    /// Returns the physical part.
+    pub(super) fn wall_time(self) -> Duration {
+        Duration::from_millis(self.0 >> LOGICAL_BITS)
+    }
+}
 
 /// A node's hybrid logical clock. Each new timestamp is greater than every timestamp that the clock has issued or
 /// observed, even if the wall clock jumps.

@@ -16,6 +16,7 @@ use serde::{Deserialize, Serialize};
 
 use super::counter::GCounter;
 use super::version::{Dot, VersionVector};
+use crate::annotations::storage::{StoredValue, Version};
 use crate::shortener::{Target, describe_link};
 
 /// The state of a link. Every update grows the state monotonically, and replicas are combined with [`Link::merge`].
@@ -52,11 +53,12 @@ impl Link {
 
     /// Describes the winning URL, its siblings and the redirect count for run reports. Returns `None` if the link does
     /// not exist.
-    pub(super) fn describe(&self) -> Option<String> {
+    pub(super) fn describe(&self) -> Option<StoredValue> {
         let Target { url, siblings } = self.target()?;
-        let siblings_suffix =
-            if siblings.is_empty() { String::new() } else { format!(", with siblings {}", siblings.join(", ")) };
-        Some(describe_link(&(url + &siblings_suffix), self.redirect_count()))
+        let mut value = describe_link(&url, self.redirect_count());
+        value.siblings = siblings;
+        value.version = self.targets.last().map(|(dot, _)| Version::Timestamp(dot.at.wall_time()));
+        Some(value)
     }
 
     /// Adds a target and keeps the existing targets. Re-adding a target under a new dot protects it from deletes that

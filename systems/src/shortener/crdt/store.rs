@@ -76,7 +76,7 @@ impl Store {
         replica.mark_seen(&version_vector);
         let state_log = StateLog::new(&node.id, &node.board);
         for (code, link) in replica.links() {
-            state_log.record_value(code, link.describe());
+            state_log.report_value(code, link.describe());
         }
         let state = StoreState { replica, record_count, sync_failed: false };
         Ok(Store { state: Arc::new(Mutex::new(state)), journal, config, state_log })
@@ -112,7 +112,7 @@ impl Store {
             };
             self.append(&mut state, &Record::Change(code.to_owned(), link.clone(), dot.clone()))
                 .map_err(|error| no_effect_error(&error))?;
-            self.state_log.record_value(code, link.describe());
+            self.state_log.report_value(code, link.describe());
             state.replica.apply_local_change(code, link, dot);
             result
         };
@@ -139,7 +139,7 @@ impl Store {
             };
             if merged_link != *local_link {
                 self.append(&mut state, &Record::Link(code.clone(), merged_link.clone()))?;
-                self.state_log.record_value(&code, merged_link.describe());
+                self.state_log.report_value(&code, merged_link.describe());
                 state.replica.store_link(&code, merged_link);
             }
         }

@@ -9,8 +9,10 @@ use super::hints::HintStore;
 use super::quorums::Quorum;
 use super::replica::{LINK_VERSION_LABEL, Replica};
 use super::{HandoffPolicy, Reply, Request};
+use crate::net::message_log;
 use crate::net::peers::{Peers, request_all};
 use crate::node::monitor::InvariantMonitor;
+use crate::node::monitor::states::StateLog;
 use crate::node::{Node, spawn};
 
 /// The timeout for a replica's reply. A client times out after one second, and a create needs two rounds.
@@ -62,6 +64,7 @@ impl Coordinator {
         request: &Request,
         quorum: &Quorum,
     ) -> Result<Vec<(Arc<str>, Reply)>, NoQuorumError> {
+        let start_time = message_log::now();
         let is_recipient = |replica_id: &&Arc<str>| matches!(request, Request::Store(_)) || quorum.includes(replica_id);
         let recipients: Vec<Arc<str>> = self.all_nodes.iter().filter(is_recipient).cloned().collect();
         let mut reply_rx = request_all(&recipients, |replica_id| {
@@ -77,6 +80,10 @@ impl Coordinator {
             };
             senders.push(sender);
             replies.push(reply);
+        }
+
+        if let Request::Query(code) = request {
+            StateLog::new(&self.node_id, &self.monitor).report_quorum_read(start_time, code, senders.clone());
         }
         Ok(senders.into_iter().zip(replies).collect())
     }

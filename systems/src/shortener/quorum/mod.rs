@@ -177,7 +177,8 @@ fn start_altered(node: Node, parameters: Parameters, alter: impl FnOnce(&mut Var
         }
         let fail_stop = FailStop::new();
         let state_log = StateLog::new(&node.id, &node.board);
-        let replica = Replica::open(&node.disk, variant.sync_before_ack, fail_stop.clone())?.with_state_log(state_log);
+        let replica = Replica::open(&node.disk, variant.sync_before_ack, fail_stop.clone())?
+            .with_state_log(state_log, variant.version_source);
         node.board.check_recovered(&node.id, replica::LINK_VERSION_LABEL, |code| {
             replica.version_time(code).map(|time| (time, 0))
         });

@@ -8,7 +8,7 @@ use std::sync::{Arc, Mutex, MutexGuard};
 
 use serde::{Deserialize, Serialize};
 
-use super::version::Versioned;
+use super::version::{VersionSource, Versioned};
 use super::{Reply, Request};
 use crate::node::disk::{Disk, DiskError};
 use crate::node::fail_stop::FailStop;
@@ -34,6 +34,8 @@ pub(super) struct Replica {
     sync_before_ack: bool,
     fail_stop: FailStop,
     state_log: StateLog,
+    /// Tells reports how to show a version.
+    version_source: VersionSource,
 }
 
 type LinkMap = BTreeMap<String, Versioned>;
@@ -48,17 +50,24 @@ impl Replica {
             insert_if_newer(&mut links, record);
         }
         let state_log = StateLog::default();
-        let replica = Replica { journal, links: Arc::new(Mutex::new(links)), sync_before_ack, fail_stop, state_log };
+        let replica = Replica {
+            journal,
+            links: Arc::new(Mutex::new(links)),
+            sync_before_ack,
+            fail_stop,
+            state_log,
+            version_source: VersionSource::Counter,
+        };
         replica.journal.rewrite(&replica.records())?;
         Ok(replica)
     }
 
     /// Returns this replica, configured to publish its contents to `state_log`.
-    pub(super) fn with_state_log(self, state_log: StateLog) -> Replica {
+    pub(super) fn with_state_log(self, state_log: StateLog, version_source: VersionSource) -> Replica {
         for (code, value) in self.lock_links().iter() {
-            state_log.record_versioned_value(code, value.to_string(), Some(value.version.time));
+            state_log.report_value(code, Some(value.describe(version_source)));
         }
-        Replica { state_log, ..self }
+        Replica { state_log, version_source, ..self }
     }
 
     /// Handles a request from a peer or from this node.
@@ -100,12 +109,11 @@ impl Replica {
         }
         let mut links = self.lock_links();
         for record in records {
-            self.state_log.record_versioned_value(
-                &record.code,
-                record.held.to_string(),
-                Some(record.held.version.time),
-            );
-            insert_if_newer(&mut links, record);
+            // A higher version may have arrived during the sync.
+            if is_newer(&links, &record) {
+                self.state_log.report_value(&record.code, Some(record.held.describe(self.version_source)));
+                links.insert(record.code, record.held);
+            }
         }
         Ok(())
     }

@@ -1,11 +1,12 @@
 //! Versions, which put all writes to a link in a strict total order.
 
-use std::fmt;
 use std::sync::Arc;
 use std::sync::atomic::{AtomicU64, Ordering};
+use std::time::Duration;
 
 use serde::{Deserialize, Serialize};
 
+use crate::annotations::storage::{self, StoredValue};
 use crate::node::Node;
 use crate::node::clock::Clock;
 use crate::node::journal::JournalError;
@@ -31,10 +32,19 @@ pub(super) struct Versioned {
     pub(super) url: String,
 }
 
-/// Formats the value for run reports, as in `https://a (version 7 of n2)`.
-impl fmt::Display for Versioned {
-    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        write!(f, "{} (version {} of {})", self.url, self.version.time, self.version.writer)
+impl Versioned {
+    /// Describes the value for run reports.
+    pub(super) fn describe(&self, source: VersionSource) -> StoredValue {
+        let Version { time, writer, .. } = &self.version;
+        let mut value = StoredValue::new(&self.url);
+        value.version = Some(match source {
+            VersionSource::Counter => storage::Version::Counter(*time, Some(writer.clone())),
+            VersionSource::CounterOnly => storage::Version::Counter(*time, None),
+            VersionSource::WallClock | VersionSource::WallClockWithoutRead => {
+                storage::Version::Timestamp(Duration::from_nanos(*time))
+            }
+        });
+        value
     }
 }
 

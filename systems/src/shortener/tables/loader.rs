@@ -138,7 +138,8 @@ impl Replica {
         {
             let compaction_result = {
                 let mut state = self.state();
-                state.tables = *tables;
+                let old_tables = std::mem::replace(&mut state.tables, *tables);
+                state.tables.publish(old_tables.codes(), &self.state_log());
                 state.tables.publish_all(&self.state_log());
                 state.active_replicas = source_active_replicas;
                 state.active_replicas.insert(self.node_id.clone(), self.incarnation);

@@ -5,6 +5,7 @@ use std::collections::BTreeMap;
 use serde::{Deserialize, Serialize};
 
 use super::message::Tid;
+use crate::annotations::storage::StoredValue;
 use crate::node::monitor::states::StateLog;
 use crate::shortener::describe_link;
 
@@ -89,13 +90,18 @@ impl Tables {
         for code in codes {
             let Link { url, history, .. } = self.link(code);
             let description = url.map(|url| describe_link(&url, self.redirect_count(code)));
-            state_log.record_value(code, description.or_else(|| (!history.is_empty()).then(|| format!("{history:?}"))));
+            let describe_history = || (!history.is_empty()).then(|| StoredValue::new(format!("{history:?}")));
+            state_log.report_value(code, description.or_else(describe_history));
         }
     }
 
     /// Publishes the state of all links to `state_log`.
     pub(super) fn publish_all(&self, state_log: &StateLog) {
-        self.publish(self.links.keys(), state_log);
+        self.publish(self.codes(), state_log);
+    }
+
+    pub(super) fn codes(&self) -> impl Iterator<Item = &String> {
+        self.links.keys()
     }
 
     /// Returns the clock value of the latest commit from an incarnation, which is named by [`Tid::session_name`].

@@ -4,6 +4,7 @@
 //! crash preserves the page cache, and a power loss does not.
 
 mod simulated;
+mod write_log;
 
 use std::sync::Arc;
 

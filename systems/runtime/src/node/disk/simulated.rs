@@ -7,7 +7,9 @@ use std::time::Duration;
 use futures::FutureExt;
 use futures::future::BoxFuture;
 
+use super::write_log::{PendingWrite, WriteLog};
 use super::{Disk, DiskError, StorageBackend};
+use crate::annotations::storage::DiskWrite;
 
 /// The faults that are active on a disk. Any combination is allowed.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
@@ -42,12 +44,21 @@ struct DiskState {
     active_syncs: u32,
     /// The number of operations that a fault has affected.
     faulted_op_count: u64,
+    write_log: WriteLog,
 }
 
 #[derive(Debug, Default)]
 struct File {
     bytes: Vec<u8>,
     synced_bytes: usize,
+    pending_writes: Vec<PendingWrite>,
+}
+
+impl File {
+    fn truncate(&mut self, length_bytes: usize) {
+        self.bytes.truncate(length_bytes);
+        self.pending_writes.retain(|write| write.end_offset <= length_bytes);
+    }
 }
 
 impl SimulatedDisk {
@@ -72,7 +83,7 @@ impl SimulatedDisk {
             let unsynced_bytes = file.bytes.len() - file.synced_bytes;
             let surviving_bytes = file.synced_bytes + unsynced_bytes * torn_permille / 1000;
             lost_bytes += file.bytes.len() - surviving_bytes;
-            file.bytes.truncate(surviving_bytes);
+            file.truncate(surviving_bytes);
             file.synced_bytes = surviving_bytes;
         }
         lost_bytes
@@ -103,6 +114,11 @@ impl SimulatedDisk {
     #[doc(hidden)]
     pub fn files(&self) -> Vec<(String, Vec<u8>)> {
         self.lock_state().files.iter().map(|(name, file)| (name.clone(), file.bytes.clone())).collect()
+    }
+
+    /// Removes and returns the record of all writes. Returns `None` if there were too many to record.
+    pub fn take_writes(&self) -> Option<Vec<DiskWrite>> {
+        self.lock_state().write_log.take()
     }
 
     /// Returns `true` if a sync is in progress.
@@ -163,6 +179,8 @@ impl DiskState {
             // The file may have been truncated or replaced during the sync. Both operations make the file durable
             // themselves.
             file.synced_bytes = file.synced_bytes.max(appended_bytes.min(file.bytes.len()));
+            let synced_count = file.pending_writes.partition_point(|write| write.end_offset <= file.synced_bytes);
+            self.write_log.mark_synced(file.pending_writes.drain(..synced_count));
         }
         Ok(())
     }
@@ -186,12 +204,14 @@ impl Drop for SyncGuard<'_> {
 
 impl StorageBackend for SimulatedDisk {
     fn append(&self, name: &str, bytes: &[u8]) -> Result<(), DiskError> {
-        let mut state = self.lock_state();
+        let state = &mut *self.lock_state();
         if state.fault.full {
             state.faulted_op_count += 1;
             return Err(DiskError::Full);
         }
-        state.files.entry(name.to_owned()).or_default().bytes.extend_from_slice(bytes);
+        let file = state.files.entry(name.to_owned()).or_default();
+        file.bytes.extend_from_slice(bytes);
+        file.pending_writes.extend(state.write_log.record(bytes, file.bytes.len()));
         Ok(())
     }
 
@@ -215,7 +235,7 @@ impl StorageBackend for SimulatedDisk {
     fn truncate(&self, name: &str, length_bytes: usize) -> Result<(), DiskError> {
         let mut state = self.lock_state();
         let Some(file) = state.files.get_mut(name) else { return Ok(()) };
-        file.bytes.truncate(length_bytes);
+        file.truncate(length_bytes);
         file.synced_bytes = file.synced_bytes.min(length_bytes);
         state.end_sync(name, length_bytes)
     }
@@ -230,7 +250,10 @@ impl StorageBackend for SimulatedDisk {
         if sync_fails {
             return Err(DiskError::SyncFailed);
         }
-        state.files.insert(name.to_owned(), File { bytes: bytes.to_vec(), synced_bytes: bytes.len() });
+        let file = File { bytes: bytes.to_vec(), synced_bytes: bytes.len(), pending_writes: Vec::new() };
+        state.files.insert(name.to_owned(), file);
+        let write = state.write_log.record(bytes, bytes.len());
+        state.write_log.mark_synced(write);
         Ok(())
     }
 }

@@ -5,6 +5,7 @@ use std::sync::Arc;
 use std::time::Duration;
 
 use super::InvariantMonitor;
+use crate::annotations::storage::{LogEntry, QuorumRead, StoredValue};
 use crate::annotations::{
     Annotations, PlacementChange, PlacementEvent, ProtocolEvent, ProtocolStep, QuorumSizes, Role,
 };
@@ -129,6 +130,32 @@ impl StateLog {
             state.annotations.versions.insert(state.published_changes.len(), version);
         }
         self.record_value(key, Some(value));
+    }
+
+    /// Reports a stored value both as text and as an annotation, or `None` if the key was removed.
+    pub fn report_value(&self, key: &str, value: Option<StoredValue>) {
+        let text = value.as_ref().map(StoredValue::to_string);
+        if let Some(value) = value {
+            let state = &mut *self.monitor.lock_state();
+            let index = state.published_changes.len();
+            state.annotations.versions.extend(value.version.as_ref().map(|version| (index, version.number())));
+            state.annotations.storage.values.insert(index, value);
+        }
+        self.record_value(key, text);
+    }
+
+    /// Reports a new entry of the replicated log. `write` is the key and the value that the entry writes.
+    pub fn report_log_entry(&self, index: u64, term: u64, write: Option<(&str, &str)>) {
+        let write = write.map(|(key, value)| (key.to_owned(), value.to_owned()));
+        let entry = LogEntry { at: message_log::now(), node: self.node.clone(), index, term, write };
+        self.monitor.lock_state().annotations.storage.log_entries.push(entry);
+    }
+
+    /// Reports the replicas whose replies have just completed a read that began at `start`.
+    pub fn report_quorum_read(&self, start: Duration, key: &str, replicas: Vec<Arc<str>>) {
+        let read =
+            QuorumRead { start, end: message_log::now(), node: self.node.clone(), key: key.to_owned(), replicas };
+        self.monitor.lock_state().annotations.storage.quorum_reads.push(read);
     }
 
     /// See [`InvariantMonitor::report_role`].

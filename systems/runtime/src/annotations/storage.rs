@@ -1,0 +1,145 @@
+//! What the nodes of a run stored: values with their versions, log entries and disk writes. Reports explain an anomaly
+//! from this data.
+
+use std::collections::BTreeMap;
+use std::fmt;
+use std::sync::Arc;
+use std::time::Duration;
+
+use crate::node::clock::START_TIME;
+
+/// The storage events of all hosts.
+#[derive(Clone, Debug, Default, PartialEq, Eq)]
+#[non_exhaustive]
+pub struct StorageLog {
+    /// The parts of stored values, keyed by the index of the node state that reports the value.
+    pub values: BTreeMap<usize, StoredValue>,
+    /// The entries that nodes appended to a replicated log, in order.
+    pub log_entries: Vec<LogEntry>,
+    /// The reads that consulted a quorum, in order.
+    pub quorum_reads: Vec<QuorumRead>,
+    /// The writes to the disk of each host, in order.
+    pub disk_writes: BTreeMap<String, Vec<DiskWrite>>,
+}
+
+/// A value as a replica stores it.
+#[derive(Clone, Debug, Default, PartialEq, Eq)]
+#[non_exhaustive]
+pub struct StoredValue {
+    /// The value that a read returns.
+    pub text: String,
+    /// The concurrent values that the replica also keeps.
+    pub siblings: Vec<String>,
+    /// The version by which the replica resolves conflicts.
+    pub version: Option<Version>,
+    /// How often the link was followed.
+    pub visits: u64,
+    /// Whether the value is a cached copy of another host's value.
+    pub is_cached: bool,
+}
+
+impl StoredValue {
+    /// Creates a value without a version.
+    pub fn new(text: impl Into<String>) -> StoredValue {
+        StoredValue { text: text.into(), ..StoredValue::default() }
+    }
+}
+
+/// Formats the value with all its parts, as in `https://a (v7 by n2)`.
+impl fmt::Display for StoredValue {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        if self.is_cached {
+            f.write_str("a copy of ")?;
+        }
+        f.write_str(&self.text)?;
+        if let Some(version) = &self.version {
+            write!(f, " ({version})")?;
+        }
+        if !self.siblings.is_empty() {
+            write!(f, ", with siblings {}", self.siblings.join(", "))?;
+        }
+        if self.visits > 0 {
+            write!(f, ", followed {} times", self.visits)?;
+        }
+        Ok(())
+    }
+}
+
+/// The version of a stored value. The higher version wins a conflict.
+#[derive(Clone, Debug, PartialEq, Eq, PartialOrd, Ord)]
+#[non_exhaustive]
+pub enum Version {
+    /// A counter, and the writer whose name breaks ties.
+    Counter(u64, Option<Arc<str>>),
+    /// The time on the writer's wall clock.
+    Timestamp(Duration),
+}
+
+impl Version {
+    /// Returns the counter, or the timestamp in nanoseconds.
+    pub(crate) fn number(&self) -> u64 {
+        match self {
+            Version::Counter(number, _) => *number,
+            Version::Timestamp(time) => u64::try_from(time.as_nanos()).unwrap_or(u64::MAX),
+        }
+    }
+}
+
+/// Formats the version as `v7 by n2` or `timestamp 1.250 s`. A correct clock shows 0 s at the start of the run.
+impl fmt::Display for Version {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        match self {
+            Version::Counter(number, None) => write!(f, "v{number}"),
+            Version::Counter(number, Some(writer)) => write!(f, "v{number} by {writer}"),
+            Version::Timestamp(time) => {
+                let sign = if *time < START_TIME { "−" } else { "" };
+                let offset = time.abs_diff(START_TIME);
+                write!(f, "timestamp {sign}{}.{:03} s", offset.as_secs(), offset.subsec_millis())
+            }
+        }
+    }
+}
+
+/// An entry that a node put into its replicated log. It replaces the entries at the same and at higher indexes.
+#[derive(Clone, Debug, PartialEq, Eq)]
+#[non_exhaustive]
+pub struct LogEntry {
+    /// The time at which the node appended the entry, or loaded it after a restart.
+    pub at: Duration,
+    /// The node whose log has the entry.
+    pub node: Arc<str>,
+    /// The position in the log, starting at 1.
+    pub index: u64,
+    /// The term of the leader that created the entry.
+    pub term: u64,
+    /// The key and the value, if the entry writes a value.
+    pub write: Option<(String, String)>,
+}
+
+/// A read of a key that has received the replies of a quorum.
+#[derive(Clone, Debug, PartialEq, Eq)]
+#[non_exhaustive]
+pub struct QuorumRead {
+    /// The time at which the coordinator sent its requests.
+    pub start: Duration,
+    /// The time at which the quorum was complete.
+    pub end: Duration,
+    /// The coordinator.
+    pub node: Arc<str>,
+    /// The key.
+    pub key: String,
+    /// The replicas whose replies counted.
+    pub replicas: Vec<Arc<str>>,
+}
+
+/// Bytes that a process wrote to a file.
+#[derive(Clone, Debug, PartialEq, Eq)]
+#[non_exhaustive]
+pub struct DiskWrite {
+    /// The time of the write.
+    pub at: Duration,
+    /// The bytes.
+    pub bytes: Box<[u8]>,
+    /// The time at which the bytes became durable, or `None` if they never did.
+    pub synced_at: Option<Duration>,
+}
