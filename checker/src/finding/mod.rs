@@ -40,6 +40,11 @@ use crate::Evidence;
 /// A kind of anomaly, with the operations and values that prove it. Operations are identified by their invocation
 /// index.
 pub(crate) trait Anomaly: Debug + Send + Sync {
+    /// Returns whether this description is used only because no specific anomaly matched.
+    fn is_fallback(&self) -> bool {
+        false
+    }
+
     /// Returns the headline of the finding.
     fn title(&self, context: &Context<'_>) -> Title;
 
@@ -116,6 +121,12 @@ impl Finding {
     /// failed write whose value was read.
     pub fn supporting_operations(&self) -> Vec<u64> {
         self.anomaly.supporting_operations()
+    }
+
+    /// Returns whether the finding only says that no order of the operations is valid.
+    #[doc(hidden)]
+    pub fn is_fallback(&self) -> bool {
+        self.anomaly.is_fallback()
     }
 
     /// Returns the headline of the finding.

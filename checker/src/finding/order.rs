@@ -59,6 +59,10 @@ impl NoValidOrder {
 }
 
 impl Anomaly for NoValidOrder {
+    fn is_fallback(&self) -> bool {
+        true
+    }
+
     fn title(&self, _: &Context<'_>) -> Title {
         Title::new("Not linearizable", "returned results that no order of the operations explains")
     }

@@ -6,6 +6,7 @@
 use netsplit_checker::finding::{Context, Finding};
 use netsplit_checker::{Evidence, Operation};
 
+use super::account::operations::{MissedWrite, seen_value};
 use super::checks::FailedCheck;
 use super::context::ReportContext;
 use super::formatting;
@@ -130,13 +131,16 @@ pub(super) fn title(context: &ReportContext<'_>, evidence: &Evidence) -> String 
     if is_stale_at_every_node(context, evidence) {
         return format!("Lost write: no node of {system_name} returns the latest write");
     }
+    if unnamed_stale_read(context, evidence).is_some() {
+        return format!("Stale read: {system_name} missed an acknowledged write");
+    }
     if let Some(finding) = typed_finding(context, evidence) {
         let title = finding.title(&finding_context(context));
         let predicate = if found_no_value_after_a_read(context, evidence) && title.name == "Stale read" {
             "found no value after an earlier read had returned a value"
         } else if title.name == "Double claim" && has_unknown_outcome(context, evidence) {
             "let two claims of one name take effect, although it did not acknowledge both"
-        } else if evidence.anomaly == "lost" && super::value_trace::is_value_held_elsewhere(context, evidence) {
+        } else if evidence.anomaly == "lost" && super::survivors::is_value_held_elsewhere(context, evidence) {
             "did not return a write that a node still has"
         } else {
             title.predicate.as_str()
@@ -155,6 +159,15 @@ pub(super) fn title(context: &ReportContext<'_>, evidence: &Evidence) -> String 
         }
         None => format!("{}: {system_name} failed a check", formatting::capitalize(&anomaly.replace('-', " "))),
     }
+}
+
+/// Recognizes a stale read that the checker could only call not linearizable. The operation returned a value from before
+/// an acknowledged write, and nothing else can have restored that value.
+fn unnamed_stale_read<'r>(context: &ReportContext<'r>, evidence: &Evidence) -> Option<MissedWrite<'r>> {
+    if !typed_finding(context, evidence).is_some_and(Finding::is_fallback) {
+        return None;
+    }
+    MissedWrite::find(context, evidence).filter(|missed| missed.is_stale_read(context))
 }
 
 fn has_unknown_outcome(context: &ReportContext<'_>, evidence: &Evidence) -> bool {
@@ -194,6 +207,19 @@ pub(super) fn found_no_value_after_a_read(context: &ReportContext<'_>, evidence:
 pub(super) fn description(context: &ReportContext<'_>, evidence: &Evidence) -> String {
     if let Some(check) = FailedCheck::from_evidence(context, evidence) {
         return check.observed_line(context);
+    }
+    if let Some(MissedWrite { write, observer, .. }) = unnamed_stale_read(context, evidence) {
+        let [write_text, observer_text] =
+            [write, observer].map(|operation| formatting::truncate(&formatting::format_request(&operation)));
+        let seen = seen_value(&observer).filter(|seen| !seen.is_nil());
+        let seen_text = seen.map_or("no value".to_owned(), |seen| {
+            format!("the older value {}", formatting::truncate(&seen.to_string()))
+        });
+        return format!(
+            "#{} ({write_text}) was acknowledged. #{} ({observer_text}) started later but found {seen_text}",
+            write.index(),
+            observer.index()
+        );
     }
     if let Some(finding) = typed_finding(context, evidence) {
         let description = finding.describe(&finding_context(context));

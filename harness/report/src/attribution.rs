@@ -13,6 +13,8 @@ use netsplit_checker::{Evidence, History, Value, Verdict};
 use netsplit_runtime::catalog::DeliberateBug;
 use netsplit_runtime::system::System;
 
+use super::account::scene::find_violation;
+use super::classification::AnomalyClass;
 use super::context::ReportContext;
 use super::{formatting, protocol_trace, step_conditions, unclaimed_faults};
 use crate::judge::{CheckerResult, Overall, check_run};
@@ -47,28 +49,29 @@ impl Attribution {
     /// Returns the sentences for the `Cause` line.
     pub(super) fn describe(&self, context: &ReportContext<'_>) -> String {
         match self {
-            Attribution::Confirmed(system, bug) if system.name == context.case.system.name => {
-                format!("This variant has a deliberate bug: {}.", bug.description)
+            Attribution::Confirmed(system, bug) => {
+                let is_inherited = system.name != context.case.system.name;
+                let origin = if is_inherited { format!(", as in {}", system.name) } else { String::new() };
+                match AnomalyClass::of_variant(system.name) {
+                    AnomalyClass::Bug => format!("This variant has a deliberate bug{origin}: {}.", bug.description),
+                    class => format!("This is {}{origin}: {}.", class.description(), bug.description),
+                }
             }
-            Attribution::Confirmed(system, bug) => format!(
-                "The same violation occurs on {}, and both variants share a deliberate bug: {}.",
-                system.name, bug.description
-            ),
             Attribution::NoFailover => {
-                "The primary did not change before the violation, so this variant's bug was not involved.".to_owned()
+                "The primary did not change before the violation, so this variant's flaw was not involved.".to_owned()
             }
             Attribution::ControlFails(control) => format!(
-                "This variant's bug is not confirmed as the cause, because the same plan also fails on {}, which does \
-                 not have the bug.",
+                "This variant's flaw is not confirmed as the cause, because the same plan also fails on {}, which does \
+                 not have the flaw.",
                 control.name
             ),
             Attribution::NeedsFaults(families) => format!(
-                "This variant's bug is not confirmed as the cause. The violation disappears without the {} faults, \
+                "This variant's flaw is not confirmed as the cause. The violation disappears without the {} faults, \
                  which can cause a violation on their own.",
                 formatting::format_list(families)
             ),
             Attribution::Untested => {
-                "This variant's bug is not confirmed as the cause, because a control run gave no result.".to_owned()
+                "This variant's flaw is not confirmed as the cause, because a control run gave no result.".to_owned()
             }
         }
     }
@@ -144,6 +147,8 @@ fn rerun(context: &ReportContext<'_>, evidence: &Evidence, case: &Case) -> Optio
     match results.overall {
         // Another checker may have lost its operations to shrinking.
         Overall::Unknown if results.verdicts.iter().any(is_accepted) => Some(Rerun::Passes),
+        // The nodes' invariants are checked throughout the run, so they need no operations.
+        Overall::Unknown if find_violation(context, evidence).is_some() => Some(Rerun::Passes),
         Overall::Invalid => Some(Rerun::FailsOtherwise),
         Overall::Valid | Overall::Vacuous => Some(Rerun::Passes),
         // A run that never acknowledged the write cannot lose it, even if the checker has no read to decide with.

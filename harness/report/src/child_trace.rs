@@ -6,6 +6,7 @@ use netsplit_runtime::annotations::{PlacementChange, PlacementEvent};
 
 use super::context::ReportContext;
 use super::formatting;
+use super::protocol_trace::TimedSentence;
 
 /// The maximum number of events to describe.
 const MAX_EVENTS: usize = 4;
@@ -13,9 +14,9 @@ const MAX_EVENTS: usize = 4;
 /// Fault families under which a node stops only if the nemesis stops it.
 const PREDICTABLE_FAMILIES: &[&str] = &["partition", "one-way", "flapping", "slow", "pause", "crash", "power-loss"];
 
-/// Describes where the child process of the counterexample ran. Returns `None` for other workloads.
-pub(super) fn describe_placement(context: &ReportContext<'_>) -> Option<String> {
-    let (_, evidence) = context.counterexample().filter(|_| context.case.workload.name == "children")?;
+/// Describes where the child process of the counterexample ran. Other workloads have no such process.
+pub(super) fn describe_placement(context: &ReportContext<'_>) -> Vec<TimedSentence> {
+    let Some((_, evidence)) = context.counterexample() else { return Vec::new() };
     let child = evidence.key.trim_matches('"');
     let culprit = evidence.culprit.and_then(|index| context.operation(index));
     let end = culprit.map_or(context.end, |culprit| context.end_time(culprit));
@@ -37,7 +38,7 @@ fn describe_events(
     child: &str,
     write_time: Option<Duration>,
     stayed_up: impl Fn(&str, Duration, Duration) -> bool,
-) -> Option<String> {
+) -> Vec<TimedSentence> {
     let describe = |(position, event): (usize, &PlacementEvent)| {
         let node = &event.node;
         let is_running = |peer: &str| {
@@ -67,11 +68,7 @@ fn describe_events(
         Some(write_time) => sentences.partition_point(|(at, _)| *at <= write_time).saturating_sub(2),
         None => sentences.len().saturating_sub(MAX_EVENTS),
     };
-    let mut shown: Vec<String> = sentences.iter().skip(first).take(MAX_EVENTS).map(|(_, text)| text.clone()).collect();
-    if sentences.len() > first + MAX_EVENTS {
-        shown.push("The log shows later starts or handoffs.".to_owned());
-    }
-    (!shown.is_empty()).then(|| shown.join(" "))
+    sentences.into_iter().skip(first).take(MAX_EVENTS).collect()
 }
 
 #[cfg(test)]
@@ -92,7 +89,8 @@ mod tests {
             child: "c2".into(),
             change,
         });
-        describe_events(&events, "c2", Some(Duration::from_millis(2585)), |_, _, _| stayed_up).unwrap()
+        let sentences = describe_events(&events, "c2", Some(Duration::from_millis(2585)), |_, _, _| stayed_up);
+        sentences.into_iter().map(|(_, sentence)| sentence).collect::<Vec<_>>().join(" ")
     }
 
     #[test]

@@ -9,6 +9,7 @@ use netsplit_checker::finding::Finding;
 use netsplit_checker::{Evidence, Operation, Outcome};
 use netsplit_runtime::node::monitor::states::{NodeState, StateChange};
 
+use super::account::Account;
 use super::attribution::Attribution;
 use super::fault_text::{self, FaultText};
 use super::fixes::FixResult;
@@ -99,6 +100,12 @@ impl<'a> ReportContext<'a> {
     /// Returns the typed findings of the checkers that found a violation. The first call runs these checkers again.
     pub(super) fn findings(&self) -> &[Finding] {
         self.findings.get_or_init(|| crate::judge::collect_findings(self.case, self.recording, self.results))
+    }
+
+    /// Returns the recorded facts that led to the counterexample, if the nodes reported their state.
+    #[doc(hidden)]
+    pub fn account(&self) -> Option<Account<'a>> {
+        Account::new(self)
     }
 
     /// Returns the role of the system's deliberate bug in the violation. The first call runs experiments.

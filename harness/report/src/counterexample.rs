@@ -6,6 +6,7 @@ use std::collections::BTreeSet;
 use netsplit_checker::finding::Finding;
 use netsplit_checker::{Evidence, Operation};
 
+use super::account::figure::CAPTION;
 use super::context::ReportContext;
 use super::document::{Block, LinkScope, Section};
 use super::table::captioned::{AttributedRow, CaptionedTable};
@@ -49,6 +50,14 @@ pub(super) fn sections(context: &ReportContext<'_>) -> Vec<Section> {
     let first_counterexample = Counterexample::new(context, 1, checker, evidence, FIRST_COUNTEREXAMPLE_LIMITS);
     let with_scope = |blocks| vec![Block::Scoped(first_counterexample.link_scope.clone(), blocks)];
     let mut counterexample_blocks = first_counterexample.overview_blocks();
+    if let Some(account) = context.account() {
+        // The replicas explain more than the clients do, so their figure takes the first place.
+        if let Some(timeline) = counterexample_blocks.iter().position(|block| matches!(block, Block::Figure(..))) {
+            let timeline = counterexample_blocks.remove(timeline);
+            counterexample_blocks.push(Block::OptionalFigure("Timeline of the clients", Box::new(timeline)));
+        }
+        counterexample_blocks.insert(0, Block::Figure(account.figure(context), CAPTION.to_owned()));
+    }
     counterexample_blocks
         .push(Block::Note(format!("The {checker} checker found this anomaly: {}.", anomaly_heading(evidence))));
     let [title, explanation_title] = section_titles(evidence);

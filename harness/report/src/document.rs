@@ -70,6 +70,8 @@ pub(super) enum Block {
     Table(CaptionedTable),
     /// A figure and its caption. Only the HTML report shows figures, so an adjacent table must contain the same data.
     Figure(Markup, String),
+    /// A figure that is collapsed under a title.
+    OptionalFigure(&'static str, Box<Block>),
     /// A shell command.
     Command(String),
     /// The text and URL of an external link.

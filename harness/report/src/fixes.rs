@@ -7,6 +7,7 @@ use netsplit_checker::Operation;
 use netsplit_runtime::catalog::DeliberateBug;
 use netsplit_runtime::system::description::FailureMode;
 
+use super::classification::AnomalyClass;
 use super::context::ReportContext;
 use super::document::Block;
 use super::formatting;
@@ -120,13 +121,13 @@ pub(super) fn fix_line(context: &ReportContext<'_>, failure: &FailureMode) -> St
     let fix = failure.remedy;
     let Some(variant) = fixed_variant(context, failure) else { return fix.to_owned() };
     let correct_variant = correct_implementation(context, variant);
+    let is_bug = super::mechanism::deliberate_bug(context)
+        .is_some_and(|bug| AnomalyClass::of_variant(bug.system) == AnomalyClass::Bug);
     if correct_variant != variant {
-        return format!("{fix} See {variant} for this fix, and {correct_variant} for a fully correct implementation.");
+        return format!("{fix} See {variant} for this fix, and {correct_variant} for the full guarantee.");
     }
-    let subject = match super::mechanism::deliberate_bug(context) {
-        Some(_) => format!("The correct implementation, {variant},"),
-        None => format!("The variant {variant}"),
-    };
+    let subject =
+        if is_bug { format!("The correct implementation, {variant},") } else { format!("The variant {variant}") };
     let inputs_phrase =
         if context.case.schedule.is_empty() { "the same operations" } else { "the same operations and faults" };
     let result_clause = match cached_fix_result(context, failure) {

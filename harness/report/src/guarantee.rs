@@ -3,6 +3,7 @@
 use netsplit_runtime::system::Level;
 
 use super::checks::FailedCheck;
+use super::classification::AnomalyClass;
 use super::context::ReportContext;
 use super::{formatting, model};
 use crate::config::ProgramCluster;
@@ -200,6 +201,20 @@ pub(super) fn expected_line(context: &ReportContext<'_>) -> String {
     let Guarantee { name, definition: meaning, .. } = Guarantee::for_run(context);
     let system = context.case.system;
     let families = context.fault_families();
+    let class = AnomalyClass::of_run(context);
+    let is_trade_off = match class {
+        Some(class) => class == AnomalyClass::TradeOff,
+        None => {
+            context.case.applicable_claim().weakened && AnomalyClass::of_variant(system.name) == AnomalyClass::TradeOff
+        }
+    };
+    if is_trade_off && context.case.settings().has_known_design {
+        return format!("{meaning} ({name}). This test asks for more than {} guarantees.", system.name);
+    }
+    if super::mechanism::deliberate_bug(context).is_some() {
+        return format!("{meaning} ({name}).");
+    }
+
     let Some(claim) = system.claim_under(&families) else {
         let unclaimed_faults = describe_fault_condition(&context.case.unclaimed_families());
         return format!("{meaning} ({name}). {} does not guarantee this {unclaimed_faults}.", system.name);

@@ -4,6 +4,7 @@ use std::time::Duration;
 
 use netsplit_checker::{Evidence, Verdict};
 
+use super::classification::AnomalyClass;
 use super::context::ReportContext;
 use super::{anomaly, formatting};
 use crate::judge::{CheckerResult, Overall};
@@ -44,17 +45,18 @@ pub(super) fn heading(context: &ReportContext<'_>) -> String {
     format!("{}: {outcome} {fault_condition}", context.case.system.name)
 }
 
-/// Returns the CSS class and the text of the verdict badge. A failure under faults that the system does not claim to
-/// tolerate is labeled as outside its guarantees.
+/// Returns the CSS class and the text of the verdict badge. It also says if an anomaly is not a bug.
 pub(super) fn badge(context: &ReportContext<'_>) -> (&'static str, String) {
     let overall = context.results.overall;
     if context.shows_allowed_anomaly {
         return ("beyond", "allowed by its guarantee".to_owned());
     }
-    if context.has_violation() && context.is_outside_guarantees() {
-        return ("beyond", format!("{}, outside its guarantees", overall.label()));
+    let is_stuck_outside = overall == Overall::Liveness && context.is_outside_guarantees();
+    match AnomalyClass::of_run(context).or(is_stuck_outside.then_some(AnomalyClass::OutsideClaim)) {
+        Some(AnomalyClass::OutsideClaim) => ("beyond", format!("{}, outside its guarantees", overall.label())),
+        Some(AnomalyClass::TradeOff) => ("beyond", format!("{}, a known trade-off", overall.label())),
+        Some(AnomalyClass::Bug) | None => (overall.as_str(), overall.label().to_owned()),
     }
-    (overall.as_str(), overall.label().to_owned())
 }
 
 /// Returns the `Observed` line, which summarizes the outcome of the run.

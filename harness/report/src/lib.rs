@@ -14,7 +14,8 @@
 //! | `node_states`, `program_cause` | Collect the nodes' states, and describe the cause for real programs. |
 //! | `checks` | Describes an application's rules and their violations. |
 //! | [`fault_analysis`] | Shows which faults the failure needs, based on additional runs. |
-//! | [`value_trace`] | Traces a missing value through the nodes. |
+//! | `replicas`, `account`, [`cause`] | Explain the anomaly from the states and messages of the nodes. |
+//! | [`attribution`], [`classification`] | Decide whether the anomaly is a bug or a trade-off. |
 //! | [`step_conditions`], [`unclaimed_faults`] | Select the failure mode that matches the run. |
 //! | [`axis`], [`timeline`], [`message_trace`], [`space_time`], [`log_marks`] | Draw operations and messages. |
 //! | [`rates`], [`latency`], [`availability`], [`clocks`], [`convergence_chart`] | Draw the remaining figures. |
@@ -30,12 +31,16 @@
 
 pub mod layout;
 
+#[doc(hidden)]
+pub mod account;
 mod anomaly;
 mod attribution;
 mod availability;
 mod axis;
+mod cause;
 mod checks;
 mod child_trace;
+mod classification;
 mod clocks;
 mod compat;
 pub mod context;
@@ -77,13 +82,13 @@ mod space_time;
 mod statistics;
 mod step_conditions;
 mod summary;
+mod survivors;
 pub mod table;
 mod terminal;
 mod timeline;
 mod transaction_trace;
 mod unclaimed_faults;
 mod unrecovered;
-mod value_trace;
 
 #[cfg(test)]
 #[path = "../../core/src/fuzz.rs"]
@@ -106,6 +111,8 @@ use crate::plan::case::Case;
 use crate::recording::Recording;
 use context::ReportContext;
 
+#[doc(hidden)]
+pub use classification::AnomalyClass;
 pub use formatting::format_count;
 #[doc(hidden)]
 pub use guarantee::CheckedGuarantee;
@@ -169,6 +176,14 @@ impl Report<'_> {
     #[doc(hidden)]
     pub fn summary(&self) -> Vec<(&'static str, String)> {
         summary::lines(&ReportContext::new(self))
+    }
+
+    /// Returns the `Cause` line. `is_allowed` says that the results come from a stricter checker than the system's own.
+    #[doc(hidden)]
+    pub fn cause(&self, is_allowed: bool) -> Option<String> {
+        let mut context = ReportContext::new(self);
+        context.shows_allowed_anomaly = is_allowed;
+        cause::cause_line(&context)
     }
 
     /// Returns the title, such as `Lost write: redis-failover dropped an acknowledged write`.

@@ -7,7 +7,7 @@ use std::time::Duration;
 use netsplit_checker::{Evidence, Operation, Value};
 
 use super::context::ReportContext;
-use super::{formatting, transaction_trace, value_trace};
+use super::{formatting, survivors, transaction_trace};
 
 /// The prefixes of the anomaly names of dependency cycles.
 const CYCLE_NAMES: [&str; 5] = ["G0", "G1c", "G-single", "G-nonadjacent", "G2-item"];
@@ -58,7 +58,7 @@ impl<'h> LostAppend<'h> {
     fn is_lost(&self, context: &ReportContext<'h>) -> bool {
         let reads = || context.operations.iter().filter_map(|reader| Some((reader, self.list_read_by(reader)?)));
         if reads().any(|(_, list)| list.contains(self.element))
-            || value_trace::is_stored_at_end(context, self.key, self.element)
+            || survivors::is_stored_at_end(context, self.key, self.element)
         {
             return false;
         }
@@ -75,12 +75,12 @@ impl<'h> LostAppend<'h> {
         let later_operations =
             context.operations.iter().filter(|other| other.invocation.time > context.end_time(writer));
         let mut later_appends = later_operations.flat_map(|other| micro_operations(&other.invocation.value, "append"));
-        later_appends.any(|(key, element)| key == self.key && value_trace::is_stored_at_end(context, key, element))
+        later_appends.any(|(key, element)| key == self.key && survivors::is_stored_at_end(context, key, element))
     }
 }
 
 /// Returns the key and the value of each step of `transaction` that has the given function.
-fn micro_operations<'v>(
+pub(super) fn micro_operations<'v>(
     transaction: &'v Value,
     function: &'static str,
 ) -> impl Iterator<Item = (&'v Value, &'v Value)> {

@@ -76,7 +76,7 @@ impl MarkdownWriter {
             }
             Block::Table(table) => self.write_table(table),
             // An adjacent table contains the figure's data.
-            Block::Figure(..) => {}
+            Block::Figure(..) | Block::OptionalFigure(..) => {}
             Block::Command(command) => {
                 let command = untrusted::escape_for_terminal(command);
                 let indented_lines: Vec<String> = command.lines().map(|line| format!("    {line}")).collect();

@@ -121,7 +121,7 @@ fn design_section(context: &ReportContext<'_>, mut blocks: Vec<Block>) -> Sectio
     let guarantee_held = context.results.overall == Overall::Valid && !is_buggy;
     let title = if guarantee_held { "Why the guarantee held" } else { "How the system works" };
     if is_buggy {
-        blocks.push(Block::Text("This variant has a deliberate bug, but this seed did not trigger it.".to_owned()));
+        blocks.push(Block::Text("This variant can violate the guarantee, but it did not with this seed.".to_owned()));
     }
     blocks.push(Block::Text(format!("Trade-off: this design gives up {}.", context.case.system.gives_up)));
     Section::new("mechanism", title, blocks)

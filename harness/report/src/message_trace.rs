@@ -81,6 +81,23 @@ impl TracedMessage<'_> {
         has_match.then(|| self.text())
     }
 
+    /// Returns whether the recorded part of the payload has `word`.
+    pub(crate) fn mentions(&self, word: &str) -> bool {
+        crate::replicas::contains_word(self.content, word)
+    }
+
+    /// Returns whether the message consists of the same frame twice, or repeats `earlier` on the same connection. Frames
+    /// between nodes have request IDs, so only the network repeats them.
+    pub(crate) fn is_duplicate(&self, earlier: &[&TracedMessage<'_>]) -> bool {
+        let second_half = self.content.get(self.size_bytes as usize / 2..).unwrap_or_default();
+        let is_same = |other: &&TracedMessage<'_>| {
+            (other.from, other.to, other.connection, other.content)
+                == (self.from, self.to, self.connection, self.content)
+        };
+        !self.is_redis_command()
+            && ((!second_half.is_empty() && self.content.starts_with(second_half)) || earlier.iter().any(is_same))
+    }
+
     /// Returns whether the message starts with a Redis command.
     pub(crate) fn is_redis_command(&self) -> bool {
         self.content.starts_with(b"*")
@@ -268,6 +285,14 @@ fn is_blocked_by_fault(
         let hosts = target_hosts(context, step);
         let is_down = step.fault.stops_processes() && hosts.iter().any(|host| host == sender || host == receiver);
         is_down || step.fault.blocks(&hosts, sender, receiver)
+    })
+}
+
+/// Returns whether a fault blocks the link from `sender` to `receiver` at a time.
+pub(crate) fn is_partitioned(context: &ReportContext<'_>, sender: &str, receiver: &str, at: Duration) -> bool {
+    context.case.schedule.iter().any(|step| {
+        (Duration::from_millis(step.at_ms)..Duration::from_millis(step.ends_ms())).contains(&at)
+            && step.fault.blocks(&target_hosts(context, step), sender, receiver)
     })
 }
 

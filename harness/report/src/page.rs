@@ -80,6 +80,7 @@ fn block_html(block: &Block, scope: &LinkScope) -> Markup {
                 div.scroll tabindex="0" role="group" aria-label="Scrollable figure" { (markup) }
                 figcaption { (caption) }
             },
+            Block::OptionalFigure(title, figure) => details { summary { (title) } (block_html(figure, scope)) },
             Block::Link(label, url) => p { a href=(url) rel="noreferrer" { (label) } },
             Block::Command(command) => pre.command { code { (command) } },
             Block::Terms(terms) => dl { @for (term, meaning) in terms { dt { (term) } dd { (meaning) } } },

@@ -6,8 +6,10 @@ use std::time::Duration;
 use netsplit_checker::Operation;
 use netsplit_checker::finding::Finding;
 use netsplit_runtime::annotations::{ProtocolEvent, ProtocolStep};
+use netsplit_runtime::node::monitor::Invariant;
 use netsplit_runtime::node::monitor::states::StateChange;
 
+use super::account::scene::find_violation;
 use super::context::ReportContext;
 use super::formatting::{format_count, format_list, format_timestamp};
 use super::{anomaly, transaction_trace};
@@ -19,17 +21,25 @@ const MAX_SENTENCES: usize = 2;
 pub(super) struct Scope<'s, 'a> {
     pub(super) operations: Vec<&'s Operation<'a>>,
     pub(super) end: Duration,
+    /// The item on which nodes contradicted each other, such as the ID of a transaction.
+    pub(super) item: Option<&'a str>,
 }
 
 impl<'s, 'a> Scope<'s, 'a> {
-    /// Returns `None` if the run has no counterexample that consists of operations.
+    /// Returns `None` if the run has no counterexample that consists of operations or names an item.
     fn new(context: &'s ReportContext<'a>) -> Option<Scope<'s, 'a>> {
         let (_, evidence) = context.counterexample()?;
+        if let Some(violation) = find_violation(context, evidence)
+            && let Invariant::Agreed(_, item) | Invariant::Kept(_, _, item) = &violation.invariant
+        {
+            return Some(Scope { operations: Vec::new(), end: violation.second.at, item: Some(item) });
+        }
+
         let mut indexes: BTreeSet<u64> = evidence.operations.iter().copied().chain(evidence.culprit).collect();
         indexes.extend(anomaly::typed_finding(context, evidence).into_iter().flat_map(Finding::supporting_operations));
         let operations: Vec<_> = indexes.into_iter().filter_map(|index| context.operation(index)).collect();
         let end = operations.iter().map(|operation| context.end_time(operation)).max()?;
-        Some(Scope { operations, end })
+        Some(Scope { operations, end, item: None })
     }
 }
 
@@ -139,24 +149,4 @@ fn describe_dropped_hints(
         let replicas = format_list(&drop_times.into_keys().collect::<Vec<_>>());
         Some((at, format!("By {time}, {node} had dropped writes that it held for {replicas} after a failed delivery.")))
     })
-}
-
-/// Names the most recent leaders before the end of the counterexample. Returns `None` if the leader never changed.
-pub(super) fn describe_leaders(context: &ReportContext<'_>) -> Option<String> {
-    let end = Scope::new(context)?.end;
-    let mut roles: BTreeMap<&str, &str> = BTreeMap::new();
-    let mut elections: Vec<(&str, String)> = Vec::new();
-    for state in context.states().iter().filter(|state| state.at <= end) {
-        if let StateChange::Role(text) = &state.says
-            && roles.insert(&state.node, text) != Some(text)
-            && let Some(role) = context.recording.typed_role(text).filter(|role| role.is_leader)
-        {
-            let term = role.term.map(|(label, number)| format!(" ({label} {number})")).unwrap_or_default();
-            let sentence = format!("At {}, {} became {}{term}.", format_timestamp(state.at), state.node, role.name);
-            elections.pop_if(|(node, _)| **node == *state.node);
-            elections.push((&state.node, sentence));
-        }
-    }
-    let sentences = keep_most_recent(elections.into_iter().map(|(_, sentence)| sentence).collect());
-    (sentences.len() > 1).then(|| sentences.join(" "))
 }

@@ -7,7 +7,8 @@ use std::time::Duration;
 
 use netsplit_runtime::annotations::Role;
 use netsplit_runtime::annotations::storage::{DiskWrite, LogEntry, StoredValue};
-use netsplit_runtime::node::monitor::states::StateChange;
+use netsplit_runtime::net::message_log::MessageEvent;
+use netsplit_runtime::node::monitor::states::{NodeState, StateChange};
 
 use super::context::ReportContext;
 use super::message_trace;
@@ -17,6 +18,9 @@ pub const FOREVER: Duration = Duration::MAX;
 
 /// A shorter value, such as a count, can occur in a disk write by chance.
 const MIN_DISTINCTIVE_LEN: usize = 8;
+
+/// The longest time from a disk write to the report of its value that is assumed.
+const MAX_SYNC_TIME: Duration = Duration::from_millis(500);
 
 /// The state of one host over time.
 #[derive(Clone, Debug)]
@@ -55,6 +59,8 @@ pub struct Outage {
     pub period: Range<Duration>,
     /// The family of the fault, such as `crash` or `power-loss`.
     pub family: &'static str,
+    /// The time at which the restarted process reported the values that it had loaded.
+    pub loaded_at: Duration,
 }
 
 /// Where a value was at some time.
@@ -68,6 +74,18 @@ pub enum Durability {
     Memory,
     /// The recording does not show where the value was.
     Unknown,
+}
+
+impl Durability {
+    fn after(write: Option<&DiskWrite>, at: Duration) -> Durability {
+        match write {
+            Some(write) if write.synced_at.is_some_and(|synced_at| synced_at <= at) => Durability::Synced,
+            Some(write) if write.at <= at => Durability::Unsynced,
+            Some(_) => Durability::Memory,
+            // The file may have an encoding in which the value cannot be recognized.
+            None => Durability::Unknown,
+        }
+    }
 }
 
 impl<'r> Replica<'r> {
@@ -162,6 +180,19 @@ impl<'r> Replica<'r> {
         }
     }
 
+    /// Replaces or removes each value, and joins consecutive values that become equal.
+    pub(crate) fn map_values(&mut self, map: impl Fn(&StoredValue) -> Option<StoredValue>) {
+        for copy in std::mem::take(&mut self.copies) {
+            let Some(value) = map(&copy.value) else { continue };
+            match self.copies.iter_mut().rfind(|previous| previous.key == copy.key) {
+                Some(previous) if previous.value == value && previous.period.end == copy.period.start => {
+                    previous.period.end = copy.period.end;
+                }
+                _ => self.copies.push(ValueCopy { value, ..copy }),
+            }
+        }
+    }
+
     /// Returns the values that the process held at a time. A stopped process holds nothing.
     pub fn copies_at(&self, at: Duration) -> impl DoubleEndedIterator<Item = &ValueCopy<'r>> {
         self.copies.iter().filter(move |copy| copy.period.contains(&at))
@@ -180,16 +211,32 @@ impl<'r> Replica<'r> {
     /// Returns where a value was at a time.
     pub fn durability(&self, copy: &ValueCopy<'_>, at: Duration) -> Durability {
         let Some(writes) = self.disk_writes else { return Durability::Unknown };
-        if copy.value.is_cached || writes.is_empty() {
+        // A process that wrote nothing while it got the value cannot have stored the value in any encoding.
+        let is_silent = || writes.iter().all(|write| write.at > at || write.at + MAX_SYNC_TIME < copy.period.start);
+        let is_recovered = self.outages.iter().any(|outage| outage.period.end <= copy.period.start);
+        if copy.value.is_cached
+            || writes.is_empty()
+            || (!is_recovered && self.disk_write(copy).is_none() && is_silent())
+        {
             return Durability::Memory;
         }
-        match self.disk_write(copy) {
-            Some(write) if write.synced_at.is_some_and(|synced_at| synced_at <= at) => Durability::Synced,
-            Some(write) if write.at <= at => Durability::Unsynced,
-            Some(_) => Durability::Memory,
-            // The file may have an encoding in which the value cannot be recognized.
-            None => Durability::Unknown,
-        }
+        Durability::after(self.disk_write(copy), at)
+    }
+
+    /// Returns where a log entry was at a time.
+    pub fn entry_durability(&self, entry: &LogEntry, at: Duration) -> Durability {
+        Durability::after(self.entry_write(entry), at)
+    }
+
+    /// Returns the disk write that stored a log entry. A node writes an entry when it appends the entry.
+    pub fn entry_write(&self, entry: &LogEntry) -> Option<&'r DiskWrite> {
+        self.disk_writes?.iter().take_while(|write| write.at <= entry.at).last()
+    }
+
+    /// Returns whether an outage destroyed the last disk write before it.
+    pub(crate) fn loses_writes(&self, outage: &Outage) -> bool {
+        let last_write = self.disk_writes.unwrap_or_default().iter().rfind(|write| write.at <= outage.period.start);
+        outage.family == "power-loss" && last_write.is_some_and(|write| write.synced_at.is_none())
     }
 
     /// Returns the disk write that stored a value. It is recognized by its contents, so that a node need not report its
@@ -198,7 +245,13 @@ impl<'r> Replica<'r> {
         let writes = self.disk_writes?.iter().filter(|write| contains_word(&write.bytes, copy.key));
         let text = &copy.value.text;
         if text.len() < MIN_DISTINCTIVE_LEN || text.contains(' ') {
-            return writes.take_while(|write| write.at <= copy.period.start).last();
+            // Only the timing connects such a value with a write: a node reports it when it writes, syncs or loads it.
+            let start = copy.period.start;
+            let is_loaded = self.outages.iter().any(|outage| outage.loaded_at == start);
+            let earlier_writes = writes.take_while(|write| write.at <= start);
+            return earlier_writes
+                .filter(|write| is_loaded || write.at == start || write.synced_at == Some(start))
+                .last();
         }
         let writes = writes.filter(|write| write.at <= copy.period.end && contains_word(&write.bytes, text));
         writes.min_by_key(|write| write.synced_at.unwrap_or(FOREVER))
@@ -222,21 +275,62 @@ fn find_outages(context: &ReportContext<'_>, host: &String) -> Vec<Outage> {
         {
             let (start_ms, end_ms) = effect.window_ms;
             let period = Duration::from_millis(start_ms)..Duration::from_millis(end_ms);
-            outages.push(Outage { period, family: step.fault.family() });
+            outages.push(Outage {
+                loaded_at: find_load_time(context, host, period.end),
+                period,
+                family: step.fault.family(),
+            });
         }
     }
     if context.case.dead.contains(host) {
-        outages.push(Outage { period: context.heal_time()..FOREVER, family: "crash" });
+        outages.push(Outage { period: context.heal_time()..FOREVER, family: "crash", loaded_at: FOREVER });
     }
     outages.sort_by_key(|outage| outage.period.start);
     outages
 }
 
-/// Returns whether `text` contains `word`, and not only as part of a longer word.
+/// Returns the time of a process's first report after a restart. A report that follows a message is no longer about the
+/// disk, unless the process says that it is still starting.
+fn find_load_time(context: &ReportContext<'_>, host: &str, restart: Duration) -> Duration {
+    let recording = context.recording;
+    let is_report =
+        |state: &&NodeState| *state.node == *host && state.at >= restart && state.says != StateChange::Nothing;
+    let mut reports = recording.states.iter().filter(is_report);
+    let Some(first_report) = reports.next() else { return restart };
+    if matches!(&first_report.says, StateChange::Role(text) if recording.typed_role(text) == Some(&Role::starting())) {
+        return reports.next().map_or(FOREVER, |report| report.at);
+    }
+
+    let follows_message = recording.record.messages.iter().any(|message| {
+        message.what == MessageEvent::Deliver
+            && (restart..=first_report.at).contains(&Duration::from_nanos(message.time_ns))
+            && message_trace::host_name(context, message.to) == host
+    });
+    if follows_message { restart } else { first_report.at }
+}
+
+/// Returns whether `text` contains `word`, and not only as part of a longer word or a longer URL.
 pub(crate) fn contains_word(text: impl AsRef<[u8]>, word: &str) -> bool {
     let text = text.as_ref();
-    let is_word_byte = |byte: Option<&u8>| byte.is_some_and(u8::is_ascii_alphanumeric);
-    !word.is_empty()
-        && memchr::memmem::find_iter(text, word)
-            .any(|offset| !is_word_byte(text[..offset].last()) && !is_word_byte(text.get(offset + word.len())))
+    let continues_word = |byte: &u8| byte.is_ascii_alphanumeric() || (*byte == b'/' && word.contains('/'));
+    let is_whole = |offset: usize| {
+        // JSON writes a line break as `\n`.
+        (text[..offset].ends_with(b"\\n") || !text[..offset].last().is_some_and(u8::is_ascii_alphanumeric))
+            && !text.get(offset + word.len()).is_some_and(continues_word)
+    };
+    !word.is_empty() && memchr::memmem::find_iter(text, word).any(is_whole)
+}
+
+#[cfg(test)]
+mod tests {
+    use super::contains_word;
+
+    #[test]
+    fn matches_only_whole_values() {
+        for (text, expected) in
+            [("…/42", true), ("[\"…/42\", 1]", true), ("…/421", false), ("…/42/1", false), ("", false)]
+        {
+            assert_eq!(contains_word(text, "…/42"), expected, "{text}");
+        }
+    }
 }

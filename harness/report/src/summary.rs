@@ -2,11 +2,7 @@
 
 use super::checks::FailedCheck;
 use super::context::ReportContext;
-use super::mechanism::{self, Cause};
-use super::{
-    child_trace, fault_analysis, fixes, formatting, guarantee, headline, program_cause, protocol_trace, unrecovered,
-    value_trace,
-};
+use super::{cause, fault_analysis, fixes, formatting, guarantee, headline, mechanism, unrecovered};
 use crate::judge::{Overall, recovery};
 
 /// The label and the text of a summary line.
@@ -43,7 +39,7 @@ pub(super) fn lines_for_file(context: &ReportContext<'_>) -> Vec<SummaryLine> {
     if let Some(bug) = mechanism::deliberate_bug(context)
         && let Some((_, location)) = lines.iter_mut().find(|(label, _)| *label == CODE_LABEL)
     {
-        *location = format!("{}, at the \"Deliberate bug\" comment for {}", bug.path, bug.system);
+        *location = format!("{}, at the comment that names {}", bug.path, bug.system);
     }
     if let Some((_, trigger)) = lines.iter_mut().find(|(label, _)| *label == "Trigger") {
         trigger.extend(describe_removed_nodes(context));
@@ -86,33 +82,14 @@ fn explanation_lines(context: &ReportContext<'_>) -> Vec<SummaryLine> {
         return lines;
     }
     lines.extend(unrecovered::error_line(context).map(|error| ("Error", error)));
-    let (bug, known_cause) = (mechanism::deliberate_bug(context), mechanism::find_cause(context));
-    let attribution = context.attribution().map(|attribution| attribution.describe(context));
-    let failure_mode = known_cause.as_ref().filter(|_| bug.is_none()).map(|Cause { steps, .. }| {
-        format!("This is a known failure mode, which typically occurs as follows. {}", steps.join(" "))
-    });
-    let recorded_facts = [
-        child_trace::describe_placement(context),
-        // An overlapping read matters only to nodes that can cache its result.
-        context.case.system.redis.and_then(|_| value_trace::describe_overlapping_read(context)),
-        describe_node_reports(context)
-            .or_else(|| program_cause::cause_line(context))
-            .or_else(|| protocol_trace::describe_leaders(context)),
-    ];
-    let sentences = recorded_facts.into_iter().chain([attribution, failure_mode]).flatten();
-    let cause = sentences.reduce(|text, next| format!("{text} {next}"));
-    lines.extend(cause.map(|cause| ("Cause", cause)));
+    lines.extend(cause::cause_line(context).map(|cause| ("Cause", cause)));
+
+    let bug = mechanism::deliberate_bug(context);
+    let known_cause = mechanism::find_cause(context);
     lines.extend(bug.map(|bug| (CODE_LABEL, format!("{}:{}", bug.path, bug.line))));
     let failure = known_cause.map(|known_cause| known_cause.failure).or_else(|| mechanism::failure_of_bug(context));
     lines.extend(failure.map(|failure| ("Fix", fixes::fix_line(context, failure))));
     lines
-}
-
-/// Describes the values and protocol steps that the nodes reported, in chronological order.
-fn describe_node_reports(context: &ReportContext<'_>) -> Option<String> {
-    let mut sentences = [value_trace::describe_facts(context), protocol_trace::describe_steps(context)].concat();
-    sentences.sort_by_key(|(at, _)| *at);
-    sentences.into_iter().map(|(_, sentence)| sentence).reduce(|text, next| format!("{text} {next}"))
 }
 
 /// Returns the relative URL of the deliberate bug's file, if the report is written inside a copy of the repository.

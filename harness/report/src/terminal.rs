@@ -140,7 +140,7 @@ impl TerminalWriter {
             }
             Block::Table(table) => self.write_table(table),
             // Figures and collapsed blocks do not fit in a terminal. The HTML report includes both.
-            Block::Figure(..) | Block::Details(..) => {}
+            Block::Figure(..) | Block::OptionalFigure(..) | Block::Details(..) => {}
             Block::Command(command) => {
                 let command = self.styled(&Style::new().green(), &to_single_line(command));
                 self.write_line(&format!("    {command}"));

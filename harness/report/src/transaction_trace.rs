@@ -90,10 +90,14 @@ impl<'e> Transaction<'e> {
             };
             sentences.push(event_sentence(event.at, &event.node, action));
         }
+        // A node that goes down matters until it has finished its part, and the coordinator matters until the end.
+        for node in participants.iter().copied().chain([self.coordinator]).collect::<BTreeSet<_>>() {
+            let start = self.time_of(node, TransactionStep::Prepared).unwrap_or(prepare_time);
+            let finish = self.time_of(node, TransactionStep::Applied).filter(|_| node != self.coordinator);
+            let stop = context.stop_times(node).into_iter().find(|at| (start..=finish.unwrap_or(end)).contains(at));
+            sentences.extend(stop.map(|at| event_sentence(at, node, "went down")));
+        }
         for node in participants {
-            if let Some(at) = self.undo_time(context, node).filter(|at| *at <= end) {
-                sentences.push(event_sentence(at, node, "restarted without its part"));
-            }
             if [TransactionStep::Applied, TransactionStep::Aborted]
                 .iter()
                 .all(|step| self.time_of(node, *step).is_none())
@@ -112,7 +116,11 @@ pub(super) fn describe(
     events: &[ProtocolEvent],
 ) -> Option<Vec<TimedSentence>> {
     let transactions = group_by_transaction(events);
-    transactions.values().find_map(|transaction| {
+    if let Some(transaction) = scope.item.and_then(|id| transactions.get(id)) {
+        return Some(transaction.sentences(context, transaction.client_operation(context)?.index(), scope.end));
+    }
+
+    let candidates = transactions.values().filter_map(|transaction| {
         let index = transaction.client_operation(context)?.index();
         let is_in_scope = scope.operations.iter().any(|operation| operation.index() == index);
         let overlaps_partial_state = |other: &&Operation<'_>| {
@@ -121,9 +129,15 @@ pub(super) fn describe(
             let mut times = apply_times.filter(|at| period.contains(at)).chain([other.invocation.time]);
             other.index() != index && times.any(|at| transaction.is_partly_applied(context, at))
         };
-        (is_in_scope && scope.operations.iter().any(overlaps_partial_state))
-            .then(|| transaction.sentences(context, index, scope.end))
-    })
+        scope.operations.iter().any(overlaps_partial_state).then_some((is_in_scope, index, transaction))
+    });
+    // Every transaction is partly applied for a moment. A transaction that stays so matters more.
+    let (_, index, transaction) = candidates
+        .filter(|(is_in_scope, _, transaction)| *is_in_scope || transaction.is_partly_applied(context, scope.end))
+        .min_by_key(|(is_in_scope, _, transaction)| {
+            (!transaction.is_partly_applied(context, scope.end), !is_in_scope)
+        })?;
+    Some(transaction.sentences(context, index, scope.end))
 }
 
 /// Returns whether a participant discarded its part of the operation `index`, although the coordinator decided to

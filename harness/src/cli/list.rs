@@ -5,6 +5,7 @@ use std::iter;
 use clap::ValueEnum;
 use netsplit_checker::judge;
 use netsplit_core::variant::{declared_parameters, describe_values, split_name};
+use netsplit_report::AnomalyClass;
 use netsplit_runtime::system::parameters::Parameter;
 use netsplit_systems::system::{BASELINE_FAULTS, Claim, System};
 use textwrap::{Options, WordSplitter, fill};
@@ -65,7 +66,7 @@ pub(super) fn list(arguments: &Arguments, registry: &Registry) -> Result<u8, Cli
         print_row("every simulated system", &summarize_parameters(&declared_parameters(None)));
         print_info("");
         if !registry.buggy_variants().is_empty() {
-            print_info("Buggy variants (systems with a deliberate bug, used by `netsplit planted-bugs`):");
+            print_info("Buggy variants and trade-offs (used by `netsplit planted-bugs`):");
         }
         for system in registry.buggy_variants() {
             print_row(system.name, system.about);
@@ -173,7 +174,11 @@ fn print_system(system: &System) {
     for claim in system.claims {
         let (level, families) = (claim.level.description(), format_families(claim));
         if claim.weakened {
-            print_property("violates", &format!("{level} {families}; anomalies: {}", format_anomalies(system)));
+            let is_bug = AnomalyClass::of_variant(system.name) == AnomalyClass::Bug;
+            print_property(
+                if is_bug { "violates" } else { "trades away" },
+                &format!("{level} {families}; anomalies: {}", format_anomalies(system)),
+            );
         } else {
             print_property("guarantees", &format!("{level} {families}"));
         }

@@ -101,7 +101,7 @@ fn check_claim(system: &System, nemesis: &str, turn: usize, turn_count: usize) -
     Err(format!("{} under {nemesis}: no fault hit anything", system.name))
 }
 
-fn generate_case(system: &str, workload: &str, nemesis: &str, seed: u64) -> Case {
+pub(crate) fn generate_case(system: &str, workload: &str, nemesis: &str, seed: u64) -> Case {
     let config = Config {
         system: system.into(),
         workload: workload.into(),
@@ -138,7 +138,7 @@ fn repro_command(system: &str, workload: &str, nemesis: &str, seed: &str) -> Str
 }
 
 /// Calls `work` on every item, using one thread per core. Panics with all of the errors if any call fails.
-fn check_in_parallel<T: Sync>(items: &[T], work: impl Fn(&T) -> Result<(), String> + Sync) {
+pub(crate) fn check_in_parallel<T: Sync>(items: &[T], work: impl Fn(&T) -> Result<(), String> + Sync) {
     let core_count = std::thread::available_parallelism().map_or(1, usize::from);
     let run_shard = |shard_index: usize| {
         items.iter().skip(shard_index).step_by(core_count).filter_map(|item| work(item).err()).collect::<Vec<String>>()

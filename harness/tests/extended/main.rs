@@ -2,6 +2,7 @@
 //!
 //! A test fails if a program that it needs is missing. See `harness/CONTRIBUTING.md`.
 
+mod accounts;
 mod beam;
 mod bids;
 mod browser;

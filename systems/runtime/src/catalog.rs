@@ -36,7 +36,7 @@ impl Catalog {
 pub struct DeliberateBug {
     /// The name of the variant.
     pub system: &'static str,
-    /// The bug and its possible effect. The text starts in lowercase and has no final period.
+    /// The flaw of the design. The text starts in lowercase and has no final period.
     pub description: &'static str,
     /// The source file, relative to the root of the repository.
     pub path: &'static str,

@@ -63,9 +63,9 @@ pub const LEADER_WALL_CLOCK: System = System {
                     "[if skew] By its own clock, the old leader still holds the lease. Both leaders run the job and \
                      issue the same numbers.",
                 ],
-                remedy: FENCING_FIX,
-                variant: Some("leader"),
-                cost: FENCING_COST,
+                remedy: "Time leases with a monotonic clock. Only fencing tokens also protect against a pause.",
+                variant: Some("leader-no-fence"),
+                cost: "None. A lease needs only elapsed time.",
             },
             LATE_WRITE_FAILURE,
         ],

@@ -88,7 +88,7 @@ impl Voter {
 
     fn report_state(&self) {
         let DurableState { promised, stored: Checkpoint { token, number } } = self.durable_state();
-        self.state_log.record_value("vote", (promised > 0).then(|| format!("token {promised}")));
+        self.state_log.record_value("vote", (promised > 0).then(|| format!("a vote for token {promised}")));
         self.state_log.record_value("job", (number > 0).then(|| format!("number {number} from token {token}")));
     }
 
@@ -175,6 +175,14 @@ impl Voter {
         // Deliberate bug in `leader-no-fence`.
         if self.enforces_fencing && checkpoint.token < durable_state.promised {
             return Ok(Reply::Refused { promised: durable_state.promised });
+        }
+        if checkpoint.token < durable_state.promised {
+            let Checkpoint { token, number } = checkpoint;
+            let decision = format!(
+                "accepted number {number} with token {token}, despite a vote for token {}",
+                durable_state.promised
+            );
+            self.state_log.report_decision(None, decision);
         }
         // A reordered write from the same leader must not overwrite a later write.
         let is_stale =

@@ -41,6 +41,10 @@ impl Reducer {
             // Deliberate bug in `map-reduce-no-ids`.
             DeliveryKey::ByArrival => u32::try_from(deliveries.len()).unwrap_or(u32::MAX),
         };
+        if deliveries.iter().any(|(other_key, (chunk, _))| *other_key != key && *chunk == chunk_index) {
+            self.state_log
+                .report_decision(Some(job), format!("received the counts of chunk {chunk_index} again and added them"));
+        }
         deliveries.insert(key, (chunk_index, counts));
 
         let chunks: Vec<String> = deliveries.values().map(|(chunk, _)| chunk.to_string()).collect();

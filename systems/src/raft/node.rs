@@ -29,7 +29,7 @@ use crate::node::monitor::states::StateLog;
 use crate::node::watched::WatchedValue;
 use crate::node::{Node, NodeFuture, spawn};
 use crate::shortener::api;
-use crate::shortener::state_machine::{Outcome, Proposal, StateMachine};
+use crate::shortener::state_machine::{Command, Outcome, Proposal, StateMachine};
 
 /// The timeout for a request to a peer.
 const PEER_TIMEOUT: Duration = Duration::from_millis(500);
@@ -175,8 +175,9 @@ pub(super) async fn submit_request(event_sender: EventSender, from: Arc<str>, re
 }
 
 fn report_entry(state_log: &StateLog, index: u64, entry: &Entry<Proposal>) {
-    let write = entry.command.as_ref().and_then(|proposal| proposal.command.written_link());
-    state_log.report_log_entry(index, entry.term, write);
+    let command = entry.command.as_ref().map(|proposal| &proposal.command);
+    let appends = command.map(Command::appends).unwrap_or_default();
+    state_log.report_log_entry(index, entry.term, command.and_then(Command::written_link), appends);
 }
 
 async fn sync_periodically(journal: Journal<Record<Proposal>>) {

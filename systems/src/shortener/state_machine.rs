@@ -75,6 +75,16 @@ impl Command {
         }
     }
 
+    /// Returns the code and the element of each append in a transaction.
+    pub(crate) fn appends(&self) -> Vec<(String, String)> {
+        let Command::Transact(steps) = self else { return Vec::new() };
+        let to_append = |step: &MicroOperation| match step {
+            MicroOperation::Append(code, element) => Some((code.clone(), element.to_string())),
+            _ => None,
+        };
+        steps.iter().filter_map(to_append).collect()
+    }
+
     /// Returns the codes of the links that this command may change.
     pub(crate) fn affected_codes(&self) -> BTreeSet<&str> {
         match self {

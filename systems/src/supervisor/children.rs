@@ -87,6 +87,9 @@ impl ChildStore {
     pub(super) fn reporting_to(self, state_log: StateLog) -> ChildStore {
         for (name, child) in self.state().iter() {
             state_log.record_value(name, Some(child.persistent_state.describe()));
+            if !child.persistent_state.runs {
+                state_log.report_decision(Some(name), format!("restarted and kept \"{name}\" only as a backup"));
+            }
         }
         ChildStore { state_log, ..self }
     }

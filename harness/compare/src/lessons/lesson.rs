@@ -1,6 +1,8 @@
 //! The definition of a lesson: its text, the plan of its original run, and the variations of that run.
 
 use netsplit_checker::Value;
+use netsplit_runtime::annotations::storage::{self, Version};
+use netsplit_runtime::node::clock::START_TIME;
 
 use super::playback::StoredValue;
 
@@ -115,9 +117,6 @@ pub(super) enum ChoiceSource {
     Fixed(&'static [(&'static str, &'static str)]),
 }
 
-/// The value of every simulated clock at the start of a run, in nanoseconds.
-const INITIAL_CLOCK_NS: u64 = 1_000_000_000_000_000;
-
 impl Lesson {
     /// Returns the index of the link that a node stores under `key`. Redis stores the link `a` under the key `link:a`.
     pub(super) fn link_index(&self, key: &str) -> Option<usize> {
@@ -149,17 +148,13 @@ impl Lesson {
         self.message_labels.iter().find(|(pattern, _)| text.contains(pattern)).map(|(_, label)| *label)
     }
 
-    /// Parses the `text` that a node reports for a link into the values that the node stores. Only the first value
-    /// shows the version, and only if the lesson shows versions.
-    pub(super) fn parse_stored_values(
-        &self,
-        link_index: usize,
-        text: &str,
-        version_number: Option<u64>,
-    ) -> Vec<StoredValue> {
+    /// Returns the lesson values that a node stores for a link. Only the first value shows the version, and only if the
+    /// lesson shows versions.
+    pub(super) fn shown_values(&self, link_index: usize, stored: &storage::StoredValue) -> Vec<StoredValue> {
         let link_name = self.links[link_index].1;
-        let version = version_number.map(format_version);
-        let mut values = self.values_in(text);
+        let version = stored.version.as_ref().map(format_version);
+        let mut values: Vec<usize> =
+            [&stored.text].into_iter().chain(&stored.siblings).flat_map(|text| self.values_in(text)).collect();
         values.dedup();
         let to_stored_value = |(position, value)| StoredValue {
             value,
@@ -214,9 +209,13 @@ impl Lesson {
 
 /// Formats a version. A clock timestamp is shown as seconds since the start of the run, and a counter is shown as in
 /// `v3`.
-fn format_version(number: u64) -> String {
-    match number.checked_sub(INITIAL_CLOCK_NS) {
-        Some(ns) => format!("{}.{} s", ns / 1_000_000_000, ns / 100_000_000 % 10),
-        None => format!("v{number}"),
+fn format_version(version: &Version) -> String {
+    match version {
+        Version::Counter(number, _) => format!("v{number}"),
+        Version::Timestamp(time) => {
+            let offset = time.saturating_sub(START_TIME);
+            format!("{}.{} s", offset.as_secs(), offset.subsec_millis() / 100)
+        }
+        other => other.to_string(),
     }
 }

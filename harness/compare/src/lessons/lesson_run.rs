@@ -55,6 +55,8 @@ pub(super) struct LessonRun {
     /// The note for each event, if it has one, indexed like the playback's events.
     pub(super) notes: Vec<Option<&'static str>>,
     pub(super) questions: Vec<QuizQuestion>,
+    /// The cause of the run's anomaly and its figure, as in a report.
+    pub(super) account: Option<(String, maud::Markup)>,
 }
 
 impl LessonRun {
@@ -73,7 +75,9 @@ impl LessonRun {
         let Trial { case, recording, results } =
             Trial::run(case).map_err(|error| error_with_context(error.to_string()))?;
         let report = Report { case: &case, recording: &recording, results: &results, replay: "", frequency: None };
-        let playback = Playback::new(lesson, &ReportContext::new(&report));
+        let context = ReportContext::new(&report);
+        let playback = Playback::new(lesson, &context);
+        let account = context.account().and_then(|account| Some((report.cause(false)?, account.figure(&context))));
         let find_event = |search_start: usize, sentence: &str| {
             (search_start..playback.events.len()).find(|event_index| playback.events[*event_index].says == sentence)
         };
@@ -106,7 +110,7 @@ impl LessonRun {
             })
         };
         let questions = scenario.questions.iter().map(build_question).collect::<Result<Vec<QuizQuestion>, String>>()?;
-        Ok(LessonRun { scenario, capsule: Capsule::new(&case, &results, None), playback, notes, questions })
+        Ok(LessonRun { scenario, capsule: Capsule::new(&case, &results, None), playback, notes, questions, account })
     }
 }
 

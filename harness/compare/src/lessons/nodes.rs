@@ -1,9 +1,10 @@
 //! Builds the views of a lesson's nodes from the roles and stored values that the nodes report.
 
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
+use std::time::Duration;
 
+use netsplit_report::replicas::{FOREVER, Replica};
 use netsplit_runtime::node::REDIS_HOST;
-use netsplit_runtime::node::monitor::states::StateChange;
 
 use super::lesson::Lesson;
 use super::playback::{HostView, StoredValue, display_name, to_millis};
@@ -33,44 +34,32 @@ pub(super) fn node_views(
 /// Builds a node's views from the state that it reported. Returns `None` if the node never reported the state of one of
 /// the lesson's links.
 fn reported_views(lesson: &Lesson, context: &ReportContext<'_>, name: &str) -> Option<Vec<(u64, HostView)>> {
+    let replicas = Replica::all(context, &|key| lesson.link_index(key).is_some());
+    let replica = replicas.iter().find(|replica| replica.name == name)?;
+    if replica.copies.is_empty() && replica.roles.is_empty() {
+        return None;
+    }
+    let periods = replica.copies.iter().map(|copy| &copy.period).chain(replica.roles.iter().map(|(period, _)| period));
+    let times: BTreeSet<Duration> =
+        periods.flat_map(|period| [period.start, period.end]).chain([Duration::ZERO]).collect();
+
     let mut views: Vec<(u64, HostView)> = Vec::new();
-    let (mut role, mut values_by_link) = (String::new(), BTreeMap::<usize, Vec<StoredValue>>::new());
-    let (mut is_leader, mut has_reported_values) = (false, false);
-    for (index, state) in context.recording.states.iter().enumerate().filter(|(_, state)| *state.node == *name) {
-        match &state.says {
-            StateChange::Nothing => (role, is_leader, values_by_link) = Default::default(),
-            // Show only the name of the role, because no lesson needs the term or epoch.
-            StateChange::Role(role_text) => {
-                let typed_role = context.recording.typed_role(role_text);
-                role.clone_from(typed_role.map_or(role_text, |typed_role| &typed_role.name));
-                is_leader = typed_role.is_some_and(|typed_role| typed_role.is_leader);
-            }
-            StateChange::Holds(key, value) => {
-                let Some(link_index) = lesson.link_index(key) else { continue };
-                has_reported_values = true;
-                let version = context.recording.contents.annotations.versions.get(&index).copied();
-                values_by_link.insert(
-                    link_index,
-                    value
-                        .as_deref()
-                        .map_or_else(Vec::new, |text| lesson.parse_stored_values(link_index, text, version)),
-                );
-            }
-        }
+    for &time in times.range(..FOREVER) {
+        let values_by_link: BTreeMap<usize, _> =
+            replica.copies_at(time).filter_map(|copy| Some((lesson.link_index(copy.key)?, &copy.value))).collect();
+        let role = replica.role_at(time);
         let view = HostView {
-            role: role.clone(),
-            is_leader,
+            // No lesson needs the term or epoch.
+            role: role.map(|role| role.name.clone()).unwrap_or_default(),
+            is_leader: role.is_some_and(|role| role.is_leader),
             is_inferred: false,
-            holds: values_by_link.values().flatten().cloned().collect(),
+            holds: values_by_link.into_iter().flat_map(|(link, value)| lesson.shown_values(link, value)).collect(),
         };
-        let at_ms = to_millis(state.at);
-        // If a node reports several states in the same millisecond, only the last state is shown.
-        views.retain(|(start_ms, _)| *start_ms != at_ms);
         if views.last().is_none_or(|(_, last_view)| *last_view != view) {
-            views.push((at_ms, view));
+            views.push((to_millis(time), view));
         }
     }
-    has_reported_values.then_some(views)
+    Some(views)
 }
 
 /// Builds a node's views from the values in the messages that it received.

@@ -44,7 +44,7 @@ pub(super) fn render_charts(aggregates: &[Aggregate]) -> Markup {
     html! {
         div.charts { (render_chart_pair(&correct_aggregates)) }
         @if !buggy_aggregates.is_empty() {
-            details { summary { "Show these charts with the buggy variants" } div.charts { (render_chart_pair(&all_aggregates)) } }
+            details { summary { "Show these charts with the buggy variants and trade-offs" } div.charts { (render_chart_pair(&all_aggregates)) } }
         }
     }
 }

@@ -40,7 +40,7 @@ pub const COLUMNS: &[Column<Aggregate>] = &[
     },
     Column {
         name: "Guarantee",
-        about: "The consistency model that the system claims under these faults. A buggy variant claims more than it provides.",
+        about: "The consistency model that the system claims under these faults. Buggy variants and trade-offs are tested for more than they provide.",
         text: |aggregate| format_claim(aggregate.claim),
         key: None,
     },
@@ -139,7 +139,7 @@ fn format_claim(claim: Option<(Level, bool)>) -> String {
     match claim {
         None => "none".to_owned(),
         Some((level, false)) => level.description().to_owned(),
-        Some((level, true)) => format!("{} (buggy)", level.description()),
+        Some((level, true)) => format!("less than {}", level.description()),
     }
 }
 
@@ -335,8 +335,8 @@ pub fn markdown_with_designs(aggregates: &[Aggregate], designs: &Designs, comman
         sections.push(format!("## Choosing a design\n\n{table}\n{note}\n\n{}", methods.concat()));
     }
     sections.push(format!(
-        "## Guarantees by system\n\nEach row covers only the fault families that the system claims to tolerate. A buggy \
-         variant claims more than it provides, so it is expected to fail.\n\n{}",
+        "## Guarantees by system\n\nEach row covers only the fault families that the system claims to tolerate. Buggy \
+         variants and trade-offs are tested for more than they provide, so they are expected to fail.\n\n{}",
         guarantees_table(aggregates).markdown()
     ));
     // These sentences contain no user text, so their backticks are not escaped.

@@ -1,7 +1,10 @@
 //! Lists the anomalies of a run, and relates each to the system's guarantee.
 
+use std::cell::LazyCell;
+
 use netsplit_checker::Value;
-use netsplit_report::CheckedGuarantee;
+use netsplit_report::context::ReportContext;
+use netsplit_report::{AnomalyClass, CheckedGuarantee, Report};
 use netsplit_runtime::system::Level;
 use serde::Serialize;
 
@@ -37,6 +40,8 @@ pub struct Anomaly {
     pub name: String,
     /// How the anomaly relates to the guarantee.
     pub status: AnomalyStatus,
+    /// Whether it is a bug. A trade-off can violate the guarantee that netsplit tests.
+    pub(crate) class: AnomalyClass,
     pub(crate) run: Run,
     /// The checker's finding, or `None` if the checkers accepted the run.
     pub(crate) signature: Option<Signature>,
@@ -58,9 +63,13 @@ impl Anomaly {
 
 /// Returns the anomalies that the metrics counted, followed by the other findings of the checkers.
 pub(crate) fn find_all(run: &Run, trial: &Trial, freshness: &Freshness, duplicate_aliases: &Tally) -> Vec<Anomaly> {
+    let Trial { case, recording, results } = trial;
+    let context =
+        LazyCell::new(|| ReportContext::new(&Report { case, recording, results, replay: "", frequency: None }));
     let new_anomaly = |name: &str, signature: Option<&Signature>, key: Option<&Value>| Anomaly {
         name: name.to_owned(),
         status: signature.map_or(AnomalyStatus::Allowed, |signature| status_of(trial, signature)),
+        class: signature.map_or(AnomalyClass::TradeOff, |signature| AnomalyClass::of_finding(&context, signature)),
         run: run.clone(),
         signature: signature.cloned(),
         key: key.cloned(),

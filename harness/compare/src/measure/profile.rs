@@ -3,6 +3,7 @@
 use std::collections::BTreeSet;
 
 use netsplit_nemesis::NONE;
+use netsplit_report::AnomalyClass;
 use netsplit_runtime::system::Level;
 
 use super::anomaly::{Anomaly, LOST_WRITE, STALE_READ};
@@ -97,6 +98,14 @@ impl Profile {
 
     pub(crate) fn has_deliberate_bug(&self) -> bool {
         self.compared_system.system.claims.iter().any(|claim| claim.weakened)
+    }
+
+    /// Returns whether the system is a real configuration that netsplit tests for more than it guarantees, and no run
+    /// showed a bug in it.
+    pub(crate) fn is_trade_off(&self) -> bool {
+        self.has_deliberate_bug()
+            && AnomalyClass::of_variant(self.compared_system.system.name) == AnomalyClass::TradeOff
+            && self.all_anomalies().all(|anomaly| anomaly.class != AnomalyClass::Bug)
     }
 
     pub(crate) fn observed(&self) -> Observed {

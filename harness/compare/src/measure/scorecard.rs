@@ -32,6 +32,8 @@ pub(crate) enum Guarantee {
     },
     /// The configuration is documented to lack the guarantee with this name.
     Disclaimed(String),
+    /// The design gives up the guarantee with this name on purpose. See [`Guarantee::Refuted`] for `converges`.
+    TradedAway { name: String, converges: bool },
     /// The design has a deliberate bug, which these runs did not find.
     KnownBug,
     /// A checker refuted the claim. If only stale reads did, and the nodes agreed in the end, the design `converges`.
@@ -235,10 +237,12 @@ fn guarantee(profile: &Profile, durability: Durability, staleness: Option<Stalen
     // The metrics can find what a checker could not decide.
     let has_anomalies = durability.has_loss || staleness.is_some_and(|staleness| staleness != Staleness::Never);
     let is_contradicted = is_linearizable && has_anomalies && excluded_faults.is_empty();
-    let refuted = Guarantee::Refuted { converges: profile.consistency() == level_name(Level::Eventual) };
+    let converges = profile.consistency() == level_name(Level::Eventual);
+    let refuted = Guarantee::Refuted { converges };
     match profile.observed() {
-        Observed::Refuted => refuted,
         Observed::Inconclusive => Guarantee::Unchecked,
+        _ if profile.is_trade_off() => Guarantee::TradedAway { name: claim.name.clone(), converges },
+        Observed::Refuted => refuted,
         _ if profile.has_deliberate_bug() => Guarantee::KnownBug,
         _ if claim.is_disclaimed => Guarantee::Disclaimed(claim.name.clone()),
         Observed::FailsBeyondClaim if excluded_faults.is_empty() => Guarantee::Disclaimed(claim.name.clone()),

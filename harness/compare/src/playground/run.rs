@@ -61,7 +61,14 @@ impl DesignRun {
         for key in non_linearizable_keys(&trial, &operations) {
             if anomalies.iter().all(|listed| listed.key.as_ref().is_some_and(|listed_key| *listed_key != key)) {
                 let (name, status) = (NOT_LINEARIZABLE.to_owned(), AnomalyStatus::Allowed);
-                anomalies.push(Anomaly { name, status, run: run.clone(), signature: None, key: Some(key) });
+                anomalies.push(Anomaly {
+                    name,
+                    status,
+                    class: netsplit_report::AnomalyClass::TradeOff,
+                    run: run.clone(),
+                    signature: None,
+                    key: Some(key),
+                });
             }
         }
         Ok(DesignRun { trial, anomalies })

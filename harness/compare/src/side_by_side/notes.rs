@@ -1,5 +1,6 @@
 //! Writes the text around the table: its title, its caveats and the descriptions of anomalies.
 
+use netsplit_report::AnomalyClass;
 use netsplit_runtime::catalog::DeliberateBug;
 use netsplit_runtime::node::REDIS_HOST;
 use netsplit_runtime::system::parameters::REGION;
@@ -141,10 +142,11 @@ fn describe_other_requests(profile: &Profile, profiles: &[Profile]) -> Option<St
 fn describe_bug(profile: &Profile) -> Option<String> {
     let name = profile.compared_system.system.name;
     let bug = DeliberateBug::for_system(name).filter(|_| profile.has_deliberate_bug())?;
-    let description = format!("{} has a deliberate bug: {}.", profile.label(), bug.description);
+    let flaw = if profile.is_trade_off() { "makes a trade-off" } else { "has a deliberate bug" };
+    let description = format!("{} {flaw}: {}.", profile.label(), bug.description);
     Some(match BUGS.iter().find(|bug| bug.system == name) {
         Some(bug) if profile.observed() != Observed::Refuted => format!(
-            "{description} These runs did not refute its claim. Try `netsplit run {name} --workload {} --nemesis {} --seed 0..50`.",
+            "{description} These runs did not show its effect. Try `netsplit run {name} --workload {} --nemesis {} --seed 0..50`.",
             bug.workload, bug.nemesis
         ),
         _ => description,
@@ -233,12 +235,12 @@ pub(crate) fn describe_anomaly(profile: &Profile, anomaly: &Anomaly) -> String {
         (_, "none") => "without faults".to_owned(),
         (_, nemesis) => format!("under {}", describe_nemesis(nemesis)),
     };
-    let status = match anomaly.status {
-        AnomalyStatus::Violation if anomaly.is_safety_finding() => "violates its guarantee",
-        AnomalyStatus::Violation => "the run failed",
-        AnomalyStatus::UntoleratedFault => "it does not guarantee anything under this fault",
-        AnomalyStatus::Allowed if anomaly.signature.is_some() => "this configuration does not guarantee otherwise",
-        AnomalyStatus::Allowed => "allowed by its guarantee",
+    let status = match anomaly.class {
+        AnomalyClass::Bug if anomaly.is_safety_finding() => "violates its guarantee",
+        AnomalyClass::Bug => "the run failed",
+        AnomalyClass::OutsideClaim => "it does not guarantee anything under this fault",
+        AnomalyClass::TradeOff if anomaly.signature.is_some() => anomaly.class.description(),
+        AnomalyClass::TradeOff => "allowed by its guarantee",
     };
     format!("{}: {name} {condition} ({status})", profile.label())
 }

@@ -35,7 +35,11 @@ const BUG: Row = Metric {
     name: "Deliberate bug",
     method: "Whether the system is a variant whose claim is known to be false, even if these runs did not refute it.",
     compute_cell: |profile| {
-        if profile.has_deliberate_bug() { TableCell::new("yes", true) } else { TableCell::not_measured() }
+        if profile.has_deliberate_bug() && !profile.is_trade_off() {
+            TableCell::new("yes", true)
+        } else {
+            TableCell::not_measured()
+        }
     },
 };
 
@@ -44,7 +48,9 @@ const CLAIM: Row = Metric {
     method: "The guarantee that the system or its config claims, and that the checkers tested. This row is not a measurement.",
     compute_cell: |profile| match profile.claim() {
         None => TableCell::plain("not checked"),
-        Some(claim) if claim.is_disclaimed => TableCell::new(format!("less than {}", claim.name), true),
+        Some(claim) if claim.is_disclaimed || profile.is_trade_off() => {
+            TableCell::new(format!("less than {}", claim.name), true)
+        }
         Some(claim) => TableCell::plain(&claim.name),
     },
 };
@@ -66,7 +72,10 @@ const OBSERVED: Row = Metric {
     name: "Observed",
     method: "Whether a checker refuted the claim in any run. This includes stress runs, which have a higher request rate, \
              rotate through the system's own workloads, and add slow disks. “Not refuted” is evidence, not proof.",
-    compute_cell: |profile| TableCell::new(profile.observed().name(), profile.observed() != Observed::NotRefuted),
+    compute_cell: |profile| match profile.observed() {
+        Observed::Refuted if profile.is_trade_off() => TableCell::new(Observed::FailsBeyondClaim.name(), true),
+        observed => TableCell::new(observed.name(), observed != Observed::NotRefuted),
+    },
 };
 
 const VALID_RUNS: Row = Metric {

@@ -73,6 +73,7 @@ fn consistency_costs(card: &Scorecard) -> Vec<String> {
         Guarantee::Holds { needs_clocks: true, .. } if !durability.needs_clocks => {
             costs.push("relies on clocks".into());
         }
+        Guarantee::TradedAway { name, .. } => costs.push(format!("is less than {name} by design")),
         Guarantee::Disclaimed(name) => costs.push(format!("does not guarantee {name}")),
         Guarantee::Holds { .. } | Guarantee::Unchecked => {}
     }

@@ -219,6 +219,9 @@ fn evaluate_consistency(card: &Scorecard, required: Level) -> Option<Evaluation>
         Guarantee::Refuted { converges: true } if required == Level::Eventual => {
             return Some(Evaluation::met_unless(false, "eventual, less than it claims"));
         }
+        Guarantee::TradedAway { converges: true, .. } if required == Level::Eventual => {
+            return Some(Evaluation::met_unless(false, "eventual"));
+        }
         Guarantee::Holds { name, excluded_faults, needs_clocks } if excluded_faults.is_empty() => (name, *needs_clocks),
         _ => return Some(Evaluation::met_unless(true, text)),
     };

@@ -5,7 +5,7 @@ use crate::pipeline::Trial;
 use crate::plan::Config;
 
 /// Returns the heading and the summary of the first invalid run. `fault` lasts for the last 3 of the run's 4 seconds.
-fn summarize(system: &str, workload: &str, fault: &Fault) -> BTreeMap<&'static str, String> {
+pub(super) fn summarize(system: &str, workload: &str, fault: &Fault) -> BTreeMap<&'static str, String> {
     let config = Config {
         system: system.into(),
         workload: workload.into(),
@@ -27,11 +27,11 @@ fn summarize(system: &str, workload: &str, fault: &Fault) -> BTreeMap<&'static s
     report.summary().into_iter().chain([("Heading", report.heading())]).collect()
 }
 
-fn isolate_n1() -> Fault {
+pub(super) fn isolate_n1() -> Fault {
     Fault::Cut { sides: vec![vec!["n1".into()], vec!["n2".into(), "n3".into()]], kind: CutKind::Drop }
 }
 
-fn erase_disks(nodes: &[&str]) -> Fault {
+pub(super) fn erase_disks(nodes: &[&str]) -> Fault {
     Fault::Amnesia { hosts: nodes.iter().map(|&node| node.to_owned().into()).collect() }
 }
 

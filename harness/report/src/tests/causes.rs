@@ -2,6 +2,7 @@
 
 use super::shared_runs::GALLERY;
 use crate::Report;
+use crate::account::FactKind;
 use crate::context::ReportContext;
 use crate::judge::Overall;
 use crate::mechanism::find_cause;
@@ -27,4 +28,15 @@ fn every_counterexample_has_a_cause_that_matches_its_faults() {
         unexplained_dirs.is_empty() && explained_count > 30,
         "{explained_count} counterexamples have an explanation, but these do not: {unexplained_dirs:?}"
     );
+}
+
+#[test]
+fn the_cause_of_a_stale_cache_names_the_read_that_filled_it() {
+    for system in ["redis-stale-cache", "cache-fill-race"] {
+        let (_, Trial { case, recording, results }) =
+            GALLERY.iter().find(|(_, trial)| trial.case.system.name == system).unwrap();
+        let context = ReportContext::new(&Report { case, recording, results, replay: "", frequency: None });
+        let facts = context.account().unwrap().facts;
+        assert!(facts.iter().any(|fact| matches!(fact.kind, FactKind::Cached { operation: Some(_), .. })), "{facts:?}");
+    }
 }

@@ -85,7 +85,9 @@ fn every_buggy_variant_has_a_location_and_a_fix_that_leads_to_a_correct_implemen
         let summary: BTreeMap<_, _> = crate::summary::lines(&context).into_iter().collect();
         assert_eq!(summary["Code"], format!("{}:{}", bug.path, bug.line));
         let fix = &summary["Fix"];
-        let fix_parts = fix.split_once("The correct implementation").or_else(|| fix.split_once(" for this fix, and"));
+        let fix_parts = ["The correct implementation", "The variant", " for this fix, and"]
+            .iter()
+            .find_map(|lead| fix.split_once(lead));
         let (_, rest) = fix_parts.unwrap_or_else(|| panic!("{system_name}: {fix}"));
         let correct_system = rest.split([' ', ',', '.']).find(|word| !word.is_empty()).unwrap();
         assert!(

@@ -2,6 +2,7 @@
 
 mod attribution;
 mod causes;
+mod classes;
 pub(crate) mod failing_run;
 mod figures;
 mod first_screen;

@@ -11,7 +11,7 @@ use crate::context::ReportContext;
 use crate::pipeline::Trial;
 use crate::plan::case::Case;
 use crate::registry::Registry;
-use crate::{Report, protocol_trace, untrusted};
+use crate::{Report, cause, untrusted};
 
 fn parse_time(seconds: &str) -> Duration {
     Duration::from_millis(seconds.replace('.', "").parse().unwrap())
@@ -64,10 +64,8 @@ fn sentences_about_protocol_steps_match_the_recording() {
         let Trial { case, recording, results } =
             &Trial::run(Case::from_plan(plan, &Registry::builtin()).unwrap()).unwrap();
         let context = ReportContext::new(&Report { case, recording, results, replay: "", frequency: None });
-        let steps = protocol_trace::describe_steps(&context).into_iter().map(|(_, sentence)| sentence);
-        for text in steps.chain(protocol_trace::describe_leaders(&context)) {
-            checked_kinds.extend(text.split(". ").filter_map(|sentence| check_sentence(&context, sentence)));
-        }
+        let text = cause::describe_events(&context).unwrap();
+        checked_kinds.extend(text.split(". ").filter_map(|sentence| check_sentence(&context, sentence)));
     }
     assert_eq!(checked_kinds, BTreeSet::from(["applied", "coordinated", "elected", "restarted", "stood in"]));
 }

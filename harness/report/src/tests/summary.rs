@@ -7,7 +7,7 @@ use super::*;
 use crate::context::ReportContext;
 use crate::pipeline::Trial;
 use crate::plan::Config;
-use crate::{anomaly, counterexample, program_cause, value_trace};
+use crate::{anomaly, counterexample, program_cause};
 use netsplit_programs::servers::BUILT_IN_CLUSTERS;
 
 fn summary_line(sample: &SampleRun, label: &str) -> Option<String> {
@@ -46,31 +46,6 @@ fn no_value_is_called_the_newest_after_concurrent_writes() {
     let cause = summary_line(&stale_read_after_two_writes(130), "Cause").unwrap();
     assert_eq!(cause, "At 0.200 s, when #4 started, the value of #2 was visible on n2 but not on n1.");
     assert_eq!(summary_line(&stale_read_after_two_writes(110), "Cause"), None);
-}
-
-#[test]
-fn an_earlier_read_is_named_only_if_it_overlapped_the_newer_write() {
-    let describe = |read_end_ms: u64| {
-        let mut events = vec![
-            (100, 1, Kind::Invoke, "write", Value::from("old")),
-            (120, 1, Kind::Ok, "write", Value::from("old")),
-            (122, 3, Kind::Invoke, "read", Value::Nil),
-            (read_end_ms, 3, Kind::Ok, "read", Value::from("old")),
-            (130, 2, Kind::Invoke, "write", Value::from("new")),
-            (140, 2, Kind::Ok, "write", Value::from("new")),
-            (200, 3, Kind::Invoke, "read", Value::Nil),
-            (220, 3, Kind::Ok, "read", Value::from("old")),
-        ];
-        events.sort_by_key(|event| event.0);
-        let history = build_history(&events);
-        let (operations, legal) = (vec![0, if read_end_ms < 130 { 4 } else { 3 }, 6], vec!["\"new\"".into()]);
-        let evidence = Evidence { operations, culprit: Some(6), legal, ..stale_read_evidence("a") };
-        let results = build_results(&history, Overall::Invalid, Verdict::Invalid(vec![evidence]));
-        value_trace::describe_overlapping_read(&ReportContext::new(&SampleRun::new(history, results).report()))
-    };
-    let expected = "An earlier read at n1, #2, overlapped write #3 and returned the old value at 0.150 s.";
-    assert_eq!(describe(150).as_deref(), Some(expected));
-    assert_eq!(describe(125), None);
 }
 
 #[test]
@@ -127,13 +102,6 @@ fn a_node_that_relied_on_an_unreachable_peer_responded_from_its_own_state() {
     for delivery_times_ms in [&[310][..], &[135, 210, 310]] {
         assert!(!cause(delivery_times_ms).contains("own outdated state"), "{delivery_times_ms:?}");
     }
-}
-
-#[test]
-fn nodes_that_applied_a_write_after_its_acknowledgment_are_named() {
-    let kind = value_trace::FactKind::Replicated { nodes: vec!["n1", "n3"] };
-    let fact = value_trace::Fact { at: Duration::from_millis(685), kind };
-    assert_eq!(fact.to_string(), "By 0.685 s, n1 and n3 had also applied it.");
 }
 
 #[test]

@@ -6,6 +6,7 @@ use netsplit_compare::planted_bugs::bugs::BUGS;
 use netsplit_core::variant::{declared_parameters, describe_values};
 use netsplit_nemesis::Nemesis;
 use netsplit_nemesis::family::Family;
+use netsplit_report::AnomalyClass;
 use netsplit_runtime::system::parameters::{Design, Parameter};
 use netsplit_systems::system::{BASELINE_FAULTS, Claim, System};
 
@@ -75,7 +76,7 @@ fn parameters(registry: &Registry) -> String {
         .flat_map(|design| design.presets)
         .map(|(preset, _)| format!("`{preset}`: `{}`", registry.preset(preset).expect("the preset is registered")));
     format!(
-        "{}\n\nThese buggy variants are *presets*. Each runs like a system with parameters, but claims more:\n\n{}",
+        "{}\n\nThese [trade-offs](#trade-offs) are *presets*. Each runs like a system with parameters, but is tested for more:\n\n{}",
         bullets(entries),
         bullets(presets)
     )
@@ -97,6 +98,8 @@ fn the_page_is_current_and_has_every_model() {
     let (mut variants, systems): (Vec<&System>, Vec<&System>) = systems.partition(|system| is_buggy(system));
     variants.sort_by_key(|system| system.name);
     variants.dedup_by_key(|system| system.name);
+    let (bugs, trade_offs): (Vec<&System>, Vec<&System>) =
+        variants.into_iter().partition(|system| AnomalyClass::of_variant(system.name) == AnomalyClass::Bug);
     check_page(PAGE, |block| match block {
         "systems" => format!(
             "The standard faults are {}.\n\n{}",
@@ -104,7 +107,8 @@ fn the_page_is_current_and_has_every_model() {
             bullets(systems.iter().copied().map(system_entry))
         ),
         "parameters" => parameters(&registry),
-        "variants" => bullets(variants.iter().copied().map(variant_entry)),
+        "trade-offs" => bullets(trade_offs.iter().copied().map(variant_entry)),
+        "variants" => bullets(bugs.iter().copied().map(variant_entry)),
         "workloads" => bullets(registry.workloads().iter().map(|entry| format!("`{}`: {}.", entry.name, entry.about))),
         "nemeses" => bullets(registry.nemeses().iter().copied().map(nemesis_entry)),
         "servers" => servers(&registry),

@@ -16,6 +16,10 @@ pub struct StorageLog {
     pub values: BTreeMap<usize, StoredValue>,
     /// The entries that nodes appended to a replicated log, in order.
     pub log_entries: Vec<LogEntry>,
+    /// The values that replicas received but did not store, in order.
+    pub rejections: Vec<Rejection>,
+    /// The decisions that the values alone do not show, in order.
+    pub decisions: Vec<Decision>,
     /// The reads that consulted a quorum, in order.
     pub quorum_reads: Vec<QuorumRead>,
     /// The writes to the disk of each host, in order.
@@ -34,6 +38,8 @@ pub struct StoredValue {
     pub version: Option<Version>,
     /// How often the link was followed.
     pub visits: u64,
+    /// The nodes that counted the visits, if the replica keeps a count for each node.
+    pub visits_by_node: Vec<(String, u64)>,
     /// Whether the value is a cached copy of another host's value.
     pub is_cached: bool,
 }
@@ -42,6 +48,12 @@ impl StoredValue {
     /// Creates a value without a version.
     pub fn new(text: impl Into<String>) -> StoredValue {
         StoredValue { text: text.into(), ..StoredValue::default() }
+    }
+
+    /// Returns the value without the counts that every read changes.
+    #[must_use]
+    pub fn without_visits(&self) -> StoredValue {
+        StoredValue { visits: 0, visits_by_node: Vec::new(), ..self.clone() }
     }
 }
 
@@ -114,6 +126,43 @@ pub struct LogEntry {
     pub term: u64,
     /// The key and the value, if the entry writes a value.
     pub write: Option<(String, String)>,
+    /// The keys and the elements that the entry appends to lists.
+    pub appends: Vec<(String, String)>,
+}
+
+impl LogEntry {
+    /// Returns each key with the value that the entry writes or appends.
+    pub fn values(&self) -> impl Iterator<Item = &(String, String)> {
+        self.write.iter().chain(&self.appends)
+    }
+}
+
+/// A conflict that a replica decided in favor of its own value.
+#[derive(Clone, Debug, PartialEq, Eq)]
+#[non_exhaustive]
+pub struct Rejection {
+    /// The time of the decision.
+    pub at: Duration,
+    /// The replica.
+    pub node: Arc<str>,
+    /// The value that the replica received.
+    pub offered: StoredValue,
+    /// The value that the replica kept.
+    pub kept: StoredValue,
+}
+
+/// Something unusual that a node did, in its own words.
+#[derive(Clone, Debug, PartialEq, Eq)]
+#[non_exhaustive]
+pub struct Decision {
+    /// The time of the decision.
+    pub at: Duration,
+    /// The node.
+    pub node: Arc<str>,
+    /// The key that the decision concerns, or `None` if it concerns all keys.
+    pub key: Option<String>,
+    /// A phrase that follows the node's name, such as `counted chunk 2 again`.
+    pub text: String,
 }
 
 /// A read of a key that has received the replies of a quorum.

@@ -22,6 +22,8 @@ pub struct EmbeddedRedis {
     engine: Rc<RefCell<Engine>>,
     disk: Disk,
     state_log: StateLog,
+    /// What recovery did with an unfinished transaction, if the file had one.
+    recovery_note: Option<String>,
 }
 
 impl EmbeddedRedis {
@@ -33,9 +35,14 @@ impl EmbeddedRedis {
 
     /// Like [`EmbeddedRedis::load`], but `torn_policy` selects how to handle a transaction that a power loss tore.
     pub fn load_with_policy(disk: Disk, torn_policy: TornTransactionPolicy) -> Result<EmbeddedRedis, NodeError> {
-        let replay_outcome = aof::replay_with_policy(&disk.read(AOF_FILE_NAME)?, torn_policy)?;
+        let log = disk.read(AOF_FILE_NAME)?;
+        let replay_outcome = aof::replay_with_policy(&log, torn_policy)?;
         disk.truncate(AOF_FILE_NAME, replay_outcome.kept_bytes)?;
-        Ok(EmbeddedRedis { engine: Rc::new(RefCell::new(replay_outcome.engine)), disk, state_log: StateLog::default() })
+
+        let leaves_open = torn_policy == TornTransactionPolicy::LeftOpen;
+        let recovery_note = describe_recovery(&log, replay_outcome.kept_bytes).filter(|_| leaves_open);
+        let engine = Rc::new(RefCell::new(replay_outcome.engine));
+        Ok(EmbeddedRedis { engine, disk, state_log: StateLog::default(), recovery_note })
     }
 
     /// Makes this server report the value of each key to `monitor` under the name `host`.
@@ -44,6 +51,9 @@ impl EmbeddedRedis {
         let state_log = StateLog::new(host, monitor);
         for (key, value) in self.engine.borrow().describe_all_keys() {
             state_log.record_value(&key, value);
+        }
+        if let Some(note) = &self.recovery_note {
+            state_log.report_decision(None, note.clone());
         }
         EmbeddedRedis { state_log, ..self }
     }
@@ -71,4 +81,17 @@ impl EmbeddedRedis {
     pub(super) async fn sync(&self) -> Result<(), NodeError> {
         Ok(self.disk.sync(AOF_FILE_NAME).await?)
     }
+}
+
+/// Describes a recovery that kept only the first `kept_bytes` of the log.
+fn describe_recovery(log: &[u8], kept_bytes: usize) -> Option<String> {
+    if kept_bytes == log.len() {
+        return None;
+    }
+    let next_recovery = aof::replay_with_policy(&log[..kept_bytes], TornTransactionPolicy::LeftOpen).ok()?;
+    Some(if next_recovery.kept_bytes < kept_bytes {
+        "found a half-written transaction in its file and left it open".to_owned()
+    } else {
+        format!("discarded the last {} bytes of its file as an unfinished transaction", log.len() - kept_bytes)
+    })
 }

@@ -104,8 +104,16 @@ impl Recovery {
             Some(Decision::Open) => {}
             // Deliberate bug in `two-phase-commit-impatient`.
             None if self.config.enforces(Rule::AwaitDecision) => {}
-            Some(Decision::NoRecord) | None => self.apply_decision(txn, false).await,
+            None => self.abort(txn, format!("could not reach the coordinator {}", txn.coordinator)).await,
+            Some(Decision::NoRecord) => {
+                self.abort(txn, format!("asked {}, which had no record of a commit", txn.coordinator)).await
+            }
         }
+    }
+
+    async fn abort(&self, txn: &Txn, reason: String) {
+        self.shard.report_reason(txn, reason);
+        self.apply_decision(txn, false).await;
     }
 
     async fn run_termination_protocol(&self, txn: &Txn, prepared_txn: &PreparedTxn) {
@@ -137,6 +145,10 @@ impl Recovery {
             }
         }
         let should_commit = verdict != TerminationAction::Abort;
+        if coordinator_status.is_none() {
+            let pre_commit = if should_commit { "a" } else { "no" };
+            self.shard.report_reason(txn, format!("could not reach the coordinator {}, and found {pre_commit} pre-commit on the participants that it reached", txn.coordinator));
+        }
         self.apply_decision(txn, should_commit).await;
         for peer in participants.iter().filter(|name| **name != self.shard_router.node_id) {
             let (shard_router, peer, request) =

@@ -242,6 +242,14 @@ impl Shard {
         Ok(Reply::Done)
     }
 
+    /// Reports why this participant is about to end a prepared transaction.
+    pub(super) fn report_reason(&self, txn: &Txn, reason: String) {
+        let state = self.state();
+        if let Some(write) = state.prepared_txns.get(txn).and_then(|prepared| prepared.pending_writes.writes.first()) {
+            self.reporter.state_log().report_decision(Some(write.code()), reason);
+        }
+    }
+
     /// Commits or aborts the transaction. Duplicate requests have no effect.
     pub(super) async fn apply_decision(&self, txn: &Txn, should_commit: bool) -> Result<Reply, DiskError> {
         {

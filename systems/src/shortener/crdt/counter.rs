@@ -22,6 +22,11 @@ impl GCounter {
         self.0.values().fold(0, |sum, count| sum.saturating_add(*count))
     }
 
+    /// Returns each actor's node and count, for run reports.
+    pub(super) fn shares(&self) -> Vec<(String, u64)> {
+        self.0.iter().map(|(actor, count)| (actor.node().to_owned(), *count)).collect()
+    }
+
     /// Merges `other` by taking each actor's higher count, which is the more recent count.
     pub(super) fn merge(&mut self, other: &GCounter) {
         for (actor, &count) in &other.0 {

@@ -57,6 +57,7 @@ impl Link {
         let Target { url, siblings } = self.target()?;
         let mut value = describe_link(&url, self.redirect_count());
         value.siblings = siblings;
+        value.visits_by_node = self.redirects.shares();
         value.version = self.targets.last().map(|(dot, _)| Version::Timestamp(dot.at.wall_time()));
         Some(value)
     }

@@ -129,13 +129,13 @@ impl Store {
             let merged_link = match self.config.merge_strategy {
                 // Several peers usually send the same changes.
                 MergeStrategy::Merge if local_link.includes(&remote_link) => continue,
-                MergeStrategy::Merge => local_link.merged_with(&remote_link),
+                MergeStrategy::Merge => self.merge(local_link, &remote_link),
                 // Deliberate bug in `crdt-lossy`.
-                MergeStrategy::Replace => Arc::unwrap_or_clone(remote_link),
+                MergeStrategy::Replace => self.replace(&code, local_link, remote_link),
                 // Deliberate bug in `crdt-sum`.
                 MergeStrategy::AddCounts => local_link.merged_adding_counts(&remote_link),
                 // Deliberate bug in `crdt-resurrects`.
-                MergeStrategy::KeepRemoved => local_link.merged_keeping_removed(&remote_link),
+                MergeStrategy::KeepRemoved => self.merge_keeping_removed(&code, local_link, &remote_link),
             };
             if merged_link != *local_link {
                 self.append(&mut state, &Record::Link(code.clone(), merged_link.clone()))?;
@@ -144,6 +144,36 @@ impl Store {
             }
         }
         Ok(())
+    }
+
+    /// Merges two states of a link, and reports if the peer's target loses to the local target.
+    fn merge(&self, local_link: &Link, remote_link: &Link) -> Link {
+        let merged_link = local_link.merged_with(remote_link);
+        if merged_link.winning_url() != remote_link.winning_url()
+            && let Some((offered, kept)) = remote_link.describe().zip(local_link.describe())
+        {
+            self.state_log.report_rejection(offered, kept);
+        }
+        merged_link
+    }
+
+    fn replace(&self, code: &str, local_link: &Link, remote_link: Arc<Link>) -> Link {
+        if !remote_link.includes(local_link) {
+            self.state_log.report_decision(
+                Some(code),
+                "adopted a peer's state, and dropped updates that the peer lacked".to_owned(),
+            );
+        }
+        Arc::unwrap_or_clone(remote_link)
+    }
+
+    fn merge_keeping_removed(&self, code: &str, local_link: &Link, remote_link: &Link) -> Link {
+        let merged_link = local_link.merged_keeping_removed(remote_link);
+        if merged_link != *local_link && merged_link != local_link.merged_with(remote_link) {
+            self.state_log
+                .report_decision(Some(code), "merged a peer's state and kept a URL that had been removed".to_owned());
+        }
+        merged_link
     }
 
     /// Durably records that every change covered by `version_vector` has been merged. The version vector is advertised

@@ -19,6 +19,10 @@ impl Actor {
     pub(super) fn new(node: &str, incarnation: u64) -> Actor {
         Actor(format!("{node}#{incarnation}").into())
     }
+
+    pub(super) fn node(&self) -> &str {
+        self.0.rsplit_once('#').map_or(&self.0, |(node, _)| node)
+    }
 }
 
 impl Ord for Actor {

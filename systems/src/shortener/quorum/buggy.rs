@@ -138,7 +138,10 @@ pub const QUORUM_SLOPPY_LWW: System = System {
     about: "`quorum-sloppy` with last-write-wins: versions are wall-clock timestamps",
     gives_up: "fresh reads during a partition; only the update with the highest timestamp survives",
     source: "Kingsbury 2013, \"Call me maybe: Riak\"",
-    story: SystemDescription { failures: &[CLOCK_SKEW_FAILURE, SLOPPY_QUORUM_FAILURE], ..QUORUM_SLOPPY.story },
+    story: SystemDescription {
+        failures: &[FailureMode { variant: Some("quorum-sloppy"), ..CLOCK_SKEW_FAILURE }, SLOPPY_QUORUM_FAILURE],
+        ..QUORUM_SLOPPY.story
+    },
     // Deliberate bug in `quorum-sloppy-lww`.
     start: |node| start(node, parameters::SLOPPY_LWW),
     claims: SLOPPY_LWW_CLAIMS,

@@ -96,7 +96,7 @@ impl Replica {
 
     /// Stores the records that are newer than the stored versions.
     async fn store(&self, mut records: Vec<Record>) -> Result<(), DiskError> {
-        records.retain(|record| is_newer(&self.lock_links(), record));
+        records.retain(|record| self.accepts(&self.lock_links(), record));
         if records.is_empty() {
             return Ok(());
         }
@@ -110,12 +110,24 @@ impl Replica {
         let mut links = self.lock_links();
         for record in records {
             // A higher version may have arrived during the sync.
-            if is_newer(&links, &record) {
+            if self.accepts(&links, &record) {
                 self.state_log.report_value(&record.code, Some(record.held.describe(self.version_source)));
                 links.insert(record.code, record.held);
             }
         }
         Ok(())
+    }
+
+    /// Returns whether a record is newer than the stored version, and reports the conflict if it is not.
+    fn accepts(&self, links: &LinkMap, record: &Record) -> bool {
+        if is_newer(links, record) {
+            return true;
+        }
+        if let Some(kept) = links.get(&record.code).filter(|kept| **kept != record.held) {
+            self.state_log
+                .report_rejection(record.held.describe(self.version_source), kept.describe(self.version_source));
+        }
+        false
     }
 
     fn lock_links(&self) -> MutexGuard<'_, LinkMap> {

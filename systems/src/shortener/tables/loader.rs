@@ -91,11 +91,14 @@ impl Replica {
                 LoadSource::Disk => self.load_from_disk().await,
                 LoadSource::Node(node) => self.load_from(&txn_id, &node).await,
                 // Deliberate bug in `tables-force-load`.
-                LoadSource::WaitFor(_)
+                LoadSource::WaitFor(awaited_nodes)
                     if !self.config.enforces(Rule::AwaitNewestReplica)
                         && start_time.elapsed() >= FORCE_LOAD_TIMEOUT * self.peers.timeout_scale() =>
                 {
                     tracing::warn!("force_load_table: stops waiting for the other replicas");
+                    let names: Vec<&str> = awaited_nodes.iter().map(AsRef::as_ref).collect();
+                    let decision = format!("stopped waiting for {} and loaded its own tables", names.join(", "));
+                    self.state_log().report_decision(None, decision);
                     self.load_from_disk().await;
                 }
                 LoadSource::WaitFor(awaited_nodes) => {
@@ -139,6 +142,9 @@ impl Replica {
             let compaction_result = {
                 let mut state = self.state();
                 let old_tables = std::mem::replace(&mut state.tables, *tables);
+                if old_tables.codes().any(|code| old_tables.link(code) != state.tables.link(code)) {
+                    self.state_log().report_decision(None, format!("replaced its tables with those of {node}"));
+                }
                 state.tables.publish(old_tables.codes(), &self.state_log());
                 state.tables.publish_all(&self.state_log());
                 state.active_replicas = source_active_replicas;

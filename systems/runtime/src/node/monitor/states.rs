@@ -5,7 +5,7 @@ use std::sync::Arc;
 use std::time::Duration;
 
 use super::InvariantMonitor;
-use crate::annotations::storage::{LogEntry, QuorumRead, StoredValue};
+use crate::annotations::storage::{Decision, LogEntry, QuorumRead, Rejection, StoredValue};
 use crate::annotations::{
     Annotations, PlacementChange, PlacementEvent, ProtocolEvent, ProtocolStep, QuorumSizes, Role,
 };
@@ -144,10 +144,22 @@ impl StateLog {
         self.record_value(key, text);
     }
 
-    /// Reports a new entry of the replicated log. `write` is the key and the value that the entry writes.
-    pub fn report_log_entry(&self, index: u64, term: u64, write: Option<(&str, &str)>) {
+    /// Reports that the node received the value `offered`, and preferred its own value.
+    pub fn report_rejection(&self, offered: StoredValue, kept: StoredValue) {
+        let rejection = Rejection { at: message_log::now(), node: self.node.clone(), offered, kept };
+        self.monitor.lock_state().annotations.storage.rejections.push(rejection);
+    }
+
+    /// Reports a decision about a key, or about all keys. `text` follows the node's name in a report.
+    pub fn report_decision(&self, key: Option<&str>, text: String) {
+        let decision = Decision { at: message_log::now(), node: self.node.clone(), key: key.map(str::to_owned), text };
+        self.monitor.lock_state().annotations.storage.decisions.push(decision);
+    }
+
+    /// Reports a new entry of the replicated log. See [`LogEntry`] for the arguments.
+    pub fn report_log_entry(&self, index: u64, term: u64, write: Option<(&str, &str)>, appends: Vec<(String, String)>) {
         let write = write.map(|(key, value)| (key.to_owned(), value.to_owned()));
-        let entry = LogEntry { at: message_log::now(), node: self.node.clone(), index, term, write };
+        let entry = LogEntry { at: message_log::now(), node: self.node.clone(), index, term, write, appends };
         self.monitor.lock_state().annotations.storage.log_entries.push(entry);
     }
 

@@ -1,0 +1,261 @@
+//! Lists how the replicas changed before an anomaly that is not one missed write, such as a wrong count or a torn
+//! transaction.
+
+use std::collections::BTreeSet;
+use std::ops::RangeInclusive;
+use std::time::Duration;
+
+use netsplit_checker::{Evidence, Operation, Outcome};
+use netsplit_runtime::annotations::storage::StoredValue;
+use netsplit_runtime::node::monitor::{Invariant, Violation};
+
+use super::operations::{includes, is_read, precedes, seen_value, written_value};
+use super::requests::result_for_key;
+use super::scene::{Aspect, find_violation, names_key, reported_keys};
+use super::{Account, Fact, FactKind, Origin, Scene};
+use crate::context::ReportContext;
+use crate::counterexample::counterexample_operations;
+use crate::message_trace::DeliveryOutcome;
+use crate::replicas::{Durability, Outage, Replica, ValueCopy, contains_word};
+
+const COUNT_ANOMALIES: [&str; 3] = ["above-upper-bound", "below-lower-bound", "inexact-final-read"];
+
+/// The limits that keep an account readable. The latest facts are kept.
+const MAX_KEYS: usize = 4;
+const MAX_CHANGES: usize = 4;
+const MAX_RESTARTS: usize = 2;
+const MAX_READERS: usize = 2;
+const MAX_OPERATIONS: usize = 6;
+
+/// Returns the account of the keys that the counterexample names.
+pub(super) fn trace<'r>(context: &ReportContext<'r>, evidence: &Evidence) -> Option<Account<'r>> {
+    let violation = find_violation(context, evidence);
+    let mut operations = counterexample_operations(context, evidence);
+    // The setup before a torn snapshot, and the reads after it, only add length.
+    let is_snapshot =
+        |read: &&Operation<'_>| is_read(read) && seen_value(read).is_some_and(|seen| seen.as_map().is_some());
+    let culprit = evidence.culprit.and_then(|index| context.operation(index));
+    if let Some(snapshot) = culprit.into_iter().chain(operations.iter().copied()).find(is_snapshot) {
+        operations.retain(|operation| operation.f() != "create" && !precedes(snapshot, operation));
+    }
+    let period = find_period(context, &operations, violation)?;
+    let aspect = if COUNT_ANOMALIES.contains(&evidence.anomaly.as_str()) { Aspect::Count } else { Aspect::Value };
+    let mut scene = Scene::new(context, find_keys(context, &operations, violation), aspect);
+
+    let names_keys =
+        scene.keys.iter().filter(|key| context.operations.iter().any(|operation| concerns_key(operation, key))).count()
+            > 1;
+    let mut account = Account { names_keys, ..Account::default() };
+    let last_change = first_excess(&scene).unwrap_or(*period.end());
+    account.add_incidents(&scene, last_change);
+    // A reported decision is the turning point, so the changes after it add nothing.
+    let decisions = account.facts.iter().filter(|fact| matches!(fact.kind, FactKind::Decided(_)));
+    let turning_point = decisions.map(|fact| fact.at).find(|at| period.contains(at));
+    add_changes(&mut account, &scene, &(*period.start()..=turning_point.unwrap_or(last_change)));
+    add_restarts(&mut account, &scene, *period.end());
+    add_elections(&mut account, &scene, *period.end());
+
+    let operations = last(&operations, MAX_OPERATIONS);
+    for operation in operations {
+        account.add_operation(&scene, operation);
+        add_dropped_message(&mut account, &scene, operation, *period.end());
+    }
+    let read_keys = |operation: &Operation<'_>| -> Vec<&String> {
+        let has_read = |key: &&String| concerns_key(operation, key) && result_for_key(operation, key).is_some();
+        scene.keys.iter().filter(has_read).collect()
+    };
+    let is_reader = |operation: &&Operation<'_>| written_value(operation).is_none() && !read_keys(operation).is_empty();
+    let readers: Vec<&Operation<'r>> = operations.iter().copied().filter(is_reader).collect();
+    for reader in last(&readers, MAX_READERS) {
+        account.add_consultation(&scene, reader, read_keys(reader));
+    }
+
+    for replica in &mut scene.replicas {
+        replica.log.clear();
+    }
+    Some(Account { replicas: scene.replicas, ..account })
+}
+
+fn last<T>(items: &[T], count: usize) -> &[T] {
+    &items[items.len().saturating_sub(count)..]
+}
+
+/// Returns the time from the first write of the counterexample to its end.
+fn find_period(
+    context: &ReportContext<'_>,
+    operations: &[&Operation<'_>],
+    violation: Option<&Violation>,
+) -> Option<RangeInclusive<Duration>> {
+    if let Some(violation) = violation {
+        return Some(Duration::ZERO..=violation.second.at);
+    }
+    let first_write = operations.iter().find(|operation| !is_read(operation));
+    let ends = operations.iter().map(|operation| operation.completion.map_or(context.end, |event| event.time));
+    Some(first_write.map_or(Duration::ZERO, |write| write.invocation.time)..=ends.max()?)
+}
+
+/// Returns whether an operation names a key in its request or its result.
+fn concerns_key(operation: &Operation<'_>, key: &str) -> bool {
+    names_key(operation, key)
+        || matches!(operation.outcome(), Outcome::Ok(result) if result.as_map().is_some() && includes(result, key))
+}
+
+/// Returns the keys of the counterexample. If it names none, a service with very few keys shows them all.
+fn find_keys(
+    context: &ReportContext<'_>,
+    operations: &[&Operation<'_>],
+    violation: Option<&Violation>,
+) -> BTreeSet<String> {
+    let all_keys = reported_keys(context, |_, _| true);
+    let is_named = |key: &&String| match violation.map(|violation| &violation.invariant) {
+        Some(Invariant::Kept(node, _, item)) => contains_word(item, key) || ***key == **node,
+        _ => operations.iter().any(|operation| concerns_key(operation, key)),
+    };
+    let mut keys: Vec<&String> = all_keys.iter().filter(is_named).collect();
+    if keys.is_empty() {
+        return if all_keys.len() <= MAX_KEYS { all_keys } else { BTreeSet::new() };
+    }
+
+    // Transactions conflict only on the keys that several of them use.
+    let user_count = |key: &String| operations.iter().filter(|operation| concerns_key(operation, key)).count();
+    keys.sort_by_key(|key| std::cmp::Reverse(user_count(key)));
+    let min_users = user_count(keys[0]).min(2);
+    keys.into_iter().filter(|key| user_count(key) >= min_users).take(MAX_KEYS).cloned().collect()
+}
+
+/// Returns the first time at which a count exceeded the increments that clients had sent. Later changes add nothing.
+fn first_excess(scene: &Scene<'_, '_>) -> Option<Duration> {
+    let is_excess = |copy: &&ValueCopy<'_>| {
+        let is_increment = |write: &&Operation<'_>| {
+            !is_read(write)
+                && write.invocation.value.as_text().is_none()
+                && write.invocation.time <= copy.period.start
+                && names_key(write, copy.key)
+        };
+        copy.value.visits > 0 && copy.value.visits > scene.context.operations.iter().filter(is_increment).count() as u64
+    };
+    scene.replicas.iter().flat_map(|replica| &replica.copies).filter(is_excess).map(|copy| copy.period.start).min()
+}
+
+/// Adds the last changes of the keys. Hosts that follow another host's change share its fact.
+fn add_changes<'r>(account: &mut Account<'r>, scene: &Scene<'_, 'r>, period: &RangeInclusive<Duration>) {
+    let mut changes = Vec::new();
+    for replica in &scene.replicas {
+        for (position, copy) in replica.copies.iter().enumerate() {
+            if !is_recovered(replica, position) {
+                changes.push((copy.period.start, &replica.name, copy.key, Some(&copy.value)));
+            }
+            let end = copy.period.end;
+            if replica.outage_at(end).is_none() && replica.copies_at(end).all(|next| next.key != copy.key) {
+                changes.push((end, &replica.name, copy.key, None));
+            }
+        }
+    }
+    changes.retain(|(at, ..)| period.contains(at));
+    changes.sort_by_key(|(at, ..)| *at);
+
+    let mut facts: Vec<Fact> = Vec::new();
+    for (at, host, key, value) in changes {
+        let kind = FactKind::Changed { key: key.to_owned(), value: value.cloned(), origin: Origin::default() };
+        let has_key = |fact: &&mut Fact| matches!(&fact.kind, FactKind::Changed { key: other, .. } if other == key);
+        let mut unseen_facts = facts.iter_mut().rev().filter(has_key).take_while(|fact| !fact.hosts.contains(host));
+        match unseen_facts.find(|fact| fact.kind == kind) {
+            Some(fact) => {
+                fact.hosts.push(host.clone());
+                fact.until = at;
+            }
+            None => facts.push(Fact { at, until: at, hosts: vec![host.clone()], kind }),
+        }
+    }
+
+    // An incident explains more than a change does, so it takes the place of one.
+    for mut fact in last(&facts, MAX_CHANGES.saturating_sub(account.facts.len())).iter().cloned() {
+        if let FactKind::Changed { key, value, origin } = &mut fact.kind {
+            *origin = scene.origin(&fact.hosts[0], key, value.as_ref(), fact.at);
+            origin.operation.take_if(|index| {
+                scene.context.operation(*index).is_some_and(|write| scene.context.end_time(write) < fact.at)
+            });
+            account.messages.extend(scene.trigger(&fact.hosts[0], key, value.as_ref(), fact.at).cloned());
+        }
+        account.facts.push(fact);
+    }
+}
+
+/// Returns whether a restarted process got a copy from its disk, or by replaying its replicated log.
+fn is_recovered(replica: &Replica<'_>, position: usize) -> bool {
+    let copy = &replica.copies[position];
+    let is_same = |earlier: &ValueCopy<'_>| earlier.key == copy.key && earlier.value == copy.value;
+    replica.outages.iter().any(|outage| {
+        let is_replayed = !replica.log.is_empty() && outage.period.end <= copy.period.start;
+        outage.loaded_at == copy.period.start || (is_replayed && replica.copies[..position].iter().any(is_same))
+    })
+}
+
+/// Adds the restarts after which a host had another state than before.
+fn add_restarts<'r>(account: &mut Account<'r>, scene: &Scene<'_, 'r>, end: Duration) {
+    let mut restarts = Account::default();
+    for replica in &scene.replicas {
+        for outage in replica.outages.iter().filter(|outage| outage.period.start <= end) {
+            let mut kinds = forgotten_values(replica, outage, end);
+            // A power loss also destroys state that the node does not report, such as a vote.
+            if kinds.is_empty() && replica.loses_writes(outage) {
+                kinds.push(FactKind::LostUnsynced);
+            }
+            for kind in kinds {
+                restarts.add(outage.period.start, &replica.name, kind);
+            }
+        }
+    }
+    restarts.facts.sort_by_key(|fact| (fact.kind != FactKind::LostUnsynced, fact.at));
+    account.facts.extend_from_slice(last(&restarts.facts, MAX_RESTARTS));
+}
+
+fn forgotten_values(replica: &Replica<'_>, outage: &Outage, end: Duration) -> Vec<FactKind> {
+    // A node with a replicated log gets its values back only when a leader commits the log.
+    if !replica.log.is_empty() || outage.loaded_at > end {
+        return Vec::new();
+    }
+    let stop_time = outage.period.start;
+    let keys: BTreeSet<&str> = replica.copies.iter().map(|copy| copy.key).collect();
+    let to_fact = |key: &str| {
+        let before = replica.copies.iter().rfind(|copy| copy.key == key && copy.period.end == stop_time);
+        let after = replica.copies_at(outage.loaded_at).find(|copy| copy.key == key).map(|copy| copy.value.clone());
+        let durability = before.map_or(Durability::Unknown, |copy| replica.durability(copy, stop_time));
+        let before = before.map(|copy| copy.value.clone());
+        // A value that the host never had comes from a peer, and is no loss.
+        let was_held = |value: &StoredValue| {
+            replica.copies.iter().any(|copy| copy.period.start <= stop_time && copy.value == *value)
+        };
+        (before != after && after.as_ref().is_none_or(was_held)).then(|| FactKind::Forgot {
+            family: outage.family,
+            key: key.to_owned(),
+            before,
+            after,
+            durability,
+        })
+    };
+    keys.into_iter().filter_map(to_fact).collect()
+}
+
+/// Adds the last two leaders, if the leader changed.
+fn add_elections<'r>(account: &mut Account<'r>, scene: &Scene<'_, 'r>, end: Duration) {
+    let elections = scene.elections(end);
+    if elections.len() < 2 {
+        return;
+    }
+    for (at, leader, role) in last(&elections, 2) {
+        let kind = FactKind::Elected { role: (*role).clone(), lacks_write: false };
+        account.facts.push(Fact { at: *at, until: *at, hosts: vec![leader.name.clone()], kind });
+    }
+}
+
+/// Adds the first lost message that carried the value of a write.
+fn add_dropped_message<'r>(account: &mut Account<'r>, scene: &Scene<'_, 'r>, write: &Operation<'r>, end: Duration) {
+    let Some(value) = write.invocation.value.as_text() else { return };
+    let mut messages = scene.sent_during(write.invocation.time..=end).filter(|message| message.mentions(value));
+    if let Some(message) = messages.find(|message| message.outcome == DeliveryOutcome::Lost) {
+        let kind = FactKind::Dropped { sender: scene.sender(message).to_owned(), value: value.to_owned() };
+        account.add(message.sent_at, scene.receiver(message), kind);
+        account.messages.push(message.clone());
+    }
+}

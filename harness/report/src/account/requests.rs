@@ -1,0 +1,223 @@
+//! Follows an operation through the messages, from its client to the replicas that it consulted.
+
+use std::time::Duration;
+
+use netsplit_checker::{Operation, Outcome, Value};
+use netsplit_runtime::annotations::ProtocolStep;
+
+use super::operations::{expected_value, includes, seen_value, written_value};
+use super::scene::{client_key, is_copy_of};
+use super::{Account, FactKind, Reading, Scene};
+use crate::lost_append::micro_operations;
+use crate::message_trace::TracedMessage;
+use crate::plan::CLIENTS;
+use crate::replicas::{ValueCopy, contains_word};
+
+/// The most hosts that forward a request, such as a frontend and the owner of a cache.
+const MAX_FORWARDS: usize = 2;
+
+/// The period in which a host worked on a request.
+#[derive(Clone)]
+pub(super) struct Visit<'r> {
+    pub(super) host: &'r str,
+    pub(super) start: Duration,
+    pub(super) end: Duration,
+    /// The request and its response, if they were found.
+    pub(super) messages: Vec<TracedMessage<'r>>,
+}
+
+impl<'r> Scene<'_, 'r> {
+    /// Returns when the node of an operation worked on it.
+    pub(super) fn client_visit(&self, operation: &Operation<'r>) -> Option<Visit<'r>> {
+        let host = operation.invocation.node.as_deref()?;
+        let start = operation.invocation.time;
+        let end = operation.completion.map_or(self.context.end, |completion| completion.time);
+        let client = Visit { host: CLIENTS, start, end, messages: Vec::new() };
+
+        // A read of a set sends one request for each key, and other clients may use the same node.
+        let has_key = |message: &TracedMessage<'_>| self.keys.iter().any(|key| message.mentions(key));
+        let is_last = |visit: &Visit<'_>| visit.messages[1].arrival_time() == Some(end);
+        let visits = self.calls(&client, |message| self.receiver(message) == host).into_iter();
+        let candidates = visits.filter(|visit| has_key(&visit.messages[0]) || is_last(visit));
+        let is_set_read = operation.invocation.key.is_nil() && operation.f() == "read";
+        let best = candidates.min_by_key(|visit| (!is_set_read && !is_last(visit), !has_key(&visit.messages[0])));
+        Some(best.unwrap_or(Visit { host, ..client }))
+    }
+
+    /// Returns the requests that a host sent during its visit, and whose responses arrived in time.
+    fn calls(&self, caller: &Visit<'r>, is_wanted: impl Fn(&TracedMessage<'_>) -> bool) -> Vec<Visit<'r>> {
+        let messages: Vec<&TracedMessage<'r>> = self.sent_during(caller.start..=caller.end).collect();
+        let to_visit = |request: &&TracedMessage<'r>| {
+            let (port, is_request) = request.connection;
+            if !is_request || self.sender(request) != caller.host || !is_wanted(request) {
+                return None;
+            }
+            let start = request.arrival_time()?;
+            let response = messages.iter().find(|response| {
+                (response.from, response.to) == (request.to, request.from)
+                    && response.connection == (port, false)
+                    && response.sent_at >= start
+            })?;
+            let messages = vec![(*request).clone(), (*response).clone()];
+            let visit = Visit { host: self.receiver(request), start, end: response.sent_at, messages };
+            (response.arrival_time()? <= caller.end).then_some(visit)
+        };
+        messages.iter().filter_map(to_visit).collect()
+    }
+
+    /// Returns the first call about `key` to each other host.
+    fn calls_about(&self, caller: &Visit<'r>, key: &str) -> Vec<Visit<'r>> {
+        let mut calls = self.calls(caller, |message| message.mentions(key));
+        calls.sort_by_key(|call| call.host);
+        calls.dedup_by_key(|call| call.host);
+        calls
+    }
+
+    /// Returns the replicas of a quorum read that the node reported. A replica for which the node stood in is omitted.
+    fn quorum(&self, visit: &Visit<'r>, key: &str) -> Option<Vec<Visit<'r>>> {
+        let annotations = &self.context.recording.contents.annotations;
+        let reads = annotations.storage.quorum_reads.iter().filter(|read| {
+            *read.node == *visit.host && read.key == key && visit.start <= read.start && read.end <= visit.end
+        });
+        let read = reads.min_by_key(|read| read.start)?;
+        let local = Visit { host: visit.host, start: read.start, end: read.end, messages: Vec::new() };
+        let is_stand_in = |replica: &str| {
+            annotations.protocol_events.iter().any(|event| {
+                event.node == read.node
+                    && (read.start..=read.end).contains(&event.at)
+                    && matches!(&event.step, ProtocolStep::StoodIn(absent) if **absent == *replica)
+            })
+        };
+
+        let calls = self.calls_about(&local, key);
+        let to_visit = |host: &'r str| match calls.iter().find(|call| call.host == host) {
+            Some(call) => Some(call.clone()),
+            None if host == visit.host => Some(Visit { end: read.start, ..local.clone() }),
+            None => (!is_stand_in(host)).then(|| Visit { host, ..local.clone() }),
+        };
+        Some(read.replicas.iter().filter_map(|host| to_visit(host)).collect())
+    }
+
+    /// Returns the replicas from which a host answered a request about `key`.
+    fn sources(&self, visit: &Visit<'r>, key: &str, forwards: usize) -> Vec<Visit<'r>> {
+        if let Some(quorum) = self.quorum(visit, key) {
+            return quorum;
+        }
+
+        // A leader's messages replicate the request. They do not ask for a value.
+        let is_leader = |visit: &Visit<'_>| {
+            self.replica(visit.host).and_then(|replica| replica.role_at(visit.end)).is_some_and(|role| role.is_leader)
+        };
+        let mut calls = self.calls_about(visit, key);
+        if is_leader(visit) || forwards == MAX_FORWARDS || calls.is_empty() {
+            return vec![visit.clone()];
+        }
+        if calls.iter().any(is_leader) {
+            calls.retain(is_leader);
+        }
+        match calls.as_slice() {
+            [only_call] => self.sources(only_call, key, forwards + 1),
+            _ => [visit.clone()].into_iter().chain(calls).collect(),
+        }
+    }
+
+    /// Returns what a replica held when it served an operation. If the value changed during the visit, the operation's
+    /// result decides.
+    fn reading(&self, visit: &Visit<'r>, key: &str, operation: &Operation<'_>) -> Option<Reading> {
+        let appends = micro_operations(&operation.invocation.value, "append").map(|(_, element)| element.to_string());
+        let own_values: Vec<String> = appends.chain(written_value(operation)).collect();
+        let overlaps = |copy: &&ValueCopy<'_>| {
+            let is_own_write = own_values.iter().any(|value| contains_word(&copy.value.text, value))
+                && copy.period.start >= visit.start;
+            is_copy_of(copy, key) && !is_own_write && copy.period.start <= visit.end && visit.start <= copy.period.end
+        };
+        let copies: Vec<&ValueCopy<'_>> = self.replica(visit.host)?.copies.iter().filter(overlaps).collect();
+        let result = result_for_key(operation, key);
+        let returned_copy = copies.iter().rfind(|copy| result.is_some_and(|result| is_result(copy, result)));
+        let copy = returned_copy.or_else(|| copies.iter().rfind(|copy| copy.period.start < visit.start));
+        Some(Reading {
+            host: visit.host.to_owned(),
+            key: copy.map_or(key, |copy| copy.key).to_owned(),
+            at: copy.map_or(visit.start, |copy| copy.period.start.max(visit.start)),
+            value: copy.map(|copy| copy.value.clone()),
+        })
+    }
+}
+
+/// Returns what an operation or a transaction found under a key.
+pub(super) fn result_for_key<'r>(operation: &Operation<'r>, key: &str) -> Option<&'r Value> {
+    let Outcome::Ok(result) = operation.outcome() else { return expected_value(operation) };
+    let read_step = |step: &'r Value| match step.as_list()? {
+        [function, own_key, list] if function.as_text() == Some("r") && includes(own_key, key) => Some(list),
+        _ => None,
+    };
+    let in_transaction = result.as_list().and_then(|steps| steps.iter().find_map(read_step));
+    in_transaction.or_else(|| result.as_map()?.get(&Value::text(key))).or_else(|| seen_value(operation))
+}
+
+/// Returns whether an operation found a plain value that the replica did not have, or a result of another shape.
+fn contradicts_result(reading: &Reading, operation: &Operation<'_>) -> bool {
+    let held = reading.value.as_ref().map(ToString::to_string).unwrap_or_default();
+    match result_for_key(operation, client_key(&reading.key)) {
+        Some(Value::Text(found)) => !contains_word(held, found),
+        Some(result @ Value::Map(_)) => reading.value.as_ref().is_some_and(|value| !includes(result, &value.text)),
+        _ => false,
+    }
+}
+
+fn is_result(copy: &ValueCopy<'_>, result: &Value) -> bool {
+    let is_count = copy.value.visits > 0 && copy.value.visits.to_string() == result.to_string();
+    is_count || contains_same_items(&copy.value.text, result) || includes(result, &copy.value.text)
+}
+
+/// Compares a reported list such as `[1, 2]` with a result.
+fn contains_same_items(text: &str, result: &Value) -> bool {
+    let items = text.trim_matches(['[', ']']).split(", ");
+    result.as_list().is_some_and(|list| list.iter().map(Value::to_string).eq(items))
+}
+
+impl<'r> Account<'r> {
+    /// Shows an operation with its request and its response. Returns when its node worked on it.
+    pub(super) fn add_operation(&mut self, scene: &Scene<'_, 'r>, operation: &Operation<'r>) -> Option<Visit<'r>> {
+        let visit = scene.client_visit(operation)?;
+        if !self.operations.contains(&operation.index()) {
+            self.operations.push(operation.index());
+            self.messages.extend(visit.messages.iter().cloned());
+        }
+        Some(visit)
+    }
+
+    /// Adds the replicas that an operation consulted for `keys`, and returns what they held.
+    pub(super) fn add_consultation<'k>(
+        &mut self,
+        scene: &Scene<'_, 'r>,
+        operation: &Operation<'r>,
+        keys: impl IntoIterator<Item = &'k String>,
+    ) -> Vec<Reading> {
+        let Some(visit) = self.add_operation(scene, operation) else { return Vec::new() };
+        let mut readings = Vec::new();
+        for key in keys {
+            let mut sources = scene.sources(&visit, key, 0);
+            // A transaction that contacts several replicas locks and writes there, but reads locally.
+            if operation.invocation.value.as_list().is_some() && sources.iter().any(|source| source.host == visit.host)
+            {
+                sources.retain(|source| source.host == visit.host);
+            }
+            for source in sources {
+                readings.extend(scene.reading(&source, key, operation));
+                self.messages.extend(source.messages);
+            }
+        }
+
+        // A node may answer from data that it does not report. Its reported values would then mislead.
+        if readings.iter().all(|reading| contradicts_result(reading, operation)) {
+            return Vec::new();
+        }
+
+        readings.sort_by(|a, b| a.host.cmp(&b.host));
+        if let Some(at) = readings.iter().map(|reading| reading.at).max() {
+            self.add(at, visit.host, FactKind::Consulted { operation: operation.index(), readings: readings.clone() });
+        }
+        readings
+    }
+}

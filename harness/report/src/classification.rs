@@ -1,0 +1,99 @@
+//! Decides whether an anomaly is a bug, a known cost of the design, or the result of a fault outside its claim. Reports,
+//! comparisons, the catalog and the playground all use this decision. It never affects a verdict.
+
+use netsplit_core::variant::split_name;
+use netsplit_runtime::system::System;
+
+use super::attribution::Attribution;
+use super::context::ReportContext;
+use super::guarantee::CheckedGuarantee;
+use super::unclaimed_faults;
+use crate::judge::signature::Signature;
+
+/// The variants that people run on purpose. netsplit tests each against a stronger guarantee than it makes, to show
+/// what the configuration costs.
+const TRADE_OFFS: [&str; 12] = [
+    "quorum-lww",
+    "quorum-no-write-back",
+    "quorum-sloppy",
+    "quorum-sloppy-lww",
+    "quorum-weak",
+    "raft-stale-read",
+    "redis-everysec",
+    "redis-failover",
+    "redis-wait",
+    "tables-force-load",
+    "tables-no-sync",
+    "three-phase-commit",
+];
+
+/// What an anomaly says about a system.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub enum AnomalyClass {
+    /// The system breaks a guarantee that it is meant to provide.
+    Bug,
+    /// The design accepts the anomaly in return for speed or availability.
+    TradeOff,
+    /// The anomaly needs a fault that the design does not claim to tolerate.
+    OutsideClaim,
+}
+
+impl AnomalyClass {
+    /// Returns the class of the anomalies that the variant with this name is expected to have.
+    pub fn of_variant(name: &str) -> AnomalyClass {
+        if TRADE_OFFS.contains(&split_name(name).0) { AnomalyClass::TradeOff } else { AnomalyClass::Bug }
+    }
+
+    /// Returns the class of a finding. If both a variant's flaw and an unclaimed fault could have caused the finding,
+    /// experiments decide.
+    pub fn of_finding(context: &ReportContext<'_>, finding: &Signature) -> AnomalyClass {
+        let case = context.case;
+        let is_outside = context.is_outside_guarantees();
+        if is_outside || unclaimed_faults::has_unclaimed_duplication(context) {
+            if let Some(Attribution::Confirmed(system, _)) = context.attribution() {
+                return AnomalyClass::of_variant(system.name);
+            }
+            if unclaimed_faults::duplication_failure(context).is_some() {
+                return AnomalyClass::OutsideClaim;
+            }
+        }
+
+        if is_outside {
+            // A parameter can give up a guarantee of the default settings, as `fsync=everysec` does.
+            let covers_faults = |defaults: &System| defaults.claim_under(&context.fault_families()).is_some();
+            let defaults = case.registry.system(split_name(case.system.name).0).ok().filter(|_| case.cluster.is_none());
+            return if defaults.is_some_and(covers_faults) {
+                AnomalyClass::TradeOff
+            } else {
+                AnomalyClass::OutsideClaim
+            };
+        }
+        if CheckedGuarantee::for_finding(case, finding).is_some_and(|guarantee| guarantee.is_disclaimed) {
+            return AnomalyClass::TradeOff;
+        }
+        if case.applicable_claim().weakened { AnomalyClass::of_variant(case.system.name) } else { AnomalyClass::Bug }
+    }
+
+    /// Returns the class of the anomaly that a report describes, or `None` if the run has no counterexample.
+    pub fn of_run(context: &ReportContext<'_>) -> Option<AnomalyClass> {
+        let (checker, evidence) = context.counterexample()?;
+        if context.shows_allowed_anomaly {
+            return Some(AnomalyClass::TradeOff);
+        }
+        if let Some(Attribution::Confirmed(system, _)) = context.attribution() {
+            return Some(AnomalyClass::of_variant(system.name));
+        }
+        let system = context.case.system.name.to_owned();
+        let finding = Signature { system, checker: checker.to_owned(), anomaly: evidence.anomaly.clone() };
+        Some(AnomalyClass::of_finding(context, &finding))
+    }
+
+    /// Returns a phrase that can follow "This is".
+    pub fn description(self) -> &'static str {
+        match self {
+            AnomalyClass::Bug => "a bug",
+            AnomalyClass::TradeOff => "a known cost of the design",
+            AnomalyClass::OutsideClaim => "the result of a fault that the design does not claim to tolerate",
+        }
+    }
+}

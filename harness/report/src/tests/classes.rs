@@ -1,0 +1,44 @@
+//! Tests that a report calls an anomaly a bug, a trade-off or the result of an unclaimed fault, and only one of them.
+
+use netsplit_runtime::catalog::Catalog;
+
+use super::attribution::{erase_disks, isolate_n1, summarize};
+use super::failing_run::find_failing_run;
+use crate::context::ReportContext;
+use crate::pipeline::Trial;
+use crate::{AnomalyClass, Report};
+
+#[test]
+fn a_preset_and_its_parameters_are_the_same_trade_off() {
+    for system in ["redis-everysec", "redis:fsync=everysec"] {
+        let (Trial { case, recording, results }, signature) = &find_failing_run(system, "set", "power-loss");
+        let context = ReportContext::new(&Report { case, recording, results, replay: "", frequency: None });
+        assert_eq!(AnomalyClass::of_run(&context), Some(AnomalyClass::TradeOff), "{system}");
+        assert_eq!(AnomalyClass::of_finding(&context, signature), AnomalyClass::TradeOff, "{system}");
+    }
+    for (preset, _) in Catalog::linked().designs.iter().flat_map(|design| design.presets) {
+        assert_eq!(AnomalyClass::of_variant(preset), AnomalyClass::TradeOff, "{preset}");
+    }
+}
+
+#[test]
+fn a_trade_off_is_not_called_a_bug() {
+    let summary = summarize("redis-failover", "set", &isolate_n1());
+    assert!(summary["Cause"].contains("a known cost of the design"), "{summary:?}");
+    assert!(summary.values().all(|line| !line.contains("bug") && !line.contains("correct")), "{summary:?}");
+}
+
+#[test]
+fn a_report_does_not_both_excuse_an_anomaly_and_blame_a_bug() {
+    let blamed = summarize("redis-stale-cache", "retarget", &erase_disks(&["n1"]));
+    assert!(
+        blamed["Cause"].contains("deliberate bug") && !blamed["Expected"].contains("does not guarantee"),
+        "{blamed:?}"
+    );
+
+    let excused = summarize("quorum-tied", "set", &erase_disks(&["n1", "n2", "n3"]));
+    assert!(
+        excused["Cause"].contains("does not claim to tolerate") && !excused["Cause"].contains("bug"),
+        "{excused:?}"
+    );
+}

@@ -1,0 +1,56 @@
+//! Checks the account of an anomaly against the recording, for every buggy variant and for a user's own system.
+
+use std::time::Duration;
+
+use netsplit::judge::Overall;
+use netsplit::pipeline::Trial;
+use netsplit::plan::Config;
+use netsplit::plan::case::Case;
+use netsplit::registry::Registry;
+use netsplit::sweep::planted_bugs::bugs::BUGS;
+use netsplit_report::context::ReportContext;
+use netsplit_report::{Report, account, replicas};
+
+use crate::claims::{check_in_parallel, generate_case};
+
+#[path = "../../report/src/tests/account_oracle.rs"]
+mod account_oracle;
+#[path = "../../template/lib.rs"]
+#[expect(unreachable_pub, reason = "the file is the root of a user's crate")]
+mod own_system;
+
+/// The gallery and the detection table use only seeds below 500.
+const FIRST_SEED: u64 = 90_000;
+
+/// Checks the account of the first invalid run, and returns the kinds of its facts.
+fn check_first_failure(case_for: impl Fn(u64) -> Case) -> Result<Vec<&'static str>, String> {
+    let mut trials = (FIRST_SEED..FIRST_SEED + 500).map(|seed| Trial::run(case_for(seed)).unwrap());
+    let Trial { case, recording, results } =
+        &trials.find(|trial| trial.results.overall == Overall::Invalid).ok_or("no seed fails")?;
+    let context = ReportContext::new(&Report { case, recording, results, replay: "", frequency: None });
+    let account = context.account().ok_or_else(|| format!("{} has no account", context.run_label()))?;
+    assert!(account.figure(&context).0.contains("<rect"));
+    Ok(account_oracle::check(&context, &account)?.into_iter().collect())
+}
+
+#[test]
+fn every_buggy_variant_has_an_account_that_matches_its_recording() {
+    check_in_parallel(BUGS, |bug| {
+        check_first_failure(|seed| generate_case(bug.system, bug.workload, bug.nemesis, seed)).map(drop)
+    });
+}
+
+#[test]
+fn a_users_system_gets_an_account_if_it_reports_its_values() {
+    let registry =
+        Registry::builtin().with_only_system(&own_system::REGISTER).with_only_workload(&own_system::WORKLOAD);
+    let config = Config {
+        system: own_system::REGISTER.name.into(),
+        workload: own_system::WORKLOAD.name.into(),
+        nemesis: "partition".into(),
+        time_limit: Duration::from_secs(10),
+        ..Config::default()
+    };
+    let kinds = check_first_failure(|seed| Case::generate(seed, &config, &registry).unwrap()).unwrap();
+    assert!(kinds.contains(&"acknowledged") && kinds.contains(&"consulted"), "{kinds:?}");
+}
