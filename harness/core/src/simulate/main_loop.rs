@@ -47,6 +47,9 @@ pub(super) fn run_main_loop(
     let varying_links = plan.varying_links();
     let mut latency_rng = labeled_rng(plan.seed, "varying latencies");
     loop {
+        if inspector.is_canceled() {
+            return Err("the run was canceled".into());
+        }
         let now_ms = u64::try_from(sim.elapsed().as_millis()).unwrap_or(u64::MAX);
         log::set_time_between_steps(sim.elapsed());
         inspector.poll_gdb(sim.elapsed(), programs);

@@ -52,6 +52,7 @@ pub mod timeouts;
 pub mod topology;
 
 use std::collections::BTreeMap;
+use std::sync::atomic::AtomicBool;
 use std::time::{Duration, SystemTime};
 
 use netsplit_nemesis::inject::{FaultImpacts, Injector};
@@ -99,6 +100,17 @@ pub fn run(case: &Case) -> Result<Recording, SimulationError> {
 /// Like [`run`], but the error includes the log of a run that did not finish.
 pub(crate) fn run_with_log(case: &Case) -> Result<Recording, UnfinishedRun> {
     run_with_debugging(case, &DebugOptions::default()).0
+}
+
+/// Like [`run`], but returns `None` as soon as another thread sets `cancel_flag`.
+#[doc(hidden)]
+pub fn run_unless_canceled(case: &Case, cancel_flag: &AtomicBool) -> Result<Option<Recording>, SimulationError> {
+    on_run_thread(|| {
+        let options = DebugOptions::default();
+        let mut inspector = Inspector::new(case, &options).with_cancel_flag(cancel_flag);
+        let recording = run_with_inspector(case, &log::Log::default(), &mut inspector)?;
+        Ok((!inspector.is_canceled()).then_some(recording))
+    })
 }
 
 /// Like [`run`], but also inspects the run. The recording is partial if the run stopped at

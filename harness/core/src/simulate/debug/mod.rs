@@ -11,6 +11,7 @@ mod traces;
 use std::collections::BTreeMap;
 use std::io;
 use std::path::PathBuf;
+use std::sync::atomic::{AtomicBool, Ordering};
 use std::time::Duration;
 
 use netsplit_runtime::net::message_log::Recorder;
@@ -103,6 +104,7 @@ pub(super) struct Inspector<'a> {
     disks: BTreeMap<String, SimulatedDisk>,
     history: SharedHistory,
     gdb_state: gdb::GdbState,
+    cancel_flag: Option<&'a AtomicBool>,
 }
 
 impl<'a> Inspector<'a> {
@@ -114,7 +116,17 @@ impl<'a> Inspector<'a> {
             disks: BTreeMap::new(),
             history: SharedHistory::default(),
             gdb_state: gdb::GdbState::default(),
+            cancel_flag: None,
         }
+    }
+
+    /// Ends the run as soon as another thread sets `flag`.
+    pub(super) fn with_cancel_flag(self, flag: &'a AtomicBool) -> Inspector<'a> {
+        Inspector { cancel_flag: Some(flag), ..self }
+    }
+
+    pub(super) fn is_canceled(&self) -> bool {
+        self.cancel_flag.is_some_and(|flag| flag.load(Ordering::Relaxed))
     }
 
     /// Gives the inspector access to the hosts' simulated disks and to the history.
