@@ -12,7 +12,7 @@ use std::sync::Arc;
 
 use axum::Router;
 use axum::extract::{Path as Asked, Query, Request, State};
-use axum::http::{HeaderName, StatusCode, header};
+use axum::http::{HeaderMap, HeaderName, StatusCode, header};
 use axum::middleware::{self, Next};
 use axum::response::{IntoResponse, Redirect, Response};
 use axum::routing::get;
@@ -129,7 +129,22 @@ fn file_response(path: &Path, bytes: Vec<u8>) -> Response {
     ([(header::CONTENT_TYPE, content_type)], bytes).into_response()
 }
 
-/// Middleware that rejects requests for hosts other than localhost and requests of other sites' scripts, and adds
+/// Returns whether a page of another site sent the request. A link that opens in a tab does not count, because users
+/// share addresses.
+fn is_from_other_site(headers: &HeaderMap, host: &str) -> bool {
+    if headers.get(header::ORIGIN).is_some_and(|origin| *origin != format!("http://{host}")) {
+        return true;
+    }
+
+    // Requests for images and frames have no `Origin`. Another port of this host is `same-site`.
+    let has = |name: &str, expected: &str| headers.get(name).is_some_and(|value| value == expected);
+    let is_foreign = has("sec-fetch-site", "cross-site") || has("sec-fetch-site", "same-site");
+    let is_prefetch = headers.contains_key("sec-purpose");
+    let opens_tab = has("sec-fetch-mode", "navigate") && has("sec-fetch-dest", "document") && !is_prefetch;
+    is_foreign && !opens_tab
+}
+
+/// Middleware that rejects requests for hosts other than localhost and requests of other sites, and adds
 /// security headers to the response.
 pub(super) async fn security_middleware(request: Request, next: Next) -> Response {
     let host = request.headers().get(header::HOST).and_then(|host| host.to_str().ok()).unwrap_or_default();
@@ -138,7 +153,7 @@ pub(super) async fn security_middleware(request: Request, next: Next) -> Respons
         return (StatusCode::MISDIRECTED_REQUEST, "this server accepts requests only for localhost and 127.0.0.1\n")
             .into_response();
     }
-    if request.headers().get(header::ORIGIN).is_some_and(|origin| *origin != format!("http://{host}")) {
+    if is_from_other_site(request.headers(), host) {
         return (StatusCode::FORBIDDEN, "this server accepts no requests from other sites\n").into_response();
     }
     let mut response = next.run(request).await;
