@@ -2,6 +2,7 @@
 
 use std::io;
 use std::sync::Arc;
+use std::sync::atomic::{AtomicBool, Ordering};
 
 use axum::extract::{Query, State};
 use axum::http::{StatusCode, header};
@@ -51,13 +52,26 @@ fn attachment(bytes: Vec<u8>) -> Response {
     ([(header::CONTENT_DISPOSITION, "attachment")], bytes).into_response()
 }
 
+/// Cancels a simulation on drop. The server drops the future of a request when its client disconnects.
+#[derive(Default)]
+struct CancelOnDrop(Arc<AtomicBool>);
+
+impl Drop for CancelOnDrop {
+    fn drop(&mut self) {
+        self.0.store(true, Ordering::Relaxed);
+    }
+}
+
 /// Calls `handler` on another thread, because a simulation has its own runtime.
 #[expect(clippy::disallowed_methods, reason = "this server runs outside the simulation")]
 async fn simulate(server: Arc<Server>, fields: Fields, handler: Handler) -> Response {
     let permit = server.simulations.clone().acquire_owned().await.expect("the semaphore is never closed");
+    let cancel_guard = CancelOnDrop::default();
+    let playground = server.playground.with_cancel_flag(cancel_guard.0.clone());
+
     let task = tokio::task::spawn_blocking(move || {
         let _permit = permit;
-        handler(&server.playground, &fields)
+        handler(&playground, &fields)
     });
     match task.await {
         Ok(Ok(response)) => response,

@@ -1,6 +1,8 @@
 //! The challenges. A challenge is solved if the run of its design has the anomaly that it asks for.
 
 use super::run::DesignRun;
+use super::scenario::Scenario;
+use super::{BadRequest, Playground, plan};
 use crate::measure::anomaly::{DUPLICATE_ALIAS, LOST_WRITE, STALE_READ};
 
 pub(super) struct Challenge {
@@ -28,9 +30,20 @@ impl Challenge {
         self.only_family.is_some_and(|allowed| families.any(|family| family != allowed))
     }
 
-    /// Returns the rule that a student must know to keep a solution, if the challenge has one.
-    pub(super) fn caveat(&self) -> Option<&'static str> {
-        (self.anomaly == LOST_WRITE).then_some("Only the final reads show a loss, so a later write can hide it again.")
+    /// Simulates the first `step_count` steps of a scenario, and returns whether they solve the challenge.
+    pub(super) fn is_solved_after(
+        &self,
+        playground: &Playground,
+        scenario: &Scenario,
+        step_count: usize,
+    ) -> Result<bool, BadRequest> {
+        let beginning = scenario.with_steps(scenario.steps.iter().take(step_count).cloned().collect());
+        if beginning.requests().next().is_none() {
+            return Ok(false);
+        }
+
+        let case = plan::cases(playground, &beginning)?.remove(0);
+        Ok(self.is_solved_by(&DesignRun::new(playground, case)?))
     }
 
     pub(super) fn is_solved_by(&self, run: &DesignRun) -> bool {

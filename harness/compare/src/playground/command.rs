@@ -4,8 +4,8 @@ use netsplit_runtime::clients::shortener::short_code;
 
 use super::run::DesignRun;
 use super::scenario::{Query, Scenario};
-use super::step::{Action, HostFault, Step, URL_PREFIX};
-use super::{BadRequest, Playground};
+use super::step::{Action, HostFault, Step};
+use super::{BadRequest, Playground, urls};
 
 /// Returns the scenario after the click.
 pub(super) fn apply(playground: &Playground, command: &str, query: Query<'_>) -> Result<Scenario, BadRequest> {
@@ -16,6 +16,7 @@ pub(super) fn apply(playground: &Playground, command: &str, query: Query<'_>) ->
         _ => {
             let action = read_action(command, query)?;
             check_has_effect(&scenario, &action)?;
+            remember_solution(playground, &mut scenario)?;
             scenario.steps.push(Step { at_ms: query.number("now")?.unwrap_or_default(), action });
         }
     }
@@ -23,7 +24,23 @@ pub(super) fn apply(playground: &Playground, command: &str, query: Query<'_>) ->
     Ok(scenario)
 }
 
+/// Notes in the scenario that its steps solve the challenge, so that the challenge stays solved after further steps.
+fn remember_solution(playground: &Playground, scenario: &mut Scenario) -> Result<(), BadRequest> {
+    if let Some(challenge) = scenario.challenge
+        && scenario.solved_after.is_none()
+        && challenge.is_solved_after(playground, scenario, scenario.steps.len())?
+    {
+        scenario.solved_after = Some(scenario.steps.len());
+    }
+    Ok(())
+}
+
+/// Reads an action. Its arguments are part of the command, as in `crash.n1`, or else in the other fields.
 fn read_action(command: &str, query: Query<'_>) -> Result<Action, BadRequest> {
+    if command.contains('.') {
+        return Action::from_words(&command.split('.').collect::<Vec<_>>());
+    }
+
     let fields: &[&str] = match command {
         "create" => &["node", "page"],
         "update" => &["node", "link", "page"],
@@ -32,7 +49,7 @@ fn read_action(command: &str, query: Query<'_>) -> Result<Action, BadRequest> {
         "ping" => &["node"],
         "count" => &["node", "producer"],
         "partition" => &["side"],
-        "heal" | "wait" => &[],
+        "heal" | "reconnect" | "wait" => &[],
         _ => &["host"],
     };
     let mut words = vec![command];
@@ -51,17 +68,11 @@ fn read_action(command: &str, query: Query<'_>) -> Result<Action, BadRequest> {
 
 /// Refuses a fault or a repair that would change nothing.
 fn check_has_effect(scenario: &Scenario, action: &Action) -> Result<(), BadRequest> {
-    let is_down = |name: &String| {
-        let last_change = scenario.steps.iter().rev().find_map(|step| match &step.action {
-            Action::Fault { host, kind } if host == name && kind.stops_host() => Some(true),
-            Action::Restart(host) if host == name => Some(false),
-            _ => None,
-        });
-        last_change == Some(true)
-    };
     let reason = match action {
-        Action::Restart(host) if !is_down(host) => format!("{host} is running. Crash it or power it off first."),
-        Action::Fault { host, kind: HostFault::Crash } if is_down(host) => format!("{host} is already down."),
+        Action::Restart(host) if !scenario.is_down(host) => {
+            format!("{host} is running. Crash it or power it off first.")
+        }
+        Action::Fault { host, kind: HostFault::Crash } if scenario.is_down(host) => format!("{host} is already down."),
         Action::Partition(side) if side.len() == scenario.hosts().len() => "Leave a host on the other side.".to_owned(),
         _ => return Ok(()),
     };
@@ -95,8 +106,9 @@ fn choose_designs(playground: &Playground, scenario: &mut Scenario, query: Query
 fn solve(playground: &Playground, scenario: &mut Scenario) -> Result<(), BadRequest> {
     let challenge = scenario.challenge.ok_or_else(|| BadRequest::new("Choose a challenge first."))?;
     scenario.steps.clear();
+    scenario.solved_after = None;
     for text in challenge.steps {
-        let text = text.replace("LINK", &short_code(&format!("{URL_PREFIX}soup")));
+        let text = text.replace("LINK", &short_code(&urls::to_url("soup", 0)));
         let action = Action::from_words(&text.split(' ').collect::<Vec<_>>())?;
         let at_ms = DesignRun::now_ms(scenario, &DesignRun::all(playground, scenario)?);
         scenario.steps.push(Step { at_ms, action });

@@ -1,44 +1,44 @@
-//! Renders the forms that change a scenario, and the list of its steps.
+//! Renders the controls around the diagram: the choice of designs, the toolbar and the list of steps.
 
 use std::collections::BTreeSet;
 
 use maud::{Markup, html};
 use netsplit_core::variant::{describe_values, split_name};
+use netsplit_runtime::system::System;
 use netsplit_runtime::system::parameters::{REGION, TIMEOUT};
-use netsplit_runtime::system::{Offer, System};
+use netsplit_workloads::PlannedOp;
 use netsplit_workloads::ping::PING;
 use netsplit_workloads::retarget::RETARGET;
-use netsplit_workloads::{Op, PlannedOp};
 
 use super::Playground;
+use super::icons::{self, Icon};
 use super::scenario::{MAX_NODES, SavedRun, Scenario};
-use super::step::{Action, MAX_WORD_CHARS, Request};
+use super::step::Action;
 use super::wording::{describe_action, describe_op, seconds};
-use crate::lessons::playback::display_name;
 
-/// The pages that the form suggests, in this order.
-const PAGES: [&str; 8] = ["soup", "pizza", "bread", "salad", "rice", "curry", "pasta", "cake"];
+/// The ID of the form that every [`step_button`] submits.
+const STEP_FORM: &str = "add-step";
 
 fn hidden_fields(scenario: &Scenario) -> Markup {
     html! { @for (name, value) in scenario.fields() { input type="hidden" name=(name) value=(value); } }
 }
 
-fn button(command: &str, label: &str, is_enabled: bool) -> Markup {
-    html! { button id=(format!("do-{command}")) name="do" value=(command) disabled[!is_enabled] { (label) } }
+/// Renders the hidden fields of a form that adds a step at `now_ms`.
+pub(super) fn step_fields(scenario: &Scenario, now_ms: u64) -> Markup {
+    html! { (hidden_fields(scenario)) input type="hidden" name="now" value=(now_ms); }
 }
 
-/// Renders a group of radio buttons or checkboxes, one for each host.
-fn host_choice(legend: &str, field: &str, input_type: &str, hosts: &[String]) -> Markup {
+/// Renders a button that adds a step. The button is disabled if the step would change nothing.
+pub(super) fn step_button(scenario: &Scenario, id: &str, icon: Icon, label: &str, action: &Action) -> Markup {
+    let has_effect = match action {
+        Action::Partition(side) => side.len() < scenario.hosts().len(),
+        _ if action.is_repair() => scenario.ongoing_faults().iter().any(|fault| action.ends(fault)),
+        _ => !scenario.has_fault(action),
+    };
+
     html! {
-        fieldset.hosts {
-            legend { (legend) }
-            @for (index, host) in hosts.iter().enumerate() {
-                label {
-                    input.kept id=(format!("{field}-{host}")) type=(input_type) name=(field) value=(host) checked[index == 0 && input_type == "radio"];
-                    (display_name(host))
-                }
-            }
-        }
+        button.repair[action.is_repair()] id=(id) form=(STEP_FORM) name="do" value=(action.to_words().join("."))
+            title=(describe_action(action)) disabled[!has_effect] { (icon) (label) }
     }
 }
 
@@ -49,16 +49,30 @@ pub(super) fn render_designs(playground: &Playground, scenario: &Scenario) -> Ma
             (hidden_fields(scenario))
             @if scenario.challenge.is_none() { (design_choice(playground, scenario, 0)) }
             (design_choice(playground, scenario, 1))
-            @if scenario.challenge.is_none() && scenario.saved.is_none() {
-                label { "Nodes" select #node-count name="node-count" {
-                    @for count in 1..=MAX_NODES { option selected[count == scenario.node_count] { (count) } }
-                } }
-            }
-            (button("choose", "Apply", true))
+            button #settings-button type="button" popovertarget="settings" { "Settings" }
+            button #do-choose name="do" value="choose" { "Apply" }
+            (render_settings(playground, scenario))
         }
-        details #parameters.kept {
-            summary { "Parameters of these designs" }
-            p.about { "Type them as name=value, separated by spaces, such as r=1 w=2." }
+    }
+}
+
+fn render_settings(playground: &Playground, scenario: &Scenario) -> Markup {
+    let designs = ["first-parameters", "second-parameters"].into_iter().zip(&scenario.systems);
+    html! {
+        div #settings popover role="dialog" aria-label="Settings" {
+            div.row {
+                @if scenario.challenge.is_none() && scenario.saved.is_none() {
+                    label { "Nodes" select #node-count name="node-count" {
+                        @for count in 1..=MAX_NODES { option selected[count == scenario.node_count] { (count) } }
+                    } }
+                }
+                @for (field, system) in designs.skip(usize::from(scenario.challenge.is_some())) {
+                    @let (design, parameters) = system.name.split_once(':').unwrap_or((system.name, ""));
+                    label { "Parameters of " (design) input id=(field) name=(field) value=(parameters.replace(':', " ")); }
+                }
+                button name="do" value="choose" { "Apply" }
+            }
+            p.about { "Type parameters as name=value, separated by spaces, such as r=1 w=2." }
             dl {
                 @let designs = scenario.systems.iter().filter_map(|system| playground.registry.design(split_name(system.name).0));
                 @let parameters = designs.flat_map(|design| design.parameters).filter(|parameter| parameter.name != REGION.name);
@@ -74,10 +88,7 @@ pub(super) fn render_designs(playground: &Playground, scenario: &Scenario) -> Ma
 fn design_choice(playground: &Playground, scenario: &Scenario, position: usize) -> Markup {
     let registry = &playground.registry;
     let (field, label) = [("first", "Design"), ("second", "Compare with")][position];
-    let (chosen, parameters) = scenario
-        .systems
-        .get(position)
-        .map_or(("", ""), |system| system.name.split_once(':').unwrap_or((system.name, "")));
+    let chosen = scenario.systems.get(position).map_or("", |system| split_name(system.name).0);
     let is_free = position == 0 && scenario.saved.is_none();
     let current_workload = scenario.workload(playground).ok();
     let workloads = if is_free { vec![&RETARGET, &PING] } else { Vec::from_iter(current_workload) };
@@ -91,77 +102,28 @@ fn design_choice(playground: &Playground, scenario: &Scenario, position: usize) 
             @if position > 0 { option value="" { "nothing" } }
             @for name in names { option selected[name == chosen] { (name) } }
         } }
-        @if !chosen.is_empty() {
-            label { "Parameters" input id=(format!("{field}-parameters")) name=(format!("{field}-parameters")) value=(parameters.replace(':', " ")) size="12"; }
-        }
     }
 }
 
-/// Renders the form that adds a step at `now_ms`.
-pub(super) fn render_actions(scenario: &Scenario, now_ms: u64) -> Markup {
-    let workload = scenario.saved.as_ref().map(|saved| saved.plan.workload.as_str());
-    html! {
-        form.actions action="/" {
-            (hidden_fields(scenario))
-            input type="hidden" name="now" value=(now_ms);
-            // The Enter key in a text field would press the first button, which may not be the intended one.
-            button hidden disabled {}
-            @if workload.is_none_or(|name| [PING.name, RETARGET.name].contains(&name)) {
-                h2 { "Send a request" }
-                (host_choice("To the node", "node", "radio", &scenario.nodes()))
-                @if scenario.is_ping_pong() { (ping_requests(scenario)) } @else { (link_requests(scenario)) }
-            }
-            h2 { "Break something" }
-            (host_choice("Select one side of a partition", "side", "checkbox", &scenario.hosts()))
-            div.row { (button("partition", "Cut these off", true)) (button("heal", "Heal network and clocks", true)) }
-            (host_choice("Or select a host", "host", "radio", &scenario.hosts()))
-            div.row {
-                (button("crash", "Crash", true)) (button("power-off", "Power off", true)) (button("restart", "Restart", true))
-                (button("slow", "Slow its links", true)) (button("skew", "Skew its clock", true))
-                (button("wait", "Wait 1 s", true))
-            }
-        }
-    }
-}
+/// Renders the buttons that concern no single host, and the player for the time up to `now_ms`.
+pub(super) fn render_toolbar(scenario: &Scenario, first_ms: u64, now_ms: u64) -> Markup {
+    let last_step_ms = scenario.steps.last().map_or(now_ms, |step| step.at_ms);
+    let undo_address =
+        scenario.steps.split_last().map(|(_, earlier)| scenario.with_steps(earlier.to_vec()).address("/"));
 
-fn ping_requests(scenario: &Scenario) -> Markup {
     html! {
-        div.row { (button("ping", "Send a ping", true)) }
-        div.row {
-            label { "Pings of" select #producer.kept name="producer" { @for node in scenario.nodes() { option { (node) } } } }
-            (button("count", "Count", true))
+        form.actions id=(STEP_FORM) action="/" {
+            (step_fields(scenario, now_ms))
+            (step_button(scenario, "do-wait", icons::HOURGLASS, "Wait 1 s", &Action::Wait))
+            (step_button(scenario, "do-heal", icons::HEAL, "Heal", &Action::Heal))
+            a #undo.button href=[undo_address] { (icons::UNDO) "Undo" }
         }
-    }
-}
-
-fn link_requests(scenario: &Scenario) -> Markup {
-    let requests = || scenario.steps.iter().filter_map(|step| step.action.request());
-    let used_pages: BTreeSet<&str> = requests().filter_map(Request::page).collect();
-    let pages = PAGES.map(str::to_owned).into_iter().chain((1..).map(|number| format!("page{number}")));
-    let page = pages.take(1000).find(|page| !used_pages.contains(page.as_str())).unwrap_or_default();
-    let saved_ops = scenario.saved.iter().flat_map(|saved| saved.plan.setup.iter().cloned());
-    let ops: Vec<Op> = saved_ops.chain(requests().map(|request| request.to_op(""))).collect();
-    // The link of the latest request comes first, and is therefore selected.
-    let mut seen = BTreeSet::new();
-    let links: Vec<&str> = ops.iter().rev().map(Op::key).filter(|link| seen.insert(*link)).collect();
-    let has_aliases = scenario.systems.iter().any(|system| system.offers.contains(&Offer::Claim));
-    html! {
-        div.row {
-            label { "New page" input #page name="page" value=(page) maxlength=(MAX_WORD_CHARS) size="7"; }
-            (button("create", "Create a link to it", true))
-        }
-        div.row {
-            label { "Link" select #link name="link" disabled[links.is_empty()] {
-                @for link in &links { option { (link) } }
-                @if links.is_empty() { option { "none yet" } }
-            } }
-            (button("read", "Read", !links.is_empty())) (button("update", "Update to the page", !links.is_empty()))
-        }
-        @if has_aliases {
-            div.row {
-                label { "Alias" input #alias.kept name="alias" value="lunch" maxlength=(MAX_WORD_CHARS) size="7"; }
-                (button("claim", "Claim for the page", true))
-            }
+        div #player {
+            button #back aria-label="Back" { (icons::BACK) }
+            button #play aria-label="Play" { (icons::PLAY) (icons::PAUSE) }
+            button #forward aria-label="Forward" { (icons::FORWARD) }
+            input #time type="range" min=(first_ms) max=(now_ms) value=(now_ms) data-last-step=(last_step_ms) aria-label="Time";
+            output aria-live="off" {}
         }
     }
 }
@@ -171,12 +133,10 @@ pub(super) fn render_steps(scenario: &Scenario) -> Markup {
     let steps = &scenario.steps;
     let address = |steps: Vec<_>| scenario.with_steps(steps).address("/");
     html! {
-        h2 { "Steps" }
-        div.row {
-            @if let Some((_, earlier_steps)) = steps.split_last() {
-                a #undo.button href=(address(earlier_steps.to_vec())) { "Undo" }
-                a #clear.button href=(address(Vec::new())) { "Start over" }
-            } @else if scenario.saved.is_none() { p.about { "Each click adds a step, and the address of this page records it." } }
+        h2 { "Your steps" }
+        p.about {
+            "The address of this page records every step, so you can share it. "
+            @if !steps.is_empty() { a #clear href=(address(Vec::new())) { "Start over" } }
         }
         ol.steps {
             @if let Some(saved) = &scenario.saved { (saved_steps(scenario, saved)) }

@@ -1,57 +1,126 @@
-//! Lays out the hosts of a run, in two columns so that they fit a phone. `stage.js` fills them in.
+//! Lays out the hosts of a run on a ring. Each host and each network link is a button that opens its menu.
+//!
+//! The state of each host is on a card above or below the ring, so that no text can cover a link. `diagram.js` fills in
+//! the cards.
+
+use std::f64::consts::TAU;
 
 use maud::{Markup, html};
 
-use super::timeline::ActiveFault;
+use super::faults::ActiveFault;
+use super::{icons, menus};
 use crate::lessons::playback::display_name;
 use crate::measure::statistics::to_f64;
-use crate::plan::CLIENTS;
 
-/// The height of the clients' row, of a row of empty hosts, and of a value that takes two lines, in `rem`.
-const CLIENTS_HEIGHT: f64 = 4.0;
-const ROW_HEIGHT: f64 = 7.0;
-const VALUE_HEIGHT: f64 = 2.4;
+/// With more hosts, the ring needs more room, and not every card is next to its host.
+const MAX_SMALL_RING: usize = 4;
 
-/// Returns the SVG path of a link. A link that skips a row bends into the gap between the columns, so that it does not seem
-/// to end at a host of that row.
-fn link_path((x1, y1): (f64, f64), (x2, y2): (f64, f64), skips_row: bool) -> String {
-    if !skips_row {
-        return format!("M{x1} {y1:.2}L{x2} {y2:.2}");
-    }
-    let bend = 50.0 + 0.3 * (50.0 - x1.midpoint(x2));
-    format!("M{x1} {y1:.2}C{bend:.2} {y1:.2} {bend:.2} {y2:.2} {x2} {y2:.2}")
+/// A position, in percent of the ring's width and height.
+#[derive(Clone, Copy)]
+struct Point {
+    x: f64,
+    y: f64,
 }
 
-/// Renders the diagram. Each pair of hosts has a line, and a second, dashed line for each fault that separates them.
-pub(super) fn render(hosts: &[String], faults: &[ActiveFault<'_>], value_count: usize) -> Markup {
-    let row_height = ROW_HEIGHT + VALUE_HEIGHT * to_f64(value_count.max(1) as u64);
-    let host_count = u32::try_from(hosts.len()).expect("there are few hosts");
-    let height = CLIENTS_HEIGHT + row_height * f64::from(host_count.div_ceil(2));
-    let position = |index: u32| {
-        let is_alone = index + 1 == host_count && index.is_multiple_of(2);
-        let x = if is_alone { 50.0 } else { 23.0 + 54.0 * f64::from(index % 2) };
-        (x, 100.0 * (CLIENTS_HEIGHT + row_height * (f64::from(index / 2) + 0.5)) / height)
+impl Point {
+    fn toward(self, other: Point, share: f64) -> Point {
+        Point { x: self.x + (other.x - self.x) * share, y: self.y + (other.y - self.y) * share }
+    }
+
+    fn distance(self, other: Point) -> f64 {
+        (self.x - other.x).hypot(self.y - other.y)
+    }
+
+    fn style(self) -> String {
+        format!("left:{:.1}%;top:{:.1}%", self.x, self.y)
+    }
+}
+
+/// Places the hosts clockwise, with the first half of them at the top.
+fn place_hosts(count: usize) -> Vec<Point> {
+    let top_center = to_f64(count.div_ceil(2) as u64 - 1) / 2.0;
+    let to_angle = |index| (to_f64(index as u64) - top_center) * TAU / to_f64(count as u64);
+    let angles: Vec<f64> = (0..count).map(to_angle).collect();
+
+    let top = angles.iter().map(|angle| angle.cos()).fold(-1.0, f64::max);
+    let bottom = angles.iter().map(|angle| angle.cos()).fold(0.0, f64::min);
+    let radius = if count == 3 { 27.0 } else { 33.0 };
+    let to_point =
+        |angle: f64| Point { x: 50.0 + radius * angle.sin(), y: 100.0 * (top - angle.cos()) / (top - bottom) };
+    angles.into_iter().map(to_point).collect()
+}
+
+/// Returns the position of a link's button. Links through the center of the ring share their midpoint, so their buttons
+/// move aside.
+fn place_handle(start: Point, end: Point, host_count: usize) -> Point {
+    let midpoint = start.toward(end, 0.5);
+    let is_shared = host_count > 2 && midpoint.distance(Point { x: 50.0, y: 50.0 }) < 1.0;
+    if is_shared { start.toward(end, if host_count > 6 { 0.4 } else { 0.34 }) } else { midpoint }
+}
+
+/// Renders the diagram of the design at position `pane`.
+pub(super) fn render(pane: usize, hosts: &[String], faults: &[ActiveFault<'_>]) -> Markup {
+    let points = place_hosts(hosts.len());
+    let top_count = hosts.len().div_ceil(2);
+    let card = |index: usize| {
+        let name = display_name(&hosts[index]);
+        html! {
+            div.card data-host=(name) data-opens=(format!("host-{pane}-{}", hosts[index])) {
+                div.heading { b { (name) } " " span.role {} " " span.term {} }
+                div.holds {}
+                div.log {}
+            }
+        }
     };
-    let placed: Vec<(&String, (f64, f64))> = hosts.iter().zip((0..).map(position)).collect();
+
     html! {
-        div.stage style=(format!("height:{height}rem")) {
-            svg viewBox="0 0 100 100" preserveAspectRatio="none" aria-hidden="true" {
-                @for (first, (a, start)) in placed.iter().enumerate() {
-                    @for (second, (b, end)) in placed.iter().enumerate().skip(first + 1) {
-                        @let path = link_path(*start, *end, second / 2 > first / 2 + 1);
-                        path.link data-ends=(format!("{} {}", display_name(a), display_name(b))) d=(path) {}
-                        @for fault in faults.iter().filter(|fault| fault.separates(a, b)) {
-                            path.wall data-from=(fault.period_ms.start) data-to=(fault.period_ms.end) d=(path) {}
-                        }
+        div.stage.large[hosts.len() > MAX_SMALL_RING] {
+            div.cards.above { @for index in 0..top_count { (card(index)) } }
+            div.ring {
+                @for (index, host) in hosts.iter().enumerate() {
+                    button.node id=(format!("host-{pane}-{host}")) data-host=(display_name(host))
+                        popovertarget=(menus::host_menu_id(host)) aria-haspopup="dialog" style=(points[index].style()) {
+                        (icons::CROWN) (display_name(host))
                     }
                 }
-            }
-            div.host.client data-host=(CLIENTS) style=(format!("left:50%;top:{}%", 120.0 / height)) { b { "Users" } }
-            @for (host, (x, y)) in &placed {
-                div.host.node data-host=(display_name(host)) style=(format!("left:{x}%;top:{y}%")) {
-                    b { (display_name(host)) } " " span.role {} span.holds {}
+                @for a in 0..hosts.len() {
+                    @for b in a + 1..hosts.len() {
+                        @let handle = place_handle(points[a], points[b], hosts.len());
+                        (render_link(pane, [&hosts[a], &hosts[b]], [points[a], handle, points[b]], faults))
+                    }
                 }
+                div.tether hidden {}
+                div.user hidden { (icons::USER) span {} }
             }
+            div.cards.below { @for index in top_count..hosts.len() { (card(index)) } }
+        }
+    }
+}
+
+/// Renders a network link, with the periods in which it is cut or slow.
+fn render_link(
+    pane: usize,
+    [a, b]: [&String; 2],
+    [start, handle, end]: [Point; 3],
+    faults: &[ActiveFault<'_>],
+) -> Markup {
+    let periods = |applies: &dyn Fn(&&ActiveFault<'_>) -> bool| {
+        let periods: Vec<_> = faults.iter().filter(applies).map(|fault| &fault.period_ms).collect();
+        serde_json::to_string(&periods).expect("numbers serialize")
+    };
+    let cut_periods = periods(&|fault| fault.separates(a, b));
+    let slow_periods = periods(&|fault| fault.slows(a) || fault.slows(b));
+    let id = format!("wire-{pane}-{a}-{b}");
+    let path = format!("M{:.1} {:.1}L{:.1} {:.1}", start.x, start.y, end.x, end.y);
+
+    html! {
+        div.wire data-cut=(cut_periods) data-slow=(slow_periods) {
+            svg viewBox="0 0 100 100" preserveAspectRatio="none" aria-hidden="true" {
+                path.link d=(path) {}
+                path.reach data-opens=(id) d=(path) {}
+            }
+            button.handle id=(id) popovertarget=(menus::link_menu_id(a, b)) aria-haspopup="dialog"
+                aria-label=(menus::link_title(a, b)) style=(handle.style()) { (icons::CUT) }
         }
     }
 }

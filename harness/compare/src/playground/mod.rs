@@ -5,18 +5,25 @@
 //!
 //! | Module | Purpose |
 //! |---|---|
-//! | `step`, `scenario` | Define the steps and the designs, and their form in an address. |
+//! | `step`, `scenario`, `urls` | Define the steps and the designs, and their form in an address. |
 //! | `command` | Applies a click to a scenario. |
 //! | `plan` | Turns a scenario into a plan for one design. |
 //! | `run` | Simulates that plan, and lists its anomalies. |
 //! | `challenges` | Lists the challenges and their solutions. |
-//! | `timeline`, `diagram`, `wording` | Present a run for the lessons' `stage.js`, and in words. |
-//! | `page`, `controls`, `pane` | Render the page, which `playground.js` animates. |
+//! | `timeline`, `host_view`, `messages`, `faults` | Turn a run into the data that the diagram shows. |
+//! | `wording`, `errors` | Describe a run in words. |
+//! | `page`, `pane`, `diagram`, `menus`, `controls`, `icons` | Render the page, which the files in `assets` style and animate. |
 
 mod challenges;
 mod command;
 mod controls;
 mod diagram;
+mod errors;
+mod faults;
+mod host_view;
+mod icons;
+mod menus;
+mod messages;
 mod page;
 mod pane;
 mod plan;
@@ -26,7 +33,11 @@ mod step;
 #[cfg(test)]
 mod tests;
 mod timeline;
+mod urls;
 mod wording;
+
+use std::sync::Arc;
+use std::sync::atomic::AtomicBool;
 
 use netsplit_checker::formats::{self, Format};
 
@@ -66,6 +77,7 @@ pub enum Reply {
 pub struct Playground {
     registry: Registry,
     saved_run: Option<Plan>,
+    cancel_flag: Arc<AtomicBool>,
 }
 
 impl Playground {
@@ -77,7 +89,17 @@ impl Playground {
                  `netsplit shrink` to make a run smaller",
             ));
         }
-        Ok(Playground { registry: registry.clone(), saved_run: saved_run.map(|case| case.plan) })
+        Ok(Playground {
+            registry: registry.clone(),
+            saved_run: saved_run.map(|case| case.plan),
+            cancel_flag: Arc::default(),
+        })
+    }
+
+    /// Returns a playground whose simulations end with an error as soon as `cancel_flag` is set.
+    #[must_use]
+    pub fn with_cancel_flag(&self, cancel_flag: Arc<AtomicBool>) -> Playground {
+        Playground { registry: self.registry.clone(), saved_run: self.saved_run.clone(), cancel_flag }
     }
 
     /// Returns the path and the query of the first page.
@@ -92,7 +114,14 @@ impl Playground {
             return command::apply(self, command, query).map(|scenario| Reply::Redirect(scenario.address("/")));
         }
         let scenario = Scenario::parse(self, query)?;
-        Ok(Reply::Page(page::render(self, &scenario, &DesignRun::all(self, &scenario)?)))
+        let runs = DesignRun::all(self, &scenario)?;
+
+        let is_solved = match (scenario.challenge, scenario.solved_after) {
+            (Some(challenge), _) if challenge.is_solved_by(&runs[0]) => true,
+            (Some(challenge), Some(step_count)) => challenge.is_solved_after(self, &scenario, step_count)?,
+            _ => false,
+        };
+        Ok(Reply::Page(page::render(self, &scenario, &runs, is_solved)))
     }
 
     /// Renders the ordinary report of one design, starting with the anomaly that `query` selects.
@@ -119,6 +148,9 @@ impl Playground {
         let scenario = Scenario::parse(self, Query(query))?;
         let index = Query(query).number("design")?.unwrap_or_default();
         let case = plan::cases(self, &scenario)?.into_iter().nth(index);
-        DesignRun::new(case.ok_or_else(|| BadRequest::new("The address selects a design that it does not list."))?)
+        DesignRun::new(
+            self,
+            case.ok_or_else(|| BadRequest::new("The address selects a design that it does not list."))?,
+        )
     }
 }

@@ -5,19 +5,27 @@ use maud::{Markup, html};
 use super::challenges::{CHALLENGES, Challenge};
 use super::run::DesignRun;
 use super::scenario::Scenario;
-use super::{Playground, controls, pane, wording};
+use super::{Playground, controls, menus, pane, wording};
 use crate::lessons::playback::to_millis;
 use crate::report::layout::Page;
 
 /// The JavaScript source that animates the page, and updates it after a click.
-pub const SCRIPT: &str = concat!(include_str!("../lessons/stage.js"), include_str!("playground.js"));
+pub const SCRIPT: &str = concat!(
+    include_str!("assets/cards.js"),
+    include_str!("assets/diagram.js"),
+    include_str!("assets/player.js"),
+    include_str!("assets/menus.js"),
+    include_str!("assets/progress.js"),
+    include_str!("assets/navigation.js"),
+);
 
-const STYLE: &str = concat!(include_str!("../lessons/lesson.css"), include_str!("playground.css"));
+const STYLE: &str =
+    concat!(include_str!("assets/page.css"), include_str!("assets/diagram.css"), include_str!("assets/menus.css"));
 
 fn render_page(main: &Markup) -> String {
     let header = html! {
-        h1 { "netsplit playground" }
-        p.about { "Send requests to a simulated cluster, break it, and see what its users get." }
+        h1 { a href="/" { "netsplit " span { "playground" } } }
+        p.about { "Break a cluster, and see what its users get." }
     };
     let page = Page { title: "netsplit playground", style: STYLE, scripts: &[SCRIPT], allows_forms: true };
     page.render(Some("playground"), &header, main)
@@ -30,37 +38,24 @@ pub(super) fn render_error(message: &str) -> String {
     })
 }
 
-pub(super) fn render(playground: &Playground, scenario: &Scenario, runs: &[DesignRun]) -> String {
+pub(super) fn render(playground: &Playground, scenario: &Scenario, runs: &[DesignRun], is_solved: bool) -> String {
     let now_ms = DesignRun::now_ms(scenario, runs);
     let first_ms = scenario.saved.as_ref().map_or(scenario.start_ms(), |saved| saved.plan.start_ms);
-    let last_step_ms = scenario.steps.last().map_or(now_ms, |step| step.at_ms);
+    let is_untouched = scenario.steps.is_empty() && scenario.saved.is_none();
+
     render_page(&html! {
-        (render_challenges(scenario))
-        @if let Some(challenge) = scenario.challenge { (render_challenge(scenario, challenge, &runs[0])) }
         (controls::render_designs(playground, scenario))
-        div.layout {
-            div.side {
-                (controls::render_actions(scenario, now_ms))
-                (controls::render_steps(scenario))
-            }
-            div #player {
-                div.controls {
-                    button #back type="button" { "Back" }
-                    button #play type="button" { "Play" }
-                    button #forward type="button" { "Forward" }
-                    div.time {
-                        input #time type="range" min=(first_ms) max=(now_ms) value=(now_ms) data-last-step=(last_step_ms) aria-label="Time";
-                        output {}
-                    }
-                }
-                div.panes {
-                    @for (position, run) in runs.iter().enumerate() { (pane::render(scenario, position, run, &(first_ms..now_ms))) }
-                }
-            }
+        (render_challenges(scenario))
+        @if let Some(challenge) = scenario.challenge { (render_challenge(scenario, challenge, &runs[0], is_solved)) }
+        div.panes.untouched[is_untouched].pings[scenario.is_ping_pong()] {
+            @for (position, run) in runs.iter().enumerate() { (pane::render(scenario, position, run, &(first_ms..now_ms))) }
         }
-        div.status {
+        (menus::render(scenario, now_ms))
+        @if !is_untouched { div.scenario { (controls::render_steps(scenario)) } }
+        div.dock {
             p #error role="alert" {}
-            p #latest { (describe_latest(scenario, runs)) }
+            p #latest { (describe_latest(scenario, runs, is_solved)) }
+            (controls::render_toolbar(scenario, first_ms, now_ms))
         }
     })
 }
@@ -68,23 +63,30 @@ pub(super) fn render(playground: &Playground, scenario: &Scenario, runs: &[Desig
 fn render_challenges(scenario: &Scenario) -> Markup {
     html! {
         nav.challenges aria-label="Challenges" {
-            details #challenges open[scenario.challenge.is_none() && scenario.steps.is_empty() && scenario.saved.is_none()] {
-                summary { "Challenges" }
-                ol { @for challenge in &CHALLENGES { li { a href=(format!("/?challenge={}", challenge.name)) { (challenge.title) } } } }
+            ol {
+                @for Challenge { name, title, .. } in &CHALLENGES {
+                    @let current = scenario.challenge.filter(|challenge| challenge.name == *name).map(|_| "page");
+                    li { a href=(format!("/?challenge={name}")) data-challenge=(name) aria-current=[current] { (title) } }
+                }
             }
         }
     }
 }
 
-fn render_challenge(scenario: &Scenario, challenge: &Challenge, run: &DesignRun) -> Markup {
-    let is_solved = challenge.is_solved_by(run);
+fn render_challenge(scenario: &Scenario, challenge: &Challenge, run: &DesignRun, is_solved: bool) -> Markup {
     let next = CHALLENGES.iter().skip_while(|other| other.name != challenge.name).nth(1);
     html! {
         section.challenge {
             h2 { "Challenge: " (challenge.title) }
-            p { (challenge.task) " " (challenge.caveat().unwrap_or_default()) }
-            @if challenge.is_cheated_by(run) { p { strong { "One of your faults is not allowed here." } " Remove its step." } }
-            @if is_solved { p #solved { strong { "✓ Solved." } " The checkers found the anomaly." } }
+            @if is_solved {
+                p #solved data-challenge=(challenge.name) {
+                    strong { "✓ Solved." }
+                    @if let Some(step_count) = scenario.solved_after { " You did it in step " (step_count) "." }
+                }
+            } @else if challenge.is_cheated_by(run) {
+                p { strong { "One of your faults is not allowed here." } " Remove its step." }
+            }
+            p.task { (challenge.task) }
             details.kept id=(format!("hint-{}", challenge.name)) { summary { "Hint" } p { (challenge.hint) } }
             details.kept id=(format!("solution-{}", challenge.name)) {
                 summary { "Solution" }
@@ -104,8 +106,8 @@ fn render_challenge(scenario: &Scenario, challenge: &Challenge, run: &DesignRun)
 }
 
 /// Describes the result of the last step. On a phone, the rest of the results can be out of sight.
-fn describe_latest(scenario: &Scenario, runs: &[DesignRun]) -> String {
-    let Some(step) = scenario.steps.last() else { return String::new() };
+fn describe_latest(scenario: &Scenario, runs: &[DesignRun], is_solved: bool) -> String {
+    let Some(step) = scenario.steps.last() else { return "Click a node or a line in the diagram.".to_owned() };
     let mut sentences = vec![format!("{}.", wording::describe_action(&step.action))];
     for run in runs {
         let operations = run.operations();
@@ -119,7 +121,7 @@ fn describe_latest(scenario: &Scenario, runs: &[DesignRun]) -> String {
             sentences.push(format!("{} → {}.", run.trial.case.system.name, results.join(". ")));
         }
     }
-    if scenario.challenge.is_some_and(|challenge| challenge.is_solved_by(&runs[0])) {
+    if is_solved {
         sentences.push("✓ Challenge solved.".to_owned());
     }
     sentences.join(" ")

@@ -4,12 +4,13 @@ use std::collections::BTreeSet;
 use std::ops::Range;
 
 use maud::{Markup, html};
-use netsplit_checker::Operation;
+use netsplit_checker::{Operation, Outcome};
 
+use super::faults::ActiveFault;
 use super::run::DesignRun;
 use super::scenario::Scenario;
-use super::timeline::{ActiveFault, Timeline};
-use super::{diagram, wording};
+use super::timeline::Timeline;
+use super::{diagram, errors, urls, wording};
 use crate::judge::Overall;
 use crate::lessons::playback::to_millis;
 use crate::measure::AnomalyStatus;
@@ -33,33 +34,44 @@ pub(super) fn render(scenario: &Scenario, position: usize, run: &DesignRun, peri
     };
     html! {
         section.pane data-timeline=(serde_json::to_string(&timeline).expect("it serializes")) aria-label=(case.system.name) {
-            h2 { (case.system.name) }
-            p.about { (render_inline_code(case.system.about)) }
-            (diagram::render(&case.cluster().hosts(), &faults, timeline.max_shown_values()))
+            div.title {
+                h2 { (case.system.name) }
+                p.about { (render_inline_code(case.system.about)) }
+            }
+            (diagram::render(position, &case.cluster().hosts(), &faults))
             div.results {
                 @for (index, anomaly) in run.distinct_anomalies() {
                     @let (name, definition) = wording::describe_anomaly(run, anomaly);
-                    p.anomaly data-anomaly=(anomaly.name) {
-                        strong { "⚠ " (name) "." } " " (definition) " " (wording::describe_keys(run, anomaly)) (wording::describe_status(run, anomaly)) " "
-                        a href=(format!("{}&anomaly={index}", link("/report"))) target="_blank" { "Read the report" }
+                    div.anomaly data-anomaly=(anomaly.name) {
+                        p { strong { "⚠ " (name) "." } " " (definition) " " (wording::describe_keys(run, anomaly)) }
+                        @if let Some(cause) = run.cause(anomaly) {
+                            p.cause { b { "Cause:" } " " (render_inline_code(&urls::to_pages(&cause))) }
+                        }
+                        p {
+                            (wording::describe_status(run, anomaly)) " "
+                            a href=(format!("{}&anomaly={index}", link("/report"))) target="_blank" { "Read the report" }
+                        }
                     }
                 }
                 h3 { "History" }
-                @if requests.is_empty() { p.about { "No request has been sent yet." } }
+                @if requests.is_empty() { (render_instructions()) }
                 (render_list(&requests))
                 @if !final_reads.is_empty() {
                     details.final open[final_reads.iter().any(|read| evidence.contains(&read.index()))] {
                         summary { "Final reads, if you stop here" }
                         p.about { "netsplit ends every fault, waits, and then reads at every node." }
                         (render_list(&final_reads))
+                        @if final_reads.iter().any(|read| !matches!(read.outcome(), Outcome::Ok(_))) {
+                            p.about { "A node can need time to recover, so netsplit retries these reads." }
+                        }
                     }
                 }
                 @if !context.operations.is_empty() {
                     p.about {
-                        "Verdict: " b.verdict data-verdict=(results.overall.as_str()) { (results.overall.label()) }
+                        "Verdict: " b.verdict data-verdict=(results.overall.as_str()) { (name_verdict(results.overall)) }
                         (explain_verdict(run)) " "
                         a href=(link("/report")) target="_blank" { "Report" } " · "
-                        a.capsule href=(link("/capsule.json")) download { "Download the capsule" } " · "
+                        a.capsule href=(link("/capsule.json")) download { "Download the replay file" } " · "
                         a href=(link("/history.jsonl")) download { "Download the history" }
                     }
                 }
@@ -68,20 +80,37 @@ pub(super) fn render(scenario: &Scenario, position: usize, run: &DesignRun, peri
     }
 }
 
-fn explain_verdict(run: &DesignRun) -> String {
-    let results = &run.trial.results;
-    let explanation = match (results.overall, &results.vacuous) {
-        (Overall::Valid, _) if !run.anomalies.is_empty() => ", because the design allows this anomaly.",
-        (Overall::Invalid, _) if run.anomalies.iter().all(|anomaly| anomaly.status != AnomalyStatus::Violation) => {
+fn render_instructions() -> Markup {
+    html! {
+        p.about { "No request has been sent yet." }
+        ol.instructions {
+            li { b { "Click a node" } " to send it a request, or to crash it." }
+            li { b { "Click a line" } " to cut the network there, or to slow it down." }
+            li { b { "Read at another node." } " Does it know about your write?" }
+        }
+    }
+}
+
+/// Names a verdict. A few steps are not meant to test every guarantee, so untested guarantees are not mentioned.
+fn name_verdict(overall: Overall) -> &'static str {
+    match overall {
+        Overall::Vacuous => "no violation so far",
+        Overall::Unknown => "undecided",
+        other => other.label(),
+    }
+}
+
+fn explain_verdict(run: &DesignRun) -> &'static str {
+    match run.trial.results.overall {
+        Overall::Valid | Overall::Vacuous if !run.anomalies.is_empty() => ", because the design allows this anomaly.",
+        Overall::Valid | Overall::Vacuous => ".",
+        Overall::Invalid if run.anomalies.iter().all(|anomaly| anomaly.status != AnomalyStatus::Violation) => {
             ", but outside the design's guarantees."
         }
-        (Overall::Invalid, _) => ", because a checker rejects the history.",
-        (Overall::Vacuous, Some(reason)) => {
-            return format!(". No guarantee was violated, but the steps leave something untested ({reason}).");
-        }
-        _ => ".",
-    };
-    explanation.to_owned()
+        Overall::Invalid => ", because the run breaks the guarantee that netsplit tests.",
+        Overall::Liveness => ", because a node still did not serve reads after every fault had ended.",
+        Overall::Unknown => ", because netsplit cannot tell from these responses whether the guarantee holds.",
+    }
 }
 
 fn render_operation(scenario: &Scenario, operation: &Operation<'_>, is_evidence: bool) -> Markup {
@@ -91,11 +120,12 @@ fn render_operation(scenario: &Scenario, operation: &Operation<'_>, is_evidence:
     let answered_ms = operation.completion.map_or(sent_ms, |completion| to_millis(completion.time));
     html! {
         li.evidence[is_evidence] data-sent=(sent_ms) data-answered=(answered_ms) {
+            span.number { "#" (operation.index()) } " "
             @if is_evidence { span role="img" aria-label="Part of the anomaly:" { "⚠ " } }
             small { (wording::seconds(sent_ms)) } " " (invocation.node.as_deref().unwrap_or_default()) ": " (request) " "
             b.response .(formatting::outcome_class(operation)) { "→ " (wording::describe_response(operation)) }
             @if let Some(error) = operation.completion.and_then(|completion| completion.error.as_deref()) {
-                " " small.response { "(" (wording::describe_error(error)) ")" }
+                " " small.response { "(" (errors::describe_error(error)) ")" }
             }
         }
     }

@@ -101,7 +101,9 @@ fn add_steps(case: &Case, scenario: &Scenario, length_ms: u64) -> Plan {
     let mut keys = BTreeSet::new();
     for (index, Step { at_ms, action }) in scenario.steps.iter().enumerate() {
         if let Action::Request { node, request } = action {
-            let request = PlannedOp { at_ms: *at_ms, node: node.clone(), op: request.to_op(node) };
+            let earlier_requests = scenario.steps[..index].iter().filter_map(|step| step.action.request());
+            let earlier_uses = earlier_requests.filter(|earlier| request.repeats(earlier)).count();
+            let request = PlannedOp { at_ms: *at_ms, node: node.clone(), op: request.to_op(node, earlier_uses) };
             keys.insert(request.op.key().to_owned());
             // The setup of a saved run is dealt out to its clients, so their number must not change.
             match plan.scripts.last_mut().filter(|script| scenario.saved.is_some() || script.is_empty()) {
@@ -109,7 +111,7 @@ fn add_steps(case: &Case, scenario: &Scenario, length_ms: u64) -> Plan {
                 None => plan.scripts.push(vec![request]),
             }
         } else if let Some(fault) = to_fault(action, &hosts) {
-            let end = scenario.steps[index + 1..].iter().find(|later| ends(&later.action, action));
+            let end = scenario.steps[index + 1..].iter().find(|later| later.action.ends(action));
             let lasts_ms = end.map_or(length_ms, |end| end.at_ms) - at_ms;
             let id = plan.schedule.iter().map(|step| step.id + 1).max().unwrap_or_default();
             plan.schedule.push(netsplit_nemesis::Step { id, at_ms: *at_ms, lasts_ms, mid_sync: false, fault });
@@ -132,6 +134,9 @@ fn to_fault(action: &Action, hosts: &[String]) -> Option<Fault> {
             let has_two_sides = !inside.is_empty() && !outside.is_empty();
             has_two_sides.then(|| Fault::Cut { kind: CutKind::Drop, sides: vec![inside, outside] })
         }
+        Action::CutLink(ends) if ends.iter().all(|end| hosts.contains(end)) => {
+            Some(Fault::CutLinks { kind: CutKind::Drop, links: vec![(ends.first()?.clone(), ends.last()?.clone())] })
+        }
         Action::Fault { host, kind } if hosts.contains(host) => {
             let hosts = vec![Target::Host(host.clone())];
             Some(match kind {
@@ -142,16 +147,5 @@ fn to_fault(action: &Action, hosts: &[String]) -> Option<Fault> {
             })
         }
         _ => None,
-    }
-}
-
-/// Returns whether `later` ends or replaces the fault of `earlier`.
-fn ends(later: &Action, earlier: &Action) -> bool {
-    match (earlier, later) {
-        (Action::Partition(_), Action::Partition(_) | Action::Heal) => true,
-        (Action::Fault { host, kind }, Action::Restart(restarted)) => kind.stops_host() && host == restarted,
-        (Action::Fault { kind, .. }, Action::Heal) => !kind.stops_host(),
-        (Action::Fault { kind, .. }, _) => !kind.stops_host() && later == earlier,
-        _ => false,
     }
 }

@@ -3,6 +3,7 @@
 use std::collections::BTreeSet;
 
 use netsplit_checker::{Operation, Outcome, Value};
+use netsplit_core::simulate::run_unless_canceled;
 use netsplit_runtime::system::Level;
 
 use super::scenario::Scenario;
@@ -36,11 +37,15 @@ pub(super) struct DesignRun {
 
 impl DesignRun {
     pub(super) fn all(playground: &Playground, scenario: &Scenario) -> Result<Vec<DesignRun>, BadRequest> {
-        plan::cases(playground, scenario)?.into_iter().map(DesignRun::new).collect()
+        plan::cases(playground, scenario)?.into_iter().map(|case| DesignRun::new(playground, case)).collect()
     }
 
-    pub(super) fn new(case: Case) -> Result<DesignRun, BadRequest> {
-        let trial = Trial::run(case).map_err(BadRequest::new)?;
+    pub(super) fn new(playground: &Playground, case: Case) -> Result<DesignRun, BadRequest> {
+        let recording = run_unless_canceled(&case, &playground.cancel_flag).map_err(BadRequest::new)?;
+        let recording = recording.ok_or_else(|| BadRequest::new("The request was canceled."))?;
+        let results = check_run(&case, &recording);
+        let trial = Trial { case, recording, results };
+
         let operations = trial.recording.history.operations().unwrap_or_default();
         let scenario = scenario::Scenario::RandomFaults { nemesis: trial.case.nemesis.clone() };
         let run = Run::new(scenario, trial.case.workload.name, 0, trial.case.seed);
@@ -117,6 +122,13 @@ impl DesignRun {
     pub(super) fn summary(&self, anomaly: &Anomaly) -> String {
         let Trial { case, recording, results } = &self.with_evidence(anomaly);
         Report { case, recording, results, replay: "", frequency: None }.heading()
+    }
+
+    /// Returns the Cause entry of the anomaly's report.
+    pub(super) fn cause(&self, anomaly: &Anomaly) -> Option<String> {
+        let Trial { case, recording, results } = &self.with_evidence(anomaly);
+        let summary = Report { case, recording, results, replay: "", frequency: None }.summary();
+        summary.into_iter().find(|(label, _)| *label == "Cause").map(|(_, text)| text)
     }
 
     /// Returns the history indexes of the operations that show `anomaly`.

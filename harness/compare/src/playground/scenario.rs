@@ -9,7 +9,7 @@ use netsplit_workloads::ping::PING;
 use netsplit_workloads::retarget::RETARGET;
 
 use super::challenges::{CHALLENGES, Challenge};
-use super::step::{Action, Step};
+use super::step::{Action, Request, Step};
 use super::{BadRequest, Playground};
 use crate::plan::Plan;
 
@@ -53,6 +53,8 @@ pub(super) struct Scenario {
     pub(super) node_count: usize,
     pub(super) steps: Vec<Step>,
     pub(super) challenge: Option<&'static Challenge>,
+    /// The number of steps that solved the challenge, if more steps follow. A later step can hide the anomaly.
+    pub(super) solved_after: Option<usize>,
     /// The run that precedes the steps.
     pub(super) saved: Option<SavedRun>,
 }
@@ -81,6 +83,7 @@ impl Scenario {
             node_count: fixed_count.or(query.number("nodes")?).unwrap_or(DEFAULT_NODES),
             steps: steps.take(MAX_STEPS + 1).collect::<Result<_, _>>()?,
             challenge: challenge.filter(|_| saved.is_none()),
+            solved_after: query.number("solved")?,
             saved,
         };
         scenario.validate(playground)?;
@@ -110,15 +113,8 @@ impl Scenario {
             }
             playground.registry.variant(system.name, Some(self.node_count)).map_err(BadRequest::new)?;
         }
-        let mut pages = BTreeSet::new();
         for Step { action, .. } in &self.steps {
             self.check_action(action, workload)?;
-            if let Some(page) = action.request().and_then(|request| request.page()).filter(|page| !pages.insert(*page))
-            {
-                return Err(BadRequest::new(format_args!(
-                    "An earlier step has the page “{page}”. Type another, so that a read shows which write it returns."
-                )));
-            }
         }
         Ok(())
     }
@@ -160,6 +156,40 @@ impl Scenario {
         self.nodes().into_iter().chain(has_redis.then(|| REDIS_HOST.to_owned())).collect()
     }
 
+    pub(super) fn requests(&self) -> impl DoubleEndedIterator<Item = &Request> {
+        self.steps.iter().filter_map(|step| step.action.request())
+    }
+
+    /// Returns the faults that no step has ended.
+    pub(super) fn ongoing_faults(&self) -> Vec<&Action> {
+        let mut faults: Vec<&Action> = Vec::new();
+        for Step { action, .. } in &self.steps {
+            faults.retain(|fault| !action.ends(fault));
+            if matches!(action, Action::Partition(_) | Action::CutLink(_) | Action::Fault { .. }) {
+                faults.push(action);
+            }
+        }
+        faults
+    }
+
+    pub(super) fn has_fault(&self, fault: &Action) -> bool {
+        self.ongoing_faults().contains(&fault)
+    }
+
+    pub(super) fn is_down(&self, host: &str) -> bool {
+        let restart = Action::Restart(host.to_owned());
+        self.ongoing_faults().iter().any(|fault| restart.ends(fault))
+    }
+
+    /// Returns the hosts that the ongoing partition separates from the rest.
+    pub(super) fn cut_off_hosts(&self) -> &[String] {
+        let side = self.ongoing_faults().into_iter().find_map(|fault| match fault {
+            Action::Partition(side) => Some(side.as_slice()),
+            _ => None,
+        });
+        side.unwrap_or_default()
+    }
+
     /// Returns the earliest time of a step.
     pub(super) fn start_ms(&self) -> u64 {
         self.saved.as_ref().map_or(START_MS, |saved| saved.plan.length_ms + saved.plan.deadline_ms)
@@ -173,6 +203,7 @@ impl Scenario {
         });
         let fields = [
             ("challenge", self.challenge.map(|challenge| challenge.name.to_owned())),
+            ("solved", self.challenge.and(self.solved_after).map(|count| count.to_string())),
             ("saved", saved),
             ("system", self.challenge.is_none().then(|| self.systems[0].name.to_owned())),
             ("versus", self.systems.get(1).map(|system| system.name.to_owned())),
@@ -188,7 +219,8 @@ impl Scenario {
     }
 
     pub(super) fn with_steps(&self, steps: Vec<Step>) -> Scenario {
-        Scenario { steps, ..self.clone() }
+        let solved_after = self.solved_after.filter(|&count| steps.get(..count) == self.steps.get(..count));
+        Scenario { steps, solved_after, ..self.clone() }
     }
 }
 

@@ -1,15 +1,13 @@
 //! A student's steps, and their form in an address, such as `2000.create.n1.soup`.
 
+use std::collections::BTreeSet;
 use std::fmt;
 use std::str::FromStr;
 
 use netsplit_runtime::clients::shortener::short_code;
 use netsplit_workloads::Op;
 
-use super::BadRequest;
-
-/// The start of every URL. The rest is the *page* that a student types.
-pub(super) const URL_PREFIX: &str = "https://example.com/";
+use super::{BadRequest, urls};
 
 /// A longer word would not fit into a host of the diagram.
 pub(super) const MAX_WORD_CHARS: usize = 10;
@@ -31,7 +29,12 @@ pub(super) enum Action {
     },
     /// Separates these hosts from the other hosts, and ends an earlier partition.
     Partition(Vec<String>),
-    /// Ends the partition, the slow links and the clock skew.
+    /// Ends the partition.
+    Reconnect,
+    /// Cuts the network link between two hosts.
+    CutLink(BTreeSet<String>),
+    HealLink(BTreeSet<String>),
+    /// Ends the partition, the cut and slow links and the clock skew.
     Heal,
     Fault {
         host: String,
@@ -88,8 +91,16 @@ impl Request {
         }
     }
 
-    pub(super) fn to_op(&self, node: &str) -> Op {
-        let url = format!("{URL_PREFIX}{}", self.page().unwrap_or_default());
+    /// Returns whether both requests write the same page to the same link.
+    pub(super) fn repeats(&self, earlier: &Request) -> bool {
+        self.page().is_some() && self.page() == earlier.page() && self.to_op("", 0).key() == earlier.to_op("", 0).key()
+    }
+
+    /// Returns the operation of a request that repeats `earlier_uses` requests.
+    pub(super) fn to_op(&self, node: &str, earlier_uses: usize) -> Op {
+        // The URL determines the short code, so creating a link again is a retry of the same write.
+        let earlier_uses = if matches!(self, Request::Create { .. }) { 0 } else { earlier_uses };
+        let url = urls::to_url(self.page().unwrap_or_default(), earlier_uses);
         match self {
             Request::Create { .. } => Op::on(&short_code(&url), "create", &[&url]),
             Request::Update { link, .. } => Op::on(link, "write", &[&url]),
@@ -123,6 +134,9 @@ impl Action {
             ["ping", node] => request(node, Request::Ping),
             ["count", node, producer] => request(node, Request::Count { producer: producer.into() }),
             ["partition", _, ..] => Action::Partition(words[1..].iter().map(|&host| host.into()).collect()),
+            ["reconnect"] => Action::Reconnect,
+            ["cut-link", a, b] if a != b => Action::CutLink([a.into(), b.into()].into()),
+            ["heal-link", a, b] if a != b => Action::HealLink([a.into(), b.into()].into()),
             ["heal"] => Action::Heal,
             ["restart", host] => Action::Restart(host.into()),
             ["wait"] => Action::Wait,
@@ -145,6 +159,9 @@ impl Action {
                 Request::Count { producer } => vec!["count", node, producer],
             },
             Action::Partition(hosts) => ["partition"].into_iter().chain(hosts.iter().map(String::as_str)).collect(),
+            Action::Reconnect => vec!["reconnect"],
+            Action::CutLink(ends) => ["cut-link"].into_iter().chain(ends.iter().map(String::as_str)).collect(),
+            Action::HealLink(ends) => ["heal-link"].into_iter().chain(ends.iter().map(String::as_str)).collect(),
             Action::Heal => vec!["heal"],
             Action::Fault { host, kind } => vec![kind.name(), host],
             Action::Restart(host) => vec!["restart", host],
@@ -158,8 +175,26 @@ impl Action {
             Action::Request { node, request: Request::Count { producer } } => vec![node, producer],
             Action::Request { node: host, .. } | Action::Fault { host, .. } | Action::Restart(host) => vec![host],
             Action::Partition(hosts) => hosts.iter().collect(),
-            Action::Heal | Action::Wait => Vec::new(),
+            Action::CutLink(ends) | Action::HealLink(ends) => ends.iter().collect(),
+            Action::Reconnect | Action::Heal | Action::Wait => Vec::new(),
         }
+    }
+
+    /// Returns whether this action ends or replaces the fault of `earlier`.
+    pub(super) fn ends(&self, earlier: &Action) -> bool {
+        match (earlier, self) {
+            (Action::Partition(_), Action::Partition(_) | Action::Reconnect | Action::Heal)
+            | (Action::CutLink(_), Action::Heal) => true,
+            (Action::CutLink(cut), Action::CutLink(ends) | Action::HealLink(ends)) => cut == ends,
+            (Action::Fault { host, kind }, Action::Restart(restarted)) => kind.stops_host() && host == restarted,
+            (Action::Fault { kind, .. }, Action::Heal) => !kind.stops_host(),
+            (Action::Fault { kind, .. }, _) => !kind.stops_host() && self == earlier,
+            _ => false,
+        }
+    }
+
+    pub(super) fn is_repair(&self) -> bool {
+        matches!(self, Action::Reconnect | Action::HealLink(_) | Action::Heal | Action::Restart(_))
     }
 
     pub(super) fn request(&self) -> Option<&Request> {

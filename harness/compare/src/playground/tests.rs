@@ -4,6 +4,7 @@ use netsplit_checker::{Event, Operation, Outcome};
 use rand::seq::IndexedRandom;
 use rand::{Rng, SeedableRng};
 use rand_chacha::ChaCha8Rng;
+use serde_json::{Value, json};
 
 use super::challenges::CHALLENGES;
 use super::step::{Action, Step};
@@ -30,7 +31,8 @@ fn random_action(rng: &mut ChaCha8Rng, scenario: &Scenario) -> Action {
         [&writes[..], &[format!("read {node} a")]].concat()
     };
     let faults = ["partition", "crash", "power-off", "restart", "slow", "skew"].map(|fault| format!("{fault} {host}"));
-    let others = [&faults[..], &["heal".to_owned(), "wait".to_owned()]].concat();
+    let others =
+        [&faults[..], &["heal", "wait", "reconnect", "cut-link n1 n2", "heal-link n1 n2"].map(str::to_owned)].concat();
     let text = if rng.random() { requests } else { others }.choose(rng).unwrap().clone();
     Action::from_words(&text.split(' ').collect::<Vec<_>>()).unwrap()
 }
@@ -101,7 +103,8 @@ fn a_bad_address_gets_its_reason_as_text() {
         ("steps=2000.heal~2000.heal", "must rise"),
         ("steps=300001.heal", "300 seconds"),
         (&format!("steps={}", too_many.join("~")), "100 steps"),
-        ("steps=2000.create.n1.a~2500.update.n1.b.a", "An earlier step has the page"),
+        ("steps=2000.cut-link.n1.n1", "is not a step"),
+        ("do=cut-link.n1.n4&now=2000", "the nodes are"),
         ("do=create&now=2000&node=n1&page=<i>", "&lt;i&gt;"),
         ("do=restart&now=2000&host=n1", "is running"),
         ("do=partition&now=2000", "Select the hosts"),
@@ -115,7 +118,7 @@ fn a_bad_address_gets_its_reason_as_text() {
 fn a_failed_request_shows_only_its_reason() {
     let query = fields("system=redis&steps=2000.partition.n3~2050.claim.n3.lunch.soup");
     let Ok(Reply::Page(page)) = playground().respond(&query) else { panic!("the address is valid") };
-    assert!(page.contains("(Redis is not reached: no connection to redis)"), "{page}");
+    assert!(page.contains("(the node could not reach Redis)"), "{page}");
 }
 
 /// Returns the anomalies of a scenario, and the operations that the page marks, each as its function and its key.
@@ -158,11 +161,140 @@ fn a_write_that_misses_an_earlier_write_is_an_anomaly_too() {
     }
 }
 
+/// Returns the `main` element of a page.
+fn page_at(address: &str) -> String {
+    let Ok(Reply::Page(page)) = playground().respond(&fields(address)) else { panic!("{address} is valid") };
+    page[page.find("<main>").unwrap()..page.find("</main>").unwrap()].to_owned()
+}
+
+fn timeline_at(address: &str) -> Value {
+    let page = page_at(address);
+    let attribute = page.split_once("data-timeline=\"").unwrap().1.split('"').next().unwrap();
+    serde_json::from_str(&attribute.replace("&quot;", "\"")).unwrap()
+}
+
+/// Returns the latest view of the host at this position.
+fn card_at(address: &str, host: usize) -> Value {
+    timeline_at(address)["hosts"][host][1].as_array().unwrap().last().unwrap()[1].clone()
+}
+
 #[test]
-fn an_inconclusive_verdict_names_what_was_not_tested() {
-    let query = fields("system=ping-pong&steps=2000.partition.n1~2050.ping.n1~2150.crash.n1");
-    let Ok(Reply::Page(page)) = playground().respond(&query) else { panic!("the address is valid") };
-    assert!(page.contains("something untested (monotonic"), "{}", &page[page.find("Verdict").unwrap()..][..300]);
+fn steps_that_test_little_are_not_called_inconclusive() {
+    let page = page_at("system=ping-pong&steps=2000.partition.n1~2050.ping.n1~2150.crash.n1");
+    assert!(page.contains(r#"data-verdict="vacuous">no violation so far"#), "{page}");
+    assert!(!page.contains("inconclusive") && !page.contains("monotonic"), "{page}");
+}
+
+#[test]
+fn only_a_write_may_still_take_effect() {
+    for system in ["redis", "redis-wait", "raft"] {
+        let steps = format!("system={system}&steps=2000.claim.n1.a.soup~2500.partition.n1");
+        assert!(page_at(&format!("{steps}~2550.update.n1.a.rice")).contains("take effect"), "{system}");
+        assert!(!page_at(&format!("{steps}~2550.read.n1.a")).contains("take effect"), "{system}");
+    }
+}
+
+#[test]
+fn a_missed_quorum_is_not_mistaken_for_the_size_of_the_cluster() {
+    let page = page_at("system=quorum&nodes=4&steps=2000.partition.n1.n2~2050.create.n1.soup");
+    assert!(page.contains("the quorum needs 3 replicas, but only 2 replied"), "{page}");
+}
+
+#[test]
+fn a_lost_ping_is_described_with_both_counts() {
+    let page =
+        page_at("system=ping-pong-volatile&steps=2000.ping.n1~2200.ping.n1~2600.crash.n1~2700.restart.n1~2900.ping.n1");
+    assert!(page.contains("n1 acknowledged 3 pings, but the highest count in the final reads is 2."), "{page}");
+}
+
+#[test]
+fn a_page_that_is_written_twice_neither_causes_nor_hides_an_anomaly() {
+    let writes = "steps=2000.create.n1.soup~2300.update.n1.36fBTQ.rice~3300.update.n1.36fBTQ.soup";
+    let read_back = format!("system=redis&{writes}~3600.read.n2.36fBTQ~3900.create.n1.rice~4200.create.n2.rice");
+    assert_eq!(anomalies_and_marks(&read_back), (vec![], vec![]));
+    assert!(page_at(&read_back).contains("→ soup (2)"));
+
+    let (anomalies, _) = anomalies_and_marks(&format!("system=redis-everysec&{writes}~3400.power-off.redis"));
+    assert_eq!(anomalies, [crate::measure::anomaly::LOST_WRITE]);
+}
+
+#[test]
+fn a_challenge_stays_solved_only_while_its_solution_is_among_the_steps() {
+    let solution = "challenge=lost-write&steps=2000.create.n1.soup~2200.power-off.redis~2250.restart.redis";
+    let rewrite = fields(&format!("{solution}&do=create.n2.soup&now=3000"));
+    let scenario = command::apply(&playground(), "create.n2.soup", Query(&rewrite)).unwrap();
+    let is_solved = |scenario: &Scenario| page_at(&scenario.address("/")).contains("Solved.");
+
+    assert!(is_solved(&scenario));
+    assert!(!is_solved(&Scenario { solved_after: Some(1), ..scenario.clone() }));
+    assert!(!is_solved(&scenario.with_steps(scenario.steps[1..].to_vec())));
+}
+
+#[test]
+fn a_cut_link_affects_only_its_ends_until_it_is_repaired() {
+    let cut = "system=redis&steps=2000.cut-link.n1.redis";
+    for (steps, is_served) in [
+        ("2100.create.n1.a", false),
+        ("2100.create.n2.a", true),
+        ("2050.heal-link.n2.redis~2100.create.n1.a", false),
+        ("2050.reconnect~2100.create.n1.a", false),
+        ("2050.heal-link.redis.n1~2100.create.n1.a", true),
+        ("2050.heal~2100.create.n1.a", true),
+    ] {
+        assert_eq!(timeline_at(&format!("{cut}~{steps}"))["requests"][0]["is_served"], is_served, "{steps}");
+    }
+}
+
+#[test]
+fn a_card_shows_what_is_on_disk_even_while_its_host_is_down() {
+    for (system, steps, host, storage) in [
+        ("redis-everysec", "create.n1.soup", 3, "unsynced"),
+        ("redis-everysec", "create.n1.soup~2200.wait", 3, "synced"),
+        ("redis-everysec", "create.n1.soup~2200.crash.redis", 3, "unsynced"),
+        ("redis-everysec", "create.n1.soup~2200.crash.redis~2300.power-off.redis", 3, "lost-unsynced"),
+        ("redis", "create.n1.soup~2200.power-off.redis", 3, "synced"),
+        ("ping-pong", "ping.n1~2200.crash.n1", 0, "synced"),
+        ("ping-pong", "ping.n1", 1, "memory"),
+        ("ping-pong-volatile", "ping.n1~2200.crash.n1", 0, "lost-memory"),
+    ] {
+        let card = card_at(&format!("system={system}&steps=2000.{steps}"), host);
+        assert_eq!(card["holds"][0]["storage"], storage, "{system}: {steps}");
+    }
+}
+
+#[test]
+fn a_card_shows_the_version_or_the_term_and_the_log() {
+    let card = |system: &str| card_at(&format!("system={system}&steps=2000.create.n1.soup~2400.crash.n2"), 1);
+    assert_eq!(card("quorum")["holds"][0]["version"], "v1 by n1");
+
+    let follower = card("raft");
+    assert_eq!(follower["term"], "term 1");
+    assert_eq!(follower["log"][1], json!({ "index": 2, "term": 1, "value": 0, "storage": "synced" }));
+}
+
+#[test]
+fn the_message_that_spreads_a_write_has_its_name_and_its_page() {
+    for (system, word) in [
+        ("redis", "SET"),
+        ("redis-failover", "replicate"),
+        ("quorum", "store"),
+        ("raft", "append"),
+        ("crdt", "gossip"),
+        ("tables", "commit"),
+    ] {
+        let timeline = timeline_at(&format!("system={system}&steps=2000.create.n1.soup~2400.wait"));
+        let messages = timeline["messages"].as_array().unwrap();
+        assert!(messages.iter().any(|message| message["word"] == word && message["value"] == 0), "{system}");
+        assert!(messages.iter().all(|message| message["word"] != ""), "{system}");
+    }
+}
+
+#[test]
+fn a_canceled_request_gets_no_page() {
+    for is_canceled in [false, true] {
+        let playground = playground().with_cancel_flag(Arc::new(AtomicBool::new(is_canceled)));
+        assert_eq!(playground.respond(&[]).is_err(), is_canceled);
+    }
 }
 
 #[test]

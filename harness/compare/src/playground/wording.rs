@@ -5,35 +5,34 @@ use netsplit_workloads::Op;
 
 use super::plan::{SKEW_MS, SLOW_MS};
 use super::run::{DesignRun, NOT_LINEARIZABLE};
-use super::step::{Action, HostFault, URL_PREFIX};
+use super::step::{Action, HostFault};
+use super::urls::to_pages;
 use crate::lessons::playback::display_name;
 use crate::measure::anomaly::{Anomaly, AnomalyStatus, DUPLICATE_ALIAS, LOST_WRITE, STALE_READ};
+use crate::measure::metrics::is_acknowledged;
 use crate::report::formatting::{self, format_list};
 
 pub(super) fn seconds(ms: u64) -> String {
     format!("{}.{:02} s", ms / 1000, ms % 1000 / 10)
 }
 
-/// Shortens the URLs in `text` to their pages.
-fn without_urls(text: &str) -> String {
-    text.replace(URL_PREFIX, "").replace('"', "")
-}
-
 pub(super) fn describe_action(action: &Action) -> String {
+    let hosts = format_list(&action.hosts().into_iter().map(|host| display_name(host)).collect::<Vec<_>>());
     match action {
         Action::Request { node, request } => {
-            format!("At {node}, {}", describe_op(&request.to_op(node), request.is_for_ping_pong()))
+            format!("At {node}, {}", describe_op(&request.to_op(node, 0), request.is_for_ping_pong()))
         }
-        Action::Partition(hosts) => {
-            format!("Cut off {}", format_list(&hosts.iter().map(|host| display_name(host)).collect::<Vec<_>>()))
-        }
+        Action::Partition(_) => format!("Cut off {hosts}"),
+        Action::Reconnect => "End the partition".to_owned(),
+        Action::CutLink(_) => format!("Cut the network link between {hosts}"),
+        Action::HealLink(_) => format!("Repair the network link between {hosts}"),
         Action::Heal => "Heal the network and the clocks".to_owned(),
         Action::Fault { host, kind } => {
             let host = display_name(host);
             match kind {
                 HostFault::Crash => format!("Crash {host}"),
                 HostFault::PowerOff => format!("Power off {host}"),
-                HostFault::Slow => format!("Slow the links of {host} by {SLOW_MS} ms"),
+                HostFault::Slow => format!("Slow the network links of {host} by {SLOW_MS} ms"),
                 HostFault::Skew => format!("Set the clock of {host} {} s ahead", SKEW_MS / 1000),
             }
         }
@@ -47,7 +46,7 @@ pub(super) fn describe_op(op: &Op, is_ping_pong: bool) -> String {
 }
 
 pub(super) fn describe_request(function: &str, key: &Value, argument: &Value, is_ping_pong: bool) -> String {
-    let text = |value: &Value| if value.is_nil() { String::new() } else { without_urls(&value.to_string()) };
+    let text = |value: &Value| if value.is_nil() { String::new() } else { to_pages(&value.to_string()) };
     let (key, argument) = (text(key), text(argument));
     match function {
         "add" if is_ping_pong => "send a ping".to_owned(),
@@ -61,12 +60,12 @@ pub(super) fn describe_request(function: &str, key: &Value, argument: &Value, is
 }
 
 pub(super) fn describe_response(operation: &Operation<'_>) -> String {
-    let details = without_urls(&formatting::format_response(operation).unwrap_or_default());
+    let details = to_pages(&formatting::format_response(operation).unwrap_or_default());
     match operation.outcome() {
         Outcome::Ok(Value::Nil) if operation.f() == "read" => "not found".to_owned(),
         Outcome::Ok(value) => match value.as_refused() {
-            Some(Value::Nil) => "rejected: this node has no such link".to_owned(),
-            Some(current) => format!("rejected: it already points to {}", without_urls(&current.to_string())),
+            Some(Value::Nil) => "rejected: the link was not found".to_owned(),
+            Some(current) => format!("rejected: it already points to {}", to_pages(&current.to_string())),
             None if details.is_empty() => "acknowledged".to_owned(),
             None => details,
         },
@@ -76,40 +75,56 @@ pub(super) fn describe_response(operation: &Operation<'_>) -> String {
     }
 }
 
-/// Removes the parts of a client's error that repeat the outcome or describe the transport.
-pub(super) fn describe_error(error: &str) -> String {
-    let is_noise = |part: &&str| {
-        ["", "refused", "not sent", "lost", "no effect", "connection refused"].contains(part)
-            || part.parse::<u16>().is_ok()
-    };
-    let parts = error.trim_end_matches([':', ' ']).split(": ").flat_map(|part| part.split("; "));
-    let parts: Vec<&str> = parts.filter(|part| !is_noise(part)).collect();
-    if parts.is_empty() { error.trim_end_matches([':', ' ']).to_owned() } else { parts.join(": ") }
+/// Describes a response in a word or two, for the diagram.
+pub(super) fn abbreviate_response(operation: &Operation<'_>) -> String {
+    match operation.outcome() {
+        Outcome::Ok(value) if value.as_refused().is_some() => "rejected".to_owned(),
+        Outcome::Ok(_) if operation.f() != "read" => "ok".to_owned(),
+        Outcome::Info if operation.f() != "read" => "unclear".to_owned(),
+        _ => netsplit_core::untrusted::sanitize(&describe_response(operation), 16),
+    }
 }
 
 /// Returns the name of an anomaly, and its definition.
-pub(super) fn describe_anomaly(run: &DesignRun, anomaly: &Anomaly) -> (String, &'static str) {
+pub(super) fn describe_anomaly(run: &DesignRun, anomaly: &Anomaly) -> (String, String) {
     let is_ping = run.trial.case.workload.name == netsplit_workloads::ping::PING.name;
     let (name, definition) = match anomaly.key.as_ref().map(|_| anomaly.name.as_str()) {
         Some(STALE_READ) if is_ping => ("Stale read", "A count missed a ping that had already been acknowledged."),
         Some(STALE_READ) => ("Stale read", "A read missed a write that had already been acknowledged or read."),
-        Some(LOST_WRITE) if is_ping => {
-            ("Lost ping", "In the final reads, no node counts a ping that was acknowledged.")
-        }
+        Some(LOST_WRITE) if is_ping => return ("Lost ping".to_owned(), describe_lost_pings(run, anomaly)),
         Some(LOST_WRITE) => ("Lost write", "An acknowledged write is missing from the final reads at every node."),
         Some(DUPLICATE_ALIAS) => ("Alias given twice", "Two users were both told that the alias is theirs."),
         Some(NOT_LINEARIZABLE) => {
             ("Not linearizable", "A single copy of the link could not have given these responses.")
         }
-        _ => return (run.summary(anomaly), ""),
+        _ => return (to_pages(&run.summary(anomaly)), String::new()),
     };
-    (name.to_owned(), definition)
+    (name.to_owned(), definition.to_owned())
+}
+
+/// Compares the pings that a node acknowledged with the highest final count.
+fn describe_lost_pings(run: &DesignRun, anomaly: &Anomaly) -> String {
+    let mut operations = run.operations();
+    operations.retain(|operation| Some(&operation.invocation.key) == anomaly.key.as_ref());
+
+    let ping_count = operations.iter().filter(|ping| ping.f() == "add" && is_acknowledged(ping)).count();
+    let final_counts = operations.iter().filter(|read| run.is_final(read)).filter_map(|read| match read.outcome() {
+        Outcome::Ok(count) => count.as_int(),
+        _ => None,
+    });
+
+    format!(
+        "{} acknowledged {}, but the highest count in the final reads is {}.",
+        anomaly.key.as_ref().and_then(Value::as_text).unwrap_or("A node"),
+        formatting::format_count(ping_count as u64, "ping"),
+        final_counts.max().unwrap_or_default()
+    )
 }
 
 /// Lists the keys that have an anomaly of this name, if there are several.
 pub(super) fn describe_keys(run: &DesignRun, anomaly: &Anomaly) -> String {
     let keys = run.anomalies.iter().filter(|other| other.name == anomaly.name).filter_map(|other| other.key.as_ref());
-    let keys: Vec<String> = keys.map(|key| without_urls(&key.to_string())).collect();
+    let keys: Vec<String> = keys.map(|key| to_pages(&key.to_string())).collect();
     if keys.len() > 1 { format!("This happened to {}. ", format_list(&keys)) } else { String::new() }
 }
 
