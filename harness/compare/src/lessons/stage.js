@@ -1,5 +1,5 @@
 'use strict';
-// Draws the hosts and the messages of a run at one point in time. The lessons and the playground share this code.
+// Draws the hosts and the messages of a run at one point in time.
 /* exported animateStage */
 
 /** @typedef {{ value: number, of?: string, version?: string }} StoredValue */
@@ -18,7 +18,6 @@
  */
 function animateStage(stage, { values, hosts, messages }) {
   const boxes = new Map([...stage.querySelectorAll('div')].map(box => [box.dataset.host, box]));
-  const paths = new Map([...stage.querySelectorAll('path')].map(path => [path.dataset.ends, path]));
   /** @type {Map<string, HostView>} */
   const shownViews = new Map();
   /** @type {Map<Message, HTMLElement>} */
@@ -42,16 +41,10 @@ function animateStage(stage, { values, hosts, messages }) {
   };
 
   /**
-   * Returns the point at a share of the way between two hosts. The way follows their link if it is a path.
+   * Returns the point at a share of the way between two hosts.
    * @type {(from: string, to: string, progress: number) => number[]}
    */
   const pointOnWay = (from, to, progress) => {
-    const [forward, backward] = [`${from} ${to}`, `${to} ${from}`].map(ends => paths.get(ends));
-    const path = forward ?? backward;
-    if (path) {
-      const { x, y } = path.getPointAtLength(path.getTotalLength() * (forward ? progress : 1 - progress));
-      return [x, y];
-    }
     const [[x1, y1], [x2, y2]] = [coordinates(from), coordinates(to)];
     return [x1 + (x2 - x1) * progress, y1 + (y2 - y1) * progress];
   };
