@@ -34,6 +34,11 @@ pub(super) fn describe_events(context: &ReportContext<'_>) -> Option<String> {
 
 /// Names the flaw. The typical course of a failure is a substitute for the events, if the nodes reported none.
 fn describe_flaw(context: &ReportContext<'_>, has_events: bool) -> Option<String> {
+    // The `Expected` line already says that the guarantee allows the anomaly.
+    if context.shows_allowed_anomaly && has_events {
+        return None;
+    }
+
     let attribution = context.attribution();
     let mut sentences: Vec<String> = attribution.iter().map(|attribution| attribution.describe(context)).collect();
     if matches!(attribution, Some(Attribution::Confirmed(..))) {

@@ -101,7 +101,7 @@ fn clicks_on_the_diagram_solve_every_possible_challenge_and_each_capsule_replays
             let (status, report) = server.get(&attribute(&mut browser, ".anomaly a", "href"), None);
             assert!(status == "200" && report.contains("Observed"), "{clicks}");
             let shows_cause = browser.eval_bool("!!document.querySelector('.anomaly:first-child .cause')");
-            assert_eq!(shows_cause, report.contains("<dt>Cause"), "{clicks}");
+            assert!(shows_cause && report.contains("<dt>Cause"), "{clicks}");
         }
     }
     assert_eq!(browser.console_errors, Vec::<String>::new());

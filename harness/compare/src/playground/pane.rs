@@ -5,6 +5,7 @@ use std::ops::Range;
 
 use maud::{Markup, html};
 use netsplit_checker::{Operation, Outcome};
+use netsplit_report::AnomalyClass;
 
 use super::faults::ActiveFault;
 use super::run::DesignRun;
@@ -13,7 +14,6 @@ use super::timeline::Timeline;
 use super::{diagram, errors, urls, wording};
 use crate::judge::Overall;
 use crate::lessons::playback::to_millis;
-use crate::measure::AnomalyStatus;
 use crate::pipeline::Trial;
 use crate::report::context::ReportContext;
 use crate::report::layout::render_inline_code;
@@ -104,8 +104,8 @@ fn explain_verdict(run: &DesignRun) -> &'static str {
     match run.trial.results.overall {
         Overall::Valid | Overall::Vacuous if !run.anomalies.is_empty() => ", because the design allows this anomaly.",
         Overall::Valid | Overall::Vacuous => ".",
-        Overall::Invalid if run.anomalies.iter().all(|anomaly| anomaly.status != AnomalyStatus::Violation) => {
-            ", but outside the design's guarantees."
+        Overall::Invalid if run.anomalies.iter().all(|anomaly| anomaly.class != AnomalyClass::Bug) => {
+            ", because netsplit tests for more than the design guarantees."
         }
         Overall::Invalid => ", because the run breaks the guarantee that netsplit tests.",
         Overall::Liveness => ", because a node still did not serve reads after every fault had ended.",

@@ -4,6 +4,7 @@ use std::collections::BTreeSet;
 
 use netsplit_checker::{Operation, Outcome, Value};
 use netsplit_core::simulate::run_unless_canceled;
+use netsplit_report::AnomalyClass;
 use netsplit_runtime::system::Level;
 
 use super::scenario::Scenario;
@@ -69,7 +70,7 @@ impl DesignRun {
                 anomalies.push(Anomaly {
                     name,
                     status,
-                    class: netsplit_report::AnomalyClass::TradeOff,
+                    class: AnomalyClass::TradeOff,
                     run: run.clone(),
                     signature: None,
                     key: Some(key),
@@ -134,8 +135,7 @@ impl DesignRun {
     /// Returns the Cause entry of the anomaly's report.
     pub(super) fn cause(&self, anomaly: &Anomaly) -> Option<String> {
         let Trial { case, recording, results } = &self.with_evidence(anomaly);
-        let summary = Report { case, recording, results, replay: "", frequency: None }.summary();
-        summary.into_iter().find(|(label, _)| *label == "Cause").map(|(_, text)| text)
+        Report { case, recording, results, replay: "", frequency: None }.cause(self.strict_object(anomaly).is_some())
     }
 
     /// Returns the history indexes of the operations that show `anomaly`.

@@ -1,6 +1,7 @@
 //! Describes steps, responses and anomalies in words for students.
 
 use netsplit_checker::{Operation, Outcome, Value};
+use netsplit_report::AnomalyClass;
 use netsplit_workloads::Op;
 
 use super::plan::{SKEW_MS, SLOW_MS};
@@ -8,7 +9,7 @@ use super::run::{DesignRun, NOT_LINEARIZABLE};
 use super::step::{Action, HostFault};
 use super::urls::to_pages;
 use crate::lessons::playback::display_name;
-use crate::measure::anomaly::{Anomaly, AnomalyStatus, DUPLICATE_ALIAS, LOST_WRITE, STALE_READ};
+use crate::measure::anomaly::{Anomaly, DUPLICATE_ALIAS, LOST_WRITE, STALE_READ};
 use crate::measure::metrics::is_acknowledged;
 use crate::report::formatting::{self, format_list};
 
@@ -130,19 +131,13 @@ pub(super) fn describe_keys(run: &DesignRun, anomaly: &Anomaly) -> String {
 
 /// Says whether the design allows an anomaly.
 pub(super) fn describe_status(run: &DesignRun, anomaly: &Anomaly) -> String {
-    let claim = run.trial.case.applicable_claim();
-    let level = claim.level.description();
-    match anomaly.status {
-        AnomalyStatus::Allowed if anomaly.signature.is_none() => {
+    let level = run.trial.case.applicable_claim().level.description();
+    match anomaly.class {
+        AnomalyClass::TradeOff if anomaly.signature.is_none() => {
             format!("The design allows this, because it is only {level}.")
         }
-        AnomalyStatus::Allowed => "The design allows this: it gives up this guarantee on purpose.".to_owned(),
-        AnomalyStatus::UntoleratedFault => {
-            "The design allows this, because it guarantees nothing under these faults.".to_owned()
-        }
-        AnomalyStatus::Violation if claim.weakened => {
-            format!("The design does not allow this. It is meant to be {level}, but it has a deliberate weakness.")
-        }
-        AnomalyStatus::Violation => format!("The design does not allow this, because it claims to be {level}."),
+        AnomalyClass::TradeOff => "The design allows this. It is a trade-off, not a bug.".to_owned(),
+        AnomalyClass::OutsideClaim => "The design guarantees nothing under these faults.".to_owned(),
+        AnomalyClass::Bug => format!("The design does not allow this, because it claims to be {level}."),
     }
 }

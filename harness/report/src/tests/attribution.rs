@@ -40,7 +40,10 @@ fn a_late_duplicate_is_not_blamed_on_a_failover() {
     let fault = Fault::Weather { hosts: vec!["n2".to_owned().into()], mishap: MessageFault::Echo, permille: 1000 };
     for system in ["redis-failover", "redis-wait", "redis-wait-longest"] {
         let summary = summarize(system, "retarget", &fault);
-        assert!(!summary.contains_key("Code") && summary["Cause"].contains("a packet twice"), "{summary:?}");
+        assert!(
+            !summary.contains_key("Code") && summary["Cause"].contains("a second copy of the request"),
+            "{summary:?}"
+        );
         assert!(!summary["Fix"].contains("majority"), "{summary:?}");
     }
 }

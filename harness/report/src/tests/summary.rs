@@ -33,7 +33,7 @@ fn stale_read_after_two_writes(second_write_ms: u64) -> SampleRun {
     let results = build_results(&history, Overall::Invalid, Verdict::Invalid(vec![evidence]));
     let mut sample = SampleRun::new(history, results);
     let stored_state = |node: &str, value: &str| NodeState {
-        at: Duration::from_millis(150),
+        at: Duration::from_millis(135),
         node: node.into(),
         says: StateChange::Holds("a".into(), Some(value.into())),
     };
@@ -43,9 +43,11 @@ fn stale_read_after_two_writes(second_write_ms: u64) -> SampleRun {
 
 #[test]
 fn no_value_is_called_the_newest_after_concurrent_writes() {
-    let cause = summary_line(&stale_read_after_two_writes(130), "Cause").unwrap();
-    assert_eq!(cause, "At 0.200 s, when #4 started, the value of #2 was visible on n2 but not on n1.");
-    assert_eq!(summary_line(&stale_read_after_two_writes(110), "Cause"), None);
+    for (second_write_ms, index) in [(130, 2), (110, 1)] {
+        let cause = summary_line(&stale_read_after_two_writes(second_write_ms), "Cause").unwrap();
+        let acknowledgment = format!("At 0.140 s, when n1 acknowledged #{index}, only n2 had it.");
+        assert_eq!(cause, acknowledgment + " At 0.200 s, #4 consulted only n1, which held \"old\".");
+    }
 }
 
 #[test]
@@ -159,7 +161,7 @@ fn nodes_that_stop_at_the_same_time_are_named_together() {
     let Trial { case, recording, results } = &Trial::run(case).unwrap();
     let lines = Report { case, recording, results, replay: "", frequency: None }.summary();
     let (_, text) = lines.iter().find(|(label, _)| *label == "Cause").unwrap();
-    assert!(text.contains("n1, n2, n3, n4 and n5 went down. No other running node had the write."), "{text}");
+    assert!(text.contains("n1, n2, n3, n4 and n5 lost power, and restarted without #0"), "{text}");
 }
 
 #[test]
