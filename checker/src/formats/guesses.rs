@@ -30,11 +30,12 @@ impl Guesses {
 
     /// Records that the operation on `line` has the outcome `kind`, although the file does not use that word.
     pub(super) fn record_outcome(&mut self, kind: Kind, line: u64) {
-        match kind {
-            Kind::Fail => self.first_fail = self.first_fail.or(Some(line)),
-            Kind::Info => self.first_info = self.first_info.or(Some(line)),
-            Kind::Invoke | Kind::Ok => {}
-        }
+        let first_line = match kind {
+            Kind::Fail => &mut self.first_fail,
+            Kind::Info => &mut self.first_info,
+            Kind::Invoke | Kind::Ok => return,
+        };
+        *first_line = Some(first_line.map_or(line, |first_line| first_line.min(line)));
     }
 
     /// Returns one line for each kind of guess, with the way to make it explicit.

@@ -44,6 +44,7 @@ mod plain;
 mod plume;
 mod records;
 mod responses;
+mod result_words;
 mod rows;
 mod skew;
 pub(crate) mod spreadsheet;

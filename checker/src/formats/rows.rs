@@ -8,6 +8,7 @@ use super::fields::Fields;
 use super::never_returned::is_end_of_time;
 use super::outcomes::ReportedOutcome;
 use super::responses::{self, ResponseKind};
+use super::result_words::{self, ResultWords};
 use super::steps::StepRow;
 use super::third_party::Importer;
 use super::write_results;
@@ -103,17 +104,55 @@ impl Row {
         if is_step && is_event {
             context.ignored_fields.record(columns::canonical_name(Column::Txn));
         }
+
+        let is_ambiguous = self.has_ambiguous_result();
+        self.record_words(&mut importer.result_words);
         if is_step && !is_event {
+            // The outcome of a step decides that of its transaction, so it cannot wait for later rows.
+            if is_ambiguous && importer.result_words.is_value(&self.fields.key, &self.result) {
+                self.fields.value = std::mem::take(&mut self.result);
+            }
             let (txn, outcome) = (std::mem::take(&mut self.txn), self.take_outcome(importer, line, context)?);
             let outcome = outcome.max(never_returned.then_some(ReportedOutcome::Unknown));
             let Row { fields, start, end, result, .. } = self;
             let row = StepRow { fields, start, end, result, outcome, line };
-            importer.transactions.add_step(txn, row, &mut importer.timestamp_parser, context)
-        } else if self.start.is_nil() && self.end.is_nil() && !never_returned {
-            self.import_event(line, importer, context)
-        } else {
-            self.import_operation(line, importer, context)
+            return importer.transactions.add_step(txn, row, &mut importer.timestamp_parser, context);
         }
+
+        let word = is_ambiguous.then(|| std::mem::take(&mut self.result));
+        if self.start.is_nil() && self.end.is_nil() && !never_returned {
+            self.import_event(line, importer, context)?;
+        } else {
+            self.import_operation(line, importer, context)?;
+        }
+        word.map_or(Ok(()), |word| importer.defer_result(word, line, context))
+    }
+
+    /// Records what the row shows about the meaning of outcome words.
+    fn record_words(&self, words: &mut ResultWords) {
+        let Fields { key, value, .. } = &self.fields;
+        if !self.is_read_or_read_step() {
+            words.record_write(key, value);
+        } else if !value.is_nil() && *value != self.result && !words.has_separate_values {
+            words.has_separate_values = ReportedOutcome::from_name(&self.result).is_some();
+        }
+    }
+
+    /// Returns whether the row is a read whose result may be either its outcome or its value.
+    fn has_ambiguous_result(&self) -> bool {
+        let cell_outcomes =
+            self.outcome_cells.iter().filter_map(|(column, cell)| ReportedOutcome::from_column(*column, cell, true));
+        self.is_read_or_read_step()
+            && self.fields.value.is_nil()
+            && self.fields.error.is_nil()
+            && result_words::parse_outcome(&self.result).is_some()
+            && cell_outcomes
+                .chain(ReportedOutcome::from_value(&self.fields.kind, true))
+                .all(|outcome| outcome == ReportedOutcome::Succeeded)
+    }
+
+    fn is_read_or_read_step(&self) -> bool {
+        self.is_read() || self.fields.f.as_text() == Some("r")
     }
 
     /// Fills in a missing start or end time from the other time and the duration.
@@ -200,8 +239,7 @@ impl Row {
             _ => write_results::is_delete(f) && responses::key_existed(&self.result).is_some(),
         };
         let is_write = (write_results::is_write(f) || write_results::is_delete(f) || !self.txn.is_nil())
-            && !self.is_read()
-            && f != "r";
+            && !self.is_read_or_read_step();
         self.result != self.fields.value
             && (responses::is_error_message(&self.result)
                 || is_write && !reports_state && responses::classify(&self.result) == ResponseKind::Error)

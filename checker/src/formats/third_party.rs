@@ -15,6 +15,7 @@ use super::guesses::Guesses;
 use super::native::parse_u64;
 use super::order::{self, LineMap, OrderConflict};
 use super::outcomes::StatusCodeDetector;
+use super::result_words::{AmbiguousRead, ResultWords};
 use super::steps::{MergedTransaction, TransactionTable};
 use super::times::TimestampParser;
 use super::{clients, columns, completions, native, never_returned, write_results};
@@ -37,6 +38,7 @@ pub(super) struct Importer {
     pub(super) transactions: TransactionTable,
     /// Tracks whether the result column holds values or status codes.
     pub(super) result_classifier: StatusCodeDetector,
+    pub(super) result_words: ResultWords,
     /// Whether the file is in a Jepsen format, whose times are used as written and are not Unix times.
     is_jepsen: bool,
     missing_f_count: u64,
@@ -204,6 +206,13 @@ impl Importer {
         }
     }
 
+    /// Records that the read that was just appended returned `word`, which is either its value or its outcome.
+    pub(super) fn defer_result(&mut self, word: Value, line: u64, context: &mut ReadContext) -> Result<(), String> {
+        context.charge_memory(size_of::<AmbiguousRead>())?;
+        self.result_words.reads.push(AmbiguousRead { position: self.events.len() - 1, line, word });
+        Ok(())
+    }
+
     /// Adds a warning about the file.
     pub(super) fn warn(&mut self, warning: String) {
         self.warnings.push(warning);
@@ -230,6 +239,7 @@ impl Importer {
             let warning = "assuming that the timestamps are seconds; to choose, name the unit, as in `start_ms`";
             self.warnings.push(warning.to_owned());
         }
+        self.warnings.extend(self.result_words.resolve(&mut self.events, &mut self.guesses));
         self.warnings.extend(self.guesses.warnings());
         if self.has_table_names {
             self.warnings.push("objects are identified by `table` and `key` together".to_owned());

@@ -193,3 +193,22 @@ fn a_guessed_key_or_time_unit_is_reported() {
     assert!(output("start,duration_ms,key").contains("the timestamps are seconds"));
     assert!(output("start_ms,end_us,key").starts_with("refused: line 2"));
 }
+
+#[test]
+fn a_word_that_was_written_to_the_key_is_a_value() {
+    let header = "start,end,op,key,value,result";
+    let writes = "1,2,set,x,failed,OK\n3,4,set,x,done,OK";
+    for (reads, verdict, warning) in [
+        ("5,6,get,x,,done", "valid", "is a value"),
+        ("5,6,get,x,,failed", "invalid: stale-read", "is a value"),
+        ("5,6,get,x,,done\n7,8,get,y,,failed", "valid", "had no effect"),
+        ("5,6,get,x,done,ok\n7,8,get,x,,failed", "valid", "had no effect"),
+        ("5,6,get,x,,complete", "invalid", "found nothing"),
+    ] {
+        assert_check_output("register", &format!("{header}\n{writes}\n{reads}\n"), verdict, warning);
+        assert_check_output("register", &format!("{header}\n{reads}\n{writes}\n"), verdict, warning);
+    }
+
+    let steps = "process,txn,op,key,value,result\n0,1,w,x,done,\n0,1,r,x,,done\n1,2,r,x,,done\n";
+    assert_check_output("rw-register/serializable", steps, "valid", "");
+}
