@@ -5,6 +5,7 @@
 use std::borrow::Cow;
 use std::collections::BTreeSet;
 
+use super::assumptions::is_word;
 use super::inference::{is_counter, returns_value};
 use crate::models::register::CLEAR_OPERATION;
 use crate::{Event, History, Kind, Value};
@@ -37,9 +38,20 @@ pub(super) fn observes_unwritten_empty_string(history: &History) -> bool {
     })
 }
 
-/// Replaces `""` with nil wherever it is read, written or compared.
-pub(super) fn empty_strings_to_nil(history: &mut History) {
-    let convert = |value: &Value| if is_empty_string(value) { Value::Nil } else { value.clone() };
+/// Returns whether an initial value is a word in brackets, such as `(nil)`, which stands for a missing key. Any other
+/// unquoted text is probably a typo.
+pub(super) fn is_marker(init: &str) -> bool {
+    init.starts_with(['(', '<']) && init.ends_with([')', '>']) && is_word(&Value::text(init))
+}
+
+/// Returns the text of a result. A CSV cell with redis-cli's `(nil)` is parsed as a list.
+pub(super) fn result_text(result: &Value) -> Option<&str> {
+    if result.as_list() == Some(&[Value::Nil]) { Some("(nil)") } else { result.as_text() }
+}
+
+/// Replaces the text `marker` with nil wherever it is read, written or compared.
+pub(super) fn replace_with_nil(history: &mut History, marker: &str) {
+    let convert = |value: &Value| if result_text(value) == Some(marker) { Value::Nil } else { value.clone() };
     for event in &mut history.events {
         event.value = match event.value.as_list() {
             Some(pair) if &*event.f == "cas" => Value::list(pair.iter().map(convert)),

@@ -4,7 +4,7 @@ use std::collections::{BTreeMap, BTreeSet};
 use std::fmt;
 
 use super::inference::{self, is_read};
-use super::{Interpretation, parse_initial_value, tuples, unwritten_value_policy};
+use super::{Interpretation, absent, parse_initial_value, tuples, unwritten_value_policy};
 use crate::history::compact::{CompactHistory, NIL};
 use crate::history::{Events, OperationScratch, operation_spans};
 use crate::linearizable::Options;
@@ -39,6 +39,8 @@ pub enum Assumption {
     StartsEmpty(Value),
     /// This word, which was never written, is a value and not an error or a missing key.
     WordIsValue(Value),
+    /// This word, which is the initial value without quotes, means that there is no value.
+    WordIsNil(Value),
     /// The value of an `add` is its amount and not its result.
     AddsItsValue,
     /// Counters start at 0.
@@ -104,9 +106,18 @@ impl fmt::Display for Assumption {
                 );
             }
             Assumption::WordIsValue(value) => {
+                write!(f, "assuming that {value} is a value; record a missing key as nil, and an error as `info`")?;
+                return match absent::result_text(value).filter(|text| absent::is_marker(text)) {
+                    Some(marker) => {
+                        write!(f, "; if an empty register returns it, use --init '{}'", marker.escape_debug())
+                    }
+                    None => Ok(()),
+                };
+            }
+            Assumption::WordIsNil(value) => {
                 return write!(
                     f,
-                    "assuming that {value} is a value; record a missing key as nil, and an error as `info`"
+                    "assuming that {value} means no value; if it is a stored value, use --init '{value}'"
                 );
             }
             Assumption::AddsItsValue => {
@@ -211,12 +222,10 @@ pub(super) fn behind_violations(
     if inference::is_counter(model) && has_distinct_amounts(&operations) {
         assumptions.push(Assumption::AddsItsValue);
     }
-    if has_anomaly("never-written") && !assumptions.iter().any(|other| matches!(other, Assumption::StartsEmpty(_))) {
-        let results = operations
-            .iter()
-            .filter(|operation| is_culprit(operation))
-            .filter_map(|read| Some(&read.completion?.value));
-        assumptions.extend(results.filter(|result| is_word(result)).take(1).cloned().map(Assumption::WordIsValue));
+    if (inference::is_register(model) || has_anomaly("never-written"))
+        && !assumptions.iter().any(|other| matches!(other, Assumption::StartsEmpty(_)))
+    {
+        assumptions.extend(unwritten_word(&operations, &culprit_indices).cloned().map(Assumption::WordIsValue));
     }
     if model == "pn-counter(final reads)" && options.final_from.is_none() {
         assumptions.push(Assumption::FinalReads);
@@ -244,8 +253,20 @@ fn has_distinct_amounts(operations: &[Operation<'_>]) -> bool {
 
 /// Returns whether a result is text without a digit, such as `timeout`, or redis-cli's `(nil)`.
 pub(super) fn is_word(result: &Value) -> bool {
-    result.as_text().is_some_and(|text| !text.contains(|c: char| c.is_ascii_digit()))
-        || result.as_list() == Some(&[Value::Nil])
+    absent::result_text(result).is_some_and(|text| !text.contains(|c: char| c.is_ascii_digit()))
+}
+
+/// Returns a word that one of the culprits returned, although no operation wrote it to that key.
+fn unwritten_word<'h>(operations: &[Operation<'h>], culprit_indices: &BTreeSet<u64>) -> Option<&'h Value> {
+    let culprits = operations.iter().filter(|operation| culprit_indices.contains(&operation.index()));
+    let results = culprits.filter_map(|read| Some((&read.invocation.key, &read.completion?.value)));
+    let mut words: BTreeSet<_> = results.filter(|(_, result)| is_word(result)).collect();
+
+    for operation in operations.iter().filter(|operation| !is_read(operation.f())) {
+        let Event { key, value, .. } = operation.invocation;
+        words.remove(&(key, value.as_list().and_then(<[Value]>::last).unwrap_or(value)));
+    }
+    words.first().map(|(_, word)| *word)
 }
 
 /// Returns the first successful read of each key.

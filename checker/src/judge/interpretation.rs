@@ -6,7 +6,7 @@ use super::assumptions::{self, Assumption};
 use super::unreadable::Unreadable;
 use super::{JudgeError, Judgement, absent, inference, parse_initial_value, tuples};
 use crate::linearizable::Options;
-use crate::{History, Kind, Verdict};
+use crate::{History, Kind, Value, Verdict};
 
 /// A history as a model sees it, with the assumptions that the conversion needed.
 pub struct Interpretation<'a> {
@@ -53,13 +53,21 @@ impl<'a> Interpretation<'a> {
     }
 
     fn convert_missing_keys(&mut self) {
+        if inference::is_register(self.model)
+            && let Some(marker) = self.init.filter(|init| absent::is_marker(init))
+        {
+            absent::replace_with_nil(self.history.to_mut(), marker);
+            self.init = Some("nil");
+            self.assumptions.push(Assumption::WordIsNil(Value::text(marker)));
+        }
+
         let has_plain_values = inference::model_operations(self.model).is_some_and(|names| !names.contains(&"txn"));
         if !self.has_stated_init()
             && has_plain_values
             && self.model != "kv"
             && absent::observes_unwritten_empty_string(&self.history)
         {
-            absent::empty_strings_to_nil(self.history.to_mut());
+            absent::replace_with_nil(self.history.to_mut(), "");
             self.assumptions.push(Assumption::EmptyStringIsNil);
         }
 

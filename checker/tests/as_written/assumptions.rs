@@ -98,3 +98,15 @@ fn an_at_least_once_queue_allows_only_redelivery() {
         assert_check_output("total-queue", &history, "invalid", "");
     }
 }
+
+#[test]
+fn an_unquoted_initial_value_names_a_missing_key() {
+    for marker in ["\"(nil)\"", "(nil)"] {
+        let deleted = sequential_history(&format!("write 1; delete; read -> {marker}"));
+        assert_check_output("register", &deleted, "invalid", "--init '(nil)'");
+        assert!(check_output("register", Some("(nil)"), deleted.as_bytes()).starts_with("valid"));
+
+        let lost = sequential_history(&format!("write 1; read -> {marker}"));
+        assert!(check_output("register", Some("(nil)"), lost.as_bytes()).starts_with("invalid"));
+    }
+}
