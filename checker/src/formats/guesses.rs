@@ -13,6 +13,8 @@ pub(super) struct Guesses {
     first_fail: Option<u64>,
     /// The first line whose outcome was inferred to be `info`.
     first_info: Option<u64>,
+    /// The name of an update that returned a number.
+    unchecked_op: Option<String>,
 }
 
 /// Returns whether a column's name leaves open if the column separates independent objects, as `path` does.
@@ -38,11 +40,22 @@ impl Guesses {
         *first_line = Some(first_line.map_or(line, |first_line| first_line.min(line)));
     }
 
+    /// Records that the update `op_name` returned a number, which may be the new value of a counter.
+    pub(super) fn record_unchecked_result(&mut self, op_name: &str) {
+        self.unchecked_op.get_or_insert_with(|| op_name.to_owned());
+    }
+
     /// Returns one line for each kind of guess, with the way to make it explicit.
     pub(super) fn warnings(&self) -> Vec<String> {
         let mut warnings = Vec::new();
         if let Some(name) = &self.key_column {
             warnings.push(format!("assuming that `{name}` is the key; to confirm, name it `key`"));
+        }
+        if let Some(name) = &self.unchecked_op {
+            warnings.push(format!(
+                "assuming that the numbers that `{name}` returned are only acknowledgments, which are not checked; \
+                 record an amount as the invocation's `value`"
+            ));
         }
 
         let fail = self.first_fail.map(|line| format!("line {line} had no effect (`fail`)"));

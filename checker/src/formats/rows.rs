@@ -256,6 +256,12 @@ impl Row {
         let stated_kinds = self.stated_kinds();
         let is_read = self.is_read();
         let f = self.fields.f.as_text().unwrap_or_default();
+        // In an event, a result that equals the amount looks like no result.
+        if self.result.as_int().is_some()
+            && (write_results::is_increment(f) || f == "add" && self.result == self.fields.value)
+        {
+            importer.guesses.record_unchecked_result(f);
+        }
         let is_status = importer.result_classifier.is_status(f, is_read, &self.fields.value, &self.result, line);
         let result_outcome = if is_status {
             ReportedOutcome::from_value(&self.result, is_read)

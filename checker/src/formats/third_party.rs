@@ -240,7 +240,6 @@ impl Importer {
             self.warnings.push(warning.to_owned());
         }
         self.warnings.extend(self.result_words.resolve(&mut self.events, &mut self.guesses));
-        self.warnings.extend(self.guesses.warnings());
         if self.has_table_names {
             self.warnings.push("objects are identified by `table` and `key` together".to_owned());
         }
@@ -277,7 +276,8 @@ impl Importer {
             self.warnings.extend(super::skew::clock_skew_warning(&self.events));
         }
         self.warnings.extend(super::versions::strip_versions(&mut self.events));
-        self.warnings.extend(write_results::reconcile_values(&mut self.events));
+        self.warnings.extend(write_results::reconcile_values(&mut self.events, &mut self.guesses));
+        self.warnings.extend(self.guesses.warnings());
         self.warnings.extend(write_results::unify_quoted_numbers(&mut self.events));
         Ok((History { events: self.events }, self.warnings))
     }

@@ -6,6 +6,7 @@
 use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
 
+use super::guesses::Guesses;
 use super::responses::{self, ResponseKind};
 use crate::{Actor, Event, Kind, Value};
 
@@ -23,6 +24,11 @@ pub(super) fn is_write(op_name: &str) -> bool {
 /// Returns whether `op_name` replaces a register's value regardless of its state.
 pub(super) fn is_unconditional_write(op_name: &str) -> bool {
     matches!(op_name, "write" | "put" | "set" | "store" | "update")
+}
+
+/// Returns whether `op_name` changes a counter, by 1 unless it has an argument.
+pub(super) fn is_increment(op_name: &str) -> bool {
+    matches!(op_name, "inc" | "increment" | "dec" | "decrement")
 }
 
 /// Returns whether `op_name` deletes a key.
@@ -124,8 +130,8 @@ fn interpret_responses(events: &mut [Event]) -> Option<String> {
 ///
 /// An invocation without a value takes the value of its completion, as in Knossos, because some clients only learn on
 /// completion which value they wrote. An invocation that has a value keeps it. A write-only transaction that returned
-/// nothing also keeps the value of its invocation.
-pub(super) fn reconcile_values(events: &mut [Event]) -> Vec<String> {
+/// nothing also keeps the value of its invocation. The number that an increment returns is never its amount.
+pub(super) fn reconcile_values(events: &mut [Event], guesses: &mut Guesses) -> Vec<String> {
     let indeterminate_warning = interpret_responses(events);
     let (mut pending_invocations, mut first_backfilled, mut first_ignored_response) = (BTreeMap::new(), None, None);
     for position in 0..events.len() {
@@ -150,6 +156,11 @@ pub(super) fn reconcile_values(events: &mut [Event]) -> Vec<String> {
             // The register did not hold the expected value, so the CAS had no effect.
             (events[position].kind, events[position].value) = (Kind::Fail, argument.clone());
         } else if response.is_nil() || response == argument || response.as_refused().is_some() {
+        } else if is_increment(&event.f) && response.as_int().is_some() {
+            guesses.record_unchecked_result(&event.f);
+            if !argument.is_nil() {
+                events[position].value = argument.clone();
+            }
         } else if argument.is_nil() {
             first_backfilled = first_backfilled.or(Some(event.index));
             events[invoke_index].value = response.clone();
@@ -160,7 +171,10 @@ pub(super) fn reconcile_values(events: &mut [Event]) -> Vec<String> {
     }
     let backfill_warning = first_backfilled.map(|position| {
         let detail = "completed with a different value than it was invoked with";
-        format!("event {position} (and possibly others) {detail}; using the completion's value for both")
+        format!(
+            "event {position} (and possibly others) {detail}; using the completion's value for both; if that value \
+             is a result, record the argument as the invocation's `value`"
+        )
     });
     let ignored_response_warning = first_ignored_response.map(|(position, response)| {
         let response = crate::excerpt::truncate_for_display(&response);
