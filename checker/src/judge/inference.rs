@@ -314,6 +314,12 @@ pub fn fits(model: &str, history: &History) -> bool {
     !profile.op_names.is_empty() && !has_other_reads && unknown_operation(model, history).is_none()
 }
 
+/// Returns an operation of `history` that no model has, under that name or an alias.
+pub fn unrecognized_operation(history: &History) -> Option<&str> {
+    let is_known = |f: &str| all_models().any(|(_, names)| names.contains(&f) || resolve_alias(names, f).is_some());
+    HistoryProfile::from_history(history).op_names.into_iter().find(|f| !is_known(f))
+}
+
 /// Returns whether a process acquired a lock that it already held.
 fn has_reentrant_acquire(history: &History) -> bool {
     let mut holders = BTreeSet::new();

@@ -229,7 +229,14 @@ fn no_model_error(path: &Path, history: &History) -> CliError {
     let candidates = inference::matching_models(history);
     let suggestion =
         if candidates.is_empty() { String::new() } else { format!(", such as {}", candidates.join(" or ")) };
-    let message = "cannot infer the model from the operations; choose one with --model";
+    let message = match inference::unrecognized_operation(history) {
+        Some(name) if candidates.is_empty() => format!(
+            "cannot infer the model, because no model has the operation `{:.80}`; rename it, or choose a model \
+             with --model",
+            name.escape_debug().to_string()
+        ),
+        _ => "cannot infer the model from the operations; choose one with --model".to_owned(),
+    };
     CliError::usage(format!("{}: {message}{suggestion}", history_source::display_path(path)))
 }
 

@@ -122,7 +122,7 @@ fn infers_the_model_from_operations_and_suggests_alternatives_to_a_wrong_model()
     assert!(code == 64 && output.contains("`register`") && output.lines().count() == 1, "{output}");
     let unknown_op_history = history.replace(":write", ":frobnicate");
     let (code, output) = check_history(dir.path(), unknown_op_history.as_bytes(), &[]);
-    assert!(code == 64 && output.contains("--model"), "{output}");
+    assert!(code == 64 && output.contains("--model") && output.contains("`frobnicate`"), "{output}");
     assert_eq!(
         check_history(dir.path(), unknown_op_history.as_bytes(), &["--model", "register"]).0,
         2,
