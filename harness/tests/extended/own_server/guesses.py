@@ -8,6 +8,7 @@ import sys
 import urllib.parse
 
 posts = []
+authors = {}
 
 
 class Handler(http.server.BaseHTTPRequestHandler):
@@ -16,7 +17,11 @@ class Handler(http.server.BaseHTTPRequestHandler):
         page = int(dict(urllib.parse.parse_qsl(url.query)).get("page", 0))
         rows = posts[10 * page : 10 * page + 10]
         link = f"/linked?page={page + 1}" if rows else None
+        own_posts = [post for post in posts if authors.get(post) == self.headers["Cookie"]]
         responses = {
+            "/recent": "<!doctype html>" + "".join(f"<li>{post}</li>" for post in posts[-10:]),
+            "/own": own_posts,
+            "/own-page": own_posts[:6],
             "/all": posts,
             "/page": rows,
             "/linked": {"items": rows, "next": link},
@@ -28,6 +33,8 @@ class Handler(http.server.BaseHTTPRequestHandler):
 
     def do_POST(self):
         body = self.rfile.read(int(self.headers.get("Content-Length", 0)))
+        if self.path.startswith("/login/"):
+            return self.respond({})
         if self.path == "/form":
             return self.respond("<!doctype html><form>This field is required.</form>")
         if self.path.startswith("/posts/"):
@@ -36,6 +43,7 @@ class Handler(http.server.BaseHTTPRequestHandler):
             posts.append("filler")
             return self.respond({"error": "busy"} if self.path == "/busy" else {"outcome": "NONE_LEFT"})
         posts.append(json.loads(body)["id"])
+        authors[posts[-1]] = self.headers["Cookie"]
         return self.respond({"id": posts[-1], "debug": leak()})
 
     def do_DELETE(self):
@@ -46,6 +54,8 @@ class Handler(http.server.BaseHTTPRequestHandler):
         body = (value if isinstance(value, str) else json.dumps(value)).encode()
         self.send_response(200)
         self.send_header("Content-Length", str(len(body)))
+        if self.path.startswith("/login/"):
+            self.send_header("Set-Cookie", f"user={self.path}; Path=/")
         self.end_headers()
         self.wfile.write(body)
 

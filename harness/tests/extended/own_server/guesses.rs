@@ -82,3 +82,13 @@ fn a_campaign_reports_the_guesses_of_its_runs() {
         assert!(project.read(file).contains("refused = 200"), "{file}");
     }
 }
+
+#[test]
+fn a_page_is_noticed_if_each_client_has_a_login() {
+    let with_logins = |rule: &str| project(&format!("client_setup.post = '/login/{{client}}'\n{rule}"));
+    for query in ["get = '/recent'\nvalue = '<li>{value}</li>'", "get = '/own-page'"] {
+        with_logins(&format!("{LISTED}\n{query}")).run(1).assert_output_contains("a page may be missing");
+    }
+    with_logins("always.rule = { get = '/own-page', unique = true }").run(2);
+    with_logins("always.rule = { get = '/own', unique = true }").run(0);
+}

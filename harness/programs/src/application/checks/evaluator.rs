@@ -262,14 +262,11 @@ impl<'c> Evaluator<'c> {
             return Ok(comparison);
         }
         let reply = &comparison.reply;
-        let rows = self.read_rows(reply, key).await?;
+        let rows = self.read_rows(reply, key, Some(event_count)).await?;
         comparison.weight = evidence::weigh(condition, &rows, key.is_some());
         comparison.possible_mistake =
             self.sources.own.describe_miss(reply, &rows).filter(|_| condition != Condition::SomeRows);
         let unfit = |message| reply.error(ErrorKind::Unfit, message);
-        if key.is_none() && self.session.logins.len() == 1 && rows.may_be_partial {
-            self.doubts.add_list(&self.session, event_count, reply, rows.items.len());
-        }
         if !self.check.allow_missing && self.kind != CheckKind::Sometimes {
             let assumption = nulls::interpret(condition, self.kind, &reply.content, &rows).map_err(unfit)?;
             // An application may create its data after the first evaluations.
@@ -317,7 +314,23 @@ impl<'c> Evaluator<'c> {
     }
 
     /// Reads all pages. For `contains`, the rows of the remaining users are added.
-    async fn read_rows(&mut self, reply: &Reply, key: Option<&Json>) -> Result<Rows, EvaluationError> {
+    ///
+    /// `query_start` is the length of the history when the query started, or `None` if the query is a repetition.
+    async fn read_rows(
+        &mut self,
+        reply: &Reply,
+        key: Option<&Json>,
+        query_start: Option<usize>,
+    ) -> Result<Rows, EvaluationError> {
+        let mut add_list = |session: &Session<'_>, rows: &Rows| {
+            if let Some(query_start) = query_start
+                && key.is_none()
+                && rows.may_be_partial
+            {
+                self.doubts.add_list(session, query_start, reply, rows.items.len());
+            }
+        };
+
         let own = &self.sources.own;
         let mut rows = own.read_pages(&mut self.session, reply, key).await?;
         let needs_list =
@@ -328,12 +341,16 @@ impl<'c> Evaluator<'c> {
         if matches!(self.check.condition(), Condition::Contains(_) | Condition::InRange { .. }) {
             rows.flatten();
         }
+        add_list(&self.session, &rows);
+
         while self.ledger.is_some() && self.session.user + 1 < self.session.logins.len() {
             self.session.user += 1;
             let reply = own.send(&mut self.session, reply.node.as_ref(), key).await?;
             let mut more_rows = own.read_pages(&mut self.session, &reply, key).await?;
-            // Several users may see the same IDs.
             more_rows.flatten();
+            add_list(&self.session, &more_rows);
+
+            // Several users may see the same IDs.
             let known_rows: BTreeSet<String> = rows.items.iter().map(Json::to_string).collect();
             more_rows.items.retain(|row| !known_rows.contains(&row.to_string()));
             rows.append(more_rows);
@@ -351,7 +368,7 @@ impl<'c> Evaluator<'c> {
             self.session.user = 0;
         }
         let second_reply = self.sources.own.send(&mut self.session, reply.node.as_ref(), key).await?;
-        if self.read_rows(&second_reply, key).await? == *rows { Ok(()) } else { Err(changed_error(reply)) }
+        if self.read_rows(&second_reply, key, None).await? == *rows { Ok(()) } else { Err(changed_error(reply)) }
     }
 
     /// Compares the rows with the result of the `same_as` query on each of its replicas.

@@ -18,7 +18,7 @@ pub(super) const MIN_ROWS: usize = 5;
 const FAULT_MARGIN: Duration = Duration::from_secs(1);
 
 /// How strongly the responses so far suggest a limit.
-#[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
+#[derive(Clone, Copy, Debug, Default, PartialEq, Eq, PartialOrd, Ord)]
 pub(super) enum Suspicion {
     #[default]
     None,
@@ -29,18 +29,23 @@ pub(super) enum Suspicion {
 }
 
 /// An acknowledged write.
+#[derive(Clone)]
 struct Write {
+    /// The client that sent the write, if clients have their own logins.
+    client: Option<u32>,
     action: Arc<str>,
     time: Duration,
     /// The values that may identify the written object in a list.
     ids: Vec<String>,
 }
 
-/// The responses of one query so far.
-#[derive(Default)]
+/// The responses of one query to one user so far.
+#[derive(Clone, Default)]
 pub(super) struct PageLimit {
     writing_actions: BTreeSet<String>,
     fault_times: Vec<Duration>,
+    /// The client of each operation, by its number. It is empty unless clients have their own logins.
+    clients: Arc<BTreeMap<u32, u32>>,
     event_count: usize,
     writes: Vec<Write>,
     /// The actions that have sent each value. Such an action may have removed the object from the list.
@@ -49,7 +54,7 @@ pub(super) struct PageLimit {
     max_length: usize,
     /// The number of writes when the list reached the length that it has had ever since.
     plateau_start: usize,
-    last_length: usize,
+    pub(super) last_length: usize,
     /// The actions whose IDs were all in the list at some time.
     listed_actions: BTreeSet<Arc<str>>,
     pub(super) suspicion: Suspicion,
@@ -58,6 +63,11 @@ pub(super) struct PageLimit {
 impl PageLimit {
     pub(super) fn new(writing_actions: BTreeSet<String>, fault_times: Vec<Duration>) -> PageLimit {
         PageLimit { writing_actions, fault_times, ..PageLimit::default() }
+    }
+
+    /// Allows a list to show only the writes of one client. `clients` has the client of each operation.
+    pub(super) fn with_clients(self, clients: BTreeMap<u32, u32>) -> PageLimit {
+        PageLimit { clients: Arc::new(clients), ..self }
     }
 
     /// Adds a response with `length` rows. `events` is the history at the start of the query.
@@ -95,7 +105,8 @@ impl PageLimit {
             }
             if event.kind == Kind::Ok {
                 let ids = record.id.into_iter().chain(record.captured.values().map(to_plain_text)).collect();
-                self.writes.push(Write { action: event.f.clone(), time: event.time, ids });
+                let client = self.clients.get(&record.number).copied();
+                self.writes.push(Write { client, action: event.f.clone(), time: event.time, ids });
             }
         }
         self.event_count = self.event_count.max(events.len());
@@ -103,9 +114,15 @@ impl PageLimit {
 
     /// Returns whether the list has only a page of the IDs of `action`.
     fn shows_limit(&mut self, action: &Arc<str>, words: &BTreeSet<&str>) -> bool {
+        // A list with the writes of only one client is probably private.
+        let authors: BTreeSet<_> =
+            self.writes.iter().filter(|write| write.is_in(words)).map(|write| write.client).collect();
+        let belongs =
+            |write: &&Write| write.action == *action && (authors.len() != 1 || authors.contains(&write.client));
+
         let may_be_removed =
             |write: &Write| write.ids.iter().filter_map(|id| self.users.get(id)).flatten().any(|user| user != action);
-        let own_writes = self.writes.iter().filter(|write| write.action == *action && !write.ids.is_empty());
+        let own_writes = self.writes.iter().filter(|write| belongs(write) && !write.ids.is_empty());
         let writes: Vec<&Write> = own_writes.filter(|write| write.is_in(words) || !may_be_removed(write)).collect();
         let listed_count = writes.iter().filter(|write| write.is_in(words)).count();
         if listed_count == writes.len() && listed_count >= MIN_ROWS / 2 {
@@ -116,7 +133,7 @@ impl PageLimit {
         }
 
         // A page in any order keeps its length. A page in the order of time has the first or the last writes.
-        let plateau_writes = self.writes[self.plateau_start..].iter().filter(|write| write.action == *action).count();
+        let plateau_writes = self.writes[self.plateau_start..].iter().filter(belongs).count();
         let is_page = |page: &[&Write], boundary: usize| {
             // Concurrent writes may be stored in another order than they were acknowledged.
             let is_dense = 5 * page.iter().filter(|write| write.is_in(words)).count() >= 4 * page.len();
