@@ -51,6 +51,11 @@ fn describe(Guess { subject, assumption, .. }: &Guess) -> String {
         Assumption::PageIsSuccess => "got an HTML page with status 200, which counted as a success although it may \
             show an error. List a text of the success page in `ok`, and set `refused = 200`"
             .to_owned(),
+        Assumption::RefusalIsRecovery(status) => format!(
+            "was still refused{} for an object on which it had failed, which counted as a recovery. If the response is \
+             expected, list it in `refused`. If not, the object may still be locked",
+            status.map(|status| format!(" with status {status}")).unwrap_or_default()
+        ),
         Assumption::LogsIn(paths) => format!(
             "repeated the requests that seem to log in, because the login had ended. If they do, set {} at the top level",
             setting("login_paths", paths.clone().into())

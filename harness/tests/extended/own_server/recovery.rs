@@ -63,7 +63,7 @@ fn the_first_default_seed_takes_down_the_dependency_unless_the_config_protects_i
 #[test]
 fn an_account_that_stays_refused_has_not_recovered() {
     for (mode, exit_code, message) in [
-        ("conflict", 2, "always succeeded before a fault"),
+        ("conflict", 2, "An idle object never got that response"),
         ("expiring-conflict", 0, "some requests kept failing until"),
     ] {
         let config = format!(
@@ -73,6 +73,26 @@ fn an_account_that_stays_refused_has_not_recovered() {
         );
         Project::new(&config)
             .with_file("locks.py", include_str!("locks.py"))
+            .with_fault("at = '2500ms'\nfor = '100ms'\ncrash = 'store1'")
+            .run(exit_code)
+            .assert_output_contains(message);
+    }
+}
+
+#[test]
+fn an_idle_object_may_be_sold_out_or_taken_but_not_busy() {
+    for (mode, exit_code, message) in [
+        ("leak", 2, "An idle object never got that response"),
+        ("stock", 0, "counted as a recovery"),
+        ("seats", 0, "counted as a recovery"),
+    ] {
+        let config = format!(
+            "nodes = 1\nstart = '1s'\ntimeouts = []\ncommand = '/usr/bin/python3 -I -S lockers.py {mode}'
+            services.store.command = '/usr/bin/python3 -I -S lockers.py store'
+            actions.use.post = '/{{1..4}}'"
+        );
+        Project::new(&config)
+            .with_file("lockers.py", include_str!("lockers.py"))
             .with_fault("at = '2500ms'\nfor = '100ms'\ncrash = 'store1'")
             .run(exit_code)
             .assert_output_contains(message);

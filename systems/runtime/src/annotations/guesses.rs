@@ -39,6 +39,8 @@ pub enum Assumption {
     ResponseIsSuccess(String),
     /// A page that directly answers a write acknowledges it.
     PageIsSuccess,
+    /// A refusal with this status shows a recovery, although the object has not worked since a fault.
+    RefusalIsRecovery(Option<i64>),
     /// The requests to these paths log in, so they were repeated after the login had ended.
     LogsIn(Vec<String>),
     /// The response is the whole list, although it looks like one page.

@@ -57,7 +57,7 @@ pub(crate) struct Retry {
     pub(crate) started_at: Duration,
     /// The error of the last attempt, or `None` if that attempt got a response.
     pub(crate) error: Option<String>,
-    /// The last response, if it was a refusal that the object had never caused before the fault.
+    /// The last response, if it was a refusal that the idle object had never caused before the fault.
     pub(crate) refusal: Option<String>,
 }
 

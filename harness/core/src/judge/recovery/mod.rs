@@ -16,6 +16,7 @@
 
 pub(crate) mod attempts;
 pub(crate) mod backlog;
+mod contention;
 pub mod data_loss;
 pub(crate) mod events;
 mod finding;
@@ -156,8 +157,8 @@ impl<'r> RecoveryAnalysis<'r> {
     fn describe_lasting_refusal(&self) -> Option<String> {
         self.retries().find_map(|(retry, ended_at)| {
             Some(format!(
-                "{} always succeeded before a fault, and was still refused {} after it: {}. This is a bug unless the \
-                 response is expected, in which case list it in `refused`",
+                "{} was still refused {} after a fault: {}. An idle object never got that response before the \
+                 fault. This is a bug unless the response is expected, in which case list it in `refused`",
                 code(&retry.request),
                 format_period(ended_at.saturating_sub(self.healed_at())),
                 code(&retry.refusal?)

@@ -4,11 +4,13 @@
 //! succeed. Only a request with the same values shows that.
 
 use std::collections::{BTreeMap, BTreeSet};
+use std::sync::Arc;
 use std::time::Duration;
 
 use netsplit_checker::{Event, History, Kind};
 use netsplit_workloads::{Op, PlannedOp, Script};
 
+use super::contention::{RefusalKind, find_busy_refusals};
 use crate::config::application::action_record::{ActionRecord, PlannedAction, is_response};
 
 /// The maximum number of failed actions that a run sends again.
@@ -24,16 +26,49 @@ pub(crate) struct FailedAction<'p> {
     pub(crate) planned_op: &'p PlannedOp,
     /// The last operation of the same action that succeeded.
     pub(crate) acknowledged_op: &'p PlannedOp,
-    /// Whether the action always succeeded on this object before, and never since. A refusal that the config does not
-    /// list is then no recovery either.
-    pub(crate) must_succeed: bool,
+    object_state: ObjectState,
+    busy_refusals: Arc<BTreeSet<RefusalKind>>,
+}
+
+/// What the other responses to an action show about the object on which it failed.
+#[derive(Clone, Copy, PartialEq, Eq)]
+enum ObjectState {
+    /// The action got a success or a listed refusal afterward.
+    Working,
+    /// The action has no other response for this object, or names no object.
+    Unknown,
+    /// The action succeeded repeatedly and without exception, and never again after the failure.
+    StoppedWorking,
+    /// The action has not succeeded since, but the object's data may explain that.
+    Doubtful,
+}
+
+/// The meaning of a refused retry that the config does not list.
+pub(crate) enum RefusalMeaning {
+    Expected,
+    /// The refusal counts as a recovery, but that is a guess.
+    ProbablyExpected,
+    NotRecovered,
+}
+
+impl FailedAction<'_> {
+    /// Interprets an unlisted refusal of this action while no other request is in progress.
+    pub(crate) fn interpret_refusal(&self, record: &ActionRecord) -> RefusalMeaning {
+        let is_busy = self.busy_refusals.contains(&RefusalKind::new(&self.planned_op.op.f, record));
+        match self.object_state {
+            ObjectState::StoppedWorking => RefusalMeaning::NotRecovered,
+            ObjectState::Unknown | ObjectState::Doubtful if is_busy => RefusalMeaning::NotRecovered,
+            ObjectState::Doubtful => RefusalMeaning::ProbablyExpected,
+            ObjectState::Working | ObjectState::Unknown => RefusalMeaning::Expected,
+        }
+    }
 }
 
 /// An operation of the main phase, and its result.
-struct Completed<'p, 'h> {
-    index: u64,
-    planned_op: &'p PlannedOp,
-    completion: &'h Event,
+pub(super) struct Completed<'p, 'h> {
+    pub(super) index: u64,
+    pub(super) planned_op: &'p PlannedOp,
+    pub(super) completion: &'h Event,
     /// Whether the config lists the response.
     is_listed: bool,
 }
@@ -58,6 +93,7 @@ pub(crate) fn find_failed_actions<'p>(
         acknowledged_ops.remove(failure.planned_op.op.f.as_str());
     }
 
+    let busy_refusals = Arc::new(find_busy_refusals(&operations));
     let mut seen_requests = BTreeSet::new();
     let failed_actions = failures().rev().filter_map(|&Completed { index, planned_op, is_listed, .. }| {
         let acknowledged_op = acknowledged_ops.get(planned_op.op.f.as_str())?;
@@ -71,21 +107,31 @@ pub(crate) fn find_failed_actions<'p>(
             index,
             planned_op,
             acknowledged_op,
-            must_succeed: has_stopped_working(&operations, index, &planned_op.op),
+            object_state: find_object_state(&operations, index, &planned_op.op),
+            busy_refusals: busy_refusals.clone(),
         })
     });
     failed_actions.take(MAX_RETRIED_ACTIONS).collect()
 }
 
-/// Returns whether `op` succeeded repeatedly on its object until the operation at `index` failed, and never again.
-fn has_stopped_working(operations: &[Completed<'_, '_>], index: u64, op: &Op) -> bool {
+/// Returns the state of the object of `op`, which is the failed operation at `index`.
+fn find_object_state(operations: &[Completed<'_, '_>], index: u64, op: &Op) -> ObjectState {
     let is_alike = |other: &&Completed<'_, '_>| other.planned_op.op.f == op.f && other.planned_op.op.key == op.key;
     let responses = operations.iter().filter(is_alike).filter(|other| is_response(other.completion));
     let (earlier, later): (Vec<_>, Vec<_>) = responses.partition(|other| other.index < index);
     let is_ok = |other: &&Completed<'_, '_>| other.completion.kind == Kind::Ok;
     let is_expected = |other: &&Completed<'_, '_>| is_ok(other) || other.is_listed;
-    // One success may have changed the object's state for good, as paying an order does.
-    op.key.is_some() && earlier.len() >= 2 && earlier.iter().all(is_ok) && !later.iter().any(is_expected)
+
+    if op.key.is_none() || earlier.is_empty() && later.is_empty() {
+        ObjectState::Unknown
+    } else if later.iter().any(is_expected) {
+        ObjectState::Working
+    } else if earlier.len() >= 2 && earlier.iter().all(is_ok) {
+        // One success may have changed the object's state for good, as paying an order does.
+        ObjectState::StoppedWorking
+    } else {
+        ObjectState::Doubtful
+    }
 }
 
 fn find_completed<'p, 'h>(scripts: &'p [Script], history: &'h History) -> Vec<Completed<'p, 'h>> {

@@ -3,7 +3,7 @@
 //! A failed action may have taken effect, so a retry can apply it twice. The retries therefore run after the rules have
 //! been decided, and they are not operations in the history.
 
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
 use std::time::Duration;
 
@@ -16,8 +16,9 @@ use super::final_phase::{MAX_ERROR_CHARS, is_crash_looping};
 use super::{ClientTask, RETRY_DELAY};
 use crate::config::application::action_record::ActionRecord;
 use crate::judge::recovery::events::{RecoveryEvent, Retry};
-use crate::judge::recovery::retries::{FailedAction, with_new_unique_values};
+use crate::judge::recovery::retries::{FailedAction, RefusalMeaning, with_new_unique_values};
 use crate::plan::Plan;
+use crate::recording::checks::{Assumption, Subject, record_guess};
 use crate::untrusted::sanitize;
 
 /// Sends failed actions through one client.
@@ -29,6 +30,8 @@ pub(super) struct Retrier<'r> {
     timeout: Duration,
     /// Whether the application responds if it receives an acknowledged request again, keyed by action.
     accepts_duplicates: BTreeMap<String, bool>,
+    /// The actions and keys whose retry has succeeded. That retry may have used up the object, such as the last item.
+    recovered_objects: BTreeSet<(String, Option<String>)>,
     /// The number of requests that were sent with new unique values.
     renewed_count: u32,
 }
@@ -41,7 +44,15 @@ impl<'r> Retrier<'r> {
         timeout: Duration,
     ) -> Retrier<'r> {
         client.history_writer = SharedHistory::default();
-        Retrier { plan, client, history, timeout, accepts_duplicates: BTreeMap::new(), renewed_count: 0 }
+        Retrier {
+            plan,
+            client,
+            history,
+            timeout,
+            accepts_duplicates: BTreeMap::new(),
+            recovered_objects: BTreeSet::new(),
+            renewed_count: 0,
+        }
     }
 
     /// Retries the actions in order, until one of them does not recover or the timeout has passed.
@@ -51,11 +62,12 @@ impl<'r> Retrier<'r> {
             if now() >= deadline {
                 return;
             }
-            let Some(retry) = self.retry(action).await else { continue };
-            let has_recovered = retry.error.is_none() && retry.refusal.is_none();
-            self.history.record_recovery_event(&RecoveryEvent::Retry(retry));
-            if !has_recovered {
-                return;
+            if let Some(retry) = self.retry(action).await {
+                let has_recovered = retry.error.is_none() && retry.refusal.is_none();
+                self.history.record_recovery_event(&RecoveryEvent::Retry(retry));
+                if !has_recovered {
+                    return;
+                }
             }
         }
     }
@@ -108,13 +120,28 @@ impl<'r> Retrier<'r> {
         accepts
     }
 
-    /// Returns the response to the last attempt if it is a refusal that `action` must not get.
+    /// Returns the response to the last attempt if it is a refusal that `action` must not get. Records a
+    /// guess if the history does not show that.
     fn new_refusal(&self, action: &FailedAction<'_>, op: &Op) -> Option<String> {
         let record = ActionRecord::from_value(&self.client.client.failure_value(op))?;
-        let is_new = action.must_succeed && record.refused && !record.listed;
         // Another action may have deleted the object.
         let is_deleted = matches!(record.status, Some(404 | 410));
-        record.display_response().filter(|_| is_new && !is_deleted).map(|response| sanitize(&response, MAX_ERROR_CHARS))
+        if !record.refused
+            || record.listed
+            || is_deleted
+            || self.recovered_objects.contains(&(op.f.clone(), op.key.clone()))
+        {
+            return None;
+        }
+
+        match action.interpret_refusal(&record) {
+            RefusalMeaning::Expected => None,
+            RefusalMeaning::ProbablyExpected => {
+                record_guess(&Subject::Action(op.f.clone()), Assumption::RefusalIsRecovery(record.status));
+                None
+            }
+            RefusalMeaning::NotRecovered => Some(sanitize(&record.display_response()?, MAX_ERROR_CHARS)),
+        }
     }
 
     fn renew(&mut self, op: &Op) -> Op {
@@ -127,7 +154,12 @@ impl<'r> Retrier<'r> {
         if !self.client.client.prepare(op).await {
             return None;
         }
-        let error = self.client.invoke(&Arc::from(node), op).await.err()?;
-        Some(sanitize(&error, MAX_ERROR_CHARS))
+        if let Err(error) = self.client.invoke(&Arc::from(node), op).await {
+            return Some(sanitize(&error, MAX_ERROR_CHARS));
+        }
+        if !ActionRecord::from_value(&self.client.client.failure_value(op)).is_some_and(|record| record.refused) {
+            self.recovered_objects.insert((op.f.clone(), op.key.clone()));
+        }
+        None
     }
 }
