@@ -13,6 +13,8 @@ pub(super) struct Guesses {
     first_fail: Option<u64>,
     /// The first line whose outcome was inferred to be `info`.
     first_info: Option<u64>,
+    /// The name of an update that returned a number.
+    unchecked_op: Option<String>,
 }
 
 /// Returns whether a column's name leaves open if the column separates independent objects, as `path` does.
@@ -30,11 +32,17 @@ impl Guesses {
 
     /// Records that the operation on `line` has the outcome `kind`, although the file does not use that word.
     pub(super) fn record_outcome(&mut self, kind: Kind, line: u64) {
-        match kind {
-            Kind::Fail => self.first_fail = self.first_fail.or(Some(line)),
-            Kind::Info => self.first_info = self.first_info.or(Some(line)),
-            Kind::Invoke | Kind::Ok => {}
-        }
+        let first_line = match kind {
+            Kind::Fail => &mut self.first_fail,
+            Kind::Info => &mut self.first_info,
+            Kind::Invoke | Kind::Ok => return,
+        };
+        *first_line = Some(first_line.map_or(line, |first_line| first_line.min(line)));
+    }
+
+    /// Records that the update `op_name` returned a number, which may be the new value of a counter.
+    pub(super) fn record_unchecked_result(&mut self, op_name: &str) {
+        self.unchecked_op.get_or_insert_with(|| op_name.to_owned());
     }
 
     /// Returns one line for each kind of guess, with the way to make it explicit.
@@ -42,6 +50,12 @@ impl Guesses {
         let mut warnings = Vec::new();
         if let Some(name) = &self.key_column {
             warnings.push(format!("assuming that `{name}` is the key; to confirm, name it `key`"));
+        }
+        if let Some(name) = &self.unchecked_op {
+            warnings.push(format!(
+                "assuming that the numbers that `{name}` returned are only acknowledgments, which are not checked; \
+                 record an amount as the invocation's `value`"
+            ));
         }
 
         let fail = self.first_fail.map(|line| format!("line {line} had no effect (`fail`)"));
