@@ -69,12 +69,15 @@ impl<'e> Transaction<'e> {
         candidates.next().filter(|_| candidates.next().is_none())
     }
 
-    /// Describes the steps up to the time `end`. `index` identifies the client operation.
-    fn sentences(&self, context: &ReportContext<'_>, index: u64, end: Duration) -> Vec<TimedSentence> {
+    /// Describes the steps up to the time `end`.
+    fn sentences(&self, context: &ReportContext<'_>, end: Duration) -> Vec<TimedSentence> {
         let participants = self.participants();
         let prepare_time = self.events(TransactionStep::Prepared).map(|event| event.at).max().unwrap_or_default();
+        let name = self
+            .client_operation(context)
+            .map_or("the transaction".to_owned(), |operation| format!("#{}", operation.index()));
         let introduction = format!(
-            "{} coordinated #{index}, and the participants {} had prepared to vote yes by {}.",
+            "{} coordinated {name}, and the participants {} had prepared to vote yes by {}.",
             self.coordinator,
             format_list(&participants),
             format_timestamp(prepare_time)
@@ -117,7 +120,7 @@ pub(super) fn describe(
 ) -> Option<Vec<TimedSentence>> {
     let transactions = group_by_transaction(events);
     if let Some(transaction) = scope.item.and_then(|id| transactions.get(id)) {
-        return Some(transaction.sentences(context, transaction.client_operation(context)?.index(), scope.end));
+        return Some(transaction.sentences(context, scope.end));
     }
 
     let candidates = transactions.values().filter_map(|transaction| {
@@ -129,15 +132,13 @@ pub(super) fn describe(
             let mut times = apply_times.filter(|at| period.contains(at)).chain([other.invocation.time]);
             other.index() != index && times.any(|at| transaction.is_partly_applied(context, at))
         };
-        scope.operations.iter().any(overlaps_partial_state).then_some((is_in_scope, index, transaction))
+        scope.operations.iter().any(overlaps_partial_state).then_some((is_in_scope, transaction))
     });
     // Every transaction is partly applied for a moment. A transaction that stays so matters more.
-    let (_, index, transaction) = candidates
-        .filter(|(is_in_scope, _, transaction)| *is_in_scope || transaction.is_partly_applied(context, scope.end))
-        .min_by_key(|(is_in_scope, _, transaction)| {
-            (!transaction.is_partly_applied(context, scope.end), !is_in_scope)
-        })?;
-    Some(transaction.sentences(context, index, scope.end))
+    let (_, transaction) = candidates
+        .filter(|(is_in_scope, transaction)| *is_in_scope || transaction.is_partly_applied(context, scope.end))
+        .min_by_key(|(is_in_scope, transaction)| (!transaction.is_partly_applied(context, scope.end), !is_in_scope))?;
+    Some(transaction.sentences(context, scope.end))
 }
 
 /// Returns whether a participant discarded its part of the operation `index`, although the coordinator decided to

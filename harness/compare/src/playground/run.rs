@@ -12,7 +12,7 @@ use super::step::{Action, WAIT_MS};
 use super::{BadRequest, Playground, plan};
 use crate::judge::check_run;
 use crate::lessons::playback::to_millis;
-use crate::measure::anomaly::{self, Anomaly, AnomalyStatus, DUPLICATE_ALIAS, LOST_WRITE};
+use crate::measure::anomaly::{self, Anomaly, AnomalyStatus, DUPLICATE_ALIAS, LOST_WRITE, STALE_READ};
 use crate::measure::claim::tests_safety;
 use crate::measure::example::{put_evidence_first, with_strict_checker};
 use crate::measure::metrics::aliases::count_duplicates;
@@ -134,7 +134,8 @@ impl DesignRun {
 
     /// Returns the Cause entry of the anomaly's report.
     pub(super) fn cause(&self, anomaly: &Anomaly) -> Option<String> {
-        let Trial { case, recording, results } = &self.with_evidence(anomaly);
+        let trial = self.with_evidence(anomaly);
+        let Trial { case, recording, results } = &own_stale_read(&trial, anomaly).unwrap_or(trial);
         Report { case, recording, results, replay: "", frequency: None }.cause(self.strict_object(anomaly).is_some())
     }
 
@@ -198,6 +199,22 @@ impl DesignRun {
             None => report.html(),
         }
     }
+}
+
+/// Returns the run without its final reads, if one of the student's own reads was stale. A checker may prefer a final
+/// read as its evidence.
+fn own_stale_read(trial: &Trial, anomaly: &Anomaly) -> Option<Trial> {
+    if anomaly.name != STALE_READ {
+        return None;
+    }
+    let key = anomaly.key.as_ref()?.to_string();
+
+    let mut trial = trial.clone();
+    trial.recording.history.events.retain(|event| to_millis(event.time) < trial.case.length_ms);
+    trial.results = check_run(&trial.case, &trial.recording);
+    put_evidence_first(&mut trial, anomaly);
+    let shows_anomaly = trial.results.evidence().next().is_some_and(|(_, evidence)| evidence.key == key);
+    shows_anomaly.then_some(trial)
 }
 
 /// Returns the links that a linearizability checker rejects, if the design's own checkers are less strict.

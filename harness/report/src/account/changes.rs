@@ -7,6 +7,8 @@ use std::time::Duration;
 
 use netsplit_checker::{Evidence, Operation, Outcome};
 use netsplit_runtime::annotations::storage::StoredValue;
+use netsplit_runtime::annotations::{ProtocolEvent, ProtocolStep};
+use netsplit_runtime::node::monitor::states::StateChange;
 use netsplit_runtime::node::monitor::{Invariant, Violation};
 
 use super::operations::{includes, is_read, precedes, seen_value, written_value};
@@ -39,7 +41,8 @@ pub(super) fn trace<'r>(context: &ReportContext<'r>, evidence: &Evidence) -> Opt
         operations.retain(|operation| operation.f() != "create" && !precedes(snapshot, operation));
     }
     let period = find_period(context, &operations, violation)?;
-    let aspect = if COUNT_ANOMALIES.contains(&evidence.anomaly.as_str()) { Aspect::Count } else { Aspect::Value };
+    let is_count = COUNT_ANOMALIES.contains(&evidence.anomaly.as_str()) || context.case.workload.name == "ping";
+    let aspect = if is_count { Aspect::Count } else { Aspect::Value };
     let mut scene = Scene::new(context, find_keys(context, &operations, violation), aspect);
 
     let names_keys =
@@ -87,7 +90,8 @@ fn find_period(
     violation: Option<&Violation>,
 ) -> Option<RangeInclusive<Duration>> {
     if let Some(violation) = violation {
-        return Some(Duration::ZERO..=violation.second.at);
+        let start = transaction_steps(context, violation).next().map_or(Duration::ZERO, |step| step.at);
+        return Some(start..=violation.second.at);
     }
     let first_write = operations.iter().find(|operation| !is_read(operation));
     let ends = operations.iter().map(|operation| operation.completion.map_or(context.end, |event| event.time));
@@ -106,6 +110,11 @@ fn find_keys(
     operations: &[&Operation<'_>],
     violation: Option<&Violation>,
 ) -> BTreeSet<String> {
+    let transaction_keys = violation.map(|violation| keys_of_transaction(context, violation)).unwrap_or_default();
+    if !transaction_keys.is_empty() {
+        return transaction_keys;
+    }
+
     let all_keys = reported_keys(context, |_, _| true);
     let is_named = |key: &&String| match violation.map(|violation| &violation.invariant) {
         Some(Invariant::Kept(node, _, item)) => contains_word(item, key) || ***key == **node,
@@ -121,6 +130,34 @@ fn find_keys(
     keys.sort_by_key(|key| std::cmp::Reverse(user_count(key)));
     let min_users = user_count(keys[0]).min(2);
     keys.into_iter().filter(|key| user_count(key) >= min_users).take(MAX_KEYS).cloned().collect()
+}
+
+/// Returns the steps of the transaction on which nodes contradicted each other.
+fn transaction_steps<'r>(
+    context: &ReportContext<'r>,
+    violation: &Violation,
+) -> impl Iterator<Item = &'r ProtocolEvent> {
+    context.recording.contents.annotations.protocol_events.iter().filter(|event| {
+        match (&event.step, &violation.invariant) {
+            (ProtocolStep::Transaction { id, .. }, Invariant::Agreed(_, item) | Invariant::Kept(_, _, item)) => {
+                id == item
+            }
+            _ => false,
+        }
+    })
+}
+
+/// Returns the keys that the nodes changed or decided about during the steps of that transaction.
+fn keys_of_transaction(context: &ReportContext<'_>, violation: &Violation) -> BTreeSet<String> {
+    let steps: BTreeSet<_> = transaction_steps(context, violation).map(|step| (step.at, &step.node)).collect();
+    let states = context.recording.states.iter().filter(|state| steps.contains(&(state.at, &state.node)));
+    let changed_keys = states.filter_map(|state| match &state.says {
+        StateChange::Holds(key, _) => Some(key),
+        _ => None,
+    });
+    let decisions = context.recording.contents.annotations.storage.decisions.iter();
+    let decisions = decisions.filter(|decision| steps.contains(&(decision.at, &decision.node)));
+    decisions.filter_map(|decision| decision.key.as_ref()).chain(changed_keys).take(MAX_KEYS).cloned().collect()
 }
 
 /// Returns the first time at which a count exceeded the increments that clients had sent. Later changes add nothing.

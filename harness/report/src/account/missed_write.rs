@@ -11,7 +11,7 @@ use super::{Account, FactKind, Holder, Obstacle, Reading, Scene};
 use crate::context::ReportContext;
 use crate::message_trace::{self, DeliveryOutcome, TracedMessage};
 use crate::plan::CLIENTS;
-use crate::replicas::{Replica, ValueCopy, contains_word};
+use crate::replicas::{Durability, Replica, ValueCopy, contains_word};
 
 /// The longest time from a response to the cache entry that is attributed to it.
 const MAX_FILL_DELAY: Duration = Duration::from_millis(50);
@@ -125,12 +125,18 @@ impl<'t, 'r> Tracer<'t, 'r> {
         copies
     }
 
+    /// Returns the safest place in which a replica had the write. A later element of a list can still be unsynced.
+    fn durability(&self, replica: &Replica<'r>, at: Duration) -> Durability {
+        let copies = self.copies(replica).into_iter().filter(|copy| copy.period.start <= at);
+        copies.map(|copy| replica.durability(&copy, at)).min().unwrap_or(Durability::Unknown)
+    }
+
     fn add_acknowledgment(&self, account: &mut Account<'r>, host: &str) {
         let mut holders = Vec::new();
         for replica in &self.scene.replicas {
-            if let Some(copy) = self.copies(replica).iter().find(|copy| copy.period.contains(&self.ack_time)) {
+            if self.copies(replica).iter().any(|copy| copy.period.contains(&self.ack_time)) {
                 holders
-                    .push(Holder { host: replica.name.clone(), durability: replica.durability(copy, self.ack_time) });
+                    .push(Holder { host: replica.name.clone(), durability: self.durability(replica, self.ack_time) });
             }
         }
         let MissedWrite { write, witness, .. } = self.missed;
@@ -159,7 +165,7 @@ impl<'t, 'r> Tracer<'t, 'r> {
         if let Some(outage) = replica.outage_at(end) {
             let has_restarted = outage.period.end <= self.read_time;
             let kind =
-                FactKind::Stopped { family: outage.family, durability: replica.durability(last, end), has_restarted };
+                FactKind::Stopped { family: outage.family, durability: self.durability(replica, end), has_restarted };
             account.add(end, &replica.name, kind);
         } else {
             self.add_replacement(account, replica, last);
