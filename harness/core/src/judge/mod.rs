@@ -24,9 +24,10 @@ mod misconfiguration;
 pub mod misconfiguration_hint;
 pub mod monotonic;
 mod node_errors;
+mod observed_updates;
 mod precedence;
 pub mod recovery;
-mod required_availability;
+pub(crate) mod required_availability;
 #[doc(hidden)]
 pub mod server_errors;
 pub mod signature;
@@ -249,6 +250,7 @@ fn build_checkers(case: &Case, history: &History, error_kinds: &ErrorKinds) -> V
     let guarantee = ConsistencyGuarantee { level: case.applicable_claim().level, settled_from: first_settled_index };
     let mut checkers = case.checkers(guarantee, error_kinds);
     checkers.extend(required_availability::checker(case));
+    checkers.extend(observed_updates::checker(case, guarantee));
     checkers
 }
 

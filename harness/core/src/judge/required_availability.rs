@@ -17,7 +17,7 @@ use crate::plan::to_millis;
 use crate::untrusted::sanitize;
 
 /// Fewer failures can come from connections that broke in an earlier fault.
-const MIN_FAILURES: usize = 5;
+pub(crate) const MIN_FAILURES: usize = 5;
 
 /// A node is unavailable if more than this share of its requests fails.
 const MAX_FAILED_PERCENT: usize = 25;

@@ -12,6 +12,7 @@ use super::{
 };
 use crate::deployment::Settings;
 use crate::plan::case::Case;
+use crate::plan::drills;
 use crate::plan::logins::Logins;
 use crate::recording::{EarlyEnd, EarlyTermination, NodeFailure, Recording};
 
@@ -199,7 +200,9 @@ pub(super) fn server_errors(run: &Run<'_>) -> Vec<Finding> {
 
 pub(super) fn idle_faults(run: &Run<'_>) -> Vec<Finding> {
     // A default scenario whose target happens to be idle still tests as much as the scenario without faults.
-    let needs_effect = run.settings.requires_effective_fault && run.case.nemesis != crate::builtin::APPLICATION.name;
+    // A drill does too.
+    let is_planned = run.case.nemesis == crate::builtin::APPLICATION.name || drills::find(&run.case.nemesis).is_some();
+    let needs_effect = run.settings.requires_effective_fault && !is_planned;
     if !needs_effect || run.fault_effects.is_empty() || run.fault_effects.iter().any(Effect::is_effective) {
         return Vec::new();
     }

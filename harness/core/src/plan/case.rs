@@ -159,7 +159,7 @@ impl Case {
             scripts,
             nodes,
         };
-        Case::from_plan(plan, registry)
+        super::drills::apply(Case::from_plan(plan, registry)?)
     }
 
     /// Validates a plan from any source. Fails if the plan cannot be run or exceeds the limits.

@@ -179,7 +179,7 @@ pub(crate) fn generate_schedule(
 }
 
 /// Sorts the steps by their start times and assigns consecutive IDs.
-fn number_steps(mut schedule: Schedule) -> Schedule {
+pub(super) fn number_steps(mut schedule: Schedule) -> Schedule {
     schedule.sort_by_key(|step| step.at_ms);
     for (id, step) in schedule.iter_mut().enumerate() {
         step.id = u32::try_from(id).expect("a schedule is short");

@@ -7,6 +7,8 @@ mod call_faults;
 pub mod case;
 pub mod default_mix;
 pub(crate) mod disks;
+#[doc(hidden)]
+pub mod drills;
 pub(crate) mod faults;
 pub mod latency;
 pub(crate) mod limits;

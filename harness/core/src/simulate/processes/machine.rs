@@ -47,12 +47,13 @@ impl MachineState {
     }
 
     /// Lets the `mid_sync` crashes of an application's own program happen between two file operations. Such a program
-    /// may never sync.
+    /// may never sync. The same applies to the server in a drill.
     pub(super) fn with_kills_of(self, plan: &Plan, node: &String) -> MachineState {
         let is_own_program = plan.format >= CONTAINER_FORMAT
             && plan.cluster.as_ref().is_some_and(|cluster| {
                 let service = cluster.service_name_of(node).and_then(|name| cluster.find_service(name));
-                cluster.is_application() && service.is_none_or(|service| !service.is_dependency)
+                let is_drill = crate::plan::drills::find(&plan.nemesis).is_some();
+                (cluster.is_application() || is_drill) && service.is_none_or(|service| !service.is_dependency)
             });
         let kills = plan.schedule.iter().filter(|step| {
             is_own_program
