@@ -54,7 +54,7 @@ pub struct Campaign {
     pub resume: bool,
 }
 
-/// The settings that affect only how a campaign's runs are judged.
+/// The settings that affect how a campaign is judged, but not the plans of its runs.
 #[derive(Clone, Debug, Default)]
 #[non_exhaustive]
 pub struct RunOptions {
@@ -62,6 +62,8 @@ pub struct RunOptions {
     pub baseline: Option<PathBuf>,
     /// Whether the campaign may pass although a `sometimes` condition was never true.
     pub ignore_sometimes: bool,
+    /// Whether to skip the runs after the first run with a finding. They count as missing.
+    pub stop_at_first_finding: bool,
 }
 
 /// A progress event from a running campaign.
@@ -142,7 +144,8 @@ impl Campaign {
         let regressions = regressions
             .map(|regressions| run_regression_tests(regressions, spec, &clock, jobs, on_event))
             .transpose()?;
-        let interruption_reason = execute_runs(spec, open_journal, &dir.join(JOURNAL_FILE), &clock, jobs, on_event)?;
+        let interruption_reason =
+            execute_runs(spec, open_journal, &dir.join(JOURNAL_FILE), options, &clock, jobs, on_event)?;
         let known_bugs = KnownBugs { regressions: regressions.unwrap_or_default(), accepted: self.accepted.clone() };
         let finalizer = Finalizer {
             spec,
@@ -221,6 +224,7 @@ fn execute_runs(
     spec: &Spec,
     OpenJournal { mut journal, mut completed_runs, next_run }: OpenJournal,
     journal_path: &Path,
+    options: &RunOptions,
     clock: &BudgetClock,
     jobs: &Jobs<'_>,
     on_event: &mut dyn FnMut(Event<'_>),
@@ -249,6 +253,7 @@ fn execute_runs(
                     write_error = journal.append(&record).err();
                     completed_runs += 1;
                     has_findings.fetch_or(record.has_finding(), Ordering::Relaxed);
+                    is_stopped = options.stop_at_first_finding && record.has_finding();
                     on_event(Event::Ran(&record));
                 }
             }

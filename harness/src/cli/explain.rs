@@ -12,6 +12,7 @@ use super::replay::ProgramConsent;
 use super::{CliError, run_path};
 use crate::capsule::capsule_path;
 use crate::judge::{Results, check_run};
+use crate::pipeline::Trial;
 use crate::registry::Registry;
 use crate::report::{Report, TerminalOptions};
 use crate::rerun_command::Launcher;
@@ -42,8 +43,8 @@ pub(super) fn explain(arguments: &Arguments, registry: &Registry) -> Result<u8, 
     print_report(path, arguments.width, registry)
 }
 
-/// Prints the report of a run directory or a capsule, and returns the exit code of its verdict.
-pub(super) fn print_report(path: &Path, width: Option<u16>, registry: &Registry) -> Result<u8, CliError> {
+/// Loads the run of a run directory or a capsule, with its recorded finding first.
+pub(super) fn load_trial(path: &Path, registry: &Registry) -> Result<Trial, CliError> {
     let capsule_path = capsule_path(path);
     let (capsule, case) = super::replay::read_for_run(&capsule_path, registry)?;
     let replay = || {
@@ -59,10 +60,24 @@ pub(super) fn print_report(path: &Path, width: Option<u16>, registry: &Registry)
     if let Some(signature) = netsplit_campaign::regressions::recorded_signature(&capsule_path, &capsule) {
         results.put_first(&signature);
     }
-    let replay_command = Launcher::current().replay_command(&capsule_path);
-    let report =
-        Report { case: &case, recording: &recording, results: &results, replay: &replay_command, frequency: None };
+    Ok(Trial { case, recording, results })
+}
+
+/// Prints the JSON document of the report for the run at `path`. Does nothing in text mode.
+pub(super) fn emit_report(path: &Path, Trial { case, recording, results }: &Trial) {
+    let replay_command = Launcher::current().replay_command(&capsule_path(path));
+    let report = Report { case, recording, results, replay: &replay_command, frequency: None };
     output::emit_json("explain", &json!({ "folder": path, "markdown": report.markdown(), "results": results }));
+}
+
+/// Prints the report of a run directory or a capsule, and returns the exit code of its verdict.
+fn print_report(path: &Path, width: Option<u16>, registry: &Registry) -> Result<u8, CliError> {
+    let trial = load_trial(path, registry)?;
+    emit_report(path, &trial);
+
+    let Trial { case, recording, results } = &trial;
+    let replay_command = Launcher::current().replay_command(&capsule_path(path));
+    let report = Report { case, recording, results, replay: &replay_command, frequency: None };
     if !is_json() {
         // Print the report without sanitizing it, because it contains color codes. The text that it quotes contains
         // none.

@@ -1,9 +1,13 @@
 //! The stages of the exercises. A stage is a small campaign, with a config that is derived from the student's.
 
+mod real_time;
+mod stages;
+
 use std::path::PathBuf;
 use std::time::Duration;
 
 use netsplit_core::config::application::Api;
+use netsplit_core::judge::signature::Signature;
 use netsplit_core::output_dir::GENERATED_CONFIG_HEADER;
 use toml::{Table, Value};
 
@@ -14,12 +18,11 @@ use super::outcome::Outcome;
 use super::shard::Shard;
 use super::spec::Spec;
 use crate::registry::Registry;
+pub use stages::Scenario;
+use stages::{PING_PONG_STAGES, SHORTENER_STAGES};
 
-/// The simulated time for the fault of each node and the healthy period before it.
+/// The simulated time for the fault of each node and the healthy period before it. A drill determines its own length.
 const TIME_PER_NODE: Duration = Duration::from_secs(5);
-
-const ISOLATION: &str = "isolate-each";
-const POWER_LOSS: &str = "power-off-each";
 
 /// A service that students build in stages.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, clap::ValueEnum)]
@@ -41,10 +44,12 @@ pub struct Stage {
     pub goal: &'static str,
     /// The program that must be installed, apart from the student's server.
     pub needed_program: Option<&'static str>,
+    /// The checks that need the engine, such as `fsync`. Real-time mode cannot make them.
+    pub unchecked_in_real_time: &'static [&'static str],
     /// The keys that replace those of the student's config.
     config: &'static str,
-    /// The workload and the nemesis of each scenario.
-    scenarios: &'static [(&'static str, &'static str)],
+    /// The kinds of runs. The first should be short, because a campaign repeats it to check determinism.
+    scenarios: &'static [Scenario],
 }
 
 /// The keys that all stages set, so that a student's config cannot make the test easier.
@@ -52,7 +57,7 @@ const COMMON_CONFIG: &str = r#"
 kind = "server"
 nodes = 1
 promises = "linearizable"
-tolerates = ["partition", "power-loss"]
+tolerates = ["partition", "one-way", "slow", "loss", "skew", "crash", "power-loss", "slow-disk"]
 availability = "other-nodes"
 request_timeout = "1s"
 settle_time = "3s"
@@ -84,57 +89,6 @@ const KEPT_KEYS: [&str; 14] = [
     "health_check",
     "startup_timeout",
     "real_time",
-];
-
-const MEMORY: Stage = Stage {
-    name: "memory",
-    goal: "One node serves the API",
-    needed_program: None,
-    config: "",
-    scenarios: &[("retarget", "none"), ("claim", "none")],
-};
-
-const DISK: Stage = Stage {
-    name: "disk",
-    goal: "One node keeps its data through a crash and a power loss",
-    scenarios: &[("set", POWER_LOSS), ("retarget", POWER_LOSS), ("claim", POWER_LOSS)],
-    ..MEMORY
-};
-
-const REDIS: Stage = Stage {
-    name: "redis",
-    goal: "Three nodes share one Redis, and do not depend on each other",
-    needed_program: Some("redis-server"),
-    config: r#"
-        nodes = 3
-        environment.REDIS = "{redis1}:6379"
-        services.redis = { nodes = 1, command = "redis-server --protected-mode no --appendonly yes --appendfsync always" }
-    "#,
-    scenarios: &[("claim", ISOLATION), ("retarget", ISOLATION), ("set", POWER_LOSS)],
-};
-
-const QUORUM: Stage = Stage {
-    name: "quorum",
-    goal: "Three nodes stay linearizable, and any two of them serve",
-    config: "nodes = 3\napi = 'shortener-without-aliases'",
-    scenarios: &[("retarget", ISOLATION), ("set", POWER_LOSS)],
-    ..MEMORY
-};
-
-const CRDT: Stage = Stage {
-    name: "crdt",
-    goal: "Three nodes serve even when isolated, and converge afterward",
-    config: "nodes = 3\npromises = 'eventual'\navailability = 'running-nodes'",
-    scenarios: &[("retarget", ISOLATION), ("set", ISOLATION), ("set", POWER_LOSS)],
-    ..MEMORY
-};
-
-static SHORTENER_STAGES: [Stage; 5] = [MEMORY, DISK, REDIS, QUORUM, CRDT];
-
-static PING_PONG_STAGES: [Stage; 3] = [
-    Stage { scenarios: &[("ping", "none")], ..MEMORY },
-    Stage { scenarios: &[("ping", POWER_LOSS)], ..DISK },
-    Stage { scenarios: &[("ping", ISOLATION), ("ping", POWER_LOSS)], ..CRDT },
 ];
 
 impl Exercise {
@@ -182,7 +136,7 @@ impl Stage {
     pub fn campaign(&self, registry: &Registry, seeds: u64, candidates: usize) -> Result<Spec, CampaignError> {
         let cluster = registry.cluster().expect("a stage has a config");
         let host_count = u32::try_from(cluster.nodes + cluster.also.len()).expect("a stage has few hosts");
-        let (workload, nemesis) = self.scenarios[0];
+        let Scenario { workload, nemesis, .. } = self.scenarios[0];
         let options = CampaignOptions {
             name: Some(self.name.to_owned()),
             workloads: vec![workload.to_owned()],
@@ -196,10 +150,21 @@ impl Stage {
             ..CampaignOptions::default()
         };
         let (spec, _) = Spec::from_options(options, Shard::default(), registry)?;
-        let cells =
-            self.scenarios.iter().map(|(workload, nemesis)| Cell::new(cluster.system().name, workload, nemesis));
-        Ok(Spec { cells: cells.collect(), ..spec })
+
+        // Only drills adapt their faults to real-time mode, and only their load is light enough for its proxies.
+        let is_supported = |scenario: &&Scenario| scenario.is_drill || !cluster.real_time;
+        let to_cell = |scenario: &Scenario| Cell::new(cluster.system().name, scenario.workload, scenario.nemesis);
+        Ok(Spec { cells: self.scenarios.iter().filter(is_supported).map(to_cell).collect(), ..spec })
     }
+
+    fn scenario(&self, nemesis: &str) -> Option<&'static Scenario> {
+        self.scenarios.iter().find(|scenario| scenario.nemesis == nemesis)
+    }
+}
+
+fn describe_finding(signature: &Signature, scenario: Option<&Scenario>) -> String {
+    let situation = scenario.map(|scenario| format!(" with {}", scenario.about));
+    format!("found `{}`{}", signature.anomaly, situation.unwrap_or_default())
 }
 
 /// Whether a server passed a stage.
@@ -226,22 +191,20 @@ pub struct StageResult {
     pub signatures: Vec<String>,
     /// The run directory of the first finding, relative to the campaign's directory.
     pub run_dir: Option<PathBuf>,
+    /// The scenario of the first finding.
+    pub scenario: Option<&'static Scenario>,
 }
 
 impl StageResult {
     /// Derives the result of a stage from its campaign. Every run must be valid, because an inconclusive run shows nothing.
     pub fn new(stage: &'static Stage, outcome: &Outcome) -> StageResult {
         let finding = outcome.findings.iter().min_by_key(|finding| finding.first.number);
+        let scenario = finding.and_then(|finding| stage.scenario(&finding.first.cell.nemesis));
+
         let runs = &outcome.runs;
         let advice = format!(". `netsplit run stage-{}.toml --nemesis none` shows the details", stage.name);
         let status = match (finding, outcome.unfinished.first()) {
-            (Some(finding), _) => StageStatus::Failed(format!(
-                "the {} checker found `{}` with {} under {}",
-                finding.signature.checker,
-                finding.signature.anomaly,
-                finding.first.cell.workload,
-                finding.first.cell.nemesis
-            )),
+            (Some(finding), _) => StageStatus::Failed(describe_finding(&finding.signature, scenario)),
             (None, Some(unfinished)) => StageStatus::Failed(unfinished.why.clone()),
             (None, None) if outcome.exit_code != 0 => StageStatus::Failed(outcome.reasons.join("; ") + &advice),
             (None, None) if runs.valid < runs.runs() => StageStatus::Failed(runs.describe() + &advice),
@@ -252,37 +215,19 @@ impl StageResult {
             status,
             signatures: outcome.findings.iter().map(|finding| finding.signature.to_string()).collect(),
             run_dir: finding.and_then(|finding| finding.folder.as_ref()).map(PathBuf::from),
+            scenario,
         }
     }
 
     /// Returns the result of a stage that this machine cannot test.
     pub fn not_run(stage: &'static Stage, reason: String) -> StageResult {
-        StageResult { stage, status: StageStatus::NotRun(reason), signatures: Vec::new(), run_dir: None }
+        StageResult::without_run(stage, StageStatus::NotRun(reason))
+    }
+
+    fn without_run(stage: &'static Stage, status: StageStatus) -> StageResult {
+        StageResult { stage, status, signatures: Vec::new(), run_dir: None, scenario: None }
     }
 }
 
 #[cfg(test)]
-mod tests {
-    use super::*;
-
-    #[test]
-    fn every_host_of_a_stage_gets_a_fault_that_is_long_enough_to_judge() {
-        let student_config =
-            "command = 'true'\nnodes = 9\navailability = 'none'\nnever_fault = ['n1']".parse().unwrap();
-        for stage in &SHORTENER_STAGES[1..] {
-            let dir = tempfile::tempdir().unwrap();
-            let path = dir.path().join("stage.toml");
-            std::fs::write(&path, stage.derive_config(Exercise::Shortener, &student_config)).unwrap();
-            let registry = Registry::builtin().with_cluster(&netsplit_programs::config::read(&path).unwrap());
-            let spec = stage.campaign(&registry, 5, 0).unwrap();
-            for (cell, seed) in spec.cells.iter().flat_map(|cell| (0..5).map(move |seed| (cell, seed))) {
-                let case = spec.run_params(cell, seed).generate_case(&registry).unwrap();
-                for node in &case.nodes {
-                    let long_faults = case.schedule.iter().filter(|step| step.lasts_ms >= 2500);
-                    let mut targets = long_faults.flat_map(|step| step.fault.targets());
-                    assert!(targets.any(|target| target.to_string() == *node), "{cell} {seed}: {node}");
-                }
-            }
-        }
-    }
-}
+mod tests;

@@ -1,11 +1,14 @@
 //! `netsplit grade`: runs the campaign of each stage of an exercise, and reports which stages a student's server passes.
 
+mod failure;
+
+use std::collections::BTreeSet;
 use std::path::{Path, PathBuf};
 
 use netsplit_campaign::exercises::{Exercise, Stage, StageResult, StageStatus};
 use netsplit_campaign::jobs::Jobs;
 use netsplit_campaign::junit;
-use netsplit_campaign::run::Campaign;
+use netsplit_campaign::run::{Campaign, RunOptions};
 use netsplit_core::config::find_installed_program;
 use netsplit_core::output_dir;
 use serde_json::json;
@@ -13,12 +16,17 @@ use serde_json::json;
 use super::config::resolve_registry;
 use super::{CliError, cpu_count, explain, interrupt, output, prepare_output_dir, print_info, write_error, write_file};
 use crate::judge::EXIT_HARNESS_FAILURE;
+use crate::pipeline::Trial;
 use crate::registry::Registry;
+use crate::simulate::{ProgramError, probe_engine};
 use crate::suggestions::unknown_name_message;
 use crate::untrusted;
 
 /// The number of runs for shrinking the failure whose report is printed.
 const SHRINK_CANDIDATES: usize = 12;
+
+/// The limit on the default number of parallel runs in real time. On macOS, each run needs its own loopback aliases.
+const MAX_REAL_TIME_JOBS: usize = 4;
 
 const JUNIT_FILE: &str = "junit.xml";
 
@@ -34,12 +42,15 @@ pub(super) struct Arguments {
     #[arg(long = "stage", value_name = "NAMES", value_delimiter = ',')]
     stages: Vec<String>,
     /// Number of seeds for each scenario of a stage
-    #[arg(long, default_value_t = 2, value_parser = clap::value_parser!(u64).range(1..=1000))]
+    #[arg(long, default_value_t = 1, value_parser = clap::value_parser!(u64).range(1..=1000))]
     seeds: u64,
     /// Report the first failure without shrinking it, which is faster
     #[arg(long)]
     no_shrink: bool,
-    /// Number of parallel runs [default: the number of CPU cores]
+    /// Run on the real clock, with fewer checks [default: only where the engine is unavailable]
+    #[arg(long)]
+    real_time: bool,
+    /// Number of parallel runs [default: the number of CPU cores, or fewer in real time]
     #[arg(long, value_parser = clap::value_parser!(u16).range(1..=1024))]
     jobs: Option<u16>,
     /// Output directory, which gets junit.xml and one campaign for each stage
@@ -56,34 +67,67 @@ pub(super) fn grade(arguments: &Arguments, registry: &Registry) -> Result<u8, Cl
         "an exercise needs `api = \"shortener\"` or `api = \"ping-pong\"`; `netsplit new --exercise` writes a starter";
     let exercise = Exercise::for_api(api.ok_or_else(|| file_error(&no_api))?);
     let text = untrusted::read_text(path, MAX_CONFIG_BYTES).map_err(|error| file_error(&error))?;
-    let student_config: toml::Table = text.parse().map_err(|error| file_error(&error))?;
+    let mut student_config: toml::Table = text.parse().map_err(|error| file_error(&error))?;
+
     let stages = select_stages(exercise, &arguments.stages)?;
     let config_names: Vec<String> = stages.iter().map(|stage| format!("stage-{}.toml", stage.name)).collect();
     output_dir::require_replaceable(path.parent().unwrap_or(path), &config_names).map_err(CliError::usage)?;
     let output_names: Vec<&str> = stages.iter().map(|stage| stage.name).chain([JUNIT_FILE]).collect();
     prepare_output_dir(&arguments.out, &output_names)?;
     interrupt::install_handlers("stopping");
+
+    let is_configured = student_registry.cluster().is_some_and(|cluster| cluster.real_time);
+    if arguments.real_time || is_configured || is_engine_unavailable() {
+        student_config.insert("real_time".to_owned(), true.into());
+        announce_real_time(&stages);
+    } else {
+        output::print_progress(&format!("Testing {}", crate::report::format_count(stages.len(), "stage")));
+    }
+
+    let has_failed = |result: &StageResult| matches!(result.status, StageStatus::Failed(_));
     let mut results: Vec<StageResult> = Vec::new();
+    let mut first_failed_run = None;
     for (stage, config_name) in stages.into_iter().zip(config_names) {
         let stage_config = path.with_file_name(config_name);
         write_file(&stage_config, &stage.derive_config(exercise, &student_config))?;
-        output::print_progress(&format!("Testing the stage {}", stage.name));
-        let shrinks = !arguments.no_shrink && results.iter().all(|result| result.status == StageStatus::Passed);
-        let result = run_stage(arguments, stage, &stage_config, shrinks, registry)?;
+
+        let is_explained = !results.iter().any(has_failed);
+        let (result, failed_run) = run_stage(arguments, stage, &stage_config, is_explained, registry)?;
+        if is_explained {
+            first_failed_run = failed_run;
+        }
         print_result(&result);
         results.push(result);
     }
+
     let junit_path = arguments.out.join(JUNIT_FILE);
     write_file(&junit_path, &junit::render_stages(exercise, &results))?;
-    let first_failure = results.iter().find(|result| result.status != StageStatus::Passed);
-    if let Some(StageResult { stage, run_dir: Some(run_dir), .. }) = first_failure {
-        print_info(&format!("\nThe first failure, in the stage {}:\n", stage.name));
-        explain::print_report(&arguments.out.join(stage.name).join(run_dir), None, registry)?;
+
+    let first_failure = results.iter().find(|result| has_failed(result));
+    if let Some(result) = first_failure {
+        failure::print(result, first_failed_run.as_ref(), &arguments.out.join(result.stage.name));
     }
+
     let passed_count = results.iter().filter(|result| result.status == StageStatus::Passed).count();
     print_info(&format!("\nStages passed: {passed_count} of {}\nJUnit  {}", results.len(), junit_path.display()));
     let is_incomplete = results.iter().any(|result| matches!(result.status, StageStatus::NotRun(_)));
     Ok(if is_incomplete { EXIT_HARNESS_FAILURE } else { u8::from(first_failure.is_some()) })
+}
+
+/// Returns whether this machine can never run the engine. Any other error must not weaken the checks.
+fn is_engine_unavailable() -> bool {
+    use netsplit_processes::Error::{TracingForbidden, WrongSystem};
+
+    matches!(probe_engine(), Err(ProgramError::Engine(WrongSystem | TracingForbidden(_))))
+}
+
+fn announce_real_time(stages: &[&Stage]) {
+    let stage_checks = stages.iter().flat_map(|stage| stage.unchecked_in_real_time).copied();
+    let unchecked = Vec::from_iter(stage_checks.chain(["precisely timed races"]).collect::<BTreeSet<_>>());
+
+    output::emit_json("real-time", &json!({ "unchecked": unchecked }));
+    output::print_important("Testing in real-time mode, in which a busy computer can cause timeouts.");
+    output::print_important(&format!("Unchecked: {}", unchecked.join(", ")));
 }
 
 fn select_stages(exercise: Exercise, requested: &[String]) -> Result<Vec<&'static Stage>, CliError> {
@@ -95,28 +139,46 @@ fn select_stages(exercise: Exercise, requested: &[String]) -> Result<Vec<&'stati
     Ok(exercise.stages().iter().filter(is_requested).collect())
 }
 
+/// Tests one stage. If `is_explained`, also returns the run that shows its failure.
 fn run_stage(
     arguments: &Arguments,
     stage: &'static Stage,
     config: &Path,
-    shrinks: bool,
+    is_explained: bool,
     registry: &Registry,
-) -> Result<StageResult, CliError> {
+) -> Result<(StageResult, Option<Trial>), CliError> {
     if let Some(program) = stage.needed_program.filter(|program| find_installed_program(program).is_none()) {
-        return Ok(StageResult::not_run(stage, format!("`{program}` is not installed")));
+        return Ok((StageResult::not_run(stage, format!("`{program}` is not installed")), None));
     }
+
     let registry = resolve_registry(Some(config), None, registry)?;
     super::run::require_server_installed(&registry)?;
     // The runs happen in worker processes.
     registry.cluster().inspect(|cluster| cluster.allow_persistently());
-    let spec = stage.campaign(&registry, arguments.seeds, if shrinks { SHRINK_CANDIDATES } else { 0 })?;
+
     let folder = arguments.out.join(stage.name);
     // A campaign would retry the findings of the previous one, which belong to older code.
     let _claim = output_dir::claim_and_clear(&folder).map_err(|error| write_error(&folder, &error))?;
-    let campaign = Campaign { spec, folder, regressions: None, accepted: Vec::new(), resume: false };
-    let at_a_time = arguments.jobs.map_or_else(cpu_count, usize::from);
+
+    let is_real_time = registry.cluster().is_some_and(|cluster| cluster.real_time);
+    // In real time, a run that has to wait for a core makes correct servers time out.
+    let default_jobs = if is_real_time { (cpu_count() / 2).clamp(1, MAX_REAL_TIME_JOBS) } else { cpu_count() };
+    let at_a_time = arguments.jobs.map_or(default_jobs, usize::from);
     let jobs = Jobs { at_a_time, stop: &interrupt::stop_requested, progress: &|_, _| () };
-    Ok(StageResult::new(stage, &campaign.run(&jobs, &mut |_| ())?))
+    if is_real_time {
+        return Ok(stage.run_in_real_time(&registry, arguments.seeds, &folder, &jobs)?);
+    }
+
+    let candidates = if is_explained && !arguments.no_shrink { SHRINK_CANDIDATES } else { 0 };
+    let spec = stage.campaign(&registry, arguments.seeds, candidates)?;
+    let campaign = Campaign { spec, folder, regressions: None, accepted: Vec::new(), resume: false };
+    let mut options = RunOptions::default();
+    options.stop_at_first_finding = true;
+    let result = StageResult::new(stage, &campaign.run_with_options(&options, &jobs, &mut |_| ())?);
+
+    let run_dir = result.run_dir.as_ref().filter(|_| is_explained);
+    let failed_run = run_dir.map(|dir| explain::load_trial(&campaign.folder.join(dir), &registry)).transpose()?;
+    Ok((result, failed_run))
 }
 
 fn print_result(StageResult { stage, status, signatures, .. }: &StageResult) {
@@ -131,6 +193,8 @@ fn print_result(StageResult { stage, status, signatures, .. }: &StageResult) {
     );
     print_info(&format!("{word:<7} {:<7} {}", stage.name, stage.goal));
     if let Some(reason) = reason {
-        output::print_indented(&format!("                {reason}"));
+        // The first failure is explained in full after the last stage.
+        let max_lines = if matches!(status, StageStatus::NotRun(_)) { 3 } else { 1 };
+        failure::print_clipped("", reason, max_lines);
     }
 }

@@ -1,0 +1,96 @@
+//! Explains the first failure. Each part has a line limit, so that the whole output of `grade` fits in 30 lines.
+
+use std::path::Path;
+
+use netsplit_campaign::exercises::{StageResult, StageStatus};
+use textwrap::{Options, WordSplitter, wrap};
+
+use crate::cli::explain;
+use crate::cli::output::{self, print_important};
+use crate::pipeline::Trial;
+use crate::report::Report;
+
+/// The line width if the output is not a terminal.
+const DEFAULT_COLUMNS: usize = 120;
+
+/// The number of lines that the parts of the report's summary share.
+const SUMMARY_LINES: usize = 11;
+
+/// The parts of the report's summary to print, and the maximum number of lines of each.
+const SUMMARY_PARTS: [(&str, usize); 4] = [("Observed", 4), ("Error", 2), ("Cause", 6), ("Expected", 2)];
+
+/// A longer word, such as the URL of a torn write, is shortened.
+const MAX_WORD_CHARS: usize = 100;
+
+/// Prints the cause of a failure, the rule to reread, and the path of the report. `trial` is the failed run, if any.
+pub(super) fn print(result: &StageResult, trial: Option<&Trial>, stage_dir: &Path) {
+    let stage = result.stage.name;
+    print_important(&format!("\nThe first failure, in the stage {stage}:"));
+
+    if let Some(Trial { case, recording, results }) = trial {
+        let summary = Report { case, recording, results, replay: "", frequency: None }.summary();
+        let mut lines_left = SUMMARY_LINES;
+        for (label, max_lines) in SUMMARY_PARTS {
+            if let Some((_, text)) = summary.iter().find(|(name, _)| *name == label) {
+                lines_left -= print_clipped(label, text, max_lines.min(lines_left));
+            }
+        }
+    } else if let StageStatus::Failed(reason) = &result.status {
+        print_clipped("Cause", reason, SUMMARY_LINES);
+    }
+
+    let rule = result.scenario.map(|scenario| format!(" and the rule \"{}\"", scenario.rule));
+    print_clipped("Reread", &format!("README.md, the stage {stage}{}", rule.unwrap_or_default()), 1);
+
+    if let Some((run_dir, trial)) = result.run_dir.as_ref().zip(trial) {
+        explain::emit_report(&stage_dir.join(run_dir), trial);
+        print_important(&format!("Report    {}", stage_dir.join(run_dir).join("report.html").display()));
+    }
+}
+
+/// Prints at most `max_lines` lines of a labeled text, and returns their number.
+pub(super) fn print_clipped(label: &str, text: &str, max_lines: usize) -> usize {
+    let lines = clip(label, text, output::terminal_width().unwrap_or(DEFAULT_COLUMNS), max_lines);
+    for line in &lines {
+        print_important(line);
+    }
+    lines.len()
+}
+
+fn clip(label: &str, text: &str, columns: usize, max_lines: usize) -> Vec<String> {
+    let shorten = |word: &str| match word.char_indices().nth(MAX_WORD_CHARS) {
+        Some((end, _)) => format!("{}…", &word[..end]),
+        None => word.to_owned(),
+    };
+    let text = text.split_whitespace().map(shorten).collect::<Vec<_>>().join(" ");
+
+    let label = format!("{label:<10}");
+    let indent = " ".repeat(label.len());
+    let options = Options::new(columns.saturating_sub(1))
+        .initial_indent(&label)
+        .subsequent_indent(&indent)
+        .word_splitter(WordSplitter::NoHyphenation);
+    let mut lines: Vec<String> = wrap(&text, options).into_iter().map(String::from).collect();
+
+    if lines.len() > max_lines {
+        lines.truncate(max_lines);
+        if let Some(last_line) = lines.last_mut() {
+            last_line.push('…');
+        }
+    }
+    lines
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn only_text_beyond_the_line_limit_is_clipped() {
+        let clip_to = |max_lines| clip("Cause", "first\nsecond", 18, max_lines);
+
+        assert_eq!(clip_to(2), ["Cause     first", "          second"]);
+        assert_eq!(clip_to(1), ["Cause     first…"]);
+        assert!(clip_to(0).is_empty());
+    }
+}
