@@ -4,8 +4,8 @@
 
 use crate::program::run_expecting_exit;
 
-#[test]
-fn a_container_that_forbids_ptrace_is_recognized() {
+/// Returns a command for a netsplit whose calls of ptrace fail with `errno`.
+pub(crate) fn netsplit_without_ptrace(errno: &str) -> std::process::Command {
     /// A Python script that runs a command under a seccomp filter. The filter makes ptrace (system call 101) fail with
     /// the errno given as the first argument.
     const DENY_PTRACE_SCRIPT: &str = r#"
@@ -17,14 +17,21 @@ assert prctl(PR_SET_NO_NEW_PRIVS, 1, 0, 0, 0) == 0
 assert prctl(PR_SET_SECCOMP, 2, struct.pack("HP", len(rules), ctypes.addressof(code)), 0, 0) == 0
 os.execv(sys.argv[2], sys.argv[2:])
 "#;
+    let mut command = std::process::Command::new("/usr/bin/python3");
+    command.args(["-c", DENY_PTRACE_SCRIPT, errno, crate::program::NETSPLIT_BINARY]);
+    command
+}
+
+#[test]
+fn a_container_that_forbids_ptrace_is_recognized() {
     let directory = tempfile::tempdir().unwrap();
     let config_path = concat!(env!("CARGO_MANIFEST_DIR"), "/examples/python-store/netsplit.toml");
     // Container runtimes deny a system call with either EPERM (1) or ENOSYS (38).
     for (errno, expected_exit_code, arguments) in
         [("1", 0, &["doctor"][..]), ("38", 70, &["run", "--cluster", config_path])]
     {
-        let mut command = std::process::Command::new("/usr/bin/python3");
-        command.args(["-c", DENY_PTRACE_SCRIPT, errno, crate::program::NETSPLIT_BINARY]).args(arguments);
+        let mut command = netsplit_without_ptrace(errno);
+        command.args(arguments);
         let output = run_expecting_exit(expected_exit_code, command.current_dir(directory.path())).combined_output();
         assert!(output.contains("needs ptrace") && output.contains("--real-time"), "{output}");
     }

@@ -1,0 +1,94 @@
+//! Tests `netsplit grade` and the starters of the exercises.
+
+mod solutions;
+
+use std::fs;
+use std::path::Path;
+use std::process::Command;
+
+use serde_json::Value;
+use tempfile::TempDir;
+
+use crate::program::{netsplit, run_expecting_exit, run_to_completion};
+use solutions::{WRONG_SHORTENERS, parse_variants};
+
+const SHORTENER: (&str, &str) = ("shortener", include_str!("../../../examples/exercises/shortener.py"));
+const PING_PONG: (&str, &str) = ("ping-pong", include_str!("../../../examples/exercises/ping_pong.py"));
+
+/// Writes a starter to the directory `project`, and replaces its `stages.py`.
+fn create_project(exercise: &str, solution: &str) -> TempDir {
+    let dir = tempfile::tempdir().expect("there is a temporary directory");
+    run_expecting_exit(0, netsplit().args(["new", "project", "--exercise", exercise]).current_dir(&dir));
+    fs::write(dir.path().join("project/stages.py"), solution).expect("the directory is writable");
+    dir
+}
+
+fn grade_command(project: &Path, stages: &[&str]) -> Command {
+    let mut command = netsplit();
+    command.args(["grade", "--jobs", "1", "--no-shrink", "--format", "json"]).current_dir(project);
+    command.args(stages.iter().flat_map(|stage| ["--stage", stage]));
+    command
+}
+
+fn parse_documents(output: &str, kind: &str) -> Vec<Value> {
+    let documents = output.lines().map(|line| serde_json::from_str::<Value>(line).expect("each line is JSON"));
+    documents.filter(|document| document["kind"] == kind).collect()
+}
+
+/// Returns the result of each stage.
+fn grade(project: &Path, stages: &[&str], exit_code: i32) -> Vec<Value> {
+    parse_documents(&run_expecting_exit(exit_code, &mut grade_command(project, stages)).stdout, "stage")
+}
+
+#[test]
+fn a_failure_prints_its_cause_its_rule_and_its_report_in_30_lines() {
+    let dir = parse_variants(WRONG_SHORTENERS)["disk"]["no-fsync"].create_project(SHORTENER);
+    let project = dir.path().join("project");
+
+    let arguments = "grade --stage disk --jobs 1 --no-shrink".split(' ');
+    let output = run_expecting_exit(1, netsplit().args(arguments).current_dir(&project)).combined_output();
+    let line = |label| output.lines().find_map(|line| line.strip_prefix(label)).expect(&output).trim();
+
+    assert!(output.lines().count() <= 30, "{output}");
+    assert!(output.split_once("\nCause").is_some_and(|(_, cause)| cause.contains("power")), "{output}");
+    assert!(line("Reread").contains("Durability"), "{output}");
+    assert!(project.join(line("Report")).is_file(), "{output}");
+}
+
+#[test]
+#[cfg(all(target_os = "linux", target_arch = "x86_64"))]
+fn grading_without_ptrace_uses_real_time_and_names_the_missing_checks() {
+    let forgets_pings = PING_PONG.1.replace("self.file.tell()", "0");
+    let dir = create_project(PING_PONG.0, &forgets_pings);
+    let project = dir.path().join("project");
+
+    let mut command = crate::platforms::netsplit_without_ptrace("1");
+    command.args(grade_command(&project, &["memory", "disk"]).get_args()).current_dir(&project);
+    let output = run_expecting_exit(1, &mut command).stdout;
+
+    let stages = parse_documents(&output, "stage");
+    assert_eq!(stages[0]["status"], "passed", "{output}");
+    assert!(stages[1]["signatures"].to_string().contains("counter/below-lower-bound"), "{output}");
+    assert!(parse_documents(&output, "real-time")[0]["unchecked"].to_string().contains("fsync"), "{output}");
+    assert!(project.join("results/grade/disk/failed-run/report.html").is_file());
+}
+
+#[test]
+fn a_server_with_the_api_is_compared_like_an_example_system() {
+    let dir = create_project(SHORTENER.0, &SHORTENER.1.replace(r#""memory": Memory"#, r#""memory": Disk"#));
+    let project = dir.path().join("project");
+    run_expecting_exit(
+        0,
+        netsplit().args("compare ./netsplit.toml --nemeses none --duration 2s".split(' ')).current_dir(&project),
+    );
+    let table = fs::read_to_string(project.join("results/compare/metrics.csv")).unwrap();
+    assert!(table.contains("my-shortener,,duplicate_aliases,share,0.000000,"), "{table}");
+}
+
+#[test]
+fn a_ping_counter_with_the_api_is_the_same_service_as_the_example() {
+    let dir = create_project(PING_PONG.0, PING_PONG.1);
+    let arguments = "compare ./netsplit.toml ping-pong --nemeses none --duration 2s --seeds 1 --detailed".split(' ');
+    let output = run_to_completion(netsplit().args(arguments).current_dir(dir.path().join("project"))).stdout;
+    assert!(output.contains("is a real program") && !output.contains("different service"), "{output}");
+}
