@@ -62,8 +62,8 @@ pub struct RunOptions {
     pub baseline: Option<PathBuf>,
     /// Whether the campaign may pass although a `sometimes` condition was never true.
     pub ignore_sometimes: bool,
-    /// Whether to skip the runs after the first run with a finding. They count as missing.
-    pub stop_at_first_finding: bool,
+    /// Whether to skip the runs after the first run that has a finding or does not finish. They count as missing.
+    pub stop_at_first_failure: bool,
 }
 
 /// A progress event from a running campaign.
@@ -253,7 +253,8 @@ fn execute_runs(
                     write_error = journal.append(&record).err();
                     completed_runs += 1;
                     has_findings.fetch_or(record.has_finding(), Ordering::Relaxed);
-                    is_stopped = options.stop_at_first_finding && record.has_finding();
+                    let has_failed = record.has_finding() || record.ended.failure_kind().is_some();
+                    is_stopped = options.stop_at_first_failure && has_failed;
                     on_event(Event::Ran(&record));
                 }
             }

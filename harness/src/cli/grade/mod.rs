@@ -173,7 +173,7 @@ fn run_stage(
     let spec = stage.campaign(&registry, arguments.seeds, candidates)?;
     let campaign = Campaign { spec, folder, regressions: None, accepted: Vec::new(), resume: false };
     let mut options = RunOptions::default();
-    options.stop_at_first_finding = true;
+    options.stop_at_first_failure = true;
     let result = StageResult::new(stage, &campaign.run_with_options(&options, &jobs, &mut |_| ())?);
 
     let run_dir = result.run_dir.as_ref().filter(|_| is_explained);
