@@ -24,7 +24,8 @@ const FIRST_SEED: u64 = 90_000;
 
 /// Checks the account of the first invalid run, and returns the kinds of its facts.
 fn check_first_failure(case_for: impl Fn(u64) -> Case) -> Result<Vec<&'static str>, String> {
-    let mut trials = (FIRST_SEED..FIRST_SEED + 500).map(|seed| Trial::run(case_for(seed)).unwrap());
+    let mut trials =
+        (FIRST_SEED..FIRST_SEED + 500).map(|seed| Trial::run(case_for(seed)).expect("the run needs no program"));
     let Trial { case, recording, results } =
         &trials.find(|trial| trial.results.overall == Overall::Invalid).ok_or("no seed fails")?;
     let context = ReportContext::new(&Report { case, recording, results, replay: "", frequency: None });

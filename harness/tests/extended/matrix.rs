@@ -15,12 +15,12 @@ fn run_matrix(out_dir: &Path, flags: &[&str]) -> (i32, String) {
 
 /// Makes `dir` look like a clone of the repository, which has the files of an older version but not their checksums.
 fn remove_checksums(dir: &Path) {
-    for entry in std::fs::read_dir(dir).unwrap() {
-        let path = entry.unwrap().path();
+    for entry in std::fs::read_dir(dir).expect("the directory exists") {
+        let path = entry.expect("it is readable").path();
         if path.is_dir() {
             remove_checksums(&path);
         } else if path.ends_with(".netsplit-files.json") {
-            std::fs::remove_file(path).unwrap();
+            std::fs::remove_file(path).expect("the file exists");
         }
     }
 }

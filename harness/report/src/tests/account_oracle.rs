@@ -84,7 +84,7 @@ impl Oracle<'_, '_> {
         let mut log = Vec::new();
         for entry in &self.context.recording.contents.annotations.storage.log_entries {
             if *entry.node == *host && period.contains(&entry.at) {
-                log.truncate(usize::try_from(entry.index).unwrap() - 1);
+                log.truncate(usize::try_from(entry.index).expect("a log is short") - 1);
                 log.push(entry);
             }
         }
@@ -92,7 +92,9 @@ impl Oracle<'_, '_> {
     }
 
     fn serves_write(&self, host: &str, at: Duration) -> bool {
-        let is_write = |text: &&str| has_word(text.split(", with siblings").next().unwrap(), self.value.unwrap());
+        let is_write = |text: &&str| {
+            has_word(text.split(", with siblings").next().unwrap_or(text), self.value.unwrap_or_default())
+        };
         self.value.is_some() && self.values(host, at).values().any(is_write)
     }
 
@@ -119,7 +121,12 @@ impl Oracle<'_, '_> {
     }
 
     fn is_running(&self, operation: u64, host: &str, at: Duration) -> bool {
-        let operation = self.context.operations.iter().find(|candidate| candidate.index() == operation).unwrap();
+        let operation = self
+            .context
+            .operations
+            .iter()
+            .find(|candidate| candidate.index() == operation)
+            .expect("the history has it");
         let end = operation.completion.map_or(self.context.end, |completion| completion.time);
         operation.invocation.node.as_deref() == Some(host) && (operation.invocation.time..=end).contains(&at)
     }
@@ -192,7 +199,10 @@ impl Oracle<'_, '_> {
                 )
             }
             FactKind::Elected { role, lacks_write } => {
-                let text = role.term.map(|(label, term)| format!("{}, {label} {term}", role.name)).unwrap();
+                let text = role
+                    .term
+                    .map(|(label, term)| format!("{}, {label} {term}", role.name))
+                    .expect("a leader has a term");
                 let is_elected = self.reports(host, at, at).any(|change| *change == StateChange::Role(text.clone()));
                 ("elected", is_elected && !(*lacks_write && self.serves_write(host, at)))
             }
@@ -218,6 +228,15 @@ impl Oracle<'_, '_> {
                 };
                 ("undelivered", is_possible && !self.has_write(host, at.saturating_sub(Duration::from_nanos(1))))
             }
+            _ => self.check_event(fact, host, stop),
+        }
+    }
+
+    /// Checks a fact that is not about the copies of one write. `stop` is the time at which the host stopped.
+    fn check_event(&self, fact: &Fact, host: &str, stop: Option<Duration>) -> (&'static str, bool) {
+        let Fact { at, until, .. } = *fact;
+        let storage = &self.context.recording.contents.annotations.storage;
+        match &fact.kind {
             FactKind::Cached { value, .. } => ("cached", self.reported(fact, host, Some(value))),
             FactKind::Changed { value, .. } => ("changed", self.reported(fact, host, value.as_ref())),
             FactKind::Forgot { key, before, .. } => {

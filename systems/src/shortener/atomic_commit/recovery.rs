@@ -106,7 +106,7 @@ impl Recovery {
             None if self.config.enforces(Rule::AwaitDecision) => {}
             None => self.abort(txn, format!("could not reach the coordinator {}", txn.coordinator)).await,
             Some(Decision::NoRecord) => {
-                self.abort(txn, format!("asked {}, which had no record of a commit", txn.coordinator)).await
+                self.abort(txn, format!("asked {}, which had no record of a commit", txn.coordinator)).await;
             }
         }
     }
