@@ -24,7 +24,8 @@ pub(crate) fn guarantee(card: &Scorecard) -> TableCell {
         Guarantee::Unchecked => weakness("not checked"),
         Guarantee::Refuted { .. } => weakness("** REFUTED **"),
         Guarantee::KnownBug => weakness("known bug"),
-        Guarantee::Disclaimed(name) | Guarantee::TradedAway { name, .. } => weakness(format!("less than {name}")),
+        Guarantee::TradedAway { name, .. } => weakness(name),
+        Guarantee::Disclaimed(name) => weakness(format!("less than {name}")),
         Guarantee::Holds { name, excluded_faults, .. } if !excluded_faults.is_empty() => {
             weakness(format!("{name}, not under {}", excluded_faults.join(" or ")))
         }

@@ -47,6 +47,10 @@ fn describe_events(
                 !matches!(last.change, PlacementChange::Stopped) && stayed_up(peer, last.at, event.at)
             })
         };
+        let has_stopped = |peer: &str| {
+            let next = events[position..].iter().find(|later| &*later.node == peer);
+            next.is_some_and(|next| next.change == PlacementChange::Stopped)
+        };
         let clause = match &event.change {
             PlacementChange::Started => format!("{node} started process \"{child}\""),
             PlacementChange::Restarted(peer) if is_running(peer) => format!(
@@ -55,6 +59,11 @@ fn describe_events(
             ),
             PlacementChange::Restarted(peer) => format!("{node} considered {peer} down and restarted \"{child}\""),
             PlacementChange::Moved(peer) => format!("{node} took over process \"{child}\" from {peer}"),
+            PlacementChange::Conflicted(peer) if !has_stopped(peer) => {
+                format!(
+                    "{peer} sent its state to {node}, which already ran \"{child}\", and kept its own instance running"
+                )
+            }
             PlacementChange::Conflicted(peer) => {
                 format!("{peer} handed off its instance to {node}, which already ran \"{child}\"")
             }
@@ -82,6 +91,7 @@ mod tests {
             (180, "n1", PlacementChange::Stopped),
             (2420, "n1", PlacementChange::Restarted("n2".into())),
             (2665, "n2", PlacementChange::Conflicted("n1".into())),
+            (2680, "n1", PlacementChange::Stopped),
         ]
         .map(|(at_ms, node, change)| PlacementEvent {
             at: Duration::from_millis(at_ms),

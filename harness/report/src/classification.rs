@@ -2,13 +2,14 @@
 //! comparisons, the catalog and the playground all use this decision. It never affects a verdict.
 
 use netsplit_core::variant::split_name;
-use netsplit_runtime::system::System;
+use netsplit_runtime::system::{Claim, System};
 
 use super::attribution::Attribution;
 use super::context::ReportContext;
 use super::guarantee::CheckedGuarantee;
 use super::unclaimed_faults;
 use crate::judge::signature::Signature;
+use crate::registry::Registry;
 
 /// The variants that people run on purpose. netsplit tests each against a stronger guarantee than it makes, to show
 /// what the configuration costs.
@@ -96,4 +97,10 @@ impl AnomalyClass {
             AnomalyClass::OutsideClaim => "the result of a fault that the design does not claim to tolerate",
         }
     }
+}
+
+/// Returns the guarantees that a system really makes. A preset has those of its parameters.
+pub fn actual_claims(registry: &Registry, system: &System) -> Vec<Claim> {
+    let with_parameters = registry.preset(system.name).and_then(|name| registry.system(&name).ok());
+    with_parameters.unwrap_or(system).claims.iter().filter(|claim| !claim.weakened).copied().collect()
 }

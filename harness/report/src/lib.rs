@@ -112,7 +112,7 @@ use crate::recording::Recording;
 use context::ReportContext;
 
 #[doc(hidden)]
-pub use classification::AnomalyClass;
+pub use classification::{AnomalyClass, actual_claims};
 pub use formatting::format_count;
 #[doc(hidden)]
 pub use guarantee::CheckedGuarantee;

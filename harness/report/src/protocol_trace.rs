@@ -114,7 +114,7 @@ fn describe_stand_ins(
         let replicas: Vec<&str> = replicas.collect::<BTreeSet<_>>().into_iter().collect();
         let node = operation.invocation.node.as_deref().filter(|_| !replicas.is_empty())?;
         let sentence = format!(
-            "During #{}, {node} got no result from {}, and counted its own reply toward the quorum instead.",
+            "During #{}, {node} got no result from {}, and counted a stand-in reply for each toward the quorum.",
             operation.index(),
             format_list(&replicas)
         );

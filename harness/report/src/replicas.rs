@@ -212,7 +212,11 @@ impl<'r> Replica<'r> {
     pub fn durability(&self, copy: &ValueCopy<'_>, at: Duration) -> Durability {
         let Some(writes) = self.disk_writes else { return Durability::Unknown };
         // A process that wrote nothing while it got the value cannot have stored the value in any encoding.
-        let is_silent = || writes.iter().all(|write| write.at > at || write.at + MAX_SYNC_TIME < copy.period.start);
+        let is_silent = || {
+            writes
+                .iter()
+                .all(|write| write.at.is_zero() || write.at > at || write.at + MAX_SYNC_TIME < copy.period.start)
+        };
         let is_recovered = self.outages.iter().any(|outage| outage.period.end <= copy.period.start);
         if copy.value.is_cached
             || writes.is_empty()

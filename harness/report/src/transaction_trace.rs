@@ -5,14 +5,17 @@ use std::time::Duration;
 
 use netsplit_checker::Operation;
 use netsplit_runtime::annotations::{ProtocolEvent, ProtocolStep, TransactionStep};
+use netsplit_runtime::node::monitor::Invariant;
 use netsplit_runtime::node::monitor::states::{NodeState, StateChange};
 
+use super::account::scene::find_violation;
 use super::context::ReportContext;
 use super::formatting::{format_list, format_timestamp};
 use super::protocol_trace::{Scope, TimedSentence, is_running};
 
 /// The reported steps of one transaction.
 struct Transaction<'e> {
+    id: &'e str,
     coordinator: &'e str,
     steps: Vec<(TransactionStep, &'e ProtocolEvent)>,
 }
@@ -73,9 +76,10 @@ impl<'e> Transaction<'e> {
     fn sentences(&self, context: &ReportContext<'_>, end: Duration) -> Vec<TimedSentence> {
         let participants = self.participants();
         let prepare_time = self.events(TransactionStep::Prepared).map(|event| event.at).max().unwrap_or_default();
-        let name = self
-            .client_operation(context)
-            .map_or("the transaction".to_owned(), |operation| format!("#{}", operation.index()));
+        let name = match self.client_operation(context) {
+            Some(operation) => format!("#{} (transaction {})", operation.index(), self.id),
+            None => format!("transaction {}", self.id),
+        };
         let introduction = format!(
             "{} coordinated {name}, and the participants {} had prepared to vote yes by {}.",
             self.coordinator,
@@ -93,12 +97,17 @@ impl<'e> Transaction<'e> {
             };
             sentences.push(event_sentence(event.at, &event.node, action));
         }
+        let violation = context.counterexample().and_then(|(_, evidence)| find_violation(context, evidence));
+        let is_described = |node: &str| {
+            violation
+                .is_some_and(|violation| matches!(&violation.invariant, Invariant::Kept(host, ..) if **host == *node))
+        };
         // A node that goes down matters until it has finished its part, and the coordinator matters until the end.
         for node in participants.iter().copied().chain([self.coordinator]).collect::<BTreeSet<_>>() {
             let start = self.time_of(node, TransactionStep::Prepared).unwrap_or(prepare_time);
             let finish = self.time_of(node, TransactionStep::Applied).filter(|_| node != self.coordinator);
             let stop = context.stop_times(node).into_iter().find(|at| (start..=finish.unwrap_or(end)).contains(at));
-            sentences.extend(stop.map(|at| event_sentence(at, node, "went down")));
+            sentences.extend(stop.filter(|_| !is_described(node)).map(|at| event_sentence(at, node, "went down")));
         }
         for node in participants {
             if [TransactionStep::Applied, TransactionStep::Aborted]
@@ -153,11 +162,16 @@ pub(super) fn was_aborted_by_a_participant(context: &ReportContext<'_>, index: u
     })
 }
 
+/// Returns the client operation that started the transaction with this ID.
+pub(super) fn find_client_operation<'s, 'a>(context: &'s ReportContext<'a>, id: &str) -> Option<&'s Operation<'a>> {
+    group_by_transaction(&context.recording.contents.annotations.protocol_events).get(id)?.client_operation(context)
+}
+
 fn group_by_transaction(events: &[ProtocolEvent]) -> BTreeMap<&str, Transaction<'_>> {
     let mut transactions: BTreeMap<&str, Transaction<'_>> = BTreeMap::new();
     for event in events {
         if let ProtocolStep::Transaction { id, coordinator, step } = &event.step {
-            let transaction = transactions.entry(id).or_insert(Transaction { coordinator, steps: Vec::new() });
+            let transaction = transactions.entry(id).or_insert(Transaction { id, coordinator, steps: Vec::new() });
             transaction.steps.push((*step, event));
         }
     }

@@ -5,7 +5,7 @@ use std::iter;
 use clap::ValueEnum;
 use netsplit_checker::judge;
 use netsplit_core::variant::{declared_parameters, describe_values, split_name};
-use netsplit_report::AnomalyClass;
+use netsplit_report::{AnomalyClass, actual_claims};
 use netsplit_runtime::system::parameters::Parameter;
 use netsplit_systems::system::{BASELINE_FAULTS, Claim, System};
 use textwrap::{Options, WordSplitter, fill};
@@ -56,7 +56,7 @@ pub(super) fn list(arguments: &Arguments, registry: &Registry) -> Result<u8, Cli
     if is_selected(Category::Systems) {
         print_info("Simulated systems (use `netsplit list systems NAME` for details):");
         for system in registry.systems() {
-            print_row(system.name, system.about);
+            print_row(system.name, &summarize(system));
         }
         print_info("");
         print_info("Parameters (write them after the name, as in `quorum:r=1:w=3`):");
@@ -66,10 +66,10 @@ pub(super) fn list(arguments: &Arguments, registry: &Registry) -> Result<u8, Cli
         print_row("every simulated system", &summarize_parameters(&declared_parameters(None)));
         print_info("");
         if !registry.buggy_variants().is_empty() {
-            print_info("Buggy variants and trade-offs (used by `netsplit planted-bugs`):");
+            print_info("More variants (used by `netsplit planted-bugs`):");
         }
         for system in registry.buggy_variants() {
-            print_row(system.name, system.about);
+            print_row(system.name, &summarize(system));
         }
     }
     if is_selected(Category::Systems) && !registry.builtin_servers().is_empty() {
@@ -125,7 +125,7 @@ fn print_system_details(arguments: &Arguments, registry: &Registry) -> Result<u8
         .map_err(CliError::usage)?;
     output::emit_json("list", &to_json(registry));
     for system in systems {
-        print_system(system);
+        print_system(system, registry);
         if registry.system(system.name).is_ok() {
             print_parameters(system, registry);
         }
@@ -169,18 +169,26 @@ fn to_json(registry: &Registry) -> serde_json::Value {
     })
 }
 
-fn print_system(system: &System) {
-    print_row(system.name, system.about);
-    for claim in system.claims {
-        let (level, families) = (claim.level.description(), format_families(claim));
-        if claim.weakened {
-            let is_bug = AnomalyClass::of_variant(system.name) == AnomalyClass::Bug;
-            print_property(
-                if is_bug { "violates" } else { "trades away" },
-                &format!("{level} {families}; anomalies: {}", format_anomalies(system)),
-            );
+/// Returns the description of a system, and says if its runs are expected to fail.
+fn summarize(system: &System) -> String {
+    if system.claims.iter().all(|claim| !claim.weakened) {
+        return system.about.to_owned();
+    }
+    let kind = if AnomalyClass::of_variant(system.name) == AnomalyClass::Bug { "bug" } else { "trade-off" };
+    format!("{} [{kind}]", system.about)
+}
+
+fn print_system(system: &System, registry: &Registry) {
+    print_row(system.name, &summarize(system));
+    let describe = |claim: &Claim| format!("{} {}", claim.level.description(), format_families(claim));
+    for claim in &actual_claims(registry, system) {
+        print_property("guarantees", &describe(claim));
+    }
+    for claim in system.claims.iter().filter(|claim| claim.weakened) {
+        if AnomalyClass::of_variant(system.name) == AnomalyClass::Bug {
+            print_property("violates", &format!("{}; anomalies: {}", describe(claim), format_anomalies(system)));
         } else {
-            print_property("guarantees", &format!("{level} {families}"));
+            print_property("tested as", &format!("{}, to show the cost of the trade-off", describe(claim)));
         }
     }
     print_property("gives up", system.gives_up);

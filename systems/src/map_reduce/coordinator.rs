@@ -12,6 +12,7 @@ use super::words::{WordCounts, split_into_chunks, sum_counts};
 use super::{MAP_TIMEOUT, MapReduceNode, REQUEST_TIMEOUT, Reply, Request};
 use crate::node::disk::{Disk, DiskError};
 use crate::node::journal::{Journal, JournalError};
+use crate::node::monitor::states::StateLog;
 use crate::node::spawn;
 
 /// The delay between polls of the reducers, and between attempts to persist a result.
@@ -97,12 +98,17 @@ impl MapReduceNode {
     /// Assigns chunks to workers until every reducer has every chunk, and then persists the total counts.
     pub(super) async fn run_job(self, job: String, text: String) {
         let chunks = split_into_chunks(&text);
+        let mut is_retry = false;
         let counts = loop {
             let (missing_chunks, counts) = self.poll_reducers(&job, chunks.len()).await;
             match counts {
                 Some(counts) if missing_chunks.is_empty() => break counts,
                 _ => {}
             }
+            if is_retry && !missing_chunks.is_empty() {
+                self.report_retry(&job, "assigned chunks again, because a reducer lacked them");
+            }
+            is_retry = true;
             join_all(missing_chunks.iter().map(|&chunk| self.assign_chunk(&job, chunk, &chunks[chunk as usize]))).await;
             tokio::time::sleep(POLL_INTERVAL).await;
         };
@@ -145,6 +151,11 @@ impl MapReduceNode {
             if let Ok(Reply::Done) = self.send_request(worker, request.clone(), MAP_TIMEOUT).await {
                 return;
             }
+            self.report_retry(job, "got no confirmation from a worker, and gave its chunk to another worker");
         }
+    }
+
+    fn report_retry(&self, job: &str, reason: &str) {
+        StateLog::new(&self.node_id, &self.monitor).report_decision(Some(job), reason.to_owned());
     }
 }

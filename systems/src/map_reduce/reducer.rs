@@ -42,8 +42,10 @@ impl Reducer {
             DeliveryKey::ByArrival => u32::try_from(deliveries.len()).unwrap_or(u32::MAX),
         };
         if deliveries.iter().any(|(other_key, (chunk, _))| *other_key != key && *chunk == chunk_index) {
-            self.state_log
-                .report_decision(Some(job), format!("received the counts of chunk {chunk_index} again and added them"));
+            self.state_log.report_decision(
+                Some(job),
+                "received counts of a chunk again, and added them a second time".to_owned(),
+            );
         }
         deliveries.insert(key, (chunk_index, counts));
 

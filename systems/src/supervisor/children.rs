@@ -42,7 +42,7 @@ impl PersistentChild {
         let kind = if self.runs { "an instance" } else { "a backup" };
         let jobs: Vec<String> = self.done.iter().map(u64::to_string).collect();
         match jobs.as_slice() {
-            [] => format!("{kind} with no jobs"),
+            [] => format!("{kind} (no jobs)"),
             [job] => format!("{kind} with job {job}"),
             _ => format!("{kind} with jobs {}", jobs.join(", ")),
         }

@@ -4,8 +4,9 @@
 use std::collections::BTreeMap;
 
 use netsplit_nemesis::power::POWER_LOSS;
+use netsplit_report::actual_claims;
 use netsplit_runtime::node::REDIS_HOST;
-use netsplit_runtime::system::{Level, Offer};
+use netsplit_runtime::system::{BASELINE_FAULTS, Level, Offer};
 
 use super::anomaly::{LOST_WRITE, STALE_READ};
 use super::claim::{Observed, level_name};
@@ -32,7 +33,7 @@ pub(crate) enum Guarantee {
     },
     /// The configuration is documented to lack the guarantee with this name.
     Disclaimed(String),
-    /// The design gives up the guarantee with this name on purpose. See [`Guarantee::Refuted`] for `converges`.
+    /// The design gives up the tested guarantee on purpose, and `name` says what remains. See [`Guarantee::Refuted`] for `converges`.
     TradedAway { name: String, converges: bool },
     /// The design has a deliberate bug, which these runs did not find.
     KnownBug,
@@ -241,7 +242,9 @@ fn guarantee(profile: &Profile, durability: Durability, staleness: Option<Stalen
     let refuted = Guarantee::Refuted { converges };
     match profile.observed() {
         Observed::Inconclusive => Guarantee::Unchecked,
-        _ if profile.is_trade_off() => Guarantee::TradedAway { name: claim.name.clone(), converges },
+        _ if profile.is_trade_off() => {
+            Guarantee::TradedAway { name: remaining_guarantee(profile, &claim.name), converges }
+        }
         Observed::Refuted => refuted,
         _ if profile.has_deliberate_bug() => Guarantee::KnownBug,
         _ if claim.is_disclaimed => Guarantee::Disclaimed(claim.name.clone()),
@@ -254,4 +257,18 @@ fn guarantee(profile: &Profile, durability: Durability, staleness: Option<Stalen
                 || is_linearizable && durability.needs_clocks,
         },
     }
+}
+
+/// Describes what a trade-off still guarantees under the standard faults.
+fn remaining_guarantee(profile: &Profile, tested_name: &str) -> String {
+    let compared = &profile.compared_system;
+    let description = actual_claims(&compared.registry, compared.system).into_iter().find_map(|claim| {
+        let excluded: Vec<_> = BASELINE_FAULTS.iter().filter(|family| !claim.under.contains(family)).collect();
+        match excluded[..] {
+            [] => Some(level_name(claim.level).to_owned()),
+            [family] => Some(format!("{}, not under {family}", level_name(claim.level))),
+            _ => None,
+        }
+    });
+    description.unwrap_or_else(|| format!("less than {tested_name}"))
 }

@@ -65,6 +65,7 @@ fn consistency_costs(card: &Scorecard) -> Vec<String> {
     let mut costs: Vec<String> = Vec::new();
     match &card.guarantee {
         Guarantee::Refuted { .. } => costs.push("BREAKS ITS GUARANTEE".into()),
+        Guarantee::TradedAway { .. } => costs.push("gives up consistency by design".into()),
         Guarantee::KnownBug => costs.push("has a known bug".into()),
         Guarantee::Holds { excluded_faults, .. } if !excluded_faults.is_empty() => {
             costs.push(format!("guarantees nothing under {}", excluded_faults.join(" or ")));
@@ -73,7 +74,6 @@ fn consistency_costs(card: &Scorecard) -> Vec<String> {
         Guarantee::Holds { needs_clocks: true, .. } if !durability.needs_clocks => {
             costs.push("relies on clocks".into());
         }
-        Guarantee::TradedAway { name, .. } => costs.push(format!("is less than {name} by design")),
         Guarantee::Disclaimed(name) => costs.push(format!("does not guarantee {name}")),
         Guarantee::Holds { .. } | Guarantee::Unchecked => {}
     }

@@ -19,6 +19,7 @@ use crate::context::ReportContext;
 use crate::counterexample::counterexample_operations;
 use crate::message_trace::DeliveryOutcome;
 use crate::replicas::{Durability, Outage, Replica, ValueCopy, contains_word};
+use crate::transaction_trace;
 
 const COUNT_ANOMALIES: [&str; 3] = ["above-upper-bound", "below-lower-bound", "inexact-final-read"];
 
@@ -40,6 +41,11 @@ pub(super) fn trace<'r>(context: &ReportContext<'r>, evidence: &Evidence) -> Opt
     if let Some(snapshot) = culprit.into_iter().chain(operations.iter().copied()).find(is_snapshot) {
         operations.retain(|operation| operation.f() != "create" && !precedes(snapshot, operation));
     }
+    if let Some(Invariant::Agreed(_, id) | Invariant::Kept(_, _, id)) = violation.map(|violation| &violation.invariant)
+    {
+        operations.extend(transaction_trace::find_client_operation(context, id));
+    }
+
     let period = find_period(context, &operations, violation)?;
     let is_count = COUNT_ANOMALIES.contains(&evidence.anomaly.as_str()) || context.case.workload.name == "ping";
     let aspect = if is_count { Aspect::Count } else { Aspect::Value };
@@ -50,12 +56,15 @@ pub(super) fn trace<'r>(context: &ReportContext<'r>, evidence: &Evidence) -> Opt
             > 1;
     let mut account = Account { names_keys, ..Account::default() };
     let last_change = first_excess(&scene).unwrap_or(*period.end());
-    account.add_incidents(&scene, last_change);
+    account.add_incidents(&scene, *period.start(), last_change);
     // A reported decision is the turning point, so the changes after it add nothing.
     let decisions = account.facts.iter().filter(|fact| matches!(fact.kind, FactKind::Decided(_)));
-    let turning_point = decisions.map(|fact| fact.at).find(|at| period.contains(at));
+    let turning_point = decisions.map(|fact| fact.at).rfind(|at| period.contains(at));
     add_changes(&mut account, &scene, &(*period.start()..=turning_point.unwrap_or(last_change)));
     add_restarts(&mut account, &scene, *period.end());
+    if let Some(violation) = violation {
+        add_broken_promise(&mut account, &scene, violation);
+    }
     add_elections(&mut account, &scene, *period.end());
 
     let operations = last(&operations, MAX_OPERATIONS);
@@ -117,7 +126,7 @@ fn find_keys(
 
     let all_keys = reported_keys(context, |_, _| true);
     let is_named = |key: &&String| match violation.map(|violation| &violation.invariant) {
-        Some(Invariant::Kept(node, _, item)) => contains_word(item, key) || ***key == **node,
+        Some(Invariant::Kept(node, _, item)) if operations.is_empty() => contains_word(item, key) || ***key == **node,
         _ => operations.iter().any(|operation| concerns_key(operation, key)),
     };
     let mut keys: Vec<&String> = all_keys.iter().filter(is_named).collect();
@@ -245,6 +254,26 @@ fn add_restarts<'r>(account: &mut Account<'r>, scene: &Scene<'_, 'r>, end: Durat
     }
     restarts.facts.sort_by_key(|fact| (fact.kind != FactKind::LostUnsynced, fact.at));
     account.facts.extend_from_slice(last(&restarts.facts, MAX_RESTARTS));
+}
+
+/// Reduces the restarts to that of the node which forgot a promise. Adds it if no reported value shows the loss.
+fn add_broken_promise<'r>(account: &mut Account<'r>, scene: &Scene<'_, 'r>, violation: &Violation) {
+    let (host, label, item) = match &violation.invariant {
+        Invariant::Kept(host, label, item) => (host.to_string(), *label, item.clone()),
+        Invariant::Memory(host) => (host.to_string(), "vote in term", violation.first.term.to_string()),
+        _ => return,
+    };
+    let is_restart = |fact: &Fact| matches!(fact.kind, FactKind::Forgot { .. } | FactKind::LostUnsynced);
+    account.facts.retain(|fact| !is_restart(fact) || fact.hosts.contains(&host));
+    if account.facts.iter().any(|fact| matches!(fact.kind, FactKind::Forgot { .. })) {
+        return;
+    }
+
+    let mut outages = scene.replica(&host).into_iter().flat_map(|replica| &replica.outages);
+    if let Some(outage) = outages.rfind(|outage| outage.period.start <= violation.second.at) {
+        account.facts.retain(|fact| !is_restart(fact));
+        account.add(outage.period.start, &host, FactKind::BrokePromise { family: outage.family, label, item });
+    }
 }
 
 fn forgotten_values(replica: &Replica<'_>, outage: &Outage, end: Duration) -> Vec<FactKind> {

@@ -14,8 +14,8 @@ use crate::unclaimed_faults::{DUPLICATION_FAMILY, has_effect_of};
 const MAX_DECISIONS: usize = 3;
 
 impl<'r> Account<'r> {
-    /// Adds the decisions and the last duplicate until `end`.
-    pub(super) fn add_incidents(&mut self, scene: &Scene<'_, 'r>, end: Duration) {
+    /// Adds the decisions and the last duplicate until `end`. A decision about one key counts only from `start`.
+    pub(super) fn add_incidents(&mut self, scene: &Scene<'_, 'r>, start: Duration, end: Duration) {
         let mut decisions = Account::default();
         for decision in &scene.context.recording.contents.annotations.storage.decisions {
             let kind = FactKind::Decided(decision.text.clone());
@@ -23,8 +23,14 @@ impl<'r> Account<'r> {
                 .facts
                 .iter()
                 .any(|fact| fact.kind == kind && fact.hosts.iter().any(|host| **host == *decision.node));
-            if decision.at <= end && decision.key.as_ref().is_none_or(|key| scene.keys.contains(key)) && !is_repeated {
+            if decision.at <= end
+                && decision.key.as_ref().is_none_or(|key| scene.keys.contains(key) && start <= decision.at)
+                && !is_repeated
+            {
                 decisions.add(decision.at, &decision.node, kind);
+                let trigger =
+                    decision.key.as_ref().and_then(|key| scene.trigger(&decision.node, key, None, decision.at));
+                self.messages.extend(trigger.cloned());
             }
         }
         self.facts.extend(decisions.facts.split_off(decisions.facts.len().saturating_sub(MAX_DECISIONS)));

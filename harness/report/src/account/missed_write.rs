@@ -4,8 +4,9 @@ use std::time::Duration;
 
 use netsplit_checker::{Evidence, Operation};
 use netsplit_runtime::annotations::storage::{StoredValue, Version};
+use netsplit_runtime::node::monitor::states::StateChange;
 
-use super::operations::{MissedWrite, expected_value, seen_value, text, written_value};
+use super::operations::{MissedWrite, expected_value, is_read, seen_value, text, written_value};
 use super::scene::{self, Aspect, is_copy_of};
 use super::{Account, FactKind, Holder, Obstacle, Reading, Scene};
 use crate::context::ReportContext;
@@ -56,16 +57,16 @@ fn trace_copies<'r>(scene: &Scene<'_, 'r>, missed: &MissedWrite<'r>) -> Option<A
     let write_visit = account.add_operation(scene, &missed.write)?;
     let witness_visit = account.add_operation(scene, &missed.witness)?;
     let readings = account.add_consultation(scene, &missed.observer, &scene.keys);
-    let read_time = readings.iter().map(|reading| reading.at).max()?;
+    let read_time = account.facts.last()?.at;
     // If every consulted replica had the write, then its copies do not explain the anomaly.
     let has_write =
         |reading: &Reading| reading.value.as_ref().is_some_and(|value| contains_word(&value.text, &missed.value));
-    if readings.iter().all(has_write) {
+    if !readings.is_empty() && readings.iter().all(has_write) {
         return None;
     }
 
     // The consultation is the conclusion, so it follows other facts of the same instant.
-    let consultation = account.facts.pop();
+    let consultation = std::mem::take(&mut account.facts);
     let tracer = Tracer { scene, missed, write_time: write_visit.start, ack_time: witness_visit.end, read_time };
     tracer.add_acknowledgment(&mut account, witness_visit.host);
     for replica in &scene.replicas {
@@ -84,7 +85,7 @@ fn trace_copies<'r>(scene: &Scene<'_, 'r>, missed: &MissedWrite<'r>) -> Option<A
         tracer.add_cache_fill(&mut account, reading);
     }
 
-    account.add_incidents(scene, read_time);
+    account.add_incidents(scene, tracer.write_time, read_time);
     account.facts.extend(consultation);
     if missed.observer.f() == "txn" && read_time < tracer.ack_time {
         let visit = scene.client_visit(&missed.observer)?;
@@ -281,6 +282,18 @@ impl<'t, 'r> Tracer<'t, 'r> {
         Some((rejection.at, kind))
     }
 
+    /// Adds an invalidation that came between the write and the fill of a cache, and therefore had no effect.
+    fn add_invalidation(&self, account: &mut Account<'r>, reading: &Reading, fill_time: Duration) {
+        let removal = StateChange::Holds(reading.key.clone(), None);
+        let invalidation = self.scene.context.recording.states.iter().find(|state| {
+            *state.node == *reading.host && (self.write_time..=fill_time).contains(&state.at) && state.says == removal
+        });
+        if let Some(state) = invalidation {
+            account.messages.extend(self.scene.trigger(&reading.host, &reading.key, None, state.at).cloned());
+            account.add(state.at, &reading.host, FactKind::Invalidated);
+        }
+    }
+
     /// Adds the operation that put an outdated value into a cache.
     fn add_cache_fill(&self, account: &mut Account<'r>, reading: &Reading) {
         let Some(value) = reading.value.as_ref().filter(|value| value.is_cached) else { return };
@@ -291,18 +304,21 @@ impl<'t, 'r> Tracer<'t, 'r> {
         let Some(at) = copies.rfind(is_read_copy).map(|copy| copy.period.start) else { return };
 
         let context = self.scene.context;
-        let filler = context.operations.iter().find(|operation| {
+        let has_value = |operation: &&Operation<'_>| {
             let own_values = [written_value(operation), seen_value(operation).map(text)];
-            // A cache may be filled shortly after the response.
-            let period = operation.invocation.time..=context.end_time(operation) + MAX_FILL_DELAY;
-            period.contains(&at)
-                && operation.index() != self.missed.observer.index()
+            own_values.contains(&Some(value.text.clone()))
                 && operation.invocation.node.as_deref() == Some(&reading.host)
-                && own_values.contains(&Some(value.text.clone()))
+                && (operation.invocation.time..=context.end_time(operation) + MAX_FILL_DELAY).contains(&at)
+        };
+        // The operation fetched the value from another host. A node may cache it shortly after its response.
+        let fetches = context.operations.iter().filter(has_value).filter_map(|operation| {
+            let visit = self.scene.client_visit(operation)?;
+            (visit.start < visit.end && visit.start < at).then_some((visit.end.abs_diff(at), operation))
         });
+        let filler = fetches.min_by_key(|(delay, _)| *delay).map(|(_, operation)| operation);
+        self.add_invalidation(account, reading, at);
         match filler {
-            // A read that overlapped the write fetched the value before the write, and cached it afterward.
-            Some(read) if at >= self.write_time => _ = account.add_consultation(self.scene, read, &self.scene.keys),
+            Some(read) if is_read(read) => _ = account.add_consultation(self.scene, read, &self.scene.keys),
             Some(operation) => _ = account.add_operation(self.scene, operation),
             None => {}
         }

@@ -93,9 +93,13 @@ pub enum FactKind {
     Replaced { by: Option<StoredValue>, origin: Origin },
     /// The host became the leader.
     Elected { role: Role, lacks_write: bool },
+    /// The host cleared the key in its cache, before it cached an outdated value.
+    Invalidated,
+    /// A fault of this family stopped the host, and it restarted without an item that it had acknowledged to a peer.
+    BrokePromise { family: &'static str, label: &'static str, item: String },
     /// The host put a value into its cache.
     Cached { value: StoredValue, operation: Option<u64> },
-    /// The host served `operation` from these replicas.
+    /// The host served `operation` from these replicas. A quorum of stand-ins has no replica.
     Consulted { operation: u64, readings: Vec<Reading> },
     /// The hosts stored a value under a key, or removed the key.
     Changed { key: String, value: Option<StoredValue>, origin: Origin },

@@ -1,5 +1,6 @@
 //! Follows an operation through the messages, from its client to the replicas that it consulted.
 
+use std::collections::BTreeMap;
 use std::time::Duration;
 
 use netsplit_checker::{Operation, Outcome, Value};
@@ -196,6 +197,7 @@ impl<'r> Account<'r> {
     ) -> Vec<Reading> {
         let Some(visit) = self.add_operation(scene, operation) else { return Vec::new() };
         let mut readings = Vec::new();
+        let mut readings_by_time: BTreeMap<Duration, Vec<Reading>> = BTreeMap::new();
         for key in keys {
             let mut sources = scene.sources(&visit, key, 0);
             // A transaction that contacts several replicas locks and writes there, but reads locally.
@@ -203,20 +205,23 @@ impl<'r> Account<'r> {
             {
                 sources.retain(|source| source.host == visit.host);
             }
-            for source in sources {
-                readings.extend(scene.reading(&source, key, operation));
-                self.messages.extend(source.messages);
+            sources.sort_by_key(|source| source.host);
+
+            // A node may answer from data that it does not report. Its reported values would then mislead.
+            let key_readings: Vec<Reading> =
+                sources.iter().filter_map(|source| scene.reading(source, key, operation)).collect();
+            if !sources.is_empty() && key_readings.iter().all(|reading| contradicts_result(reading, operation)) {
+                continue;
             }
+
+            let at = key_readings.iter().map(|reading| reading.at).max().unwrap_or(visit.end);
+            readings_by_time.entry(at).or_default().extend_from_slice(&key_readings);
+            readings.extend(key_readings);
+            self.messages.extend(sources.into_iter().flat_map(|source| source.messages));
         }
 
-        // A node may answer from data that it does not report. Its reported values would then mislead.
-        if readings.iter().all(|reading| contradicts_result(reading, operation)) {
-            return Vec::new();
-        }
-
-        readings.sort_by(|a, b| a.host.cmp(&b.host));
-        if let Some(at) = readings.iter().map(|reading| reading.at).max() {
-            self.add(at, visit.host, FactKind::Consulted { operation: operation.index(), readings: readings.clone() });
+        for (at, readings) in readings_by_time {
+            self.add(at, visit.host, FactKind::Consulted { operation: operation.index(), readings });
         }
         readings
     }

@@ -74,7 +74,8 @@ impl<'s, 'r> Scene<'s, 'r> {
         self.messages.iter().filter(move |message| period.contains(&message.sent_at))
     }
 
-    /// Returns the message about `key` that reached `host` just before it changed the key to `value`.
+    /// Returns the message about `key` that reached `host` just before it changed the key to `value`, unless
+    /// several hosts sent such a message.
     pub(super) fn trigger(
         &self,
         host: &str,
@@ -83,13 +84,17 @@ impl<'s, 'r> Scene<'s, 'r> {
         at: Duration,
     ) -> Option<&TracedMessage<'r>> {
         let reaction_period = at.saturating_sub(MAX_REACTION_TIME)..=at;
-        let arrivals = self.messages.iter().filter(|message| {
+        let mut arrivals = self.messages.iter().filter(|message| {
             message.arrival_time().is_some_and(|arrival| reaction_period.contains(&arrival))
                 && self.receiver(message) == host
                 && message.mentions(client_key(key))
         });
-        arrivals
-            .max_by_key(|message| (value.is_some_and(|value| message.mentions(&value.text)), message.arrival_time()))
+        let rank = |message: &TracedMessage<'_>| {
+            (value.is_some_and(|value| message.mentions(&value.text)), message.arrival_time())
+        };
+        let best = arrivals.clone().max_by_key(|message| rank(message))?;
+        let is_ambiguous = arrivals.any(|other| other.from != best.from && rank(other) == rank(best));
+        (!is_ambiguous).then_some(best)
     }
 
     /// Returns what preceded the change of `key` to `value` on `host`.

@@ -2,6 +2,7 @@
 
 use std::cmp::Ordering;
 use std::collections::BTreeMap;
+use std::time::Duration;
 
 use netsplit_runtime::annotations::Role;
 use netsplit_runtime::annotations::storage::StoredValue;
@@ -10,14 +11,35 @@ use super::scene::client_key;
 use super::{Account, Fact, FactKind, Holder, Obstacle, Origin, Reading};
 use crate::formatting::{format_list, format_timestamp, strip_url_hosts, truncate_to};
 use crate::protocol_trace::TimedSentence;
-use crate::replicas::Durability;
+use crate::replicas::{Durability, contains_word};
 
 const MAX_VALUE_CHARS: usize = 60;
+const MAX_ITEMS: usize = 3;
 
 impl Account<'_> {
     /// Returns one sentence for each fact for which `is_wanted` returns true.
     pub(crate) fn sentences(&self, is_wanted: impl Fn(&FactKind) -> bool) -> Vec<TimedSentence> {
-        self.facts.iter().filter(|fact| is_wanted(&fact.kind)).map(|fact| (fact.at, self.sentence(fact))).collect()
+        self.facts
+            .iter()
+            .filter(|fact| is_wanted(&fact.kind))
+            .map(|fact| (self.sort_time(fact), self.sentence(fact)))
+            .collect()
+    }
+
+    /// A read of a value that changed at the same instant came before that change.
+    fn sort_time(&self, fact: &Fact) -> Duration {
+        let FactKind::Consulted { readings, .. } = &fact.kind else { return fact.at };
+        let precedes_change = |reading: &Reading| {
+            let mut copies =
+                self.replicas.iter().filter(|replica| replica.name == reading.host).flat_map(|replica| &replica.copies);
+            copies.any(|copy| {
+                copy.key == reading.key
+                    && copy.period.start == fact.at
+                    && Some(&copy.value) != reading.value.as_ref()
+                    && !copy.period.is_empty()
+            })
+        };
+        fact.at.saturating_sub(Duration::from_nanos(readings.iter().any(precedes_change).into()))
     }
 
     fn sentence(&self, fact: &Fact) -> String {
@@ -50,7 +72,7 @@ impl Account<'_> {
             }
             FactKind::Stopped { family, durability, .. } => {
                 format!(
-                    "{when}, {hosts} {}, and restarted without {subject}{}.",
+                    "{when}, {hosts} {}, and later restarted without {subject}{}.",
                     describe_stop(family),
                     describe_loss(family, *durability)
                 )
@@ -61,6 +83,7 @@ impl Account<'_> {
             FactKind::Replaced { by: Some(value), origin } => {
                 let author = origin.operation.map(|index| format!(" from #{index}")).unwrap_or_default();
                 let version = self.missed_version().unwrap_or_default();
+                let value = &self.abridge(value);
                 format!(
                     "{when}, {hosts} replaced {subject}{version} with {}{author}{}.",
                     quote(value),
@@ -75,14 +98,20 @@ impl Account<'_> {
                 format!("{when}, #{index} put {} into the cache of {hosts}.", quote(value))
             }
             FactKind::Cached { value, operation: None } => format!("{when}, {hosts} cached {}.", quote(value)),
-            FactKind::Consulted { operation, readings } => {
-                format!("{when}, #{operation} consulted {}.", self.describe_readings(readings))
+            FactKind::Consulted { operation, readings } => self.describe_consultation(fact, *operation, readings),
+            FactKind::Invalidated => format!("{when}, {hosts} invalidated the key in its cache, too early to help."),
+            FactKind::BrokePromise { family, label, item } => {
+                format!(
+                    "{when}, {hosts} {}, and later restarted without its {}.",
+                    describe_stop(family),
+                    format!("{label} {item}").trim_end()
+                )
             }
             FactKind::Changed { key, value, origin } => self.describe_change(fact, key, value.as_ref(), origin),
             FactKind::Forgot { family, key, before, after, durability } => {
                 let outcome = describe_difference(before.as_ref(), after.as_ref()) + &self.key_suffix(key);
                 format!(
-                    "{when}, {hosts} {}, and restarted {outcome}{}.",
+                    "{when}, {hosts} {}, and later restarted {outcome}{}.",
                     describe_stop(family),
                     describe_loss(family, *durability)
                 )
@@ -124,6 +153,17 @@ impl Account<'_> {
         Some(format!(" ({})", copy.value.version.as_ref()?))
     }
 
+    /// Reduces a long list to whether it has the missed element.
+    pub(super) fn abridge(&self, value: &StoredValue) -> StoredValue {
+        let item_count = value.text.split(", ").count();
+        let mut value = value.clone();
+        if let Some(missed) = self.missed_value.as_ref().filter(|_| item_count > MAX_ITEMS) {
+            let relation = if contains_word(&value.text, missed) { "with" } else { "without" };
+            value.text = format!("{item_count} items, {relation} {missed}");
+        }
+        value
+    }
+
     /// Names a key, unless the account has only one.
     fn key_suffix(&self, key: &str) -> String {
         if self.names_keys { format!(" for \"{}\"", shorten(client_key(key))) } else { String::new() }
@@ -150,10 +190,27 @@ impl Account<'_> {
         }
     }
 
+    fn describe_consultation(&self, fact: &Fact, operation: u64, readings: &[Reading]) -> String {
+        let end = format_timestamp(fact.at);
+        match readings.iter().map(|reading| reading.at).min() {
+            None => {
+                format!("At {end}, the stand-ins alone formed the quorum of #{operation}, so it consulted no replica.")
+            }
+            Some(start) if start < fact.at => {
+                format!(
+                    "Between {} and {end}, #{operation} consulted {}.",
+                    format_timestamp(start),
+                    self.describe_readings(readings)
+                )
+            }
+            Some(_) => format!("At {end}, #{operation} consulted {}.", self.describe_readings(readings)),
+        }
+    }
+
     fn describe_readings(&self, readings: &[Reading]) -> String {
         let mut states: Vec<(&str, Vec<String>)> = Vec::new();
         for reading in readings {
-            match states.last_mut().filter(|(host, _)| *host == reading.host) {
+            match states.iter_mut().find(|(host, _)| *host == reading.host) {
                 Some((_, values)) => values.push(self.describe_reading(reading)),
                 None => states.push((&reading.host, vec![self.describe_reading(reading)])),
             }
@@ -167,7 +224,8 @@ impl Account<'_> {
         }
 
         if let ([reading], [(_, values)]) = (readings, groups.as_slice()) {
-            return format!("only {}, which held {}", self.describe_source(reading), values[0]);
+            let only = if self.names_keys { "" } else { "only " };
+            return format!("{only}{}, which held {}", self.describe_source(reading), values[0]);
         }
         let clauses =
             groups.iter().map(|(hosts, values)| format!("{}, which held {}", format_list(hosts), format_list(values)));
@@ -193,7 +251,8 @@ impl Account<'_> {
     }
 
     fn describe_reading(&self, reading: &Reading) -> String {
-        let value = reading.value.as_ref().map_or("no value".to_owned(), quote) + &self.key_suffix(&reading.key);
+        let value = reading.value.as_ref().map_or("no value".to_owned(), |value| quote(&self.abridge(value)))
+            + &self.key_suffix(&reading.key);
         let mut entries =
             self.replicas.iter().filter(|replica| replica.name == reading.host).flat_map(|replica| &replica.log);
         let was_replaced = self.facts.iter().any(|fact| matches!(fact.kind, FactKind::Replaced { .. }));

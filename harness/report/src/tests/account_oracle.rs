@@ -21,7 +21,7 @@ struct Oracle<'a, 'r> {
 }
 
 /// Returns the kinds of the facts, or the first fact that the recording contradicts.
-pub(super) fn check(context: &ReportContext<'_>, account: &Account<'_>) -> Result<BTreeSet<&'static str>, String> {
+pub(crate) fn check(context: &ReportContext<'_>, account: &Account<'_>) -> Result<BTreeSet<&'static str>, String> {
     assert!(account.facts.is_sorted_by_key(|fact| fact.at));
     let oracle = Oracle { context, value: account.missed_value.as_deref() };
     let mut kinds = BTreeSet::new();
@@ -237,7 +237,13 @@ impl Oracle<'_, '_> {
         let Fact { at, until, .. } = *fact;
         let storage = &self.context.recording.contents.annotations.storage;
         match &fact.kind {
-            FactKind::Cached { value, .. } => ("cached", self.reported(fact, host, Some(value))),
+            FactKind::Cached { value, operation } => {
+                // This variant fills its cache before it responds.
+                let fills_at_once = self.context.case.system.name == "redis-stale-cache";
+                let is_filler =
+                    !fills_at_once || operation.is_some_and(|operation| self.is_running(operation, host, at));
+                ("cached", is_filler && self.reported(fact, host, Some(value)))
+            }
             FactKind::Changed { value, .. } => ("changed", self.reported(fact, host, value.as_ref())),
             FactKind::Forgot { key, before, .. } => {
                 let held = |stop: Duration| {
@@ -250,7 +256,8 @@ impl Oracle<'_, '_> {
                     }),
                 )
             }
-            FactKind::LostUnsynced => ("lost unsynced", stop.is_some()),
+            FactKind::Invalidated => ("invalidated", self.reported(fact, host, None)),
+            FactKind::LostUnsynced | FactKind::BrokePromise { .. } => ("lost unsynced", stop.is_some()),
             FactKind::Outranked { lower, higher, .. } => ("outranked", lower <= higher),
             FactKind::CommittedWithout { operation } => {
                 let is_ok = self

@@ -40,3 +40,11 @@ fn the_cause_of_a_stale_cache_names_the_read_that_filled_it() {
         assert!(facts.iter().any(|fact| matches!(fact.kind, FactKind::Cached { operation: Some(_), .. })), "{facts:?}");
     }
 }
+
+#[test]
+fn every_account_in_the_gallery_matches_its_recording() {
+    for (_, Trial { case, recording, results }) in &*GALLERY {
+        let context = ReportContext::new(&Report { case, recording, results, replay: "", frequency: None });
+        super::statements::account_oracle::check(&context, &context.account().unwrap()).unwrap();
+    }
+}

@@ -17,7 +17,7 @@ use crate::registry::Registry;
 use crate::{Report, account, formatting, replicas};
 
 #[path = "account_oracle.rs"]
-mod account_oracle;
+pub(super) mod account_oracle;
 
 /// The system, the workload, the nemesis and a seed that fails.
 const SCENARIOS: [(&str, &str, &str, u64); 7] = [

@@ -161,7 +161,7 @@ fn nodes_that_stop_at_the_same_time_are_named_together() {
     let Trial { case, recording, results } = &Trial::run(case).unwrap();
     let lines = Report { case, recording, results, replay: "", frequency: None }.summary();
     let (_, text) = lines.iter().find(|(label, _)| *label == "Cause").unwrap();
-    assert!(text.contains("n1, n2, n3, n4 and n5 lost power, and restarted without #0"), "{text}");
+    assert!(text.contains("n1, n2, n3, n4 and n5 lost power, and later restarted without #0"), "{text}");
 }
 
 #[test]

@@ -63,7 +63,10 @@ pub(super) fn build(context: &ReportContext<'_>, account: &Account<'_>, window: 
                 // Every value is briefly not on disk. That matters only if something happened in the meantime.
                 let start = bar.period.start;
                 bar.volatile_until.take_if(|end| {
-                    *end < bar.period.end && account.facts.iter().all(|fact| fact.at <= start || fact.at >= *end)
+                    *end < bar.period.end
+                        && account.facts.iter().all(|fact| {
+                            fact.at < start || matches!(fact.kind, FactKind::Changed { .. }) || fact.at >= *end
+                        })
                 });
             }
             row.retain(|bar| !bar.period.is_empty());
@@ -188,7 +191,7 @@ fn value_bar(account: &Account<'_>, replica: &Replica<'_>, copy: &ValueCopy<'_>)
     let mut words = Vec::new();
     words.extend(account.names_keys.then(|| format!("{}:", client_key(copy.key))));
     words.extend(value.is_cached.then(|| "cached".to_owned()));
-    words.push(shorten(&value.text));
+    words.push(shorten(&account.abridge(value).text));
     words.extend(value.version.as_ref().map(|version| format!("({version})")));
     words.extend(value.siblings.iter().map(|sibling| format!("+ {}", shorten(sibling))));
 

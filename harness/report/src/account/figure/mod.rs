@@ -15,6 +15,7 @@ use crate::axis::LabelLayout;
 use crate::context::ReportContext;
 use crate::formatting::{format_timestamp, truncate};
 use crate::message_trace::{self, TracedMessage, host_name};
+use crate::plan::CLIENTS;
 use lanes::{Bar, BarKind, Lane};
 use scale::{LEFT, Scale};
 
@@ -155,9 +156,31 @@ impl<'a, 'r> Figure<'a, 'r> {
             g.message.lost[!has_arrived] {
                 title { (truncate(&message.text())) }
                 line x1=(self.scale.x(message.sent_at)) y1=(y1) x2=(x2) y2=(y2) marker-end=[has_arrived.then_some("url(#account-arrow)")] {}
+                @if let Some(label) = self.message_label(message) {
+                    text x=(x2 + 6) y=(if y1 < y2 { y2 - 3 } else { y2 + 11 }) { (label) }
+                }
                 @if !has_arrived { path d=(format!("M{x2} {y2}m-4 -4l8 8m0 -8l-8 8")) {} }
             }
         })
+    }
+
+    /// Labels a message between replicas if it carries the missed write, or if it triggers a fact.
+    fn message_label(&self, message: &TracedMessage<'_>) -> Option<String> {
+        let ends @ [_, receiver] = [message.from, message.to].map(|host| host_name(self.context, host));
+        if ends.contains(&CLIENTS) {
+            return None;
+        }
+        let mut facts = self
+            .account
+            .facts
+            .iter()
+            .filter(|fact| Some(fact.at) == message.arrival_time() && fact.hosts[0] == receiver);
+        let label = facts.find_map(|fact| match fact.kind {
+            FactKind::Invalidated => Some("invalidate".to_owned()),
+            FactKind::Duplicated { operation, .. } => Some(format!("#{operation} again")),
+            _ => None,
+        });
+        label.or_else(|| message.mentions(self.account.missed_value.as_ref()?).then(|| self.account.subject()))
     }
 
     /// Returns the points at which an operation read a replica.
