@@ -110,9 +110,10 @@ impl<'e> Transaction<'e> {
             sentences.extend(stop.filter(|_| !is_described(node)).map(|at| event_sentence(at, node, "went down")));
         }
         for node in participants {
-            if [TransactionStep::Applied, TransactionStep::Aborted]
-                .iter()
-                .all(|step| self.time_of(node, *step).is_none())
+            if violation.is_none()
+                && [TransactionStep::Applied, TransactionStep::Aborted]
+                    .iter()
+                    .all(|step| self.time_of(node, *step).is_none())
             {
                 sentences.push((end, format!("{node} had not applied its part by {}.", format_timestamp(end))));
             }

@@ -234,7 +234,8 @@ const INTRODUCTION: &str = "\
 # Detection of deliberate bugs
 
 This table shows how reliably netsplit detects bugs. Each row tests a buggy variant, which is an example system with one
-deliberate bug. The correct implementation runs with the same seeds and must pass every run.
+deliberate bug, or a [trade-off](../harness/docs/catalog.md#trade-offs) against a stronger guarantee than it makes.
+The correct implementation runs with the same seeds and must pass every run.
 
 `netsplit planted-bugs` generates this page. Add `--bugs NAME` to regenerate only the rows of one variant.
 ";

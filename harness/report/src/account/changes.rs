@@ -203,9 +203,7 @@ fn add_changes<'r>(account: &mut Account<'r>, scene: &Scene<'_, 'r>, period: &Ra
     let mut facts: Vec<Fact> = Vec::new();
     for (at, host, key, value) in changes {
         let kind = FactKind::Changed { key: key.to_owned(), value: value.cloned(), origin: Origin::default() };
-        let has_key = |fact: &&mut Fact| matches!(&fact.kind, FactKind::Changed { key: other, .. } if other == key);
-        let mut unseen_facts = facts.iter_mut().rev().filter(has_key).take_while(|fact| !fact.hosts.contains(host));
-        match unseen_facts.find(|fact| fact.kind == kind) {
+        match facts.iter_mut().rfind(|fact| fact.kind == kind).filter(|fact| !fact.hosts.contains(host)) {
             Some(fact) => {
                 fact.hosts.push(host.clone());
                 fact.until = at;
@@ -320,7 +318,9 @@ fn add_dropped_message<'r>(account: &mut Account<'r>, scene: &Scene<'_, 'r>, wri
     let Some(value) = write.invocation.value.as_text() else { return };
     let mut messages = scene.sent_during(write.invocation.time..=end).filter(|message| message.mentions(value));
     if let Some(message) = messages.find(|message| message.outcome == DeliveryOutcome::Lost) {
-        let kind = FactKind::Dropped { sender: scene.sender(message).to_owned(), value: value.to_owned() };
+        let resent_at =
+            messages.find(|later| later.to == message.to && later.arrival_time().is_some()).map(|later| later.sent_at);
+        let kind = FactKind::Dropped { sender: scene.sender(message).to_owned(), value: value.to_owned(), resent_at };
         account.add(message.sent_at, scene.receiver(message), kind);
         account.messages.push(message.clone());
     }

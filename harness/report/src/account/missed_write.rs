@@ -87,6 +87,7 @@ fn trace_copies<'r>(scene: &Scene<'_, 'r>, missed: &MissedWrite<'r>) -> Option<A
 
     account.add_incidents(scene, tracer.write_time, read_time);
     account.facts.extend(consultation);
+    tracer.add_overlooked_copies(&mut account, &readings);
     if missed.observer.f() == "txn" && read_time < tracer.ack_time {
         let visit = scene.client_visit(&missed.observer)?;
         account.add(visit.end, visit.host, FactKind::CommittedWithout { operation: missed.observer.index() });
@@ -196,6 +197,19 @@ impl<'t, 'r> Tracer<'t, 'r> {
             origin.sender = None;
         }
         account.add(at, &replica.name, FactKind::Replaced { by: value.cloned(), origin });
+    }
+
+    /// Adds the replicas that still had the write. Shortly after the acknowledgment, that goes without saying.
+    fn add_overlooked_copies(&self, account: &mut Account<'r>, readings: &[Reading]) {
+        if self.read_time < self.ack_time + Duration::from_secs(1) {
+            return;
+        }
+        for replica in &self.scene.replicas {
+            let has_write = self.copies(replica).iter().any(|copy| copy.period.contains(&self.read_time));
+            if has_write && readings.iter().all(|reading| reading.host != replica.name) {
+                account.add(self.read_time, &replica.name, FactKind::Overlooked);
+            }
+        }
     }
 
     /// Adds the change of leadership that left the write behind, and returns the new leader.

@@ -91,6 +91,8 @@ pub enum FactKind {
     Stopped { family: &'static str, durability: Durability, has_restarted: bool },
     /// The hosts replaced it with another value, or discarded it.
     Replaced { by: Option<StoredValue>, origin: Origin },
+    /// The hosts still had it long after the acknowledgment, but the operation did not consult them.
+    Overlooked,
     /// The host became the leader.
     Elected { role: Role, lacks_write: bool },
     /// The host cleared the key in its cache, before it cached an outdated value.
@@ -121,8 +123,8 @@ pub enum FactKind {
     Decided(String),
     /// The network delivered a request about the key to the host twice.
     Duplicated { sender: String, operation: u64 },
-    /// The network lost a message with this value, on its way to the host.
-    Dropped { sender: String, value: String },
+    /// The network lost a message with this value, on its way to the host. A later message may have replaced it.
+    Dropped { sender: String, value: String, resent_at: Option<Duration> },
 }
 
 /// A host that has a write.

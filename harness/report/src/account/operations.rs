@@ -48,11 +48,22 @@ impl<'r> MissedWrite<'r> {
         // A write that ended before the returned value was written has been replaced legitimately.
         let seen_write = operations.iter().find(|write| written_value(write).is_some_and(|value| value == text(seen)));
         let is_replaced = |write: &Operation<'_>| seen_write.is_some_and(|seen_write| precedes(write, seen_write));
-        let candidates = operations.iter().filter(|write| !is_replaced(write)).filter_map(|&write| {
-            let value = written_value(write).filter(|value| !includes(seen, value))?;
-            let witness = find_witness(&operations, write, &value).filter(|witness| precedes(witness, culprit))?;
-            Some(MissedWrite { write: *write, key: text(&write.invocation.key), value, witness, observer: *culprit })
-        });
+        let may_be_deleted = |write: &Operation<'_>| {
+            let is_between = |delete: &Operation<'_>| !precedes(delete, write) && !precedes(culprit, delete);
+            seen.is_nil() && operations.iter().any(|other| other.f() == "delete" && is_between(other))
+        };
+        let candidates =
+            operations.iter().filter(|write| !is_replaced(write) && !may_be_deleted(write)).filter_map(|&write| {
+                let value = written_value(write).filter(|value| !includes(seen, value))?;
+                let witness = find_witness(&operations, write, &value).filter(|witness| precedes(witness, culprit))?;
+                Some(MissedWrite {
+                    write: *write,
+                    key: text(&write.invocation.key),
+                    value,
+                    witness,
+                    observer: *culprit,
+                })
+            });
         candidates.max_by_key(|missed| missed.witness.completed_at)
     }
 

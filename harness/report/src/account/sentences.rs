@@ -59,6 +59,7 @@ impl Account<'_> {
                 holders.len(),
                 self.replicas.len()
             ),
+            FactKind::Overlooked => format!("{hosts} still had {subject}."),
             FactKind::Replicated => format!("{when}, {hosts} received {subject}."),
             FactKind::Rejected { offered, kept } => {
                 format!("{when}, {hosts} {}.", describe_rejection(&subject, offered, kept))
@@ -131,8 +132,11 @@ impl Account<'_> {
                     "{when}, {hosts} received a second copy of the request that {sender} had forwarded for #{operation}."
                 )
             }
-            FactKind::Dropped { sender, value } => {
-                format!("{when}, the message from {sender} to {hosts} with \"{}\" was lost.", shorten(value))
+            FactKind::Dropped { sender, value, resent_at } => {
+                let retry = resent_at
+                    .map(|at| format!(", and it was sent again at {}", format_timestamp(at)))
+                    .unwrap_or_default();
+                format!("{when}, the message from {sender} to {hosts} with \"{}\" was lost{retry}.", shorten(value))
             }
         }
     }
@@ -166,6 +170,10 @@ impl Account<'_> {
 
     /// Names a key, unless the account has only one.
     fn key_suffix(&self, key: &str) -> String {
+        // A bare token would not say what it is.
+        if let Some(lock) = key.strip_prefix("lock:") {
+            return format!(" as the token of lock \"{}\"", shorten(lock));
+        }
         if self.names_keys { format!(" for \"{}\"", shorten(client_key(key))) } else { String::new() }
     }
 
@@ -281,7 +289,18 @@ impl Account<'_> {
             [] => String::new(),
             _ => format!(", and {} did so by {}", format_hosts(followers), format_timestamp(fact.until)),
         };
-        let sender = describe_sender(origin);
+        let mut earlier_facts = self.facts.iter().take_while(|other| !std::ptr::eq(*other, fact));
+        let is_same_step = |other: &Fact| {
+            other.hosts[0] == *host
+                && matches!(&other.kind, FactKind::Changed { origin: earlier, .. } if earlier == origin)
+        };
+        let is_repeat = origin.operation.is_some()
+            && value.is_some_and(|value| value.visits > 0)
+            && earlier_facts.any(is_same_step);
+        let sender = match &origin.sender {
+            Some(sender) if is_repeat => format!(" after {sender} sent the same increment again"),
+            _ => describe_sender(origin),
+        };
         format!(
             "At {}, {operation}{host} {action}{}{sender}{followers}.",
             format_timestamp(fact.at),

@@ -256,6 +256,7 @@ impl Oracle<'_, '_> {
                     }),
                 )
             }
+            FactKind::Overlooked => ("overlooked", self.has_write(host, at)),
             FactKind::Invalidated => ("invalidated", self.reported(fact, host, None)),
             FactKind::LostUnsynced | FactKind::BrokePromise { .. } => ("lost unsynced", stop.is_some()),
             FactKind::Outranked { lower, higher, .. } => ("outranked", lower <= higher),

@@ -157,6 +157,11 @@ impl Server {
                 && current_leadership.epoch < leadership.epoch
                 && !leadership.settled;
             if is_contested {
+                let decision = format!(
+                    "learned of the newer primary {}, and asked for a new election instead of stepping down",
+                    leadership.primary
+                );
+                StateLog::new(&self.node_id, &self.monitor).report_decision(None, decision);
                 state.competing_primary = Some(leadership.clone());
             }
             is_contested
