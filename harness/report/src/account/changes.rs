@@ -61,7 +61,7 @@ pub(super) fn trace<'r>(context: &ReportContext<'r>, evidence: &Evidence) -> Opt
     let decisions = account.facts.iter().filter(|fact| matches!(fact.kind, FactKind::Decided(_)));
     let turning_point = decisions.map(|fact| fact.at).rfind(|at| period.contains(at));
     add_changes(&mut account, &scene, &(*period.start()..=turning_point.unwrap_or(last_change)));
-    add_restarts(&mut account, &scene, *period.end());
+    add_restarts(&mut account, &scene, &period);
     if let Some(violation) = violation {
         add_broken_promise(&mut account, &scene, violation);
     }
@@ -236,13 +236,14 @@ fn is_recovered(replica: &Replica<'_>, position: usize) -> bool {
 }
 
 /// Adds the restarts after which a host had another state than before.
-fn add_restarts<'r>(account: &mut Account<'r>, scene: &Scene<'_, 'r>, end: Duration) {
+fn add_restarts<'r>(account: &mut Account<'r>, scene: &Scene<'_, 'r>, period: &RangeInclusive<Duration>) {
+    let end = *period.end();
     let mut restarts = Account::default();
     for replica in &scene.replicas {
         for outage in replica.outages.iter().filter(|outage| outage.period.start <= end) {
             let mut kinds = forgotten_values(replica, outage, end);
             // A power loss also destroys state that the node does not report, such as a vote.
-            if kinds.is_empty() && replica.loses_writes(outage) {
+            if kinds.is_empty() && period.contains(&outage.period.start) && replica.loses_writes(outage) {
                 kinds.push(FactKind::LostUnsynced);
             }
             for kind in kinds {
