@@ -24,6 +24,9 @@ pub(crate) fn guarantee(card: &Scorecard) -> TableCell {
         Guarantee::Unchecked => weakness("not checked"),
         Guarantee::Refuted { .. } => weakness("** REFUTED **"),
         Guarantee::KnownBug => weakness("known bug"),
+        Guarantee::TradedAway { name, excluded_fault: Some(family), .. } => {
+            weakness(format!("{name}, not under {family}"))
+        }
         Guarantee::TradedAway { name, .. } => weakness(name),
         Guarantee::Disclaimed(name) => weakness(format!("less than {name}")),
         Guarantee::Holds { name, excluded_faults, .. } if !excluded_faults.is_empty() => {

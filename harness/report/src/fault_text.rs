@@ -80,7 +80,12 @@ fn label_and_clause(fault: &Fault, subject: &str, host_count: usize) -> (String,
             let skew = match *clock {
                 Skew::Jump(ms) => format!("was {} ms {}", ms.unsigned_abs(), if ms < 0 { "behind" } else { "ahead" }),
                 Skew::Drift(ppm) => {
-                    format!("{} {} µs per second", if ppm < 0 { "lost" } else { "gained" }, ppm.unsigned_abs())
+                    let percent = format!("{}.{:04}", ppm.unsigned_abs() / 10_000, ppm.unsigned_abs() % 10_000);
+                    format!(
+                        "ran {}% {}",
+                        percent.trim_end_matches('0').trim_end_matches('.'),
+                        if ppm < 0 { "slow" } else { "fast" }
+                    )
                 }
                 Skew::Strobe(ms, period_ms) => format!("jumped by {ms} ms and back every {period_ms} ms"),
             };

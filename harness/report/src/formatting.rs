@@ -2,7 +2,7 @@
 
 use std::time::Duration;
 
-use netsplit_checker::{Event, Operation, Outcome};
+use netsplit_checker::{Event, Operation, Outcome, Value};
 use netsplit_core::config::application::action_record::{ActionRecord, is_response};
 pub use netsplit_core::text::format_count;
 use netsplit_runtime::clients::shortener::UNEXPECTED_RESPONSE;
@@ -130,6 +130,9 @@ pub(crate) fn format_request_with_login(operation: &Operation<'_>, login: Option
         return format!("{}{login}: {}", operation.f(), record.display_request());
     }
     let (function, key, value) = (operation.f(), &operation.invocation.key, &operation.invocation.value);
+    if let Some(steps) = format_steps(value) {
+        return format!("{function}: {steps}");
+    }
     match (function, key.is_nil(), value.is_nil(), value.as_list()) {
         (_, true, true, _) => function.to_owned(),
         (_, false, true, _) => format!("{function} {key}"),
@@ -138,8 +141,25 @@ pub(crate) fn format_request_with_login(operation: &Operation<'_>, login: Option
         }
         (_, true, false, _) => format!("{function} {value}"),
         ("cas", false, false, Some([old, new])) => format!("{function} {key} from {old} to {new}"),
+        ("swap", false, false, Some([first, second])) => format!("{function} {first} and {second}"),
         (_, false, false, _) => format!("{function} {key} {value}"),
     }
+}
+
+/// Formats a transaction as in `append 3 to "a", read "b" → [1 2]`. Returns `None` for any other value.
+fn format_steps(transaction: &Value) -> Option<String> {
+    let format_step = |step: &Value| {
+        let [function, key, value] = step.as_list()? else { return None };
+        match function.as_text()? {
+            "append" => Some(format!("append {value} to {key}")),
+            "w" => Some(format!("write {value} to {key}")),
+            "r" if value.is_nil() => Some(format!("read {key}")),
+            "r" => Some(format!("read {key} → {value}")),
+            _ => None,
+        }
+    };
+    let steps: Vec<String> = transaction.as_list()?.iter().map(format_step).collect::<Option<_>>()?;
+    (!steps.is_empty()).then(|| steps.join(", "))
 }
 
 /// Formats an operation's request and response, such as `write "k2" "a"` or `read "k2" → "a"`.
@@ -170,6 +190,10 @@ pub fn format_response(operation: &Operation<'_>) -> Option<String> {
         None if *result == operation.invocation.value && !result.is_nil() => None,
         None if result.is_nil() && operation.f() != "read" => None,
         None => match result.as_list() {
+            Some([token, number, node]) if operation.f() == "act" => {
+                Some(format!("number {number} with token {token}, from {node}"))
+            }
+            Some(_) if operation.f() == "txn" => format_steps(result).or_else(|| Some(result.to_string())),
             // For a read of a large set, the size is more useful than the first few elements.
             Some([]) => Some("an empty list".to_owned()),
             Some(items) if items.len() > 6 => Some(format!("{} elements", items.len())),

@@ -51,7 +51,11 @@ const CHECKER_GUARANTEES: &[(&str, &str, &str)] = &[
     ("fencing", "fencing", "Each lock holder gets a higher token, and the storage rejects writes with an older token"),
     ("kafka", "log consistency", "Every acknowledged message has one offset, and consumers see all messages in order"),
     ("kept-names", "name stability", "A registered process keeps its name for as long as it is alive"),
-    ("leader", "mutual exclusion", "Only one leader runs the job at a time, so each run gets a new, higher number"),
+    (
+        "leader",
+        "mutual exclusion",
+        "Only one leader runs the job at a time, so numbers are unique and tokens never decrease",
+    ),
     ("leader-completeness", "leader completeness", "The log of a new leader contains every committed entry"),
     ("mailbox", "FIFO order", "Messages from one sender arrive at most once and in the order in which they were sent"),
     ("monotonic", "monotonic reads", "A count that is read from one node never decreases unless that node restarts"),

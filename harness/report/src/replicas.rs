@@ -130,7 +130,7 @@ impl<'r> Replica<'r> {
     }
 
     /// Returns the period from `at` until the process stops next.
-    fn until_stop(&self, at: Duration) -> Range<Duration> {
+    pub(crate) fn until_stop(&self, at: Duration) -> Range<Duration> {
         let next_outage = self.outages.iter().find(|outage| at < outage.period.end);
         at..next_outage.map_or(FOREVER, |outage| outage.period.start.max(at))
     }

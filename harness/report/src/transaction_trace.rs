@@ -168,6 +168,19 @@ pub(super) fn find_client_operation<'s, 'a>(context: &'s ReportContext<'a>, id: 
     group_by_transaction(&context.recording.contents.annotations.protocol_events).get(id)?.client_operation(context)
 }
 
+/// Returns the steps of a node in order, each with the index of its client operation if that is certain.
+pub(super) fn steps_at(context: &ReportContext<'_>, node: &str) -> Vec<(Duration, u64, TransactionStep)> {
+    let mut steps = Vec::new();
+    for transaction in group_by_transaction(&context.recording.contents.annotations.protocol_events).values() {
+        if let Some(operation) = transaction.client_operation(context) {
+            let own_steps = transaction.steps.iter().filter(|(_, event)| *event.node == *node);
+            steps.extend(own_steps.map(|(step, event)| (event.at, operation.index(), *step)));
+        }
+    }
+    steps.sort_by_key(|(at, ..)| *at);
+    steps
+}
+
 fn group_by_transaction(events: &[ProtocolEvent]) -> BTreeMap<&str, Transaction<'_>> {
     let mut transactions: BTreeMap<&str, Transaction<'_>> = BTreeMap::new();
     for event in events {

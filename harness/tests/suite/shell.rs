@@ -43,7 +43,7 @@ fn list_shows_every_system_with_its_guarantees() {
         assert!(system_list.contains(&format!("  {} ", system.name)), "{}", system.name);
     }
     assert!(!system_list.contains("\n      gives up     "), "the list should omit details");
-    let output = format!("\n{}", run_for_stdout(&["list", "systems", "raft", "redis-everysec"]));
+    let output = format!("\n{}", run_for_stdout(&["list", "systems", "raft", "raft-no-fsync", "redis-everysec"]));
     let raft_details =
         output.split("\n  raft ").nth(1).and_then(|rest| rest.split("\n\n").next()).expect("raft is listed");
     for expected_text in
@@ -55,6 +55,8 @@ fn list_shows_every_system_with_its_guarantees() {
         output.contains("violates     linearizable under the standard faults; anomalies: lost, stale-read"),
         "{output}"
     );
+    let (_, trade_off) = output.split_once("\n  redis-everysec ").expect("it is listed");
+    assert!(trade_off.contains("tested as ") && !trade_off.contains("violates "), "{trade_off}");
 }
 
 #[test]

@@ -44,7 +44,7 @@ impl Reducer {
         if deliveries.iter().any(|(other_key, (chunk, _))| *other_key != key && *chunk == chunk_index) {
             self.state_log.report_decision(
                 Some(job),
-                "received counts of a chunk again, and added them a second time".to_owned(),
+                "received the word counts of a chunk again, and added them a second time".to_owned(),
             );
         }
         deliveries.insert(key, (chunk_index, counts));

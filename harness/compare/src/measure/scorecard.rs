@@ -34,7 +34,7 @@ pub(crate) enum Guarantee {
     /// The configuration is documented to lack the guarantee with this name.
     Disclaimed(String),
     /// The design gives up the tested guarantee on purpose, and `name` says what remains. See [`Guarantee::Refuted`] for `converges`.
-    TradedAway { name: String, converges: bool },
+    TradedAway { name: String, excluded_fault: Option<&'static str>, converges: bool },
     /// The design has a deliberate bug, which these runs did not find.
     KnownBug,
     /// A checker refuted the claim. If only stale reads did, and the nodes agreed in the end, the design `converges`.
@@ -242,9 +242,7 @@ fn guarantee(profile: &Profile, durability: Durability, staleness: Option<Stalen
     let refuted = Guarantee::Refuted { converges };
     match profile.observed() {
         Observed::Inconclusive => Guarantee::Unchecked,
-        _ if profile.is_trade_off() => {
-            Guarantee::TradedAway { name: remaining_guarantee(profile, &claim.name), converges }
-        }
+        _ if profile.is_trade_off() => remaining_guarantee(profile, &claim.name, converges),
         Observed::Refuted => refuted,
         _ if profile.has_deliberate_bug() => Guarantee::KnownBug,
         _ if claim.is_disclaimed => Guarantee::Disclaimed(claim.name.clone()),
@@ -260,15 +258,14 @@ fn guarantee(profile: &Profile, durability: Durability, staleness: Option<Stalen
 }
 
 /// Describes what a trade-off still guarantees under the standard faults.
-fn remaining_guarantee(profile: &Profile, tested_name: &str) -> String {
+fn remaining_guarantee(profile: &Profile, tested_name: &str, converges: bool) -> Guarantee {
     let compared = &profile.compared_system;
-    let description = actual_claims(&compared.registry, compared.system).into_iter().find_map(|claim| {
-        let excluded: Vec<_> = BASELINE_FAULTS.iter().filter(|family| !claim.under.contains(family)).collect();
-        match excluded[..] {
-            [] => Some(level_name(claim.level).to_owned()),
-            [family] => Some(format!("{}, not under {family}", level_name(claim.level))),
-            _ => None,
+    for claim in actual_claims(&compared.registry, compared.system) {
+        let mut excluded_faults = BASELINE_FAULTS.iter().copied().filter(|family| !claim.under.contains(family));
+        let excluded_fault = excluded_faults.next();
+        if excluded_faults.next().is_none() {
+            return Guarantee::TradedAway { name: level_name(claim.level).to_owned(), excluded_fault, converges };
         }
-    });
-    description.unwrap_or_else(|| format!("less than {tested_name}"))
+    }
+    Guarantee::TradedAway { name: format!("less than {tested_name}"), excluded_fault: None, converges }
 }

@@ -65,6 +65,9 @@ fn consistency_costs(card: &Scorecard) -> Vec<String> {
     let mut costs: Vec<String> = Vec::new();
     match &card.guarantee {
         Guarantee::Refuted { .. } => costs.push("BREAKS ITS GUARANTEE".into()),
+        Guarantee::TradedAway { excluded_fault: Some(family), .. } => {
+            costs.push(format!("guarantees nothing under {family}"))
+        }
         Guarantee::TradedAway { .. } => costs.push("gives up consistency by design".into()),
         Guarantee::KnownBug => costs.push("has a known bug".into()),
         Guarantee::Holds { excluded_faults, .. } if !excluded_faults.is_empty() => {

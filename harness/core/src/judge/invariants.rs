@@ -182,8 +182,8 @@ fn describe_incomplete_leader(index: u64, first: &Observation, second: &Observat
                 second.term,
                 format_timestamp(second.at)
             ),
-            "A leader's log overwrites the logs of its followers. A voter must therefore reject a candidate \
-             whose log is less up to date than its own."
+            "A leader's log overwrites the logs of its followers. Every leader must therefore have every \
+             committed entry."
                 .to_owned(),
             "Any write that was acknowledged because of this entry is lost.".to_owned(),
         ],

@@ -27,7 +27,7 @@ mod node_errors;
 mod observed_updates;
 mod precedence;
 pub mod recovery;
-pub(crate) mod required_availability;
+mod required_availability;
 #[doc(hidden)]
 pub mod server_errors;
 pub mod signature;

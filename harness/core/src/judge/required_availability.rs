@@ -13,11 +13,9 @@ use netsplit_nemesis::{Fault, Step, Target};
 use crate::config::application::RequiredAvailability;
 use crate::config::application::action_record::is_success;
 use crate::plan::case::Case;
+use crate::plan::limits::MIN_FAILURES;
 use crate::plan::to_millis;
 use crate::untrusted::sanitize;
-
-/// Fewer failures can come from connections that broke in an earlier fault.
-pub(crate) const MIN_FAILURES: usize = 5;
 
 /// A node is unavailable if more than this share of its requests fails.
 const MAX_FAILED_PERCENT: usize = 25;

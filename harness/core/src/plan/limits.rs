@@ -6,6 +6,9 @@ use serde_json::Value;
 
 use crate::plan::{BadConfig, Plan, to_millis};
 
+/// The failed requests that prove a node unavailable. Fewer can come from connections that broke in an earlier fault.
+pub(crate) const MIN_FAILURES: usize = 5;
+
 /// The maximum number of nodes in a plan.
 pub(crate) const MAX_NODES: u64 = crate::config::MAX_NODES;
 pub(crate) const MAX_CLIENTS: u64 = 10_000;

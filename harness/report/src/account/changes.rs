@@ -6,19 +6,19 @@ use std::ops::RangeInclusive;
 use std::time::Duration;
 
 use netsplit_checker::{Evidence, Operation, Outcome};
-use netsplit_runtime::annotations::storage::StoredValue;
 use netsplit_runtime::annotations::{ProtocolEvent, ProtocolStep};
 use netsplit_runtime::node::monitor::states::StateChange;
 use netsplit_runtime::node::monitor::{Invariant, Violation};
 
 use super::operations::{includes, is_read, precedes, seen_value, written_value};
 use super::requests::result_for_key;
+use super::restarts::{add_broken_promise, add_restarts, is_recovered};
 use super::scene::{Aspect, find_violation, names_key, reported_keys};
 use super::{Account, Fact, FactKind, Origin, Scene};
 use crate::context::ReportContext;
 use crate::counterexample::counterexample_operations;
 use crate::message_trace::DeliveryOutcome;
-use crate::replicas::{Durability, Outage, Replica, ValueCopy, contains_word};
+use crate::replicas::{ValueCopy, contains_word};
 use crate::transaction_trace;
 
 const COUNT_ANOMALIES: [&str; 3] = ["above-upper-bound", "below-lower-bound", "inexact-final-read"];
@@ -26,7 +26,6 @@ const COUNT_ANOMALIES: [&str; 3] = ["above-upper-bound", "below-lower-bound", "i
 /// The limits that keep an account readable. The latest facts are kept.
 const MAX_KEYS: usize = 4;
 const MAX_CHANGES: usize = 4;
-const MAX_RESTARTS: usize = 2;
 const MAX_READERS: usize = 2;
 const MAX_OPERATIONS: usize = 6;
 
@@ -61,6 +60,7 @@ pub(super) fn trace<'r>(context: &ReportContext<'r>, evidence: &Evidence) -> Opt
     let decisions = account.facts.iter().filter(|fact| matches!(fact.kind, FactKind::Decided(_)));
     let turning_point = decisions.map(|fact| fact.at).rfind(|at| period.contains(at));
     add_changes(&mut account, &scene, &(*period.start()..=turning_point.unwrap_or(last_change)));
+    add_conflict(&mut account, &scene);
     add_restarts(&mut account, &scene, &period);
     if let Some(violation) = violation {
         add_broken_promise(&mut account, &scene, violation);
@@ -212,6 +212,8 @@ fn add_changes<'r>(account: &mut Account<'r>, scene: &Scene<'_, 'r>, period: &Ra
         }
     }
 
+    let has_decision = account.facts.iter().any(|fact| matches!(fact.kind, FactKind::Decided(_)));
+    let has_client_keys = scene.context.operations.iter().any(|operation| !operation.invocation.key.is_nil());
     // An incident explains more than a change does, so it takes the place of one.
     for mut fact in last(&facts, MAX_CHANGES.saturating_sub(account.facts.len())).iter().cloned() {
         if let FactKind::Changed { key, value, origin } = &mut fact.kind {
@@ -219,87 +221,42 @@ fn add_changes<'r>(account: &mut Account<'r>, scene: &Scene<'_, 'r>, period: &Ra
             origin.operation.take_if(|index| {
                 scene.context.operation(*index).is_some_and(|write| scene.context.end_time(write) < fact.at)
             });
+            // Background work adds nothing to the decision that it led to.
+            if has_decision && has_client_keys && origin.operation.is_none() {
+                continue;
+            }
             account.messages.extend(scene.trigger(&fact.hosts[0], key, value.as_ref(), fact.at).cloned());
         }
         account.facts.push(fact);
     }
 }
 
-/// Returns whether a restarted process got a copy from its disk, or by replaying its replicated log.
-fn is_recovered(replica: &Replica<'_>, position: usize) -> bool {
-    let copy = &replica.copies[position];
-    let is_same = |earlier: &ValueCopy<'_>| earlier.key == copy.key && earlier.value == copy.value;
-    replica.outages.iter().any(|outage| {
-        let is_replayed = !replica.log.is_empty() && outage.period.end <= copy.period.start;
-        outage.loaded_at == copy.period.start || (is_replayed && replica.copies[..position].iter().any(is_same))
-    })
-}
-
-/// Adds the restarts after which a host had another state than before.
-fn add_restarts<'r>(account: &mut Account<'r>, scene: &Scene<'_, 'r>, period: &RangeInclusive<Duration>) {
-    let end = *period.end();
-    let mut restarts = Account::default();
-    for replica in &scene.replicas {
-        for outage in replica.outages.iter().filter(|outage| outage.period.start <= end) {
-            let mut kinds = forgotten_values(replica, outage, end);
-            // A power loss also destroys state that the node does not report, such as a vote.
-            if kinds.is_empty() && period.contains(&outage.period.start) && replica.loses_writes(outage) {
-                kinds.push(FactKind::LostUnsynced);
-            }
-            for kind in kinds {
-                restarts.add(outage.period.start, &replica.name, kind);
-            }
-        }
-    }
-    restarts.facts.sort_by_key(|fact| (fact.kind != FactKind::LostUnsynced, fact.at));
-    account.facts.extend_from_slice(last(&restarts.facts, MAX_RESTARTS));
-}
-
-/// Reduces the restarts to that of the node which forgot a promise. Adds it if no reported value shows the loss.
-fn add_broken_promise<'r>(account: &mut Account<'r>, scene: &Scene<'_, 'r>, violation: &Violation) {
-    let (host, label, item) = match &violation.invariant {
-        Invariant::Kept(host, label, item) => (host.to_string(), *label, item.clone()),
-        Invariant::Memory(host) => (host.to_string(), "vote in term", violation.first.term.to_string()),
-        _ => return,
-    };
-    let is_restart = |fact: &Fact| matches!(fact.kind, FactKind::Forgot { .. } | FactKind::LostUnsynced);
-    account.facts.retain(|fact| !is_restart(fact) || fact.hosts.contains(&host));
-    if account.facts.iter().any(|fact| matches!(fact.kind, FactKind::Forgot { .. })) {
-        return;
-    }
-
-    let mut outages = scene.replica(&host).into_iter().flat_map(|replica| &replica.outages);
-    if let Some(outage) = outages.rfind(|outage| outage.period.start <= violation.second.at) {
-        account.facts.retain(|fact| !is_restart(fact));
-        account.add(outage.period.start, &host, FactKind::BrokePromise { family: outage.family, label, item });
-    }
-}
-
-fn forgotten_values(replica: &Replica<'_>, outage: &Outage, end: Duration) -> Vec<FactKind> {
-    // A node with a replicated log gets its values back only when a leader commits the log.
-    if !replica.log.is_empty() || outage.loaded_at > end {
-        return Vec::new();
-    }
-    let stop_time = outage.period.start;
-    let keys: BTreeSet<&str> = replica.copies.iter().map(|copy| copy.key).collect();
-    let to_fact = |key: &str| {
-        let before = replica.copies.iter().rfind(|copy| copy.key == key && copy.period.end == stop_time);
-        let after = replica.copies_at(outage.loaded_at).find(|copy| copy.key == key).map(|copy| copy.value.clone());
-        let durability = before.map_or(Durability::Unknown, |copy| replica.durability(copy, stop_time));
-        let before = before.map(|copy| copy.value.clone());
-        // A value that the host never had comes from a peer, and is no loss.
-        let was_held = |value: &StoredValue| {
-            replica.copies.iter().any(|copy| copy.period.start <= stop_time && copy.value == *value)
+/// Adds two operations that both moved the same value away from a key. The later one cannot have seen the earlier one.
+fn add_conflict<'r>(account: &mut Account<'r>, scene: &Scene<'_, 'r>) {
+    let changes = account.facts.iter().filter_map(|fact| match &fact.kind {
+        FactKind::Changed { key, value: Some(value), origin } => Some((origin.operation?, key, value, fact)),
+        _ => None,
+    });
+    let conflict = changes.clone().find_map(|(first, key, _, fact)| {
+        let (second, ..) = changes.clone().find(|(other, other_key, ..)| *other != first && *other_key == key)?;
+        let mut copies = scene.replica(&fact.hosts[0])?.copies.iter();
+        let value = &copies.find(|copy| copy.key == key && copy.period.end == fact.at)?.value;
+        let has_moved = |index: u64| {
+            changes.clone().any(|(own, target, stored, _)| own == index && target != key && stored == value)
         };
-        (before != after && after.as_ref().is_none_or(was_held)).then(|| FactKind::Forgot {
-            family: outage.family,
-            key: key.to_owned(),
-            before,
-            after,
-            durability,
+        let kind = FactKind::Conflicted {
+            operations: [first.min(second), first.max(second)],
+            key: key.clone(),
+            value: value.clone(),
+        };
+        (has_moved(first) && has_moved(second)).then(|| Fact {
+            kind,
+            until: fact.at,
+            hosts: vec![fact.hosts[0].clone()],
+            ..*fact
         })
-    };
-    keys.into_iter().filter_map(to_fact).collect()
+    });
+    account.facts.splice(..0, conflict);
 }
 
 /// Adds the last two leaders, if the leader changed.

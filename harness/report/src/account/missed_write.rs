@@ -159,6 +159,10 @@ impl<'t, 'r> Tracer<'t, 'r> {
 
         let end = last.period.end;
         if end > self.read_time {
+            // A new leader can remove an entry from the log of a node that has already applied it.
+            if let Some((period, _)) = replica.log.last().filter(|(period, _)| period.end <= self.read_time) {
+                account.add(period.end, &replica.name, FactKind::Unlogged);
+            }
             return;
         }
         if first.period.start > self.ack_time || end <= self.ack_time {
@@ -206,7 +210,8 @@ impl<'t, 'r> Tracer<'t, 'r> {
         }
         for replica in &self.scene.replicas {
             let has_write = self.copies(replica).iter().any(|copy| copy.period.contains(&self.read_time));
-            if has_write && readings.iter().all(|reading| reading.host != replica.name) {
+            let left_log = replica.log.last().is_some_and(|(period, _)| period.end <= self.read_time);
+            if has_write && !left_log && readings.iter().all(|reading| reading.host != replica.name) {
                 account.add(self.read_time, &replica.name, FactKind::Overlooked);
             }
         }

@@ -16,7 +16,7 @@
 //! | `operations` | Finds what an operation wrote and saw, and which write it missed. |
 //! | `requests` | Follows an operation to the replicas that it consulted. |
 //! | `missed_write`, `log_entry` | Trace the copies of a write, or of a committed log entry. |
-//! | `changes` | Lists how the replicas changed, for all other anomalies. |
+//! | `changes`, `restarts` | List how the replicas changed, for all other anomalies. |
 //! | `incidents` | Finds decisions of nodes and duplicated messages, for any anomaly. |
 //! | `sentences`, `figure` | Render the account. |
 
@@ -27,6 +27,7 @@ mod log_entry;
 mod missed_write;
 pub(crate) mod operations;
 mod requests;
+mod restarts;
 pub(crate) mod scene;
 mod sentences;
 
@@ -93,6 +94,8 @@ pub enum FactKind {
     Replaced { by: Option<StoredValue>, origin: Origin },
     /// The hosts still had it long after the acknowledgment, but the operation did not consult them.
     Overlooked,
+    /// The hosts removed it from their logs, although they had applied it.
+    Unlogged,
     /// The host became the leader.
     Elected { role: Role, lacks_write: bool },
     /// The host cleared the key in its cache, before it cached an outdated value.
@@ -119,6 +122,8 @@ pub enum FactKind {
     Outranked { operation: u64, lower: Version, higher: Version },
     /// The host committed a transaction that had not seen it.
     CommittedWithout { operation: u64 },
+    /// Two operations both found `value` under `key` and stored it elsewhere, although each also replaced it.
+    Conflicted { operations: [u64; 2], key: String, value: StoredValue },
     /// The hosts reported a decision with this text.
     Decided(String),
     /// The network delivered a request about the key to the host twice.

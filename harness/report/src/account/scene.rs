@@ -5,8 +5,8 @@ use std::ops::RangeInclusive;
 use std::time::Duration;
 
 use netsplit_checker::{Evidence, Operation};
-use netsplit_runtime::annotations::Role;
 use netsplit_runtime::annotations::storage::{LogEntry, StoredValue};
+use netsplit_runtime::annotations::{ProtocolEvent, ProtocolStep, Role, TransactionStep};
 use netsplit_runtime::node::monitor::Violation;
 use netsplit_runtime::node::monitor::states::StateChange;
 
@@ -18,6 +18,7 @@ use crate::judge::invariants;
 use crate::message_trace::{self, TracedMessage, host_name};
 use crate::plan::CLIENTS;
 use crate::replicas::{Replica, ValueCopy, contains_word};
+use crate::transaction_trace;
 
 /// The longest time from the arrival of a message to the change that it causes. It allows for a normal sync.
 const MAX_REACTION_TIME: Duration = Duration::from_millis(12);
@@ -83,11 +84,14 @@ impl<'s, 'r> Scene<'s, 'r> {
         value: Option<&StoredValue>,
         at: Duration,
     ) -> Option<&TracedMessage<'r>> {
+        // A node can compute a count or a list, but it must receive a URL.
+        let url = value.map(|value| &value.text).filter(|text| text.contains("://"));
         let reaction_period = at.saturating_sub(MAX_REACTION_TIME)..=at;
         let mut arrivals = self.messages.iter().filter(|message| {
             message.arrival_time().is_some_and(|arrival| reaction_period.contains(&arrival))
                 && self.receiver(message) == host
                 && message.mentions(client_key(key))
+                && url.is_none_or(|url| message.mentions(url) || self.sender(message) == CLIENTS)
         });
         let rank = |message: &TracedMessage<'_>| {
             (value.is_some_and(|value| message.mentions(&value.text)), message.arrival_time())
@@ -99,6 +103,14 @@ impl<'s, 'r> Scene<'s, 'r> {
 
     /// Returns what preceded the change of `key` to `value` on `host`.
     pub(super) fn origin(&self, host: &str, key: &str, value: Option<&StoredValue>, at: Duration) -> Origin {
+        let is_commit = |event: &ProtocolEvent| {
+            let is_applied = matches!(event.step, ProtocolStep::Transaction { step: TransactionStep::Applied, .. });
+            is_applied && event.at == at && *event.node == *host
+        };
+        if self.context.recording.contents.annotations.protocol_events.iter().any(is_commit) {
+            return self.origin_of_commit(host, key, at);
+        }
+
         let sender = self.trigger(host, key, value, at).map(|message| self.sender(message));
         let is_candidate =
             |write: &&Operation<'_>| write.invocation.time <= at && !is_read(write) && names_key(write, key);
@@ -117,6 +129,17 @@ impl<'s, 'r> Scene<'s, 'r> {
             operation: author.or(only_write).map(Operation::index),
             sender: sender.filter(|sender| *sender != CLIENTS).map(str::to_owned),
         }
+    }
+
+    /// Returns the transaction that changed a key, according to the steps that the host reported.
+    fn origin_of_commit(&self, host: &str, key: &str, at: Duration) -> Origin {
+        let mut commits = transaction_trace::steps_at(self.context, host);
+        commits.retain(|(time, index, step)| {
+            let has_key = self.context.operation(*index).is_some_and(|operation| names_key(operation, key));
+            *time == at && *step == TransactionStep::Applied && has_key
+        });
+        let operation = if let [(_, index, _)] = commits[..] { Some(index) } else { None };
+        Origin { operation, sender: None }
     }
 
     /// Returns each time that a host became the leader, in order.

@@ -60,6 +60,7 @@ impl Account<'_> {
                 self.replicas.len()
             ),
             FactKind::Overlooked => format!("{hosts} still had {subject}."),
+            FactKind::Unlogged => format!("{when}, {hosts} removed {subject} from the log, after having applied it."),
             FactKind::Replicated => format!("{when}, {hosts} received {subject}."),
             FactKind::Rejected { offered, kept } => {
                 format!("{when}, {hosts} {}.", describe_rejection(&subject, offered, kept))
@@ -125,6 +126,13 @@ impl Account<'_> {
             }
             FactKind::CommittedWithout { operation } => {
                 format!("{when}, {hosts} committed #{operation}, which had not seen {subject}.")
+            }
+            FactKind::Conflicted { operations: [first, second], key, value } => {
+                format!(
+                    "#{first} and #{second} both read {}{} before either had replaced it.",
+                    quote(value),
+                    self.key_suffix(key)
+                )
             }
             FactKind::Decided(text) => format!("{when}, {hosts} {text}."),
             FactKind::Duplicated { sender, operation } => {

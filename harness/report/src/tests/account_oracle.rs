@@ -257,6 +257,14 @@ impl Oracle<'_, '_> {
                 )
             }
             FactKind::Overlooked => ("overlooked", self.has_write(host, at)),
+            FactKind::Conflicted { key, value, .. } => {
+                let before = self.values(host, at.saturating_sub(Duration::from_nanos(1)));
+                ("conflicted", before.get(key.as_str()).is_some_and(|text| is_value(text, value)))
+            }
+            FactKind::Unlogged => {
+                let is_logged = |entry: &&LogEntry| entry.values().any(|(_, value)| Some(value.as_str()) == self.value);
+                ("unlogged", !self.log(host, until).iter().any(is_logged))
+            }
             FactKind::Invalidated => ("invalidated", self.reported(fact, host, None)),
             FactKind::LostUnsynced | FactKind::BrokePromise { .. } => ("lost unsynced", stop.is_some()),
             FactKind::Outranked { lower, higher, .. } => ("outranked", lower <= higher),

@@ -1,5 +1,7 @@
 //! Tests that reports explain the cause of each counterexample in the gallery.
 
+use std::collections::BTreeMap;
+
 use super::shared_runs::GALLERY;
 use crate::Report;
 use crate::account::FactKind;
@@ -7,6 +9,9 @@ use crate::context::ReportContext;
 use crate::judge::Overall;
 use crate::mechanism::find_cause;
 use crate::pipeline::Trial;
+use crate::plan::Plan;
+use crate::plan::case::Case;
+use crate::registry::Registry;
 
 /// The cause must not depend on faults that the run did not have, because it would describe events that never happened.
 #[test]
@@ -46,5 +51,25 @@ fn every_account_in_the_gallery_matches_its_recording() {
     for (_, Trial { case, recording, results }) in &*GALLERY {
         let context = ReportContext::new(&Report { case, recording, results, replay: "", frequency: None });
         super::statements::account_oracle::check(&context, &context.account().unwrap()).unwrap();
+    }
+}
+
+#[test]
+fn a_summary_names_the_deciding_event() {
+    let plans: BTreeMap<String, Plan> = serde_json::from_str(include_str!("cause_plans.json")).unwrap();
+    for (name, expected) in [
+        ("cache-fill", "#2 put \"…/k0/0\" into the cache of n1"),
+        ("two-shards", "for \"DBXsqA\". At 1.410 s, n2 applied its part. At 1.425 s, #5 consulted n3"),
+        ("lost-vote", "n3 lost power, and later restarted without its yes vote"),
+        ("stand-ins", "the stand-ins alone formed the quorum of #3"),
+        ("concurrent-swaps", "before either had replaced it. At 1.581 s, during #6, n3 stored"),
+        ("any-leader", "Stale read:"),
+        ("wall-clock-pause", "leader/voter.rs"),
+    ] {
+        let case = Case::from_plan(plans[name].clone(), &Registry::builtin()).unwrap();
+        let Trial { case, recording, results } = &Trial::run(case).unwrap();
+        let report = Report { case, recording, results, replay: "", frequency: None };
+        let text: String = report.summary().into_iter().map(|(_, line)| line).chain([report.heading()]).collect();
+        assert!(text.contains(expected), "{name}: {text}");
     }
 }

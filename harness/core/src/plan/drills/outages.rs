@@ -4,7 +4,7 @@ use netsplit_nemesis::Fault;
 
 use super::links::Link;
 use super::timeline::{Design, Timeline, isolate, targets};
-use crate::judge::required_availability::MIN_FAILURES;
+use crate::plan::limits::MIN_FAILURES;
 
 /// The availability checker gives the nodes one request timeout to react to the start and the end of a fault.
 pub(super) const REACTION_MS: u64 = 1050;

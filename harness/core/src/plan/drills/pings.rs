@@ -7,7 +7,7 @@ use super::outages::{REACTION_MS, wait_after_partition};
 use super::timeline::{
     Design, GOSSIP_MS, REQUEST_MS, SLOW_REQUEST_MS, Timeline, isolate, slow_disks, stall_link, targets,
 };
-use crate::judge::required_availability::MIN_FAILURES;
+use crate::plan::limits::MIN_FAILURES;
 
 pub(super) fn plan_races(timeline: &mut Timeline<'_>) {
     let [node, ..] = timeline.roles;

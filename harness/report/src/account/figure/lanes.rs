@@ -5,6 +5,7 @@ use std::ops::Range;
 use std::time::Duration;
 
 use netsplit_checker::{Operation, Outcome, Value};
+use netsplit_runtime::annotations::TransactionStep;
 
 use crate::account::operations::{is_read, text};
 use crate::account::scene::client_key;
@@ -15,11 +16,12 @@ use crate::formatting::{self, truncate_to};
 use crate::message_trace::host_name;
 use crate::plan::CLIENTS;
 use crate::replicas::{Durability, Replica, ValueCopy, contains_word};
+use crate::transaction_trace;
 
 /// A larger cluster shows only the replicas that the account mentions.
 const MAX_REPLICAS: usize = 7;
-/// A busier row shows only its first and last bars.
-const MAX_BARS_PER_ROW: usize = 6;
+/// A longer series shows only its first and last values.
+const MAX_VALUES_IN_SERIES: usize = 4;
 const MAX_LABEL_CHARS: usize = 44;
 
 pub(super) struct Lane {
@@ -27,6 +29,7 @@ pub(super) struct Lane {
     pub(super) rows: Vec<Vec<Bar>>,
 }
 
+#[derive(Clone)]
 pub(super) struct Bar {
     pub(super) period: Range<Duration>,
     pub(super) label: String,
@@ -39,9 +42,14 @@ pub(super) struct Bar {
 pub(super) enum BarKind {
     Fault,
     Outage,
-    Leader,
-    Operation { is_anomalous: bool },
-    Value { is_missed: bool },
+    /// A term as the leader, or a stage of a transaction.
+    Role,
+    Operation {
+        is_anomalous: bool,
+    },
+    Value {
+        is_missed: bool,
+    },
 }
 
 impl Bar {
@@ -53,7 +61,7 @@ impl Bar {
 /// Returns the lanes from top to bottom, limited to `window`.
 pub(super) fn build(context: &ReportContext<'_>, account: &Account<'_>, window: &Range<Duration>) -> Vec<Lane> {
     let mut lanes = vec![client_lane(context, account)];
-    lanes.extend(shown_replicas(context, account).into_iter().map(|replica| replica_lane(account, replica)));
+    lanes.extend(shown_replicas(context, account).into_iter().map(|replica| replica_lane(context, account, replica)));
     lanes.push(fault_lane(context));
 
     for lane in &mut lanes {
@@ -79,13 +87,21 @@ pub(super) fn build(context: &ReportContext<'_>, account: &Account<'_>, window: 
     lanes
 }
 
+/// Shortens each long series of values. Faults, and the arrival and loss of the missed write, always remain.
 fn abridge(row: &mut Vec<Bar>) {
-    if row.len() > MAX_BARS_PER_ROW {
-        let middle = MAX_BARS_PER_ROW / 2..row.len() + 1 - MAX_BARS_PER_ROW / 2;
-        let period = row[middle.start].period.start..row[middle.end - 1].period.end;
-        let summary = Bar::new(period, &format!("{} more", middle.len()), BarKind::Value { is_missed: false });
-        row.splice(middle, [summary]);
+    let mut shown = Vec::new();
+    for series in row.chunk_by(|a, b| a.kind == b.kind && matches!(a.kind, BarKind::Value { .. })) {
+        match series {
+            [first, middle @ .., last] if series.len() > MAX_VALUES_IN_SERIES => {
+                let summary =
+                    Bar::new(first.period.end..last.period.start, &format!("{} more", middle.len()), first.kind);
+                let volatile_until = middle.iter().map_while(|bar| bar.volatile_until).last();
+                shown.extend([first.clone(), Bar { volatile_until, ..summary }, last.clone()]);
+            }
+            _ => shown.extend_from_slice(series),
+        }
     }
+    *row = shown;
 }
 
 fn shown_replicas<'a, 'r>(context: &ReportContext<'_>, account: &'a Account<'r>) -> Vec<&'a Replica<'r>> {
@@ -153,10 +169,11 @@ fn operation_label(operation: &Operation<'_>) -> String {
     words.join(" ")
 }
 
-fn replica_lane(account: &Account<'_>, replica: &Replica<'_>) -> Lane {
+fn replica_lane(context: &ReportContext<'_>, account: &Account<'_>, replica: &Replica<'_>) -> Lane {
     let terms = replica.roles.iter().filter(|(_, role)| role.is_leader);
     let mut rows =
-        vec![terms.map(|(period, role)| Bar::new(period.clone(), &describe_role(role), BarKind::Leader)).collect()];
+        vec![terms.map(|(period, role)| Bar::new(period.clone(), &describe_role(role), BarKind::Role)).collect()];
+    rows.push(transaction_row(context, account, replica));
     rows.push(log_row(account, replica));
 
     for key in replica.copies.iter().map(|copy| copy.key).collect::<BTreeSet<_>>() {
@@ -170,6 +187,27 @@ fn replica_lane(account: &Account<'_>, replica: &Replica<'_>) -> Lane {
         .map(|outage| Bar::new(outage.period.clone(), describe_stop(outage.family), BarKind::Outage));
     rows.last_mut().expect("the lane has a row for the log").extend(outages);
     Lane { name: replica.name.clone(), rows }
+}
+
+/// Shows the latest step that a replica took in the transactions of the account.
+fn transaction_row(context: &ReportContext<'_>, account: &Account<'_>, replica: &Replica<'_>) -> Vec<Bar> {
+    let mut bars: Vec<Bar> = Vec::new();
+    for (at, index, step) in transaction_trace::steps_at(context, &replica.name) {
+        if !account.operations.contains(&index) {
+            continue;
+        }
+        let verb = match step {
+            TransactionStep::Prepared => "voted for",
+            TransactionStep::DecidedToCommit => "committed",
+            TransactionStep::Applied => "applied",
+            TransactionStep::Aborted => "aborted",
+        };
+        if let Some(previous) = bars.last_mut() {
+            previous.period.end = previous.period.end.min(at);
+        }
+        bars.push(Bar::new(replica.until_stop(at), &format!("{verb} #{index}"), BarKind::Role));
+    }
+    bars
 }
 
 fn log_row(account: &Account<'_>, replica: &Replica<'_>) -> Vec<Bar> {

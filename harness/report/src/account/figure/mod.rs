@@ -100,11 +100,6 @@ impl<'a, 'r> Figure<'a, 'r> {
         };
         html! {
             svg.account viewBox=(format!("0 0 {} {}", self.scale.width, self.bottom + 42)) role="img" aria-label=(CAPTION) {
-                defs {
-                    marker #account-arrow viewBox="0 0 8 8" refX="8" refY="4" markerWidth="6" markerHeight="6" orient="auto" {
-                        path d="M0 0L8 4L0 8z" {}
-                    }
-                }
                 @for bar in self.bars().filter(|bar| bar.kind == BarKind::Fault) {
                     (self.render_rect("band", &bar.period, 0, self.bottom))
                 }
@@ -130,7 +125,7 @@ impl<'a, 'r> Figure<'a, 'r> {
     fn render_bar(&self, bar: &Bar, y: u64) -> Markup {
         let class = match bar.kind {
             BarKind::Fault | BarKind::Outage => "fault",
-            BarKind::Leader => "term",
+            BarKind::Role => "term",
             BarKind::Operation { is_anomalous: true } => "request anomalous",
             BarKind::Operation { is_anomalous: false } => "request",
             BarKind::Value { is_missed: true } => "copy wanted",
@@ -151,11 +146,13 @@ impl<'a, 'r> Figure<'a, 'r> {
         let shortfall = if has_arrived && end < self.window.end { 0 } else { LANE_GAP / 2 };
         let [y1, y2] =
             if from.start < to.start { [from.end, to.start - shortfall] } else { [from.start, to.end + shortfall] };
+        let x1 = self.scale.x(message.sent_at);
         let x2 = self.scale.x(end);
         Some(html! {
             g.message.lost[!has_arrived] {
                 title { (truncate(&message.text())) }
-                line x1=(self.scale.x(message.sent_at)) y1=(y1) x2=(x2) y2=(y2) marker-end=[has_arrived.then_some("url(#account-arrow)")] {}
+                line x1=(x1) y1=(y1) x2=(x2) y2=(y2) {}
+                @if has_arrived { path d=(arrowhead([x1, y1], [x2, y2])) {} }
                 @if let Some(label) = self.message_label(message) {
                     text x=(x2 + 6) y=(if y1 < y2 { y2 - 3 } else { y2 + 11 }) { (label) }
                 }
@@ -170,12 +167,14 @@ impl<'a, 'r> Figure<'a, 'r> {
         if ends.contains(&CLIENTS) {
             return None;
         }
-        let mut facts = self
-            .account
-            .facts
-            .iter()
-            .filter(|fact| Some(fact.at) == message.arrival_time() && fact.hosts[0] == receiver);
-        let label = facts.find_map(|fact| match fact.kind {
+        let mut facts = self.account.facts.iter().filter(|fact| {
+            message.arrival_time().is_some_and(|at| (fact.at..=fact.until).contains(&at))
+                && fact.hosts.iter().any(|host| host == receiver)
+        });
+        let label = facts.find_map(|fact| match &fact.kind {
+            FactKind::Rejected { offered, .. } => {
+                Some(format!("{} ({})", self.account.subject(), offered.version.as_ref()?))
+            }
             FactKind::Invalidated => Some("invalidate".to_owned()),
             FactKind::Duplicated { operation, .. } => Some(format!("#{operation} again")),
             _ => None,
@@ -229,6 +228,15 @@ impl<'a, 'r> Figure<'a, 'r> {
             }
         }
     }
+}
+
+/// Returns the path of a triangle at the end of a line. Integers make it the same on every platform.
+fn arrowhead(start: [u64; 2], tip: [u64; 2]) -> String {
+    let [dx, dy] = [0, 1].map(|axis| start[axis].cast_signed() - tip[axis].cast_signed());
+    let length = (dx * dx + dy * dy).isqrt().max(1);
+    let [x, y] = tip.map(u64::cast_signed);
+    let corner = |side: i64| format!("{} {}", x + (8 * dx + side * dy) / length, y + (8 * dy - side * dx) / length);
+    format!("M{x} {y}L{}L{}z", corner(3), corner(-3))
 }
 
 fn volatile_period(bar: &Bar) -> Option<Range<Duration>> {
