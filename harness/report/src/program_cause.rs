@@ -2,8 +2,9 @@
 //!
 //! netsplit cannot look inside a real program. The line therefore lists recorded facts, in chronological order: which
 //! node acknowledged the write, which faults affected the nodes, and which node served the read. For a stale read
-//! during a partition, the line ends with the conclusion that follows from these facts.
+//! during a partition, the line ends with the node that had the newer value and was unreachable.
 
+use std::cmp::Reverse;
 use std::collections::BTreeSet;
 use std::time::Duration;
 
@@ -81,30 +82,31 @@ fn violation_facts(context: &ReportContext<'_>, evidence: &Evidence) -> Option<V
     let evidence_operations: Vec<&Operation<'_>> =
         evidence.operations.iter().filter_map(|&index| context.operation(index)).collect();
     let write_read_pair = find_write_and_read(evidence, &evidence_operations);
-    let mut operations = write_read_pair.map_or(evidence_operations, Vec::from);
+    let mut operations = write_read_pair.map_or_else(|| evidence_operations.clone(), Vec::from);
     operations.retain(|operation| formatting::is_ok(operation));
     let first_start = operations.iter().map(|operation| operation.invocation.time).min()?;
     let last_end_time = operations.iter().map(|operation| context.end_time(operation)).max()?;
     let window_end = if is_lost_until_end(evidence) { context.end } else { last_end_time };
     let nodes: Vec<&str> = operations.iter().filter_map(|operation| operation.invocation.node.as_deref()).collect();
 
-    let mut facts = Vec::new();
-    if operations.len() <= MAX_OPERATIONS {
-        facts.extend(operations.iter().filter_map(|operation| describe_operation(context, operation)));
+    let mut successful_operations = evidence_operations.clone();
+    successful_operations.retain(|operation| formatting::is_ok(operation));
+    let listed_operations = [&successful_operations, &operations].into_iter().find(|list| list.len() <= MAX_OPERATIONS);
+    let mut facts: Vec<Fact> = listed_operations
+        .into_iter()
+        .flatten()
+        .filter_map(|operation| describe_operation(context, operation))
+        .collect();
+
+    let span_end =
+        successful_operations.iter().map(|operation| context.end_time(operation)).fold(window_end, Duration::max);
+    let FaultSelection { faults, omitted_count } = select_faults(context, &evidence_operations, span_end);
+    facts.extend(faults.iter().filter_map(|fault| describe_fault(context, fault, &nodes)));
+    if omitted_count > 0 {
+        let omitted_faults = formatting::format_count(omitted_count, "other fault");
+        facts.push((Duration::MAX, format!("This period had {omitted_faults}.")));
     }
-    let mut faults: Vec<FaultWindow> =
-        context.faults().filter(|fault| fault.is_effective && fault.start_time <= window_end).collect();
-    // In a shrunk run with few faults, every fault is necessary, even a fault that ended before the first operation.
-    if faults.len() > MAX_FAULTS {
-        faults.retain(|fault| fault.end_time >= first_start);
-    }
-    facts.extend(faults.iter().take(MAX_FAULTS).filter_map(|fault| describe_fault(context, fault, &nodes)));
-    if let Some(first_omitted_fault) = faults.get(MAX_FAULTS) {
-        facts.push((
-            first_omitted_fault.start_time,
-            format!("{} followed.", formatting::format_count(faults.len() - MAX_FAULTS, "more fault")),
-        ));
-    }
+
     let window_start = faults.iter().map(|fault| fault.start_time).fold(first_start, Duration::min);
     let leader_change_fact = find_leader_change(context, window_start, window_end);
     let leader = last_leader(context, window_start).filter(|_| leader_change_fact.is_none());
@@ -121,6 +123,83 @@ fn violation_facts(context: &ReportContext<'_>, evidence: &Evidence) -> Option<V
     }
     facts.extend(conclusion.map(|sentence| (window_end, sentence)));
     (!facts.is_empty()).then_some(facts)
+}
+
+/// The faults that the line describes.
+struct FaultSelection {
+    faults: Vec<FaultWindow>,
+    /// The number of other faults in the span of the counterexample.
+    omitted_count: usize,
+}
+
+/// The way in which a fault is connected to a counterexample. Closer connections sort first.
+#[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
+enum Connection {
+    /// A power loss discarded data. Any host may have held a copy of a write.
+    DiscardedData,
+    /// The fault stopped the node of an operation, or a service behind the nodes. Its effect can outlast the fault.
+    StoppedHost,
+    /// The fault affected such a host during an operation. Later faults are closer to the violation.
+    DuringOperation(Reverse<Duration>),
+}
+
+/// Selects the faults that are most closely connected to `operations`, among those that started by `span_end`.
+fn select_faults(context: &ReportContext<'_>, operations: &[&Operation<'_>], span_end: Duration) -> FaultSelection {
+    let mut faults: Vec<FaultWindow> =
+        context.faults().filter(|fault| fault.is_effective && fault.start_time <= span_end).collect();
+    // In a shrunk run with few faults, every fault is necessary, even a fault that ended before the first operation.
+    if faults.len() <= MAX_FAULTS {
+        return FaultSelection { faults, omitted_count: 0 };
+    }
+
+    faults.retain(|fault| operations.iter().any(|operation| operation.invocation.time <= fault.end_time));
+    let count_in_span = faults.len();
+
+    let connection = |fault: &FaultWindow| find_connection(context, fault, operations);
+    if faults.iter().any(|fault| connection(fault).is_some()) {
+        faults.retain(|fault| connection(fault).is_some());
+        faults.sort_by_cached_key(connection);
+    }
+    faults.truncate(MAX_FAULTS);
+    FaultSelection { omitted_count: count_in_span - faults.len(), faults }
+}
+
+fn find_connection(
+    context: &ReportContext<'_>,
+    fault: &FaultWindow,
+    operations: &[&Operation<'_>],
+) -> Option<Connection> {
+    let step = context.case.schedule.iter().find(|step| step.id == fault.step_id)?;
+    if discarded_bytes(context, step).is_some() {
+        return Some(Connection::DiscardedData);
+    }
+
+    let targets = message_trace::target_hosts(context, step);
+    let hosts = context.case.cluster().hosts_with_clients();
+    let servers = context.case.client_facing_nodes();
+    let affects_service = targets.iter().any(|host| host != CLIENTS && !servers.contains(host));
+    let affects = |node: &str| {
+        let is_cut_from =
+            |peer: &String| step.fault.blocks(&targets, node, peer) || step.fault.blocks(&targets, peer, node);
+        affects_service || targets.iter().any(|host| host == node) || hosts.iter().any(is_cut_from)
+    };
+    let mut affected_operations =
+        operations.iter().filter(|operation| operation.invocation.node.as_deref().is_some_and(affects));
+    if step.fault.stops_processes() {
+        return affected_operations.next().map(|_| Connection::StoppedHost);
+    }
+
+    let overlaps_operation = affected_operations.any(|operation| {
+        operation.invocation.time <= fault.end_time
+            && operation.completion.is_none_or(|end| fault.start_time <= end.time)
+    });
+    overlaps_operation.then_some(Connection::DuringOperation(Reverse(fault.start_time)))
+}
+
+/// Returns the number of unsynced bytes that a power loss discarded, unless it discarded none.
+fn discarded_bytes(context: &ReportContext<'_>, step: &Step) -> Option<u64> {
+    let bytes = *context.recording.impacts.get(&step.id)?.counts.get(UNSYNCED_BYTES_KEY)?;
+    (bytes > 0).then_some(bytes)
 }
 
 /// Explains a stale read at a node that was partitioned, for the whole read, from a node that had the newer value.
@@ -168,19 +247,20 @@ fn explain_partitioned_read(context: &ReportContext<'_>, evidence: &Evidence) ->
         return None;
     }
     let verb = if source.f() == "read" { "returned" } else { "acknowledged" };
-    let conclusion = if received_no_peer_data(context, reader, write.invocation.time, response.time) {
-        format!(
-            "No data from another node had reached {reader} since write #{} started, so {reader} responded from its \
-             own outdated state",
-            write.index()
-        )
-    } else {
-        format!("{reader} responded without the newer value")
-    };
+    let partition = format!(
+        "During #{}, {reader} could not reach {source_node}, which had already {verb} the newer value in #{}.",
+        read.index(),
+        source.index()
+    );
+
+    // A reader that heard from another node may have had a majority, and then it was right to respond.
+    if !received_no_peer_data(context, reader, write.invocation.time, response.time) {
+        return Some(partition);
+    }
     Some(format!(
-        "During #{}, {reader} could not reach {source_node}, which had already {verb} the newer value. {conclusion} \
-         instead of failing or waiting.",
-        read.index()
+        "{partition} No data from another node had reached {reader} since write #{} started, so {reader} responded \
+         from its own outdated state instead of failing or waiting.",
+        write.index()
     ))
 }
 
@@ -262,12 +342,10 @@ pub(super) fn describe_fault(context: &ReportContext<'_>, fault: &FaultWindow, n
         }
         ("pause", _) => format!("{hosts} {verb} paused between {from} and {to}."),
         ("power-loss", _) => {
-            let unsynced_bytes =
-                context.recording.impacts.get(&step.id).and_then(|impact| impact.counts.get(UNSYNCED_BYTES_KEY));
-            let discarded_data = unsynced_bytes.filter(|bytes| **bytes > 0).map(|bytes| {
+            let discarded_data = discarded_bytes(context, step).map(|bytes| {
                 format!(
                     " The power loss discarded {} that had not been synced to disk.",
-                    formatting::format_count(*bytes, "byte")
+                    formatting::format_count(bytes, "byte")
                 )
             });
             format!("{hosts} lost power at {from} and restarted at {to}.{}", discarded_data.unwrap_or_default())

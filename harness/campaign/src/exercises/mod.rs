@@ -18,8 +18,8 @@ use super::outcome::Outcome;
 use super::shard::Shard;
 use super::spec::Spec;
 use crate::registry::Registry;
-pub use stages::Scenario;
 use stages::{PING_PONG_STAGES, SHORTENER_STAGES};
+pub use stages::{Rule, Scenario};
 
 /// The simulated time for the fault of each node and the healthy period before it. A drill determines its own length.
 const TIME_PER_NODE: Duration = Duration::from_secs(5);

@@ -2,10 +2,36 @@
 
 use netsplit_core::plan::drills::{
     BASICS, CLOCKS, Drill, LOST_REPLIES, OUTAGES, PARTIAL_WRITES, PARTITIONS, PING_PARTITIONS, PING_RACES,
-    PING_RESTARTS, RACES, RESTARTS,
+    PING_RESTARTS, RACES, RESTARTS, REWRITES,
 };
 
 use super::Stage;
+
+/// A rule in the exercise's `README.md`.
+#[derive(Clone, Copy, Debug)]
+#[non_exhaustive]
+pub struct Rule {
+    /// The title of the rule.
+    pub title: &'static str,
+    /// The stage whose section states the rule. Later stages test the rule too.
+    pub stage: &'static str,
+}
+
+const THE_API: Rule = Rule { title: "The API", stage: "memory" };
+const THREADS: Rule = Rule { title: "Threads", stage: "memory" };
+const COUNTING: Rule = Rule { title: "Counting", stage: "memory" };
+const AVAILABILITY: Rule = Rule { title: "Availability", stage: "memory" };
+const DURABILITY: Rule = Rule { title: "Durability", stage: "disk" };
+const NO_LOCAL_STATE: Rule = Rule { title: "No local state", stage: "redis" };
+const ONE_COMMAND: Rule = Rule { title: "One command", stage: "redis" };
+const UNKNOWN_OUTCOMES: Rule = Rule { title: "Unknown outcomes", stage: "redis" };
+const MAJORITIES: Rule = Rule { title: "Majorities", stage: "quorum" };
+const UNIQUE_VERSIONS: Rule = Rule { title: "Unique versions", stage: "quorum" };
+const WRITE_BACK: Rule = Rule { title: "Write-back", stage: "quorum" };
+const DURABLE_VERSIONS: Rule = Rule { title: "Durable versions", stage: "quorum" };
+const TIMESTAMPS: Rule = Rule { title: "Timestamps", stage: "crdt" };
+const MERGING: Rule = Rule { title: "Merging", stage: "crdt" };
+const GOSSIP: Rule = Rule { title: "Gossip", stage: "crdt" };
 
 /// One kind of run in a stage.
 #[derive(Debug)]
@@ -13,14 +39,14 @@ use super::Stage;
 pub struct Scenario {
     /// The situation that the run creates.
     pub about: &'static str,
-    /// The title of the rule in the exercise's `README.md` that the run tests.
-    pub rule: &'static str,
+    /// The rule that the run tests.
+    pub rule: Rule,
     pub(super) workload: &'static str,
     pub(super) nemesis: &'static str,
     pub(super) is_drill: bool,
 }
 
-const fn drill(drill: &Drill, rule: &'static str) -> Scenario {
+const fn drill(drill: &Drill, rule: Rule) -> Scenario {
     Scenario { about: drill.about, rule, workload: drill.workload, nemesis: drill.name, is_drill: true }
 }
 
@@ -29,8 +55,9 @@ const MEMORY: Stage = Stage {
     goal: "One node serves the API",
     needed_program: None,
     unchecked_in_real_time: &["stalled threads"],
-    config: "",
-    scenarios: &[drill(&BASICS, "The API"), drill(&RACES, "Threads")],
+    // The starter's `cluster.py` reads this variable. Python rarely switches threads between two system calls.
+    config: "environment.SWITCH_THREADS = '1'",
+    scenarios: &[drill(&BASICS, THE_API), drill(&RACES, THREADS)],
 };
 
 const DISK: Stage = Stage {
@@ -38,13 +65,14 @@ const DISK: Stage = Stage {
     goal: "One node keeps its data through a crash and a power loss",
     unchecked_in_real_time: &["stalled threads", "fsync", "torn writes"],
     scenarios: &[
-        drill(&BASICS, "The API"),
-        drill(&RACES, "Threads"),
-        drill(&RESTARTS, "Durability"),
+        drill(&BASICS, THE_API),
+        drill(&RACES, THREADS),
+        drill(&RESTARTS, DURABILITY),
+        drill(&REWRITES, DURABILITY),
         // A long log reaches code that the drills do not, such as compaction.
         Scenario {
             about: "many links across restarts",
-            rule: "Durability",
+            rule: DURABILITY,
             workload: "set",
             nemesis: "power-off-each",
             is_drill: false,
@@ -66,15 +94,15 @@ const REDIS: Stage = Stage {
         command = "redis-server --bind {address} --protected-mode no --appendonly yes --appendfsync always"
     "#,
     scenarios: &[
-        drill(&BASICS, "No local state"),
-        drill(&RACES, "One command"),
-        drill(&PARTITIONS, "No local state"),
-        drill(&LOST_REPLIES, "Unknown outcomes"),
-        drill(&RESTARTS, "No local state"),
-        drill(&OUTAGES, "Availability"),
+        drill(&BASICS, NO_LOCAL_STATE),
+        drill(&RACES, ONE_COMMAND),
+        drill(&PARTITIONS, NO_LOCAL_STATE),
+        drill(&LOST_REPLIES, UNKNOWN_OUTCOMES),
+        drill(&RESTARTS, NO_LOCAL_STATE),
+        drill(&OUTAGES, AVAILABILITY),
         Scenario {
             about: "aliases under partitions",
-            rule: "Unknown outcomes",
+            rule: UNKNOWN_OUTCOMES,
             workload: "claim",
             nemesis: "isolate-each",
             is_drill: false,
@@ -88,14 +116,14 @@ const QUORUM: Stage = Stage {
     unchecked_in_real_time: &["fsync", "clock skew"],
     config: "nodes = 3\napi = 'shortener-without-aliases'",
     scenarios: &[
-        drill(&BASICS, "Majorities"),
-        drill(&RACES, "Unique versions"),
-        drill(&PARTITIONS, "Majorities"),
-        drill(&PARTIAL_WRITES, "Write-back"),
-        drill(&CLOCKS, "Unique versions"),
-        drill(&LOST_REPLIES, "Unknown outcomes"),
-        drill(&RESTARTS, "Durable versions"),
-        drill(&OUTAGES, "Availability"),
+        drill(&BASICS, MAJORITIES),
+        drill(&RACES, UNIQUE_VERSIONS),
+        drill(&PARTITIONS, MAJORITIES),
+        drill(&PARTIAL_WRITES, WRITE_BACK),
+        drill(&CLOCKS, UNIQUE_VERSIONS),
+        drill(&LOST_REPLIES, UNKNOWN_OUTCOMES),
+        drill(&RESTARTS, DURABLE_VERSIONS),
+        drill(&OUTAGES, AVAILABILITY),
     ],
     ..MEMORY
 };
@@ -106,12 +134,12 @@ const CRDT: Stage = Stage {
     unchecked_in_real_time: &["fsync", "clock skew"],
     config: "nodes = 3\npromises = 'eventual'\navailability = 'running-nodes'",
     scenarios: &[
-        drill(&BASICS, "Timestamps"),
-        drill(&RACES, "Merging"),
-        drill(&PARTITIONS, "Gossip"),
-        drill(&CLOCKS, "Timestamps"),
-        drill(&RESTARTS, "Durable versions"),
-        drill(&OUTAGES, "Availability"),
+        drill(&BASICS, TIMESTAMPS),
+        drill(&RACES, MERGING),
+        drill(&PARTITIONS, GOSSIP),
+        drill(&CLOCKS, TIMESTAMPS),
+        drill(&RESTARTS, DURABLE_VERSIONS),
+        drill(&OUTAGES, AVAILABILITY),
     ],
     ..MEMORY
 };
@@ -119,11 +147,11 @@ const CRDT: Stage = Stage {
 pub(super) static SHORTENER_STAGES: [Stage; 5] = [MEMORY, DISK, REDIS, QUORUM, CRDT];
 
 pub(super) static PING_PONG_STAGES: [Stage; 3] = [
-    Stage { scenarios: &[drill(&PING_RACES, "Counting")], ..MEMORY },
+    Stage { scenarios: &[drill(&PING_RACES, COUNTING)], ..MEMORY },
     Stage {
-        scenarios: &[drill(&PING_RESTARTS, "Durability")],
+        scenarios: &[drill(&PING_RESTARTS, DURABILITY)],
         unchecked_in_real_time: &["fsync", "torn writes"],
         ..DISK
     },
-    Stage { scenarios: &[drill(&PING_RESTARTS, "Gossip"), drill(&PING_PARTITIONS, "Gossip")], ..CRDT },
+    Stage { scenarios: &[drill(&PING_RESTARTS, GOSSIP), drill(&PING_PARTITIONS, GOSSIP)], ..CRDT },
 ];

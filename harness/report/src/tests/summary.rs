@@ -70,8 +70,7 @@ fn a_stale_read_is_blamed_on_a_partition_only_if_the_partition_spans_the_read() 
         sample.results.effects[0].window_ms = (125, end_ms);
         program_cause::cause_line(&ReportContext::new(&sample.report())).unwrap()
     };
-    let conclusion = "During #4, n2 could not reach n1, which had already acknowledged the newer value. n2 responded \
-                      without the newer value instead of failing or waiting.";
+    let conclusion = "During #4, n2 could not reach n1, which had already acknowledged the newer value in #2.";
     assert!(cause(300).ends_with(conclusion), "{}", cause(300));
     assert!(!cause(210).contains("could not reach"), "{}", cause(210));
 }

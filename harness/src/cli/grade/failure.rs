@@ -2,7 +2,7 @@
 
 use std::path::Path;
 
-use netsplit_campaign::exercises::{StageResult, StageStatus};
+use netsplit_campaign::exercises::{Scenario, StageResult, StageStatus};
 use textwrap::{Options, WordSplitter, wrap};
 
 use crate::cli::explain;
@@ -39,8 +39,11 @@ pub(super) fn print(result: &StageResult, trial: Option<&Trial>, stage_dir: &Pat
         print_clipped("Cause", reason, SUMMARY_LINES);
     }
 
-    let rule = result.scenario.map(|scenario| format!(" and the rule \"{}\"", scenario.rule));
-    print_clipped("Reread", &format!("README.md, the stage {stage}{}", rule.unwrap_or_default()), 1);
+    let passage = match result.scenario {
+        Some(Scenario { rule, .. }) => format!("the rule \"{}\" under the stage {}", rule.title, rule.stage),
+        None => format!("the stage {stage}"),
+    };
+    print_clipped("Reread", &format!("README.md, {passage}"), 1);
 
     if let Some((run_dir, trial)) = result.run_dir.as_ref().zip(trial) {
         explain::emit_report(&stage_dir.join(run_dir), trial);

@@ -51,8 +51,35 @@ fn a_failure_prints_its_cause_its_rule_and_its_report_in_30_lines() {
 
     assert!(output.lines().count() <= 30, "{output}");
     assert!(output.split_once("\nCause").is_some_and(|(_, cause)| cause.contains("power")), "{output}");
-    assert!(line("Reread").contains("Durability"), "{output}");
+    assert!(line("Reread").ends_with("\"Durability\" under the stage disk"), "{output}");
     assert!(project.join(line("Report")).is_file(), "{output}");
+}
+
+/// Grades a wrong shortener, and returns its cause as one line.
+fn printed_cause(stage: &str, name: &str) -> String {
+    let dir = parse_variants(WRONG_SHORTENERS)[stage][name].create_project(SHORTENER);
+    let arguments = ["grade", "--stage", stage, "--jobs", "1", "--no-shrink"];
+    let output =
+        run_expecting_exit(1, netsplit().args(arguments).current_dir(dir.path().join("project"))).combined_output();
+
+    let (_, rest) = output.split_once("\nCause").expect(&output);
+    rest.split_whitespace().take_while(|word| *word != "Expected").collect::<Vec<_>>().join(" ")
+}
+
+#[test]
+fn a_cause_names_the_torn_write_before_the_lost_write() {
+    let cause = printed_cause("disk", "torn-record-stays-in-the-log");
+
+    let (before_write, _) = cause.split_once("acknowledged write").expect(&cause);
+    assert!(before_write.contains("The power loss discarded"), "{cause}");
+}
+
+#[test]
+fn a_cause_omits_network_faults_that_overlap_no_operation() {
+    let cause = printed_cause("redis", "retry-applies-twice");
+
+    let (before_write, after_write) = cause.rsplit_once("acknowledged write").expect(&cause);
+    assert!(before_write.contains("one-way partition") && !after_write.contains("slow network"), "{cause}");
 }
 
 #[test]

@@ -65,6 +65,12 @@ impl Link {
         timeline.send(node, Op::on(&self.code, "write", &[&url]));
     }
 
+    /// Sends an update whose URL contains characters that a log format might use to separate its fields.
+    pub(super) fn update_with_punctuation<'c>(&self, timeline: &mut Timeline<'c>, node: &'c str) {
+        let url = format!("{}?q=a,b;c", self.unique_url());
+        timeline.send(node, Op::on(&self.code, "write", &[&url]));
+    }
+
     /// Reads at all nodes at once, so that no read can repair a disagreement before the other reads see it.
     pub(super) fn read_everywhere(&self, timeline: &mut Timeline<'_>) {
         let mut nodes = timeline.roles.to_vec();

@@ -24,10 +24,13 @@ pub(super) fn plan_partial_writes(timeline: &mut Timeline<'_>) {
 
     // A node may store its own copy before or after its peers do, so the only copy can be at either end.
     let [first, second, third] = timeline.rotations();
-    read_partial_write(timeline, first, first[0], first[0]);
-    read_partial_write(timeline, second, second[1], second[0]);
-    read_partial_write(timeline, third, third[0], third[1]);
-    read_partial_write(timeline, first, first[1], first[1]);
+    read_partial_write(timeline, first, first[0], first[0], Link::read);
+    read_partial_write(timeline, second, second[1], second[0], Link::read);
+    read_partial_write(timeline, third, third[0], third[1], Link::read);
+    read_partial_write(timeline, first, first[1], first[1], Link::read);
+
+    // Creating a link that exists returns its URL, so that request needs a write-back too.
+    read_partial_write(timeline, second, second[1], second[1], Link::create);
 
     // All of those updates may fail, and a run without a successful update is inconclusive.
     timeline.wait(BACKOFF_MS);
@@ -39,7 +42,13 @@ pub(super) fn plan_partial_writes(timeline: &mut Timeline<'_>) {
 }
 
 /// Leaves writes only on `holder`, reads them from a majority with `holder`, and then from the majority without it.
-fn read_partial_write<'c>(timeline: &mut Timeline<'c>, roles: [&'c str; 3], writer: &'c str, reader: &'c str) {
+fn read_partial_write<'c>(
+    timeline: &mut Timeline<'c>,
+    roles: [&'c str; 3],
+    writer: &'c str,
+    reader: &'c str,
+    first_read: fn(&Link, &mut Timeline<'c>, &'c str),
+) {
     let [holder, peer, outsider] = roles;
     let links: Links = Link::replicated(timeline, writer);
 
@@ -52,7 +61,7 @@ fn read_partial_write<'c>(timeline: &mut Timeline<'c>, roles: [&'c str; 3], writ
 
         let read_links = |timeline: &mut Timeline<'c>| {
             for link in &links {
-                link.read(timeline, reader);
+                first_read(link, timeline, reader);
             }
             timeline.wait(2 * REQUEST_MS);
         };

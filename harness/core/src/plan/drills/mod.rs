@@ -66,6 +66,9 @@ pub const LOST_REPLIES: Drill =
 pub const CLOCKS: Drill = for_links("drill-clocks", "updates under clock skew", clocks::plan);
 /// Finds values and versions that are not durable.
 pub const RESTARTS: Drill = for_links("drill-restarts", "updates across restarts", restarts::plan);
+/// Finds files that are not replaced atomically.
+pub const REWRITES: Drill =
+    for_links("drill-rewrites", "restarts during startup and during writes", restarts::plan_rewrites);
 /// Finds nodes that depend on another node.
 pub const OUTAGES: Drill = for_links("drill-outages", "a long outage of each node", outages::plan);
 /// Finds increments that are not atomic.
@@ -84,6 +87,7 @@ const DRILLS: &[Drill] = &[
     LOST_REPLIES,
     CLOCKS,
     RESTARTS,
+    REWRITES,
     OUTAGES,
     PING_RACES,
     PING_PARTITIONS,

@@ -63,6 +63,7 @@ pub(super) fn plan_restarts(timeline: &mut Timeline<'_>) {
         send_bursts(timeline, a, 5);
         timeline.restart(&[a], 0);
         ping_across_restart(timeline, a);
+        timeline.restart_and_interrupt_recovery(a, 2);
         for _ in 0..3 {
             timeline.crash_during_write(a, |timeline| ping(timeline, a));
         }
@@ -83,7 +84,7 @@ pub(super) fn plan_restarts(timeline: &mut Timeline<'_>) {
 
     timeline.during(isolate(b), |timeline| {
         send_bursts(timeline, b, 1);
-        timeline.restart(&[b], 0);
+        timeline.restart_and_interrupt_recovery(b, 1);
     });
 }
 

@@ -1,4 +1,4 @@
-//! Cuts the power after and during writes, and updates the same links again after the restart.
+//! Cuts the power after writes, during writes and during recovery, and updates the same links again after the restart.
 
 use super::links::Link;
 use super::timeline::{Design, REQUEST_MS, SLOW_REQUEST_MS, Timeline, isolate, slow_disks};
@@ -23,6 +23,11 @@ pub(super) fn plan(timeline: &mut Timeline<'_>) {
             restart_before_replication(timeline);
         }
     }
+}
+
+pub(super) fn plan_rewrites(timeline: &mut Timeline<'_>) {
+    interrupt_recovery(timeline);
+    crash_between_file_operations(timeline);
 }
 
 /// Raises the version of `link` above any counter that starts again from zero.
@@ -52,6 +57,19 @@ fn update_across_restart(timeline: &mut Timeline<'_>) {
     updated.update(timeline, a);
     timeline.wait(REQUEST_MS);
     updated.read_everywhere(timeline);
+    timeline.wait(REQUEST_MS);
+}
+
+/// A node that rewrites its log at startup must keep the old log until the new log is durable.
+fn interrupt_recovery(timeline: &mut Timeline<'_>) {
+    let [node, ..] = timeline.roles;
+    let [link] = Link::replicated(timeline, node);
+    update_repeatedly(timeline, &link, node);
+    link.update_with_punctuation(timeline, node);
+    timeline.wait(REQUEST_MS);
+
+    timeline.restart_and_interrupt_recovery(node, 3);
+    link.read(timeline, node);
     timeline.wait(REQUEST_MS);
 }
 
@@ -89,6 +107,16 @@ fn tear_last_record(timeline: &mut Timeline<'_>) {
     next.update(timeline, node);
     timeline.wait(REQUEST_MS);
     timeline.restart(&[node], 0);
+}
+
+/// A crash keeps the unsynced steps of a write, such as a removed file or a leftover temporary file.
+fn crash_between_file_operations(timeline: &mut Timeline<'_>) {
+    let [node, ..] = timeline.roles;
+    let [link] = Link::replicated(timeline, node);
+
+    for _ in 0..2 {
+        timeline.crash_during_write(node, |timeline| link.update(timeline, node));
+    }
 }
 
 /// A node may send a write to a peer and then lose its own copy. Its next write must not reuse that version. Each
@@ -132,6 +160,7 @@ fn restart_smallest_majority(timeline: &mut Timeline<'_>) {
             timeline.wait(SLOW_REQUEST_MS);
         });
         timeline.restart(&[a, b, c], 0);
+        timeline.restart_and_interrupt_recovery(c, 2);
     });
 
     timeline.during(isolate(b), |timeline| {
@@ -169,5 +198,6 @@ fn restart_before_replication(timeline: &mut Timeline<'_>) {
 
         updated.update(timeline, a);
         timeline.wait(SLOW_REQUEST_MS);
+        timeline.restart_and_interrupt_recovery(a, 2);
     });
 }

@@ -27,6 +27,12 @@ const DOWNTIME_MS: u64 = 100;
 const STARTUP_MS: u64 = 1500;
 const FAST_LINK_MS: u64 = 5;
 
+/// The time for a sync on a slow disk. It exceeds `STARTUP_MS`, so a starting node is still in its first sync by then.
+const SLOW_SYNC_MS: u64 = 2 * SLOW_REQUEST_MS;
+
+/// A power loss with this share keeps an unsynced truncation, but none of the data that was written after it.
+const ONLY_TRUNCATION_PERMILLE: u16 = 1;
+
 /// The number of final reads of linearizable replicas. These reads are expensive, and only show that a node recovered.
 const RECOVERY_READS: usize = 2;
 
@@ -159,10 +165,30 @@ impl<'c> Timeline<'c> {
 
     /// Cuts the power of `hosts` and waits until they serve again. Real-time mode crashes them instead.
     pub(super) fn restart(&mut self, hosts: &[&'c str], torn_permille: u16) {
+        self.cut_power(hosts, torn_permille);
+        self.wait_for_startup(hosts);
+    }
+
+    /// Restarts `node`, and cuts its power again during each of the first `sync_count` syncs of its recovery. Each sync
+    /// needs its own start. Real-time mode cannot hold a node in a sync, and restarts it only once.
+    pub(super) fn restart_and_interrupt_recovery(&mut self, node: &'c str, sync_count: u64) {
+        let slow_disk = slow_disks(&[node]);
+        if self.supports(&slow_disk) {
+            self.during(slow_disk, |timeline| {
+                for finished_syncs in 0..sync_count {
+                    timeline.cut_power(&[node], ONLY_TRUNCATION_PERMILLE);
+                    timeline.wait(STARTUP_MS + finished_syncs * SLOW_SYNC_MS);
+                }
+            });
+        }
+
+        self.restart(&[node], ONLY_TRUNCATION_PERMILLE);
+    }
+
+    fn cut_power(&mut self, hosts: &[&str], torn_permille: u16) {
         let power_loss = Fault::PowerLoss { hosts: targets(hosts), torn_permille };
         let fault = if self.supports(&power_loss) { power_loss } else { Fault::Crash { hosts: targets(hosts) } };
         self.during(fault, |timeline| timeline.wait(DOWNTIME_MS));
-        self.wait_for_startup(hosts);
     }
 
     /// Kills `node` while it stores the write that `send` starts, usually between a truncation and the next write.
@@ -237,5 +263,5 @@ pub(super) fn stall_link(a: &str, b: &str) -> Fault {
 
 /// Returns a fault under which a sync outlasts several requests.
 pub(super) fn slow_disks(hosts: &[&str]) -> Fault {
-    Fault::Disk { hosts: targets(hosts), trouble: DiskFaultKind::Slow(2 * SLOW_REQUEST_MS) }
+    Fault::Disk { hosts: targets(hosts), trouble: DiskFaultKind::Slow(SLOW_SYNC_MS) }
 }
