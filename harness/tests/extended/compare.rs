@@ -188,7 +188,7 @@ fn assert_matches_oracle(out_dir: &Path, cells: &Cells) {
 fn assert_tables_with_failures_match_oracle(seed_count: u64) {
     for systems in ["redis-failover quorum-weak quorum-lww", "ping-pong-volatile two-phase-commit raft redis-cache"] {
         let (dir, cells) = compare(&format!("{systems} --nemeses skew+crash --seeds {seed_count}"));
-        assert!(cells.values().any(|cell| cell == "refuted"), "{cells:?}");
+        assert!(cells.iter().any(|((system, _), cell)| cell == oracle::failure_label(system)), "{cells:?}");
         assert_matches_oracle(dir.path(), &cells);
     }
 }
@@ -203,13 +203,18 @@ fn failures_of_several_seeds_add_up_to_a_brute_force_count() {
     assert_tables_with_failures_match_oracle(2);
 }
 
-/// Compares a buggy quorum with the correct quorum, and checks that only the buggy quorum is refuted. Returns the table.
-fn assert_only_the_bug_is_refuted(system: &str, flags: &str) -> Cells {
+/// Compares a variant with the correct quorum, and checks that only the variant fails. Returns the table.
+fn assert_only_the_variant_fails(system: &str, flags: &str) -> Cells {
     let (dir, cells) = compare(&format!("quorum {system} {flags}"));
     let row = |label: &str| ["quorum", system].map(|system| &*cells[&(system.into(), label.into())]);
-    assert_eq!(row("Claimed guarantee"), ["linearizable"; 2]);
-    assert_eq!(row("Observed"), ["not refuted", "refuted"]);
-    assert_eq!(row("Deliberate bug"), ["–", "yes"]);
+    if oracle::TRADE_OFFS.contains(&system) {
+        assert_eq!(row("Claimed guarantee"), ["linearizable", "less than linearizable"]);
+        assert!(!cells.iter().any(|((_, label), cell)| label == "Deliberate bug" && cell == "yes"), "{cells:?}");
+    } else {
+        assert_eq!(row("Claimed guarantee"), ["linearizable"; 2]);
+        assert_eq!(row("Deliberate bug"), ["–", "yes"]);
+    }
+    assert_eq!(row("Observed"), ["not refuted", oracle::failure_label(system)]);
     assert_eq!(row("Stale reads, all runs").map(|cell| cell.starts_with("0 of")), [true, false]);
     assert_matches_oracle(dir.path(), &cells);
     cells
@@ -217,24 +222,24 @@ fn assert_only_the_bug_is_refuted(system: &str, flags: &str) -> Cells {
 
 #[test]
 fn a_quorum_that_is_one_node_too_small_is_refuted() {
-    assert_only_the_bug_is_refuted("quorum-off-by-one", "--nemeses flapping --seeds 6");
+    assert_only_the_variant_fails("quorum-off-by-one", "--nemeses flapping --seeds 6");
 }
 
 #[test]
-fn a_quorum_with_timestamps_is_refuted_and_loses_writes() {
-    let cells = assert_only_the_bug_is_refuted("quorum-lww", "--nemeses skew --seeds 2");
+fn a_quorum_with_timestamps_is_not_linearizable_and_loses_writes() {
+    let cells = assert_only_the_variant_fails("quorum-lww", "--nemeses skew --seeds 2");
     assert!(cells[&("quorum-lww".into(), "Lost writes".into())].starts_with(|digit| ('1'..='9').contains(&digit)));
 }
 
 #[test]
 fn six_seeds_refute_only_the_buggy_quorums() {
-    assert_only_the_bug_is_refuted("quorum-no-write-back", "--nemeses loss --seeds 6");
-    assert_only_the_bug_is_refuted("quorum-lww", "--nemeses skew --seeds 6");
+    assert_only_the_variant_fails("quorum-no-write-back", "--nemeses loss --seeds 6");
+    assert_only_the_variant_fails("quorum-lww", "--nemeses skew --seeds 6");
 }
 
 #[test]
 fn an_anomaly_that_only_a_stress_run_shows_is_not_counted_as_zero() {
-    let cells = assert_only_the_bug_is_refuted("quorum-no-write-back", "--nemeses loss --seeds 2");
+    let cells = assert_only_the_variant_fails("quorum-no-write-back", "--nemeses loss --seeds 2");
     assert_eq!(cells[&("quorum-no-write-back".into(), "Stale reads, all runs".into())], "seen");
 }
 
@@ -249,7 +254,7 @@ fn lost_writes_are_counted_and_their_reports_show_a_loss() {
     }
     assert_eq!(
         ["Claimed guarantee", "Observed"].map(|label| cell("quorum-sloppy", label)),
-        ["linearizable", "refuted"]
+        ["less than linearizable", "fails beyond its claim"]
     );
     assert_eq!(cell("registry", "Aliases given twice"), "–");
 }
@@ -269,9 +274,9 @@ fn each_report_describes_its_own_anomaly_and_a_cause_that_fits_it() {
         report.lines().find(|line| line.starts_with(start)).unwrap().to_owned()
     };
     for (name, start, expected) in [
-        ("crdt-lost", "- **Cause**", "highest timestamp wins"),
-        ("tables-lost", "- **Cause**", "An operator chooses the side to keep"),
-        ("tables-double-claim", "- **Cause**", "both sides accept a write"),
+        ("crdt-lost", "- **Cause**", "had a lower version (timestamp"),
+        ("tables-lost", "- **Cause**", "replaced its tables with those of"),
+        ("tables-double-claim", "- **Cause**", "which held no value"),
         ("raft-no-fsync-committed-entry-removed", "# ", "removed a committed entry"),
         ("raft-no-fsync-two-entries-at-one-index", "# ", "two different entries"),
     ] {
@@ -297,7 +302,7 @@ fn the_detailed_output_adds_the_counts_and_the_commands_to_the_screen() {
     let arguments = "compare redis-failover --nodes 3 --nemeses none --seeds 1 --detailed --out .".split(' ');
     let output = run_expecting_exit(0, netsplit().args(arguments).current_dir(&dir)).stdout;
     assert_eq!(parse_table(&output), read_detailed_table(dir.path()));
-    assert!(output.contains("** REFUTED **") && output.contains("netsplit explain "), "{output}");
+    assert!(output.contains("gives up consistency by design") && output.contains("netsplit explain "), "{output}");
     let page = std::fs::read_to_string(dir.path().join("compare.html")).unwrap();
     assert!(page.matches("class=\"mark lost-write\" d=\"M").count() > 1, "only the legend has a lost write");
 }

@@ -345,7 +345,9 @@ pub(super) fn recompute(dir: &Path, system: &str, counts_clicks: bool) -> Expect
         runs.iter().map(|run| &*run.row["verdict"]).filter(|verdict| !verdict.is_empty()).collect();
     let valid_count = verdicts.iter().filter(|verdict| **verdict == "valid").count();
     expected.cells.insert("Valid runs", format!("{valid_count} of {}", verdicts.len()));
-    expected.cells.insert("Observed", if verdicts.contains(&"invalid") { "refuted" } else { "not refuted" }.into());
+    expected
+        .cells
+        .insert("Observed", if verdicts.contains(&"invalid") { failure_label(system) } else { "not refuted" }.into());
     let failures = select(&["host-failure"]);
     let nodes: BTreeSet<&str> = runs.iter().flat_map(|run| &run.requests).map(|request| &*request.node).collect();
     let has_redis = failures.iter().any(|run| run.row["faulty_hosts"] == "redis");
@@ -407,4 +409,12 @@ pub(super) fn recompute(dir: &Path, system: &str, counts_clicks: bool) -> Expect
     expected.add_latency("Write latency", "write_", &calm, &|request| request.f != "read");
     expected.add_latency("Latency", "", &calm, &is_common);
     expected
+}
+
+/// The real-world configurations in these tests, which netsplit checks against a stronger guarantee than they claim.
+pub(super) const TRADE_OFFS: [&str; 4] = ["redis-failover", "quorum-weak", "quorum-lww", "quorum-no-write-back"];
+
+/// Returns the "Observed" cell of a system that has an invalid run.
+pub(super) fn failure_label(system: &str) -> &'static str {
+    if TRADE_OFFS.contains(&system) { "fails beyond its claim" } else { "refuted" }
 }

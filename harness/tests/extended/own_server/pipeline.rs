@@ -303,6 +303,8 @@ fn a_campaign_is_identified_by_its_code_and_not_by_its_date() {
     commit(&project, "variable", "sed -i 's/: ab/: $MODE/' compose.yaml; echo MODE=ab >.env; echo .env >>.gitignore");
     let shard = |index| format!("{CALM} --shard {index}/2 --resume --out results/{index}");
     job(&project, 0, &format!(r#"{}; sed -i 's/"date": "20../"date": "2021/' results/1/campaign.json"#, shard(1)));
+    // The manifest would protect the backdated file as a user's edit.
+    job(&project, 0, "rm results/1/.netsplit-files.json");
     job(&project, 0, &format!("{}; {}; netsplit merge results/1 results/2", shard(1), shard(2)));
     for change in ["echo MODE=wb >.env", "echo MODE=ab >.env; echo >>links.py", "rm -rf .git"] {
         job(&project, 0, &format!("{change}; rm -r results/2; {}", shard(2)));
