@@ -66,7 +66,7 @@ fn consistency_costs(card: &Scorecard) -> Vec<String> {
     match &card.guarantee {
         Guarantee::Refuted { .. } => costs.push("BREAKS ITS GUARANTEE".into()),
         Guarantee::TradedAway { excluded_fault: Some(family), .. } => {
-            costs.push(format!("guarantees nothing under {family}"))
+            costs.push(format!("guarantees nothing under {family}"));
         }
         Guarantee::TradedAway { .. } => costs.push("gives up consistency by design".into()),
         Guarantee::KnownBug => costs.push("has a known bug".into()),

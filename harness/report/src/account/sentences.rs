@@ -46,6 +46,7 @@ impl Account<'_> {
         let hosts = format_hosts(&fact.hosts);
         let subject = self.subject();
         let when = format!("{} {}", if fact.at == fact.until { "At" } else { "By" }, format_timestamp(fact.until));
+        let restarted = |family: &str| format!("{when}, {hosts} {}, and later restarted", describe_stop(family));
         match &fact.kind {
             FactKind::Acknowledged { write, operation, holders } if write == operation => {
                 format!("{when}, when {hosts} acknowledged #{write}, {}.", self.describe_holders(holders))
@@ -73,11 +74,7 @@ impl Account<'_> {
                 format!("{when}, {hosts} {} and stayed down.", describe_stop(family))
             }
             FactKind::Stopped { family, durability, .. } => {
-                format!(
-                    "{when}, {hosts} {}, and later restarted without {subject}{}.",
-                    describe_stop(family),
-                    describe_loss(family, *durability)
-                )
+                format!("{} without {subject}{}.", restarted(family), describe_loss(family, *durability))
             }
             FactKind::Replaced { by: None, origin } => {
                 format!("{when}, {hosts} discarded {subject}{}.", describe_sender(origin))
@@ -103,20 +100,12 @@ impl Account<'_> {
             FactKind::Consulted { operation, readings } => self.describe_consultation(fact, *operation, readings),
             FactKind::Invalidated => format!("{when}, {hosts} invalidated the key in its cache, too early to help."),
             FactKind::BrokePromise { family, label, item } => {
-                format!(
-                    "{when}, {hosts} {}, and later restarted without its {}.",
-                    describe_stop(family),
-                    format!("{label} {item}").trim_end()
-                )
+                format!("{} without its {}.", restarted(family), format!("{label} {item}").trim_end())
             }
             FactKind::Changed { key, value, origin } => self.describe_change(fact, key, value.as_ref(), origin),
             FactKind::Forgot { family, key, before, after, durability } => {
                 let outcome = describe_difference(before.as_ref(), after.as_ref()) + &self.key_suffix(key);
-                format!(
-                    "{when}, {hosts} {}, and later restarted {outcome}{}.",
-                    describe_stop(family),
-                    describe_loss(family, *durability)
-                )
+                format!("{} {outcome}{}.", restarted(family), describe_loss(family, *durability))
             }
             FactKind::LostUnsynced => format!("{when}, {hosts} lost power before the latest disk writes were synced."),
             FactKind::Outranked { operation, lower, higher } => {
