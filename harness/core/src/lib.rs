@@ -49,6 +49,7 @@ mod compat;
 pub mod config;
 pub mod date;
 pub mod deployment;
+mod drill_catalog;
 #[cfg(test)]
 #[expect(dead_code, reason = "the file is shared with the tests of other crates")]
 mod fuzz;

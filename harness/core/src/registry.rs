@@ -16,7 +16,7 @@ use crate::config::ProgramCluster;
 use crate::config::built_in::BuiltInServer;
 use crate::config::plugin;
 use crate::deployment::{self, Deployment};
-use crate::plan::drills;
+use crate::drill_catalog;
 pub use crate::suggestions::UnknownNameError;
 use crate::suggestions::{find_by_name, format_names, resolve_fault_alias};
 use crate::variant::{Variant, split_name, suggest_colons};
@@ -282,14 +282,14 @@ impl Registry {
         find_by_name("workload", name, &self.0.workloads, |workload| workload.name)
     }
 
-    /// Returns whether the [`drills`] can be selected by name. No listing and no swarm includes them.
+    /// Returns whether the drills can be selected by name. No listing and no swarm includes them.
     pub(crate) fn has_drills(&self) -> bool {
         self.cluster().is_some_and(|cluster| cluster.application.api.is_some())
     }
 
     /// Returns the nemesis with this name or alias, such as `kill` for `crash`.
     pub fn nemesis(&self, name: &str) -> Result<&'static Nemesis, UnknownNameError> {
-        if let Some(drill) = drills::NEMESES.iter().find(|drill| drill.name == name && self.has_drills()) {
+        if let Some(drill) = drill_catalog::NEMESES.iter().find(|drill| drill.name == name && self.has_drills()) {
             return Ok(drill);
         }
 
