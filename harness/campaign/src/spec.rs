@@ -96,7 +96,7 @@ impl Spec {
         }
         // Runs of real programs are much slower, so they get a longer timeout and fewer shrink candidates.
         let (default_timeout_secs, default_candidates) =
-            if registry.deployment().settings().has_expensive_runs { (300, 200) } else { (60, 2000) };
+            if registry.node_kind().settings().has_expensive_runs { (300, 200) } else { (60, 2000) };
         let length_ms = options.time_limit.map(|duration| u64::try_from(duration.as_millis()).unwrap_or(u64::MAX));
         let depends_on_seed = registry.cluster().is_some_and(seed_load::applies_to);
         if depends_on_seed && (options.clients == Some(0) || length_ms == Some(0) || options.rate == Some(0)) {

@@ -53,6 +53,7 @@ mod drill_catalog;
 #[cfg(test)]
 #[expect(dead_code, reason = "the file is shared with the tests of other crates")]
 mod fuzz;
+mod host;
 pub mod judge;
 pub mod notice;
 #[doc(hidden)]
@@ -75,8 +76,8 @@ pub mod untrusted;
 #[doc(hidden)]
 pub mod variant;
 
-#[doc(hidden)]
-pub use config as cluster;
-
 #[cfg(test)]
 use netsplit_systems as _;
+
+#[doc(hidden)]
+pub use config as cluster;

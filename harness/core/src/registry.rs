@@ -12,10 +12,9 @@ use netsplit_workloads::Workload;
 
 pub use crate::builtin::{NEMESES, WORKLOADS};
 use crate::builtin::{NEMESIS_ENTRIES, NemesisEntry};
-use crate::config::ProgramCluster;
 use crate::config::built_in::BuiltInServer;
-use crate::config::plugin;
-use crate::deployment::{self, Deployment};
+use crate::config::{ProgramCluster, plugin};
+use crate::deployment::{self, Deployment, NodeKind};
 use crate::drill_catalog;
 pub use crate::suggestions::UnknownNameError;
 use crate::suggestions::{find_by_name, format_names, resolve_fault_alias};
@@ -127,7 +126,7 @@ impl Registry {
     /// support.
     #[must_use]
     pub fn with_cluster(&self, cluster: &ProgramCluster) -> Registry {
-        let overrides = deployment::for_cluster(Some(cluster)).settings().nemesis_overrides;
+        let overrides = deployment::node_kind(Some(cluster)).settings().nemesis_overrides;
         let apply_override = |nemesis: &&'static Nemesis| {
             overrides.iter().find(|replacement| replacement.name == nemesis.name).unwrap_or(nemesis)
         };
@@ -168,10 +167,16 @@ impl Registry {
         self.0.cluster.as_ref()
     }
 
-    /// Returns the deployment that runs on the nodes of this registry's systems.
+    /// Returns the kind of the nodes of this registry's systems.
     #[doc(hidden)]
-    pub fn deployment(&self) -> Box<dyn Deployment + '_> {
-        deployment::for_cluster(self.0.cluster.as_ref())
+    pub fn node_kind(&self) -> Box<dyn NodeKind + '_> {
+        deployment::node_kind(self.cluster())
+    }
+
+    /// Returns the deployment that plans the runs of this registry's systems.
+    #[doc(hidden)]
+    pub fn deployment(&self) -> &'static dyn Deployment {
+        deployment::select(self.cluster().is_some())
     }
 
     /// Returns the built-in configurations for well-known servers, which can be run by name.

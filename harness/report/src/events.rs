@@ -294,10 +294,10 @@ fn log_events(context: &ReportContext<'_>, window_start: Duration, window_end: D
     let start_time = context.faults().map(|fault| fault.start_time).min().unwrap_or(window_start).min(window_start);
     let mut events: Vec<Event> = Vec::new();
     // Log lines that contain a protocol message are skipped, because messages get their own rows.
-    let deployment = context.case.deployment();
+    let node_kind = context.case.node_kind();
     let lines =
         log_relevance::ranked_lines(context.case, &context.recording.log, |at| (start_time..=window_end).contains(&at));
-    let is_message = |text| deployment.message_protocol().is_some_and(|protocol| protocol.is_message_echo(text));
+    let is_message = |text| node_kind.message_protocol().is_some_and(|protocol| protocol.is_message_echo(text));
     for RankedLine { line, text, relevance } in lines.into_iter().filter(|entry| !is_message(entry.line.text)) {
         let text = formatting::truncate_to(&text, MAX_TEXT_CHARS);
         match events.iter_mut().rev().take(4).find(|event| event.text == text && event.time == line.time) {
@@ -320,12 +320,12 @@ fn log_events(context: &ReportContext<'_>, window_start: Duration, window_end: D
 
 /// Returns the keys and values of the counterexample, in the form in which they appear in messages.
 fn search_terms(context: &ReportContext<'_>, evidence: &Evidence, operations: &[&Operation<'_>]) -> BTreeSet<String> {
-    let deployment = context.case.deployment();
+    let node_kind = context.case.node_kind();
     let strings_in = |value: &Value| match value.as_list() {
         Some(items) => items.iter().filter_map(|item| item.as_text().map(str::to_owned)).collect(),
         None => value.as_text().map(str::to_owned).into_iter().collect::<Vec<String>>(),
     };
-    let protocol = deployment.message_protocol();
+    let protocol = node_kind.message_protocol();
     let message_terms = |value| protocol.map(|protocol| protocol.message_encodings(value)).unwrap_or_default();
     let invocations = operations.iter().map(|operation| operation.invocation);
     let operation_terms = invocations

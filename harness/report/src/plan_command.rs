@@ -29,9 +29,9 @@ pub(super) fn reconstruct_command(case: &Case, system: &str, seeds: &str) -> Opt
     let config = infer_config(case);
     let command_match = if config.is_some() { CommandMatch::Exact } else { CommandMatch::Approximate };
     let run_size = config.as_ref().map(|config| (config.time_limit, config.rate, config.clients));
-    let deployment = case.deployment();
+    let node_kind = case.node_kind();
     let selection = RunSelection { load_params: run_size, nemesis: &nemeses.join(","), seeds };
-    if let Some(command_line) = deployment.message_protocol().and_then(|protocol| protocol.command_line(&selection)) {
+    if let Some(command_line) = node_kind.message_protocol().and_then(|protocol| protocol.command_line(&selection)) {
         return Some((command_match, command_line));
     }
     let base_command =

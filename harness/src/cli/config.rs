@@ -3,12 +3,12 @@
 use std::path::{Path, PathBuf};
 use std::time::Duration;
 
+use netsplit_core::simulate::topology;
 use netsplit_nemesis::NONE;
 use netsplit_systems::system::System;
 
 use super::CliError;
 use crate::cluster::{self, ProgramCluster};
-use crate::date;
 use crate::plan::case::Case;
 use crate::plan::default_mix::{self, choose_workload_and_nemeses};
 use crate::plan::schedule::{self, ScheduleFile};
@@ -17,8 +17,7 @@ use crate::plan::{BadConfig, Config, LinkLatency, MANUAL_NEMESIS, Plan, RedisKin
 use crate::registry::Registry;
 use crate::report::format_count;
 use crate::simulate::timeouts;
-use crate::untrusted;
-use netsplit_core::simulate::topology;
+use crate::{date, untrusted};
 
 /// The maximum size of a fault schedule file.
 const MAX_SCHEDULE_BYTES: u64 = 4 << 20;
@@ -317,8 +316,8 @@ impl PlanSource {
     /// Describes the client load of `case`, with one string per line. Omits the number of clients and the rate if they
     /// are the same for every seed.
     pub(super) fn describe_load(&self, case: &Case) -> Vec<String> {
-        let deployment = case.deployment();
-        let Some(server) = deployment.server() else { return Vec::new() };
+        let node_kind = case.node_kind();
+        let Some(server) = node_kind.server() else { return Vec::new() };
         let Config { clients, rate, .. } = self.config_for_seed(case.seed);
         let load_summary =
             format!("{}, {} per second", format_count(clients, "client"), format_count(rate as usize, "operation"));

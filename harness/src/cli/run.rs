@@ -8,6 +8,11 @@ use std::io;
 use std::ops::Range;
 use std::path::{Path, PathBuf};
 
+use netsplit_campaign::jobs::Jobs;
+use netsplit_core::deployment::Server;
+use netsplit_core::judge::activity::Activity;
+use netsplit_programs::application::images;
+
 use self::coverage::{report_coverage, report_goals, report_scenarios};
 use self::seed_output::{print_node_logs, print_run};
 use super::config::{PlanArguments, PlanSource, seeds};
@@ -18,8 +23,6 @@ use super::{
     CliError, EXIT_HARNESS_FAILURE, auto_shrink, cpu_count, interrupt, prepare_indexed_runs_dir, worst_exit_code,
     write_error,
 };
-use netsplit_programs::application::images;
-
 use crate::capsule::{self, Capsule, Reports};
 use crate::cluster::ProgramCluster;
 use crate::judge::checks::describe;
@@ -34,9 +37,6 @@ use crate::plan::case::Case;
 use crate::registry::Registry;
 use crate::simulate::{ProgramError, SimulationError, UnfinishedRun, redis_server, require_engine};
 use crate::untrusted::escape_for_terminal;
-use netsplit_campaign::jobs::Jobs;
-use netsplit_core::deployment::Server;
-use netsplit_core::judge::activity::Activity;
 
 const EXAMPLES: &str = "\
 Examples:
@@ -192,7 +192,7 @@ impl Batch<'_> {
         let seed_count = seeds.end - seeds.start;
         let varies_by_seed = seed_count > 1 && source.varies_by_seed();
         print_info(&format_header(&first_case, varies_by_seed, seeds));
-        let timeouts = first_case.deployment().server().map(Server::timeouts).unwrap_or_default();
+        let timeouts = first_case.node_kind().server().map(Server::timeouts).unwrap_or_default();
         if is_verbose() && !timeouts.is_empty() {
             let timeouts: Vec<String> = timeouts.iter().map(|timeout| format!("{} s", timeout.as_secs_f64())).collect();
             print_info(&format!("timeouts    {}", timeouts.join(", ")));

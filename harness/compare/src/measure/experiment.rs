@@ -174,7 +174,7 @@ impl Experiment {
     /// Returns the scenarios that read and update keys at planned times, each with the number of its group.
     fn probes(&self) -> Vec<(Scenario, u64)> {
         let mut probes = vec![(Scenario::Overwrites, 4)];
-        if self.sample.deployment().unsupported_reason("skew").is_none() {
+        if self.sample.node_kind().unsupported_reason("skew").is_none() {
             probes.push((Scenario::SkewedOverwrites, 4));
         }
         if !self.settings.is_detailed {

@@ -137,7 +137,7 @@ impl Scenario {
 
     /// Returns the hosts that can lose power. There are none if the system does not support power loss.
     pub(crate) fn fallible_hosts(case: &Case) -> Vec<String> {
-        if case.deployment().unsupported_reason("power-loss").is_some() {
+        if case.node_kind().unsupported_reason("power-loss").is_some() {
             return Vec::new();
         }
         let is_job = |host: &str| case.plan.cluster.as_ref().is_some_and(|config| config.is_job_node(host));

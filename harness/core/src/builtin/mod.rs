@@ -2,11 +2,11 @@
 
 mod nemeses;
 
+use netsplit_nemesis::family::Family;
 use netsplit_workloads::Workload;
 
 pub use nemeses::NEMESES;
-pub(crate) use nemeses::{APPLICATION, NEMESIS_ENTRIES, NemesisEntry};
-use netsplit_nemesis::family::Family;
+pub(crate) use nemeses::{NEMESIS_ENTRIES, NemesisEntry};
 
 /// The built-in workloads. A system's default workload is the first entry that the system supports.
 pub const WORKLOADS: &[Workload] = &[

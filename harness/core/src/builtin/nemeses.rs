@@ -2,14 +2,6 @@
 
 use netsplit_nemesis::Nemesis;
 
-/// Runs one scenario of faults per seed. The scenarios depend on the config, so the planner generates the schedule.
-pub(crate) const APPLICATION: Nemesis = Nemesis {
-    name: "application",
-    about: "aims a few faults at one service or link of your application, and at a different one for each seed",
-    families: &[],
-    schedule: |_, _, _| Vec::new(),
-};
-
 /// The built-in nemeses, each with flags that specify where it is selected by default.
 pub(crate) const NEMESIS_ENTRIES: &[NemesisEntry] = &[
     family_entry(netsplit_nemesis::NONE),
@@ -68,7 +60,7 @@ pub(crate) const NEMESIS_ENTRIES: &[NemesisEntry] = &[
     standalone_entry(netsplit_nemesis::application::NEW_ADDRESS),
     standalone_entry(netsplit_nemesis::each_node::ISOLATE_EACH),
     standalone_entry(netsplit_nemesis::each_node::POWER_OFF_EACH),
-    standalone_entry(APPLICATION),
+    standalone_entry(netsplit_nemesis::application::APPLICATION),
 ];
 
 /// The built-in nemeses.

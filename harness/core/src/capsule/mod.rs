@@ -6,9 +6,26 @@ mod latest;
 mod project;
 mod provenance;
 
+use std::collections::BTreeSet;
+use std::path::{Path, PathBuf};
+use std::{fs, io};
+
+use netsplit_checker::formats::{self, Format};
+use serde::{Deserialize, Serialize};
+
+use self::provenance::{CapsuleFile, StoredCapsule};
+use crate::config::{self, PROGRAMS_FORMAT, ProgramDigests};
+use crate::deployment;
+use crate::judge::{Overall, Results};
 #[doc(inline)]
 pub use crate::output_dir::write_atomically;
+use crate::output_dir::{self, Claim, Conflict};
+use crate::plan::case::Case;
+use crate::plan::{BadConfig, FORMAT, Plan};
+use crate::recording::Recording;
 pub use crate::recording::{digest, transcript};
+use crate::registry::Registry;
+use crate::untrusted::{self, sanitize};
 pub use bug::{Bug, RequiredOperation};
 #[doc(hidden)]
 pub use latest::require_replaceable_latest;
@@ -18,26 +35,6 @@ pub use project::choose_project;
 pub(crate) use project::is_in_checkout;
 #[doc(hidden)]
 pub use provenance::Provenance;
-
-use std::collections::BTreeSet;
-use std::fs;
-use std::io;
-use std::path::{Path, PathBuf};
-
-use netsplit_checker::formats::{self, Format};
-use serde::{Deserialize, Serialize};
-
-use self::provenance::{CapsuleFile, StoredCapsule};
-use crate::config::PROGRAMS_FORMAT;
-use crate::config::{self, ProgramDigests};
-use crate::deployment;
-use crate::judge::{Overall, Results};
-use crate::output_dir::{self, Claim, Conflict};
-use crate::plan::case::Case;
-use crate::plan::{BadConfig, FORMAT, Plan};
-use crate::recording::Recording;
-use crate::registry::Registry;
-use crate::untrusted::{self, sanitize};
 
 /// The value of the `what` field, which identifies a file as a capsule.
 const FILE_TYPE_MARKER: &str = "netsplit capsule";
@@ -172,14 +169,14 @@ pub fn capsule_path(path: &Path) -> PathBuf {
 impl Capsule {
     /// Creates the capsule for a finished run.
     pub fn new(plan: &Plan, results: &Results, redis_version: Option<String>) -> Capsule {
-        let deployment = deployment::for_cluster(plan.cluster.as_ref());
+        let node_kind = deployment::node_kind(plan.cluster.as_ref());
         Capsule {
             what: FILE_TYPE_MARKER.into(),
             netsplit: env!("CARGO_PKG_VERSION").into(),
             redis_version,
             programs: plan.cluster.as_ref().map(config::ProgramCluster::program_digests).unwrap_or_default(),
             files: ProgramDigests::new(),
-            engine: deployment.settings().uses_engine.then_some(ENGINE_VERSION),
+            engine: node_kind.settings().uses_engine.then_some(ENGINE_VERSION),
             verdict: results.overall,
             digest: results.digest.clone(),
             bug: None,
@@ -191,8 +188,7 @@ impl Capsule {
     /// differ from the recorded run.
     #[doc(hidden)]
     pub fn has_different_engine_version(&self) -> bool {
-        deployment::for_cluster(self.plan.cluster.as_ref()).settings().uses_engine
-            && self.engine != Some(ENGINE_VERSION)
+        deployment::node_kind(self.plan.cluster.as_ref()).settings().uses_engine && self.engine != Some(ENGINE_VERSION)
     }
 
     /// Adds the hashes of the host files that the run's programs read.
@@ -286,6 +282,17 @@ pub const RUN_FILES: [&str; 7] =
 
 /// The output files of a run, as pairs of file name and contents.
 pub type OutputFiles = Vec<(&'static str, Vec<u8>)>;
+
+impl Recording {
+    /// Returns the contents of `log.txt`: the log, followed by the crashes and their backtraces.
+    #[doc(hidden)]
+    pub fn log_with_crashes(&self) -> String {
+        if self.crashes().is_empty() {
+            return self.log.clone();
+        }
+        self.log.clone() + &deployment::configured().describe_crashes(self.crashes())
+    }
+}
 
 /// Builds the output files of a run.
 pub fn output_files(

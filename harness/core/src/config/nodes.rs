@@ -19,6 +19,14 @@ pub fn split_node_name(node: &str) -> (&str, &str) {
 }
 
 impl ProgramCluster {
+    /// Fails if `--nodes` cannot have the value `node_count` for this config.
+    pub(crate) fn check_node_count(&self, node_count: usize) -> Result<(), String> {
+        if node_count != 1 && !self.has_command_nodes() {
+            return Err("`--nodes` does not apply to a Compose file; set the `replicas` of a service instead".into());
+        }
+        Ok(())
+    }
+
     /// Returns whether the config's `command` runs on the nodes n1, n2, and so on. If it does not, all nodes belong to
     /// services, `nodes` is 0 and `command` is an unused placeholder.
     pub fn has_command_nodes(&self) -> bool {

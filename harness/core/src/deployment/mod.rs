@@ -1,296 +1,141 @@
-//! The interface that planning, simulation, checking and reporting use to access the system under test.
+//! The interface between the stages of a run and the system under test.
 //!
-//! A deployment defines the code that runs on the nodes, how clients send requests, and any additional signs of
-//! failure.
-//!
-//! | Implementation | Location | Nodes |
-//! |---|---|---|
-//! | `rust_nodes` | This module | Rust futures inside the simulation |
-//! | `programs` | `netsplit-programs` | Linux programs that a config file describes |
-//! | `maelstrom` | `netsplit-programs` | Programs that implement the Maelstrom protocol |
+//! Each stage calls the [`Deployment`] of its case. [`Simulated`] runs Rust nodes, and its methods lead straight back
+//! to the stages in this crate. `netsplit-host` has the only other implementation, which runs real programs.
 
+mod node_kind;
 mod rust_nodes;
 mod settings;
 
-use std::collections::{BTreeMap, BTreeSet};
-use std::rc::Rc;
-use std::sync::Arc;
-use std::time::Duration;
+use std::path::Path;
+use std::sync::atomic::AtomicBool;
 
-use futures::future::LocalBoxFuture;
-use netsplit_checker::{Checker, Evidence, Value};
-use netsplit_runtime::net::Net;
-use netsplit_runtime::net::call::CallError;
-use netsplit_runtime::node::rng::labeled_rng;
-use netsplit_runtime::system::FsyncPolicy;
-use netsplit_workloads::load::KeyDistribution;
-use netsplit_workloads::{Client, ConsistencyGuarantee, Op, Script, Workload, WorkloadShape};
-use turmoil::Sim;
+use netsplit_checker::History;
+use netsplit_runtime::annotations::crashes::ProgramCrash;
+use netsplit_runtime::system::System;
 
-use crate::config::application::calls::ObservedCall;
-use crate::config::node_program::NodeProgram;
-use crate::config::{Mounts, ProgramCluster, ProgramsNotAllowedError};
+pub(crate) use self::node_kind::LOCAL_REQUEST_TIMEOUT;
+pub use self::node_kind::{
+    CallAttempt, ClientRun, DEFAULT_TICK_MS, InstalledPrograms, MIN_RECOVERY_TIME, MessageProtocol, NodeKind,
+    OuterPhases, RunParams, RunSelection, Server, Timing, client_facing_nodes, format_system_flags, node_names,
+};
+pub use self::rust_nodes::RustNodes;
+pub use self::settings::Settings;
+use crate::capsule::Capsule;
+use crate::config::ProgramCluster;
+use crate::judge::HistoryChecks;
+use crate::judge::precedence::Sources;
+use crate::judge::signature::Signature;
+use crate::judge::sources::CommonSources;
+use crate::pipeline::Trial;
+use crate::plan::BadConfig;
+use crate::plan::case::Case;
+use crate::plan::default_mix::ScenarioLoad;
+use crate::plan::faults::{FaultRequest, GeneratedFaults};
+use crate::recording::Recording;
 use crate::recording::error_kinds::ErrorKinds;
-use crate::recording::{EarlyTermination, NodeFailure, Recording};
-use crate::stdio_protocol::StdioProtocol;
-use crate::untrusted::shell_quote;
-use rust_nodes::RustNodes;
-pub use settings::Settings;
+use crate::registry::Registry;
+use crate::regressions::{LoadError, RuleStatus};
+use crate::shrink::{self, Search};
+use crate::simulate::{self, SimulationError, UnfinishedRun};
 
-/// The default length of a simulation step, in milliseconds.
-pub const DEFAULT_TICK_MS: u64 = 5;
+/// The behavior that depends on how the nodes run, in the order of the stages.
+pub trait Deployment: Sync {
+    /// Returns the load that suits the faults of `seed`, if `nemeses` stands for a list of scenarios.
+    fn scenario_load(
+        &self,
+        _registry: &Registry,
+        _system: &System,
+        _seed: u64,
+        _nemeses: &str,
+    ) -> Option<ScenarioLoad> {
+        None
+    }
 
-/// The function that returns the deployment for a config. `netsplit-programs` registers it at link time.
-pub struct DeploymentFactory(pub fn(&ProgramCluster) -> Box<dyn Deployment + '_>);
+    /// Generates the faults of a plan.
+    fn generate_faults(&self, request: FaultRequest<'_>) -> Result<GeneratedFaults, BadConfig>;
+
+    /// Makes the last changes to a generated case, for scenarios that plan their requests and faults together.
+    fn finish_case(&self, case: Case) -> Result<Case, BadConfig> {
+        Ok(case)
+    }
+
+    /// Executes a case on the current thread. The run ends early if another thread sets `cancel_flag`.
+    fn record(&self, case: &Case, cancel_flag: &AtomicBool) -> Result<Recording, UnfinishedRun>;
+
+    /// Returns the checkers for `history`.
+    fn history_checks<'h>(&self, case: &Case, history: &'h History, errors: &ErrorKinds) -> HistoryChecks<'h>;
+
+    /// Returns the sources of findings, given those that every run has.
+    fn sources<'r>(&self, common: CommonSources<'r>) -> Box<dyn Sources + 'r>;
+
+    /// Applies shrinking passes until the plan stops getting smaller.
+    fn shrink(&self, search: &mut Search<'_>) -> Result<(), SimulationError>;
+}
+
+/// The deployment in which every host is Rust code inside the simulation.
+pub struct Simulated;
+
+impl Deployment for Simulated {
+    fn generate_faults(&self, request: FaultRequest<'_>) -> Result<GeneratedFaults, BadConfig> {
+        request.reject_configured_nemeses()?;
+        Ok(request.generate(request.config.time_limit, None))
+    }
+
+    fn record(&self, case: &Case, cancel_flag: &AtomicBool) -> Result<Recording, UnfinishedRun> {
+        Ok(simulate::record(case, cancel_flag))
+    }
+
+    fn history_checks<'h>(&self, case: &Case, history: &'h History, errors: &ErrorKinds) -> HistoryChecks<'h> {
+        HistoryChecks::new(case, history, errors)
+    }
+
+    fn sources<'r>(&self, common: CommonSources<'r>) -> Box<dyn Sources + 'r> {
+        Box::new(common)
+    }
+
+    fn shrink(&self, search: &mut Search<'_>) -> Result<(), SimulationError> {
+        shrink::passes::run_until_minimal(search)
+    }
+}
+
+/// A deployment whose nodes a config describes. Its stored runs depend on files outside of their plans.
+pub trait ConfiguredDeployment: Deployment {
+    /// Returns the kind of the nodes in `cluster`.
+    fn node_kind<'c>(&self, cluster: &'c ProgramCluster) -> Box<dyn NodeKind + 'c>;
+
+    /// Returns the number of seeds that cover every scenario, if the faults of `case` are one of a list of scenarios.
+    fn count_scenarios(&self, case: &Case) -> Option<u64>;
+
+    /// Returns the section of `log.txt` that lists `crashes`.
+    fn describe_crashes(&self, crashes: &[ProgramCrash]) -> String;
+
+    /// Applies the regression test in `file`, which holds `capsule`, to the config that its project has now.
+    fn update_test(&self, file: &Path, capsule: &Capsule, registry: &Registry) -> Result<Case, LoadError>;
+
+    /// Returns what the rule behind `signature` could see in `trial`.
+    fn rule_status(&self, trial: &Trial, signature: &Signature) -> RuleStatus;
+}
+
+/// The function that returns the kind of a config's nodes. `netsplit-programs` registers it at link time.
+pub struct DeploymentFactory(pub fn(&ProgramCluster) -> Box<dyn NodeKind + '_>);
 
 inventory::collect!(DeploymentFactory);
 
-/// Returns the deployment for `cluster`, or the deployment for Rust nodes if `cluster` is `None`.
-pub fn for_cluster(cluster: Option<&ProgramCluster>) -> Box<dyn Deployment + '_> {
+/// Returns the deployment for real programs.
+pub(crate) fn configured() -> &'static dyn ConfiguredDeployment {
+    &crate::host::RealPrograms
+}
+
+/// Returns the deployment for real programs if the run has any, and otherwise [`Simulated`].
+pub(crate) fn select(has_real_programs: bool) -> &'static dyn Deployment {
+    if has_real_programs { configured() } else { &Simulated }
+}
+
+/// Returns the kind of the nodes in `cluster`, or [`RustNodes`] if there is no config.
+pub fn node_kind(cluster: Option<&ProgramCluster>) -> Box<dyn NodeKind + '_> {
     match cluster {
         None => Box::new(RustNodes),
-        Some(cluster) => {
-            let registration = inventory::iter::<DeploymentFactory>.into_iter().next();
-            let DeploymentFactory(create_deployment) =
-                registration.expect("a crate that runs configs links `netsplit-programs`");
-            create_deployment(cluster)
-        }
+        Some(cluster) => configured().node_kind(cluster),
     }
-}
-
-/// Returns the names of all nodes. The first `client_facing_count` nodes receive client requests.
-pub fn node_names(cluster: Option<&ProgramCluster>, client_facing_count: usize) -> Vec<String> {
-    cluster.map_or_else(
-        || (1..=client_facing_count).map(|n| format!("n{n}")).collect(),
-        |cluster| cluster.node_names(client_facing_count),
-    )
-}
-
-/// Returns the nodes among `nodes` that receive client requests.
-pub fn client_facing_nodes(cluster: Option<&ProgramCluster>, nodes: &[String]) -> Vec<String> {
-    cluster.map_or_else(|| nodes.to_vec(), |cluster| cluster.client_facing_nodes(nodes))
-}
-
-/// Returns the command-line arguments that select the system named `system`.
-pub fn format_system_flags(cluster: Option<&ProgramCluster>, system: &str) -> String {
-    let Some(ProgramCluster { file, date: start_date, real_time: uses_real_time, .. }) = cluster else {
-        return system.to_owned();
-    };
-    let system_flag = file.as_ref().map_or_else(|| system.to_owned(), |file| format!("--config {}", shell_quote(file)));
-    let date_flag = start_date.as_ref().map(|date_flag| format!(" --date {date_flag}"));
-    let real_time_flag = uses_real_time.then(|| " --real-time".to_owned());
-    [Some(system_flag), date_flag, real_time_flag].into_iter().flatten().collect()
-}
-
-/// A kind of system under test. The default methods implement the behavior that most kinds share.
-pub trait Deployment {
-    /// Returns the properties in which the kinds of deployment differ.
-    fn settings(&self) -> Settings;
-
-    /// Validates the deployment's config. Returns an error message if the config is invalid.
-    fn validation_error(&self) -> Option<String> {
-        None
-    }
-
-    /// Returns the reason if the deployment does not support this fault family.
-    fn unsupported_reason(&self, family: &str) -> Option<String>;
-
-    /// Returns the durations of a run's phases for the given request rate and number of clients. `has_setup` is true if
-    /// a setup phase precedes the main phase.
-    fn timing(&self, rate: u32, client_count: usize, has_setup: bool) -> Timing;
-
-    /// Adapts `timing` to a network with the given timeout scale. By default, the configured times stay as they are.
-    fn scale_timing(&self, timing: Timing, _timeout_scale: u32) -> Timing {
-        timing
-    }
-
-    /// Generates the script of operations for each client.
-    fn generate_scripts(&self, workload: &Workload, seed: u64, shape: &WorkloadShape) -> Vec<Script> {
-        (workload.generate)(&mut labeled_rng(seed, workload.name), shape)
-    }
-
-    /// Generates the operations before and after the main phase if `workload` performs the actions of a config.
-    fn generate_action_phases(&self, _workload: &Workload, _seed: u64, _shape: &WorkloadShape) -> Option<ActionPhases> {
-        None
-    }
-
-    /// Creates a client for one script of a run.
-    fn create_client(&self, workload: &Workload, run: &ClientRun<'_>, net: Net) -> Box<dyn Client>;
-
-    /// Returns the checkers to run on the history.
-    fn checkers(
-        &self,
-        workload: &Workload,
-        guarantee: ConsistencyGuarantee,
-        _errors: &ErrorKinds,
-    ) -> Vec<Box<dyn Checker>> {
-        (workload.checkers)(guarantee)
-    }
-
-    /// Returns the programs to run on the hosts, and the client programs if there are any. Returns `Ok(None)` if the
-    /// run uses no real programs.
-    fn programs(&self, _run: &RunParams<'_>) -> Result<Option<InstalledPrograms>, ProgramsNotAllowedError> {
-        Ok(None)
-    }
-
-    /// Returns the [`Server`] interface if the nodes serve requests on a port, as described by a config file.
-    fn server(&self) -> Option<&dyn Server> {
-        None
-    }
-
-    /// Returns the [`MessageProtocol`] interface if netsplit can parse the nodes' messages.
-    fn message_protocol(&self) -> Option<&dyn MessageProtocol> {
-        None
-    }
-}
-
-/// Nodes that netsplit can probe, and whose load varies with the seed.
-pub trait Server {
-    /// Returns the timeouts after which the nodes react to a fault. Many faults last slightly longer than one of them.
-    fn timeouts(&self) -> Vec<Duration>;
-
-    /// Returns the kinds of calls between the nodes in a run without faults.
-    fn observed_calls(&self) -> Vec<ObservedCall>;
-
-    /// Returns the number of clients and the request rate to use for this seed when the user specifies neither.
-    fn clients_and_rate(&self, seed: u64, defaults: (usize, u32)) -> (usize, u32);
-
-    /// Returns the key distribution for this seed, or `None` if the distribution is not randomly generated.
-    fn key_distribution(&self, workload: &Workload, seed: u64) -> Option<KeyDistribution>;
-
-    /// Checks once whether a node is ready for clients.
-    fn probe_readiness<'a>(&'a self, net: &'a Net, node: &'a Arc<str>, timeout: Duration) -> CallAttempt<'a>;
-
-    /// Queries `node` for the current leader. Returns `None` if the node does not report a leader.
-    fn query_leader<'a>(
-        &'a self,
-        net: &'a Net,
-        nodes: &'a [String],
-        node: &'a Arc<str>,
-        timeout: Duration,
-    ) -> LocalBoxFuture<'a, Option<Arc<str>>>;
-}
-
-/// Nodes that exchange messages in a format that netsplit understands.
-pub trait MessageProtocol {
-    /// Returns the command line that generates `runs`, if the deployment has a dedicated command.
-    fn command_line(&self, runs: &RunSelection<'_>) -> Option<String>;
-
-    /// Starts the auxiliary services that the nodes can call.
-    fn start_services(&self, sim: &mut Sim<'_>, seed: u64, net_for_host: &dyn Fn(&str) -> Net);
-
-    /// Returns the node error that ended the run early, or `None` if the run ended because of a panic in the
-    /// simulation's own code.
-    fn node_error(&self, panic: &EarlyTermination, time: Duration) -> Option<NodeFailure>;
-
-    /// Adds details to `evidence` that require parsing the nodes' messages.
-    fn add_message_details(&self, evidence: &mut Evidence, recording: &Recording);
-
-    /// Returns the strings that represent a written value in messages, for values that are not strings themselves.
-    fn message_encodings(&self, value: &Value) -> Vec<String>;
-
-    /// Returns whether a log line only repeats a message that was also sent over the network.
-    fn is_message_echo(&self, log_line: &str) -> bool;
-}
-
-/// The operations of the `actions` workload outside the main phase.
-#[derive(Default)]
-pub struct ActionPhases {
-    /// The operations of `[setup]`, followed by one operation of `[client_setup]` for each client.
-    pub setup: Vec<Op>,
-    /// One operation of each action, which shows whether the action works again after the faults.
-    pub final_ops: Vec<Op>,
-    /// The nodes that can receive an operation of `final_ops`.
-    pub final_nodes: Vec<String>,
-}
-
-/// The parts of a plan that its clients need.
-pub struct ClientRun<'p> {
-    /// The names of all nodes.
-    pub nodes: &'p [String],
-    /// The operations before the main phase.
-    pub setup: &'p [Op],
-    /// The time at which the main phase starts.
-    pub start_time: Duration,
-    /// The format of the plan.
-    pub plan_format: u32,
-    /// The number of scripts.
-    pub client_count: usize,
-    /// The timeout of a request that sets none.
-    pub request_timeout: Duration,
-}
-
-/// A future for a single attempt to call a node.
-pub type CallAttempt<'a> = LocalBoxFuture<'a, Result<(), CallError>>;
-
-/// The durations of a run's phases, its timeouts and its simulation step.
-pub struct Timing {
-    /// The time that nodes have to start before the main phase.
-    pub startup_time: Duration,
-    /// The quiet period between the last fault and the final reads.
-    pub settle_time: Duration,
-    /// The time that nodes have to respond to the final reads after the quiet period.
-    pub recovery_time: Duration,
-    /// The client's timeout for a request.
-    pub request_timeout: Duration,
-    /// The length of a simulation step, in milliseconds.
-    pub tick_ms: u64,
-    /// The latency of each link to the clients, or `None` if it is generated from the seed.
-    pub client_link_ms: Option<u64>,
-    /// The latency of each link between nodes, or `None` if it is generated from the seed.
-    pub node_link_ms: Option<u64>,
-}
-
-/// The clients' request timeout for Rust nodes at the default link latency.
-pub(crate) const LOCAL_REQUEST_TIMEOUT: Duration = Duration::from_secs(1);
-
-/// The minimum time that nodes have to respond to the final reads.
-pub const MIN_RECOVERY_TIME: Duration = Duration::from_secs(10);
-
-/// The parameters of a run that its programs depend on, in addition to their config.
-pub struct RunParams<'p> {
-    /// The workload of the run.
-    pub workload: &'p Workload,
-    /// The names of all nodes.
-    pub nodes: &'p [String],
-    /// The number of clients.
-    pub client_count: usize,
-    /// The seed of the run.
-    pub seed: u64,
-    /// The length of a simulation step, in milliseconds.
-    pub tick_ms: u64,
-    /// The format of the plan.
-    pub plan_format: u32,
-    /// The fsync policy of the real Redis server that backs the nodes, or `None` if there is no such server.
-    pub redis_fsync: Option<FsyncPolicy>,
-}
-
-/// The set of runs that a command line generates.
-pub struct RunSelection<'p> {
-    /// The duration of a run, the total request rate and the number of clients. This is `None` for a shrunk plan.
-    pub load_params: Option<(Duration, u32, usize)>,
-    /// The names of the nemeses, separated by commas.
-    pub nemesis: &'p str,
-    /// The seed or the range of seeds.
-    pub seeds: &'p str,
-}
-
-/// The programs of a run, ready to start.
-pub struct InstalledPrograms {
-    /// The program of each host that runs a program, keyed by host name.
-    pub node_programs: BTreeMap<String, NodeProgram>,
-    /// The command line of each client program. This is empty if the run uses netsplit's built-in clients.
-    pub client_commands: Vec<Vec<String>>,
-    /// The port that clients connect to.
-    pub port: u16,
-    /// The ports on which the programs may connect to each other in real-time mode, or `None` in simulated time.
-    pub real_time_ports: Option<BTreeSet<u16>>,
-    /// The wall-clock time of the hosts at the start of the run, measured from the Unix epoch.
-    pub initial_clock_time: Option<Duration>,
-    /// The protocol that the programs use on standard input and output, if any.
-    pub protocol: Option<Rc<dyn StdioProtocol>>,
-    /// The host directories that are mounted specially for the programs.
-    pub mounts: Mounts,
-    /// The `PATH` of the commands that do not run on a node of the cluster, if the config can have such commands.
-    pub command_search_path: Option<String>,
 }

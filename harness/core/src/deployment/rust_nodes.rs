@@ -1,4 +1,4 @@
-//! The deployment for nodes that are Rust futures, which includes both built-in and user-defined systems.
+//! Nodes that are Rust futures, which includes both built-in and user-defined systems.
 
 use std::collections::BTreeMap;
 use std::time::Duration;
@@ -10,17 +10,17 @@ use netsplit_runtime::node::{REDIS_HOST, REDIS_PORT};
 use netsplit_runtime::system::FsyncPolicy;
 use netsplit_workloads::{Client, Workload};
 
-use super::{ClientRun, DEFAULT_TICK_MS, Deployment, InstalledPrograms, RunParams, Settings, Timing};
+use super::{ClientRun, DEFAULT_TICK_MS, InstalledPrograms, NodeKind, RunParams, Settings, Timing};
 use crate::config::node_program::NodeProgram;
 use crate::config::{Mounts, ProgramsNotAllowedError};
 
 /// The time allowed for the setup phase, if the run has a setup phase.
 const SETUP_DURATION: Duration = Duration::from_secs(3);
 
-/// The deployment for Rust nodes. The system defines how a node starts, and the workload defines how clients call it.
-pub(super) struct RustNodes;
+/// Rust nodes. The system defines how a node starts, and the workload defines how clients call it.
+pub struct RustNodes;
 
-impl Deployment for RustNodes {
+impl NodeKind for RustNodes {
     fn settings(&self) -> Settings {
         Settings::RUST_NODES
     }

@@ -2,7 +2,7 @@
 
 use netsplit_nemesis::Nemesis;
 
-/// The properties of a [`Deployment`](super::Deployment).
+/// The properties of a [`NodeKind`](super::NodeKind).
 ///
 /// Code that treats the kinds of nodes differently should read the property that it depends on instead of testing for a
 /// specific kind.

@@ -27,7 +27,7 @@ const MIN_SUCCESS_PERCENT: usize = 10;
 const MIN_FAULT_FREE_READ_PERCENT: usize = 50;
 
 /// The operations of a run's main phase.
-pub(super) struct MainPhase<'h> {
+pub struct MainPhase<'h> {
     operations: Vec<Operation<'h>>,
     request_timeout: Duration,
     conditions: RunConditions,

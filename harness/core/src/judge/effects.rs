@@ -29,6 +29,11 @@ pub struct Effect {
 }
 
 impl Effect {
+    /// Returns the times at which the fault started and healed.
+    pub(super) fn window(&self) -> (Duration, Duration) {
+        (Duration::from_millis(self.window_ms.0), Duration::from_millis(self.window_ms.1))
+    }
+
     /// Returns whether the fault had any effect.
     pub fn is_effective(&self) -> bool {
         !self.hits.is_empty()

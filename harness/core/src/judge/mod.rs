@@ -1,7 +1,7 @@
 //! Computes the verdict of a run.
 //!
-//! `sources` has one function for each source of findings, and the table in `precedence` says which source hides which.
-//! The other modules implement the sources.
+//! A *source* looks at a run for one kind of problem, such as an inconsistent history or a node that did not recover.
+//! [`sources`] has those that apply to every run, and the table in [`precedence`] says which source hides which.
 
 mod accesses;
 pub(crate) mod actions;
@@ -25,18 +25,20 @@ pub mod misconfiguration_hint;
 pub mod monotonic;
 mod node_errors;
 mod observed_updates;
-mod precedence;
+pub mod precedence;
+pub(crate) mod program_sources;
 pub mod recovery;
 mod required_availability;
 #[doc(hidden)]
 pub mod server_errors;
 pub mod signature;
-mod sources;
+pub mod sources;
 pub mod stack_trace;
 mod unanswered;
 #[doc(hidden)]
 pub mod violation_time;
 
+use std::borrow::Cow;
 use std::time::Duration;
 
 use netsplit_checker::finding::Finding;
@@ -48,13 +50,13 @@ use netsplit_runtime::net::message_log::MessageEvent;
 use netsplit_workloads::ConsistencyGuarantee;
 use serde::{Deserialize, Serialize};
 
-use crate::config::application::action_record::is_response;
 pub use crate::judge::effects::Effect;
 use crate::judge::effects::measure_effects;
 use crate::judge::experiment::Experiment;
-use crate::judge::precedence::Judgment;
+pub use crate::judge::program_sources::no_success_reason;
 pub use crate::judge::recovery::data_loss;
 use crate::judge::signature::Signature;
+use crate::judge::sources::CommonSources;
 use crate::plan::case::Case;
 use crate::recording::error_kinds::ErrorKinds;
 use crate::recording::{Recording, StuckNode, digest};
@@ -199,33 +201,50 @@ impl Results {
 
 /// Checks the `recording` of a run of `case`, and returns the results.
 pub fn check_run(case: &Case, recording: &Recording) -> Results {
-    let fault_effects = measure_effects(case, recording);
-    let Judgment { overall, mut verdicts, stuck, vacuous } =
-        precedence::judge(&sources::Run::new(case, recording, &fault_effects));
-    if let Some(protocol) = case.deployment().message_protocol() {
-        for result in &mut verdicts {
-            let Verdict::Invalid(all_evidence) = &mut result.verdict else { continue };
-            for evidence in all_evidence {
-                protocol.add_message_details(evidence, recording);
-            }
-        }
-    }
-    let fault_windows: Vec<(Duration, Duration)> = fault_effects
-        .iter()
-        .map(|effect| (Duration::from_millis(effect.window_ms.0), Duration::from_millis(effect.window_ms.1)))
-        .collect();
+    let effects = measure_effects(case, recording);
+
+    let common = CommonSources::new(case, recording, &effects);
+    let judgment = precedence::judge(&*case.deployment().sources(common));
+
+    let fault_windows: Vec<_> = effects.iter().map(Effect::window).collect();
+    let stats = Stats::from_history(&recording.history, &fault_windows).unwrap_or_default();
+    let sends = recording.record.messages.iter().filter(|message| message.what == MessageEvent::Send);
+
     Results {
-        overall,
-        verdicts,
-        vacuous,
-        stuck,
-        stats: Stats::from_history(&recording.history, &fault_windows).unwrap_or_default(),
-        effects: fault_effects,
-        messages: recording.record.messages.iter().filter(|message| message.what == MessageEvent::Send).count() as u64,
+        overall: judgment.overall,
+        verdicts: judgment.verdicts,
+        vacuous: judgment.vacuous,
+        stuck: judgment.stuck,
+        stats,
+        effects,
+        messages: sends.count() as u64,
         simulated: recording.simulated,
         digest: digest::compute(recording),
         experiments: Vec::new(),
     }
+}
+
+/// The checkers of a run, and the history that they receive.
+pub struct HistoryChecks<'h> {
+    /// The recorded history, unless the deployment excuses some of its operations.
+    pub history: Cow<'h, History>,
+    /// The checkers, in the order of their results.
+    pub checkers: Vec<Box<dyn Checker>>,
+}
+
+impl<'h> HistoryChecks<'h> {
+    /// Returns the checkers that the workload selects for the system's guarantee.
+    pub(crate) fn new(case: &Case, history: &'h History, errors: &ErrorKinds) -> HistoryChecks<'h> {
+        let checkers = case.checkers(claimed_guarantee(case, history), errors);
+        HistoryChecks { history: Cow::Borrowed(history), checkers }
+    }
+}
+
+/// Returns the guarantee that the system claims under the faults of `case`.
+pub(crate) fn claimed_guarantee(case: &Case, history: &History) -> ConsistencyGuarantee {
+    let settle_time = Duration::from_millis(case.settled_ms());
+    let settled_from = history.events.partition_point(|event| event.time < settle_time) as u64;
+    ConsistencyGuarantee { level: case.applicable_claim().level, settled_from }
 }
 
 /// Runs the checkers on `history`. If the history is malformed, no checker runs and the only result is the lint error.
@@ -234,32 +253,24 @@ pub fn run_checkers(case: &Case, history: &History, error_kinds: &ErrorKinds) ->
         let verdict = Verdict::Unknown(Cause::Undecided(format!("the history is malformed: {finding}")));
         return vec![CheckerResult { checker: "lint".into(), verdict }];
     }
-    let history = &*data_loss::relax_history(case, history);
-    let checkers = build_checkers(case, history, error_kinds);
-    let run_checker = |checker: &dyn Checker| CheckerResult {
-        checker: checker.name().into(),
-        verdict: catch_panic(|| checker.check(history)),
-    };
-    checkers.iter().map(|checker| run_checker(&**checker)).collect()
-}
 
-fn build_checkers(case: &Case, history: &History, error_kinds: &ErrorKinds) -> Vec<Box<dyn Checker>> {
-    let settle_time = Duration::from_millis(case.settled_ms());
-    let first_settled_index = recovery::last_round_index(history)
-        .unwrap_or_else(|| history.events.partition_point(|event| event.time < settle_time) as u64);
-    let guarantee = ConsistencyGuarantee { level: case.applicable_claim().level, settled_from: first_settled_index };
-    let mut checkers = case.checkers(guarantee, error_kinds);
-    checkers.extend(required_availability::checker(case));
-    checkers.extend(observed_updates::checker(case, guarantee));
-    checkers
+    let checks = case.deployment().history_checks(case, history, error_kinds);
+    let mut results = Vec::new();
+    for checker in &checks.checkers {
+        let verdict = catch_panic(|| checker.check(&checks.history));
+        results.push(CheckerResult { checker: checker.name().into(), verdict });
+    }
+    results
 }
 
 /// Runs the checkers that found a violation again, and returns their typed findings. [`Results`] does not store them.
 pub fn collect_findings(case: &Case, recording: &Recording, results: &Results) -> Vec<Finding> {
-    let (history, mut findings) = (&*data_loss::relax_history(case, &recording.history), Vec::new());
-    for checker in build_checkers(case, history, &recording.contents.annotations.errors) {
+    let checks = case.deployment().history_checks(case, &recording.history, &recording.contents.annotations.errors);
+
+    let mut findings = Vec::new();
+    for checker in &checks.checkers {
         if results.evidence().any(|(name, _)| name == checker.name()) {
-            catch_panic(|| checker.check_with_findings(history, &mut findings));
+            catch_panic(|| checker.check_with_findings(&checks.history, &mut findings));
         }
     }
     findings
@@ -283,20 +294,6 @@ pub fn overall_verdict(verdict: &Verdict) -> Overall {
         Verdict::Unknown(_) => Overall::Unknown,
         Verdict::Invalid(_) => Overall::Invalid,
     }
-}
-
-/// Returns a reason if no request to an external server succeeded. Such a run proves nothing, because the server may be
-/// misconfigured.
-#[doc(hidden)]
-pub fn no_success_reason(case: &Case, recording: &Recording) -> Option<String> {
-    let any_succeeded = recording.history.events.iter().any(is_response);
-    let last_stuck_node = recording.stuck.last().filter(|_| case.settings().may_be_misconfigured && !any_succeeded)?;
-    Some(format!(
-        "no request succeeded. The last request to {} failed: {}. Look for errors in log.txt, then check the \
-         requests, `startup_timeout` and `request_timeout` in the config file",
-        last_stuck_node.node,
-        last_stuck_node.reason.trim_end()
-    ))
 }
 
 #[cfg(test)]

@@ -9,12 +9,12 @@ use netsplit_checker::{Checker, Evidence, History, Operation, Outcome, Verdict};
 use netsplit_runtime::system::Level;
 use netsplit_workloads::ConsistencyGuarantee;
 
+use crate::drill_catalog::{BASICS, CLOCKS};
 use crate::plan::case::Case;
-use crate::plan::drills;
 
 /// Returns the checker if it applies to `case`. These drills have no restarts, in which a node may forget a peer's value.
 pub(super) fn checker(case: &Case, guarantee: ConsistencyGuarantee) -> Option<Box<dyn Checker>> {
-    if guarantee.level != Level::Eventual || ![drills::BASICS.name, drills::CLOCKS.name].contains(&&*case.nemesis) {
+    if guarantee.level != Level::Eventual || ![BASICS.name, CLOCKS.name].contains(&&*case.nemesis) {
         return None;
     }
     Some(Box::new(ObservedUpdates { settled_from: guarantee.settled_from }))

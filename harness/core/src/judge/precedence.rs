@@ -5,7 +5,6 @@
 
 use netsplit_checker::Verdict;
 
-use super::sources::{self, Run};
 use super::{CheckerResult, Overall, SETUP_CHECKER, overall_verdict};
 use crate::recording::StuckNode;
 use Source::{
@@ -16,35 +15,58 @@ use Source::{
 
 /// A source of findings.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
-pub(super) enum Source {
+pub enum Source {
+    /// A node broke its message protocol in a way that ended the run.
     FatalProtocolError,
+    /// A node broke its message protocol.
     ProtocolErrors,
+    /// A rule of the config cannot be evaluated.
     RuleMistake,
+    /// A response exceeded the size limit.
     OversizedResponse,
+    /// The responses show that the config is wrong.
     ConfigMistake,
+    /// No request succeeded.
     SilentNodes,
+    /// A node missed its final reads.
     StuckNodes,
+    /// The results of the history checkers.
     Consistency,
+    /// A counter that must only grow has decreased.
     Monotonic,
+    /// A process crashed without a fault.
     Crashes,
+    /// A process keeps exiting.
     CrashLoops,
+    /// A panic or a limit ended the run.
     EarlyEnd,
+    /// An action never succeeded.
     DeadActions,
+    /// The results of the config's rules and of assertions.
     Rules,
+    /// The states that nodes reported contradict each other.
     Invariants,
+    /// A request got no response in a run without faults.
     Unanswered,
+    /// Most requests of one type timed out in a run without faults.
     Timeouts,
+    /// The system recovered late or only in part.
     Recovery,
+    /// A service exited and stayed down.
     StoppedServices,
+    /// A server error occurred before any fault.
     ServerErrors,
+    /// No fault had an effect.
     IdleFaults,
+    /// One type of request failed too often.
     FailingActions,
+    /// Too few requests succeeded.
     LowSuccessRate,
 }
 
 /// Something that a source has found.
 #[derive(Clone, Debug)]
-pub(super) enum Finding {
+pub enum Finding {
     /// The result of a checker, which may be a pass.
     Result(CheckerResult),
     /// A node missed its final reads.
@@ -59,8 +81,14 @@ pub(super) enum Finding {
     Doubt(String),
 }
 
-/// A source, the function that computes its findings, and the groups of earlier sources that hide it.
-struct Row(Source, fn(&Run<'_>) -> Vec<Finding>, &'static [&'static [Source]]);
+/// Computes the findings of one run.
+pub trait Sources {
+    /// Returns what `source` finds. A source that does not apply to the run finds nothing.
+    fn find(&self, source: Source) -> Vec<Finding>;
+}
+
+/// A source, and the groups of earlier sources that hide it.
+struct Row(Source, &'static [&'static [Source]]);
 
 const MISTAKES: &[Source] = &[RuleMistake, OversizedResponse, ConfigMistake];
 const UNUSABLE: &[Source] = &[RuleMistake, OversizedResponse, ConfigMistake, SilentNodes];
@@ -68,32 +96,32 @@ const ABORTED: &[Source] = &[FatalProtocolError, RuleMistake, EarlyEnd];
 
 /// The sources, in the order in which the results list their findings.
 const TABLE: &[Row] = &[
-    Row(FatalProtocolError, sources::fatal_protocol_error, &[]),
-    Row(ProtocolErrors, sources::protocol_errors, &[&[FatalProtocolError]]),
-    Row(RuleMistake, sources::rule_mistake, &[]),
-    Row(OversizedResponse, sources::oversized_response, &[&[RuleMistake]]),
-    Row(ConfigMistake, sources::config_mistake, &[&[RuleMistake, OversizedResponse]]),
-    Row(SilentNodes, sources::silent_nodes, &[MISTAKES]),
-    Row(StuckNodes, sources::stuck_nodes, &[UNUSABLE]),
-    Row(Consistency, sources::consistency, &[MISTAKES]),
-    Row(Monotonic, sources::monotonic_numbers, &[UNUSABLE]),
+    Row(FatalProtocolError, &[]),
+    Row(ProtocolErrors, &[&[FatalProtocolError]]),
+    Row(RuleMistake, &[]),
+    Row(OversizedResponse, &[&[RuleMistake]]),
+    Row(ConfigMistake, &[&[RuleMistake, OversizedResponse]]),
+    Row(SilentNodes, &[MISTAKES]),
+    Row(StuckNodes, &[UNUSABLE]),
+    Row(Consistency, &[MISTAKES]),
+    Row(Monotonic, &[UNUSABLE]),
     // A program often fails when a client abandons an oversized response.
-    Row(Crashes, sources::crashed_programs, &[&[OversizedResponse]]),
+    Row(Crashes, &[&[OversizedResponse]]),
     // The description of a mistake or of a stuck node already says why the program exits.
-    Row(CrashLoops, sources::looping_programs, &[UNUSABLE, &[StuckNodes, Crashes]]),
-    Row(EarlyEnd, sources::early_end, &[&[FatalProtocolError, RuleMistake]]),
+    Row(CrashLoops, &[UNUSABLE, &[StuckNodes, Crashes]]),
+    Row(EarlyEnd, &[&[FatalProtocolError, RuleMistake]]),
     // An action that never succeeded is the reason why the rules about it see no data.
-    Row(DeadActions, sources::dead_actions, &[]),
-    Row(Rules, sources::rules, &[UNUSABLE]),
-    Row(Invariants, sources::broken_invariants, &[]),
-    Row(Unanswered, sources::unanswered_requests, &[ABORTED]),
-    Row(Timeouts, sources::timeouts, &[UNUSABLE, ABORTED, &[StuckNodes, Unanswered]]),
-    Row(Recovery, sources::recovery, &[UNUSABLE]),
-    Row(StoppedServices, sources::stopped_services, &[UNUSABLE, &[StuckNodes, Crashes]]),
-    Row(ServerErrors, sources::server_errors, &[UNUSABLE]),
-    Row(IdleFaults, sources::idle_faults, &[]),
-    Row(FailingActions, sources::failing_actions, &[]),
-    Row(LowSuccessRate, sources::low_success_rate, &[]),
+    Row(DeadActions, &[]),
+    Row(Rules, &[UNUSABLE]),
+    Row(Invariants, &[]),
+    Row(Unanswered, &[ABORTED]),
+    Row(Timeouts, &[UNUSABLE, ABORTED, &[StuckNodes, Unanswered]]),
+    Row(Recovery, &[UNUSABLE]),
+    Row(StoppedServices, &[UNUSABLE, &[StuckNodes, Crashes]]),
+    Row(ServerErrors, &[UNUSABLE]),
+    Row(IdleFaults, &[]),
+    Row(FailingActions, &[]),
+    Row(LowSuccessRate, &[]),
 ];
 
 /// The combined findings of a run.
@@ -105,13 +133,13 @@ pub(super) struct Judgment {
 }
 
 /// Consults all sources that are not hidden, and combines their findings.
-pub(super) fn judge(run: &Run<'_>) -> Judgment {
-    combine(collect(|Row(_, find, _)| find(run)).into_iter().map(|(_, finding)| finding))
+pub(super) fn judge(sources: &dyn Sources) -> Judgment {
+    combine(collect(|Row(source, _)| sources.find(*source)).into_iter().map(|(_, finding)| finding))
 }
 
 fn collect(find: impl Fn(&Row) -> Vec<Finding>) -> Vec<(Source, Finding)> {
     let mut findings: Vec<(Source, Finding)> = Vec::new();
-    for row @ Row(source, _, hidden_by) in TABLE {
+    for row @ Row(source, hidden_by) in TABLE {
         if !findings.iter().any(|(earlier, _)| hidden_by.iter().any(|group| group.contains(earlier))) {
             findings.extend(find(row).into_iter().map(|finding| (*source, finding)));
         }
@@ -177,7 +205,7 @@ mod tests {
     #[test]
     fn each_source_has_one_row_and_only_an_earlier_failure_can_hide_it() {
         assert!(TABLE.iter().map(|row| row.0 as usize).eq(0..=LowSuccessRate as usize));
-        for Row(source, _, hidden_by) in TABLE {
+        for Row(source, hidden_by) in TABLE {
             // These sources also report passes.
             let can_hide = |other: &Source| other < source && ![Consistency, Monotonic, Rules].contains(other);
             assert!(hidden_by.concat().iter().all(can_hide), "{source:?}");

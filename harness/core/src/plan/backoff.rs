@@ -23,7 +23,7 @@ impl Plan {
     pub fn settled_ms(&self) -> u64 {
         let needs_backoff = self.nodes.len() > 1
             && !self.finale.is_empty()
-            && deployment::for_cluster(self.cluster.as_ref()).settings().has_tcp_backoff;
+            && deployment::node_kind(self.cluster.as_ref()).settings().has_tcp_backoff;
         let reconnected_ms = if needs_backoff { last_retransmission_ms(&self.schedule, self.length_ms) } else { 0 };
         reconnected_ms.max(self.faults_end_ms()) + self.quiet_ms
     }

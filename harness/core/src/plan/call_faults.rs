@@ -60,7 +60,7 @@ impl CallFailures {
 
 /// Returns the kinds of calls between the nodes in a run without faults.
 fn observed_calls(registry: &Registry) -> Vec<ObservedCall> {
-    registry.deployment().server().map(Server::observed_calls).unwrap_or_default()
+    registry.node_kind().server().map(Server::observed_calls).unwrap_or_default()
 }
 
 /// Returns the call faults of one round, with times relative to the main phase. Consecutive rounds try every failure of

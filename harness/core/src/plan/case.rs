@@ -8,23 +8,20 @@ use std::ops::Deref;
 use std::time::Duration;
 
 use netsplit_checker::Checker;
-use netsplit_nemesis::idle_periods::{self, IDLE_PERIODS};
+use netsplit_nemesis::Cluster;
 use netsplit_nemesis::uneven_disks::UNEVEN_DISKS;
-use netsplit_nemesis::{CLIENTS, Cluster, Step};
 use netsplit_runtime::net::Net;
 use netsplit_runtime::node::REDIS_HOST;
-use netsplit_runtime::node::rng::labeled_rng;
 use netsplit_runtime::system::{Claim, System};
-use netsplit_workloads::{Client, ConsistencyGuarantee, PlannedOp, Workload, WorkloadShape};
+use netsplit_workloads::{Client, ConsistencyGuarantee, Workload};
 
-use crate::config::{PROGRAMS_FORMAT, ProgramCluster};
-use crate::deployment::{self, ActionPhases, ClientRun, Deployment, Settings};
+use crate::config::ProgramCluster;
+use crate::config::application::faults::find_undefined_name;
+use crate::deployment::{self, ClientRun, Deployment, NodeKind, Settings};
 use crate::plan::disks::NormalDisks;
-use crate::plan::faults::GeneratedFaults;
-use crate::plan::latency::{required_timeout_scale, scale_for_timeout};
-use crate::plan::limits::{self, MAX_CLIENTS, MAX_LENGTH_MS, MAX_MICRO_OPS, MAX_NODES, MAX_OPERATIONS, check_range};
-use crate::plan::{BadConfig, Config, FORMAT, PROMPT_REPLICATION_FORMAT, Plan, program_faults};
-use crate::plan::{DEFAULT_SYNC_LATENCY, to_millis};
+use crate::plan::generate::generate_plan;
+use crate::plan::latency::scale_for_timeout;
+use crate::plan::{BadConfig, Config, DEFAULT_SYNC_LATENCY, Plan, limits};
 use crate::recording::error_kinds::ErrorKinds;
 use crate::registry::Registry;
 use crate::variant::Variant;
@@ -60,127 +57,29 @@ impl std::fmt::Debug for Case {
 impl Case {
     /// Generates the case for `seed`.
     pub fn generate(seed: u64, config: &Config, registry: &Registry) -> Result<Case, BadConfig> {
-        let given_nodes = registry.variant(&config.system, None)?.node_count();
-        let config = &Config { nodes: given_nodes.unwrap_or(config.nodes), ..config.clone() };
-        let length_ms = to_millis(config.time_limit);
-        check_range("the number of nodes", config.nodes as u64, 1, MAX_NODES)?;
-        check_range("the number of clients", config.clients as u64, 1, MAX_CLIENTS)?;
-        check_range("the duration in milliseconds", length_ms, 100, MAX_LENGTH_MS)?;
-        check_range("the rate", u64::from(config.rate), 1, 100_000)?;
-        let operation_count = u64::from(config.rate) * length_ms / 1000;
-        check_range("the number of operations", operation_count, 0, MAX_OPERATIONS)?;
-        // A cluster that was built in code or read from a campaign directory has not been validated yet.
-        if let Some(reason) = registry.deployment().validation_error() {
-            return Err(BadConfig::Inconsistent(reason));
-        }
-        if config.nodes != 1 && registry.cluster().is_some_and(|cluster| !cluster.has_command_nodes()) {
-            let reason = "`--nodes` does not apply to a Compose file; set the `replicas` of a service instead";
-            return Err(BadConfig::Inconsistent(reason.into()));
-        }
-        let step_count = operation_count * registry.cluster().map_or(1, ProgramCluster::max_steps_per_operation);
-        check_range("operations × the maximum transaction length", step_count, 0, MAX_MICRO_OPS)?;
-        let variant = registry.variant(&config.system, Some(config.nodes))?;
-        let system = variant.system;
-        let workload = registry.workload(&config.workload)?;
-        let deployment = registry.deployment();
-        let nodes = deployment::node_names(registry.cluster(), config.nodes);
-        let target_nodes = deployment::client_facing_nodes(registry.cluster(), &nodes);
-        let shape = WorkloadShape {
-            nodes: target_nodes.clone(),
-            clients: config.clients,
-            length: config.time_limit,
-            rate: config.rate,
-        };
-        let cluster = build_cluster(system, &nodes);
-        let mut scripts = deployment.generate_scripts(workload, seed, &shape);
-        if registry.parse_nemesis_list(&config.nemesis)?.iter().any(|nemesis| nemesis.name == IDLE_PERIODS.name) {
-            let idle_periods =
-                idle_periods::generate_idle_periods(&mut labeled_rng(seed, IDLE_PERIODS.name), length_ms);
-            let is_outside_idle_periods =
-                |planned_op: &PlannedOp| !idle_periods.iter().any(|period| period.contains(&planned_op.at_ms));
-            for script in &mut scripts {
-                script.retain(is_outside_idle_periods);
-            }
-        }
-        let ActionPhases { setup: setup_ops, final_ops, final_nodes } =
-            deployment.generate_action_phases(workload, seed, &shape).unwrap_or_else(|| ActionPhases {
-                setup: (workload.setup)(&scripts),
-                final_ops: (workload.finale)(&scripts),
-                final_nodes: target_nodes,
-            });
-        let mut latencies = config.latency.generate(seed, &cluster);
-        let local_timing = deployment.timing(config.rate, config.clients, !setup_ops.is_empty());
-        let timeout_scale = variant
-            .request_timeout()
-            .map_or_else(|| required_timeout_scale(&latencies), |timeout| scale_for_timeout(timeout, &latencies));
-        let timing = variant.adapt_timing(deployment.scale_timing(local_timing, timeout_scale));
-        let start_ms = to_millis(timing.startup_time);
-        for planned_op in scripts.iter_mut().flatten() {
-            planned_op.at_ms = planned_op.at_ms.saturating_add(start_ms);
-        }
-        let GeneratedFaults { swarm, mut schedule, dead_nodes: dead, fsync_latencies_ms: syncs_ms } =
-            GeneratedFaults::generate(seed, config, system, &without_jobs(&cluster, registry), registry)?;
-        for step in &mut schedule {
-            step.at_ms = step.at_ms.saturating_add(start_ms);
-        }
-        let is_local =
-            config.latency.is_default() && registry.cluster().is_some_and(|cluster| cluster.application.local_network);
-        for link in &mut latencies {
-            // The clients are always the second host of their links.
-            let fixed_ms = if link.b == CLIENTS { timing.client_link_ms } else { timing.node_link_ms };
-            link.ms = fixed_ms.unwrap_or(if is_local && link.b != CLIENTS { 0 } else { link.ms });
-        }
-        let plan = Plan {
-            format: match registry.cluster() {
-                Some(_) => PROGRAMS_FORMAT,
-                None if variant.replicates_at_once() => PROMPT_REPLICATION_FORMAT,
-                None => FORMAT,
-            },
-            seed,
-            system: system.name.into(),
-            workload: workload.name.into(),
-            nemesis: registry.normalize_nemeses(&config.nemesis)?,
-            redis: config.redis,
-            cluster: registry.cluster().cloned(),
-            tick_ms: timing.tick_ms,
-            latencies,
-            syncs_ms,
-            length_ms: start_ms.saturating_add(length_ms),
-            setup: setup_ops,
-            start_ms,
-            quiet_ms: to_millis(timing.settle_time),
-            recovery_ms: to_millis(timing.recovery_time),
-            deadline_ms: to_millis(timing.request_timeout),
-            swarm,
-            schedule,
-            finale_nodes: final_nodes.into_iter().filter(|node| !dead.contains(node)).collect(),
-            dead,
-            finale: final_ops,
-            scripts,
-            nodes,
-        };
-        super::drills::apply(Case::from_plan(plan, registry)?)
+        let plan = generate_plan(seed, config, registry)?;
+        let case = Case::from_plan(plan, registry)?;
+        registry.deployment().finish_case(case)
     }
 
     /// Validates a plan from any source. Fails if the plan cannot be run or exceeds the limits.
     pub fn from_plan(plan: Plan, registry: &Registry) -> Result<Case, BadConfig> {
-        if let Some(reason) = deployment::for_cluster(plan.cluster.as_ref()).validation_error() {
+        if let Some(reason) = deployment::node_kind(plan.cluster.as_ref()).validation_error() {
             return Err(BadConfig::Inconsistent(reason));
         }
-        let registry = &registry.with_optional_cluster(plan.cluster.as_ref());
+
+        let registry = registry.with_optional_cluster(plan.cluster.as_ref());
         let system = registry.variant(&plan.system, Some(plan.nodes.len()))?.system;
         let workload = registry.workload(&plan.workload)?;
         registry.check_supported(workload, system)?;
+
         limits::check_plan(&plan)?;
-        let unsupported_reason =
-            |step: &Step| deployment::for_cluster(plan.cluster.as_ref()).unsupported_reason(step.fault.family());
-        if let Some(reason) =
-            plan.schedule.iter().find_map(unsupported_reason).or_else(|| program_faults::find_undefined_name(&plan))
-        {
+        if let Some(reason) = find_unsupported_fault(&plan) {
             return Err(BadConfig::Inconsistent(reason));
         }
         plan.validate_hosts(&build_cluster(system, &plan.nodes))?;
-        Ok(Case { plan, system, workload, registry: registry.clone() })
+
+        Ok(Case { plan, system, workload, registry })
     }
 
     /// Returns the parameters of the system, and what follows from them.
@@ -198,16 +97,26 @@ impl Case {
         timeout.map_or_else(|| self.timeout_scale(), |timeout| scale_for_timeout(timeout, &self.latencies))
     }
 
-    /// Returns the deployment that runs on the nodes.
+    /// Returns the deployment that runs, judges and shrinks the case.
     #[doc(hidden)]
-    pub fn deployment(&self) -> Box<dyn Deployment + '_> {
-        deployment::for_cluster(self.plan.cluster.as_ref())
+    pub fn deployment(&self) -> &'static dyn Deployment {
+        deployment::select(self.has_real_programs())
     }
 
-    /// Returns the properties of the case's deployment.
+    fn has_real_programs(&self) -> bool {
+        self.plan.cluster.is_some() || self.system.redis.is_some() && self.redis == super::RedisKind::Server
+    }
+
+    /// Returns the kind of the nodes.
+    #[doc(hidden)]
+    pub fn node_kind(&self) -> Box<dyn NodeKind + '_> {
+        deployment::node_kind(self.plan.cluster.as_ref())
+    }
+
+    /// Returns the properties of the case's nodes.
     #[doc(hidden)]
     pub fn settings(&self) -> Settings {
-        self.deployment().settings()
+        self.node_kind().settings()
     }
 
     /// Returns the nodes that receive client requests.
@@ -230,7 +139,7 @@ impl Case {
     /// Creates a client for the workload. Each request uses the plan's timeout.
     #[doc(hidden)]
     pub fn create_client(&self, net: Net) -> Box<dyn Client> {
-        self.deployment().create_client(self.workload, &self.client_run(), net)
+        self.node_kind().create_client(self.workload, &self.client_run(), net)
     }
 
     /// Returns the parts of the plan that its clients need.
@@ -249,7 +158,7 @@ impl Case {
     /// Returns the checkers that test the history against the given guarantee.
     #[doc(hidden)]
     pub fn checkers(&self, guarantee: ConsistencyGuarantee, error_kinds: &ErrorKinds) -> Vec<Box<dyn Checker>> {
-        self.deployment().checkers(self.workload, guarantee, error_kinds)
+        self.node_kind().checkers(self.workload, guarantee, error_kinds)
     }
 
     /// Returns whether the run is simulated and small enough to show step by step, as a shrunk run usually is.
@@ -353,13 +262,13 @@ impl Case {
     }
 }
 
-fn build_cluster(system: &System, nodes: &[String]) -> Cluster {
+pub(super) fn build_cluster(system: &System, nodes: &[String]) -> Cluster {
     Cluster { nodes: nodes.to_vec(), redis: system.redis.map(|_| REDIS_HOST.to_owned()), leads: system.leads }
 }
 
-/// Removes the nodes of one-shot jobs, which have finished before the first fault begins.
-fn without_jobs(cluster: &Cluster, registry: &Registry) -> Cluster {
-    let mut cluster = cluster.clone();
-    cluster.nodes.retain(|node| !registry.cluster().is_some_and(|config| config.is_job_node(node)));
-    cluster
+/// Returns the reason if a fault of `plan` cannot be applied to its nodes.
+fn find_unsupported_fault(plan: &Plan) -> Option<String> {
+    let node_kind = deployment::node_kind(plan.cluster.as_ref());
+    let reason = plan.schedule.iter().find_map(|step| node_kind.unsupported_reason(step.fault.family()));
+    reason.or_else(|| find_undefined_name(plan.cluster.as_ref()?, &plan.schedule, &plan.nodes))
 }

@@ -4,6 +4,7 @@
 use std::collections::{BTreeMap, BTreeSet};
 use std::time::Duration;
 
+use netsplit_nemesis::application::{APPLICATION, CALLS, COMMAND, UPGRADE};
 use netsplit_nemesis::family::Family;
 use netsplit_nemesis::leader::LEADER;
 use netsplit_nemesis::message_faults::{DUPLICATION, LOSS, REORDERING};
@@ -16,100 +17,111 @@ use netsplit_runtime::node::rng::labeled_rng;
 use netsplit_runtime::system::System;
 use rand::seq::IndexedRandom;
 
-use super::application::SeedScenario;
-use super::targeting::Targeting;
-use super::{BadConfig, Config, outages, program_faults, to_millis};
-use crate::builtin::APPLICATION;
-use crate::deployment::Server;
+use super::{BadConfig, Config};
 use crate::registry::Registry;
 
-/// The minimum time during which clients write data that must survive the first fault.
-const DURABLE_WRITES_TIME: Duration = Duration::from_secs(5);
-
 /// The faults generated for a plan.
-pub(crate) struct GeneratedFaults {
+pub struct GeneratedFaults {
     /// The nemeses selected for the swarm. Empty if the plan has no swarm.
-    pub(crate) swarm: Vec<SwarmMember>,
+    pub swarm: Vec<SwarmMember>,
     /// The fault schedule, with times relative to the start of the main phase.
-    pub(crate) schedule: Schedule,
+    pub schedule: Schedule,
     /// The nodes that crash and never restart.
-    pub(crate) dead_nodes: Vec<String>,
+    pub dead_nodes: Vec<String>,
     /// The fsync latency of each node whose disk is slower than the default, in milliseconds.
-    pub(crate) fsync_latencies_ms: BTreeMap<String, u64>,
+    pub fsync_latencies_ms: BTreeMap<String, u64>,
 }
 
-impl GeneratedFaults {
-    /// Generates the faults for `seed`.
-    pub(crate) fn generate(
+/// Everything that the faults of a plan are generated from.
+pub struct FaultRequest<'a> {
+    /// The seed of the run.
+    pub seed: u64,
+    /// The user's settings.
+    pub config: &'a Config,
+    /// The system under test.
+    pub system: &'a System,
+    /// The hosts that faults can target.
+    pub cluster: Cluster,
+    /// The registry in which names are resolved.
+    pub registry: &'a Registry,
+    /// The nemeses that the settings name.
+    pub nemeses: Vec<&'static Nemesis>,
+}
+
+impl<'a> FaultRequest<'a> {
+    pub(super) fn new(
         seed: u64,
-        config: &Config,
-        system: &System,
-        cluster: &Cluster,
-        registry: &Registry,
-    ) -> Result<GeneratedFaults, BadConfig> {
-        let requested_nemeses = registry.parse_nemesis_list(&config.nemesis)?;
-        let has_swarm = requested_nemeses.iter().any(|nemesis| nemesis.name == SWARM.name);
-        let swarm = if has_swarm { generate_swarm(seed, system, config.beyond, registry) } else { Vec::new() };
-        let fault_gap_permille = registry.deployment().settings().fault_gap_permille;
-        let with_default_rate = |nemesis: &&'static Nemesis| (*nemesis, fault_gap_permille);
-        let member = |member: &SwarmMember| {
-            let nemesis = registry.nemesis(&member.nemesis).expect("the swarm only has registered nemeses");
-            (nemesis, member.calm_permille)
-        };
-        let nemeses: Vec<(&Nemesis, u32)> =
-            requested_nemeses.iter().map(with_default_rate).chain(swarm.iter().map(member)).collect();
-        let timeouts = registry.deployment().server().map(Server::timeouts);
-        let min_fault_time = Config::default().time_limit.min(config.time_limit / 4);
-        let lead_in = lead_in(registry).min(config.time_limit.saturating_sub(min_fault_time));
-        let phase_length = config.time_limit.saturating_sub(lead_in);
-        let mut schedule = generate_schedule(seed, &nemeses, cluster, phase_length, timeouts.as_deref());
-        if let Some(programs) = registry.cluster().filter(|_| timeouts.is_some()) {
-            outages::fill_empty_sides(&mut schedule, &cluster.hosts(), &mut labeled_rng(seed, "empty sides"));
-            // The built-in servers keep the faults with which their published results were measured.
-            if programs.file.is_some() && programs.application.topology.is_none() {
-                outages::limit_outages(&mut schedule, &cluster.hosts(), phase_length);
-                outages::leave_time_to_serve(&mut schedule, &cluster.hosts(), phase_length, programs.start);
+        config: &'a Config,
+        system: &'a System,
+        cluster: Cluster,
+        registry: &'a Registry,
+    ) -> Result<FaultRequest<'a>, BadConfig> {
+        let nemeses = registry.parse_nemesis_list(&config.nemesis)?;
+        Ok(FaultRequest { seed, config, system, cluster, registry, nemeses })
+    }
+
+    /// Generates the faults for a phase of `length`. See [`generate_schedule`] for `timeouts`.
+    pub fn generate(&self, length: Duration, timeouts: Option<&[Duration]>) -> GeneratedFaults {
+        let mut swarm = Vec::new();
+        if self.includes(&SWARM) {
+            swarm = generate_swarm(self.seed, self.system, self.config.beyond, self.registry);
+        }
+
+        let nemeses = self.nemeses_with_gaps(&swarm);
+        let schedule = generate_schedule(self.seed, &nemeses, &self.cluster, length, timeouts);
+
+        let mut dead_nodes = Vec::new();
+        if self.config.core {
+            dead_nodes = choose_dead_nodes(self.seed, &self.cluster);
+        }
+
+        GeneratedFaults { swarm, schedule, dead_nodes, fsync_latencies_ms: self.generate_slow_disks() }
+    }
+
+    /// Returns whether the settings name `nemesis`.
+    pub fn includes(&self, nemesis: &Nemesis) -> bool {
+        self.nemeses.iter().any(|requested| requested.name == nemesis.name)
+    }
+
+    /// Fails for a nemesis that gets its faults from a config file. Without one, it would silently inject nothing.
+    pub fn reject_configured_nemeses(&self) -> Result<(), BadConfig> {
+        if self.includes(&APPLICATION) {
+            let reason = format!("the nemesis `{}` needs a config file; choose another nemesis", APPLICATION.name);
+            return Err(BadConfig::Inconsistent(reason));
+        }
+
+        for nemesis in &self.nemeses {
+            if [CALLS.name, COMMAND.name, UPGRADE.name].contains(&nemesis.name)
+                && let Some(family) = nemesis.families.first()
+                && let Some(reason) = self.registry.node_kind().unsupported_reason(family)
+            {
+                return Err(BadConfig::Inconsistent(reason));
             }
         }
-        for step in &mut schedule {
-            step.at_ms += to_millis(lead_in);
-        }
-        if requested_nemeses.iter().any(|nemesis| nemesis.name == APPLICATION.name) {
-            let programs = registry.cluster().filter(|_| timeouts.is_some()).ok_or_else(|| {
-                BadConfig::Inconsistent("the nemesis `application` needs a config file; choose another nemesis".into())
-            })?;
-            let scenario = SeedScenario::choose(seed, programs, system, &cluster.nodes);
-            schedule.extend(scenario.schedule(config.time_limit, cluster, registry));
-        }
-        program_faults::add_configured(
-            &mut schedule,
-            seed,
-            &requested_nemeses,
-            config.time_limit,
-            registry,
-            &cluster.nodes,
-        )
-        .map_err(BadConfig::Inconsistent)?;
-        let targeting = Targeting::new(registry.cluster(), &cluster.nodes);
-        let schedule = number_steps(targeting.restrict(schedule, &mut labeled_rng(seed, "targets")));
-        let mut dead_nodes = if config.core { choose_dead_nodes(seed, cluster) } else { Vec::new() };
-        dead_nodes.retain(|node| targeting.may_stop(node));
-        let disk_nemesis =
-            requested_nemeses.iter().find(|nemesis| [UNEVEN_DISKS.name, BUSY_DISKS.name].contains(&nemesis.name));
-        let generate_sync_latencies = |disk_nemesis: &&Nemesis| {
-            uneven_disks::generate_sync_times(&mut labeled_rng(seed, disk_nemesis.name), cluster, disk_nemesis)
-        };
-        let mut fsync_latencies_ms = disk_nemesis.map(generate_sync_latencies).unwrap_or_default();
-        fsync_latencies_ms.retain(|node, _| targeting.may_target(node));
-        Ok(GeneratedFaults { swarm, schedule, dead_nodes, fsync_latencies_ms })
+        Ok(())
     }
-}
 
-/// Returns the fault-free time at the start of the main phase. If the config allows the loss of recent writes, an
-/// earlier fault could not destroy anything that must survive.
-pub(super) fn lead_in(registry: &Registry) -> Duration {
-    let max_loss = registry.cluster().and_then(|cluster| cluster.application.recovery.as_ref()?.max_data_loss);
-    max_loss.map_or(Duration::ZERO, |max_loss| max_loss + DURABLE_WRITES_TIME.max(max_loss / 3))
+    /// Pairs each nemesis with the length of the gaps between its faults, in thousandths of the default length.
+    fn nemeses_with_gaps(&self, swarm: &[SwarmMember]) -> Vec<(&'static Nemesis, u32)> {
+        let default_gap = self.registry.node_kind().settings().fault_gap_permille;
+        let mut pairs: Vec<_> = self.nemeses.iter().map(|nemesis| (*nemesis, default_gap)).collect();
+
+        for member in swarm {
+            let nemesis = self.registry.nemesis(&member.nemesis).expect("the swarm only has registered nemeses");
+            pairs.push((nemesis, member.calm_permille));
+        }
+        pairs
+    }
+
+    fn generate_slow_disks(&self) -> BTreeMap<String, u64> {
+        let names = [UNEVEN_DISKS.name, BUSY_DISKS.name];
+        let Some(nemesis) = self.nemeses.iter().find(|nemesis| names.contains(&nemesis.name)) else {
+            return BTreeMap::new();
+        };
+
+        let mut rng = labeled_rng(self.seed, nemesis.name);
+        uneven_disks::generate_sync_times(&mut rng, &self.cluster, nemesis)
+    }
 }
 
 /// Selects the nemeses of a swarm from the families of one of the system's claims, or from all families if

@@ -4,7 +4,8 @@
 use netsplit_nemesis::Step;
 use serde_json::Value;
 
-use crate::plan::{BadConfig, Plan, to_millis};
+use crate::plan::{BadConfig, Config, Plan, to_millis};
+use crate::registry::Registry;
 
 /// The failed requests that prove a node unavailable. Fewer can come from connections that broke in an earlier fault.
 pub(crate) const MIN_FAILURES: usize = 5;
@@ -37,6 +38,28 @@ pub(crate) fn check_range(label: &'static str, value: u64, min: u64, max: u64) -
     } else {
         Err(BadConfig::Size { what: label, value, least: min, most: max })
     }
+}
+
+/// Checks `config` before its plan is generated, because generating an oversized plan could exhaust the memory.
+pub(super) fn check_config(config: &Config, registry: &Registry) -> Result<(), BadConfig> {
+    let length_ms = to_millis(config.time_limit);
+    check_range("the number of nodes", config.nodes as u64, 1, MAX_NODES)?;
+    check_range("the number of clients", config.clients as u64, 1, MAX_CLIENTS)?;
+    check_range("the duration in milliseconds", length_ms, 100, MAX_LENGTH_MS)?;
+    check_range("the rate", u64::from(config.rate), 1, 100_000)?;
+
+    let operation_count = u64::from(config.rate) * length_ms / 1000;
+    check_range("the number of operations", operation_count, 0, MAX_OPERATIONS)?;
+
+    // A cluster that was built in code or read from a campaign directory has not been validated yet.
+    let Some(cluster) = registry.cluster() else { return Ok(()) };
+    if let Some(reason) = registry.node_kind().validation_error() {
+        return Err(BadConfig::Inconsistent(reason));
+    }
+    cluster.check_node_count(config.nodes).map_err(BadConfig::Inconsistent)?;
+
+    let step_count = operation_count * cluster.max_steps_per_operation();
+    check_range("operations × the maximum transaction length", step_count, 0, MAX_MICRO_OPS)
 }
 
 /// Checks all sizes, times and string lengths in `plan` against the limits.

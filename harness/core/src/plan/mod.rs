@@ -5,11 +5,13 @@ mod application;
 mod backoff;
 mod call_faults;
 pub mod case;
+pub(crate) mod configured;
 pub mod default_mix;
 pub(crate) mod disks;
 #[doc(hidden)]
 pub mod drills;
-pub(crate) mod faults;
+pub mod faults;
+mod generate;
 pub mod latency;
 pub(crate) mod limits;
 pub mod logins;
@@ -19,7 +21,7 @@ pub mod schedule;
 pub mod seeds;
 pub(crate) mod shutdown;
 mod targeting;
-mod test_commands;
+mod waits;
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::time::Duration;
@@ -36,7 +38,7 @@ use crate::deployment::Settings;
 use crate::registry::{Registry, UnknownNameError, UnsupportedWorkloadError};
 pub use latency::LinkLatency;
 
-/// The format version of plans for most simulated systems. Plans for real programs have format 8, or a format from 4 to 7
+/// The format version of plans for most simulated systems. Plans for real programs have format 9, or a format from 4 to 8
 /// in older capsules.
 pub const FORMAT: u32 = 4;
 
@@ -130,14 +132,14 @@ impl Config {
         let defaults = Config::default();
         let defaults = (defaults.clients, defaults.rate);
         let (clients, rate) =
-            registry.deployment().server().map_or(defaults, |server| server.clients_and_rate(seed, defaults));
+            registry.node_kind().server().map_or(defaults, |server| server.clients_and_rate(seed, defaults));
         Config { clients, rate, ..self }
     }
 
     /// Returns the default number of nodes.
     #[doc(hidden)]
     pub fn default_nodes(registry: &Registry) -> usize {
-        registry.deployment().settings().default_nodes
+        registry.node_kind().settings().default_nodes
     }
 
     /// Returns the command-line flags for all settings that differ from the defaults, excluding the system, workload
@@ -146,7 +148,7 @@ impl Config {
     pub fn non_default_flags(&self, registry: &Registry) -> String {
         let defaults = Config { nodes: Config::default_nodes(registry), ..Config::default() };
         let duration_text = humantime::format_duration(self.time_limit).to_string().replace(' ', "");
-        let load_varies = registry.deployment().server().is_some();
+        let load_varies = registry.node_kind().server().is_some();
         let duration_varies = registry.cluster().is_some_and(|cluster| cluster.application.recovery.is_some());
         [
             (self.nodes != defaults.nodes, format!(" --nodes {}", self.nodes)),
@@ -291,6 +293,14 @@ impl Plan {
         self.settled_ms().saturating_add(final_reads_ms).saturating_add(self.max_recovery_wait_ms(final_reads_ms))
     }
 
+    /// Returns every client operation in the plan, paired with the node that it is sent to.
+    pub(crate) fn requests(&self) -> impl Iterator<Item = (&str, &Op)> {
+        let scripted_requests =
+            self.scripts.iter().flatten().map(|planned_op| (planned_op.node.as_str(), &planned_op.op));
+        let on_final_read_nodes = |op| self.finale_nodes.iter().map(move |node| (node.as_str(), op));
+        scripted_requests.chain(self.finale.iter().flat_map(on_final_read_nodes))
+    }
+
     /// Returns whether the clients perform the actions of a config.
     #[doc(hidden)]
     pub fn runs_actions(&self) -> bool {
@@ -299,15 +309,7 @@ impl Plan {
 
     /// Returns the properties of the plan's nodes.
     pub(crate) fn settings(&self) -> Settings {
-        crate::deployment::for_cluster(self.cluster.as_ref()).settings()
-    }
-
-    /// Returns the longest time that one action can take, or 0 if the plan has no actions.
-    pub(crate) fn max_action_ms(&self) -> u64 {
-        let timeout = Duration::from_millis(self.deadline_ms);
-        let time = self.cluster.as_ref().map(|cluster| cluster.application.max_action_time(timeout));
-        // A refused final action is repeated for up to a minute.
-        if self.runs_actions() { to_millis(time.unwrap_or_default()).saturating_add(60_000) } else { 0 }
+        crate::deployment::node_kind(self.cluster.as_ref()).settings()
     }
 
     /// Checks that every host name in the plan is valid, unambiguous and part of `cluster`.

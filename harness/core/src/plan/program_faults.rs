@@ -1,4 +1,4 @@
-//! Generates and validates the faults that depend on the config or on the calls between its services.
+//! Generates the faults that depend on the config or on the calls between its services.
 
 use std::time::Duration;
 
@@ -12,9 +12,7 @@ use rand_chacha::ChaCha8Rng;
 
 use super::call_faults::{CallFailures, call_schedule};
 use crate::config::ProgramCluster;
-use crate::plan::Plan;
 use crate::registry::Registry;
-use crate::suggestions::unknown_name_message;
 
 /// Adds the faults of the requested nemeses whose own generators are empty, and renumbers the steps. The error names
 /// the table that the config lacks.
@@ -27,10 +25,10 @@ pub(crate) fn add_configured(
     nodes: &[String],
 ) -> Result<(), String> {
     for nemesis in nemeses {
-        let deployment = registry.deployment();
+        let node_kind = registry.node_kind();
         let is_configured = [CALLS.name, COMMAND.name, UPGRADE.name].contains(&nemesis.name);
         let Some(family) = nemesis.families.first().filter(|_| is_configured) else { continue };
-        if let Some(reason) = deployment.unsupported_reason(family) {
+        if let Some(reason) = node_kind.unsupported_reason(family) {
             return Err(reason);
         }
         let Some(cluster) = registry.cluster() else { continue };
@@ -88,43 +86,4 @@ pub(crate) fn upgrade_schedule(
         faults.extend(upgraded_nodes.iter().rev().map(|node| restart(node, ORIGINAL_VERSION)));
     }
     Some(spread_over_phase(rng, phase, faults))
-}
-
-/// Returns the reason if a fault of `plan` names a command or a version that its config does not define.
-pub(crate) fn find_undefined_name(plan: &Plan) -> Option<String> {
-    let cluster = plan.cluster.as_ref()?;
-    let application = &cluster.application;
-    plan.schedule.iter().find_map(|step| match &step.fault {
-        Fault::Exec { command, .. } if !application.fault_commands.contains_key(command) => {
-            let names: Vec<&str> = application.fault_commands.keys().map(String::as_str).collect();
-            let message =
-                unknown_name_message(("fault command", "fault commands"), &command.escape_debug().to_string(), &names);
-            Some(format!("{message}. Define the command in a `[fault_commands.NAME]` table of the config file"))
-        }
-        Fault::Stop { hosts, version: Some(name), .. } if name != ORIGINAL_VERSION => {
-            let name_text = name.escape_debug().to_string();
-            let Some(version) = application.versions.get(name) else {
-                let names: Vec<&str> =
-                    application.versions.keys().map(String::as_str).chain([ORIGINAL_VERSION]).collect();
-                let message = unknown_name_message(("version", "versions"), &name_text, &names);
-                return Some(format!("{message}. Define the version in a `[versions.NAME]` table of the config file"));
-            };
-            let nodes: Vec<String> =
-                version.services.iter().flat_map(|service| cluster.service_nodes(service, &plan.nodes)).collect();
-            let host = hosts.iter().map(ToString::to_string).find(|host| !nodes.contains(host))?;
-            Some(format!(
-                "version `{name_text}` cannot run on `{}`; use one of its nodes: {}",
-                host.escape_debug(),
-                nodes.join(", ")
-            ))
-        }
-        Fault::Reset { .. }
-        | Fault::BlackHole { .. }
-        | Fault::Stop { .. }
-        | Fault::KillChild { .. }
-        | Fault::Call { .. }
-        | Fault::Exec { .. }
-        | Fault::Dns { .. }
-        | netsplit_nemesis::machine_fault!() => None,
-    })
 }

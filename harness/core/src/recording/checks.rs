@@ -7,7 +7,6 @@ use std::time::Duration;
 pub use netsplit_runtime::annotations::checks::*;
 pub use netsplit_runtime::annotations::guesses::{Assumption, Guess, Subject};
 
-use super::Recording;
 use crate::untrusted::sanitize;
 
 /// The maximum number of distinct assertions without a violation that a run records.
@@ -107,12 +106,4 @@ pub(crate) fn take_guesses() -> BTreeSet<Guess> {
 pub(crate) fn take(faults_ended_at: Duration) -> CheckLog {
     let records: Vec<CheckRecord> = RECORDS.take().into_values().collect();
     if records.is_empty() { CheckLog::default() } else { CheckLog { records, faults_ended_at } }
-}
-
-impl Recording {
-    /// Returns the results of the application's checks and assertions.
-    #[doc(hidden)]
-    pub fn checks(&self) -> &CheckLog {
-        &self.contents.annotations.checks
-    }
 }

@@ -10,7 +10,6 @@ use std::time::Duration;
 use netsplit_processes::Engine;
 pub use netsplit_runtime::annotations::crashes::{CoreDump, ProgramCrash};
 
-use super::Recording;
 use crate::untrusted::{sanitize, shell_quote};
 
 /// The advice for a machine without gdb.
@@ -28,20 +27,6 @@ const GDB_TIMEOUT: Duration = Duration::from_mins(1);
 /// The settings for a backtrace. gdb must neither run scripts that come with a program nor use the network.
 const GDB_SETTINGS: [&str; 4] =
     ["set auto-load off", "set width 0", "set print frame-arguments presence", "set print entry-values no"];
-
-impl Recording {
-    /// Returns the crashes of real programs in chronological order, including the crashes of child processes.
-    #[doc(hidden)]
-    pub fn crashes(&self) -> &[ProgramCrash] {
-        &self.contents.annotations.crashes
-    }
-
-    /// Returns the contents of `log.txt`: the log, followed by the crashes and their backtraces.
-    #[doc(hidden)]
-    pub fn log_with_crashes(&self) -> String {
-        self.log.clone() + &format_log_section(self.crashes())
-    }
-}
 
 /// Returns the section of the run's log that lists `crashes`. It is empty if no program has crashed.
 pub(crate) fn format_log_section(crashes: &[ProgramCrash]) -> String {

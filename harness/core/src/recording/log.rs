@@ -20,7 +20,7 @@ const MAX_LOG_BYTES: usize = 128 << 20;
 
 /// A shared buffer that holds the log lines of a run.
 #[derive(Clone, Default)]
-pub(crate) struct Log(Arc<Mutex<Vec<u8>>>);
+pub struct Log(Arc<Mutex<Vec<u8>>>);
 
 impl Log {
     /// Appends text from netsplit itself.

@@ -21,6 +21,8 @@ use std::time::Duration;
 use netsplit_checker::{Event, History};
 use netsplit_nemesis::inject::{FaultImpact, OVERRUN_LABEL};
 use netsplit_nemesis::{Step, Target};
+use netsplit_runtime::annotations::checks::CheckLog;
+use netsplit_runtime::annotations::crashes::ProgramCrash;
 use netsplit_runtime::annotations::{ErrorDetails, Role};
 use netsplit_runtime::net::contents::MessageContents;
 use netsplit_runtime::net::message_log::MessageLog;
@@ -95,6 +97,18 @@ pub struct Recording {
 }
 
 impl Recording {
+    /// Returns the crashes of real programs in chronological order, including the crashes of child processes.
+    #[doc(hidden)]
+    pub fn crashes(&self) -> &[ProgramCrash] {
+        &self.contents.annotations.crashes
+    }
+
+    /// Returns the results of the config's rules and of assertions.
+    #[doc(hidden)]
+    pub fn checks(&self) -> &CheckLog {
+        &self.contents.annotations.checks
+    }
+
     /// Returns the kind and the reason of the error in a history event, if the client classified the error.
     pub(crate) fn error_details(&self, event: &Event) -> Option<&ErrorDetails> {
         self.contents.annotations.errors.get(event.error.as_deref()?)

@@ -17,13 +17,11 @@ use netsplit_workloads::Op;
 
 use crate::capsule::{Bug, Capsule, RequiredOperation};
 use crate::config::application::action_record::{ActionRecord, PlannedAction, is_response};
-use crate::judge::checks::describe::inconclusive_reason;
-use crate::judge::checks::{checker_name, is_reported_as};
+use crate::deployment;
 use crate::judge::signature::Signature;
 use crate::judge::{Effect, Overall, Results};
 use crate::pipeline::Trial;
 use crate::plan::Plan;
-use crate::recording::checks::{CheckKind, CheckRecord, Inconclusive};
 use crate::untrusted::{self, sanitize};
 
 /// The bug that a failing run exposed, and the operations needed to trigger it.
@@ -44,7 +42,7 @@ impl BugTrigger {
         let mut operations: Vec<RequiredOperation> = Vec::new();
         for operation in history_operations.iter().filter(|operation| evidence_indexes.contains(&operation.index())) {
             if let Some((node, op)) =
-                planned_requests(plan).find(|(node, op)| is_invocation_of(operation.invocation, node, op))
+                plan.requests().find(|(node, op)| is_invocation_of(operation.invocation, node, op))
             {
                 let succeeded = has_succeeded(operation);
                 operations.push(RequiredOperation { node: node.into(), op: op.clone(), answered: succeeded });
@@ -113,11 +111,15 @@ fn is_invocation_of(event: &Event, node: &str, op: &Op) -> bool {
     event.node.as_deref() == Some(node) && *event.f == *op.f && event.key == op.key_value() && has_same_arguments()
 }
 
-/// Returns every client operation in the plan, paired with the node that it is sent to.
-fn planned_requests(plan: &Plan) -> impl Iterator<Item = (&str, &Op)> {
-    let scripted_requests = plan.scripts.iter().flatten().map(|planned_op| (planned_op.node.as_str(), &planned_op.op));
-    let on_final_read_nodes = |op| plan.finale_nodes.iter().map(move |node| (node.as_str(), op));
-    scripted_requests.chain(plan.finale.iter().flat_map(on_final_read_nodes))
+/// What a rule of the config could see in a run. The default stands for a bug that is not about a rule.
+#[derive(Default)]
+pub struct RuleStatus {
+    /// Whether the run has the rule.
+    pub exists: bool,
+    /// The reason if the rule was inconclusive.
+    pub doubt: Option<String>,
+    /// The reason if the rule could not have reported the bug.
+    pub blind_spot: Option<String>,
 }
 
 impl Bug {
@@ -163,45 +165,23 @@ impl Bug {
         }
     }
 
-    /// Returns the record of the rule or the assertion that the bug breaks.
-    pub(super) fn find_rule<'t>(&self, trial: &'t Trial) -> Option<&'t CheckRecord> {
-        let signature = self.signature.as_ref()?;
-        trial.recording.checks().records.iter().find(|record| is_reported_as(record.kind, &record.name, signature))
+    /// Returns what the rule or the assertion that the bug breaks could see in `trial`.
+    pub(super) fn rule_status(&self, trial: &Trial) -> RuleStatus {
+        match &self.signature {
+            Some(signature) if trial.case.plan.cluster.is_some() => {
+                deployment::configured().rule_status(trial, signature)
+            }
+            _ => RuleStatus::default(),
+        }
     }
 
     /// Returns the reason if the check that reported the bug could not have done so in `trial`.
     fn find_blind_spot(&self, trial: &Trial) -> Option<String> {
-        let signature = self.signature.as_ref()?;
-        match self.find_rule(trial) {
-            Some(rule) => match &rule.inconclusive {
-                Some(Inconclusive::NothingAcknowledged(action))
-                    if planned_requests(&trial.case).all(|(_, op)| op.f != *action) =>
-                {
-                    Some(format!("the rule now checks `{}`, which the test does not send", sanitize(action, 200)))
-                }
-                // The control run decides whether the rule can see data.
-                Some(Inconclusive::NoData { .. } | Inconclusive::NothingAcknowledged(_)) => None,
-                Some(reason) => Some(inconclusive_reason(rule, reason)),
-                None if rule.evaluation_count == 0 && rule.kind == CheckKind::Always => {
-                    Some(format!("`{}` was not evaluated", signature.anomaly))
-                }
-                None => None,
-            },
-            None if ["always", "eventually"].contains(&signature.checker.as_str())
-                && trial.case.test_commands().is_none() =>
-            {
-                Some(format!("no rule or assertion is named `{}`", signature.anomaly))
-            }
-            // An assertion that must not be reached also disappears when its bug is fixed, unless it is declared.
-            None if signature.checker == checker_name(CheckKind::Unreachable) => {
-                let other = trial.signatures().into_iter().find(|other| other.checker == signature.checker);
-                let describe = |other: Signature| {
-                    format!("no assertion is named `{}`, but `{}` fails", signature.anomaly, other.anomaly)
-                };
-                other.map(describe).or_else(|| trial.results.stuck.first().map(ToString::to_string))
-            }
-            None => trial.results.stuck.first().map(ToString::to_string),
+        let rule = self.rule_status(trial);
+        if self.signature.is_none() || rule.exists || rule.blind_spot.is_some() {
+            return rule.blind_spot;
         }
+        trial.results.stuck.first().map(ToString::to_string)
     }
 
     /// Describes each trigger condition that the run did not meet. The list is empty if the run met them all.

@@ -8,10 +8,9 @@ use std::time::Duration;
 
 use netsplit_checker::Kind;
 
-use super::scenario::node_count;
+use super::load::node_count;
 use crate::capsule::Bug;
 use crate::config::application::action_record::is_success;
-use crate::judge::checks::describe::inconclusive_reason;
 use crate::pipeline::Trial;
 use crate::plan::Config;
 use crate::plan::case::Case;
@@ -31,7 +30,7 @@ pub(super) fn find_defect(baseline: &Trial, bug: &Bug) -> Result<Option<String>,
     if let Some(defect) = find_refused_scenario(baseline, bug)? {
         return Ok(Some(defect));
     }
-    let lacks_data = bug.find_rule(baseline).is_some_and(|rule| rule.inconclusive.is_some());
+    let lacks_data = bug.rule_status(baseline).doubt.is_some();
     let config = Config {
         system: case.plan.system.clone(),
         workload: case.plan.workload.clone(),
@@ -48,10 +47,7 @@ pub(super) fn find_defect(baseline: &Trial, bug: &Bug) -> Result<Option<String>,
     if !control.results.was_checked() {
         return Ok(control.results.vacuous);
     }
-    let rule_defect = || {
-        let rule = bug.find_rule(&control).filter(|_| lacks_data)?;
-        Some(inconclusive_reason(rule, rule.inconclusive.as_ref()?))
-    };
+    let rule_defect = || if lacks_data { bug.rule_status(&control).doubt } else { None };
     Ok(find_dead_operation(case, &control).or_else(rule_defect))
 }
 
@@ -64,7 +60,7 @@ fn find_refused_scenario(baseline: &Trial, bug: &Bug) -> Result<Option<String>, 
         actions.extend(case.scripts.iter().flatten().map(|planned| planned.op.f.as_str()));
     }
     let is_accepted = |trial: &Trial| {
-        let has_data = bug.find_rule(trial).is_none_or(|rule| rule.inconclusive.is_none());
+        let has_data = bug.rule_status(trial).doubt.is_none();
         let mut events = trial.recording.history.events.iter().filter(|event| actions.contains(&&*event.f));
         events.any(|event| event.kind == Kind::Ok || has_data && is_success(event))
     };

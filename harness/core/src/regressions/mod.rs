@@ -3,7 +3,7 @@
 //! | Module | Purpose |
 //! |---|---|
 //! | `bug` | Records the anomaly, its trigger conditions and the commit. |
-//! | `checkout`, `scenario` | Apply the saved faults and operations to the project's current config. |
+//! | `load` | Reads a test, and updates it to the project's current config. |
 //! | `control` | Verifies that the system works without faults. |
 //! | `variations` | Generates variations of the saved plan. |
 //! | `replay` | Runs the plan and its variations in parallel and computes the result. |
@@ -13,8 +13,9 @@
 //! latency and order. The test fails if any variation reproduces the bug.
 
 mod bug;
-mod checkout;
+pub(crate) mod checkout;
 mod control;
+mod load;
 mod replay;
 mod scenario;
 mod variations;
@@ -24,16 +25,8 @@ use std::path::{Path, PathBuf};
 
 use serde::{Deserialize, Serialize};
 
-pub use crate::capsule::{Bug, RequiredOperation};
-pub use bug::BugTrigger;
-use bug::read_from_run_dir;
-#[doc(hidden)]
-pub use bug::recorded_signature;
-pub use checkout::{LoadError, load};
-pub use replay::{ReplayResult, replay_with_variations};
-pub use variations::plan_variation;
-
 use super::commits;
+pub use crate::capsule::{Bug, RequiredOperation};
 use crate::capsule::{Capsule, read_system_and_workload};
 #[doc(hidden)]
 pub use crate::compat::in_regressions::*;
@@ -41,6 +34,13 @@ use crate::judge::signature::Signature;
 use crate::output_dir::parent_dir;
 use crate::pipeline::Trial;
 use crate::registry::Registry;
+use bug::read_from_run_dir;
+#[doc(hidden)]
+pub use bug::recorded_signature;
+pub use bug::{BugTrigger, RuleStatus};
+pub use load::{LoadError, load};
+pub use replay::{ReplayResult, replay_with_variations};
+pub use variations::plan_variation;
 
 /// The default directory for a project's regression tests.
 pub const DEFAULT_DIR: &str = "netsplit-regressions";

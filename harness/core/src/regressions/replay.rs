@@ -5,14 +5,13 @@ use std::sync::Mutex;
 
 use super::RegressionStatus;
 use super::variations::{node_permutation, plan_variation, variation_count};
-use crate::capsule::Bug;
-use crate::capsule::Capsule;
+use crate::capsule::{Bug, Capsule};
 use crate::judge::Overall;
 use crate::judge::signature::Signature;
 use crate::pipeline::Trial;
 use crate::plan::case::Case;
 use crate::rerun_command::Launcher;
-use crate::simulate::redis_kind::NoRedis;
+use crate::simulate::SimulationError;
 
 /// The result of running a regression test's plan and its variations.
 #[derive(Clone, Debug)]
@@ -44,7 +43,7 @@ pub fn replay_with_variations(
     case: &Case,
     jobs: usize,
     heartbeat: &(dyn Fn() + Sync),
-) -> Result<ReplayResult, NoRedis> {
+) -> Result<ReplayResult, SimulationError> {
     let baseline = Trial::run(case.clone())?;
     heartbeat();
     // Capsules from earlier versions do not record a bug. For those capsules, any violation counts.
@@ -55,12 +54,12 @@ pub fn replay_with_variations(
     let has_same_checker =
         |found: &Signature| bug.signature.as_ref().is_some_and(|saved| saved.checker == found.checker);
     let is_worse = old_verdict < Overall::Liveness
-        && bug.find_rule(&baseline).is_none()
+        && !bug.rule_status(&baseline).exists
         && baseline.signatures().iter().any(has_same_checker);
     // After a change of the claim, another checker reports the same bug.
     let has_new_checker = new_verdict == Overall::Invalid
         && !case.runs_actions()
-        && bug.find_rule(&baseline).is_none()
+        && !bug.rule_status(&baseline).exists
         && bug
             .signature
             .as_ref()
@@ -124,7 +123,7 @@ struct SharedState {
     next_variation: u64,
     is_reproduced: bool,
     outcomes: Vec<(u64, VariationOutcome)>,
-    error: Option<NoRedis>,
+    error: Option<SimulationError>,
 }
 
 /// Runs the variations starting at number 1. Returns their outcomes in order, up to the first variation that reproduces
@@ -138,7 +137,7 @@ fn run_variations(
     count: u64,
     jobs: usize,
     heartbeat: &(dyn Fn() + Sync),
-) -> Result<Vec<(u64, VariationOutcome)>, NoRedis> {
+) -> Result<Vec<(u64, VariationOutcome)>, SimulationError> {
     let shared_state =
         Mutex::new(SharedState { next_variation: 1, is_reproduced: false, outcomes: Vec::new(), error: None });
     let run_worker = || {

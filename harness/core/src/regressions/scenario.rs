@@ -7,9 +7,9 @@ use netsplit_nemesis::class::FaultClass;
 use netsplit_nemesis::family::Family;
 use netsplit_workloads::Op;
 
+use super::load::node_count;
 use crate::config::ProgramCluster;
 use crate::config::application::action_record::PlannedAction;
-use crate::config::nodes::CLIENT_FACING_PREFIX;
 use crate::config::plugin::program_support;
 use crate::judge::checks::is_reported_as;
 use crate::judge::signature::Signature;
@@ -60,16 +60,6 @@ pub(super) fn check_storage(plan: &Plan, current: &ProgramCluster) -> Result<(),
         }
     }
     Ok(())
-}
-
-/// Returns the number of client-facing nodes. A shrunk plan keeps its own number unless the config has changed it.
-pub(super) fn node_count(plan: &Plan, current: &ProgramCluster) -> usize {
-    match &plan.cluster {
-        Some(stored) if stored.nodes == current.nodes && current.has_command_nodes() => {
-            stored.service_nodes(CLIENT_FACING_PREFIX, &plan.nodes).len().max(1)
-        }
-        _ => current.default_node_count(),
-    }
 }
 
 /// Returns the scenario of `stored` for the config in `registry`.

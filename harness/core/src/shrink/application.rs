@@ -10,14 +10,15 @@ use netsplit_nemesis::Step;
 use super::fault_alignment::{Milestone, align, distance_ms, find_milestones};
 use super::heuristics::{faults_by_distance, retain_operations, with_schedule};
 use super::neighborhood::shift_to_start;
-use super::passes::{OpPosition, all_op_positions, earliest_evidence, evidence_op_positions};
-use super::passes::{pin_to_recorded_times, truncate_plan};
+use super::passes::{
+    OpPosition, all_op_positions, earliest_evidence, evidence_op_positions, pin_to_recorded_times, truncate_plan,
+};
 use super::{Search, actions};
 use crate::config::application::action_record::ActionRecord;
 use crate::judge::checks::find_violation;
 use crate::plan::{Plan, to_millis};
 use crate::recording::checks::CheckKind;
-use crate::simulate::redis_kind::NoRedis;
+use crate::simulate::SimulationError;
 
 /// The largest plan whose faults and operations are few enough to be removed one by one.
 const MAX_SMALL_PLAN_FAULTS: usize = 4;
@@ -41,7 +42,7 @@ pub(super) fn is_small(plan: &Plan) -> bool {
 
 /// Tries only the operations that the finding names: without faults, with the nearest fault, and with all faults. The
 /// run without faults shows when these operations reach each service, which is used to align the faults.
-pub(super) fn try_named_operations(search: &mut Search<'_>) -> Result<(), NoRedis> {
+pub(super) fn try_named_operations(search: &mut Search<'_>) -> Result<(), SimulationError> {
     let (violation_ms, ids) = (violation_time_ms(search), counterexample_ids(search));
     let mut pinned_plan = pin_to_recorded_times(search);
     pinned_plan.schedule.retain(|step| violation_ms.is_none_or(|violation_ms| step.at_ms <= violation_ms));
@@ -78,7 +79,7 @@ pub(super) fn try_named_operations(search: &mut Search<'_>) -> Result<(), NoRedi
 }
 
 /// Tries to remove the time before the first event, the clients without operations, and the final actions.
-pub(super) fn tidy_up(search: &mut Search<'_>) -> Result<(), NoRedis> {
+pub(super) fn tidy_up(search: &mut Search<'_>) -> Result<(), SimulationError> {
     let mut plan = without_idle_clients(search.plan().clone());
     // The final actions start after the last check, so they cannot contribute to a broken rule.
     let is_broken_rule = earliest_evidence(search)

@@ -6,7 +6,7 @@
 
 use super::Search;
 use crate::plan::Plan;
-use crate::simulate::redis_kind::NoRedis;
+use crate::simulate::SimulationError;
 
 /// Removes as many items from the plan as possible. `list_items` returns the removable items of a plan, and
 /// `remove_items` returns the plan with the given items removed. On return, no single remaining item can be removed.
@@ -14,7 +14,7 @@ pub(super) fn ddmin<T: Sync>(
     search: &mut Search<'_>,
     list_items: impl Fn(&Plan) -> Vec<T>,
     remove_items: impl Fn(&Plan, &[T]) -> Plan + Sync,
-) -> Result<(), NoRedis> {
+) -> Result<(), SimulationError> {
     let mut chunk_size = list_items(search.plan()).len();
     while chunk_size > 0 {
         let removed_any = remove_chunks(search, chunk_size, &list_items, &remove_items)?;
@@ -30,7 +30,7 @@ fn remove_chunks<T: Sync>(
     chunk_size: usize,
     list_items: &impl Fn(&Plan) -> Vec<T>,
     remove_items: &(impl Fn(&Plan, &[T]) -> Plan + Sync),
-) -> Result<bool, NoRedis> {
+) -> Result<bool, SimulationError> {
     let (mut start, mut removed_any) = (0, false);
     loop {
         let (plan, items) = (search.plan().clone(), list_items(search.plan()));

@@ -14,7 +14,7 @@ use super::heuristics::last_event_end_ms;
 use super::passes::{all_op_positions, earliest_evidence, invoked_op_positions, pin_to_recorded_times, truncate_plan};
 use super::{Search, neighborhood};
 use crate::plan::Plan;
-use crate::simulate::redis_kind::NoRedis;
+use crate::simulate::SimulationError;
 
 /// The number of copies of the delayed write. Each copy has a different start time.
 const COPY_COUNT: u64 = 12;
@@ -29,7 +29,7 @@ const MAX_SMALL_COUNTEREXAMPLE_OPS: usize = 4;
 /// contains that fault and the last writes that were acknowledged during the fault.
 ///
 /// The fault is first tried at half its duration, because a server may drop a request whose client has timed out.
-pub(super) fn try_delayed_writes(search: &mut Search<'_>) -> Result<(), NoRedis> {
+pub(super) fn try_delayed_writes(search: &mut Search<'_>) -> Result<(), SimulationError> {
     let op_count = all_op_positions(search.plan()).len();
     let candidates: Vec<Plan> =
         [2, 1].into_iter().filter_map(|duration_divisor| plan_with_copies(search, duration_divisor)).collect();

@@ -14,7 +14,7 @@ use crate::judge::experiment::{Change, Experiment};
 use crate::pipeline::Trial;
 use crate::plan::Plan;
 use crate::plan::disks::NormalDisks;
-use crate::simulate::redis_kind::NoRedis;
+use crate::simulate::SimulationError;
 
 /// The maximum number of faults to examine. A shrunk run normally has fewer.
 const MAX_FAULTS: usize = 8;
@@ -31,7 +31,7 @@ const APPLICATION_BISECTION_STEPS: u32 = 2;
 const DURATION_GRANULARITY_MS: u64 = 10;
 
 /// Runs as many experiments as the budget allows.
-pub(super) fn run_experiments(search: &Search<'_>) -> Result<Vec<Experiment>, NoRedis> {
+pub(super) fn run_experiments(search: &Search<'_>) -> Result<Vec<Experiment>, SimulationError> {
     let plan = search.plan();
     let fault_removals =
         plan.schedule.iter().take(MAX_FAULTS).map(|step| (Some(step.id), Change::Without, without_fault(plan, step)));
@@ -59,7 +59,7 @@ fn without_fault(plan: &Plan, step: &Step) -> Plan {
 
 /// Bisects the fault's duration. Returns the experiments for the longest tested duration without the anomaly and the
 /// shortest tested duration with the anomaly.
-fn bisect_duration(search: &Search<'_>, step: &Step) -> Result<Vec<Experiment>, NoRedis> {
+fn bisect_duration(search: &Search<'_>, step: &Step) -> Result<Vec<Experiment>, SimulationError> {
     let (mut low_ms, mut high_ms) = (0_u64, step.lasts_ms.min(search.plan().length_ms.saturating_sub(step.at_ms)));
     let mut bound_experiments = [None, None];
     let step_count =

@@ -14,7 +14,7 @@ use super::passes::{
     without_operations,
 };
 use crate::plan::Plan;
-use crate::simulate::redis_kind::NoRedis;
+use crate::simulate::SimulationError;
 
 /// The maximum number of counterexamples to try. A later counterexample may be easier to reproduce than the first.
 const MAX_COUNTEREXAMPLES: usize = 4;
@@ -27,7 +27,7 @@ const LOOKBACK_WINDOWS_MS: [u64; 2] = [1000, 5000];
 
 /// Tries only the operations in the evidence: with no faults, with each nearby fault, with pairs of nearby faults, and
 /// with all faults. Then also tries adding the preceding operations.
-pub(super) fn try_minimal_candidates(search: &mut Search<'_>) -> Result<(), NoRedis> {
+pub(super) fn try_minimal_candidates(search: &mut Search<'_>) -> Result<(), SimulationError> {
     let mut counterexamples: Vec<BTreeSet<OpPosition>> = matching_evidence(search)
         .take(MAX_COUNTEREXAMPLES)
         .map(|evidence| evidence_op_positions(search, evidence))

@@ -7,11 +7,11 @@ use netsplit_nemesis::{Fault, Schedule, Step, Target};
 
 use super::Search;
 use crate::plan::Plan;
-use crate::simulate::redis_kind::NoRedis;
+use crate::simulate::SimulationError;
 
 /// Tries to merge faults that stop hosts in the same way at the same time. Tries all such groups at once, then each
 /// group separately.
-pub(super) fn merge_overlapping_stops(search: &mut Search<'_>) -> Result<(), NoRedis> {
+pub(super) fn merge_overlapping_stops(search: &mut Search<'_>) -> Result<(), SimulationError> {
     loop {
         let plan = search.plan().clone();
         let groups = overlapping_groups(&plan.schedule);

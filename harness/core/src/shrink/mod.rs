@@ -36,10 +36,10 @@ mod heuristics;
 mod merge_faults;
 mod neighborhood;
 mod nodes;
-mod oracle;
-mod passes;
+pub mod oracle;
+pub(crate) mod passes;
 mod retiming;
-mod rounds;
+pub(crate) mod rounds;
 mod same_violation;
 mod short_waits;
 mod times;
@@ -54,7 +54,7 @@ use crate::judge::signature::Signature;
 use crate::pipeline::Trial;
 use crate::plan::Plan;
 use crate::plan::case::Case;
-use crate::simulate::redis_kind::NoRedis;
+use crate::simulate::SimulationError;
 use crate::text::format_count;
 pub(crate) use oracle::Oracle;
 
@@ -177,7 +177,7 @@ pub struct ShrinkResult {
 pub enum ShrinkError {
     /// A run could not be executed.
     #[error(transparent)]
-    NoRedis(#[from] NoRedis),
+    NoRedis(#[from] SimulationError),
     /// Two runs of the shrunk plan produced different digests.
     #[error(
         "the system is not deterministic: two runs of the shrunk plan first differ at line {}{}\n{NONDETERMINISM_HINT}",
@@ -205,40 +205,45 @@ pub fn shrink_within(
     options: &Options<'_>,
     max_work: u64,
 ) -> Result<ShrinkResult, ShrinkError> {
+    let deployment = trial.case.deployment();
     let mut search = Search::new(trial, signature, options, max_work);
-    search.oracle.uses_short_waits = short_waits::saves_time(&search.trial);
-    loop {
-        let is_complete = rounds::run_passes(&mut search)?;
-        if short_waits::confirm(&mut search)? && is_complete {
-            break;
-        }
-    }
+    deployment.shrink(&mut search)?;
+
     search.trial.results.experiments = experiments::run_experiments(&search)?;
     for _ in 0..2 {
-        let rerun = Trial::run(search.trial.case.clone())?;
-        if rerun.results.digest != search.trial.results.digest {
-            let [first_transcript, second_transcript] =
-                [&search.trial, &rerun].map(|trial| render_transcript(&trial.recording));
-            // The digest covers more than the human-readable transcript, so the transcripts can be equal even though
-            // the digests differ.
-            let digest_line = |trial: &Trial| Some(format!("digest {}", trial.results.digest));
-            let difference =
-                Difference::find_first(&first_transcript, &second_transcript).unwrap_or_else(|| Difference {
-                    line: first_transcript.lines().count(),
-                    before: Vec::new(),
-                    one: digest_line(&search.trial),
-                    other: digest_line(&rerun),
-                });
-            return Err(ShrinkError::Differs(Box::new(difference)));
-        }
+        check_rerun(&search.trial)?;
     }
-    let (is_minimal, runs) = (!search.oracle.is_exhausted(), search.oracle.run_count());
-    Ok(ShrinkResult { trial: search.trial, signature: signature.clone(), is_minimal, runs })
+
+    Ok(ShrinkResult {
+        is_minimal: !search.oracle.is_exhausted(),
+        runs: search.oracle.run_count(),
+        trial: search.trial,
+        signature: signature.clone(),
+    })
+}
+
+/// Runs the plan of `trial` again, and fails if the digest differs.
+fn check_rerun(trial: &Trial) -> Result<(), ShrinkError> {
+    let rerun = Trial::run(trial.case.clone())?;
+    if rerun.results.digest == trial.results.digest {
+        return Ok(());
+    }
+
+    // The digest covers more than the transcript, so the transcripts can still be equal.
+    let first = render_transcript(&trial.recording);
+    let second = render_transcript(&rerun.recording);
+    let difference = Difference::find_first(&first, &second).unwrap_or_else(|| Difference {
+        line: first.lines().count(),
+        before: Vec::new(),
+        one: Some(format!("digest {}", trial.results.digest)),
+        other: Some(format!("digest {}", rerun.results.digest)),
+    });
+    Err(ShrinkError::Differs(Box::new(difference)))
 }
 
 /// Returns `trial` with the results of the experiments that normally end a search. The experiments depend only on the
 /// run.
-pub fn with_experiments(trial: Trial, signature: &Signature) -> Result<Trial, NoRedis> {
+pub fn with_experiments(trial: Trial, signature: &Signature) -> Result<Trial, SimulationError> {
     let options = Options { jobs: 1, budget: Duration::MAX, stop: &|| false, progress: &|_, _| () };
     let mut search = Search::new(trial, signature, &options, u64::MAX);
     search.trial.results.experiments = experiments::run_experiments(&search)?;
@@ -246,8 +251,8 @@ pub fn with_experiments(trial: Trial, signature: &Signature) -> Result<Trial, No
 }
 
 /// The state of a search: the smallest failing run so far, and the oracle that tests candidates.
-struct Search<'a> {
-    trial: Trial,
+pub struct Search<'a> {
+    pub(crate) trial: Trial,
     oracle: Oracle<'a>,
     /// The smallest run that has failed with the real time limits, if `trial` has failed only with the short limits.
     last_confirmed: Option<Trial>,
@@ -270,7 +275,10 @@ impl<'a> Search<'a> {
     }
 
     /// Accepts the first of `candidates` that reproduces the failure, and returns its index.
-    fn try_candidates(&mut self, candidates: impl Iterator<Item = Plan> + Send) -> Result<Option<usize>, NoRedis> {
+    fn try_candidates(
+        &mut self,
+        candidates: impl Iterator<Item = Plan> + Send,
+    ) -> Result<Option<usize>, SimulationError> {
         let Some((index, trial)) = self.oracle.find_first_failing(candidates)? else { return Ok(None) };
         self.accept(trial);
         Ok(Some(index))
@@ -279,7 +287,7 @@ impl<'a> Search<'a> {
     /// Continues the search from an attempt that has reproduced the failure.
     fn accept(&mut self, trial: Trial) {
         let previous_trial = std::mem::replace(&mut self.trial, trial);
-        if self.oracle.uses_short_waits {
+        if self.oracle.shortcut.is_some() {
             self.last_confirmed.get_or_insert(previous_trial);
         }
         self.oracle.report_progress(self.plan());

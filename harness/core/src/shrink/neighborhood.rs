@@ -17,7 +17,7 @@ use super::passes::{
 use super::times::shift_earlier;
 use super::{Search, merge_faults, nodes};
 use crate::plan::Plan;
-use crate::simulate::redis_kind::NoRedis;
+use crate::simulate::SimulationError;
 
 /// The numbers of additional operations to try together with the counterexample.
 const EXTRA_OP_COUNTS: [usize; 5] = [0, 2, 12, 50, 200];
@@ -42,7 +42,7 @@ const MAX_CLIENTS: usize = 60;
 const MAX_START_OFFSET_MS: u64 = 1000;
 
 /// Tries short runs with at most one fault and a few operations, shifted to the start of the run.
-pub(super) fn try_short_runs(search: &mut Search<'_>) -> Result<(), NoRedis> {
+pub(super) fn try_short_runs(search: &mut Search<'_>) -> Result<(), SimulationError> {
     let neighborhood = Neighborhood::new(search);
     let (minimal_plan, small_plan) =
         (neighborhood.build_plan(search, 0), neighborhood.build_plan(search, EXTRA_OP_COUNTS[2]));
@@ -61,7 +61,7 @@ pub(super) fn try_short_runs(search: &mut Search<'_>) -> Result<(), NoRedis> {
 /// An application opens its connections during the first requests. Without earlier requests, the counterexample takes
 /// longer and misses the moment at which a fault hit it. The earlier requests of the same client warm up the same
 /// connections, and they do not overlap the counterexample.
-pub(super) fn try_warmed_up_counterexample(search: &mut Search<'_>) -> Result<(), NoRedis> {
+pub(super) fn try_warmed_up_counterexample(search: &mut Search<'_>) -> Result<(), SimulationError> {
     let Neighborhood { pinned_plan: plan, counterexample, .. } = Neighborhood::new(search);
     let start_ms = |(client, index): &OpPosition| plan.scripts[*client][*index].at_ms;
     let first_fault_ms = plan.schedule.iter().map(|step| step.at_ms).min();
@@ -95,7 +95,7 @@ fn suspect_faults<'p>(search: &Search<'_>, minimal_plan: &'p Plan) -> Vec<&'p St
 
 /// Tries dropping everything after the last operation of the counterexample, except for the final reads. An anomaly in
 /// the final reads most likely existed by then.
-pub(super) fn try_prefix(search: &mut Search<'_>) -> Result<(), NoRedis> {
+pub(super) fn try_prefix(search: &mut Search<'_>) -> Result<(), SimulationError> {
     let Neighborhood { pinned_plan: pinned, counterexample: witness, .. } = Neighborhood::new(search);
     let Some(last_op_ms) = witness.iter().map(|(client, index)| pinned.scripts[*client][*index].at_ms).max() else {
         return Ok(());
@@ -113,7 +113,7 @@ pub(super) fn try_prefix(search: &mut Search<'_>) -> Result<(), NoRedis> {
 ///
 /// Removing earlier faults changes which nodes win later elections, so each window is also tried with the nodes
 /// permuted.
-pub(super) fn try_fault_windows(search: &mut Search<'_>) -> Result<(), NoRedis> {
+pub(super) fn try_fault_windows(search: &mut Search<'_>) -> Result<(), SimulationError> {
     if search.plan().schedule.len() <= FAULT_WINDOW_SIZE {
         return Ok(());
     }
@@ -157,7 +157,7 @@ pub(super) fn try_fault_windows(search: &mut Search<'_>) -> Result<(), NoRedis> 
 }
 
 /// Removes operations that are not in the counterexample, using delta debugging.
-pub(super) fn remove_other_operations(search: &mut Search<'_>) -> Result<(), NoRedis> {
+pub(super) fn remove_other_operations(search: &mut Search<'_>) -> Result<(), SimulationError> {
     let counterexample =
         earliest_evidence(search).map(|evidence| evidence_op_positions(search, evidence)).unwrap_or_default();
     let required_ops: Vec<PlannedOp> =
@@ -174,7 +174,7 @@ pub(super) fn remove_other_operations(search: &mut Search<'_>) -> Result<(), NoR
 
 /// Tries the counterexample with increasing numbers of other operations. All operations keep their original times, so
 /// the same node is likely to be the leader.
-pub(super) fn try_nearest_operations(search: &mut Search<'_>) -> Result<(), NoRedis> {
+pub(super) fn try_nearest_operations(search: &mut Search<'_>) -> Result<(), SimulationError> {
     loop {
         let neighborhood = Neighborhood::new(search);
         let extra_op_counts = EXTRA_OP_COUNTS.into_iter().filter(|count| count * 3 / 2 < neighborhood.other_ops.len());
@@ -192,7 +192,7 @@ pub(super) fn try_nearest_operations(search: &mut Search<'_>) -> Result<(), NoRe
 /// If the operations near the counterexample are not enough, the failure needs background load, but rarely the full
 /// load. The thinned run has a different counterexample, which may need fewer operations. Only the final reads can
 /// detect the anomaly in such a run.
-pub(super) fn thin_out_writes(search: &mut Search<'_>) -> Result<(), NoRedis> {
+pub(super) fn thin_out_writes(search: &mut Search<'_>) -> Result<(), SimulationError> {
     while all_op_positions(search.plan()).len() > EXTRA_OP_COUNTS[2]
         && !Neighborhood::new(search).pinned_plan.finale.is_empty()
     {
@@ -213,7 +213,7 @@ pub(super) fn thin_out_writes(search: &mut Search<'_>) -> Result<(), NoRedis> {
 }
 
 /// Tries each suspect fault alone, with all operations.
-pub(super) fn try_single_faults(search: &mut Search<'_>) -> Result<(), NoRedis> {
+pub(super) fn try_single_faults(search: &mut Search<'_>) -> Result<(), SimulationError> {
     if search.plan().schedule.len() < 2 {
         return Ok(());
     }
@@ -225,7 +225,7 @@ pub(super) fn try_single_faults(search: &mut Search<'_>) -> Result<(), NoRedis> 
 }
 
 /// Tries the 2 faults nearest to the counterexample, then the nearest 4, and so on.
-pub(super) fn try_nearest_faults(search: &mut Search<'_>) -> Result<(), NoRedis> {
+pub(super) fn try_nearest_faults(search: &mut Search<'_>) -> Result<(), SimulationError> {
     let neighborhood = Neighborhood::new(search);
     let (minimal_plan, full_plan) = (neighborhood.build_plan(search, 0), neighborhood.build_plan(search, usize::MAX));
     let nearby_faults: Vec<&Step> = faults_by_distance(search, &minimal_plan);
@@ -236,7 +236,7 @@ pub(super) fn try_nearest_faults(search: &mut Search<'_>) -> Result<(), NoRedis>
 
 /// Accepts the first candidate that is smaller than the current plan and reproduces the failure. Returns its index
 /// among the smaller candidates.
-fn accept_first_smaller(search: &mut Search<'_>, candidates: Vec<Plan>) -> Result<Option<usize>, NoRedis> {
+fn accept_first_smaller(search: &mut Search<'_>, candidates: Vec<Plan>) -> Result<Option<usize>, SimulationError> {
     let event_count = |plan: &Plan| plan.schedule.len() + all_op_positions(plan).len();
     let (workload, current_size) = (search.workload(), event_count(search.plan()));
     let truncated_plans = candidates.into_iter().map(|plan| truncate_plan(&plan, last_event_end_ms(&plan), workload));

@@ -10,7 +10,7 @@ use serde_json::Value;
 use super::Search;
 use super::ddmin::ddmin;
 use crate::plan::Plan;
-use crate::simulate::redis_kind::NoRedis;
+use crate::simulate::SimulationError;
 
 /// The minimum cluster size for systems that use quorums. With fewer than three nodes, a quorum includes every node,
 /// which changes the system's behavior. Systems that are backed by Redis have no quorums.
@@ -18,7 +18,7 @@ const MIN_NODES_WITH_QUORUMS: usize = 3;
 
 /// Tries to remove each node, from last to first. The node's requests are dropped, or sent to another node if the
 /// failure needs them.
-pub(super) fn drop_nodes(search: &mut Search<'_>) -> Result<(), NoRedis> {
+pub(super) fn drop_nodes(search: &mut Search<'_>) -> Result<(), SimulationError> {
     loop {
         let plan = search.plan().clone();
         let min_nodes = if search.trial.case.system.redis.is_some() { 1 } else { MIN_NODES_WITH_QUORUMS };
@@ -39,7 +39,7 @@ pub(super) fn drop_nodes(search: &mut Search<'_>) -> Result<(), NoRedis> {
 
 /// Removes targets from faults that affect several hosts. For example, when all hosts crash, the crash of a single
 /// worker may be enough to cause the failure.
-pub(super) fn remove_fault_targets(search: &mut Search<'_>) -> Result<(), NoRedis> {
+pub(super) fn remove_fault_targets(search: &mut Search<'_>) -> Result<(), SimulationError> {
     let removable_targets = |step: &Step| -> Vec<(u32, Target)> {
         let targets = step.fault.targets();
         targets.iter().filter(|_| targets.len() > 1).map(|target| (step.id, target.clone())).collect()

@@ -10,8 +10,6 @@ use std::time::{Duration, Instant};
 
 use sha2::{Digest, Sha256};
 
-use super::same_violation::SameViolation;
-use super::short_waits::{ShortenedCase, wait_after_main_phase};
 use super::{Options, Size, final_read_guard, work};
 use crate::judge::Overall;
 use crate::judge::experiment::{Change, Experiment};
@@ -30,6 +28,19 @@ const RESERVED_EXPERIMENT_RUNS: u32 = 8;
 /// An experiment to run: the ID of the changed fault (if any), the change, and the resulting plan.
 pub(super) type ExperimentSpec = (Option<u32>, Change, Plan);
 
+/// A case with shorter time limits.
+pub struct ShortenedCase {
+    /// The case to run instead of the candidate.
+    pub case: Case,
+    /// The smallest of the limits that were shortened. A run that waits less is unaffected by the change.
+    pub smallest_limit: Duration,
+}
+
+/// Returns the simulated time for which a run continued after its main phase.
+pub(super) fn wait_after_main_phase(trial: &Trial) -> Duration {
+    trial.recording.simulated.saturating_sub(Duration::from_millis(trial.case.length_ms))
+}
+
 /// Runs candidates until the time budget or the work limit is reached.
 pub(crate) struct Oracle<'a> {
     /// The original case, which resolves the names in each candidate.
@@ -38,9 +49,10 @@ pub(crate) struct Oracle<'a> {
     /// Whether the original run was conclusive, in which case the search accepts only conclusive runs. See
     /// [`final_read_guard`].
     must_be_conclusive: bool,
-    same_violation: Option<SameViolation>,
-    /// Whether the candidates of the search run with [short time limits](super::short_waits).
-    pub(super) uses_short_waits: bool,
+    /// Decides whether a run with the right signature fails for the original reason.
+    pub(super) guard: Box<dyn Fn(&Trial) -> bool + Sync>,
+    /// Gives candidates shorter time limits. A failure under those limits still has to be confirmed.
+    pub(super) shortcut: Option<fn(&Case) -> Option<ShortenedCase>>,
     options: &'a Options<'a>,
     /// The work limit for the search, in the units of [`work::run_cost`]. The experiments may exceed this limit by 50%.
     max_work: u64,
@@ -113,11 +125,11 @@ impl<'a> Oracle<'a> {
         let (case, must_be_conclusive) = (original.case.clone(), final_read_guard::is_conclusive(original, &signature));
         let state = Mutex::new(SearchProgress { size: Some(Size::from_plan(&case)), ..SearchProgress::default() });
         Oracle {
-            same_violation: SameViolation::new(original, &signature),
+            guard: Box::new(|_| true),
             case,
             signature,
             must_be_conclusive,
-            uses_short_waits: false,
+            shortcut: None,
             options,
             max_work,
             start_time: now(),
@@ -233,7 +245,7 @@ impl<'a> Oracle<'a> {
 
     /// Runs a candidate of the search, with the short time limits if they are in use.
     fn run_candidate(&self, case: Case, digest: [u8; 32]) -> Result<Attempt, SimulationError> {
-        if let Some(shortened) = self.uses_short_waits.then(|| ShortenedCase::new(&case)).flatten() {
+        if let Some(shortened) = self.shortcut.and_then(|shorten| shorten(&case)) {
             let mut attempt = self.run_attempt(shortened.case, digest, BatchPurpose::Search)?;
             let has_reached_limit = |trial: &Trial| wait_after_main_phase(trial) >= shortened.smallest_limit;
             if !attempt.other_trial.as_ref().is_some_and(has_reached_limit) {
@@ -255,8 +267,7 @@ impl<'a> Oracle<'a> {
         let reproduces_failure = |trial: &Trial| {
             trial.signatures().contains(&self.signature)
                 && (!must_be_conclusive || final_read_guard::is_conclusive(trial, &self.signature))
-                && (purpose != BatchPurpose::Search
-                    || self.same_violation.as_ref().is_none_or(|same| same.accepts(trial)))
+                && (purpose != BatchPurpose::Search || (self.guard)(trial))
         };
         let (cost, verdict) =
             (trial.as_ref().map_or(0, work::run_cost), trial.as_ref().map(|trial| trial.results.overall));

@@ -6,18 +6,16 @@ use netsplit_checker::{Actor, Event, Evidence, Kind};
 use netsplit_workloads::{Op, Script, Workload};
 
 use super::ddmin::ddmin;
-use super::{
-    Search, actions, application, delayed_writes, heuristics, merge_faults, neighborhood, nodes, retiming, times,
-};
+use super::{Search, Size, actions, heuristics, nodes, times};
 use crate::pipeline::Trial;
 use crate::plan::Plan;
-use crate::simulate::redis_kind::NoRedis;
+use crate::simulate::SimulationError;
 
 /// A shrinking pass, which tries candidates and accepts those that reproduce the failure.
-pub(super) type Pass = fn(&mut Search<'_>) -> Result<(), NoRedis>;
+pub(super) type Pass = fn(&mut Search<'_>) -> Result<(), SimulationError>;
 
-/// The passes for simulated systems, in execution order.
-pub(super) const SIMULATED_SYSTEM_PASSES: &[Pass] = &[
+/// The passes, in execution order.
+const PASSES: &[Pass] = &[
     heuristics::try_minimal_candidates,
     pin_start_times,
     trim_end,
@@ -38,60 +36,25 @@ pub(super) const SIMULATED_SYSTEM_PASSES: &[Pass] = &[
     remove_operations,
 ];
 
-/// The passes for real programs. Their runs take seconds and the budget usually expires first, so the passes that help
-/// a reader most come first.
-pub(super) const PROGRAM_PASSES: &[Pass] = &[
-    neighborhood::try_short_runs,
-    retiming::try_retimed_transactions,
-    delayed_writes::try_delayed_writes,
-    neighborhood::try_prefix,
-    // Most failures need only one fault.
-    neighborhood::try_single_faults,
-    neighborhood::try_fault_windows,
-    neighborhood::try_nearest_operations,
-    neighborhood::thin_out_writes,
-    merge_faults::merge_overlapping_stops,
-    neighborhood::try_single_faults,
-    neighborhood::try_nearest_faults,
-    neighborhood::try_nearest_operations,
-    remove_faults,
-    neighborhood::try_nearest_operations,
-    neighborhood::remove_other_operations,
-    remove_operations,
-    nodes::remove_fault_targets,
-    times::close_gaps,
-    trim_end,
-    remove_final_reads,
-    remove_clients,
-    nodes::drop_nodes,
-    times::round_times,
-    remove_faults,
-    remove_operations,
-];
-
-/// The passes that precede [`PROGRAM_PASSES`] for an application with only a few faults, if the operations that the
-/// finding names are not enough. These passes need the fewest runs.
-pub(super) const APPLICATION_PASSES: &[Pass] =
-    &[neighborhood::try_warmed_up_counterexample, remove_faults, neighborhood::try_nearest_operations];
-
-/// The maximum number of faults for which [`APPLICATION_PASSES`] are used.
-pub(super) const MAX_APPLICATION_FAULTS: usize = 4;
-
-/// The passes for an application whose plan [is small](application::is_small).
-pub(super) const SMALL_APPLICATION_PASSES: &[Pass] = &[
-    application::tidy_up,
-    remove_faults,
-    remove_operations,
-    nodes::remove_fault_targets,
-    remove_final_reads,
-    nodes::drop_nodes,
-];
-
 /// The main phase is truncated to a multiple of this duration.
 const LENGTH_UNIT_MS: u64 = 100;
 
+/// Repeats the passes until a round removes nothing or a limit is reached.
+pub(crate) fn run_until_minimal(search: &mut Search<'_>) -> Result<(), SimulationError> {
+    loop {
+        let size_before = Size::from_plan(search.plan());
+        for pass in PASSES {
+            pass(search)?;
+        }
+
+        if Size::from_plan(search.plan()) == size_before || search.oracle.is_exhausted() {
+            return Ok(());
+        }
+    }
+}
+
 /// Pins every fault and operation to its recorded start time, and removes the operations that never started.
-fn pin_start_times(search: &mut Search<'_>) -> Result<(), NoRedis> {
+fn pin_start_times(search: &mut Search<'_>) -> Result<(), SimulationError> {
     let started_ops: BTreeSet<OpPosition> = invoked_op_positions(&search.trial).into_values().collect();
     let unstarted_ops: Vec<OpPosition> =
         all_op_positions(search.plan()).into_iter().filter(|position| !started_ops.contains(position)).collect();
@@ -124,7 +87,7 @@ pub(super) fn pin_to_recorded_times(search: &Search<'_>) -> Plan {
 
 /// Removes the part of the run after the anomaly: first the final reads and the quiet period, then the end of the main
 /// phase.
-fn trim_end(search: &mut Search<'_>) -> Result<(), NoRedis> {
+pub(super) fn trim_end(search: &mut Search<'_>) -> Result<(), SimulationError> {
     let workload = search.workload();
     let plan = search.plan().clone();
     if !plan.finale.is_empty() {
@@ -167,7 +130,7 @@ pub(super) fn truncate_plan(plan: &Plan, length_ms: u64, workload: &Workload) ->
 }
 
 /// Removes entire fault families.
-fn remove_fault_families(search: &mut Search<'_>) -> Result<(), NoRedis> {
+fn remove_fault_families(search: &mut Search<'_>) -> Result<(), SimulationError> {
     ddmin(
         search,
         |plan| {
@@ -182,7 +145,7 @@ fn remove_fault_families(search: &mut Search<'_>) -> Result<(), NoRedis> {
     )
 }
 
-fn remove_faults(search: &mut Search<'_>) -> Result<(), NoRedis> {
+pub(super) fn remove_faults(search: &mut Search<'_>) -> Result<(), SimulationError> {
     ddmin(
         search,
         |plan| plan.schedule.iter().map(|step| step.id).collect(),
@@ -194,7 +157,7 @@ fn remove_faults(search: &mut Search<'_>) -> Result<(), NoRedis> {
     )
 }
 
-fn remove_keys(search: &mut Search<'_>) -> Result<(), NoRedis> {
+fn remove_keys(search: &mut Search<'_>) -> Result<(), SimulationError> {
     let workload = search.workload();
     ddmin(
         search,
@@ -211,12 +174,12 @@ fn remove_keys(search: &mut Search<'_>) -> Result<(), NoRedis> {
     )
 }
 
-fn remove_operations(search: &mut Search<'_>) -> Result<(), NoRedis> {
+pub(super) fn remove_operations(search: &mut Search<'_>) -> Result<(), SimulationError> {
     let workload = search.workload();
     ddmin(search, all_op_positions, |plan, removed_ops| without_operations(plan, removed_ops, workload))
 }
 
-fn remove_setup_ops(search: &mut Search<'_>) -> Result<(), NoRedis> {
+fn remove_setup_ops(search: &mut Search<'_>) -> Result<(), SimulationError> {
     ddmin(
         search,
         |plan| (0..plan.setup.len()).collect(),
@@ -229,7 +192,7 @@ fn remove_setup_ops(search: &mut Search<'_>) -> Result<(), NoRedis> {
 }
 
 /// Removes final reads, and reduces the set of nodes that receive them.
-fn remove_final_reads(search: &mut Search<'_>) -> Result<(), NoRedis> {
+pub(super) fn remove_final_reads(search: &mut Search<'_>) -> Result<(), SimulationError> {
     ddmin(
         search,
         |plan| (0..plan.finale.len()).collect(),
@@ -252,7 +215,7 @@ fn remove_final_reads(search: &mut Search<'_>) -> Result<(), NoRedis> {
 }
 
 /// Removes clients that have no operations, then tries to merge pairs of clients.
-fn remove_clients(search: &mut Search<'_>) -> Result<(), NoRedis> {
+pub(super) fn remove_clients(search: &mut Search<'_>) -> Result<(), SimulationError> {
     let mut active_clients_plan = search.plan().clone();
     active_clients_plan.scripts.retain(|script| !script.is_empty());
     active_clients_plan.scripts.extend(active_clients_plan.scripts.is_empty().then(Script::new));

@@ -12,7 +12,7 @@ use serde_json::Value as Json;
 use super::passes::{all_op_positions, evidence_op_positions, matching_evidence};
 use super::{Search, neighborhood};
 use crate::plan::{CLIENTS, Plan};
-use crate::simulate::redis_kind::NoRedis;
+use crate::simulate::SimulationError;
 
 /// The number of copies of the counterexample in one run.
 const COPY_COUNT: u64 = 150;
@@ -21,7 +21,7 @@ const COPY_COUNT: u64 = 150;
 ///
 /// Each copy has an extra append to a key that one transaction appends to and another reads. The extra append starts
 /// right after the appending transaction commits.
-pub(super) fn try_retimed_transactions(search: &mut Search<'_>) -> Result<(), NoRedis> {
+pub(super) fn try_retimed_transactions(search: &mut Search<'_>) -> Result<(), SimulationError> {
     let plan = search.plan();
     let counterexample_positions =
         matching_evidence(search).next().map(|evidence| evidence_op_positions(search, evidence)).unwrap_or_default();

@@ -7,11 +7,12 @@
 use std::time::Duration;
 
 use super::Search;
+use super::oracle::{ShortenedCase, wait_after_main_phase};
 use crate::config::application::request::Period;
 use crate::pipeline::Trial;
 use crate::plan::case::Case;
 use crate::plan::to_millis;
-use crate::simulate::redis_kind::NoRedis;
+use crate::simulate::SimulationError;
 
 /// The time limit of an `eventually` check during an attempt.
 const CHECK_TIME_LIMIT: Duration = Duration::from_secs(20);
@@ -26,49 +27,33 @@ const MIN_WAIT: Duration = Duration::from_mins(1);
 /// wait, so they may mistake late work for lost work and mislead the whole search.
 const LONG_WAIT: Duration = Duration::from_mins(10);
 
-/// A case with shorter time limits.
-pub(super) struct ShortenedCase {
-    pub(super) case: Case,
-    /// The smallest of the limits that were shortened. A run that waits less is unaffected by the change.
-    pub(super) smallest_limit: Duration,
-}
-
-impl ShortenedCase {
-    /// Shortens the limits of a case whose programs have already run. Returns `None` if the limits are already short.
-    pub(super) fn new(case: &Case) -> Option<ShortenedCase> {
-        let (mut plan, mut smallest_limit) = (case.plan.clone(), None);
-        let cluster = plan.cluster.as_mut()?;
-        let recovery = cluster.application.recovery.as_mut();
-        if let Some(recovery) = recovery.filter(|recovery| recovery.late_work_timeout() > RECOVERY_TIME_LIMIT) {
-            // The wait must outlast the bound that the user has set.
-            let limit = RECOVERY_TIME_LIMIT.max(recovery.within.unwrap_or_default().saturating_mul(2));
-            recovery.max_wait = Some(limit.min(recovery.late_work_timeout()));
-            plan.recovery_ms = plan.recovery_ms.min(to_millis(limit));
-            smallest_limit = Some(limit);
-        }
-        let checks = cluster.application.eventually.values_mut();
-        for check in checks.filter(|check| check.time_limit(case.plan.largest_clock_step()) > CHECK_TIME_LIMIT) {
-            check.within = Some(Period(CHECK_TIME_LIMIT));
-            smallest_limit = Some(CHECK_TIME_LIMIT);
-        }
-        let smallest_limit = smallest_limit?;
-        // Only time limits have changed, so these are the programs that were already approved.
-        cluster.allow();
-        Some(ShortenedCase { case: case.with_plan(plan).ok()?, smallest_limit })
+/// Shortens the limits of a case whose programs have already run. Returns `None` if the limits are already short.
+pub(super) fn shorten(case: &Case) -> Option<ShortenedCase> {
+    let (mut plan, mut smallest_limit) = (case.plan.clone(), None);
+    let cluster = plan.cluster.as_mut()?;
+    let recovery = cluster.application.recovery.as_mut();
+    if let Some(recovery) = recovery.filter(|recovery| recovery.late_work_timeout() > RECOVERY_TIME_LIMIT) {
+        // The wait must outlast the bound that the user has set.
+        let limit = RECOVERY_TIME_LIMIT.max(recovery.within.unwrap_or_default().saturating_mul(2));
+        recovery.max_wait = Some(limit.min(recovery.late_work_timeout()));
+        plan.recovery_ms = plan.recovery_ms.min(to_millis(limit));
+        smallest_limit = Some(limit);
     }
-}
-
-/// Returns the simulated time for which a run continued after its main phase.
-pub(super) fn wait_after_main_phase(trial: &Trial) -> Duration {
-    trial.recording.simulated.saturating_sub(Duration::from_millis(trial.case.length_ms))
+    let checks = cluster.application.eventually.values_mut();
+    for check in checks.filter(|check| check.time_limit(case.plan.largest_clock_step()) > CHECK_TIME_LIMIT) {
+        check.within = Some(Period(CHECK_TIME_LIMIT));
+        smallest_limit = Some(CHECK_TIME_LIMIT);
+    }
+    let smallest_limit = smallest_limit?;
+    // Only time limits have changed, so these are the programs that were already approved.
+    cluster.allow();
+    Some(ShortenedCase { case: case.with_plan(plan).ok()?, smallest_limit })
 }
 
 /// Returns whether the search for a smaller version of `original` should use the short limits.
 pub(super) fn saves_time(original: &Trial) -> bool {
-    original.case.settings().has_expensive_runs
-        && wait_after_main_phase(original) >= MIN_WAIT
-        && ShortenedCase::new(&original.case)
-            .is_some_and(|short| short.smallest_limit < wait_after_main_phase(original))
+    wait_after_main_phase(original) >= MIN_WAIT
+        && shorten(&original.case).is_some_and(|short| short.smallest_limit < wait_after_main_phase(original))
 }
 
 /// Returns whether the current result should be confirmed before the search continues.
@@ -79,11 +64,13 @@ pub(super) fn is_confirmation_due(search: &Search<'_>) -> bool {
 
 /// Repeats a tentative result with the real limits, even if the budget is spent. If the failure does not occur, returns
 /// `false` and takes the search back to the last confirmed run, from which it continues with the real limits.
-pub(super) fn confirm(search: &mut Search<'_>) -> Result<bool, NoRedis> {
+pub(super) fn confirm(search: &mut Search<'_>) -> Result<bool, SimulationError> {
     let Some(last_confirmed) = search.last_confirmed.take() else { return Ok(true) };
     let confirmed_trial = search.oracle.run_with_real_limits(search.trial.case.clone())?;
     search.has_confirmed_short_waits = confirmed_trial.is_some();
-    search.oracle.uses_short_waits = search.has_confirmed_short_waits;
+    if confirmed_trial.is_none() {
+        search.oracle.shortcut = None;
+    }
     search.trial = confirmed_trial.unwrap_or(last_confirmed);
     search.oracle.report_progress(search.plan());
     Ok(search.has_confirmed_short_waits)

@@ -6,7 +6,7 @@ use super::Search;
 use super::passes::truncate_plan;
 use crate::plan::Plan;
 use crate::plan::disks::NormalDisks;
-use crate::simulate::redis_kind::NoRedis;
+use crate::simulate::SimulationError;
 
 /// Gaps are shortened by multiples of this duration, so that round times stay round.
 const GAP_UNIT_MS: u64 = 1000;
@@ -18,7 +18,7 @@ const ROUNDING_UNITS_MS: [u64; 6] = [1000, 500, 100, 50, 20, 10];
 const DEFAULT_LATENCY_MS: u64 = 10;
 
 /// Shortens long idle gaps by shifting all later events earlier.
-pub(super) fn close_gaps(search: &mut Search<'_>) -> Result<(), NoRedis> {
+pub(super) fn close_gaps(search: &mut Search<'_>) -> Result<(), SimulationError> {
     let workload = search.workload();
     loop {
         let plan = search.plan().clone();
@@ -60,7 +60,7 @@ pub(super) fn shift_earlier(plan: &Plan, from_ms: u64, shift_ms: u64, workload: 
 
 /// Rounds all times at once to the coarsest unit that reproduces the failure, then rounds each time individually. The
 /// quiet period is unchanged if there are final reads, because even a correct system needs that time to converge.
-pub(super) fn round_times(search: &mut Search<'_>) -> Result<(), NoRedis> {
+pub(super) fn round_times(search: &mut Search<'_>) -> Result<(), SimulationError> {
     let plan = search.plan().clone();
     // Real programs need the time before the main phase to start up.
     if plan.setup.is_empty() && plan.start_ms > 0 && !search.trial.case.settings().needs_startup_time {
@@ -117,7 +117,7 @@ fn roundness(ms: u64) -> usize {
 }
 
 /// Resets as many links as possible to the default latency.
-fn reset_latencies(search: &mut Search<'_>) -> Result<(), NoRedis> {
+fn reset_latencies(search: &mut Search<'_>) -> Result<(), SimulationError> {
     let is_default = |plan: &Plan, ms| ms == DEFAULT_LATENCY_MS || ms == 0 && plan.has_local_network();
     super::ddmin::ddmin(
         search,
@@ -133,7 +133,7 @@ fn reset_latencies(search: &mut Search<'_>) -> Result<(), NoRedis> {
 }
 
 /// Resets as many slow disks as possible to the normal sync time.
-fn reset_disks(search: &mut Search<'_>) -> Result<(), NoRedis> {
+fn reset_disks(search: &mut Search<'_>) -> Result<(), SimulationError> {
     let normal_disks = NormalDisks::of(&search.trial.case);
     super::ddmin::ddmin(
         search,

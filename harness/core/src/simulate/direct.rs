@@ -19,7 +19,7 @@ use turmoil::{Builder, Sim};
 
 use crate::recording::EarlyTermination;
 use crate::registry::{Registry, UnknownNameError};
-use crate::simulate::main_loop::{FaultQueue, apply_due_faults};
+use crate::simulate::fault_queue::{FaultQueue, apply_due_faults};
 use crate::simulate::panics;
 use crate::simulate::shared_history::{ClientEvent, SharedHistory};
 

@@ -3,10 +3,8 @@
 use std::cell::Cell;
 use std::collections::BTreeMap;
 use std::sync::Arc;
-use std::time::Duration;
 
-use netsplit_nemesis::Step;
-use netsplit_nemesis::inject::{Machine, Machines, ProgramFaultEvent, ThreadControl};
+use netsplit_nemesis::inject::{Machine, Machines, ThreadControl};
 use netsplit_runtime::net::Net;
 use netsplit_runtime::net::conditions::LinkConditions;
 use netsplit_runtime::net::message_log::Recorder;
@@ -15,14 +13,11 @@ use netsplit_runtime::node::disk::{DiskFault, SimulatedDisk};
 use netsplit_runtime::node::monitor::InvariantMonitor;
 use netsplit_runtime::node::pause::PauseGate;
 use netsplit_runtime::node::rng::labeled_rng;
-use netsplit_runtime::node::{Node, REDIS_HOST};
+use netsplit_runtime::node::{Node, NodeFuture, REDIS_HOST};
 use netsplit_runtime::redis::host;
 use netsplit_runtime::system::parameters::Parameters;
 use turmoil::Sim;
 
-use super::SimulationError;
-use super::leader::LeaderTracker;
-use super::processes::Programs;
 use super::supervisor::Supervisor;
 use crate::plan::PROMPT_REPLICATION_FORMAT;
 use crate::plan::case::Case;
@@ -32,131 +27,88 @@ use crate::simulate::redis_kind::Redis;
 /// The secret that the nodes of a run share.
 const CLUSTER_SECRET: &str = "netsplit";
 
-/// All hosts except the client host.
-pub(crate) struct Hosts {
-    machines: BTreeMap<String, Machine>,
+/// All hosts except the client host. Clones refer to the same hosts.
+#[derive(Clone)]
+pub struct Hosts {
+    /// The disk, the clock and the pause gate of each host.
+    pub machines: BTreeMap<String, Machine>,
     redis: Redis,
-    recorder: Recorder,
     link_conditions: LinkConditions,
     timeout_scale: u32,
     parameters: Parameters,
-    monitor: InvariantMonitor,
-    supervisor: Supervisor,
-    /// The real programs, if any host runs one.
-    programs: Option<Programs>,
-    /// The observed leader among the real programs.
-    pub(super) leader_tracker: LeaderTracker,
+    pub(super) recorder: Recorder,
+    pub(super) monitor: InvariantMonitor,
+    pub(super) supervisor: Supervisor,
 }
 
 impl Hosts {
-    pub(crate) fn new(
-        case: &Case,
-        recorder: Recorder,
-        redis: Redis,
-        supervisor: Supervisor,
-        monitor: InvariantMonitor,
-    ) -> Result<Hosts, SimulationError> {
-        let machine = |host: &String| Machine {
-            disk: SimulatedDisk::with_sync_latency(case.sync_latency(host)),
-            // The clocks of programs are set between two steps, so use a time source that also works there.
-            clock: Clock::from_time_source(|| START_TIME + log::now()),
-            pause_gate: PauseGate::for_host(host),
-            threads: ThreadControl::default(),
-        };
-        let mut machines: BTreeMap<String, Machine> =
-            case.cluster().hosts().into_iter().map(|host| (host.clone(), machine(&host))).collect();
-        // A service of an application can also be called `redis`, but that is an ordinary node.
-        if let Some(machine) = machines.get_mut(REDIS_HOST).filter(|_| case.system.redis.is_some()) {
-            machine.disk = redis.disk.clone();
+    pub(super) fn new(case: &Case) -> Hosts {
+        let redis = Redis::new(case);
+
+        let mut machines = BTreeMap::new();
+        for host in case.cluster().hosts() {
+            // In a system without Redis, a host with that name is an ordinary node.
+            let disk = if host == REDIS_HOST && case.system.redis.is_some() {
+                redis.disk.clone()
+            } else {
+                SimulatedDisk::with_sync_latency(case.sync_latency(&host))
+            };
+            let machine = Machine {
+                disk,
+                // Unlike turmoil's clock, this time source also works between two steps.
+                clock: Clock::from_time_source(|| START_TIME + log::now()),
+                pause_gate: PauseGate::for_host(&host),
+                threads: ThreadControl::default(),
+            };
+            machines.insert(host, machine);
         }
-        let programs = Programs::new(case, &machines)?;
-        let link_conditions = LinkConditions::without_faults(case.seed);
-        Ok(Hosts {
+
+        let variant = case.variant();
+        let parameters = if case.format < PROMPT_REPLICATION_FORMAT {
+            variant.parameters_with_batches()
+        } else {
+            variant.parameters
+        };
+
+        Hosts {
             machines,
             redis,
-            recorder,
-            link_conditions,
+            link_conditions: LinkConditions::without_faults(case.seed),
             timeout_scale: case.node_timeout_scale(),
-            parameters: if case.format < PROMPT_REPLICATION_FORMAT {
-                case.variant().parameters_with_batches()
-            } else {
-                case.variant().parameters
-            },
-            monitor,
-            supervisor,
-            programs,
-            leader_tracker: LeaderTracker::default(),
-        })
+            parameters,
+            recorder: Recorder::default(),
+            monitor: InvariantMonitor::default(),
+            supervisor: Supervisor::default(),
+        }
     }
 
     /// Returns the network handle for `host`.
-    pub(crate) fn net(&self, host: &str) -> Net {
+    pub fn net(&self, host: &str) -> Net {
         Net::simulated(host.into(), self.recorder.clone(), self.link_conditions.clone())
             .with_timeout_scale(self.timeout_scale)
             .with_parameters(self.parameters)
     }
 
-    /// Registers every host with the simulation, which starts it now and again after every crash.
-    pub(crate) fn start(&self, sim: &mut Sim<'_>, case: &Case) {
-        let system = case.system;
-        if let Some((programs, node_index)) = self.find_program(REDIS_HOST).filter(|_| system.redis.is_some()) {
-            self.start_program(sim, programs, node_index, REDIS_HOST);
-        } else if let Some(fsync) = system.redis {
-            let (net, redis, gate) =
-                (self.net(REDIS_HOST), self.redis.clone(), self.machines[REDIS_HOST].pause_gate.clone());
-            let (supervisor, monitor) = (self.supervisor.clone(), self.monitor.clone());
-            sim.host(REDIS_HOST, move || {
-                let (net, redis, monitor) = (net.clone(), redis.clone(), monitor.clone());
-                let process = Box::pin(async move { host::serve(net, redis.start(&monitor)?, fsync).await });
-                supervisor.clone().supervise(REDIS_HOST.to_owned(), gate.clone(), process)
-            });
-        }
-        if let Some(protocol) = case.deployment().message_protocol() {
-            protocol.start_services(sim, case.seed, &|name| self.net(name));
-        }
-        for name in &case.nodes {
-            match self.find_program(name) {
-                Some((programs, node_index)) => self.start_program(sim, programs, node_index, name),
-                None => self.start_node(sim, case, name),
-            }
-        }
-    }
-
-    fn start_program(&self, sim: &mut Sim<'_>, programs: &Programs, node_index: usize, name: &str) {
-        let (programs, net, gate) = (programs.clone(), self.net(name), self.machines[name].pause_gate.clone());
-        let (supervisor, name) = (self.supervisor.clone(), name.to_owned());
-        sim.host(name.clone(), move || {
-            let process = Box::pin(programs.clone().run_node(node_index, net.clone()));
-            supervisor.clone().supervise(name.clone(), gate.clone(), process)
-        });
-    }
-
-    /// Returns the simulated disk of each host. Real programs do not store their files there.
-    pub(crate) fn disks(&self) -> BTreeMap<String, SimulatedDisk> {
+    /// Returns the simulated disk of each host.
+    pub fn disks(&self) -> BTreeMap<String, SimulatedDisk> {
         self.machines.iter().map(|(host, machine)| (host.clone(), machine.disk.clone())).collect()
     }
 
-    /// Returns the real programs of the run, if there are any.
-    pub(crate) fn programs(&self) -> Option<Programs> {
-        self.programs.clone()
-    }
-
-    /// Returns the programs and the node index of `host`, if the host runs a real program.
-    fn find_program(&self, host: &str) -> Option<(&Programs, usize)> {
-        let programs = self.programs.as_ref()?;
-        Some((programs, programs.find_node_index(host)?))
-    }
-
-    /// Registers a Rust node. Each incarnation of the node gets its own RNG.
-    fn start_node(&self, sim: &mut Sim<'_>, case: &Case, name: &str) {
+    /// Registers a node that runs the system's code.
+    pub fn start_node(&self, sim: &mut Sim<'_>, case: &Case, name: &str) {
         let id: Arc<str> = name.into();
         let peers: Vec<Arc<str>> =
             case.nodes.iter().filter(|peer| *peer != name).map(|peer| peer.as_str().into()).collect();
-        let (net, monitor, machine) = (self.net(name), self.monitor.clone(), self.machines[name].clone());
-        let (seed, system, incarnation_counter) = (case.seed, case.system, Cell::new(0_u64));
-        let supervisor = self.supervisor.clone();
-        sim.host(name, move || {
-            let incarnation = incarnation_counter.replace(incarnation_counter.get() + 1);
+        let net = self.net(name);
+        let monitor = self.monitor.clone();
+        let machine = self.machines[name].clone();
+        let seed = case.seed;
+        let system = case.system;
+        let start_count = Cell::new(0_u64);
+
+        self.start_process(sim, name, move || {
+            // A restarted node must not repeat the random choices of its previous life.
+            let incarnation = start_count.replace(start_count.get() + 1);
             let node = Node {
                 id: id.clone(),
                 peers: peers.clone(),
@@ -167,81 +119,38 @@ impl Hosts {
                 net: net.clone(),
                 board: monitor.clone(),
             };
+
             monitor.record_process_reset(&id);
-            supervisor.clone().supervise(id.to_string(), machine.pause_gate.clone(), (system.start)(node))
+            (system.start)(node)
         });
+    }
+
+    /// Registers the simulated Redis, if the system uses Redis.
+    pub fn start_redis(&self, sim: &mut Sim<'_>, case: &Case) {
+        let Some(fsync) = case.system.redis else { return };
+        let net = self.net(REDIS_HOST);
+        let hosts = self.clone();
+
+        self.start_process(sim, REDIS_HOST, move || {
+            let net = net.clone();
+            let hosts = hosts.clone();
+            Box::pin(async move { host::serve(net, hosts.redis.start(&hosts.monitor)?, fsync).await })
+        });
+    }
+
+    /// Registers a host with the simulation, which calls `start` now and again after every crash.
+    pub fn start_process(&self, sim: &mut Sim<'_>, name: &str, start: impl Fn() -> NodeFuture + 'static) {
+        let supervisor = self.supervisor.clone();
+        let gate = self.machines[name].pause_gate.clone();
+        let host = name.to_owned();
+
+        sim.host(name, move || supervisor.clone().supervise(host.clone(), gate.clone(), start()));
     }
 }
 
 impl Machines for Hosts {
-    fn crashed(&mut self, host: &str) {
-        if let Some((programs, node_index)) = self.find_program(host) {
-            programs.kill(node_index);
-        } else {
-            self.monitor.record_process_reset(&host.into());
-        }
-    }
-
-    fn lost_power(&mut self, host: &str, torn_permille: u16) -> u64 {
-        if let Some((programs, node_index)) = self.find_program(host) {
-            return programs.lose_power(node_index, torn_permille);
-        }
-        let Some(Machine { disk, .. }) = self.machines.get(host) else { return 0 };
-        let previous_fault = disk.current_fault();
-        disk.set_fault(DiskFault { torn_permille, ..previous_fault });
-        let lost_bytes = disk.lose_unsynced() as u64;
-        disk.set_fault(previous_fault);
-        lost_bytes
-    }
-
-    fn forgot(&mut self, host: &str) -> u64 {
-        if let Some((programs, node_index)) = self.find_program(host) {
-            return programs.wipe_disk(node_index);
-        }
-        self.machines.get(host).map_or(0, |machine| machine.disk.wipe() as u64)
-    }
-
     fn machine(&self, host: &str) -> Option<&Machine> {
         self.machines.get(host)
-    }
-
-    fn flip_bit(&mut self, host: &str, at_permille: u16, bit: u8) -> bool {
-        if let Some((programs, node_index)) = self.find_program(host) {
-            return programs.flip_bit(node_index, at_permille, bit);
-        }
-        self.machines.get(host).is_some_and(|machine| machine.disk.flip_bit(at_permille, bit))
-    }
-
-    fn reconnected(&mut self, a: &str, b: &str) {
-        if let Some(programs) = &self.programs {
-            programs.lose_connections(a, b);
-        }
-    }
-
-    fn widened(&mut self, from: &str, to: &str, delay: Duration) {
-        if let Some(programs) = &self.programs {
-            programs.flush_throttled_link(from, to, delay);
-        }
-    }
-
-    fn begin_program_fault(&mut self, step: &Step, hosts: &[String]) {
-        if let Some(programs) = &self.programs {
-            programs.begin_fault(step, hosts);
-        }
-    }
-
-    fn end_program_fault(&mut self, step_id: u32) {
-        if let Some(programs) = &self.programs {
-            programs.end_fault(step_id);
-        }
-    }
-
-    fn is_shutting_down(&self, step_id: u32) -> bool {
-        self.programs.as_ref().is_some_and(|programs| programs.is_shutting_down(step_id))
-    }
-
-    fn poll_program_faults(&mut self) -> Vec<ProgramFaultEvent> {
-        self.programs.as_ref().map(Programs::poll_faults).unwrap_or_default()
     }
 
     fn link_conditions(&self) -> &LinkConditions {
@@ -249,6 +158,29 @@ impl Machines for Hosts {
     }
 
     fn leader(&self) -> Option<String> {
-        self.monitor.leader().map(|leader| leader.to_string()).or_else(|| self.leader_tracker.likely_leader())
+        self.monitor.leader().map(|leader| leader.to_string())
+    }
+
+    fn crashed(&mut self, host: &str) {
+        self.monitor.record_process_reset(&host.into());
+    }
+
+    fn lost_power(&mut self, host: &str, torn_permille: u16) -> u64 {
+        let Some(Machine { disk, .. }) = self.machines.get(host) else { return 0 };
+
+        let previous_fault = disk.current_fault();
+        disk.set_fault(DiskFault { torn_permille, ..previous_fault });
+        let lost_bytes = disk.lose_unsynced() as u64;
+        disk.set_fault(previous_fault);
+
+        lost_bytes
+    }
+
+    fn forgot(&mut self, host: &str) -> u64 {
+        self.machines.get(host).map_or(0, |machine| machine.disk.wipe() as u64)
+    }
+
+    fn flip_bit(&mut self, host: &str, at_permille: u16, bit: u8) -> bool {
+        self.machines.get(host).is_some_and(|machine| machine.disk.flip_bit(at_permille, bit))
     }
 }

@@ -41,12 +41,12 @@ impl LeaderTracker {
     /// Polls all nodes for the leader, from shortly before each fault that targets the leader until that fault has
     /// started.
     pub(super) async fn poll_for_leader(self, case: Case, net: Net) {
-        let (start_time, deployment) = (Instant::now(), case.deployment());
+        let (start_time, node_kind) = (Instant::now(), case.node_kind());
         let instant_at = |ms: u64| start_time + Duration::from_millis(ms);
         let query_timeout_ms = 8 * case.latencies.iter().map(|link| link.ms).max().unwrap_or(0) + POLL_INTERVAL_MS;
         let nodes: Vec<Arc<str>> = case.client_facing_nodes().into_iter().map(Arc::from).collect();
         let query_leader = |node| {
-            Some(deployment.server()?.query_leader(&net, &case.nodes, node, Duration::from_millis(query_timeout_ms)))
+            Some(node_kind.server()?.query_leader(&net, &case.nodes, node, Duration::from_millis(query_timeout_ms)))
         };
         let mut steps: Vec<&Step> = case.schedule.iter().filter(|step| targets_leader(step)).collect();
         steps.sort_by_key(|step| step.at_ms);

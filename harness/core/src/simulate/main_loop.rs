@@ -1,191 +1,110 @@
 //! The main loop, which steps the simulation until the clients finish. Faults start and end between steps.
 
-use std::collections::BTreeMap;
+use std::ops::ControlFlow;
+use std::sync::atomic::{AtomicBool, Ordering};
 use std::time::Duration;
 
 use netsplit_nemesis::inject::{Injector, Machines};
-use netsplit_nemesis::{Fault, Step, Target};
 use netsplit_runtime::node::rng::labeled_rng;
 use rand::seq::IndexedRandom;
 use turmoil::Sim;
 
-use super::debug::Inspector;
-use super::hosts::Hosts;
-use super::oversized_results::OversizedResults;
-use super::processes::Programs;
-use super::shared_history::SharedHistory;
-use super::supervisor::Supervisor;
-use super::{log, panics};
-use crate::plan::Plan;
+use super::fault_queue::{FaultQueue, apply_due_faults};
+use super::{RunState, panics};
+use crate::plan::to_millis;
+use crate::recording::log;
 
-/// A state change of a scheduled fault. Simultaneous changes are applied in declaration order, so healing comes first.
-#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
-pub(crate) enum Transition {
-    /// The fault is undone, either permanently or until it is next activated.
-    Heal,
-    /// The fault's schedule step is finished.
-    End,
-    /// The fault's targets are resolved.
-    Begin,
-    /// The fault is applied.
-    Apply,
+/// Starts the hosts of a run, and advances whatever runs outside of turmoil.
+pub trait Driver {
+    /// The hosts, as the nemesis sees them.
+    type Machines: Machines;
+
+    /// Registers the hosts and the clients. turmoil steps them in this order, so the order affects the digest.
+    fn start(&mut self, sim: &mut Sim<'_>, state: &RunState) -> Self::Machines;
+
+    /// Runs before the faults that are due at `now`. A break ends the run normally.
+    fn before_step(&mut self, _now: Duration) -> ControlFlow<()> {
+        ControlFlow::Continue(())
+    }
+
+    /// Runs after the hosts have reached `now`. An error aborts the run.
+    fn after_step(&mut self, _now: Duration, _is_last: bool) -> Result<(), String> {
+        Ok(())
+    }
+
+    /// Returns whether the process of `host` is restarted after it has exited on its own.
+    fn restarts(&self, _host: &str) -> bool {
+        true
+    }
 }
 
 /// Runs the simulation to completion and returns its simulated duration. The error explains why it did not complete.
-pub(super) fn run_main_loop(
+pub(super) fn run_main_loop<D: Driver>(
     sim: &mut Sim<'_>,
-    plan: &Plan,
-    mut injector: Injector<Hosts>,
-    programs: Option<&Programs>,
-    supervisor: &Supervisor,
-    history_writer: &SharedHistory,
-    inspector: &mut Inspector<'_>,
+    state: &RunState,
+    mut injector: Injector<D::Machines>,
+    driver: &mut D,
+    cancel_flag: &AtomicBool,
 ) -> Result<Duration, String> {
-    let mut nodes_to_kill: Vec<&String> = plan.dead.iter().collect();
+    let plan = &state.case.plan;
     let mut fault_queue = FaultQueue::new(&plan.schedule, plan.length_ms, plan.faults_end_ms());
-    let mut oversized_results = OversizedResults::default();
+    let mut nodes_to_kill = plan.dead.iter();
     let varying_links = plan.varying_links();
     let mut latency_rng = labeled_rng(plan.seed, "varying latencies");
-    loop {
-        if inspector.is_canceled() {
-            return Err("the run was canceled".into());
+    let latest_end_ms = plan.latest_end_ms();
+
+    while !cancel_flag.load(Ordering::Relaxed) {
+        let now = sim.elapsed();
+        let now_ms = to_millis(now);
+        log::set_time_between_steps(now);
+        if driver.before_step(now).is_break() {
+            return Ok(now);
         }
-        let now_ms = u64::try_from(sim.elapsed().as_millis()).unwrap_or(u64::MAX);
-        log::set_time_between_steps(sim.elapsed());
-        inspector.poll_gdb(sim.elapsed(), programs);
-        if inspector.is_stop_due(sim.elapsed()) {
-            inspector.stop(sim.elapsed(), programs);
-            return Ok(sim.elapsed());
-        }
-        for exit in supervisor.take_new_exits() {
-            history_writer.record_exit(sim.elapsed(), &exit);
-            injector.mark_exited(sim, &exit.host);
-        }
-        for host in supervisor.take_due_restarts(now_ms) {
-            if !programs.is_some_and(|programs| programs.stays_down(&host)) {
-                injector.restart_exited(sim, &host);
-            }
-        }
-        apply_due_faults(sim, &mut fault_queue, now_ms, &mut injector, history_writer);
+
+        handle_exits(sim, state, &mut injector, driver);
+        apply_due_faults(sim, &mut fault_queue, now_ms, &mut injector, &state.history);
+
+        // With `--core`, a minority stays down, so the final reads show whether a majority is enough.
         if now_ms >= plan.length_ms {
-            for node in std::mem::take(&mut nodes_to_kill) {
-                history_writer.record_permanent_crash(sim.elapsed(), node);
+            for node in nodes_to_kill.by_ref() {
+                state.history.record_permanent_crash(now, node);
                 injector.kill_permanently(sim, node);
             }
         }
-        for ((a, b), latencies_ms) in &varying_links {
-            injector.set_base_latency(sim, a, b, *latencies_ms.choose(&mut latency_rng).expect("a link has a latency"));
+
+        for ((a, b), choices_ms) in &varying_links {
+            let latency_ms = choices_ms.choose(&mut latency_rng).expect("a link has a latency");
+            injector.set_base_latency(sim, a, b, *latency_ms);
         }
+
+        // One step delivers the messages that are due, and runs every host for one tick.
         let is_finished = sim.step().map_err(|error| format!("the simulation ended: {error}"))?;
         panics::check_no_panic()?;
-        if let Some(programs) = programs {
-            log::set_time_between_steps(sim.elapsed());
-            if let Err((node, limit_description)) =
-                history_writer.with_events(|events| oversized_results.count_new_events(events))
-            {
-                programs.fail_on_limit(&node, limit_description);
-            }
-            programs.advance_to(sim.elapsed())?;
-        }
-        if is_finished && !inspector.is_stop_due(sim.elapsed()) {
+        driver.after_step(sim.elapsed(), is_finished)?;
+
+        if is_finished {
             return Ok(sim.elapsed());
         }
-        if now_ms > plan.latest_end_ms() {
+        if now_ms > latest_end_ms {
             return Err("the clients did not end in time".into());
         }
     }
+
+    Err("the run was canceled".into())
 }
 
-/// Applies all fault transitions that are due at `now_ms`.
-pub(crate) fn apply_due_faults(
-    sim: &mut Sim<'_>,
-    fault_queue: &mut FaultQueue<'_>,
-    now_ms: u64,
-    injector: &mut Injector<impl Machines>,
-    history_writer: &SharedHistory,
-) {
-    injector.poll_program_faults(sim);
-    while let Some(FaultEvent { transition, step, deadline_ms }) = fault_queue.pop_due(now_ms) {
-        let is_ready = match transition {
-            // The targets were resolved by the `Begin` transition, which runs earlier at the same instant.
-            Transition::Apply => injector.has_begun(step),
-            Transition::Begin => injector.is_trigger_met(step),
-            Transition::Heal | Transition::End => injector.try_finish(step),
-        };
-        if now_ms < deadline_ms && !is_ready {
-            fault_queue.push(now_ms + 1, FaultEvent { transition, step, deadline_ms });
-            continue;
+/// Records the processes that have exited on their own, and restarts those whose delay has passed.
+fn handle_exits<D: Driver>(sim: &mut Sim<'_>, state: &RunState, injector: &mut Injector<D::Machines>, driver: &D) {
+    let supervisor = &state.hosts.supervisor;
+
+    for exit in supervisor.take_new_exits() {
+        state.history.record_exit(sim.elapsed(), &exit);
+        injector.mark_exited(sim, &exit.host);
+    }
+
+    for host in supervisor.take_due_restarts(to_millis(sim.elapsed())) {
+        if driver.restarts(&host) {
+            injector.restart_exited(sim, &host);
         }
-        match transition {
-            Transition::Begin => {
-                let hosts = injector.resolve_targets(step, now_ms);
-                tracing::info!("nemesis: {}", step.fault.describe(&hosts));
-                history_writer.record_fault(sim.elapsed(), step, &hosts, true);
-            }
-            Transition::Apply => injector.begin(sim, step),
-            Transition::Heal => injector.heal(sim, step),
-            Transition::End => {
-                let hosts = injector.resolved_targets(step);
-                tracing::info!("nemesis: healed {}", step.fault.describe(&hosts));
-                history_writer.record_fault(sim.elapsed(), step, &hosts, false);
-            }
-        }
-    }
-    if fault_queue.targets_messages {
-        injector.clear_in_flight();
-    }
-}
-
-/// A pending transition of a schedule step. The transition waits for the step's trigger, such as a sync in progress,
-/// but happens no later than `deadline_ms`.
-#[derive(Clone, Copy, Debug)]
-pub(crate) struct FaultEvent<'p> {
-    transition: Transition,
-    step: &'p Step,
-    deadline_ms: u64,
-}
-
-/// The pending fault transitions of a schedule, in chronological order.
-#[derive(Debug)]
-pub(crate) struct FaultQueue<'p> {
-    events: BTreeMap<(u64, Transition, u32), FaultEvent<'p>>,
-    /// Whether any step targets the sender or receiver of an in-flight message.
-    targets_messages: bool,
-}
-
-impl<'p> FaultQueue<'p> {
-    /// Creates the queue for `schedule`. Every fault ends no later than the main phase, except that a shutdown can
-    /// take until `faults_end_ms`.
-    pub(crate) fn new(schedule: &'p [Step], length_ms: u64, faults_end_ms: u64) -> FaultQueue<'p> {
-        let targets_messages = schedule.iter().flat_map(|step| step.fault.targets()).any(Target::is_message_endpoint);
-        let mut fault_queue = FaultQueue { events: BTreeMap::new(), targets_messages };
-        for step in schedule.iter().filter(|step| step.at_ms < length_ms) {
-            let max_delay_ms = step.latest_start_ms(length_ms) - step.at_ms;
-            // A graceful stop is extended until its programs have exited.
-            let max_overrun_ms = if matches!(step.fault, Fault::Stop { .. }) {
-                faults_end_ms - step.ends_ms().clamp(step.at_ms + 1, length_ms)
-            } else {
-                0
-            };
-            let mut enqueue = |at_ms, transition, max_delay_ms| {
-                fault_queue.push(at_ms, FaultEvent { transition, step, deadline_ms: at_ms + max_delay_ms });
-            };
-            enqueue(step.at_ms, Transition::Begin, max_delay_ms);
-            for (from_ms, to_ms) in step.active_intervals(length_ms) {
-                enqueue(from_ms, Transition::Apply, if from_ms == step.at_ms { max_delay_ms } else { 0 });
-                enqueue(to_ms, Transition::Heal, max_overrun_ms);
-            }
-            enqueue(step.ends_ms().clamp(step.at_ms + 1, length_ms), Transition::End, max_overrun_ms);
-        }
-        fault_queue
-    }
-
-    fn push(&mut self, at_ms: u64, event: FaultEvent<'p>) {
-        self.events.insert((at_ms, event.transition, event.step.id), event);
-    }
-
-    fn pop_due(&mut self, now_ms: u64) -> Option<FaultEvent<'p>> {
-        let first_entry = self.events.first_entry().filter(|first_entry| first_entry.key().0 <= now_ms)?;
-        Some(first_entry.remove())
     }
 }

@@ -37,60 +37,41 @@ pub mod redis_server;
 
 mod cache;
 mod clients;
-mod hosts;
+mod error;
+pub(crate) mod fault_queue;
+pub mod hosts;
 mod leader;
-pub(crate) mod main_loop;
+pub mod main_loop;
 mod observation_cache;
 mod oversized_results;
 pub mod panics;
-pub(crate) mod shared_history;
+mod program_hosts;
+pub(crate) mod program_run;
+pub mod progress;
+pub mod shared_history;
 mod startup_probe;
+mod state;
 mod supervisor;
 mod tasks;
 mod test_commands;
 pub mod timeouts;
 pub mod topology;
 
-use std::collections::BTreeMap;
-use std::sync::atomic::AtomicBool;
+use std::sync::atomic::{AtomicBool, Ordering};
 use std::time::{Duration, SystemTime};
 
-use netsplit_nemesis::inject::{FaultImpacts, Injector};
-use netsplit_runtime::net::message_log::Recorder;
-use netsplit_runtime::node::monitor::InvariantMonitor;
-use netsplit_runtime::node::{NodeError, REDIS_HOST};
+use netsplit_runtime::node::NodeError;
 use turmoil::Sim;
 
 use crate::plan::case::Case;
 use crate::plan::{CLIENTS, Plan};
-pub use crate::recording::{EarlyEnd, error_kinds, log, node_errors};
-pub use crate::recording::{EarlyTermination, Exit, Recording, StuckNode};
-use crate::secrets::Secrets;
-use crate::simulate::redis_kind::Redis;
-use clients::ProgressTracker;
-use debug::{DebugOptions, DebugOutput, Inspector, core_dumps};
+pub use crate::recording::{EarlyEnd, EarlyTermination, Exit, Recording, StuckNode, error_kinds, log, node_errors};
+pub use error::{ProgramError, SimulationError, UnfinishedRun};
 use hosts::Hosts;
-pub use processes::ProgramError;
+use main_loop::Driver;
 pub use processes::{probe_engine, require_engine};
-use shared_history::SharedHistory;
-use supervisor::Supervisor;
-
-/// An error that prevented a case from running to completion, and that is unrelated to the correctness of the system.
-#[derive(Debug, thiserror::Error)]
-pub enum SimulationError {
-    /// The nodes' programs cannot run on this machine, or behaved nondeterministically.
-    #[error(transparent)]
-    Programs(#[from] ProgramError),
-}
-
-/// The error of a run that did not finish, together with its partial log.
-#[derive(Debug)]
-pub struct UnfinishedRun {
-    /// The reason that the run did not finish.
-    pub reason: SimulationError,
-    /// The log of the nodes. Empty if no node had started.
-    pub log: String,
-}
+pub use program_run::run_with_debugging;
+pub use state::RunState;
 
 /// Runs a case on a dedicated thread, so that thread-local state never leaks between runs.
 pub fn run(case: &Case) -> Result<Recording, SimulationError> {
@@ -99,34 +80,19 @@ pub fn run(case: &Case) -> Result<Recording, SimulationError> {
 
 /// Like [`run`], but the error includes the log of a run that did not finish.
 pub(crate) fn run_with_log(case: &Case) -> Result<Recording, UnfinishedRun> {
-    run_with_debugging(case, &DebugOptions::default()).0
+    on_run_thread(|| case.deployment().record(case, &AtomicBool::new(false)))
 }
 
 /// Like [`run`], but returns `None` as soon as another thread sets `cancel_flag`.
 #[doc(hidden)]
 pub fn run_unless_canceled(case: &Case, cancel_flag: &AtomicBool) -> Result<Option<Recording>, SimulationError> {
-    on_run_thread(|| {
-        let options = DebugOptions::default();
-        let mut inspector = Inspector::new(case, &options).with_cancel_flag(cancel_flag);
-        let recording = run_with_inspector(case, &log::Log::default(), &mut inspector)?;
-        Ok((!inspector.is_canceled()).then_some(recording))
-    })
-}
+    let result = on_run_thread(|| case.deployment().record(case, cancel_flag));
+    let recording = result.map_err(|unfinished_run| unfinished_run.reason)?;
 
-/// Like [`run`], but also inspects the run. The recording is partial if the run stopped at
-/// [`DebugOptions::stop_at`].
-#[doc(hidden)]
-pub fn run_with_debugging(case: &Case, options: &DebugOptions) -> (Result<Recording, UnfinishedRun>, DebugOutput) {
-    on_run_thread(|| {
-        let (log_buffer, mut inspector) = (log::Log::default(), Inspector::new(case, options));
-        let result = run_with_inspector(case, &log_buffer, &mut inspector);
-        let to_unfinished_run = |reason| {
-            let mut log = log_buffer.take();
-            Secrets::read(case.plan.cluster.as_ref()).mask(&mut log);
-            UnfinishedRun { reason, log }
-        };
-        (result.map_err(to_unfinished_run), inspector.into_output())
-    })
+    if cancel_flag.load(Ordering::Relaxed) {
+        return Ok(None);
+    }
+    Ok(Some(recording))
 }
 
 /// Calls `work` on a new thread that is suitable for a run.
@@ -138,124 +104,28 @@ fn on_run_thread<T: Send>(work: impl FnOnce() -> T + Send) -> T {
     })
 }
 
-fn run_on_current_thread(case: &Case, log_buffer: &log::Log) -> Result<Recording, SimulationError> {
-    run_with_inspector(case, log_buffer, &mut Inspector::new(case, &DebugOptions::default()))
+/// Executes a case whose hosts are all Rust code.
+pub(crate) fn record(case: &Case, cancel_flag: &AtomicBool) -> Recording {
+    let state = RunState::new(case);
+    let end = state.simulate(&mut RustHosts, cancel_flag);
+    state.take_recording(end, &[])
 }
 
-/// Runs a case, and masks the project's secrets in the result.
-fn run_with_inspector(
-    case: &Case,
-    log_buffer: &log::Log,
-    inspector: &mut Inspector<'_>,
-) -> Result<Recording, SimulationError> {
-    let secrets = Secrets::read(case.plan.cluster.as_ref());
-    let mut result = record(case, log_buffer, inspector);
-    inspector.mask_files(&secrets);
-    match &mut result {
-        Ok(recording) => secrets.mask_recording(recording),
-        Err(SimulationError::Programs(ProgramError::NotReady { answer, log, .. })) => {
-            secrets.mask(answer);
-            secrets.mask(log);
-        }
-        Err(SimulationError::Programs(ProgramError::Client(message) | ProgramError::Panicked { message, .. })) => {
-            secrets.mask(message);
-        }
-        Err(_) => {}
-    }
-    result
-}
+/// Drives a run in which turmoil's steps do all the work.
+struct RustHosts;
 
-fn record(case: &Case, log_buffer: &log::Log, inspector: &mut Inspector<'_>) -> Result<Recording, SimulationError> {
-    let redis = Redis::new(case);
-    let (history_writer, recorder, tracker) =
-        (SharedHistory::for_plan(case), Recorder::default(), ProgressTracker::default());
-    let (impacts, supervisor, monitor) = (FaultImpacts::default(), Supervisor::default(), InvariantMonitor::default());
-    let hosts = Hosts::new(case, recorder.clone(), redis, supervisor.clone(), monitor.clone())?;
-    let programs = hosts.programs();
-    let disks = hosts.disks();
-    inspector.observe(disks.clone(), history_writer.clone());
-    let crash_collector = core_dumps::CrashCollector::new(programs.as_ref(), inspector);
-    inspector.prepare(programs.as_ref(), &recorder);
-    let result = log::capture(log_buffer, || {
-        panics::catch(|| {
-            let mut sim = build_sim(case);
-            hosts.start(&mut sim, case);
-            clients::start_clients(&mut sim, case, &hosts, &history_writer, &tracker);
-            checks::start(&mut sim, case, &hosts, &history_writer);
-            set_latencies(&sim, case);
-            let injector = Injector::new(case.cluster(), link_latencies_ms(case), hosts, impacts.clone());
-            main_loop::run_main_loop(
-                &mut sim,
-                case,
-                injector,
-                programs.as_ref(),
-                &supervisor,
-                &history_writer,
-                inspector,
-            )
-        })
-    });
-    inspector.finish(programs.as_ref());
-    let crashes = crash_collector.finish(programs.as_ref());
-    let files_read = programs.as_ref().map(processes::Programs::files_read).unwrap_or_default();
-    let exit_statuses = programs.as_ref().map(processes::Programs::exit_statuses).unwrap_or_default();
-    let timer_counts = programs.as_ref().map(processes::Programs::timer_counts).unwrap_or_default();
-    let stays_down = |node: &&String| programs.as_ref().is_some_and(|programs| programs.stays_down(node));
-    let stopped_services: Vec<String> = case.nodes.iter().filter(stays_down).cloned().collect();
-    let readings = programs.as_ref().map(processes::Programs::take_readings).unwrap_or_default();
-    let (program_output, search_paths) =
-        programs.as_ref().map(processes::Programs::take_provenance).unwrap_or_default();
-    let result = match (programs.map(|programs| programs.take_error()), result) {
-        (Some(Some(error)), _) => {
-            Err(error.into_finding().map_err(|error| core_dumps::explain_error(error, &crashes, log_buffer))?)
+impl Driver for RustHosts {
+    type Machines = Hosts;
+
+    fn start(&mut self, sim: &mut Sim<'_>, state: &RunState) -> Hosts {
+        state.hosts.start_redis(sim, &state.case);
+        for node in &state.case.nodes {
+            state.hosts.start_node(sim, &state.case, node);
         }
-        (Some(None), Err(termination)) if termination.end == EarlyEnd::Panic => {
-            log_buffer.append(&termination.to_string());
-            let EarlyTermination { message, location, .. } = termination;
-            return Err(ProgramError::Panicked { message, location }.into());
-        }
-        (_, result) => result,
-    };
-    let (message_log, mut contents) = recorder.take_with_contents();
-    contents.annotations = monitor.take_annotations();
-    contents.annotations.storage.disk_writes =
-        disks.into_iter().filter_map(|(host, disk)| Some((host, disk.take_writes()?))).collect();
-    contents.annotations.crashes = crashes;
-    (contents.annotations.program_output, contents.annotations.search_paths) = (program_output, search_paths);
-    contents.annotations.errors = error_kinds::take_error_kinds();
-    let mut check_log = crate::recording::checks::take(Duration::from_millis(case.length_ms));
-    redis_keys::accept_used_keys(&mut check_log, case, &message_log, &contents);
-    contents.annotations.checks = check_log;
-    contents.annotations.guesses = crate::recording::checks::take_guesses();
-    contents.annotations.stopped_services.clone_from(&stopped_services);
-    let mut recording = Recording {
-        history: history_writer.take(),
-        record: message_log,
-        contents,
-        log: log_buffer.take(),
-        stuck: add_exit_reasons(tracker.stuck_nodes(case), &supervisor.exits(), case.length_ms, &stopped_services),
-        impacts: impacts.take(),
-        exits: supervisor.exits(),
-        contradictions: monitor.violations(),
-        states: monitor.take_states(),
-        mistakes: node_errors::take(),
-        files_read,
-        statuses: exit_statuses,
-        timers: timer_counts,
-        readings,
-        ..Recording::default()
-    };
-    match result {
-        Ok(simulated_duration) => recording.simulated = simulated_duration,
-        Err(termination) => {
-            recording.log.push_str(&termination.to_string());
-            recording.simulated = recording.history.events.last().map_or(Duration::ZERO, |event| event.time);
-            // The run ended before the final reads could show whether the nodes recovered.
-            recording.stuck.clear();
-            recording.panicked = Some(termination);
-        }
+        clients::start(sim, state);
+
+        state.hosts.clone()
     }
-    Ok(recording)
 }
 
 /// Steps the hosts of a case for `duration` without any activity. This measures turmoil's own overhead.
@@ -278,34 +148,6 @@ pub fn run_idle(case: &Case, duration: Duration) {
     });
 }
 
-/// Extends the reason of each stuck node if its process, or the Redis process, has exited since the faults were healed.
-/// The exit of a service in `stopped_services`, which is never restarted, counts at any time.
-fn add_exit_reasons(
-    mut stuck: Vec<StuckNode>,
-    exits: &[Exit],
-    healed_ms: u64,
-    stopped_services: &[String],
-) -> Vec<StuckNode> {
-    let final_exit = exits.iter().rfind(|exit| stopped_services.contains(&exit.host));
-    for stuck in &mut stuck {
-        if let Some(Exit { host, reason, .. }) = final_exit {
-            stuck.reason = format!("{}. {host} has exited: {reason}", stuck.reason);
-            continue;
-        }
-        let is_relevant =
-            |exit: &&Exit| exit.at_ms >= healed_ms && (exit.host == stuck.node || exit.host == REDIS_HOST);
-        let exits: Vec<&Exit> = exits.iter().filter(is_relevant).collect();
-        if let Some(last_exit) = exits.last() {
-            let exit_count_text = if exits.len() == 1 { "once".to_owned() } else { format!("{} times", exits.len()) };
-            stuck.reason = format!(
-                "{}. {} has exited {exit_count_text} since the faults were healed: {}",
-                stuck.reason, last_exit.host, last_exit.reason
-            );
-        }
-    }
-    stuck
-}
-
 fn build_sim(plan: &Plan) -> Sim<'static> {
     let tick = Duration::from_millis(plan.tick_ms);
     turmoil::Builder::new()
@@ -320,10 +162,6 @@ fn build_sim(plan: &Plan) -> Sim<'static> {
         .tcp_capacity(4096)
         .udp_capacity(4096)
         .build()
-}
-
-fn link_latencies_ms(plan: &Plan) -> BTreeMap<(String, String), u64> {
-    plan.latencies.iter().map(|link| ((link.a.clone(), link.b.clone()), link.ms)).collect()
 }
 
 fn set_latencies(sim: &Sim<'_>, plan: &Plan) {

@@ -10,7 +10,6 @@ use netsplit_nemesis::Step;
 use netsplit_runtime::net::message_log;
 
 use crate::config::EVIDENCE_FORMAT;
-use crate::judge::recovery::events::{RECOVERY_ACTOR, RecoveryEvent};
 use crate::plan::Plan;
 use crate::recording::Exit;
 
@@ -19,7 +18,7 @@ const EXIT_EVENT: &str = "exit";
 
 /// A shared handle for appending to a run's history.
 #[derive(Clone, Default)]
-pub(crate) struct SharedHistory {
+pub struct SharedHistory {
     history: Arc<Mutex<History>>,
     /// Whether the key of a fault's event lists the affected hosts, which `max_data_loss` needs.
     lists_fault_hosts: bool,
@@ -28,6 +27,7 @@ pub(crate) struct SharedHistory {
 }
 
 /// A client event without its index and time, which are assigned when the event is recorded.
+#[derive(Clone)]
 pub(crate) struct ClientEvent<'a> {
     pub(crate) process_id: u64,
     pub(crate) node: &'a Arc<str>,
@@ -116,12 +116,19 @@ impl SharedHistory {
         self.with_events(|events| events.iter().rev().take_while(|event| event.time >= time).filter(is_exit).count())
     }
 
-    /// Records an observation of the recovery checks at the current time.
-    pub(crate) fn record_recovery_event(&self, event: &RecoveryEvent) {
-        let (name, value) = event.to_fields();
-        let (time, process) = (message_log::now(), Actor::Other(RECOVERY_ACTOR.into()));
-        let (kind, key) = (Kind::Info, Value::Nil);
-        self.append(Event { index: 0, time, process, node: None, kind, f: name.into(), key, value, error: None });
+    /// Records an event at the current time that belongs to no client, so that consistency checkers ignore it.
+    pub(crate) fn record_observation(&self, actor: &str, name: &str, value: Value) {
+        self.append(Event {
+            index: 0,
+            time: message_log::now(),
+            process: Actor::Other(actor.into()),
+            node: None,
+            kind: Kind::Info,
+            f: name.into(),
+            key: Value::Nil,
+            value,
+            error: None,
+        });
     }
 
     fn record_info(&self, actor: &str, time: Duration, node: Option<&str>, event_name: Arc<str>, description: String) {

@@ -4,12 +4,13 @@
 //! time in the plan. Later plans use that time. Links and disks have the same speed during every startup, so the time
 //! varies little between seeds.
 
-use std::cell::{Cell, RefCell};
 use std::collections::BTreeSet;
+use std::sync::atomic::AtomicBool;
 use std::time::Duration;
 
-use super::processes::{start_counting_calls, take_counted_calls};
-use super::{Recording, SimulationError, log};
+use super::debug::DebugOptions;
+use super::program_run::{self, Observations, Purpose};
+use super::{Recording, SimulationError, on_run_thread};
 use crate::config::application::calls::ObservedCall;
 use crate::plan::Plan;
 use crate::plan::case::Case;
@@ -20,11 +21,6 @@ const FIXED_MARGIN: Duration = Duration::from_secs(1);
 /// The time that a workload's setup gets, in addition to the time for each of its operations.
 const SETUP_TIME: Duration = Duration::from_secs(3);
 const SETUP_TIME_PER_OPERATION: Duration = Duration::from_millis(250);
-
-thread_local! {
-    static IS_ACTIVE: Cell<bool> = const { Cell::new(false) };
-    static MEASUREMENT: RefCell<Option<MeasuredStartup>> = const { RefCell::new(None) };
-}
 
 /// The result of a probe.
 pub(super) struct MeasuredStartup {
@@ -37,36 +33,20 @@ pub(super) struct MeasuredStartup {
 /// Runs a case without faults, and returns the recording together with the case as it really ran.
 ///
 /// If the config's startup time has not been measured yet, the returned case has the measured time in its plan and in
-/// its config. Otherwise, this function is equivalent to [`super::run`]. No check is evaluated.
+/// its config. Otherwise, this function is an ordinary run. No check is evaluated.
 pub(crate) fn run(case: &Case) -> Result<(Case, Recording), SimulationError> {
     run_and_observe(case).map(|(case, recording, _)| (case, recording))
 }
 
 /// Like [`run`], but also returns the calls between the nodes during the main phase.
 pub(super) fn run_and_observe(case: &Case) -> Result<(Case, Recording, Vec<ObservedCall>), SimulationError> {
-    let (recording, measurement, calls) = super::on_run_thread(|| {
-        IS_ACTIVE.set(case.plan.cluster.as_ref().is_some_and(|cluster| cluster.application.measure_startup));
-        start_counting_calls();
-        (run_without_checks(case), MEASUREMENT.take(), take_counted_calls(case))
-    });
-    let recording = recording?;
+    let outcome =
+        on_run_thread(|| program_run::record(case, Purpose::Probe, &DebugOptions::default(), &AtomicBool::new(false)));
+    let recording = outcome.result.map_err(|unfinished_run| unfinished_run.reason)?;
+    let Observations { startup: measurement, calls } = outcome.observations;
+
     let measured_case = measurement.and_then(|measurement| case.with_plan(measurement.apply(&case.plan)).ok());
     Ok((measured_case.unwrap_or_else(|| case.clone()), recording, calls))
-}
-
-fn run_without_checks(case: &Case) -> Result<Recording, SimulationError> {
-    super::checks::disable();
-    super::run_on_current_thread(case, &log::Log::default())
-}
-
-/// Returns whether the run on this thread is a probe.
-pub(super) fn is_active() -> bool {
-    IS_ACTIVE.get()
-}
-
-/// Stores the result of the probe on this thread.
-pub(super) fn record(measurement: MeasuredStartup) {
-    MEASUREMENT.set(Some(measurement));
 }
 
 /// Returns the start of the main phase, in whole seconds, if the last service became ready at `ready_at`. The result is

@@ -6,7 +6,7 @@ use std::time::Duration;
 use netsplit_checker::{Checker, Evidence, Value};
 use netsplit_core::config::{ProgramCluster, ProgramsNotAllowedError};
 use netsplit_core::deployment::{
-    ClientRun, Deployment, InstalledPrograms, MIN_RECOVERY_TIME, MessageProtocol, RunParams, RunSelection, Settings,
+    ClientRun, InstalledPrograms, MIN_RECOVERY_TIME, MessageProtocol, NodeKind, RunParams, RunSelection, Settings,
     Timing,
 };
 use netsplit_runtime::net::Net;
@@ -36,7 +36,7 @@ impl MaelstromDeployment<'_> {
     }
 }
 
-impl Deployment for MaelstromDeployment<'_> {
+impl NodeKind for MaelstromDeployment<'_> {
     fn settings(&self) -> Settings {
         Settings {
             nemesis_overrides: &[PARTITION],

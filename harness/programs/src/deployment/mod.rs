@@ -1,4 +1,4 @@
-//! Connects this crate to the core by implementing [`ProgramSupport`] and [`Deployment`].
+//! Connects this crate to the core by implementing [`ProgramSupport`] and [`NodeKind`].
 //!
 //! | Module | Nodes |
 //! |---|---|
@@ -18,7 +18,7 @@ use netsplit_core::config::node_program::NodeProgram;
 use netsplit_core::config::plugin::{LineProtocol, NumberReader, ProgramPlugin, ProgramSupport};
 use netsplit_core::config::request::Request;
 use netsplit_core::config::{ProgramCluster, ProgramDigests};
-use netsplit_core::deployment::{Deployment, DeploymentFactory};
+use netsplit_core::deployment::{DeploymentFactory, NodeKind};
 use netsplit_runtime::net::Net;
 use netsplit_runtime::system::System;
 use netsplit_workloads::Workload;
@@ -41,7 +41,7 @@ inventory::submit! {
 inventory::submit! { DeploymentFactory(deploy) }
 
 /// Returns the deployment that runs a config.
-fn deploy(cluster: &ProgramCluster) -> Box<dyn Deployment + '_> {
+fn deploy(cluster: &ProgramCluster) -> Box<dyn NodeKind + '_> {
     match &cluster.maelstrom {
         None => Box::new(ProgramDeployment(ClusterView(cluster))),
         Some(options) => Box::new(MaelstromDeployment { cluster, options }),

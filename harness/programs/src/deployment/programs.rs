@@ -10,7 +10,7 @@ use netsplit_core::config::application::recovery::RecoverySettings;
 use netsplit_core::config::application::test_commands::TEST_COMMANDS_WORKLOAD;
 use netsplit_core::config::{ProgramCluster, ProgramsNotAllowedError};
 use netsplit_core::deployment::{
-    ActionPhases, CallAttempt, ClientRun, DEFAULT_TICK_MS, Deployment, InstalledPrograms, MIN_RECOVERY_TIME, RunParams,
+    CallAttempt, ClientRun, DEFAULT_TICK_MS, InstalledPrograms, MIN_RECOVERY_TIME, NodeKind, OuterPhases, RunParams,
     Server, Settings, Timing,
 };
 use netsplit_runtime::net::Net;
@@ -25,7 +25,7 @@ use crate::view::{ClusterView, RunContext};
 /// A deployment of the programs in a cluster config.
 pub(super) struct ProgramDeployment<'c>(pub(super) ClusterView<'c>);
 
-impl Deployment for ProgramDeployment<'_> {
+impl NodeKind for ProgramDeployment<'_> {
     fn settings(&self) -> Settings {
         Settings {
             default_nodes: self.0.default_node_count(),
@@ -90,7 +90,7 @@ impl Deployment for ProgramDeployment<'_> {
         self.0.adapt_scripts(workload.name, scripts)
     }
 
-    fn generate_action_phases(&self, workload: &Workload, seed: u64, shape: &WorkloadShape) -> Option<ActionPhases> {
+    fn generate_outer_phases(&self, workload: &Workload, seed: u64, shape: &WorkloadShape) -> Option<OuterPhases> {
         (workload.name == ACTIONS.name).then(|| actions::generate_phases(&self.0, seed, shape))
     }
 

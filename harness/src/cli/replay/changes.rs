@@ -2,14 +2,15 @@
 
 use std::path::{Path, PathBuf};
 
+use netsplit_core::config::nodes::CLIENT_FACING_PREFIX;
+use netsplit_core::config::template::Template;
+use netsplit_core::deployment::RunParams;
+
 use crate::cli::config::{config_path, resolve_registry};
 use crate::cli::{CliError, output};
 use crate::cluster::ProgramCluster;
 use crate::plan::Plan;
 use crate::plan::case::Case;
-use netsplit_core::config::nodes::CLIENT_FACING_PREFIX;
-use netsplit_core::config::template::Template;
-use netsplit_core::deployment::RunParams;
 
 /// The flags that change the programs of a replay.
 #[derive(clap::Args)]
@@ -102,7 +103,7 @@ fn is_approved(case: &Case) -> bool {
         plan_format: case.format,
         redis_fsync: None,
     };
-    case.deployment().programs(&run).is_ok()
+    case.node_kind().programs(&run).is_ok()
 }
 
 /// Replaces everything in `recorded` that defines the programs with the settings of `current`, which was read from

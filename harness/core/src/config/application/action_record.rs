@@ -147,6 +147,11 @@ fn truncation_mark(excerpt: &str) -> &'static str {
     if excerpt.chars().count() + 1 >= MAX_EXCERPT_CHARS { "…" } else { "" }
 }
 
+/// Returns whether the value of a completion describes a refused action.
+pub(crate) fn is_refusal(value: &Value) -> bool {
+    ActionRecord::from_value(value).is_some_and(|record| record.refused)
+}
+
 /// Returns whether an event shows that the system handled a request: an `ok` completion, or a refused action.
 pub fn is_response(event: &Event) -> bool {
     event.kind == Kind::Ok || ActionRecord::from_event(event).is_some_and(|record| record.refused)

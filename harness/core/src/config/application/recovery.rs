@@ -5,7 +5,7 @@ use std::time::Duration;
 
 use serde::{Deserialize, Serialize};
 
-use crate::config::some_duration;
+use crate::config::{ProgramCluster, some_duration};
 
 /// How long a system may make no progress after the last fault. The default exceeds the longest TCP retransmission
 /// timeout and the reconnection delays of common client libraries.
@@ -40,6 +40,18 @@ pub struct RecoverySettings {
     /// Whether a request may stay open forever.
     #[serde(skip_serializing_if = "std::ops::Not::not")]
     pub allow_hung_requests: bool,
+}
+
+/// The minimum time during which clients write data that must survive the first fault.
+const DURABLE_WRITES_TIME: Duration = Duration::from_secs(5);
+
+impl ProgramCluster {
+    /// Returns the fault-free time at the start of the main phase. If the config allows the loss of recent writes, an
+    /// earlier fault could not destroy anything that must survive.
+    pub(crate) fn lead_in(&self) -> Duration {
+        let max_loss = self.application.recovery.as_ref().and_then(|settings| settings.max_data_loss);
+        max_loss.map_or(Duration::ZERO, |max_loss| max_loss + DURABLE_WRITES_TIME.max(max_loss / 3))
+    }
 }
 
 impl RecoverySettings {

@@ -4,10 +4,12 @@
 //!
 //! | Module | Purpose |
 //! |---|---|
+//! | `blind_spots` | Decides whether a rule could have reported a regression test's bug. |
 //! | [`describe`] | Contains the text templates for violations. |
 //! | [`goals`] | Tracks the conditions that must be true at least once in a batch of runs. |
 //! | `related` | Finds the operations that touched the offending rows. |
 
+pub(crate) mod blind_spots;
 pub mod describe;
 pub mod goals;
 mod related;

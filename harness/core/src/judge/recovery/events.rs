@@ -7,6 +7,8 @@ use std::time::Duration;
 
 use netsplit_checker::{Actor, Event, History, Value};
 
+use crate::simulate::shared_history::SharedHistory;
+
 /// The name of the actor that records these events.
 pub(crate) const RECOVERY_ACTOR: &str = "recovery";
 
@@ -62,6 +64,12 @@ pub(crate) struct Retry {
 }
 
 impl RecoveryEvent {
+    /// Adds the event to `history` at the current time.
+    pub(crate) fn record(&self, history: &SharedHistory) {
+        let (name, value) = self.to_fields();
+        history.record_observation(RECOVERY_ACTOR, name, value);
+    }
+
     /// Returns the `f` and the `value` of the history event.
     pub(crate) fn to_fields(&self) -> (&'static str, Value) {
         let millis = |time: &Duration| Value::Int(i64::try_from(time.as_millis()).unwrap_or(i64::MAX));

@@ -1,12 +1,12 @@
-//! The parts of a plan that the recovery checks depend on: their settings and the periods without faults.
+//! The periods without faults, in which a system must recover.
 
 use std::time::Duration;
 
+use netsplit_nemesis::Step;
 use netsplit_nemesis::class::FaultClass;
-use netsplit_nemesis::{Fault, Skew, Step};
 
 use crate::config::application::recovery::RecoverySettings;
-use crate::plan::{Plan, to_millis};
+use crate::plan::Plan;
 
 /// The time that a system has to recover before the next fault, unless the config states a bound.
 const DEFAULT_TIME_BETWEEN_FAULTS: Duration = Duration::from_mins(1);
@@ -56,37 +56,7 @@ impl HealedPeriod {
     }
 }
 
-impl Plan {
-    /// Returns the settings of the recovery checks, or `None` if the plan does not use these checks.
-    pub(crate) fn recovery_settings(&self) -> Option<&RecoverySettings> {
-        // A test command is not a request, and the last test command checks the recovery itself.
-        self.cluster.as_ref()?.application.recovery.as_ref().filter(|_| self.test_commands().is_none())
-    }
-
-    /// Returns the periods that follow the planned faults.
-    pub(crate) fn healed_periods(&self) -> Vec<HealedPeriod> {
-        HealedPeriod::find_all(self.schedule.iter().cloned(), self.length_ms)
-    }
-
-    /// Returns the largest clock step of the plan in whole seconds. Every step sets a clock back, either when the fault
-    /// starts or when it ends.
-    #[doc(hidden)]
-    pub fn largest_clock_step(&self) -> Duration {
-        let steps_ms = self.schedule.iter().filter_map(|step| match step.fault {
-            Fault::Skew { clock: Skew::Jump(step_ms), .. } => Some(step_ms.unsigned_abs()),
-            _ => None,
-        });
-        Duration::from_secs(steps_ms.max().unwrap_or_default() / 1000)
-    }
-
-    /// Returns an upper bound on the time that the recovery checks add to a run whose final reads take at most
-    /// `final_reads_ms`.
-    pub(crate) fn max_recovery_wait_ms(&self, final_reads_ms: u64) -> u64 {
-        // The late work is followed by a last round of final reads, by the probes and by the wait for open requests.
-        // Actions have no late work and no probes, and their retries take up to two stall timeouts.
-        self.recovery_settings().map_or(0, |settings| {
-            let waits = settings.late_work_timeout().saturating_add(settings.stall_timeout().saturating_mul(3));
-            to_millis(waits).saturating_add(final_reads_ms.saturating_mul(3))
-        })
-    }
+/// Returns the periods that follow the planned faults.
+pub(crate) fn healed_periods(plan: &Plan) -> Vec<HealedPeriod> {
+    HealedPeriod::find_all(plan.schedule.iter().cloned(), plan.length_ms)
 }

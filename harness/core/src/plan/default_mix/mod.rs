@@ -14,13 +14,13 @@ mod workloads;
 
 use std::time::Duration;
 
+use netsplit_nemesis::application::APPLICATION;
 use netsplit_nemesis::swarm::SWARM;
 use netsplit_runtime::system::System;
 use netsplit_workloads::Workload;
 
-use super::application::SeedScenario;
-use super::faults::lead_in;
-use crate::builtin::APPLICATION;
+use crate::config::ProgramCluster;
+use crate::deployment;
 use crate::plan::Config;
 use crate::registry::Registry;
 use nemeses::{INITIAL_FAULTS, nemeses_for_visit, server_nemeses, with_interleaving};
@@ -50,7 +50,7 @@ pub fn choose_workload_and_nemeses(
     };
     let workload_name = substitute_extended_workload(registry, system, &workload_name, visit_index);
     let has_many_workloads = rotation.len() >= INITIAL_FAULTS.len();
-    let is_server = registry.deployment().settings().uses_server_fault_mix;
+    let is_server = registry.node_kind().settings().uses_server_fault_mix;
     let select_nemeses = || {
         if is_server {
             server_nemeses(system, visit_index)
@@ -73,36 +73,41 @@ pub fn uses_application_faults(registry: &Registry) -> bool {
     registry.cluster().is_some_and(|cluster| cluster.application.topology.is_some())
 }
 
+/// The load that suits one scenario.
+#[doc(hidden)]
+pub struct ScenarioLoad {
+    /// The length of the main phase.
+    pub duration: Duration,
+    /// The number of clients.
+    pub clients: usize,
+    /// The total number of operations per second.
+    pub rate: u32,
+}
+
 /// Returns the default length of the main phase for the seed's `nemeses`, which are separated by commas.
 pub fn default_duration(registry: &Registry, system: &System, seed: u64, nemeses: &str) -> Duration {
-    match registry.cluster() {
-        Some(cluster) if nemeses == APPLICATION.name => {
-            SeedScenario::choose(seed, cluster, system, &cluster.all_nodes()).preferred_length(lead_in(registry))
-        }
-        _ => Config::default().time_limit + lead_in(registry),
+    if let Some(load) = registry.deployment().scenario_load(registry, system, seed, nemeses) {
+        return load.duration;
     }
+
+    let lead_in = registry.cluster().map(ProgramCluster::lead_in);
+    Config::default().time_limit + lead_in.unwrap_or_default()
 }
 
 /// Returns the number of seeds that cover every scenario, if the faults of `case` are a scenario of an application.
 #[doc(hidden)]
 pub fn count_scenarios(case: &super::case::Case) -> Option<u64> {
-    let cluster = case.plan.cluster.as_ref().filter(|_| case.nemesis == APPLICATION.name)?;
-    Some(SeedScenario::choose(case.seed, cluster, case.system, &case.nodes).scenario_count)
+    if case.plan.cluster.is_some() { deployment::configured().count_scenarios(case) } else { None }
 }
 
 /// Returns the default number of clients and the default rate for the seed's `nemeses`, which are separated by commas.
 pub fn default_load(registry: &Registry, system: &System, seed: u64, nemeses: &str) -> (usize, u32) {
-    let load_of = |seed| {
-        let config = Config::default().with_default_load(seed, registry);
-        (config.clients, config.rate)
-    };
-    match registry.cluster() {
-        // Seed 0 has the load that the config describes.
-        Some(cluster) if nemeses == APPLICATION.name => {
-            SeedScenario::choose(seed, cluster, system, &cluster.all_nodes()).preferred_load(load_of(seed), load_of(0))
-        }
-        _ => load_of(seed),
+    if let Some(load) = registry.deployment().scenario_load(registry, system, seed, nemeses) {
+        return (load.clients, load.rate);
     }
+
+    let config = Config::default().with_default_load(seed, registry);
+    (config.clients, config.rate)
 }
 
 /// Returns the default nemeses under which a campaign runs each workload of `system`: a swarm of the tolerated faults,
@@ -119,6 +124,7 @@ pub fn default_campaign_nemeses(registry: &Registry, system: &System) -> Vec<Str
 }
 
 #[doc(hidden)]
-pub use crate::compat::in_plan_default_mix::*;
-#[doc(hidden)]
 pub use choose_workload_and_nemeses as suited;
+
+#[doc(hidden)]
+pub use crate::compat::in_plan_default_mix::*;

@@ -42,7 +42,7 @@ const PLANNERS: [(Drill, Planner); DRILLS.len()] = [
 ];
 
 /// Replaces the requests and faults of `case` if its nemesis is a drill. Fails if the drill does not fit the case.
-pub(super) fn apply(case: Case) -> Result<Case, BadConfig> {
+pub(crate) fn apply(case: Case) -> Result<Case, BadConfig> {
     let find_planner = |name: &str| PLANNERS.iter().find(|(drill, _)| drill.name == name);
     let Some((drill, plan)) = case.nemesis.split(',').find_map(find_planner).filter(|_| case.registry.has_drills())
     else {

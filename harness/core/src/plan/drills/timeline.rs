@@ -221,7 +221,7 @@ impl<'c> Timeline<'c> {
     }
 
     fn supports(&self, fault: &Fault) -> bool {
-        self.case.deployment().unsupported_reason(fault.family()).is_none()
+        self.case.node_kind().unsupported_reason(fault.family()).is_none()
     }
 
     pub(super) fn into_plan(self) -> Plan {

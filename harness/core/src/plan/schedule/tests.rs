@@ -187,10 +187,10 @@ proptest! {
     #[test]
     fn generated_schedules_round_trip(seed in any::<u64>()) {
         // Use only every second nemesis, because all names together would exceed the length limit of a plan.
-        let rust_nodes = crate::deployment::for_cluster(None);
+        let rust_nodes = crate::deployment::node_kind(None);
         let is_supported = |family: &&str| rust_nodes.unsupported_reason(family).is_none();
         let rust_node_nemeses = NEMESES.iter().filter(|nemesis| nemesis.families.iter().all(is_supported));
-        let rust_node_nemeses = rust_node_nemeses.filter(|nemesis| nemesis.name != crate::builtin::APPLICATION.name);
+        let rust_node_nemeses = rust_node_nemeses.filter(|nemesis| nemesis.name != netsplit_nemesis::application::APPLICATION.name);
         let alternate_nemeses = rust_node_nemeses.skip((seed % 2) as usize).step_by(2);
         let nemesis = alternate_nemeses.map(|nemesis| nemesis.name).collect::<Vec<_>>().join(",");
         let config = Config { nemesis, rate: 1, ..Config::default() };

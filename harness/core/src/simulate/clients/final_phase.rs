@@ -16,16 +16,18 @@ use netsplit_workloads::queue::QUEUES;
 use netsplit_workloads::{Op, PlannedOp, WorkloadShape};
 use tokio::time::{sleep, sleep_until};
 
-use super::super::checks;
+use super::super::checks::CheckProgress;
 use super::super::processes::{Programs, RecoveryWatch};
 use super::super::shared_history::SharedHistory;
 use super::ClientTask;
+use super::programs::run_final_reads;
 use super::retries::Retrier;
 use crate::config::application::recovery::RecoverySettings;
 use crate::config::{EVIDENCE_FORMAT, RETRY_FORMAT};
 use crate::judge::recovery::attempts::{find_attempts, last_attempts};
 use crate::judge::recovery::backlog::{Backlog, is_behind};
 use crate::judge::recovery::events::RecoveryEvent;
+use crate::judge::recovery::periods::healed_periods;
 use crate::judge::recovery::retries::find_failed_actions;
 use crate::judge::run_checkers;
 use crate::plan::case::Case;
@@ -79,7 +81,7 @@ pub(super) fn reads_between_faults(case: &Case) -> Vec<PlannedOp> {
     }
     // Each read can take as long as the request timeout.
     let margin = Duration::from_millis(case.deadline_ms);
-    let read_times = case.healed_periods().into_iter().filter_map(|period| {
+    let read_times = healed_periods(case).into_iter().filter_map(|period| {
         let last_time = period.end?.checked_sub(margin)?;
         let first_time = last_time.checked_sub(period.allowed_time(settings) + margin)?;
         (first_time >= period.start).then_some([first_time, last_time])
@@ -95,6 +97,7 @@ pub(super) struct RecoveryPhase<'c> {
     pub(super) history: SharedHistory,
     pub(super) watch: RecoveryWatch,
     pub(super) programs: Programs,
+    pub(super) checks: &'c CheckProgress,
 }
 
 impl RecoveryPhase<'_> {
@@ -106,15 +109,15 @@ impl RecoveryPhase<'_> {
             if let Some(time) = self.untested_bound() {
                 sleep(time.saturating_sub(now())).await;
                 self.run_final_round().await;
-                checks::settle().await;
+                self.checks.settle().await;
             } else {
-                checks::settle().await;
+                self.checks.settle().await;
                 self.run_final_reads().await;
             }
             !self.has_stuck_node()
         } else {
             self.run_final_reads().await;
-            checks::settle().await;
+            self.checks.settle().await;
             !self.has_stuck_node() && self.probe_operations().await
         };
         if has_recovered {
@@ -124,14 +127,14 @@ impl RecoveryPhase<'_> {
     }
 
     async fn retry_failed_actions(&mut self) {
-        let periods = self.case.healed_periods();
+        let periods = healed_periods(self.case);
         let Some(first_period) = periods.first() else { return };
         if !self.case.runs_actions() || self.case.format < RETRY_FORMAT {
             return;
         }
 
         let actions = find_failed_actions(&self.case.scripts, &self.snapshot(), first_period.outage_start);
-        checks::finish().await;
+        self.checks.finish().await;
         self.programs.close_assertions();
         Retrier::new(self.case, &mut self.clients[0], &self.history, self.settings.stall_timeout()).run(&actions).await;
     }
@@ -139,14 +142,13 @@ impl RecoveryPhase<'_> {
     /// Returns the end of `recovery.within` after the last fault, unless the load continued long enough to test it.
     fn untested_bound(&self) -> Option<Duration> {
         let bound = self.settings.within.filter(|_| self.case.format >= EVIDENCE_FORMAT)?;
-        let time = self.case.healed_periods().last()?.start + bound;
+        let time = healed_periods(self.case).last()?.start + bound;
         (time + MIN_LOAD_AFTER_BOUND > Duration::from_millis(self.case.length_ms)).then(|| time.max(self.load_end()))
     }
 
     async fn run_final_round(&mut self) {
-        let (start_ms, plan) = (to_millis(now()), &self.case.plan);
-        let clients = self.clients.iter_mut().enumerate();
-        join_all(clients.map(|(index, client)| client.run_final_reads(plan, index, start_ms))).await;
+        let start_ms = to_millis(now());
+        join_all(self.clients.iter_mut().map(|client| run_final_reads(client, self.case, start_ms))).await;
     }
 
     /// Performs the final reads, and repeats them for as long as they miss work that may only be late.
@@ -155,7 +157,7 @@ impl RecoveryPhase<'_> {
         let first_round = self.settings.within.filter(|_| may_lag(self.case)).map(|bound| load_end + bound);
         if let Some(time) = first_round.filter(|time| *time < settled_at) {
             sleep(time.saturating_sub(now())).await;
-            self.history.record_recovery_event(&RecoveryEvent::FinalReads { was_behind: false });
+            RecoveryEvent::FinalReads { was_behind: false }.record(&self.history);
         } else {
             sleep_until(self.clients[0].instant_at(self.case.settled_ms())).await;
         }
@@ -180,7 +182,7 @@ impl RecoveryPhase<'_> {
             };
             let Some(next_round) = next_round else { return };
             sleep(next_round.saturating_sub(now())).await;
-            self.history.record_recovery_event(&RecoveryEvent::FinalReads { was_behind });
+            RecoveryEvent::FinalReads { was_behind }.record(&self.history);
         }
     }
 
@@ -218,14 +220,14 @@ impl RecoveryPhase<'_> {
         for request in self.watch.open_requests() {
             let event =
                 RecoveryEvent::HungRequest { node: request.node, request: request.line, sent_at: request.sent_at };
-            self.history.record_recovery_event(&event);
+            event.record(&self.history);
         }
     }
 
     /// Repeats each kind of request that has not succeeded since the last fault, until it succeeds. Returns whether all
     /// of them did. The probes are not operations in the history, so no checker sees them.
     async fn probe_operations(&mut self) -> bool {
-        if self.case.healed_periods().is_empty() {
+        if healed_periods(self.case).is_empty() {
             return true;
         }
         let attempts = find_attempts(&self.snapshot(), self.clients.len());
@@ -265,7 +267,7 @@ impl RecoveryPhase<'_> {
         let error = client.invoke(&Arc::from(node), op).await.err().map(|error| sanitize(&error, MAX_ERROR_CHARS));
         let has_failed = error.is_some();
         let event = RecoveryEvent::Probe { node: node.to_owned(), operation: op.f.clone(), started_at, error };
-        self.history.record_recovery_event(&event);
+        event.record(&self.history);
         !has_failed
     }
 
@@ -274,7 +276,7 @@ impl RecoveryPhase<'_> {
         let skipped_count = self.case.scripts.iter().map(Vec::len).sum::<usize>().max(MIN_SKIPPED_OPERATIONS);
         let length = Duration::from_millis((skipped_count + PROBE_POOL_SIZE) as u64);
         let shape = WorkloadShape { nodes: self.case.client_facing_nodes(), clients: 1, length, rate: 1000 };
-        let scripts = self.case.deployment().generate_scripts(self.case.workload, self.case.seed, &shape);
+        let scripts = self.case.node_kind().generate_scripts(self.case.workload, self.case.seed, &shape);
         scripts.into_iter().flatten().rev().take(PROBE_POOL_SIZE).map(|planned_op| planned_op.op).collect()
     }
 
@@ -291,6 +293,6 @@ impl RecoveryPhase<'_> {
     }
 
     fn healed_at(&self) -> Duration {
-        self.case.healed_periods().last().map_or(Duration::ZERO, |period| period.start)
+        healed_periods(self.case).last().map_or(Duration::ZERO, |period| period.start)
     }
 }

@@ -64,7 +64,7 @@ impl<'r> Retrier<'r> {
             }
             if let Some(retry) = self.retry(action).await {
                 let has_recovered = retry.error.is_none() && retry.refusal.is_none();
-                self.history.record_recovery_event(&RecoveryEvent::Retry(retry));
+                RecoveryEvent::Retry(retry).record(self.history);
                 if !has_recovered {
                     return;
                 }

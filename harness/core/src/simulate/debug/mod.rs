@@ -11,13 +11,12 @@ mod traces;
 use std::collections::BTreeMap;
 use std::io;
 use std::path::PathBuf;
-use std::sync::atomic::{AtomicBool, Ordering};
 use std::time::Duration;
 
-use netsplit_runtime::net::message_log::Recorder;
 use netsplit_runtime::node::disk::SimulatedDisk;
 
 pub use self::gdb::GdbOptions;
+use super::RunState;
 use super::processes::Programs;
 use super::shared_history::SharedHistory;
 use crate::notice;
@@ -104,39 +103,18 @@ pub(super) struct Inspector<'a> {
     disks: BTreeMap<String, SimulatedDisk>,
     history: SharedHistory,
     gdb_state: gdb::GdbState,
-    cancel_flag: Option<&'a AtomicBool>,
 }
 
 impl<'a> Inspector<'a> {
-    pub(super) fn new(case: &'a Case, options: &'a DebugOptions) -> Inspector<'a> {
+    pub(super) fn new(state: &'a RunState, options: &'a DebugOptions) -> Inspector<'a> {
         Inspector {
-            case,
+            case: &state.case,
             options,
             output: DebugOutput::default(),
-            disks: BTreeMap::new(),
-            history: SharedHistory::default(),
+            disks: state.hosts.disks(),
+            history: state.history.clone(),
             gdb_state: gdb::GdbState::default(),
-            cancel_flag: None,
         }
-    }
-
-    /// Ends the run as soon as another thread sets `flag`.
-    pub(super) fn with_cancel_flag(self, flag: &'a AtomicBool) -> Inspector<'a> {
-        Inspector { cancel_flag: Some(flag), ..self }
-    }
-
-    pub(super) fn is_canceled(&self) -> bool {
-        self.cancel_flag.is_some_and(|flag| flag.load(Ordering::Relaxed))
-    }
-
-    /// Gives the inspector access to the hosts' simulated disks and to the history.
-    pub(super) fn observe(&mut self, disks: BTreeMap<String, SimulatedDisk>, history: SharedHistory) {
-        (self.disks, self.history) = (disks, history);
-    }
-
-    /// Prepares the inspection before any host or program has started.
-    pub(super) fn prepare(&mut self, programs: Option<&Programs>, _recorder: &Recorder) {
-        self.start_traces(programs);
     }
 
     /// Returns whether the run must stop at the simulated time `now`, which is between two steps.

@@ -44,7 +44,7 @@ fn strace_file_name(node: &str) -> String {
 
 impl Inspector<'_> {
     /// Creates the files of the traces, before any host or program has started.
-    pub(super) fn start_traces(&mut self, programs: Option<&Programs>) {
+    pub(in crate::simulate) fn start_traces(&mut self, programs: Option<&Programs>) {
         let options = self.options;
         if options.traces.captures_packets
             && let Some(file) = self.create_trace_file(CAPTURE_FILE)

@@ -12,7 +12,6 @@ use netsplit_nemesis::inject::Machine;
 use netsplit_processes::{Carrier, Cluster, End, Engine, Error, Event, InitialEntry, Program, RealTime, Refusal};
 use tokio::sync::mpsc::{UnboundedReceiver, UnboundedSender, unbounded_channel};
 
-use super::ProgramError;
 use super::assertions::AssertionCapture;
 use super::client::ResponseTracker;
 use super::commands::Commands;
@@ -24,10 +23,9 @@ use super::links::SimulatedLinks;
 use super::log::LogFile;
 use super::machine::MachineState;
 use super::output_limits::{self, StdoutMeter};
-use super::platform_support;
-use super::portability;
 use super::services::{Container, Services};
 use super::slowdown::SlowdownMonitor;
+use super::{ProgramError, platform_support, portability};
 use crate::config::node_program::{NodeProgram, client_address, node_address};
 use crate::config::{Mounts, PORTABLE_FORMAT};
 use crate::deployment::{InstalledPrograms, RunParams};
@@ -37,6 +35,7 @@ use crate::program_output::{MAX_BYTES_PER_SECOND, RateLimit};
 use crate::recording::MonotonicReading;
 use crate::recording::log::with_host;
 use crate::simulate::cache::CacheEntry;
+use crate::simulate::program_run::{Observations, Purpose};
 use crate::stdio_protocol::StdioProtocol;
 
 /// The idle time before the first TCP keepalive probe in runs with recovery checks. With the Linux default of two hours,
@@ -127,7 +126,11 @@ fn new_virtual_engine(plan: &Plan, dir: &Path, date: Option<Duration>) -> Result
 
 impl Programs {
     /// Creates the programs of `case` without starting them. Returns `None` if the case has no real programs.
-    pub(crate) fn new(case: &Case, machines: &BTreeMap<String, Machine>) -> Result<Option<Programs>, ProgramError> {
+    pub(crate) fn new(
+        case: &Case,
+        machines: &BTreeMap<String, Machine>,
+        purpose: Purpose,
+    ) -> Result<Option<Programs>, ProgramError> {
         let run_params = RunParams {
             workload: case.workload,
             nodes: &case.nodes,
@@ -137,7 +140,7 @@ impl Programs {
             plan_format: case.format,
             redis_fsync: case.system.redis.filter(|_| case.redis == RedisKind::Server),
         };
-        let Some(installed_programs) = case.deployment().programs(&run_params)? else { return Ok(None) };
+        let Some(installed_programs) = case.node_kind().programs(&run_params)? else { return Ok(None) };
         let InstalledPrograms {
             node_programs: mut programs,
             client_commands: clients,
@@ -202,13 +205,13 @@ impl Programs {
         let mut state = ProgramsState {
             assertions: AssertionCapture::new(case, &mut engine),
             commands: Commands::new(case, &engine, &mounts, command_search_path),
-            services: Services::new(case),
+            services: Services::new(case, purpose),
             engine,
             nodes,
             connections: BTreeMap::new(),
             transport: carrier,
             links,
-            faults: ProgramFaults::new(case, &mounts),
+            faults: ProgramFaults::new(case, &mounts, purpose),
             protocol,
             port,
             client_responses,
@@ -269,6 +272,12 @@ impl Programs {
     /// Returns how often the programs set a timer, keyed by its duration. Only round durations are counted.
     pub(crate) fn timer_counts(&self) -> BTreeMap<Duration, u64> {
         self.0.borrow().engine.timers_set()
+    }
+
+    /// Removes and returns what a probe has observed.
+    pub(crate) fn take_observations(&self, plan: &Plan) -> Observations {
+        let mut state = self.0.borrow_mut();
+        Observations { startup: state.services.measured_startup.take(), calls: state.faults.take_counted_calls(plan) }
     }
 
     /// Removes and returns the error that stopped the run, if any.

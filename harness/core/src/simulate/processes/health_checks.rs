@@ -36,8 +36,8 @@ impl Programs {
     }
 
     async fn wait_until_ready(self, case: Case, net: Net, node: String) {
-        let deployment = case.deployment();
-        let Some(server) = deployment.server() else { return };
+        let node_kind = case.node_kind();
+        let Some(server) = node_kind.server() else { return };
         let (start_time, startup_timeout) = (Instant::now(), Duration::from_millis(case.start_ms));
         let host: Arc<str> = node.as_str().into();
         let mut previous_error = None;

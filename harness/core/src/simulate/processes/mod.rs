@@ -58,94 +58,11 @@ mod startup_loops;
 mod test_setup;
 mod traces;
 
-use std::time::Duration;
-
-use netsplit_processes::Error;
-
 #[doc(hidden)]
 pub use crate::compat::in_simulate_processes::*;
-use crate::config::ProgramsNotAllowedError;
 pub use crate::config::node_program::{NodeProgram, address};
-use crate::recording::{EarlyEnd, EarlyTermination};
+pub use crate::simulate::ProgramError;
 pub(super) use connection::incoming_source_port;
 pub(crate) use engine::Programs;
-pub(crate) use faults::{start_counting_calls, take_counted_calls};
 pub(crate) use open_requests::RecoveryWatch;
 pub use platform_support::{probe_engine, require_engine};
-
-/// The reason that the programs of a case could not be started or could not continue.
-#[derive(Debug, thiserror::Error)]
-pub enum ProgramError {
-    /// The engine cannot run on this machine, or a program did something nondeterministic.
-    #[error("{0}{alternatives}", alternatives = platform_support::suggest_alternatives(.0))]
-    Engine(#[from] netsplit_processes::Error),
-    /// The user has not authorized running these programs.
-    #[error(transparent)]
-    NotAllowed(#[from] ProgramsNotAllowedError),
-    /// A node has no command.
-    #[error("node `{0}` has no program to run. Set `command` in the config file")]
-    Missing(String),
-    /// netsplit's own code panicked. Programs run in separate processes, so they cannot cause this error by panicking.
-    #[error("netsplit panicked at {location}: {message}. This is a bug in netsplit, not in the programs under test")]
-    Panicked {
-        /// The panic message.
-        message: String,
-        /// The source location of the panic.
-        location: String,
-    },
-    /// A program is not installed.
-    #[error(
-        "`{0}` is not installed: it was not found on the PATH. Install it, or use its full path in the config \
-         file"
-    )]
-    NotInstalled(String),
-    /// A node was not ready when the main phase started.
-    #[error("{node} did not start within {} ({answer}). {log}", humantime::format_duration(*within))]
-    NotReady {
-        /// The name of the node.
-        node: String,
-        /// The simulated time that the node was given to start.
-        within: Duration,
-        /// The result of the last health check.
-        answer: String,
-        /// A description of the program's exit, or its last log lines.
-        log: String,
-    },
-    /// A node's file could not be written.
-    #[error("cannot write the file `{name}` for node `{node}`: {reason}")]
-    File {
-        /// The name of the node.
-        node: String,
-        /// The name of the file.
-        name: String,
-        /// The underlying error.
-        reason: String,
-    },
-    /// A client program exited, or printed something other than a valid response.
-    #[error("{0}")]
-    Client(String),
-    /// The run's temporary directory could not be created.
-    #[error("cannot create a temporary directory for the programs: {0}. Check that TMPDIR is writable")]
-    Folder(String),
-}
-
-impl ProgramError {
-    /// Returns whether every other run of this cluster would fail with the same error.
-    #[doc(hidden)]
-    pub fn affects_all_runs(&self) -> bool {
-        !matches!(self, ProgramError::Engine(Error::NotRepeatable { .. } | Error::Excess { .. } | Error::System { .. }))
-    }
-
-    /// Converts an exceeded resource limit into a finding. Any other error is returned unchanged as `Err`.
-    pub(crate) fn into_finding(self) -> Result<EarlyTermination, ProgramError> {
-        match self {
-            ProgramError::Engine(Error::Excess { ref node, ref program, ref excess }) => Ok(EarlyTermination {
-                message: self.to_string(),
-                location: node.clone(),
-                backtrace: "the program was stopped because it exceeded a resource limit".into(),
-                end: EarlyEnd::Excess(format!("{program} on `{node}` {excess}")),
-            }),
-            error => Err(error),
-        }
-    }
-}

@@ -18,6 +18,7 @@ use tokio::sync::Notify;
 
 use super::Programs;
 use crate::config::EVIDENCE_FORMAT;
+use crate::judge::recovery::periods::healed_periods;
 use crate::plan::Plan;
 use crate::untrusted::sanitize;
 
@@ -87,7 +88,7 @@ impl RecoveryWatch {
         } else if plan.format >= EVIDENCE_FORMAT {
             Some(Duration::from_millis(plan.start_ms))
         } else {
-            plan.healed_periods().first().map(|period| period.outage_start)
+            healed_periods(plan).first().map(|period| period.outage_start)
         };
         RecoveryWatch(Rc::new(RefCell::new(WatchState {
             hold_from,

@@ -1,4 +1,4 @@
-//! Checks whether this machine can run real programs, and suggests alternatives if it cannot.
+//! Checks whether this machine can run real programs.
 
 use netsplit_processes::{Bounds, Engine, Error, Machine, Platform, Program};
 
@@ -24,24 +24,4 @@ pub fn probe_engine() -> Result<(), ProgramError> {
     engine.start(node, &Program::new("/bin/sh").args(["-c", ":"]))?;
     engine.run()?;
     Ok(())
-}
-
-/// Returns suggested alternatives to append to `error` if the engine is unavailable. Returns an empty string for other
-/// errors.
-pub(super) fn suggest_alternatives(error: &Error) -> String {
-    let platform = Platform::current();
-    let fix = match error {
-        Error::TracingForbidden(_) => {
-            "allow ptrace (in Docker: `--cap-add SYS_PTRACE` and the default seccomp profile)"
-        }
-        Error::WrongSystem if cfg!(all(windows, target_arch = "x86_64")) => "use WSL 2",
-        Error::WrongSystem => "use an x86-64 Linux machine or a full virtual machine",
-        _ => return String::new(),
-    };
-    let real_time_hint = if platform.supports_real_time() {
-        "; use `netsplit run --real-time` with `--config` or a built-in server (no replay)"
-    } else {
-        ""
-    };
-    format!(". Alternatives: {fix}{real_time_hint}; or run a simulated system (`netsplit list systems`)")
 }

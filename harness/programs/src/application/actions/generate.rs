@@ -9,7 +9,7 @@ use std::time::Duration;
 use netsplit_core::config::ProgramCluster;
 use netsplit_core::config::application::action_record::{CLIENT_SETUP, PlannedAction, SETUP};
 use netsplit_core::config::nodes::CLIENT_FACING_PREFIX;
-use netsplit_core::deployment::ActionPhases;
+use netsplit_core::deployment::OuterPhases;
 use netsplit_runtime::node::rng::labeled_rng;
 use netsplit_workloads::{Op, PlannedOp, Script, WorkloadShape};
 use rand::Rng;
@@ -51,7 +51,7 @@ pub(crate) fn clients_and_rate(cluster: &ProgramCluster, seed: u64) -> (usize, u
 }
 
 /// Generates the operations before and after the main phase.
-pub(crate) fn generate_phases(cluster: &ProgramCluster, seed: u64, shape: &WorkloadShape) -> ActionPhases {
+pub(crate) fn generate_phases(cluster: &ProgramCluster, seed: u64, shape: &WorkloadShape) -> OuterPhases {
     let definitions = parse_definitions(cluster, shape);
     Generator::new(&definitions, seed, shape).generate_phases(cluster)
 }
@@ -147,8 +147,8 @@ impl<'d> Generator<'d> {
         }
     }
 
-    fn generate_phases(&mut self, cluster: &ProgramCluster) -> ActionPhases {
-        let (actions, mut phases) = (&self.definitions.actions, ActionPhases::default());
+    fn generate_phases(&mut self, cluster: &ProgramCluster) -> OuterPhases {
+        let (actions, mut phases) = (&self.definitions.actions, OuterPhases::default());
         if let Some(setup) = &cluster.application.setup {
             for _ in 0..setup.repeat.unwrap_or(1) {
                 let (op, provider) = self.generate_op(SETUP, SETUP_CLIENT, &mut SharedChoices::default());

@@ -1,6 +1,5 @@
 //! Counts the kinds of requests that the nodes send to each other during the main phase of a run.
 
-use std::cell::RefCell;
 use std::collections::BTreeMap;
 
 use netsplit_nemesis::CallPhase;
@@ -12,7 +11,8 @@ use crate::config::application::calls::{CallKind, ObservedCall};
 use crate::plan::Plan;
 
 /// The requests of a run, keyed by caller, server, request name and kind.
-type CallCounts = BTreeMap<(String, String, String, CallKind), CallCount>;
+#[derive(Default)]
+pub(super) struct CallCounts(BTreeMap<(String, String, String, CallKind), CallCount>);
 
 #[derive(Default)]
 struct CallCount {
@@ -23,40 +23,26 @@ struct CallCount {
 /// The maximum number of kinds of calls that a run counts. Paths that contain user names can have any number of forms.
 const MAX_COUNTED_KINDS: usize = 500;
 
-thread_local! {
-    /// The requests of the current run's main phase, if the run counts them. Each run has its own thread.
-    static CALL_COUNTS: RefCell<Option<CallCounts>> = const { RefCell::new(None) };
-}
+impl CallCounts {
+    /// Returns the calls that the run of `plan` made during its main phase.
+    pub(super) fn into_calls(self, plan: &Plan) -> Vec<ObservedCall> {
+        let main_phase_ms = plan.length_ms - plan.start_ms;
+        let to_call = |((caller, server, request, kind), CallCount { count, error_phases })| ObservedCall {
+            caller,
+            server,
+            request,
+            kind,
+            interval_ms: main_phase_ms / count,
+            error_phases,
+        };
+        self.0.into_iter().map(to_call).collect()
+    }
 
-/// Makes the next run on this thread count its calls.
-pub(crate) fn start_counting_calls() {
-    CALL_COUNTS.set(Some(CallCounts::new()));
-}
-
-/// Returns whether the run on this thread counts its calls.
-pub(super) fn is_counting_calls() -> bool {
-    CALL_COUNTS.with_borrow(Option::is_some)
-}
-
-/// Returns the calls that the run of `plan` on this thread made during its main phase.
-pub(crate) fn take_counted_calls(plan: &Plan) -> Vec<ObservedCall> {
-    let main_phase_ms = plan.length_ms - plan.start_ms;
-    let to_call = |((caller, server, request, kind), CallCount { count, error_phases })| ObservedCall {
-        caller,
-        server,
-        request,
-        kind,
-        interval_ms: main_phase_ms / count,
-        error_phases,
-    };
-    CALL_COUNTS.take().into_iter().flatten().map(to_call).collect()
-}
-
-/// Counts the most significant request of a batch, if the run counts calls. `responses` must not expect the batch yet.
-pub(super) fn count_call(caller: &str, server: &str, batch: &Batch, bytes: &[u8], responses: &ResponseReader) {
-    CALL_COUNTS.with_borrow_mut(|counts| {
+    /// Counts the most significant request of a batch. `responses` must not expect the batch yet.
+    pub(super) fn add(&mut self, caller: &str, server: &str, batch: &Batch, bytes: &[u8], responses: &ResponseReader) {
+        let counts = &mut self.0;
         let request = batch.requests.iter().min_by_key(|request| request.kind);
-        let Some((counts, request)) = counts.as_mut().zip(request) else { return };
+        let Some(request) = request else { return };
         let key = (caller.to_owned(), server.to_owned(), request.name.clone(), request.kind);
         if counts.len() >= MAX_COUNTED_KINDS && !counts.contains_key(&key) {
             return;
@@ -73,5 +59,5 @@ pub(super) fn count_call(caller: &str, server: &str, batch: &Batch, bytes: &[u8]
                 error_phases.push(phase);
             }
         }
-    });
+    }
 }

@@ -11,7 +11,7 @@ use netsplit_nemesis::{CallEffect, CallPhase, Fault};
 use netsplit_processes::{End, Event, Hosts, OpenConnection, Way};
 
 use super::NodeSets;
-use super::call_counts::{count_call, is_counting_calls};
+use super::call_counts::CallCounts;
 use super::error_responses::{ErrorResponse, build_error, replace_postgres_error};
 use super::request_names::Request;
 use super::requests::RequestReader;
@@ -19,6 +19,7 @@ use super::responses::ResponseReader;
 use crate::plan::Plan;
 use crate::recording::log::with_host;
 use crate::simulate::processes::engine::ProgramsState;
+use crate::simulate::program_run::Purpose;
 
 /// The number of readers above which the readers of closed connections are removed.
 const MIN_READERS_FOR_CLEANUP: usize = 64;
@@ -29,6 +30,8 @@ pub(super) struct CallFaults {
     /// Whether the run reads requests. A connection is read from its first byte, because a request can refer to a
     /// statement that was prepared earlier.
     reads_requests: bool,
+    /// The requests of the main phase, if the run counts them.
+    pub(super) counts: Option<CallCounts>,
     main_phase_length: Duration,
     /// The reader of each connection, keyed by the caller's end.
     readers: BTreeMap<End, ConnectionReader>,
@@ -70,10 +73,11 @@ enum Progress {
 }
 
 impl CallFaults {
-    pub(super) fn new(plan: &Plan) -> CallFaults {
+    pub(super) fn new(plan: &Plan, purpose: Purpose) -> CallFaults {
         let has_call_faults = plan.schedule.iter().any(|step| matches!(step.fault, Fault::Call { .. }));
         CallFaults {
-            reads_requests: has_call_faults || is_counting_calls(),
+            reads_requests: has_call_faults || purpose == Purpose::Probe,
+            counts: (purpose == Purpose::Probe).then(CallCounts::default),
             main_phase_length: Duration::from_millis(plan.length_ms - plan.start_ms),
             ..CallFaults::default()
         }
@@ -164,9 +168,11 @@ impl ProgramsState {
             }
         }
         let start = self.services.main_phase_start;
-        if (start..start + calls.main_phase_length).contains(&self.engine.now()) {
+        if let Some(counts) = &mut calls.counts
+            && (start..start + calls.main_phase_length).contains(&self.engine.now())
+        {
             let (caller, server) = (&self.nodes[caller_index].name, &self.nodes[server_index].name);
-            count_call(caller, server, &batch, bytes, &reader.responses);
+            counts.add(caller, server, &batch, bytes, &reader.responses);
         }
         let error = due_step_id.and_then(|step_id| calls.active[&step_id].error.as_ref());
         reader.awaits_rejection |= matches!(error, Some(ErrorResponse::FailingRequest(_)));

@@ -32,11 +32,12 @@ use netsplit_nemesis::{Fault, Step, machine_fault};
 use netsplit_processes::Event;
 
 use super::engine::{Programs, ProgramsState};
+use crate::config::application::calls::ObservedCall;
 use crate::config::application::command::UserCommand;
 use crate::config::{Mounts, ProgramCluster};
 use crate::plan::{CLIENTS, Plan};
 use crate::simulate::exec::COMMAND_HOST;
-pub(crate) use call_counts::{start_counting_calls, take_counted_calls};
+use crate::simulate::program_run::Purpose;
 
 /// The state of the faults that this module applies. The maps of active faults are keyed by step ID.
 #[derive(Default)]
@@ -56,14 +57,19 @@ pub(super) struct ProgramFaults {
 
 impl ProgramFaults {
     /// Creates the state for a run of `plan`, with no active faults.
-    pub(super) fn new(plan: &Plan, mounts: &Mounts) -> ProgramFaults {
+    pub(super) fn new(plan: &Plan, mounts: &Mounts, purpose: Purpose) -> ProgramFaults {
         let project_dir = plan.cluster.as_ref().map(|cluster| mounts.path_in_node(cluster.config_dir()));
         ProgramFaults {
             cluster: plan.cluster.clone(),
             project_dir: project_dir.unwrap_or_default().display().to_string(),
-            calls: calls::CallFaults::new(plan),
+            calls: calls::CallFaults::new(plan, purpose),
             ..ProgramFaults::default()
         }
+    }
+
+    /// Returns the calls of the main phase, which only a probe counts.
+    pub(super) fn take_counted_calls(&mut self, plan: &Plan) -> Vec<ObservedCall> {
+        self.calls.counts.take().map(|counts| counts.into_calls(plan)).unwrap_or_default()
     }
 
     /// Replaces the placeholder `{here}` with the project directory.

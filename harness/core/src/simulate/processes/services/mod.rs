@@ -23,6 +23,8 @@ use crate::config::application::service::{RestartPolicy, Service, StartCondition
 use crate::config::{CONTAINER_FORMAT, ProgramCluster};
 use crate::plan::Plan;
 use crate::recording::log::with_host;
+use crate::simulate::program_run::Purpose;
+use crate::simulate::startup_probe::MeasuredStartup;
 pub(super) use container::Container;
 
 /// The interval at which tasks check the phases of services during startup.
@@ -48,6 +50,8 @@ pub(super) struct Services {
     pub(super) main_phase_start: Duration,
     /// Whether the run measures how long the services need to start.
     is_probe: bool,
+    /// The result of that measurement.
+    pub(super) measured_startup: Option<MeasuredStartup>,
     /// Whether the setup waits for the health check of every service.
     setup_needs_health: bool,
     /// Whether the plan is older than [`CONTAINER_FORMAT`].
@@ -91,7 +95,7 @@ enum Phase {
 
 impl Services {
     /// Creates the services of `plan`. A node's index is its position in `plan.nodes`.
-    pub(super) fn new(plan: &Plan) -> Services {
+    pub(super) fn new(plan: &Plan, purpose: Purpose) -> Services {
         let Some(cluster) = plan.cluster.as_ref().filter(|cluster| !cluster.application.services.is_empty()) else {
             return Services::default();
         };
@@ -99,7 +103,7 @@ impl Services {
         let mut services = Services {
             nodes: plan.nodes.iter().enumerate().filter_map(new_node).collect(),
             main_phase_start: Duration::from_millis(plan.start_ms),
-            is_probe: crate::simulate::startup_probe::is_active(),
+            is_probe: purpose == Purpose::Probe && cluster.application.measure_startup,
             setup_needs_health: plan.format >= CONTAINER_FORMAT && !plan.setup.is_empty(),
             is_legacy: plan.format < CONTAINER_FORMAT,
             tmpfs: cluster.application.tmpfs.clone(),

@@ -86,10 +86,8 @@ impl Programs {
         }
         let start = startup_probe::start_with_margin(state.services.last_ready_at, run_start.elapsed(), plan);
         let completed_nodes = state.services.nodes.values().filter(|node| node.phase == Phase::Completed);
-        startup_probe::record(MeasuredStartup {
-            start,
-            jobs: completed_nodes.map(|node| node.info.name.clone()).collect(),
-        });
+        state.services.measured_startup =
+            Some(MeasuredStartup { start, jobs: completed_nodes.map(|node| node.info.name.clone()).collect() });
         state.services.main_phase_start = start;
         run_start.checked_sub(planned_start.saturating_sub(start)).unwrap_or(run_start)
     }

@@ -1,0 +1,168 @@
+//! Generates a plan from a seed: its operations, its network, its timing and its faults.
+//!
+//! Each part draws from its own labeled random stream, so a change to one part leaves the others as they are.
+
+use netsplit_nemesis::CLIENTS;
+use netsplit_nemesis::idle_periods::{IDLE_PERIODS, generate_idle_periods};
+use netsplit_runtime::node::rng::labeled_rng;
+use netsplit_workloads::{Script, Workload, WorkloadShape};
+
+use super::case::build_cluster;
+use super::faults::FaultRequest;
+use super::latency::{required_timeout_scale, scale_for_timeout};
+use super::{BadConfig, Config, FORMAT, Latency, PROMPT_REPLICATION_FORMAT, Plan, limits, to_millis};
+use crate::config::PROGRAMS_FORMAT;
+use crate::deployment::{self, OuterPhases, Timing};
+use crate::registry::Registry;
+use crate::variant::Variant;
+
+pub(super) fn generate_plan(seed: u64, config: &Config, registry: &Registry) -> Result<Plan, BadConfig> {
+    // A name such as `quorum:nodes=3` overrides the number of nodes.
+    let named_count = registry.variant(&config.system, None)?.node_count();
+    let config = &Config { nodes: named_count.unwrap_or(config.nodes), ..config.clone() };
+    limits::check_config(config, registry)?;
+
+    let variant = registry.variant(&config.system, Some(config.nodes))?;
+    let workload = registry.workload(&config.workload)?;
+    let nodes = deployment::node_names(registry.cluster(), config.nodes);
+    let cluster = build_cluster(variant.system, &nodes);
+    let generator = Generator { seed, config, registry, variant, workload };
+
+    let shape = generator.workload_shape(&nodes);
+    let scripts = generator.scripts(&shape)?;
+    let phases = generator.outer_phases(&shape, &scripts);
+
+    let latencies = config.latency.generate(seed, &cluster);
+    let timing = generator.timing(&latencies, &phases);
+
+    let request = FaultRequest::new(seed, config, variant.system, cluster, registry)?;
+    let faults = registry.deployment().generate_faults(request)?;
+
+    let mut plan = Plan {
+        format: generator.format(),
+        seed,
+        system: variant.system.name.into(),
+        workload: workload.name.into(),
+        nemesis: registry.normalize_nemeses(&config.nemesis)?,
+        redis: config.redis,
+        cluster: registry.cluster().cloned(),
+        nodes,
+        tick_ms: timing.tick_ms,
+        latencies: generator.with_fixed_latencies(latencies, &timing),
+        start_ms: 0,
+        length_ms: to_millis(config.time_limit),
+        quiet_ms: to_millis(timing.settle_time),
+        recovery_ms: to_millis(timing.recovery_time),
+        deadline_ms: to_millis(timing.request_timeout),
+        setup: phases.setup,
+        scripts,
+        finale: phases.final_ops,
+        finale_nodes: phases.final_nodes,
+        swarm: faults.swarm,
+        schedule: faults.schedule,
+        syncs_ms: faults.fsync_latencies_ms,
+        dead: faults.dead_nodes,
+    };
+    plan.finale_nodes.retain(|node| !plan.dead.contains(node));
+    delay_main_phase(&mut plan, to_millis(timing.startup_time));
+    Ok(plan)
+}
+
+/// The inputs that the parts of a plan share.
+struct Generator<'a> {
+    seed: u64,
+    config: &'a Config,
+    registry: &'a Registry,
+    variant: Variant,
+    workload: &'static Workload,
+}
+
+impl Generator<'_> {
+    fn workload_shape(&self, nodes: &[String]) -> WorkloadShape {
+        WorkloadShape {
+            nodes: deployment::client_facing_nodes(self.registry.cluster(), nodes),
+            clients: self.config.clients,
+            length: self.config.time_limit,
+            rate: self.config.rate,
+        }
+    }
+
+    /// Generates the operations of each client in the main phase.
+    fn scripts(&self, shape: &WorkloadShape) -> Result<Vec<Script>, BadConfig> {
+        let mut scripts = self.registry.node_kind().generate_scripts(self.workload, self.seed, shape);
+
+        // This nemesis injects no fault. It silences the clients instead.
+        let nemeses = self.registry.parse_nemesis_list(&self.config.nemesis)?;
+        if nemeses.iter().any(|nemesis| nemesis.name == IDLE_PERIODS.name) {
+            let mut rng = labeled_rng(self.seed, IDLE_PERIODS.name);
+            let periods = generate_idle_periods(&mut rng, to_millis(shape.length));
+            for script in &mut scripts {
+                script.retain(|op| !periods.iter().any(|period| period.contains(&op.at_ms)));
+            }
+        }
+
+        Ok(scripts)
+    }
+
+    fn outer_phases(&self, shape: &WorkloadShape, scripts: &[Script]) -> OuterPhases {
+        if let Some(phases) = self.registry.node_kind().generate_outer_phases(self.workload, self.seed, shape) {
+            return phases;
+        }
+
+        OuterPhases {
+            setup: (self.workload.setup)(scripts),
+            final_ops: (self.workload.finale)(scripts),
+            final_nodes: shape.nodes.clone(),
+        }
+    }
+
+    /// Returns the lengths of the phases and the timeouts, which grow with the latency of the network.
+    fn timing(&self, latencies: &[Latency], phases: &OuterPhases) -> Timing {
+        let node_kind = self.registry.node_kind();
+        let has_setup = !phases.setup.is_empty();
+        let local_timing = node_kind.timing(self.config.rate, self.config.clients, has_setup);
+
+        let scale = match self.variant.request_timeout() {
+            Some(timeout) => scale_for_timeout(timeout, latencies),
+            None => required_timeout_scale(latencies),
+        };
+        self.variant.adapt_timing(node_kind.scale_timing(local_timing, scale))
+    }
+
+    /// Replaces the generated latency of each link for which the nodes' config prescribes one.
+    fn with_fixed_latencies(&self, mut latencies: Vec<Latency>, timing: &Timing) -> Vec<Latency> {
+        let mut node_link_ms = timing.node_link_ms;
+        let is_local = self.registry.cluster().is_some_and(|cluster| cluster.application.local_network);
+        if is_local && self.config.latency.is_default() {
+            node_link_ms.get_or_insert(0);
+        }
+
+        for link in &mut latencies {
+            // The clients are always the second host of their links.
+            let fixed_ms = if link.b == CLIENTS { timing.client_link_ms } else { node_link_ms };
+            link.ms = fixed_ms.unwrap_or(link.ms);
+        }
+        latencies
+    }
+
+    fn format(&self) -> u32 {
+        match self.registry.cluster() {
+            Some(_) => PROGRAMS_FORMAT,
+            None if self.variant.replicates_at_once() => PROMPT_REPLICATION_FORMAT,
+            None => FORMAT,
+        }
+    }
+}
+
+/// Moves the main phase, with its operations and faults, from time 0 to `start_ms`.
+fn delay_main_phase(plan: &mut Plan, start_ms: u64) {
+    plan.start_ms = start_ms;
+    plan.length_ms = plan.length_ms.saturating_add(start_ms);
+
+    for op in plan.scripts.iter_mut().flatten() {
+        op.at_ms = op.at_ms.saturating_add(start_ms);
+    }
+    for step in &mut plan.schedule {
+        step.at_ms = step.at_ms.saturating_add(start_ms);
+    }
+}

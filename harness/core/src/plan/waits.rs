@@ -1,0 +1,59 @@
+//! The waits that a config adds to a run, which count toward the upper bound on its length.
+
+use std::time::Duration;
+
+use netsplit_nemesis::{Fault, Skew};
+
+use super::{Plan, to_millis};
+use crate::config::application::recovery::RecoverySettings;
+use crate::config::application::test_commands::{TEST_COMMANDS_WORKLOAD, TestCommands};
+
+impl Plan {
+    /// Returns the settings of the recovery checks, or `None` if the plan does not use these checks.
+    pub(crate) fn recovery_settings(&self) -> Option<&RecoverySettings> {
+        // A test command is not a request, and the last test command checks the recovery itself.
+        self.cluster.as_ref()?.application.recovery.as_ref().filter(|_| self.test_commands().is_none())
+    }
+
+    /// Returns the largest clock step of the plan in whole seconds. Every step sets a clock back, either when the fault
+    /// starts or when it ends.
+    #[doc(hidden)]
+    pub fn largest_clock_step(&self) -> Duration {
+        let steps_ms = self.schedule.iter().filter_map(|step| match step.fault {
+            Fault::Skew { clock: Skew::Jump(step_ms), .. } => Some(step_ms.unsigned_abs()),
+            _ => None,
+        });
+        Duration::from_secs(steps_ms.max().unwrap_or_default() / 1000)
+    }
+
+    /// Returns an upper bound on the time that the recovery checks add to a run whose final reads take at most
+    /// `final_reads_ms`.
+    pub(crate) fn max_recovery_wait_ms(&self, final_reads_ms: u64) -> u64 {
+        // The late work is followed by a last round of final reads, by the probes and by the wait for open requests.
+        // Actions have no late work and no probes, and their retries take up to two stall timeouts.
+        self.recovery_settings().map_or(0, |settings| {
+            let waits = settings.late_work_timeout().saturating_add(settings.stall_timeout().saturating_mul(3));
+            to_millis(waits).saturating_add(final_reads_ms.saturating_mul(3))
+        })
+    }
+
+    /// Returns the longest time that one action can take, or 0 if the plan has no actions.
+    pub(crate) fn max_action_ms(&self) -> u64 {
+        let timeout = Duration::from_millis(self.deadline_ms);
+        let time = self.cluster.as_ref().map(|cluster| cluster.application.max_action_time(timeout));
+        // A refused final action is repeated for up to a minute.
+        if self.runs_actions() { to_millis(time.unwrap_or_default()).saturating_add(60_000) } else { 0 }
+    }
+
+    /// Returns the test commands if they are the workload of this plan.
+    pub(crate) fn test_commands(&self) -> Option<&TestCommands> {
+        self.cluster.as_ref()?.application.test_commands.as_ref().filter(|_| self.workload == TEST_COMMANDS_WORKLOAD)
+    }
+
+    /// Returns an upper bound on the time that test commands add after the main phase. The drivers and then the last
+    /// command can each reach the timeout.
+    pub(super) fn max_test_command_ms(&self) -> u64 {
+        let timeout_ms = self.test_commands().map_or(0, |tests| tests.timeout.as_millis());
+        u64::try_from(2 * timeout_ms).unwrap_or(u64::MAX)
+    }
+}

@@ -1,0 +1,67 @@
+//! Loads a regression test.
+
+use std::path::Path;
+
+use super::RegressionStatus;
+use crate::capsule::{Capsule, CapsuleError};
+use crate::config::ProgramCluster;
+use crate::config::nodes::CLIENT_FACING_PREFIX;
+use crate::deployment;
+use crate::plan::Plan;
+use crate::plan::case::Case;
+use crate::registry::Registry;
+
+/// The reason why a regression test cannot start.
+#[derive(Clone, Debug, thiserror::Error)]
+#[non_exhaustive]
+pub enum LoadError {
+    /// The file or the checkout's config cannot be used.
+    #[error("{0}")]
+    Unusable(String),
+    /// The scenario names something that the config no longer has.
+    #[error(
+        "{0}. After a rename, replace the old name wherever it is a whole word in the file. Otherwise, save a new test or delete this one"
+    )]
+    Outdated(String),
+}
+
+impl LoadError {
+    /// Returns the status of the test.
+    pub fn status(&self) -> RegressionStatus {
+        match self {
+            LoadError::Unusable(_) => RegressionStatus::Stale,
+            LoadError::Outdated(_) => RegressionStatus::Unreached,
+        }
+    }
+}
+
+/// Reads the capsule in `file`, and applies its faults and operations to the current config of its project. A capsule
+/// without a config file has nothing to update.
+pub fn load(file: &Path, registry: &Registry) -> Result<(Capsule, Case), LoadError> {
+    let (capsule, stored_case) = Capsule::read(file, registry).map_err(|error| {
+        LoadError::Unusable(match error {
+            CapsuleError::Format { .. } => {
+                format!("{error}; then shrink the new run and save it over this file with `netsplit replay --keep`")
+            }
+            _ => format!("{error}; delete the file, or record it again with this version of netsplit"),
+        })
+    })?;
+
+    if capsule.plan.cluster.as_ref().is_some_and(|cluster| cluster.file.is_some()) {
+        let case = deployment::configured().update_test(file, &capsule, registry)?;
+        return Ok((capsule, case));
+    }
+
+    capsule.require_project().map_err(LoadError::Unusable)?;
+    Ok((capsule, stored_case))
+}
+
+/// Returns the number of client-facing nodes. A shrunk plan keeps its own number unless the config has changed it.
+pub(super) fn node_count(plan: &Plan, current: &ProgramCluster) -> usize {
+    match &plan.cluster {
+        Some(stored) if stored.nodes == current.nodes && current.has_command_nodes() => {
+            stored.service_nodes(CLIENT_FACING_PREFIX, &plan.nodes).len().max(1)
+        }
+        _ => current.default_node_count(),
+    }
+}

@@ -1,0 +1,135 @@
+//! The state of a run in progress, from the creation of its hosts to its recording.
+
+use std::collections::BTreeMap;
+use std::rc::Rc;
+use std::sync::atomic::AtomicBool;
+use std::time::Duration;
+
+use netsplit_nemesis::inject::{FaultImpacts, Injector};
+use netsplit_runtime::node::REDIS_HOST;
+
+use super::hosts::Hosts;
+use super::main_loop::{Driver, run_main_loop};
+use super::progress::ProgressTracker;
+use super::shared_history::SharedHistory;
+use super::{build_sim, panics, set_latencies};
+use crate::plan::Plan;
+use crate::plan::case::Case;
+use crate::recording::log::{self, Log};
+use crate::recording::{EarlyTermination, Exit, Recording, StuckNode, error_kinds};
+
+/// Everything that the hosts, the clients and the nemesis of one run share. Clones refer to the same run.
+#[derive(Clone)]
+pub struct RunState {
+    /// The case that is running.
+    pub case: Rc<Case>,
+    /// The nodes and Redis.
+    pub hosts: Hosts,
+    /// The operations and faults so far.
+    pub history: SharedHistory,
+    /// The nodes' responses to the clients.
+    pub progress: ProgressTracker,
+    /// The log lines of all hosts.
+    pub log: Log,
+    impacts: FaultImpacts,
+}
+
+impl RunState {
+    /// Creates the hosts of `case` without starting them.
+    pub fn new(case: &Case) -> RunState {
+        RunState {
+            case: Rc::new(case.clone()),
+            hosts: Hosts::new(case),
+            history: SharedHistory::for_plan(case),
+            progress: ProgressTracker::default(),
+            log: Log::default(),
+            impacts: FaultImpacts::default(),
+        }
+    }
+
+    /// Starts the hosts and the clients, and steps them until the clients finish. Returns the simulated duration.
+    pub fn simulate(&self, driver: &mut impl Driver, cancel_flag: &AtomicBool) -> Result<Duration, EarlyTermination> {
+        let case = &self.case;
+        let run = || {
+            let mut sim = build_sim(case);
+            let machines = driver.start(&mut sim, self);
+            set_latencies(&sim, case);
+
+            let injector = Injector::new(case.cluster(), link_latencies_ms(case), machines, self.impacts.clone());
+            run_main_loop(&mut sim, self, injector, driver, cancel_flag)
+        };
+
+        log::capture(&self.log, || panics::catch(run))
+    }
+
+    /// Removes and returns what the run has recorded. The `stopped_hosts` have exited and were not restarted.
+    pub fn take_recording(&self, end: Result<Duration, EarlyTermination>, stopped_hosts: &[String]) -> Recording {
+        let Hosts { recorder, monitor, supervisor, .. } = &self.hosts;
+
+        let (message_log, mut contents) = recorder.take_with_contents();
+        contents.annotations = monitor.take_annotations();
+        contents.annotations.errors = error_kinds::take_error_kinds();
+        let disks = self.hosts.disks().into_iter();
+        contents.annotations.storage.disk_writes =
+            disks.filter_map(|(host, disk)| Some((host, disk.take_writes()?))).collect();
+
+        let mut recording = Recording {
+            history: self.history.take(),
+            record: message_log,
+            contents,
+            log: self.log.take(),
+            impacts: self.impacts.take(),
+            exits: supervisor.exits(),
+            contradictions: monitor.violations(),
+            states: monitor.take_states(),
+            ..Recording::default()
+        };
+
+        match end {
+            Ok(duration) => {
+                let stuck = self.progress.stuck_nodes(&self.case);
+                recording.stuck = add_exit_reasons(stuck, &recording.exits, self.case.length_ms, stopped_hosts);
+                recording.simulated = duration;
+            }
+            // No node counts as stuck, because the run ended before the final reads could show a recovery.
+            Err(termination) => {
+                recording.log.push_str(&termination.to_string());
+                recording.simulated = recording.history.events.last().map_or(Duration::ZERO, |event| event.time);
+                recording.panicked = Some(termination);
+            }
+        }
+        recording
+    }
+}
+
+/// Extends the reason of each stuck node if its process, or the Redis process, has exited since the faults were healed.
+/// The exit of a host in `stopped_hosts`, which is never restarted, counts at any time.
+fn add_exit_reasons(
+    mut stuck: Vec<StuckNode>,
+    exits: &[Exit],
+    healed_ms: u64,
+    stopped_hosts: &[String],
+) -> Vec<StuckNode> {
+    let final_exit = exits.iter().rfind(|exit| stopped_hosts.contains(&exit.host));
+    for stuck in &mut stuck {
+        if let Some(Exit { host, reason, .. }) = final_exit {
+            stuck.reason = format!("{}. {host} has exited: {reason}", stuck.reason);
+            continue;
+        }
+        let is_relevant =
+            |exit: &&Exit| exit.at_ms >= healed_ms && (exit.host == stuck.node || exit.host == REDIS_HOST);
+        let exits: Vec<&Exit> = exits.iter().filter(is_relevant).collect();
+        if let Some(last_exit) = exits.last() {
+            let exit_count_text = if exits.len() == 1 { "once".to_owned() } else { format!("{} times", exits.len()) };
+            stuck.reason = format!(
+                "{}. {} has exited {exit_count_text} since the faults were healed: {}",
+                stuck.reason, last_exit.host, last_exit.reason
+            );
+        }
+    }
+    stuck
+}
+
+fn link_latencies_ms(plan: &Plan) -> BTreeMap<(String, String), u64> {
+    plan.latencies.iter().map(|link| ((link.a.clone(), link.b.clone()), link.ms)).collect()
+}
