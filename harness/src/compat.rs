@@ -5,8 +5,6 @@ pub use netsplit_campaign as campaign;
 #[doc(hidden)]
 pub use netsplit_campaign::{counterexamples as gallery, statistics};
 #[doc(hidden)]
-pub use netsplit_compare::{comparison as matrix, planted_bugs as zoo, speed};
-#[doc(hidden)]
 pub use netsplit_core::judge::{convergence, coverage, effects, signature};
 #[doc(hidden)]
 pub use netsplit_core::plan::{case, default_mix as suited, schedule, seeds};
@@ -14,6 +12,8 @@ pub use netsplit_core::plan::{case, default_mix as suited, schedule, seeds};
 pub use netsplit_core::recording::{digest, transcript};
 #[doc(hidden)]
 pub use netsplit_core::simulate::{redis_kind, redis_server};
+#[doc(hidden)]
+pub use netsplit_learn::{matrix, planted_bugs as zoo, speed};
 #[doc(hidden)]
 pub use netsplit_programs::maelstrom;
 #[doc(hidden)]
@@ -29,7 +29,7 @@ pub use crate::{capsule as store, cli as program, pipeline as trial};
 pub mod sweep {
     pub use netsplit_campaign as campaign;
     pub use netsplit_campaign::{SweepError as NotRun, cell, counterexamples, jobs, statistics};
-    pub use netsplit_compare::{comparison, planted_bugs, servers, speed};
+    pub use netsplit_learn::{matrix as comparison, planted_bugs, servers, speed};
     pub use netsplit_report::table;
     pub use netsplit_testing::explore;
 }

@@ -9,8 +9,9 @@ use crate::report::format_count;
 
 /// One cell of the table.
 #[derive(Clone, Debug, PartialEq, Eq)]
-pub(crate) struct TableCell {
-    pub(crate) text: String,
+pub struct TableCell {
+    /// The value, formatted for a reader.
+    pub text: String,
     /// The sample size and the interval, which only the HTML page shows.
     pub(crate) evidence: Vec<String>,
     /// Whether the value is a weakness of the system, which the HTML page highlights.
@@ -19,17 +20,20 @@ pub(crate) struct TableCell {
 
 impl TableCell {
     /// The text of a cell whose metric does not apply to the system.
-    pub(crate) const NOT_MEASURED: &str = "–";
+    pub const NOT_MEASURED: &str = "–";
 
-    pub(crate) fn new(text: impl Into<String>, is_weakness: bool) -> TableCell {
+    /// Creates a cell without evidence.
+    pub fn new(text: impl Into<String>, is_weakness: bool) -> TableCell {
         TableCell { text: text.into(), evidence: Vec::new(), is_weakness }
     }
 
-    pub(crate) fn plain(text: impl Into<String>) -> TableCell {
+    /// Creates a cell that is not a weakness.
+    pub fn plain(text: impl Into<String>) -> TableCell {
         TableCell::new(text, false)
     }
 
-    pub(crate) fn not_measured() -> TableCell {
+    /// Returns the cell of a metric that does not apply to the system.
+    pub fn not_measured() -> TableCell {
         TableCell::plain(TableCell::NOT_MEASURED)
     }
 
@@ -38,7 +42,7 @@ impl TableCell {
     }
 
     /// Formats a count of anomalies exactly, as in `2 of 7,295`, so that rounding never hides one.
-    pub(crate) fn anomalies(Ratio { hits, all }: Ratio) -> TableCell {
+    pub fn anomalies(Ratio { hits, all }: Ratio) -> TableCell {
         if all == 0 {
             TableCell::not_measured()
         } else {
@@ -47,7 +51,7 @@ impl TableCell {
     }
 
     /// Formats a count of anomalies with its number of runs.
-    pub(crate) fn anomaly_share(share: Share) -> TableCell {
+    pub fn anomaly_share(share: Share) -> TableCell {
         let evidence = (share.runs > 0).then(|| format!("in {}", format_count(share.runs, "run")));
         TableCell { evidence: evidence.into_iter().collect(), ..TableCell::anomalies(share.total) }
     }
@@ -97,7 +101,7 @@ fn percent(Ratio { hits, all }: Ratio) -> Option<u64> {
 }
 
 /// Formats a CSV cell, which is empty if the value is not known.
-pub(crate) fn format_number(value: Option<f64>) -> String {
+pub fn format_number(value: Option<f64>) -> String {
     value.map(|value| format!("{value:.4}")).unwrap_or_default()
 }
 

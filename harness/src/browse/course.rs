@@ -4,7 +4,7 @@ use std::path::Path;
 
 use maud::{Markup, html};
 
-use netsplit_compare::lessons;
+use netsplit_learn::lessons;
 
 /// A self-study exercise with a model answer.
 struct Exercise {

@@ -15,8 +15,8 @@ pub use crate::compat::in_browse_index::*;
 use crate::judge::Overall;
 use crate::report::format_count;
 use crate::report::layout::{Page, TABLE_SCRIPT};
-use netsplit_compare::matrix::page::ANALYSES_PATH;
 use netsplit_core::output_dir;
+use netsplit_learn::matrix::page::ANALYSES_PATH;
 use netsplit_report::table::sortable::{self, Column};
 
 /// The file name of the index page.

@@ -9,7 +9,7 @@ use axum::http::{StatusCode, header};
 use axum::response::{IntoResponse, Redirect, Response};
 use axum::routing::get;
 use axum::{Router, middleware};
-use netsplit_compare::playground::{BadRequest, Playground, Reply};
+use netsplit_learn::playground::{BadRequest, Playground, Reply};
 use tokio::net::TcpListener;
 use tokio::sync::Semaphore;
 

@@ -25,7 +25,7 @@ use super::resolve::resolve_under;
 use super::runs::{REPORT_FILE, Runs};
 use crate::report::layout::{TABLE_SCRIPT, content_security_policy};
 use crate::untrusted;
-use netsplit_compare::{lessons, playground};
+use netsplit_learn::{lessons, playground};
 
 /// Binds to `port` on the loopback interface, and returns the listener and its address. Port 0 selects any free port.
 pub async fn listen(port: u16) -> io::Result<(TcpListener, SocketAddr)> {
@@ -105,7 +105,7 @@ fn not_found() -> Response {
 pub(super) fn html_response(bytes: Vec<u8>, allow_forms: bool) -> Response {
     let scripts = [
         crate::report::SCRIPTS,
-        &[TABLE_SCRIPT, netsplit_compare::matrix::page::SCRIPT, lessons::SCRIPT, playground::SCRIPT],
+        &[TABLE_SCRIPT, netsplit_learn::matrix::page::SCRIPT, lessons::SCRIPT, playground::SCRIPT],
     ]
     .concat();
     let headers = [

@@ -6,7 +6,7 @@ use super::output::print_info;
 use super::planted_bugs::emit_json_rows;
 use crate::plan::Config;
 use crate::registry::Registry;
-use netsplit_compare::speed::SpeedStats;
+use netsplit_learn::speed::SpeedStats;
 use netsplit_report::table::Table;
 
 /// Arguments of `bench`.

@@ -23,7 +23,7 @@ use crate::report::format_count;
 use crate::rerun_command::Launcher;
 use crate::untrusted::shell_quote;
 use netsplit_campaign::jobs::JobsError;
-use netsplit_compare::matrix::counterexamples::dir_name;
+use netsplit_compare::measure::example::dir_name;
 use netsplit_compare::measure::{Experiment, MeasureError, Profile, Regions, Scorecard, Settings, Source};
 use netsplit_compare::side_by_side::{self, Conclusions};
 use netsplit_compare::study::{self, Baseline, Direction, MAX_SEEDS, METRICS_FILE, Study};

@@ -18,12 +18,12 @@ use crate::untrusted::shell_quote;
 use netsplit_campaign::SweepError;
 use netsplit_campaign::cell::RunSize;
 use netsplit_campaign::jobs::JobsError;
-use netsplit_compare::lessons;
-use netsplit_compare::matrix::aggregate::Aggregate;
-use netsplit_compare::matrix::design_table::Designs;
-use netsplit_compare::matrix::{Scope, counterexamples, describe, gallery, literature, messages, page, stored};
-use netsplit_compare::servers::describe as of_servers;
 use netsplit_core::output_dir;
+use netsplit_learn::lessons;
+use netsplit_learn::matrix::aggregate::Aggregate;
+use netsplit_learn::matrix::design_table::Designs;
+use netsplit_learn::matrix::{Scope, counterexamples, describe, gallery, literature, messages, page, stored};
+use netsplit_learn::servers::describe as of_servers;
 use netsplit_report::table::Table;
 
 const EXAMPLES: &str = "\

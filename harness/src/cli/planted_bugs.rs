@@ -13,9 +13,9 @@ use super::{CliError, cpu_count, interrupt, prepare_output_dir, write_file};
 use crate::registry::Registry;
 use netsplit_campaign::SweepError;
 use netsplit_campaign::jobs::{Jobs, JobsError};
-use netsplit_compare::planted_bugs::bugs::{BUGS, Bug};
-use netsplit_compare::planted_bugs::describe;
-use netsplit_compare::planted_bugs::{self, SignaturesByCell};
+use netsplit_learn::planted_bugs::bugs::{BUGS, Bug};
+use netsplit_learn::planted_bugs::describe;
+use netsplit_learn::planted_bugs::{self, SignaturesByCell};
 use netsplit_report::table::Table;
 
 const EXAMPLES: &str = "Examples:

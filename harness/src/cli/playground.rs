@@ -2,7 +2,7 @@
 
 use std::path::PathBuf;
 
-use netsplit_compare::playground::Playground;
+use netsplit_learn::playground::Playground;
 
 use super::{CliError, print_info, run_path, view};
 use crate::browse;

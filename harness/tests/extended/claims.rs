@@ -13,7 +13,7 @@ use netsplit::plan::default_mix;
 use netsplit::registry::Registry;
 use netsplit::simulate;
 use netsplit::sweep::planted_bugs::bugs::{BUGS, Bug};
-use netsplit_compare::planted_bugs::describe::is_row_for;
+use netsplit_learn::planted_bugs::describe::is_row_for;
 use netsplit_report::table::Table;
 use netsplit_systems::system::System;
 

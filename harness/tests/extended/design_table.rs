@@ -1,9 +1,9 @@
 //! Tests the table of designs, which starts several runs for each design.
 
 use netsplit::registry::Registry;
-use netsplit_compare::matrix::aggregate::Aggregate;
-use netsplit_compare::matrix::design_table;
-use netsplit_compare::matrix::measure::Ratio;
+use netsplit_learn::matrix::aggregate::Aggregate;
+use netsplit_learn::matrix::design_table;
+use netsplit_learn::matrix::measure::Ratio;
 use netsplit_report::table::Table;
 use netsplit_runtime::system::System;
 

@@ -58,7 +58,7 @@ fn netsplit_dependencies(directory: &str) -> BTreeSet<String> {
 #[test]
 fn each_crate_depends_only_on_the_layers_below_it() {
     const FOUNDATION_CRATES: [&str; 5] = ["checker", "runtime", "nemesis", "workloads", "processes"];
-    let layers: [(&str, &[&str]); 8] = [
+    let layers: [(&str, &[&str]); 9] = [
         ("../nemesis", &[]),
         ("../workloads", &[]),
         ("core", &[]),
@@ -66,7 +66,8 @@ fn each_crate_depends_only_on_the_layers_below_it() {
         ("report", &["core"]),
         ("testing", &["core", "programs", "report"]),
         ("campaign", &["core", "programs", "report"]),
-        ("compare", &["core", "programs", "report", "campaign", "systems"]),
+        ("compare", &["core", "report", "campaign", "systems"]),
+        ("learn", &["core", "programs", "report", "campaign", "compare"]),
     ];
     for (directory, allowed_dependencies) in layers {
         let dependencies = netsplit_dependencies(directory);
@@ -87,9 +88,14 @@ fn module_imports_have_no_cycles() {
         facade_imports["cli"].contains("plan") && core_imports["plan"].contains("deployment"),
         "{facade_imports:?} {core_imports:?}"
     );
-    for mut remaining_modules in
-        [facade_imports, core_imports, import_graph("programs"), import_graph("compare"), import_graph("testing")]
-    {
+    for mut remaining_modules in [
+        facade_imports,
+        core_imports,
+        import_graph("programs"),
+        import_graph("compare"),
+        import_graph("learn"),
+        import_graph("testing"),
+    ] {
         // Repeatedly remove the modules that import no remaining module. If none can be removed, there is a cycle.
         while !remaining_modules.is_empty() {
             let is_leaf =
@@ -114,7 +120,7 @@ fn generic_code_does_not_import_the_maelstrom_module() {
         root.join("core/src/compat.rs"),
         root.join("core/src/config"),
     ];
-    for directory in ["src", "core/src", "report/src", "testing/src", "campaign/src", "compare/src"] {
+    for directory in ["src", "core/src", "report/src", "testing/src", "campaign/src", "compare/src", "learn/src"] {
         for path in list_files_recursively(&root.join(directory)) {
             let is_exempt = exempt_paths.iter().any(|exempt_prefix| path.starts_with(exempt_prefix));
             let is_test = path.strip_prefix(root).is_ok_and(|path| path.iter().any(|part| part == "tests"));

@@ -16,9 +16,12 @@ use crate::judge::Overall;
 use crate::judge::signature::Signature;
 use crate::pipeline::Trial;
 
-pub(crate) const STALE_READ: &str = "stale-read";
-pub(crate) const LOST_WRITE: &str = "lost";
-pub(crate) const DUPLICATE_ALIAS: &str = "double-claim";
+/// A read missed a completed write.
+pub const STALE_READ: &str = "stale-read";
+/// An acknowledged write was missing from the final reads.
+pub const LOST_WRITE: &str = "lost";
+/// Several clients got the same alias.
+pub const DUPLICATE_ALIAS: &str = "double-claim";
 
 /// How an anomaly relates to the system's guarantee.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize)]
@@ -41,15 +44,27 @@ pub struct Anomaly {
     /// How the anomaly relates to the guarantee.
     pub status: AnomalyStatus,
     /// Whether it is a bug. A trade-off can violate the guarantee that netsplit tests.
-    pub(crate) class: AnomalyClass,
+    pub class: AnomalyClass,
     pub(crate) run: Run,
     /// The checker's finding, or `None` if the checkers accepted the run.
-    pub(crate) signature: Option<Signature>,
+    pub signature: Option<Signature>,
     /// The key on which a metric counted the anomaly.
-    pub(crate) key: Option<Value>,
+    pub key: Option<Value>,
 }
 
 impl Anomaly {
+    /// Creates an anomaly on `key` that the system's guarantee allows, and that no checker reported.
+    pub fn allowed(name: &str, run: Run, key: Value) -> Anomaly {
+        Anomaly {
+            name: name.to_owned(),
+            status: AnomalyStatus::Allowed,
+            class: AnomalyClass::TradeOff,
+            run,
+            signature: None,
+            key: Some(key),
+        }
+    }
+
     /// Returns whether the anomaly disproves the claim that its run was checked for.
     pub(crate) fn refutes_claim(&self) -> bool {
         self.is_safety_finding() && self.status == AnomalyStatus::Violation
@@ -62,7 +77,7 @@ impl Anomaly {
 }
 
 /// Returns the anomalies that the metrics counted, followed by the other findings of the checkers.
-pub(crate) fn find_all(run: &Run, trial: &Trial, freshness: &Freshness, duplicate_aliases: &Tally) -> Vec<Anomaly> {
+pub fn find_all(run: &Run, trial: &Trial, freshness: &Freshness, duplicate_aliases: &Tally) -> Vec<Anomaly> {
     let Trial { case, recording, results } = trial;
     let context =
         LazyCell::new(|| ReportContext::new(&Report { case, recording, results, replay: "", frequency: None }));

@@ -9,7 +9,7 @@ use crate::pipeline::Trial;
 const LIVENESS_CHECKERS: [&str; 4] = ["recovery", "no-panic", "availability", "every-request-answered"];
 
 /// Returns whether the checker with this name tests the values that a system returns or stores.
-pub(crate) fn tests_safety(checker: &str) -> bool {
+pub fn tests_safety(checker: &str) -> bool {
     !LIVENESS_CHECKERS.contains(&checker)
 }
 

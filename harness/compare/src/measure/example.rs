@@ -110,7 +110,7 @@ fn shows(trial: &Trial, anomaly: &Anomaly) -> bool {
 }
 
 /// Moves the evidence about the anomaly to the front, where the report and the shrinker look first.
-pub(crate) fn put_evidence_first(trial: &mut Trial, anomaly: &Anomaly) {
+pub fn put_evidence_first(trial: &mut Trial, anomaly: &Anomaly) {
     let key = anomaly.key.as_ref().map(Value::to_string);
     let rank = |evidence: &Evidence| (Some(&evidence.key) != key.as_ref(), evidence.anomaly != anomaly.name);
     for result in &mut trial.results.verdicts {
@@ -150,7 +150,7 @@ fn focus_on_key(case: &Case, anomaly: &Anomaly) -> Option<Case> {
 }
 
 /// Returns the same run, checked for linearizability.
-pub(crate) fn with_strict_checker(
+pub fn with_strict_checker(
     Case { mut plan, system, workload, registry }: Case,
     object_kind: ObjectKind,
 ) -> Result<Case, BadConfig> {
@@ -175,4 +175,10 @@ pub(crate) fn with_strict_checker(
         .with_only_system(Box::leak(Box::new(strict_system)))
         .with_only_workload(Box::leak(Box::new(strict_workload)));
     Case::from_plan(plan, &registry)
+}
+
+/// Returns the directory name for an example of a system's anomaly. The name does not depend on the run.
+pub fn dir_name(system: &str, anomaly: &str) -> String {
+    let sanitize_char = |c: char| if c.is_ascii_alphanumeric() { c } else { '-' };
+    format!("{system}-{anomaly}").chars().map(sanitize_char).collect()
 }

@@ -35,7 +35,7 @@ const PLAN_SEED_STRIDE: u64 = 1000;
 
 impl Run {
     /// Returns the run that an experiment performs under the first of its nemeses.
-    pub(crate) fn under_first_nemesis(nemesis: &str, workload: &str, seed: u64) -> Run {
+    pub fn under_first_nemesis(nemesis: &str, workload: &str, seed: u64) -> Run {
         // The runs without faults, the partitions and the host failures have the earlier plan seeds.
         let plan_seed = seed * PLAN_SEED_STRIDE + LATENCY_RUNS + 2;
         Run::new(Scenario::RandomFaults { nemesis: nemesis.into() }, workload, seed, plan_seed)
@@ -205,7 +205,8 @@ impl Experiment {
     }
 
     /// Keeps only the runs of some scenarios.
-    pub(crate) fn filter(mut self, is_wanted: impl Fn(&Scenario) -> bool) -> Experiment {
+    #[must_use]
+    pub fn filter(mut self, is_wanted: impl Fn(&Scenario) -> bool) -> Experiment {
         self.runs.retain(|run| is_wanted(&run.scenario));
         self
     }

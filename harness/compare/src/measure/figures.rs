@@ -51,7 +51,7 @@ pub(crate) enum Scope {
 
 /// One measured figure.
 #[derive(Debug)]
-pub(crate) struct Figure {
+pub struct Figure {
     /// The name in a study and in `metrics.csv`.
     pub(crate) key: &'static str,
     pub(crate) unit: Unit,

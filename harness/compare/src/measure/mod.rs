@@ -23,30 +23,30 @@
 //!
 //! The results of a system depend neither on the other systems in a comparison nor on the number of jobs.
 
-pub(crate) mod anomaly;
-pub(crate) mod claim;
+pub mod anomaly;
+pub mod claim;
 pub(crate) mod client_view;
 mod conditions;
 pub(crate) mod description;
 pub(crate) mod estimate;
-pub(crate) mod example;
+pub mod example;
 mod experiment;
 mod failures;
-pub(crate) mod figure_text;
+pub mod figure_text;
 pub(crate) mod figures;
 pub(crate) mod follow_up;
-pub(crate) mod metrics;
-pub(crate) mod observation;
+pub mod metrics;
+pub mod observation;
 mod probe_results;
 pub(crate) mod probes;
 pub(crate) mod profile;
 pub(crate) mod regions;
-pub(crate) mod requests;
-pub(crate) mod scenario;
+pub mod requests;
+pub mod scenario;
 pub(crate) mod scorecard;
 pub(crate) mod service;
 mod settings;
-pub(crate) mod statistics;
+pub mod statistics;
 pub(crate) mod traffic;
 
 pub use anomaly::{Anomaly, AnomalyStatus};

@@ -27,13 +27,14 @@ use crate::pipeline::Trial;
 
 /// The measurements of one run. A metric that the scenario does not measure is empty.
 #[derive(Clone)]
-pub(crate) struct Observation {
+pub struct Observation {
     pub(crate) run: Run,
     pub(crate) timeline: Timeline,
     pub(crate) verdict: Option<Overall>,
     pub(crate) inconclusive_reason: Option<String>,
     pub(crate) claim: Option<CheckedClaim>,
-    pub(crate) freshness: Freshness,
+    /// The stale reads and the lost writes.
+    pub freshness: Freshness,
     pub(crate) duplicate_aliases: Tally,
     pub(crate) availability: Availability,
     pub(crate) read_availability: Availability,
@@ -207,7 +208,7 @@ impl Observation {
 }
 
 /// Counts the stale reads and the lost writes of a run, if its workload and its test setup allow that.
-pub(crate) fn measure_freshness(trial: &Trial, operations: &[Operation<'_>]) -> Freshness {
+pub fn measure_freshness(trial: &Trial, operations: &[Operation<'_>]) -> Freshness {
     let final_reads_from = Duration::from_millis(trial.case.settled_ms());
     let object_kind = ObjectKind::from_workload(trial.case.workload.name).filter(|_| trial.results.was_checked());
     object_kind.map(|object_kind| freshness::measure(object_kind, operations, final_reads_from)).unwrap_or_default()

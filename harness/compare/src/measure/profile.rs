@@ -22,7 +22,8 @@ use crate::judge::Overall;
 /// All measurements of one system.
 #[derive(Clone)]
 pub struct Profile {
-    pub(crate) compared_system: ComparedSystem,
+    /// The system that was measured.
+    pub compared_system: ComparedSystem,
     pub(crate) settings: Settings,
     /// The workload that measures latency and availability.
     pub(crate) workload: &'static str,
@@ -153,7 +154,8 @@ impl Profile {
         Share::from_runs(self.observations.iter().map(metric))
     }
 
-    pub(crate) fn lost_writes(&self) -> Share {
+    /// Returns the lost writes, out of the acknowledged writes.
+    pub fn lost_writes(&self) -> Share {
         self.share(|observation| observation.freshness.lost_writes.ratio)
     }
 
@@ -161,7 +163,8 @@ impl Profile {
         self.share(|observation| observation.freshness.unreplicated_writes.ratio)
     }
 
-    pub(crate) fn stale_reads(&self) -> Share {
+    /// Returns the stale reads, out of the measured reads.
+    pub fn stale_reads(&self) -> Share {
         self.share(|observation| observation.freshness.stale_reads.ratio)
     }
 
@@ -268,15 +271,18 @@ impl Profile {
         Distribution::from_runs(self.runs_without_faults().map(|observation| observation.latencies.of_kind(kind)))
     }
 
-    pub(crate) fn runs_without_faults(&self) -> impl Iterator<Item = &Observation> {
+    /// Returns the runs of [`Scenario::NoFaults`].
+    pub fn runs_without_faults(&self) -> impl Iterator<Item = &Observation> {
         self.observations.iter().filter(|observation| observation.run.scenario == Scenario::NoFaults)
     }
 
-    pub(crate) fn served_under_random_faults(&self) -> Share {
+    /// Returns the share of successful requests under the nemeses.
+    pub fn served_under_random_faults(&self) -> Share {
         Share::from_runs(self.requests_under_random_faults().map(|requests| requests.served))
     }
 
-    pub(crate) fn latency_under_random_faults(&self) -> Distribution {
+    /// Returns the latencies of the successful requests under the nemeses.
+    pub fn latency_under_random_faults(&self) -> Distribution {
         Distribution::from_runs(self.requests_under_random_faults().map(|requests| requests.of_kind(None)))
     }
 

@@ -64,7 +64,7 @@ pub fn workloads(system: &System, registry: &Registry) -> Vec<&'static str> {
 }
 
 /// Returns whether a system receives the common requests of [`Mix`].
-pub(crate) fn is_shortener(compared_system: &ComparedSystem) -> bool {
+pub fn is_shortener(compared_system: &ComparedSystem) -> bool {
     compared_system.supports(RETARGET.name)
 }
 

@@ -16,7 +16,8 @@ use super::traffic::{Avoided, Planner, has_registers};
 use crate::plan::case::Case;
 use crate::plan::{BadConfig, Config};
 
-pub(crate) const PLACEMENT_DEFINITION: &str = "Availability is measured in long partitions that cut off the largest minority \
+/// Explains to a reader which hosts the faults affect.
+pub const PLACEMENT_DEFINITION: &str = "Availability is measured in long partitions that cut off the largest minority \
     of the nodes, while clients can still reach every node. Each seed repeats the partition until every host, including the \
     leader or the Redis server, has been on the minority side. A range sums each seed's worst run and each seed's best run.";
 
@@ -28,7 +29,8 @@ const BLACKOUT_MS: u64 = 100;
 
 /// The faults and the purpose of a run.
 #[derive(Clone, Debug, PartialEq, Eq)]
-pub(crate) enum Scenario {
+#[expect(missing_docs, reason = "each variant describes its only field")]
+pub enum Scenario {
     /// Measures latency.
     NoFaults,
     /// Measures availability while these hosts are partitioned from the rest.
@@ -94,7 +96,7 @@ impl Scenario {
     }
 
     /// Returns whether the run powers off a host or a region to measure the pause.
-    pub(crate) fn is_failure(&self) -> bool {
+    pub fn is_failure(&self) -> bool {
         matches!(self, Scenario::HostFailure { .. } | Scenario::WriteOutage { .. } | Scenario::RegionLoss { .. })
     }
 
@@ -136,7 +138,7 @@ impl Scenario {
     }
 
     /// Returns the hosts that can lose power. There are none if the system does not support power loss.
-    pub(crate) fn fallible_hosts(case: &Case) -> Vec<String> {
+    pub fn fallible_hosts(case: &Case) -> Vec<String> {
         if case.deployment().unsupported_reason("power-loss").is_some() {
             return Vec::new();
         }
@@ -147,7 +149,7 @@ impl Scenario {
 
 /// One run of an experiment.
 #[derive(Clone, Debug)]
-pub(crate) struct Run {
+pub struct Run {
     pub(crate) scenario: Scenario,
     pub(crate) workload: String,
     /// The repetition of the experiment that the run belongs to.
@@ -159,7 +161,8 @@ pub(crate) struct Run {
 }
 
 impl Run {
-    pub(crate) fn new(scenario: Scenario, workload: &str, seed: u64, plan_seed: u64) -> Run {
+    /// Creates a run of repetition `seed`, whose plan is generated from `plan_seed`.
+    pub fn new(scenario: Scenario, workload: &str, seed: u64, plan_seed: u64) -> Run {
         Run { scenario, workload: workload.to_owned(), seed, plan_seed, short_fault: None }
     }
 
@@ -169,7 +172,7 @@ impl Run {
     }
 
     /// Returns the settings from which the run's plan starts.
-    pub(crate) fn config(&self, compared_system: &ComparedSystem, settings: &Settings) -> Config {
+    pub fn config(&self, compared_system: &ComparedSystem, settings: &Settings) -> Config {
         let ComparedSystem { system, registry, .. } = compared_system;
         let fault_length = self.fault_length(settings);
         let configured_rate = registry.cluster().and_then(|cluster| cluster.rate);
@@ -205,7 +208,7 @@ impl Run {
     }
 
     /// Generates the run's plan.
-    pub(crate) fn plan(&self, compared_system: &ComparedSystem, settings: &Settings) -> Result<Case, BadConfig> {
+    pub fn plan(&self, compared_system: &ComparedSystem, settings: &Settings) -> Result<Case, BadConfig> {
         self.plan_with_clients(compared_system, settings).map(|(case, _)| case)
     }
 
@@ -307,7 +310,7 @@ impl Run {
 }
 
 /// Returns the workload for runs that have only writes. The set workload spreads its writes over all shards.
-pub(crate) fn write_only_workload(compared_system: &ComparedSystem) -> &'static str {
+pub fn write_only_workload(compared_system: &ComparedSystem) -> &'static str {
     match compared_system.registry.first_supported_workload(compared_system.system) {
         Some(workload) if !compared_system.supports(SET_WORKLOAD) => workload.name,
         _ => SET_WORKLOAD,
@@ -315,12 +318,12 @@ pub(crate) fn write_only_workload(compared_system: &ComparedSystem) -> &'static 
 }
 
 /// Returns the rate at which a workload generates about [`DEFAULT_RATE`] writes per second.
-pub(crate) fn write_only_rate(workload: &str) -> u32 {
+pub fn write_only_rate(workload: &str) -> u32 {
     if workload == SET_WORKLOAD { DEFAULT_RATE } else { 2 * DEFAULT_RATE }
 }
 
 /// Removes all reads, including the final reads. A workload without writes keeps its requests.
-pub(crate) fn keep_only_writes(Case { plan, workload, .. }: &mut Case) {
+pub fn keep_only_writes(Case { plan, workload, .. }: &mut Case) {
     plan.finale.clear();
     plan.quiet_ms = 0;
     if plan.scripts.iter().flatten().all(|request| (workload.pure)(&request.op)) {

@@ -63,7 +63,7 @@ impl Settings {
     pub const DEFAULT_DURATION: Duration = Duration::from_secs(10);
 
     /// Returns the length of the long partition and of each host failure.
-    pub(crate) fn fault_length(&self) -> Duration {
+    pub fn fault_length(&self) -> Duration {
         // Timeouts grow with the latency, and a fault must outlast a failover.
         let scaled_length = MIN_FAULT_LENGTH * u32::try_from(self.timeout_scale()).unwrap_or(u32::MAX);
         // The regions share the requests, and each needs some during the fault.
@@ -108,7 +108,7 @@ pub struct ComparedSystem {
 
 impl ComparedSystem {
     /// Returns whether the nodes are real programs.
-    pub(crate) fn is_real(&self) -> bool {
+    pub fn is_real(&self) -> bool {
         self.registry.cluster().is_some()
     }
 

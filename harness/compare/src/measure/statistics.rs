@@ -8,7 +8,8 @@ use std::time::Duration;
 
 use netsplit_campaign::statistics::wilson_interval_of_share;
 
-pub(crate) const DEFINITION: &str = "The requests of one run are not independent, so the intervals treat each run as one \
+/// Explains the confidence intervals to a reader.
+pub const DEFINITION: &str = "The requests of one run are not independent, so the intervals treat each run as one \
     sample. A share has a Wilson interval with one trial per run, which is conservative: it allows for rare runs \
     in which every request is affected. A percentile has a Woodruff \
     interval, which is based on the variation between runs.";
@@ -57,8 +58,9 @@ pub fn fraction(Ratio { hits, all }: Ratio) -> Option<f64> {
     (all > 0).then(|| to_f64(hits) / to_f64(all))
 }
 
+/// Converts a count, which is exact below 2^53.
 #[expect(clippy::cast_precision_loss, reason = "counts are far below 2^52")]
-pub(crate) fn to_f64(count: u64) -> f64 {
+pub fn to_f64(count: u64) -> f64 {
     count as f64
 }
 
@@ -70,10 +72,11 @@ pub(crate) fn to_u64(number: f64) -> u64 {
 
 /// A ratio that is summed over runs.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
-pub(crate) struct Share {
-    pub(crate) total: Ratio,
+pub struct Share {
+    /// The counts of all runs.
+    pub total: Ratio,
     /// The number of runs that contributed an item.
-    pub(crate) runs: u64,
+    pub runs: u64,
 }
 
 impl Share {
@@ -88,20 +91,20 @@ impl Share {
 
     /// Returns the Wilson interval with one trial per run. It is conservative: it holds even if all requests of a run
     /// have the same outcome, and it does not collapse when the runs agree.
-    pub(crate) fn interval(self) -> Option<(f64, f64)> {
+    pub fn interval(self) -> Option<(f64, f64)> {
         wilson_interval_of_share(fraction(self.total)?, self.runs)
     }
 }
 
 /// Returns a percentile of `sorted` by the nearest-rank method.
-pub(crate) fn percentile(sorted: &[Duration], percent: usize) -> Option<Duration> {
+pub fn percentile(sorted: &[Duration], percent: usize) -> Option<Duration> {
     let rank = (sorted.len() * percent).div_ceil(100);
     sorted.get(rank.checked_sub(1)?).copied()
 }
 
 /// The latencies of one kind of request.
 #[derive(Clone, Debug, Default)]
-pub(crate) struct Distribution {
+pub struct Distribution {
     by_run: Vec<Vec<Duration>>,
     sorted: Vec<Duration>,
 }
@@ -114,7 +117,8 @@ impl Distribution {
         Distribution { by_run, sorted }
     }
 
-    pub(crate) fn request_count(&self) -> usize {
+    /// Returns the number of requests in all runs.
+    pub fn request_count(&self) -> usize {
         self.sorted.len()
     }
 
@@ -122,7 +126,8 @@ impl Distribution {
         self.by_run.len()
     }
 
-    pub(crate) fn percentile(&self, percent: usize) -> Option<Duration> {
+    /// Returns a percentile by the nearest-rank method, or `None` without requests.
+    pub fn percentile(&self, percent: usize) -> Option<Duration> {
         percentile(&self.sorted, percent)
     }
 

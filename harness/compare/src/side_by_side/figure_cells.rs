@@ -10,7 +10,8 @@ use crate::report::format_count;
 /// The name of a row, its figure, and how the figure is measured.
 type Row = (&'static str, Figure, &'static str);
 
-pub(crate) const CONVERGENCE_ROW: Row = (
+/// The time that the nodes need to agree after a partition.
+pub const CONVERGENCE_ROW: Row = (
     "Convergence time",
     figures::CONVERGENCE,
     "The longest time from the end of a partition until no node returns an outdated value. A failed read is not outdated.",
@@ -139,7 +140,8 @@ fn latency_cell(profile: &Profile, percentiles: &[Figure; 2], region: usize) -> 
     }
 }
 
-pub(crate) fn to_cell(profile: &Profile, figure: &Figure, region: Option<usize>) -> TableCell {
+/// Formats a figure for the clients of one region, or for all clients.
+pub fn to_cell(profile: &Profile, figure: &Figure, region: Option<usize>) -> TableCell {
     let Some(estimate) = figure.estimate(profile, region) else { return TableCell::not_measured() };
     let is_rpo = figure.key == figures::RPO.key;
     let is_weakness = match figure.unit {

@@ -11,15 +11,15 @@
 
 mod chart;
 mod csv;
-pub(crate) mod figure_cells;
+pub mod figure_cells;
 mod grid;
 mod latency_plot;
 mod notes;
 mod overview;
 mod page;
-pub(crate) mod rows;
+pub mod rows;
 mod staleness_plots;
-pub(crate) mod summary;
+pub mod summary;
 mod terminal_table;
 mod trade_offs;
 

@@ -7,6 +7,7 @@ use netsplit_runtime::system::parameters::REGION;
 
 use super::overview;
 use super::rows::{LOST_WRITES, STALE_READS};
+use crate::bugs::BUGS;
 use crate::judge::Overall;
 use crate::measure::anomaly::{DUPLICATE_ALIAS, LOST_WRITE, STALE_READ};
 use crate::measure::claim::Observed;
@@ -15,7 +16,6 @@ use crate::measure::requests::is_shortener;
 use crate::measure::scenario::Scenario;
 use crate::measure::statistics::{Ratio, Share};
 use crate::measure::{Anomaly, AnomalyStatus, ComparedSystem, Example, Profile, Scorecard, Settings};
-use crate::planted_bugs::bugs::BUGS;
 use crate::report::format_count;
 use crate::report::formatting::format_list;
 use crate::terms::SEEN;

@@ -19,7 +19,8 @@ type Row = Metric<Profile>;
 const SERVICE: Row =
     Metric { name: "Service", method: "", compute_cell: |profile| TableCell::plain(profile.service()) };
 
-pub(crate) const NODES: Row = Metric {
+/// The size of the cluster.
+pub const NODES: Row = Metric {
     name: "Nodes",
     method: "The nodes that serve clients, plus any supporting hosts.",
     compute_cell: |profile| {
@@ -104,7 +105,8 @@ pub(super) const STALE_READS: Row = Metric {
     compute_cell: |profile| count_cell(profile, profile.stale_reads(), STALE_READ),
 };
 
-pub(crate) const ALIASES: Row = Metric {
+/// The aliases that several clients got.
+pub const ALIASES: Row = Metric {
     name: "Aliases given twice",
     method: aliases::DEFINITION,
     compute_cell: |profile| {
@@ -116,13 +118,15 @@ pub(crate) const ALIASES: Row = Metric {
     },
 };
 
-pub(crate) const MAJORITY: Row = Metric {
+/// Availability on the majority side of a partition.
+pub const MAJORITY: Row = Metric {
     name: "Majority availability",
     method: availability::MAJORITY_DEFINITION,
     compute_cell: |profile| TableCell::availability(profile.majority_availability()),
 };
 
-pub(crate) const MINORITY: Row = Metric {
+/// Availability on the minority side of a partition.
+pub const MINORITY: Row = Metric {
     name: "Minority availability",
     method: availability::MINORITY_DEFINITION,
     compute_cell: |profile| TableCell::availability(profile.minority_availability()),
@@ -141,13 +145,15 @@ const WRITES_BY_SIDE: [Row; 2] = [
     },
 ];
 
-pub(crate) const WRITES_DURING_FAILURE: Row = Metric {
+/// The writes that succeed while a host is down.
+pub const WRITES_DURING_FAILURE: Row = Metric {
     name: "Writes, one host down",
     method: outage::WRITES_DEFINITION,
     compute_cell: |profile| TableCell::availability(profile.writes_during_failure()),
 };
 
-pub(crate) const DOWNTIME: Row = Metric {
+/// The downtime when a host fails.
+pub const DOWNTIME: Row = Metric {
     name: "One host fails",
     method: pause::DEFINITION,
     compute_cell: |profile| {
@@ -156,13 +162,15 @@ pub(crate) const DOWNTIME: Row = Metric {
     },
 };
 
-pub(crate) const READ_LATENCY: Row = Metric {
+/// The latency of a plain read.
+pub const READ_LATENCY: Row = Metric {
     name: "Read latency",
     method: latency::DEFINITION,
     compute_cell: |profile| TableCell::latency(&profile.latency(Some(RequestKind::Read))),
 };
 
-pub(crate) const CLICK_LATENCY: Row = Metric {
+/// The latency of a read that counts a click.
+pub const CLICK_LATENCY: Row = Metric {
     name: "Read + click latency",
     method: "The same for a read that also counts a click on the link. It is a GET request, and a plain read is a HEAD request.",
     compute_cell: |profile| {
@@ -174,7 +182,8 @@ pub(crate) const CLICK_LATENCY: Row = Metric {
     },
 };
 
-pub(crate) const WRITE_LATENCY: Row = Metric {
+/// The latency of an update.
+pub const WRITE_LATENCY: Row = Metric {
     name: "Write latency",
     method: "The same for an update, such as changing the target of a link.",
     compute_cell: |profile| TableCell::latency(&profile.latency(Some(RequestKind::Write))),

@@ -14,12 +14,13 @@ const MAX_SYSTEM_COLUMNS: usize = 4;
 const MAX_METRIC_COLUMNS: usize = 10;
 
 /// One row of the table, computed from the measurements `T` of each system.
-pub(crate) struct Metric<T> {
-    pub(crate) name: &'static str,
+pub struct Metric<T> {
+    /// The heading of the row.
+    pub name: &'static str,
     /// How the metric is measured, in complete sentences. Empty if the name is self-explanatory.
-    pub(crate) method: &'static str,
+    pub method: &'static str,
     /// Computes the metric's cell from one system's measurements.
-    pub(crate) compute_cell: fn(&T) -> TableCell,
+    pub compute_cell: fn(&T) -> TableCell,
 }
 
 /// A table of systems and metrics.
@@ -31,7 +32,11 @@ pub struct Summary {
 }
 
 impl Summary {
-    pub(crate) fn new<'a, T: 'a>(metrics: &[Metric<T>], systems: impl Iterator<Item = (String, &'a T)>) -> Summary {
+    /// The CSS that a page with this table must include.
+    pub const STYLE: &str = include_str!("summary.css");
+
+    /// Computes every metric for each pair of a label and its measurements.
+    pub fn new<'a, T: 'a>(metrics: &[Metric<T>], systems: impl Iterator<Item = (String, &'a T)>) -> Summary {
         let entries_for = |measurements| metrics.iter().map(|metric| (metric.compute_cell)(measurements)).collect();
         Summary {
             metrics: metrics.iter().map(|metric| (metric.name.to_owned(), metric.method)).collect(),
@@ -111,12 +116,12 @@ impl Summary {
     }
 
     /// Returns the name and the method of each metric that needs an explanation.
-    pub(crate) fn methods(&self) -> impl Iterator<Item = (&str, &'static str)> {
+    pub fn methods(&self) -> impl Iterator<Item = (&str, &'static str)> {
         self.metrics.iter().map(|(name, method)| (name.as_str(), *method)).filter(|(_, method)| !method.is_empty())
     }
 
     /// Returns the table with one column per system.
-    pub(crate) fn table_by_metric(&self) -> Table {
+    pub fn table_by_metric(&self) -> Table {
         let make_row = |(index, (metric, _)): (usize, &(String, &str))| {
             let cells = self.systems.iter().map(|(_, entries)| entries[index].text.clone());
             std::iter::once(metric.clone()).chain(cells).collect()
@@ -128,7 +133,7 @@ impl Summary {
     }
 
     /// Returns the table with one row per system. `heading` names the first column.
-    pub(crate) fn table_by_system(&self, heading: &str) -> Table {
+    pub fn table_by_system(&self, heading: &str) -> Table {
         let make_row = |(name, entries): &(String, Vec<TableCell>)| {
             std::iter::once(name.clone()).chain(entries.iter().map(|entry| entry.text.clone())).collect()
         };
@@ -170,7 +175,7 @@ impl Summary {
     }
 
     /// Renders the explanation of each metric.
-    pub(crate) fn methods_html(&self) -> Markup {
+    pub fn methods_html(&self) -> Markup {
         html! { dl { @for (name, method) in self.methods() { dt { (name) } dd { (method) } } } }
     }
 }

@@ -3,7 +3,7 @@
 use std::path::Path;
 
 use netsplit_checker::formats::{self, Format};
-use netsplit_compare::matrix::counterexamples::dir_name;
+use netsplit_compare::measure::example::dir_name;
 use netsplit_compare::measure::{Anomaly, AnomalyStatus, Example, Profile};
 use netsplit_compare::side_by_side::{ListedAnomaly, describe_example};
 use serde_json::json;

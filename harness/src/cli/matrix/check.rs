@@ -16,9 +16,9 @@ use crate::registry::Registry;
 use crate::report::{Frequency, format_count};
 use crate::shrink::with_experiments;
 use netsplit_campaign::cell::Cell;
-use netsplit_compare::lessons;
-use netsplit_compare::matrix::aggregate::Aggregate;
-use netsplit_compare::matrix::{Scope, counterexamples, describe, messages, stored};
+use netsplit_learn::lessons;
+use netsplit_learn::matrix::aggregate::Aggregate;
+use netsplit_learn::matrix::{Scope, counterexamples, describe, messages, stored};
 use netsplit_report::table::{Row, Table};
 
 /// The saved comparison files.

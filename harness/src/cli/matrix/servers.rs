@@ -8,9 +8,9 @@ use crate::cli::{CliError, interrupt, prepare_output_dir, prepare_runs_dir, prin
 use crate::cluster::built_in::BuiltInServer;
 use crate::registry::Registry;
 use crate::simulate::require_engine;
-use netsplit_compare::servers::describe::{self, PAGE_FILE, TABLE_FILE};
-use netsplit_compare::servers::{self, Budget, ServerResult};
 use netsplit_core::capsule;
+use netsplit_learn::servers::describe::{self, PAGE_FILE, TABLE_FILE};
+use netsplit_learn::servers::{self, Budget, ServerResult};
 use netsplit_report::table::Table;
 
 /// The default maximum number of seeds for each server configuration.

@@ -8,8 +8,8 @@ use crate::cli::progress_bar::with_bar;
 use crate::cli::{CliError, print_important, print_info};
 use crate::registry::Registry;
 use netsplit_campaign::SweepError;
-use netsplit_compare::planted_bugs::bugs::Bug;
-use netsplit_compare::planted_bugs::describe;
+use netsplit_learn::planted_bugs::bugs::Bug;
+use netsplit_learn::planted_bugs::describe;
 use netsplit_report::table::{Row, Table};
 
 /// Returns exit code 1 if any row is out of date.

@@ -2,8 +2,8 @@
 //! written by hand and only checked for completeness.
 
 use netsplit_checker::judge;
-use netsplit_compare::planted_bugs::bugs::BUGS;
 use netsplit_core::variant::{declared_parameters, describe_values};
+use netsplit_learn::planted_bugs::bugs::BUGS;
 use netsplit_nemesis::Nemesis;
 use netsplit_nemesis::family::Family;
 use netsplit_report::AnomalyClass;

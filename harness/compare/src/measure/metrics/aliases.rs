@@ -9,7 +9,7 @@ pub(crate) const DEFINITION: &str = "The aliases for which more than one claim w
     several users tried to claim. Three users try to claim each alias, usually within a second.";
 
 /// Counts the contested aliases, and those that were granted more than once.
-pub(crate) fn count_duplicates(operations: &[Operation<'_>]) -> Tally {
+pub fn count_duplicates(operations: &[Operation<'_>]) -> Tally {
     let claims: Vec<Operation<'_>> = operations.iter().filter(|operation| operation.f() == "claim").copied().collect();
     let mut duplicates = Tally::default();
     for rival_claims in group_by_key(&claims).iter().filter(|claims| claims.len() > 1) {

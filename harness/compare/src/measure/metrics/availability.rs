@@ -12,11 +12,13 @@ use crate::plan::CLIENTS;
 use crate::plan::case::Case;
 use crate::recording::Recording;
 
-pub(crate) const MAJORITY_DEFINITION: &str = "The share of requests that succeeded before the partition healed, at nodes \
+/// Explains majority-side availability to a reader.
+pub const MAJORITY_DEFINITION: &str = "The share of requests that succeeded before the partition healed, at nodes \
     that could reach a majority of the nodes. Only requests from the middle half of a partition count, which leaves time \
     for the last responses. A failover that outlasts the first quarter lowers the share. Partitions that are shorter than 100 link latencies do not count.";
 
-pub(crate) const MINORITY_DEFINITION: &str = "The same share at nodes that could not reach a majority.";
+/// Explains minority-side availability to a reader.
+pub const MINORITY_DEFINITION: &str = "The same share at nodes that could not reach a majority.";
 
 /// The length of the shortest measurable partition, in link latencies. Its last quarter must fit a whole request.
 const MIN_PARTITION_LATENCIES: u64 = 100;
@@ -24,8 +26,10 @@ const MIN_PARTITION_LATENCIES: u64 = 100;
 /// The successful requests on each side of the partitions.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
 pub struct Availability {
-    pub(crate) majority: Ratio,
-    pub(crate) minority: Ratio,
+    /// The successful requests at nodes that could reach a majority.
+    pub majority: Ratio,
+    /// The successful requests at the other nodes.
+    pub minority: Ratio,
 }
 
 /// A fault that separated nodes, as it occurred in the run.
@@ -48,7 +52,7 @@ impl Partition<'_> {
 }
 
 /// Counts the requests on each side of the partitions of a run.
-pub(crate) fn by_side(case: &Case, recording: &Recording, operations: &[Operation<'_>]) -> Availability {
+pub fn by_side(case: &Case, recording: &Recording, operations: &[Operation<'_>]) -> Availability {
     let nodes = case.client_facing_nodes();
     let partitions = find_partitions(case, recording, &nodes);
     let max_latency_ms = case.latencies.iter().map(|link| link.ms).max().unwrap_or(0);

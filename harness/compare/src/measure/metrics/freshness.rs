@@ -11,7 +11,8 @@ use netsplit_checker::{Operation, Outcome, Value};
 
 use super::{Tally, group_by_key, is_acknowledged};
 
-pub(crate) const LOST_DEFINITION: &str = "The acknowledged writes that no node's final read reflected after all faults had \
+/// Explains the count of lost writes to a reader.
+pub const LOST_DEFINITION: &str = "The acknowledged writes that no node's final read reflected after all faults had \
     ended. An update is lost if the final value comes from a write that was acknowledged or read before the update began. \
     The count is a lower bound, because a later update hides the loss of an earlier one. Claims of an alias do not count.";
 
@@ -23,17 +24,18 @@ pub(crate) const STALE_DEFINITION: &str = "The successful reads that missed a ne
 
 /// The kind of object that a workload reads and writes.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub(crate) enum ObjectKind {
+pub enum ObjectKind {
     /// Holds the latest of several unique values.
     Register,
     /// Grows by one with each write.
     Counter,
+    /// A set to which clients add elements.
     Set,
 }
 
 impl ObjectKind {
     /// Returns the object of a workload, or `None` if this module cannot measure the workload.
-    pub(crate) fn from_workload(workload: &str) -> Option<ObjectKind> {
+    pub fn from_workload(workload: &str) -> Option<ObjectKind> {
         match workload {
             "register" | "retarget" | "crowd" | "registers" | "read-write" | "read-write-cas" => {
                 Some(ObjectKind::Register)
@@ -45,7 +47,7 @@ impl ObjectKind {
     }
 
     /// Returns the model with which `netsplit check` rejects a stale read of this object.
-    pub(crate) fn strict_model(self) -> &'static str {
+    pub fn strict_model(self) -> &'static str {
         match self {
             ObjectKind::Register => "cas-register",
             ObjectKind::Counter => "counter",
@@ -56,9 +58,11 @@ impl ObjectKind {
 
 /// The counts for one history. Writes to a key without a successful final read are not counted.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
-pub(crate) struct Freshness {
-    pub(crate) stale_reads: Tally,
-    pub(crate) lost_writes: Tally,
+pub struct Freshness {
+    /// The reads that missed a completed write.
+    pub stale_reads: Tally,
+    /// The acknowledged writes that no final read reflected.
+    pub lost_writes: Tally,
     pub(crate) unreplicated_writes: Tally,
     /// The completions of the stale reads and of the lost writes.
     pub(crate) positions: BTreeSet<usize>,

@@ -1,12 +1,12 @@
 //! The metrics. Each is a pure function of a recorded run.
 
-pub(crate) mod aliases;
-pub(crate) mod availability;
+pub mod aliases;
+pub mod availability;
 pub(crate) mod convergence;
 pub(crate) mod cost;
-pub(crate) mod freshness;
-pub(crate) mod latency;
-pub(crate) mod outage;
+pub mod freshness;
+pub mod latency;
+pub mod outage;
 pub(crate) mod pause;
 pub(crate) mod region_fault;
 pub(crate) mod staleness;
@@ -20,8 +20,9 @@ use super::statistics::Ratio;
 
 /// The count of one kind of anomaly in a history.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
-pub(crate) struct Tally {
-    pub(crate) ratio: Ratio,
+pub struct Tally {
+    /// The anomalies, out of all opportunities for one.
+    pub ratio: Ratio,
     /// The key that had the anomaly most often.
     pub(crate) example_key: Option<Value>,
     example_hits: u64,
@@ -38,17 +39,17 @@ impl Tally {
 }
 
 /// Returns the time at which the system served a request. A refusal, such as "this alias is taken", counts.
-pub(crate) fn served_at(operation: &Operation<'_>) -> Option<Duration> {
+pub fn served_at(operation: &Operation<'_>) -> Option<Duration> {
     operation.completion.filter(|completion| is_success(completion)).map(|completion| completion.time)
 }
 
 /// Returns whether the system confirmed that a write took effect.
-pub(crate) fn is_acknowledged(write: &Operation<'_>) -> bool {
+pub fn is_acknowledged(write: &Operation<'_>) -> bool {
     matches!(write.outcome(), Outcome::Ok(response) if response.as_refused().is_none())
 }
 
 /// Groups operations by key. Each group keeps the order of the invocations.
-pub(crate) fn group_by_key<'h>(operations: &[Operation<'h>]) -> Vec<Vec<Operation<'h>>> {
+pub fn group_by_key<'h>(operations: &[Operation<'h>]) -> Vec<Vec<Operation<'h>>> {
     let mut operations = operations.to_vec();
     operations.sort_by_key(|operation| &operation.invocation.key);
     operations.chunk_by(|a, b| a.invocation.key == b.invocation.key).map(<[_]>::to_vec).collect()

@@ -13,11 +13,11 @@ pub(crate) const WRITES_DEFINITION: &str = "The share of updates that succeeded 
     balancer, after a study's failover delay. Updates from the last quarter of the failure do not count, because they may still be in progress at its end.";
 
 /// The shortest measurable downtime. Writes arrive at random times, so shorter gaps also occur in normal operation.
-pub(crate) const RESOLUTION: Duration = Duration::from_millis(500);
+pub const RESOLUTION: Duration = Duration::from_millis(500);
 
 /// The interruption of requests, from least to most severe.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
-pub(crate) enum Downtime {
+pub enum Downtime {
     /// Requests succeeded again after this time.
     Recovered(Duration),
     /// Some requests kept failing, for example those to the keys of the failed host.
@@ -30,7 +30,7 @@ impl Downtime {
     pub(crate) const NONE: Downtime = Downtime::Recovered(Duration::ZERO);
 
     /// Classifies the longest time without an acknowledged write in a failure of length `failure_length`.
-    pub(crate) fn from_gap(gap: Duration, failure_length: Duration) -> Downtime {
+    pub fn from_gap(gap: Duration, failure_length: Duration) -> Downtime {
         if gap + RESOLUTION > failure_length { Downtime::UntilRestart } else { Downtime::Recovered(gap) }
     }
 
@@ -40,7 +40,7 @@ impl Downtime {
     }
 
     /// Formats the downtime for a reader.
-    pub(crate) fn label(self) -> String {
+    pub fn label(self) -> String {
         match self {
             Downtime::Recovered(length) if length < RESOLUTION => "< 0.5 s".to_owned(),
             Downtime::Recovered(length) => format!("{:.1} s", length.as_secs_f64()),
@@ -52,18 +52,18 @@ impl Downtime {
 
 /// The effect of one failure.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub(crate) struct Outage {
+pub struct Outage {
     /// The successful requests, out of the measured requests.
     pub(crate) served: Ratio,
     /// The longest time without a successful response.
-    pub(crate) longest_gap: Duration,
+    pub longest_gap: Duration,
     /// The time from the failure until the last unsuccessful request was sent.
     pub(crate) last_failure: Duration,
     pub(crate) downtime: Downtime,
 }
 
 /// Measures writes that were sent at random times. Returns `None` if no write succeeded before the failure.
-pub(crate) fn measure(writes: &[Operation<'_>], failure: &Range<Duration>) -> Option<Outage> {
+pub fn measure(writes: &[Operation<'_>], failure: &Range<Duration>) -> Option<Outage> {
     measure_with(writes, failure, RESOLUTION, &served_at)
 }
 

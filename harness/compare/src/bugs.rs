@@ -1,8 +1,16 @@
 //! The list of buggy variants. Each variant is a system with one deliberate bug, paired with its correct
 //! implementation. To add a bug, add one line to the list.
 
+use std::time::Duration;
+
+use netsplit_campaign::SweepError;
+use netsplit_campaign::cell::{Cell, RunParams, RunSize};
+
 use crate::judge::signature::Signature;
 use crate::registry::{Registry, UnknownNameError};
+
+/// The length of a run's main phase. Shorter runs miss bugs that need several faults.
+const RUN_LENGTH: Duration = Duration::from_secs(15);
 
 /// A deliberate bug, the conditions that trigger it and the anomalies that it causes.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -33,6 +41,32 @@ impl Bug {
     pub fn is_detected_by(&self, signature: &Signature) -> bool {
         self.anomalies.contains(&signature.anomaly.as_str())
     }
+
+    /// Returns the cell of the buggy variant and the cell of the correct implementation.
+    pub fn cells(&self) -> [Cell; 2] {
+        [self.system, self.twin].map(|system| Cell::new(system, self.workload, self.nemesis))
+    }
+
+    /// Returns the first signature that counts as a detection of this bug.
+    pub fn find_detection(&self, signatures: &[Signature]) -> Option<Signature> {
+        signatures.iter().find(|signature| self.is_detected_by(signature)).cloned()
+    }
+
+    /// Runs seeds 0 through `last_seed`, and returns the first seed that detects the bug along with its signature.
+    pub fn first_detection(&self, last_seed: u64, registry: &Registry) -> Result<Option<(u64, Signature)>, SweepError> {
+        let [buggy_cell, _] = self.cells();
+        for seed in 0..=last_seed {
+            if let Some(signature) = self.find_detection(&run_params(&buggy_cell, seed).run(registry)?.signatures()) {
+                return Ok(Some((seed, signature)));
+            }
+        }
+        Ok(None)
+    }
+}
+
+/// Returns the parameters of a run that looks for a bug.
+pub fn run_params(cell: &Cell, seed: u64) -> RunParams {
+    RunParams { cell: cell.clone(), size: RunSize::with_length(RUN_LENGTH), seed, cluster: None }
 }
 
 const STALE_READ_ANOMALIES: &[&str] = &["stale-read", "non-linearizable"];

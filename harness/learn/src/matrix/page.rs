@@ -1,6 +1,8 @@
 //! Renders the comparison as a self-contained HTML page. The full table is readable without JavaScript, which only adds
 //! sorting and filtering.
 
+use std::sync::LazyLock;
+
 use maud::{Markup, html};
 
 use super::aggregate::Aggregate;
@@ -13,10 +15,11 @@ use super::messages;
 pub use crate::compat::in_comparison_page::*;
 use crate::registry::Registry;
 use crate::report::layout::{Page, TABLE_SCRIPT, render_inline_code};
+use crate::side_by_side::Summary;
 use netsplit_report::table::Table;
 use netsplit_report::table::sortable;
 
-const STYLE: &str = concat!(include_str!("../side_by_side/summary.css"), include_str!("page.css"));
+static STYLE: LazyLock<String> = LazyLock::new(|| [Summary::STYLE, include_str!("page.css")].concat());
 /// The script that dims the chart dots of filtered rows and highlights the dots of the row under the pointer.
 pub const SCRIPT: &str = include_str!("page.js");
 
@@ -92,7 +95,7 @@ pub fn html_with_designs(
         h2 #literature { "Agreement with published results" }
         ul { @for result in check_expectations(&data_table(aggregates)) { (expectation_item(&result)) } }
     };
-    let page = Page { title: "netsplit matrix", style: STYLE, scripts: &[TABLE_SCRIPT, SCRIPT], allows_forms: false };
+    let page = Page { title: "netsplit matrix", style: &STYLE, scripts: &[TABLE_SCRIPT, SCRIPT], allows_forms: false };
     page.render(Some("wide"), &header, &main)
 }
 

@@ -9,57 +9,26 @@
 //! and similar faults. A bug is *detected* if a run violates the variant's claim with one of the bug's expected
 //! anomalies. Any finding in a run of the correct implementation is a *false positive*.
 
-pub mod bugs;
 pub mod describe;
 
 use std::collections::BTreeMap;
 use std::collections::btree_map::Entry;
-use std::time::Duration;
 
 #[doc(hidden)]
 pub use crate::compat::in_planted_bugs::*;
 use crate::judge::signature::Signature;
 use crate::registry::Registry;
 use crate::shrink::Size;
-use bugs::Bug;
-use netsplit_campaign::cell::{self, Cell, RunParams};
+use bugs::{Bug, run_params};
+use netsplit_campaign::cell::{Cell, RunParams};
 use netsplit_campaign::jobs::{Jobs, JobsError};
 use netsplit_campaign::statistics::{TimeToDetection, time_to_detection};
 use netsplit_campaign::{SweepError, counterexamples};
-
-/// The length of a run's main phase. Shorter runs miss bugs that need several faults.
-const RUN_LENGTH: Duration = Duration::from_secs(15);
+pub use netsplit_compare::bugs;
 
 /// The signatures found in each cell's runs, indexed by seed. Several bugs may share the cell of one correct
 /// implementation.
 pub type SignaturesByCell = BTreeMap<Cell, Vec<Vec<Signature>>>;
-
-impl Bug {
-    /// Returns the cell of the buggy variant and the cell of the correct implementation.
-    pub fn cells(&self) -> [Cell; 2] {
-        [self.system, self.twin].map(|system| Cell::new(system, self.workload, self.nemesis))
-    }
-
-    /// Returns the first signature that counts as a detection of this bug.
-    pub(crate) fn find_detection(&self, signatures: &[Signature]) -> Option<Signature> {
-        signatures.iter().find(|signature| self.is_detected_by(signature)).cloned()
-    }
-
-    /// Runs seeds 0 through `last_seed`, and returns the first seed that detects the bug along with its signature.
-    pub fn first_detection(&self, last_seed: u64, registry: &Registry) -> Result<Option<(u64, Signature)>, SweepError> {
-        let [buggy_cell, _] = self.cells();
-        for seed in 0..=last_seed {
-            if let Some(signature) = self.find_detection(&run_params(&buggy_cell, seed).run(registry)?.signatures()) {
-                return Ok(Some((seed, signature)));
-            }
-        }
-        Ok(None)
-    }
-}
-
-fn run_params(cell: &Cell, seed: u64) -> RunParams {
-    RunParams { cell: cell.clone(), size: cell::RunSize::with_length(RUN_LENGTH), seed, cluster: None }
-}
 
 /// Runs the buggy variant and its correct implementation with `seed_count` seeds each. Cells that are already in `runs`
 /// are not run again.

@@ -4,7 +4,6 @@ use std::collections::BTreeSet;
 
 use netsplit_checker::{Operation, Outcome, Value};
 use netsplit_core::simulate::run_unless_canceled;
-use netsplit_report::AnomalyClass;
 use netsplit_runtime::system::Level;
 
 use super::scenario::Scenario;
@@ -12,7 +11,7 @@ use super::step::{Action, WAIT_MS};
 use super::{BadRequest, Playground, plan};
 use crate::judge::check_run;
 use crate::lessons::playback::to_millis;
-use crate::measure::anomaly::{self, Anomaly, AnomalyStatus, DUPLICATE_ALIAS, LOST_WRITE, STALE_READ};
+use crate::measure::anomaly::{self, Anomaly, DUPLICATE_ALIAS, LOST_WRITE, STALE_READ};
 use crate::measure::claim::tests_safety;
 use crate::measure::example::{put_evidence_first, with_strict_checker};
 use crate::measure::metrics::aliases::count_duplicates;
@@ -66,15 +65,7 @@ impl DesignRun {
         }
         for key in non_linearizable_keys(&trial, &operations) {
             if anomalies.iter().all(|listed| listed.key.as_ref().is_some_and(|listed_key| *listed_key != key)) {
-                let (name, status) = (NOT_LINEARIZABLE.to_owned(), AnomalyStatus::Allowed);
-                anomalies.push(Anomaly {
-                    name,
-                    status,
-                    class: AnomalyClass::TradeOff,
-                    run: run.clone(),
-                    signature: None,
-                    key: Some(key),
-                });
+                anomalies.push(Anomaly::allowed(NOT_LINEARIZABLE, run.clone(), key));
             }
         }
         Ok(DesignRun { trial, anomalies })

@@ -5,6 +5,7 @@ use super::{Scope, SweepError};
 #[doc(hidden)]
 pub use crate::compat::in_comparison_counterexamples::*;
 use crate::judge::signature::Signature;
+pub use crate::measure::example::dir_name;
 use crate::planted_bugs::bugs::{BUGS, Bug};
 use crate::registry::Registry;
 use crate::report::Frequency;
@@ -33,12 +34,6 @@ pub struct Counterexample {
     pub seed: u64,
     /// How often the anomaly occurs among runs that differ only in their seed.
     pub frequency: Frequency,
-}
-
-/// Returns the gallery directory name for a system's anomaly. The name does not depend on which run was found.
-pub fn dir_name(system: &str, anomaly: &str) -> String {
-    let sanitize_char = |c: char| if c.is_ascii_alphanumeric() { c } else { '-' };
-    format!("{system}-{anomaly}").chars().map(sanitize_char).collect()
 }
 
 /// Collects one counterexample per system and anomaly from the first finding of each aggregate.

@@ -1,0 +1,220 @@
+//! Hidden aliases that keep the names of earlier releases compiling. New code should not use these names.
+
+/// Old names of items in `crate::matrix`.
+pub(crate) mod in_comparison {
+    pub use crate::matrix::{REGISTER_WORKLOADS as REGISTERS, SET_WORKLOAD as SET};
+    pub use crate::matrix::{design_table as choice, model_results as rungs};
+}
+
+/// Old names of items in `crate::matrix::design_table`.
+pub(crate) mod in_comparison_choice {
+    pub use crate::measure::figure_text::{format_thousands, format_thousands as grouped};
+    pub use crate::measure::metrics::latency::{DEFINITION as ASSUMPTIONS, DEFINITION as LATENCY_METHOD};
+}
+
+/// Old names of items in `crate::matrix::counterexamples`.
+pub(crate) mod in_comparison_counterexamples {
+    pub use crate::matrix::counterexamples::render_markdown as markdown;
+    pub use crate::matrix::counterexamples::{
+        GALLERY_DIR as FOLDER, data_table as programs, dir_name as name, from_aggregates as of,
+        from_bug_runs as of_bug, uncovered_bugs as planted,
+    };
+}
+
+/// Old names of items in `crate::matrix::describe`.
+pub(crate) mod in_comparison_describe {
+    pub use crate::matrix::describe::render_markdown as markdown;
+    pub use crate::matrix::describe::{
+        data_table as programs, display_table as people, fraction as share, parse_command as command_in,
+        report_path as report, to_ms as ms,
+    };
+}
+
+/// Old names of items in `crate::matrix::literature`.
+pub(crate) mod in_comparison_literature {
+    pub use crate::matrix::literature::{ExpectationResult as Compared, check_expectations as compared};
+}
+
+/// Old names of items in `crate::matrix::measure`.
+pub(crate) mod in_comparison_measure {
+    pub use crate::matrix::measure::{Measurement as Measure, Ratio as Share, ServiceStats as Service};
+}
+
+/// Old names of items in `crate::matrix::page`.
+pub(crate) mod in_comparison_page {
+    pub use crate::matrix::page::{expectation_item as literature, html_with_messages as html_with};
+    pub use crate::matrix::page::{render_html as html, render_row as row};
+}
+
+/// Old names of items in `crate::matrix::model_results`.
+pub(crate) mod in_comparison_rungs {
+    pub use crate::matrix::model_results::{ModelResult as Rung, ModelResults as Rungs, ModelStatus as Held};
+}
+
+/// Old names of items in `crate::matrix::stored`.
+pub(crate) mod in_comparison_stored {
+    pub use crate::matrix::stored::parse_aggregates as aggregates;
+}
+
+/// Old names of items in `crate::planted_bugs`.
+pub(crate) mod in_planted_bugs {
+    pub use crate::planted_bugs::MedianExampleSize as Medians;
+    pub use crate::planted_bugs::{
+        ExampleSize as Witness, MAX_CANDIDATES as MOST_CANDIDATES, MAX_MEDIAN_FAULTS as MOST_FAULTS,
+        MAX_MEDIAN_OPERATIONS as MOST_OPERATIONS, SignaturesByCell as Runs, shrink_example as witness,
+        test_bug as look_for,
+    };
+}
+
+/// Old names of items in `crate::planted_bugs::describe`.
+pub(crate) mod in_planted_bugs_describe {
+    pub use crate::planted_bugs::describe::{data_row as row, render_markdown as markdown, summary_lines as summary};
+    pub use crate::planted_bugs::describe::{
+        display_table as people, empty_table as empty, is_row_for as is_of, merge_tables as renewed,
+        progress_line as line,
+    };
+}
+
+/// Old names of items in `crate::servers`.
+pub(crate) mod in_servers {
+    pub use crate::servers::servers_with_findings as servers;
+    pub use crate::servers::{SeedResults as Runs, reproduce_finding as look_for};
+}
+
+/// Old names of items in `crate::servers::describe`.
+pub(crate) mod in_servers_describe {
+    pub use crate::servers::describe::{
+        PAGE_FILE as PAGE, TABLE_FILE as TABLE, display_table as people, merge_tables as renewed,
+    };
+    pub use crate::servers::describe::{render_markdown as markdown, single_row_table as row};
+}
+
+impl crate::matrix::aggregate::Aggregate {
+    #[doc(hidden)]
+    pub fn is_broken(&self) -> bool {
+        self.violates_claim()
+    }
+
+    #[doc(hidden)]
+    pub fn counterexample(&self) -> Option<String> {
+        self.counterexample_dir()
+    }
+
+    #[doc(hidden)]
+    pub fn latency(&self, percent: usize) -> Option<std::time::Duration> {
+        self.latency_percentile(percent)
+    }
+}
+
+impl crate::matrix::counterexamples::Counterexample {
+    #[doc(hidden)]
+    pub fn name(&self) -> String {
+        self.dir_name()
+    }
+
+    #[doc(hidden)]
+    pub fn smallest(
+        &self,
+        scope: &crate::matrix::Scope,
+        max_candidates: usize,
+        should_stop: &(dyn Fn() -> bool + Sync),
+    ) -> Result<netsplit_core::shrink::ShrinkResult, netsplit_campaign::SweepError> {
+        self.shrink(scope, max_candidates, should_stop)
+    }
+}
+
+impl crate::matrix::measure::Measurement {
+    #[doc(hidden)]
+    pub fn of(trial: &netsplit_core::pipeline::Trial) -> crate::matrix::measure::Measurement {
+        Self::from_trial(trial)
+    }
+}
+
+impl crate::matrix::Scope {
+    #[doc(hidden)]
+    pub fn draw(&self, cell: &netsplit_campaign::cell::Cell, seed: u64) -> netsplit_campaign::cell::RunParams {
+        self.run_params(cell, seed)
+    }
+}
+
+impl crate::matrix::model_results::ModelStatus {
+    #[doc(hidden)]
+    pub fn of(verdict: &netsplit_checker::Verdict) -> crate::matrix::model_results::ModelStatus {
+        Self::from_verdict(verdict)
+    }
+}
+
+impl crate::matrix::model_results::ModelResults {
+    #[doc(hidden)]
+    pub fn height(&self) -> Option<u8> {
+        self.strongest_rank()
+    }
+
+    #[doc(hidden)]
+    pub fn described(text: &str) -> crate::matrix::model_results::ModelResults {
+        Self::parse(text)
+    }
+}
+
+impl crate::planted_bugs::BugResult {
+    #[doc(hidden)]
+    pub fn of(
+        bug: crate::planted_bugs::bugs::Bug,
+        runs: &crate::planted_bugs::SignaturesByCell,
+    ) -> crate::planted_bugs::BugResult {
+        Self::from_runs(bug, runs)
+    }
+
+    #[doc(hidden)]
+    pub fn is_right(&self) -> bool {
+        self.passed()
+    }
+}
+
+impl crate::planted_bugs::MedianExampleSize {
+    #[doc(hidden)]
+    pub fn of(examples: &[crate::planted_bugs::ExampleSize]) -> Option<crate::planted_bugs::MedianExampleSize> {
+        Self::from_examples(examples)
+    }
+
+    #[doc(hidden)]
+    pub fn are_small(&self) -> bool {
+        self.meet_targets()
+    }
+}
+
+impl crate::speed::SpeedStats {
+    #[doc(hidden)]
+    pub fn cpu(&self) -> std::time::Duration {
+        self.total_cpu_time()
+    }
+
+    #[doc(hidden)]
+    pub fn of(
+        config: &netsplit_core::plan::Config,
+        runs: u32,
+        registry: &netsplit_core::registry::Registry,
+    ) -> Result<crate::speed::SpeedStats, netsplit_campaign::SweepError> {
+        Self::measure(config, runs, registry)
+    }
+
+    #[doc(hidden)]
+    pub fn cpu_of_one(&self) -> f64 {
+        self.cpu_seconds_per_run()
+    }
+}
+
+/// Old names of items in `crate::matrix::gallery`.
+pub(crate) mod in_comparison_gallery {
+    pub use crate::matrix::gallery::{find_counterexamples as find, write_gallery as write};
+}
+
+/// Old names of items in `crate::matrix::messages`.
+pub(crate) mod in_comparison_messages {
+    pub use crate::matrix::messages::{CLUSTER_SIZES as NODES, CSV_FILE as FILE};
+}
+
+/// Old names of items in `crate::speed`.
+pub(crate) mod in_speed {
+    pub use crate::speed::SpeedStats as Speed;
+}

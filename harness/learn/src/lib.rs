@@ -1,0 +1,26 @@
+//! The interactive lessons, the playground and the pages in `results/`.
+//!
+//! This crate is internal. Its figures come from [`netsplit_compare::measure`].
+//!
+//! | Module | Purpose |
+//! |---|---|
+//! | [`matrix`] | Runs every system under every fault family, with a counterexample for each anomaly. |
+//! | [`planted_bugs`] | Checks that netsplit finds the bug in every buggy variant. |
+//! | [`servers`] | Checks whether the published findings about real servers reproduce. |
+//! | [`costs`] | Measures the machine count, downtime and latency of a real server. |
+//! | [`speed`] | Measures how fast runs execute. |
+//! | [`lessons`] | Generates interactive lessons from runs. |
+//! | [`playground`] | Runs the steps that a student chooses, and renders the page of `netsplit playground`. |
+
+mod compat;
+mod costs;
+pub mod lessons;
+pub mod matrix;
+pub mod planted_bugs;
+pub mod playground;
+pub mod servers;
+pub mod speed;
+
+use netsplit_compare::{cell, measure, side_by_side};
+use netsplit_core::{capsule, date, judge, pipeline, plan, recording, registry, shrink, simulate};
+use netsplit_report as report;
