@@ -13,7 +13,7 @@ use std::sync::{Arc, Mutex};
 use std::thread::JoinHandle;
 use std::time::{Duration, Instant};
 
-use netsplit_processes::Engine;
+use netsplit_platform::between_runs;
 
 use super::memory;
 use super::protocol::{self, Reply, Request};
@@ -70,7 +70,7 @@ impl Worker {
     pub fn start(limits: Limits) -> io::Result<Worker> {
         let mut command = Command::new(std::env::current_exe()?);
         command.arg(WORKER_SUBCOMMAND).stdin(Stdio::piped()).stdout(Stdio::piped()).stderr(Stdio::piped());
-        let mut child = Engine::between_runs(|| command.spawn())?;
+        let mut child = between_runs(|| command.spawn())?;
         let (sender, replies) = mpsc::channel();
         let mut output = BufReader::new(child.stdout.take().expect("the stream is piped"));
         std::thread::spawn(move || {

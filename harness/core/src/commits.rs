@@ -3,7 +3,7 @@
 use std::path::Path;
 use std::process::Command;
 
-use netsplit_processes::Engine;
+use netsplit_platform::between_runs;
 use sha2::{Digest, Sha256};
 
 /// The `git log` argument that limits the output to the most recent commits.
@@ -14,7 +14,7 @@ const MAX_COUNT_ARG: &str = "--max-count=20";
 pub fn current_commit(dir: &Path) -> Option<String> {
     let mut git = Command::new("git");
     git.args(["describe", "--always", "--abbrev=40", "--dirty", "--exclude=*"]).current_dir(dir);
-    let output = Engine::between_runs(|| git.output()).ok().filter(|output| output.status.success())?;
+    let output = between_runs(|| git.output()).ok().filter(|output| output.status.success())?;
     String::from_utf8(output.stdout).ok().map(|text| text.trim().to_owned()).filter(|text| !text.is_empty())
 }
 
@@ -23,7 +23,7 @@ pub fn current_commit(dir: &Path) -> Option<String> {
 pub fn changes_digest(dir: &Path) -> Option<String> {
     let mut git = Command::new("git");
     git.args(["diff-index", "--patch", "--binary", "--full-index", "HEAD"]).current_dir(dir);
-    let output = Engine::between_runs(|| git.output()).ok().filter(|output| output.status.success())?;
+    let output = between_runs(|| git.output()).ok().filter(|output| output.status.success())?;
     Some(format!("{:x}", Sha256::digest(output.stdout)))
 }
 
@@ -31,7 +31,7 @@ pub fn changes_digest(dir: &Path) -> Option<String> {
 pub(crate) fn is_tracked(file: &Path) -> bool {
     let mut git = Command::new("git");
     git.args(["--literal-pathspecs", "ls-files", "--error-unmatch", "--"]).arg(file);
-    Engine::between_runs(|| git.output()).is_ok_and(|output| output.status.success())
+    between_runs(|| git.output()).is_ok_and(|output| output.status.success())
 }
 
 /// Returns whether the repository around the working directory ignores `file`, so that a fresh clone lacks it.
@@ -39,7 +39,7 @@ pub(crate) fn is_tracked(file: &Path) -> bool {
 pub fn is_ignored(file: &Path) -> bool {
     let mut git = Command::new("git");
     git.args(["check-ignore", "--quiet", "--"]).arg(file);
-    Engine::between_runs(|| git.output()).is_ok_and(|output| output.status.success())
+    between_runs(|| git.output()).is_ok_and(|output| output.status.success())
 }
 
 /// Returns the commit hash without its `-dirty` suffix, or `None` if the untrusted string is not a hash.
@@ -54,7 +54,7 @@ pub fn log_since(commit: &str) -> Vec<String> {
     let Some(commit) = parse_hash(commit) else { return Vec::new() };
     let mut git = Command::new("git");
     git.args(["log", "--format=%h %s", MAX_COUNT_ARG, &format!("{commit}..HEAD")]);
-    let output = Engine::between_runs(|| git.output()).ok().filter(|output| output.status.success());
+    let output = between_runs(|| git.output()).ok().filter(|output| output.status.success());
     let text = output.map(|output| String::from_utf8_lossy(&output.stdout).into_owned()).unwrap_or_default();
     text.lines().map(|line| line.chars().filter(|c| !c.is_control()).take(200).collect()).collect()
 }

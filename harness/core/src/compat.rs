@@ -1,22 +1,15 @@
 //! Hidden aliases that keep the names of earlier releases compiling. New code should not use these names.
 
-/// Old names of items in `crate::config::template`.
-pub(crate) mod in_cluster_template {
-    pub use crate::config::template::{
-        NodeContext as OfNode, PeerContext as OfPeer, RequestContext as OfRequest, TemplateContext as Place,
-    };
-}
-
 /// Old names of items in `crate::judge::convergence`.
 pub(crate) mod in_judge_convergence {
-    pub use crate::judge::convergence::FinalRead as Read;
-    pub use crate::judge::convergence::{convergence_time as took, final_reads as reads};
+    pub use crate::judge::convergence::{FinalRead as Read, convergence_time as took, final_reads as reads};
 }
 
 /// Old names of items in `crate::plan::default_mix`.
 pub(crate) mod in_plan_default_mix {
-    pub use crate::plan::default_mix::campaign_nemeses as of_campaign;
-    pub use crate::plan::default_mix::{choose_workload_and_nemeses as choose, rotated_workloads as workloads};
+    pub use crate::plan::default_mix::{
+        campaign_nemeses as of_campaign, choose_workload_and_nemeses as choose, rotated_workloads as workloads,
+    };
 }
 
 /// Old names of items in `crate::plan::schedule`.
@@ -31,11 +24,10 @@ pub(crate) mod in_recording_digest {
 
 /// Old names of items in `crate::regressions`.
 pub(crate) mod in_regressions {
-    pub use crate::regressions::rerecord as renew;
     pub use crate::regressions::{
         BugTrigger as Witness, DEFAULT_DIR as FOLDER, RegressionStatus as Kept, ReplayResult as Replayed,
         RequiredOperation as Needed, list_capsules as capsules, plan_variation as shifted,
-        replay_with_variations as replayed, save as keep,
+        replay_with_variations as replayed, rerecord as renew, save as keep,
     };
 }
 
@@ -52,20 +44,6 @@ impl crate::capsule::Capsule {
         redis_version: Option<String>,
     ) -> crate::capsule::Capsule {
         Self::new(plan, results, redis_version)
-    }
-}
-
-impl crate::config::ProgramCluster {
-    #[doc(hidden)]
-    pub fn asked(&self, nodes: &[String]) -> Vec<String> {
-        self.client_facing_nodes(nodes)
-    }
-}
-
-impl crate::config::built_in::BuiltInServer {
-    #[doc(hidden)]
-    pub fn missing(&self) -> Option<String> {
-        self.first_missing_dependency()
     }
 }
 
@@ -274,18 +252,6 @@ impl crate::shrink::Size {
     }
 }
 
-impl crate::registry::UnknownNameError {
-    #[doc(hidden)]
-    pub fn what(&self) -> String {
-        self.short_message()
-    }
-}
-
-/// Old names of items in `crate::config::maelstrom::options`.
-pub(crate) mod in_cluster_maelstrom_options {
-    pub use crate::config::maelstrom::options::{LatencyDistribution as Spread, WorkloadKind as Kind};
-}
-
 /// Old names of items in `crate::judge::misconfiguration_hint`.
 pub(crate) mod in_judge_misconfiguration_hint {
     pub use crate::judge::misconfiguration_hint::misconfiguration_hint as hint;
@@ -299,13 +265,6 @@ pub(crate) mod in_recording_transcript {
 /// Old names of items in `crate::simulate::redis_server`.
 pub(crate) mod in_simulate_redis_server {
     pub use crate::simulate::redis_server::installed_version as version;
-}
-
-impl crate::config::maelstrom::Maelstrom {
-    #[doc(hidden)]
-    pub fn cluster(self, command: &[String], nodes: usize) -> crate::config::ProgramCluster {
-        self.into_cluster(command, nodes)
-    }
 }
 
 impl crate::judge::signature::Signature {

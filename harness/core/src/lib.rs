@@ -18,11 +18,8 @@
 //! | [`plan`] | Generates a plan from a seed, and parses fault schedule files. |
 //! | [`registry`], [`builtin`] | Look up systems, workloads and nemeses by name. |
 //! | [`deployment`], [`stdio_protocol`] | Define the interface to Rust nodes, real programs and Maelstrom nodes. |
-//! | [`config`] | Defines the contents of a config file as plain data. |
 //! | [`recording`] | Stores the history and the network traffic, and computes the digest. |
-//! | [`untrusted`], [`program_output`] | Limit and escape input that netsplit does not control. |
 //! | [`rerun_command`], [`notice`], [`text`], [`suggestions`] | Format commands, notices, counts and suggestions. |
-//! | [`date`], [`real_duration`] | Parse dates and real-time limits. |
 //!
 //! # Link-time registration
 //!
@@ -46,10 +43,7 @@ pub mod builtin;
 pub mod capsule;
 pub mod commits;
 mod compat;
-pub mod config;
-pub mod date;
 pub mod deployment;
-mod drill_catalog;
 #[cfg(test)]
 #[expect(dead_code, reason = "the file is shared with the tests of other crates")]
 mod fuzz;
@@ -70,14 +64,13 @@ mod secrets;
 pub mod shrink;
 pub mod simulate;
 pub mod stdio_protocol;
-pub mod suggestions;
 pub mod text;
-pub mod untrusted;
 #[doc(hidden)]
 pub mod variant;
 
-#[cfg(test)]
-use netsplit_systems as _;
-
 #[doc(hidden)]
 pub use config as cluster;
+pub use netsplit_config as config;
+pub use netsplit_config::{date, suggestions, untrusted};
+#[cfg(test)]
+use netsplit_systems as _;

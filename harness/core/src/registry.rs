@@ -13,9 +13,8 @@ use netsplit_workloads::Workload;
 pub use crate::builtin::{NEMESES, WORKLOADS};
 use crate::builtin::{NEMESIS_ENTRIES, NemesisEntry};
 use crate::config::built_in::BuiltInServer;
-use crate::config::{ProgramCluster, plugin};
+use crate::config::{ProgramCluster, drills, plugin};
 use crate::deployment::{self, Deployment, NodeKind};
-use crate::drill_catalog;
 pub use crate::suggestions::UnknownNameError;
 use crate::suggestions::{find_by_name, format_names, resolve_fault_alias};
 use crate::variant::{Variant, split_name, suggest_colons};
@@ -294,7 +293,7 @@ impl Registry {
 
     /// Returns the nemesis with this name or alias, such as `kill` for `crash`.
     pub fn nemesis(&self, name: &str) -> Result<&'static Nemesis, UnknownNameError> {
-        if let Some(drill) = drill_catalog::NEMESES.iter().find(|drill| drill.name == name && self.has_drills()) {
+        if let Some(drill) = drills::NEMESES.iter().find(|drill| drill.name == name && self.has_drills()) {
             return Ok(drill);
         }
 

@@ -4,7 +4,8 @@ use std::path::PathBuf;
 use std::process::{Command, Stdio};
 use std::time::Duration;
 
-use netsplit_processes::Platform;
+use netsplit_platform::Platform;
+use serde_json::json;
 
 use super::output::{self, print_info};
 use super::{CliError, EXIT_HARNESS_FAILURE, check_determinism, cpu_count};
@@ -13,7 +14,6 @@ use crate::plan::Config;
 use crate::plan::case::Case;
 use crate::registry::Registry;
 use crate::simulate::{probe_engine, redis_server};
-use serde_json::json;
 
 /// The browser executables that the report tests search for.
 const BROWSERS: [&str; 4] = ["chromium", "chromium-browser", "google-chrome", "google-chrome-stable"];

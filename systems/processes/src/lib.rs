@@ -25,7 +25,6 @@ mod affinity;
 mod cluster;
 mod compat;
 mod debugging;
-mod error;
 mod event;
 mod exec;
 mod network;
@@ -41,19 +40,23 @@ mod engine;
 #[cfg(all(target_os = "linux", target_arch = "x86_64"))]
 mod tests;
 
+use netsplit_platform::error;
+pub use netsplit_platform::{Emulator, Error, PROJECT_DIRECTORY, Platform, listen_address};
+
 #[doc(hidden)]
 pub use crate::compat::in_root::*;
 pub use affinity::run_pinned_to_cpu;
 pub use cluster::Cluster;
 pub use debugging::{CoreContents, CoreFile, Crash, ProcessInfo};
-pub use error::Error;
 pub use event::{End, Event, Refusal, Timeouts};
 pub use exec::{
     CAPTURE_DIRECTORY, CapturedWrite, ConsoleState, ExecEnd, ExecId, ExecOutcome, FileLayer, InputFile,
     MAX_EXEC_STDERR_BYTES, MAX_EXEC_STDOUT_BYTES,
 };
-pub use network::{Carrier, Client, Hosts, Links, Network, NetworkEvent, OpenConnection, Packet, PacketKind, Way};
-pub use network::{Tap, TappedContent, TappedPacket, TappedSegment};
-pub use platform::{Emulator, Engine, Platform};
-pub use program::{Bounds, DiskFault, DiskUse, InitialEntry, Machine, NodeId, PROJECT_DIRECTORY, Program};
-pub use real_time::{RealTime, listen_address};
+pub use network::{
+    Carrier, Client, Hosts, Links, Network, NetworkEvent, OpenConnection, Packet, PacketKind, Tap, TappedContent,
+    TappedPacket, TappedSegment, Way,
+};
+pub use platform::Engine;
+pub use program::{Bounds, DiskFault, DiskUse, InitialEntry, Machine, NodeId, Program};
+pub use real_time::RealTime;

@@ -5,15 +5,11 @@ use std::net::Ipv4Addr;
 use std::path::{Path, PathBuf};
 use std::time::Duration;
 
+pub(crate) use netsplit_platform::PROJECT_DIRECTORY;
+
 /// The path through which programs access their node's directory. The path is the same in every run, regardless of the
 /// directory's location on the host.
 pub(crate) const NODE_DIR_PATH: &str = "/proc/self/fd/1021";
-
-/// The path at which programs see their [project directory](Program::project), wherever that is on the host.
-///
-/// The three parent directories of this path lead to the three parent directories of the project, so relative paths
-/// such as `../lib` work.
-pub const PROJECT_DIRECTORY: &str = "/netsplit-mount/host/src/project";
 
 /// Identifies a node. Nodes are numbered from 0 in the order in which they were added.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Hash)]

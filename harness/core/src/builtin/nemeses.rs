@@ -100,3 +100,25 @@ const fn variant_entry(nemesis: Nemesis) -> NemesisEntry {
 const fn standalone_entry(nemesis: Nemesis) -> NemesisEntry {
     NemesisEntry { nemesis, in_swarms: false, in_comparison: false }
 }
+
+#[cfg(test)]
+mod tests {
+    use super::NEMESES;
+    use crate::suggestions::{FAULT_ALIASES, did_you_mean};
+
+    #[test]
+    fn fault_aliases_resolve_and_do_not_shadow_nemeses() {
+        for (alias, name) in FAULT_ALIASES {
+            assert!(NEMESES.iter().any(|nemesis| nemesis.name == *name && nemesis.families.contains(name)), "{name}");
+            assert!(NEMESES.iter().all(|nemesis| nemesis.name != *alias), "{alias}");
+        }
+    }
+
+    #[test]
+    fn suggests_a_fault_for_a_synonym_or_a_misspelled_alias() {
+        for (name, expected) in [("kil", "crash"), ("clock_skew", "skew"), ("freeze", "pause"), ("Crash", "crash")] {
+            let suggestion = did_you_mean(name, NEMESES.iter().map(|nemesis| nemesis.name));
+            assert_eq!(suggestion, format!(" (did you mean `{expected}`?)"), "{name}");
+        }
+    }
+}

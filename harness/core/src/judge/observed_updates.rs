@@ -9,7 +9,7 @@ use netsplit_checker::{Checker, Evidence, History, Operation, Outcome, Verdict};
 use netsplit_runtime::system::Level;
 use netsplit_workloads::ConsistencyGuarantee;
 
-use crate::drill_catalog::{BASICS, CLOCKS};
+use crate::config::drills::{BASICS, CLOCKS};
 use crate::plan::case::Case;
 
 /// Returns the checker if it applies to `case`. These drills have no restarts, in which a node may forget a peer's value.

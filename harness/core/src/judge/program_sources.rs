@@ -12,8 +12,8 @@ use super::{
     node_errors, observed_updates, required_availability,
 };
 use crate::config::application::action_record::is_response;
+use crate::config::drills;
 use crate::deployment::Settings;
-use crate::drill_catalog;
 use crate::plan::case::Case;
 use crate::plan::logins::Logins;
 use crate::recording::error_kinds::ErrorKinds;
@@ -220,7 +220,7 @@ fn server_errors(run: &ProgramSources<'_>) -> Vec<Finding> {
 
 fn idle_faults(run: &ProgramSources<'_>) -> Vec<Finding> {
     // A default scenario or a drill whose target happens to be idle still tests as much as it does without faults.
-    let is_planned = run.case.nemesis == APPLICATION.name || drill_catalog::find(&run.case.nemesis).is_some();
+    let is_planned = run.case.nemesis == APPLICATION.name || drills::find(&run.case.nemesis).is_some();
     if is_planned || !run.settings.requires_effective_fault {
         return Vec::new();
     }

@@ -5,7 +5,7 @@
 
 use std::collections::BTreeMap;
 
-use netsplit_processes::PROJECT_DIRECTORY;
+use netsplit_platform::PROJECT_DIRECTORY;
 use netsplit_runtime::annotations::checks::CheckKind;
 use serde::Deserialize;
 use serde::de::IgnoredAny;

@@ -7,7 +7,7 @@ use std::process::{Command, Stdio};
 use std::sync::mpsc;
 use std::time::Duration;
 
-use netsplit_processes::Engine;
+use netsplit_platform::between_runs;
 pub use netsplit_runtime::annotations::crashes::{CoreDump, ProgramCrash};
 
 use crate::untrusted::{sanitize, shell_quote};
@@ -98,7 +98,7 @@ fn run_gdb(core: &CoreDump) -> io::Result<String> {
     command.args(&core.gdb_arguments).args(["-ex", &format!("backtrace {}", MAX_FRAMES + 1)]);
     command.env_remove("DEBUGINFOD_URLS").env("LC_ALL", "C");
     command.stdin(Stdio::null()).stdout(Stdio::piped()).stderr(Stdio::null());
-    let mut child = Engine::between_runs(|| command.spawn())?;
+    let mut child = between_runs(|| command.spawn())?;
     let stdout = child.stdout.take().expect("the standard output is piped");
     let (sender, receiver) = mpsc::channel();
     std::thread::spawn(move || {

@@ -63,7 +63,10 @@ pub fn observe_application(cluster: &ProgramCluster) -> Option<ProgramCluster> {
     observed_cluster.timeouts.get_or_insert_with(|| timeouts.into_iter().map(Timeout).collect());
     let mut extensions = recording.files_read.iter().filter_map(|path| path.extension());
     let runs_python = extensions.any(|extension| extension == "py" || extension == "pyc");
-    observed_cluster.application.topology = Some(Topology { links, calls, runs_python });
+    let topology = observed_cluster.application.topology.insert(Topology::default());
+    topology.links = links;
+    topology.calls = calls;
+    topology.runs_python = runs_python;
     // A run that could not start has no recording.
     if !recording.files_read.is_empty() {
         observation_cache::store(cluster, &observed_cluster, &recording.files_read);

@@ -10,7 +10,7 @@ use std::process::Command;
 use std::sync::{Mutex, PoisonError};
 
 use netsplit_core::config::find_installed_program;
-use netsplit_processes::Engine;
+use netsplit_platform::between_runs;
 
 use crate::untrusted;
 use crate::view::ClusterView;
@@ -50,7 +50,7 @@ fn query_version_manager(shim: &Path, name: &str, dir: &Path) -> Option<PathBuf>
     command.envs(
         exported_vars.filter(|(name, _)| name.ends_with("_ROOT")).map(|(name, value)| (name, value.trim_matches('"'))),
     );
-    let output = Engine::between_runs(|| command.output()).ok().filter(|output| output.status.success())?;
+    let output = between_runs(|| command.output()).ok().filter(|output| output.status.success())?;
     Some(PathBuf::from(String::from_utf8(output.stdout).ok()?.trim()))
         .filter(|path| path.is_absolute() && path.is_file())
 }

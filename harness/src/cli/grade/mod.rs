@@ -116,7 +116,7 @@ pub(super) fn grade(arguments: &Arguments, registry: &Registry) -> Result<u8, Cl
 
 /// Returns whether this machine can never run the engine. Any other error must not weaken the checks.
 fn is_engine_unavailable() -> bool {
-    use netsplit_processes::Error::{TracingForbidden, WrongSystem};
+    use netsplit_platform::Error::{TracingForbidden, WrongSystem};
 
     matches!(probe_engine(), Err(ProgramError::Engine(WrongSystem | TracingForbidden(_))))
 }

@@ -108,7 +108,6 @@ mod signal_queues;
 mod signalfd;
 mod signals;
 mod sockets;
-mod spawn_lock;
 mod spin_detection;
 mod stable_hash;
 mod start;

@@ -7,12 +7,12 @@ use nix::errno::Errno;
 
 use crate::engine::Engine;
 use crate::engine::poll::poll_each;
-use crate::engine::spawn_lock::block_spawns;
 use crate::engine::spin_detection::has_spin_input_changed;
 use crate::engine::tasks::{ProcessId, ResumeAction, Thread, ThreadId, Wait};
 use crate::engine::tsc::TscGuard;
 use crate::error::Error;
 use crate::event::Event;
+use netsplit_platform::block_spawns;
 
 impl Engine {
     /// Runs the programs until all threads are blocked, and returns the resulting events in order.

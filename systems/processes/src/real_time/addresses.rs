@@ -5,7 +5,7 @@
 use std::io::{self, ErrorKind};
 use std::net::{Ipv4Addr, TcpListener};
 
-use crate::NodeId;
+use crate::{NodeId, listen_address};
 
 /// A process claims all addresses of a run by listening on this port at the run's first address.
 const CLAIM_PORT: u16 = 47_111;
@@ -19,14 +19,6 @@ pub(super) struct Addresses {
     configured_ips: Vec<Ipv4Addr>,
     /// Reserves the address range for as long as it is open.
     _claim_listener: TcpListener,
-}
-
-/// Returns the placeholder for the listen address of the node at `address`. Use the placeholder in the arguments and
-/// configuration of a real-time cluster, which replaces it with the actual loopback address.
-#[must_use]
-pub fn listen_address(address: Ipv4Addr) -> Ipv4Addr {
-    let [first, second, high, low] = address.octets();
-    Ipv4Addr::new(first, second.wrapping_add(128), high, low)
 }
 
 impl Addresses {

@@ -27,7 +27,6 @@ use std::time::{Duration, Instant};
 
 use crate::{End, Error, Event, Machine, NodeId, Platform, Program, Refusal};
 use addresses::Addresses;
-pub use addresses::listen_address;
 use child::Child;
 use connections::Connections;
 use group::Signal;

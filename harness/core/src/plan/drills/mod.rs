@@ -20,7 +20,7 @@ mod timeline;
 
 use super::BadConfig;
 use super::case::Case;
-pub use crate::drill_catalog::*;
+pub use crate::config::drills::*;
 use timeline::Timeline;
 
 /// Adds requests and faults to a timeline.

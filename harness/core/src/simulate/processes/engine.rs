@@ -112,6 +112,12 @@ pub(super) struct ProgramNode {
     pub(super) machine: MachineState,
 }
 
+/// Creates a `Program` for the executable at the host path `path`, with the directories of `mounts`.
+pub(super) fn mounted_program(mounts: &Mounts, path: PathBuf) -> Program {
+    let program = Program::new(mounts.path_in_node(path));
+    mounts.shared_dirs.iter().fold(mounts.project_dir.iter().fold(program, Program::project), Program::share)
+}
+
 /// Creates the deterministic engine with the settings that the plan's application needs.
 fn new_virtual_engine(plan: &Plan, dir: &Path, date: Option<Duration>) -> Result<Engine, Error> {
     let mut engine = portability::new_engine(plan.seed, dir, plan.format, date)?;
@@ -348,7 +354,7 @@ fn build_program(
     mounts: &Mounts,
 ) -> Result<Option<Program>, ProgramError> {
     let Some((path, arguments)) = command.split_first() else { return Ok(None) };
-    let program = mounts.program(files::resolve_program(path)?).args(arguments);
+    let program = mounted_program(mounts, files::resolve_program(path)?).args(arguments);
     Ok(Some(environment.iter().fold(program, |program, (name, value)| program.env(name, value))))
 }
 

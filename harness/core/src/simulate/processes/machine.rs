@@ -52,7 +52,7 @@ impl MachineState {
         let is_own_program = plan.format >= CONTAINER_FORMAT
             && plan.cluster.as_ref().is_some_and(|cluster| {
                 let service = cluster.service_name_of(node).and_then(|name| cluster.find_service(name));
-                let is_drill = crate::drill_catalog::find(&plan.nemesis).is_some();
+                let is_drill = crate::config::drills::find(&plan.nemesis).is_some();
                 (cluster.is_application() || is_drill) && service.is_none_or(|service| !service.is_dependency)
             });
         let kills = plan.schedule.iter().filter(|step| {

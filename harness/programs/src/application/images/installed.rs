@@ -5,7 +5,7 @@ use std::process::{Command, Stdio};
 
 use netsplit_core::config::application::service::Service;
 use netsplit_core::config::find_installed_program;
-use netsplit_processes::Engine;
+use netsplit_platform::between_runs;
 
 use super::{Image, Reference, SCRIPT_DIR};
 use crate::untrusted::sanitize;
@@ -44,7 +44,7 @@ pub fn describe_installed(reference: &str) -> Result<Option<String>, NotInstalle
     let Image { products, version_command: (version_program, argument), .. } = parsed_reference.image;
     let server = require_server(reference, parsed_reference)?;
     let mut command = Command::new(version_program.map_or_else(|| server.clone(), |name| server.with_file_name(name)));
-    let output = Engine::between_runs(|| command.arg(argument).stdin(Stdio::null()).output());
+    let output = between_runs(|| command.arg(argument).stdin(Stdio::null()).output());
     let output = output.map(|output| [output.stdout, output.stderr].concat()).unwrap_or_default();
     let output = String::from_utf8_lossy(&output);
     let product = products.iter().find(|product| output.contains(**product)).or(products.last()).unwrap_or(&"");

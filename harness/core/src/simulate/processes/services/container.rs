@@ -10,7 +10,7 @@ use crate::config::application::service::{Service, SharedVolume};
 use crate::config::node_program::NodeProgram;
 use crate::config::{Mounts, ProgramCluster};
 use crate::simulate::processes::ProgramError;
-use crate::simulate::processes::engine::ProgramsState;
+use crate::simulate::processes::engine::{ProgramsState, mounted_program};
 
 /// The home directory of a service, which is its node's own directory.
 const HOME_DIR: &str = "/node";
@@ -37,8 +37,10 @@ impl Container {
         let service = cluster.service_definition(node)?;
         let project_dir = mounts.path_in_node(cluster.config_dir());
         let working_dir = service.working_dir.as_ref().map_or_else(|| project_dir.clone(), PathBuf::from);
-        let shell =
-            mounts.program("/bin/sh".into()).current_dir(&working_dir).env("HOME", HOME_DIR).env("HOSTNAME", node);
+        let shell = mounted_program(mounts, "/bin/sh".into())
+            .current_dir(&working_dir)
+            .env("HOME", HOME_DIR)
+            .env("HOSTNAME", node);
         let shell = node_program.environment.iter().fold(shell, |program, (name, value)| program.env(name, value));
         let to_program = |command: &[String]| command.split_first().map(|(path, args)| shell.with_command(path, args));
         Some(Container {

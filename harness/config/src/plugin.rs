@@ -1,0 +1,160 @@
+//! The interface through which the core crate calls `netsplit-programs` to parse and use configs.
+//!
+//! That crate registers a [`ProgramPlugin`] at link time. See the [crate documentation](crate#link-time-registration).
+
+use std::collections::{BTreeMap, BTreeSet};
+use std::sync::Arc;
+use std::time::Duration;
+
+use futures::future::LocalBoxFuture;
+use netsplit_checker::Value;
+use netsplit_runtime::net::Net;
+use netsplit_runtime::net::call::CallError;
+use netsplit_runtime::system::System;
+use netsplit_workloads::{Op, Workload};
+
+use crate::built_in::BuiltInServer;
+use crate::node_program::NodeProgram;
+use crate::request::Request;
+use crate::{ProgramCluster, ProgramDigests};
+
+/// Everything that `netsplit-programs` provides to the core.
+pub struct ProgramPlugin {
+    /// The operations on a config.
+    pub config_support: &'static dyn ProgramSupport,
+    /// The built-in servers.
+    pub servers: &'static [BuiltInServer],
+    /// The protocol of client programs.
+    pub line_protocol: LineProtocol,
+}
+
+/// The operations on a config for real programs.
+pub trait ProgramSupport: Sync {
+    /// Parses and validates a config file. An error has a line number and a message.
+    fn parse(&self, text: &str) -> Result<ProgramCluster, (usize, String)>;
+
+    /// Returns the config's name and guarantees as a system under test.
+    fn system(&self, cluster: &ProgramCluster) -> &'static System;
+
+    /// Returns the workloads that the config defines. The first one is the default.
+    fn workloads(&self, cluster: &ProgramCluster) -> Vec<&'static Workload>;
+
+    /// Returns the program of each node, with its placeholders filled in.
+    fn node_programs(&self, cluster: &ProgramCluster, nodes: &[String], seed: u64) -> BTreeMap<String, NodeProgram>;
+
+    /// Returns the SHA-256 of each program and file that the config names.
+    fn program_digests(&self, cluster: &ProgramCluster) -> ProgramDigests;
+
+    /// Allows the current process to run the config's programs.
+    fn allow_programs(&self, cluster: &ProgramCluster);
+
+    /// Allows later processes of the same user to run the config's programs.
+    fn allow_persistently(&self, cluster: &ProgramCluster);
+
+    /// Returns whether the config's programs may run.
+    fn is_allowed(&self, cluster: &ProgramCluster) -> bool;
+
+    /// Reads a config file and its Compose project.
+    fn read(&self, path: &std::path::Path) -> Result<ProgramCluster, String>;
+
+    /// Reads the secrets and the values from the environment that the project of a config file has, each after its name.
+    /// Returns `None` if the project cannot be read.
+    #[doc(hidden)]
+    fn read_external_values(&self, _path: &std::path::Path) -> Option<BTreeSet<(String, String)>> {
+        None
+    }
+
+    /// Generates the values of the actions in `ops` that `old_config` did not have or defined differently.
+    fn update_values(&self, old_config: &ProgramCluster, config: &ProgramCluster, seed: u64, ops: Vec<&mut Op>);
+
+    /// Returns a reader that sends a request of the `[monotonic]` table to `node`.
+    fn number_reader(
+        &self,
+        cluster: &ProgramCluster,
+        net: &Net,
+        node: Arc<str>,
+        request: Request,
+        timeout: Duration,
+    ) -> Box<dyn NumberReader>;
+}
+
+/// Reads a number that must never decrease, such as a node's term.
+pub trait NumberReader {
+    /// Returns the current value, or the reason why the node did not provide one.
+    fn read(&mut self) -> LocalBoxFuture<'_, Result<i128, String>>;
+}
+
+/// The outcome of an operation, or the reason why a line is not a valid response.
+pub type ParsedResponse = Result<Result<Value, CallError>, String>;
+
+/// Encodes and decodes the lines that netsplit exchanges with a client program.
+pub struct LineProtocol {
+    /// Returns the line that requests an operation.
+    pub format_request: fn(node: &str, address: &str, op: &Op) -> String,
+    /// Parses the line that responds to an operation.
+    pub parse_response: fn(workload: &str, op: &Op, line: &str) -> ParsedResponse,
+    /// Returns the name or address of the node that served the operation, if the response has one.
+    pub parse_responder: fn(line: &str) -> Option<String>,
+}
+
+inventory::collect!(ProgramPlugin);
+
+fn find_program_plugin() -> Option<&'static ProgramPlugin> {
+    inventory::iter::<ProgramPlugin>.into_iter().next()
+}
+
+fn program_plugin() -> &'static ProgramPlugin {
+    find_program_plugin().expect("every crate that accepts a config for real programs links `netsplit-programs`")
+}
+
+/// Returns the operations on configs. Panics if `netsplit-programs` is not linked.
+pub fn program_support() -> &'static dyn ProgramSupport {
+    program_plugin().config_support
+}
+
+/// Returns the protocol of client programs. Panics if `netsplit-programs` is not linked.
+pub fn line_protocol() -> &'static LineProtocol {
+    &program_plugin().line_protocol
+}
+
+/// Returns the built-in servers, or an empty list if `netsplit-programs` is not linked.
+pub fn built_in_servers() -> &'static [BuiltInServer] {
+    find_program_plugin().map_or(&[], |plugin| plugin.servers)
+}
+
+impl ProgramCluster {
+    /// Allows the current process to run the config's programs.
+    pub fn allow(&self) {
+        program_support().allow_programs(self);
+    }
+
+    /// Returns the program of each of `nodes` with its placeholders filled in. `{here}` is the config file's directory
+    /// on the host.
+    pub fn programs(&self, nodes: &[String], seed: u64) -> BTreeMap<String, NodeProgram> {
+        program_support().node_programs(self, nodes, seed)
+    }
+
+    /// Allows later processes of the same user to run the config's programs.
+    #[doc(hidden)]
+    pub fn allow_persistently(&self) {
+        program_support().allow_persistently(self);
+    }
+
+    /// Returns the SHA-256 of each program and file that the config names.
+    #[doc(hidden)]
+    pub fn program_digests(&self) -> ProgramDigests {
+        program_support().program_digests(self)
+    }
+
+    /// Returns the config's name and guarantees as a system under test.
+    #[doc(hidden)]
+    pub fn system(&self) -> &'static System {
+        program_support().system(self)
+    }
+
+    /// Returns the workloads that the config defines. The first one is the default.
+    #[doc(hidden)]
+    pub fn workloads(&self) -> Vec<&'static Workload> {
+        program_support().workloads(self)
+    }
+}
