@@ -37,16 +37,11 @@ pub mod sweep {
 /// Old names and undocumented items of `crate::capsule`.
 pub(crate) mod in_capsule {
     pub use netsplit_core::capsule::{
-        Bug, LOG_FILE, OutputFiles, Provenance, Reports, RequiredOperation, capsule_path, choose_project,
-        create_output_dir, digest, output_files, read_system_and_workload, resolve_latest, run_dir_name, transcript,
-        update_latest_link, write_atomically, write_run_dir,
-    };
-    pub use netsplit_core::capsule::{
-        CapsuleError as BadCapsule, RequiredOperation as Needed, capsule_path as capsule_of, output_files as files,
-        run_dir_name as name,
-    };
-    pub use netsplit_core::capsule::{
-        OutputFiles as Files, update_latest_link as point_latest, write_run_dir as write,
+        Bug, CapsuleError as BadCapsule, LOG_FILE, OutputFiles, OutputFiles as Files, Provenance, Reports,
+        RequiredOperation, RequiredOperation as Needed, capsule_path, capsule_path as capsule_of, choose_project,
+        create_output_dir, digest, output_files, output_files as files, read_system_and_workload, resolve_latest,
+        run_dir_name, run_dir_name as name, transcript, update_latest_link, update_latest_link as point_latest,
+        write_atomically, write_run_dir, write_run_dir as write,
     };
 }
 
@@ -54,70 +49,74 @@ pub(crate) mod in_capsule {
 pub(crate) mod in_cluster {
     pub use netsplit_programs::cluster::{
         ConfigFileError as BadFile, ConsistencyGuarantee as Promised, ProgramDigests as Programs,
-        ProgramsNotAllowedError as NotAllowed,
+        ProgramsNotAllowedError as NotAllowed, built_in as ready_made, line_protocol as lines,
     };
-    pub use netsplit_programs::cluster::{built_in as ready_made, line_protocol as lines};
 }
 
 /// Old names and undocumented items of `crate::judge`.
 pub(crate) mod in_judge {
-    pub use netsplit_core::judge::misconfiguration_hint as hint;
-    pub use netsplit_core::judge::{CheckerResult as Judged, check_run as judge};
     pub use netsplit_core::judge::{
-        EXIT_HARNESS_FAILURE, checks, collect_findings, convergence, coverage, crashes, data_loss, effects, experiment,
-        invariants, misconfiguration_hint, monotonic, no_success_reason, overall_verdict, recovery, run_checkers,
-        signature, stack_trace, total_operations, violation_time, worst_exit_code,
+        CheckerResult as Judged, EXIT_HARNESS_FAILURE, check_run as judge, collect_findings, convergence, coverage,
+        effects, experiment, invariants, misconfiguration_hint as hint, misconfiguration_hint, overall_verdict,
+        run_checkers, signature, total_operations, worst_exit_code,
     };
+    pub use netsplit_diagnosis::recovery::{self, data_loss};
+    pub use netsplit_diagnosis::sources::no_success_reason;
+    pub use netsplit_diagnosis::{checks, crashes, monotonic, stack_trace, violation_time};
 }
 
 /// Old names and undocumented items of `crate::plan`.
 pub(crate) mod in_plan {
-    pub use netsplit_core::plan::MANUAL_NEMESIS as BY_HAND;
-    pub use netsplit_core::plan::{FORMAT, MANUAL_NEMESIS, case, default_mix, latency, logins, seeds};
+    pub use netsplit_core::plan::{
+        FORMAT, MANUAL_NEMESIS as BY_HAND, MANUAL_NEMESIS, case, default_mix, latency, seeds,
+    };
+    pub use netsplit_diagnosis::logins;
 }
 
 /// Old names and undocumented items of `crate::recording`.
 pub(crate) mod in_recording {
     pub use netsplit_core::recording::{
         EarlyTermination as Panicked, MonotonicReading as Reading, NodeFailure as Mistake, StuckNode as Stuck,
+        content_digest, digest, error_kinds, format_timestamp, log, transcript,
     };
-    pub use netsplit_core::recording::{
-        checks, content_digest, crashes, digest, error_kinds, format_timestamp, log, node_errors, transcript,
-    };
+    pub use netsplit_diagnosis::records::{checks, crashes, node_errors};
 }
 
 /// Old names and undocumented items of `crate::report`.
 pub(crate) mod in_report {
     #[expect(deprecated, reason = "the name is released")]
     pub use netsplit_report::Often;
-    pub use netsplit_report::TerminalOptions as Paper;
     pub use netsplit_report::{
-        SCRIPTS, context, escaped_for_markdown, format_count, formatting, layout, message_trace, table, verdict_style,
+        SCRIPTS, TerminalOptions as Paper, context, escaped_for_markdown, format_count, formatting, layout,
+        message_trace, table, verdict_style,
     };
 }
 
 /// Old names and undocumented items of `crate::shrink`.
 pub(crate) mod in_shrink {
-    pub use netsplit_core::shrink::ShrinkError as Failed;
-    pub use netsplit_core::shrink::ShrinkResult as Shrunk;
-    pub use netsplit_core::shrink::{search_limits, shrink_within, with_experiments, work};
+    pub use netsplit_core::shrink::{
+        ShrinkError as Failed, ShrinkResult as Shrunk, search_limits, shrink_within, with_experiments, work,
+    };
 }
 
 /// Old names and undocumented items of `crate::simulate`.
 pub(crate) mod in_simulate {
     pub use netsplit_core::simulate::{
-        EarlyEnd, EarlyTermination, Exit, Recording, StuckNode, UnfinishedRun, checks, debug, error_kinds, exec, log,
-        node_errors, observed_calls, panics, probe_engine, processes, redis_kind, redis_server, require_engine,
-        run_idle, run_with_debugging, timeouts, topology,
+        EarlyEnd, EarlyTermination, EarlyTermination as Panicked, Exit, ProgramError as NoPrograms, Recording,
+        SimulationError as NoRun, StuckNode, StuckNode as Stuck, UnfinishedRun, error_kinds, log, panics, redis_kind,
+        redis_server, run_idle, run_idle as idle,
     };
-    pub use netsplit_core::simulate::{EarlyTermination as Panicked, StuckNode as Stuck, run_idle as idle};
-    pub use netsplit_core::simulate::{ProgramError as NoPrograms, SimulationError as NoRun};
+    pub use netsplit_diagnosis::records::node_errors;
+    pub use netsplit_host::simulate::probes::{observed_calls, timeouts, topology};
+    pub use netsplit_host::simulate::processes::{self, probe_engine, require_engine};
+    pub use netsplit_host::simulate::{debug, run_with_debugging};
+    pub use netsplit_programs::application::checks::context as checks;
+    pub use netsplit_programs::exec;
 }
 
 /// Old names of items in `crate::registry`.
 pub(crate) mod in_registry {
-    pub use netsplit_core::registry::UnknownNameError as Unknown;
-    pub use netsplit_core::registry::UnsupportedWorkloadError as NotServed;
+    pub use netsplit_core::registry::{UnknownNameError as Unknown, UnsupportedWorkloadError as NotServed};
     pub use netsplit_systems::catalog::{BUGGY_VARIANTS as WEAKENED, BUGGY_VARIANTS as ZOO};
 }
 

@@ -3,11 +3,11 @@
 use std::collections::{BTreeMap, BTreeSet};
 use std::path::Path;
 
-use netsplit_core::recording::checks::CheckKind;
+use netsplit_diagnosis::checks::{checker_name, is_reported_as};
+use netsplit_diagnosis::records::checks::CheckKind;
 
 use crate::config::ProgramCluster;
 use crate::journal::{self, JournalError};
-use crate::judge::checks::{checker_name, is_reported_as};
 use crate::outcome::Outcome;
 use crate::record::{RunOutcome, RunRecord};
 use crate::registry::Registry;

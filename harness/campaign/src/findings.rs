@@ -11,9 +11,8 @@ use std::path::Path;
 
 use serde::{Deserialize, Serialize};
 
-use super::known_issues::KnownIssue;
-
 use super::journal::{self, JournalError};
+use super::known_issues::KnownIssue;
 use super::protocol::ShrinkSummary;
 use super::record::{RunOutcome, RunRecord};
 use super::spec::Cell;
@@ -280,7 +279,7 @@ mod tests {
             }],
             families: string_set(families),
             again: None,
-            sometimes: crate::judge::checks::goals::Goals::default(),
+            sometimes: netsplit_diagnosis::checks::goals::Goals::default(),
             guesses: Vec::new(),
         };
         let cell = Cell { system: "s".into(), workload: "w".into(), nemesis: "n".into() };

@@ -1,10 +1,10 @@
 //! Renders a campaign's outcome as `JUnit` XML for CI systems, with one test suite per system and one test case per
 //! scenario.
 
-use std::path::Path;
-use std::path::PathBuf;
+use std::path::{Path, PathBuf};
 use std::time::Duration;
 
+use netsplit_diagnosis::checks::goals::describe_miss;
 use quick_junit::{NonSuccessKind, Report, TestCaseStatus, TestSuite};
 
 use super::exercises::{Exercise, StageResult, StageStatus};
@@ -17,7 +17,6 @@ use super::spec::Spec;
 use super::summary;
 #[doc(hidden)]
 pub use crate::compat::in_junit::*;
-use crate::judge::checks::goals::describe_miss;
 use crate::report::format_count;
 use crate::untrusted::escape_for_file;
 

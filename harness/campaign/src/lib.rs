@@ -89,8 +89,8 @@ use netsplit_core::{
     simulate, suggestions, untrusted,
 };
 pub use netsplit_core::{commits, regressions};
-// A campaign runs plans that can contain a config for real programs.
-use netsplit_programs as _;
+#[cfg(test)]
+use netsplit_host as _;
 use netsplit_report as report;
 #[cfg(test)]
 use netsplit_systems as _;

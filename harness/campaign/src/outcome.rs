@@ -5,6 +5,7 @@
 use std::collections::{BTreeMap, BTreeSet};
 use std::path::Path;
 
+use netsplit_diagnosis::checks::goals::Goals;
 use serde::{Deserialize, Serialize};
 
 use super::canary::CanaryResult;
@@ -20,7 +21,6 @@ use super::tally::Tally;
 #[doc(hidden)]
 pub use crate::compat::in_outcome::*;
 use crate::date;
-use crate::judge::checks::goals::Goals;
 use crate::report::format_count;
 
 /// The value of the `what` field, which identifies the file type of `results.json`.

@@ -4,18 +4,19 @@
 
 use std::collections::BTreeSet;
 
+use netsplit_diagnosis::checks::goals::Goals;
+use netsplit_diagnosis::records::node_errors::CRASH_ERROR_KIND;
+use netsplit_diagnosis::{crashes, server_errors};
 use serde::{Deserialize, Serialize};
 
 use super::spec::Cell;
 #[doc(hidden)]
 pub use crate::compat::in_record::*;
-use crate::judge::checks::goals::Goals;
 use crate::judge::signature::Signature;
-use crate::judge::{Overall, crashes, server_errors, total_operations};
+use crate::judge::{Overall, total_operations};
 use crate::pipeline::Trial;
 use crate::plan::Plan;
 use crate::plan::case::Case;
-use netsplit_core::recording::node_errors::CRASH_ERROR_KIND;
 
 /// The record of one run, stored as a line of `runs.jsonl`.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
@@ -208,7 +209,7 @@ impl RunSummary {
             found: findings,
             again: None,
             sometimes: Goals::from_run(&trial.recording),
-            guesses: netsplit_core::judge::guesses::describe_all(&trial.recording),
+            guesses: netsplit_diagnosis::guesses::describe_all(&trial.recording),
         }
     }
 

@@ -4,23 +4,23 @@ use std::fmt::Write;
 use std::path::Path;
 use std::time::Duration;
 
+use netsplit_diagnosis::violation_time::{SAVE_FLAGS, SHELL_FLAGS};
+use netsplit_report::table::Table;
+
 use super::canary::CanaryResult;
 use super::changes::FindingChange;
-use super::commits;
 use super::findings::Finding;
 use super::known_issues::KnownIssueState;
 use super::outcome::Outcome;
 use super::protocol::PlanSize;
 use super::regressions::RegressionStatus;
 use super::triggers::{OtherTriggers, describe_trigger};
-use super::verdict;
+use super::{commits, verdict};
 #[doc(hidden)]
 pub use crate::compat::in_summary::*;
-use crate::judge::violation_time::{SAVE_FLAGS, SHELL_FLAGS};
 use crate::registry::Registry;
 use crate::report::{escaped_for_markdown, format_count};
 use crate::rerun_command::Launcher;
-use netsplit_report::table::Table;
 
 const WRITE_CANNOT_FAIL: &str = "writing to memory does not fail";
 

@@ -2,14 +2,15 @@
 //!
 //! An occasional vacuous run is expected in a large batch. A cell is vacuous only if *none* of its runs is conclusive.
 
+use netsplit_diagnosis::checks::goals::describe_miss;
+use netsplit_diagnosis::records::node_errors::CRASH_ERROR_KIND;
+
 use super::known_issues::KnownIssueState;
 use super::outcome::Outcome;
 use super::regressions::RegressionStatus;
 use super::summary;
-use crate::judge::checks::goals::describe_miss;
 use crate::judge::worst_exit_code;
 use crate::report::format_count;
-use netsplit_core::recording::node_errors::CRASH_ERROR_KIND;
 
 /// Returns the value of the `verdict` field in `results.json` for an exit code.
 fn verdict_for_exit_code(exit_code: u8) -> &'static str {

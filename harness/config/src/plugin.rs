@@ -1,15 +1,15 @@
-//! The interface through which the core crate calls `netsplit-programs` to parse and use configs.
+//! The one link-time hook for real programs.
 //!
-//! That crate registers a [`ProgramPlugin`] at link time. See the [crate documentation](crate#link-time-registration).
+//! Released functions such as `Trial::run` take a plan and nothing else, so they must find the code for its config
+//! themselves. `netsplit-host` registers a [`ProgramPlugin`], and a build without that crate has none.
 
+use std::any::Any;
 use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
 use std::time::Duration;
 
 use futures::future::LocalBoxFuture;
-use netsplit_checker::Value;
 use netsplit_runtime::net::Net;
-use netsplit_runtime::net::call::CallError;
 use netsplit_runtime::system::System;
 use netsplit_workloads::{Op, Workload};
 
@@ -18,14 +18,14 @@ use crate::node_program::NodeProgram;
 use crate::request::Request;
 use crate::{ProgramCluster, ProgramDigests};
 
-/// Everything that `netsplit-programs` provides to the core.
+/// The support for real programs.
 pub struct ProgramPlugin {
     /// The operations on a config.
     pub config_support: &'static dyn ProgramSupport,
     /// The built-in servers.
     pub servers: &'static [BuiltInServer],
-    /// The protocol of client programs.
-    pub line_protocol: LineProtocol,
+    /// A `&'static dyn ConfiguredDeployment`. The core defines that trait, so this crate cannot name it.
+    pub deployment: &'static (dyn Any + Sync),
 }
 
 /// The operations on a config for real programs.
@@ -84,40 +84,23 @@ pub trait NumberReader {
     fn read(&mut self) -> LocalBoxFuture<'_, Result<i128, String>>;
 }
 
-/// The outcome of an operation, or the reason why a line is not a valid response.
-pub type ParsedResponse = Result<Result<Value, CallError>, String>;
-
-/// Encodes and decodes the lines that netsplit exchanges with a client program.
-pub struct LineProtocol {
-    /// Returns the line that requests an operation.
-    pub format_request: fn(node: &str, address: &str, op: &Op) -> String,
-    /// Parses the line that responds to an operation.
-    pub parse_response: fn(workload: &str, op: &Op, line: &str) -> ParsedResponse,
-    /// Returns the name or address of the node that served the operation, if the response has one.
-    pub parse_responder: fn(line: &str) -> Option<String>,
-}
-
 inventory::collect!(ProgramPlugin);
 
 fn find_program_plugin() -> Option<&'static ProgramPlugin> {
     inventory::iter::<ProgramPlugin>.into_iter().next()
 }
 
-fn program_plugin() -> &'static ProgramPlugin {
-    find_program_plugin().expect("every crate that accepts a config for real programs links `netsplit-programs`")
+/// Returns the plugin. Panics if `netsplit-host` is not linked.
+pub fn program_plugin() -> &'static ProgramPlugin {
+    find_program_plugin().expect("every crate that accepts a config for real programs links `netsplit-host`")
 }
 
-/// Returns the operations on configs. Panics if `netsplit-programs` is not linked.
+/// Returns the operations on configs. Panics if `netsplit-host` is not linked.
 pub fn program_support() -> &'static dyn ProgramSupport {
     program_plugin().config_support
 }
 
-/// Returns the protocol of client programs. Panics if `netsplit-programs` is not linked.
-pub fn line_protocol() -> &'static LineProtocol {
-    &program_plugin().line_protocol
-}
-
-/// Returns the built-in servers, or an empty list if `netsplit-programs` is not linked.
+/// Returns the built-in servers, or an empty list if `netsplit-host` is not linked.
 pub fn built_in_servers() -> &'static [BuiltInServer] {
     find_program_plugin().map_or(&[], |plugin| plugin.servers)
 }

@@ -31,11 +31,6 @@ pub(crate) mod in_regressions {
     };
 }
 
-/// Old names of items in `crate::simulate::processes`.
-pub(crate) mod in_simulate_processes {
-    pub use crate::simulate::processes::ProgramError as NoPrograms;
-}
-
 impl crate::capsule::Capsule {
     #[doc(hidden)]
     pub fn of(

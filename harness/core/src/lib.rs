@@ -47,23 +47,19 @@ pub mod deployment;
 #[cfg(test)]
 #[expect(dead_code, reason = "the file is shared with the tests of other crates")]
 mod fuzz;
-mod host;
 pub mod judge;
 pub mod notice;
 #[doc(hidden)]
 pub mod output_dir;
 pub mod pipeline;
 pub mod plan;
-pub mod program_output;
 pub mod real_duration;
 pub mod recording;
 pub mod registry;
 pub mod regressions;
 pub mod rerun_command;
-mod secrets;
 pub mod shrink;
 pub mod simulate;
-pub mod stdio_protocol;
 pub mod text;
 #[doc(hidden)]
 pub mod variant;

@@ -5,7 +5,7 @@ use std::sync::OnceLock;
 static LISTENER: OnceLock<fn(&str)> = OnceLock::new();
 
 /// Sends `text` to the listener, if one is registered. Tests register no listener.
-pub(crate) fn emit(text: &str) {
+pub fn emit(text: &str) {
     if let Some(listener) = LISTENER.get() {
         listener(text);
     }

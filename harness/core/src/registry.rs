@@ -287,7 +287,8 @@ impl Registry {
     }
 
     /// Returns whether the drills can be selected by name. No listing and no swarm includes them.
-    pub(crate) fn has_drills(&self) -> bool {
+    #[doc(hidden)]
+    pub fn has_drills(&self) -> bool {
         self.cluster().is_some_and(|cluster| cluster.application.api.is_some())
     }
 

@@ -10,26 +10,33 @@
 //! | [`application`] | Implements the services, actions and checks of an application. |
 //! | [`servers`] | Defines the built-in configs for well-known servers. |
 //! | [`maelstrom`] | Implements the Maelstrom protocol, services and workloads. |
-//! | `deployment` | Implements [`netsplit_core::config::plugin`] and [`netsplit_core::deployment`]. |
+//! | [`node_kinds`] | Describes a config's nodes to the core, and lists their programs for `netsplit-host`. |
+//! | [`exec`], [`stdio_protocol`], [`program_output`] | Request commands from the engine, and read what programs print. |
 
 pub mod application;
 mod compat;
 pub mod config;
-mod deployment;
+pub mod exec;
 #[cfg(test)]
 #[path = "../../core/src/fuzz.rs"]
 mod fuzz;
 pub mod maelstrom;
+pub mod node_kinds;
 mod placeholder_client;
+pub mod program_output;
 mod requests;
 pub mod servers;
+pub mod stdio_protocol;
 mod view;
 pub mod workloads;
 
-#[doc(hidden)]
-pub use compat::cluster;
-use netsplit_core::{builtin, program_output, recording, stdio_protocol, suggestions, untrusted};
+use netsplit_core::{builtin, recording, suggestions, untrusted};
 #[cfg(test)]
 use netsplit_core::{plan, registry};
 #[cfg(test)]
+use netsplit_host as _;
+#[cfg(test)]
 use netsplit_systems as _;
+
+#[doc(hidden)]
+pub use compat::cluster;

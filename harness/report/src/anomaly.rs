@@ -5,14 +5,15 @@
 
 use netsplit_checker::finding::{Context, Finding};
 use netsplit_checker::{Evidence, Operation};
+use netsplit_diagnosis::recovery::RecoveryAnalysis;
+use netsplit_diagnosis::{exits, monotonic};
 
 use super::account::operations::{MissedWrite, seen_value};
 use super::checks::FailedCheck;
 use super::context::ReportContext;
 use super::formatting;
 use super::lost_append::LostAppend;
-use crate::judge::recovery::RecoveryAnalysis;
-use crate::judge::{exits, invariants, monotonic};
+use crate::judge::invariants;
 
 /// The maximum length of a summary that does not come from a netsplit template.
 const MAX_SUMMARY_CHARS: usize = 900;

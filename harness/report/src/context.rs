@@ -7,6 +7,7 @@ use std::time::Duration;
 
 use netsplit_checker::finding::Finding;
 use netsplit_checker::{Evidence, Operation, Outcome};
+use netsplit_diagnosis::logins::Logins;
 use netsplit_runtime::node::monitor::states::{NodeState, StateChange};
 
 use super::account::Account;
@@ -16,7 +17,6 @@ use super::fixes::FixResult;
 use super::{Frequency, Report, formatting, message_trace};
 use crate::judge::{Overall, Results};
 use crate::plan::case::Case;
-use crate::plan::logins::Logins;
 use crate::recording::Recording;
 
 /// The data about a run that all sections of a report share.

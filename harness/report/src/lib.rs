@@ -105,21 +105,21 @@ use netsplit_core::pipeline::{ReportRenderer, ReportRequest, Trial};
 #[cfg(test)]
 use netsplit_core::{capsule, pipeline};
 use netsplit_core::{config, deployment, judge, plan, recording, registry, rerun_command, simulate, untrusted};
+#[cfg(test)]
+use netsplit_host as _;
 
 use crate::judge::Results;
 use crate::plan::case::Case;
 use crate::recording::Recording;
-use context::ReportContext;
-
 #[doc(hidden)]
 pub use classification::{AnomalyClass, actual_claims};
+use context::ReportContext;
 pub use formatting::format_count;
 #[doc(hidden)]
 pub use guarantee::CheckedGuarantee;
 pub use markdown::escaped as escaped_for_markdown;
 pub use page::SCRIPTS;
-pub use terminal::TerminalOptions;
-pub use terminal::verdict_style;
+pub use terminal::{TerminalOptions, verdict_style};
 
 /// The name of [`Frequency`] in version 0.1.0.
 #[deprecated(since = "0.2.0", note = "renamed to `Frequency`")]

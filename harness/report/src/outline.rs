@@ -1,5 +1,7 @@
 //! Defines the chapters and sections of a report, and their order.
 
+use netsplit_diagnosis::violation_time::ViolationTime;
+
 use super::checks::{self, FailedCheck};
 use super::context::ReportContext;
 use super::document::{Block, Chapter, Section};
@@ -7,7 +9,6 @@ use super::{
     availability, clocks, convergence_chart, counterexample, fault_analysis, frequency, glossary, headline, latency,
     mechanism, model, rates, run_setup, statistics,
 };
-use crate::judge::violation_time::ViolationTime;
 use crate::rerun_command::Launcher;
 
 /// Returns all chapters that follow the summary. Only the first chapter and the chapter with the replay command are

@@ -9,14 +9,14 @@ use std::collections::BTreeSet;
 use std::time::Duration;
 
 use netsplit_checker::{Evidence, Operation};
+use netsplit_diagnosis::crashes;
+use netsplit_diagnosis::records::node_errors::CRASH_ERROR_KIND;
+use netsplit_diagnosis::stack_trace::StackTrace;
 use netsplit_nemesis::{CLIENTS, Step};
 use netsplit_runtime::net::message_log::{Message, MessageEvent};
 
 use super::context::{FaultWindow, ReportContext};
 use super::{formatting, message_trace, program_log};
-use crate::judge::crashes;
-use crate::judge::stack_trace::StackTrace;
-use crate::recording::node_errors::CRASH_ERROR_KIND;
 use crate::recording::{NodeFailure, log};
 
 /// The maximum number of faults that the line describes.

@@ -1,9 +1,11 @@
 //! The summary at the top of a report: Expected, Observed, Trigger, Cause and Fix.
 
+use netsplit_diagnosis::recovery;
+
 use super::checks::FailedCheck;
 use super::context::ReportContext;
 use super::{cause, fault_analysis, fixes, formatting, guarantee, headline, mechanism, unrecovered};
-use crate::judge::{Overall, recovery};
+use crate::judge::Overall;
 
 /// The label and the text of a summary line.
 pub(super) type SummaryLine = (&'static str, String);
@@ -27,7 +29,7 @@ pub(crate) fn lines(context: &ReportContext<'_>) -> Vec<SummaryLine> {
     }
     let recovery_time = recovery::describe_recovery_time(context.case, context.recording, context.results);
     lines.extend(recovery_time.map(|text| ("Recovery", format!("{}.", formatting::capitalize(&text)))));
-    let guesses = crate::judge::guesses::describe_all(context.recording);
+    let guesses = netsplit_diagnosis::guesses::describe_all(context.recording);
     lines.extend(guesses.into_iter().map(|guess| ("Guess", format!("{guess}."))));
     lines.into_iter().map(|(label, text)| (label, formatting::strip_url_hosts(&text))).collect()
 }

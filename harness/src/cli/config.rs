@@ -3,7 +3,7 @@
 use std::path::{Path, PathBuf};
 use std::time::Duration;
 
-use netsplit_core::simulate::topology;
+use netsplit_host::simulate::probes::{timeouts, topology};
 use netsplit_nemesis::NONE;
 use netsplit_systems::system::System;
 
@@ -16,7 +16,6 @@ pub(super) use crate::plan::seeds::parse as seeds;
 use crate::plan::{BadConfig, Config, LinkLatency, MANUAL_NEMESIS, Plan, RedisKind};
 use crate::registry::Registry;
 use crate::report::format_count;
-use crate::simulate::timeouts;
 use crate::{date, untrusted};
 
 /// The maximum size of a fault schedule file.

@@ -1,11 +1,12 @@
 //! Prints the crashes of real programs, with their backtraces and core dumps.
 
+use netsplit_core::recording::Recording;
+use netsplit_diagnosis::records::crashes::{MAX_FRAMES, describe, gdb_command};
+
 use super::output::print_important;
 use crate::capsule::LOG_FILE;
 use crate::judge::Overall;
 use crate::pipeline::Trial;
-use netsplit_core::recording::Recording;
-use netsplit_core::recording::crashes::{MAX_FRAMES, describe, gdb_command};
 
 /// The number of frames that `netsplit run` prints for each seed.
 const MAX_FRAMES_PER_SEED: usize = 8;

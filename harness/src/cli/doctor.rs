@@ -4,6 +4,7 @@ use std::path::PathBuf;
 use std::process::{Command, Stdio};
 use std::time::Duration;
 
+use netsplit_host::simulate::processes::probe_engine;
 use netsplit_platform::Platform;
 use serde_json::json;
 
@@ -13,7 +14,7 @@ use crate::cluster::built_in::BuiltInServer;
 use crate::plan::Config;
 use crate::plan::case::Case;
 use crate::registry::Registry;
-use crate::simulate::{probe_engine, redis_server};
+use crate::simulate::redis_server;
 
 /// The browser executables that the report tests search for.
 const BROWSERS: [&str; 4] = ["chromium", "chromium-browser", "google-chrome", "google-chrome-stable"];

@@ -4,16 +4,16 @@ use std::ops::Range;
 use std::path::{Path, PathBuf};
 use std::time::Duration;
 
+use netsplit_host::simulate::processes::require_engine;
+
 use super::CliError;
 use super::config::{PlanSource, seeds};
 use super::run::Batch;
 use crate::cluster::template::Template;
-use crate::maelstrom::Maelstrom;
 use crate::maelstrom::options::{LatencyDistribution, Topology, WorkloadKind};
-use crate::maelstrom::program;
+use crate::maelstrom::{Maelstrom, program};
 use crate::plan::Config;
 use crate::registry::Registry;
-use crate::simulate::require_engine;
 
 const EXAMPLES: &str = "\
 Examples:

@@ -10,7 +10,10 @@ use std::path::{Path, PathBuf};
 
 use netsplit_campaign::jobs::Jobs;
 use netsplit_core::deployment::Server;
-use netsplit_core::judge::activity::Activity;
+use netsplit_diagnosis::activity::Activity;
+use netsplit_diagnosis::checks::describe;
+use netsplit_diagnosis::checks::goals::Goals;
+use netsplit_host::simulate::processes::require_engine;
 use netsplit_programs::application::images;
 
 use self::coverage::{report_coverage, report_goals, report_scenarios};
@@ -25,8 +28,6 @@ use super::{
 };
 use crate::capsule::{self, Capsule, Reports};
 use crate::cluster::ProgramCluster;
-use crate::judge::checks::describe;
-use crate::judge::checks::goals::Goals;
 use crate::judge::coverage::Coverage;
 use crate::judge::misconfiguration_hint::misconfiguration_hint;
 use crate::judge::signature::Signature;
@@ -35,7 +36,7 @@ use crate::pipeline::Trial;
 use crate::plan::RedisKind;
 use crate::plan::case::Case;
 use crate::registry::Registry;
-use crate::simulate::{ProgramError, SimulationError, UnfinishedRun, redis_server, require_engine};
+use crate::simulate::{ProgramError, SimulationError, UnfinishedRun, redis_server};
 use crate::untrusted::escape_for_terminal;
 
 const EXAMPLES: &str = "\
@@ -340,11 +341,11 @@ fn run_seed(
     let hint = misconfiguration_hint(&trial.recording.history).filter(|_| trial.results.was_checked());
     let (load_description, case, results) =
         (source.describe_load(&trial.case), trial.case.clone(), trial.results.clone());
-    let recovery_time = netsplit_core::judge::recovery::describe_recovery_time(&case, &trial.recording, &results);
+    let recovery_time = netsplit_diagnosis::recovery::describe_recovery_time(&case, &trial.recording, &results);
     let goals = Goals::from_run(&trial.recording);
-    let server_errors = netsplit_core::judge::server_errors::describe_tolerated(&case, &trial.recording);
+    let server_errors = netsplit_diagnosis::server_errors::describe_tolerated(&case, &trial.recording);
     let activity = Activity::from_run(&case, &trial.recording);
-    let guesses = netsplit_core::judge::guesses::describe_all(&trial.recording);
+    let guesses = netsplit_diagnosis::guesses::describe_all(&trial.recording);
     let convergence = describe::convergence(trial.recording.checks(), !case.schedule.is_empty());
     let crash_lines = super::crashes::summarize(&trial);
     let trial = Some(trial).filter(|trial| !trial.signatures().is_empty());

@@ -5,6 +5,8 @@ use std::ops::Range;
 use std::path::Path;
 
 use netsplit_checker::Evidence;
+use netsplit_diagnosis::guesses;
+use netsplit_diagnosis::violation_time::ViolationTime;
 use serde_json::json;
 
 use super::auto_shrink::ShrunkRun;
@@ -18,8 +20,6 @@ use crate::pipeline::Trial;
 use crate::plan::case::Case;
 use crate::report::Report;
 use crate::rerun_command::Launcher;
-use netsplit_core::judge::guesses;
-use netsplit_core::judge::violation_time::ViolationTime;
 
 /// The results of a batch, for printing the final summary.
 pub(super) struct Summary<'a> {

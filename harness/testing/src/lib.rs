@@ -21,11 +21,13 @@ pub mod direct;
 pub mod explore;
 pub mod prelude;
 
-pub use explore::test;
 pub use netsplit_checker as checker;
 pub use netsplit_core::registry;
 pub use netsplit_nemesis as nemesis;
+
+pub use explore::test;
 // This dependency is needed because a failing test stores a report.
+use netsplit_host as _;
 use netsplit_report as _;
 pub use netsplit_runtime as runtime;
 pub use netsplit_runtime::drop_in;

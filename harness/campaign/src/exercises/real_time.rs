@@ -2,9 +2,9 @@
 
 use std::path::{Path, PathBuf};
 
+use netsplit_core::config::drills::RACES;
 use netsplit_core::judge::Overall;
 use netsplit_core::pipeline::Trial;
-use netsplit_core::plan::drills::RACES;
 use netsplit_core::simulate::{ProgramError, SimulationError};
 
 use super::{Stage, StageResult, StageStatus};

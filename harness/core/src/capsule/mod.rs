@@ -32,7 +32,7 @@ pub use latest::require_replaceable_latest;
 pub use latest::{resolve_latest, update_latest_link};
 #[doc(hidden)]
 pub use project::choose_project;
-pub(crate) use project::is_in_checkout;
+pub use project::is_in_checkout;
 #[doc(hidden)]
 pub use provenance::Provenance;
 

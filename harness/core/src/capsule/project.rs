@@ -28,7 +28,7 @@ pub fn choose_project(dir: PathBuf) {
 }
 
 /// Returns whether the user has chosen the config at `path`, by working in its directory or in its Git repository.
-pub(crate) fn is_in_checkout(path: &Path) -> bool {
+pub fn is_in_checkout(path: &Path) -> bool {
     let (Ok(path), Ok(cwd)) = (path.canonicalize(), Path::new(".").canonicalize()) else { return false };
     let chosen_dir = CHOSEN_PROJECT.get().and_then(|dir| dir.canonicalize().ok());
     path.parent() == Some(&cwd)

@@ -8,11 +8,11 @@ use std::collections::{BTreeMap, BTreeSet};
 use std::fs;
 use std::path::Path;
 
-use netsplit_processes::Engine;
 use serde::{Deserialize, Serialize};
 
 use super::{Bug, Capsule, MAX_CAPSULE_BYTES};
 use crate::config::{PORTABLE_FORMAT, ProgramDigests};
+use crate::deployment;
 use crate::judge::Overall;
 use crate::plan::Plan;
 use crate::recording::Recording;
@@ -147,7 +147,7 @@ impl Host {
             kernel: read("/proc/sys/kernel/osrelease").trim().to_owned(),
             cpu: field("model name").to_owned(),
             cpu_features: field("flags").split(' ').filter(is_feature).collect::<Vec<_>>().join(" "),
-            fixed_addresses: Engine::can_disable_aslr(),
+            fixed_addresses: deployment::configured().has_fixed_addresses(),
         }
     }
 

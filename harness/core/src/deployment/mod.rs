@@ -7,6 +7,7 @@ mod node_kind;
 mod rust_nodes;
 mod settings;
 
+use std::any::Any;
 use std::path::Path;
 use std::sync::atomic::AtomicBool;
 
@@ -16,13 +17,14 @@ use netsplit_runtime::system::System;
 
 pub(crate) use self::node_kind::LOCAL_REQUEST_TIMEOUT;
 pub use self::node_kind::{
-    CallAttempt, ClientRun, DEFAULT_TICK_MS, InstalledPrograms, MIN_RECOVERY_TIME, MessageProtocol, NodeKind,
-    OuterPhases, RunParams, RunSelection, Server, Timing, client_facing_nodes, format_system_flags, node_names,
+    CallAttempt, ClientRun, DEFAULT_TICK_MS, MIN_RECOVERY_TIME, MessageProtocol, NodeKind, OuterPhases, RunSelection,
+    Server, Timing, client_facing_nodes, format_system_flags, node_names,
 };
 pub use self::rust_nodes::RustNodes;
 pub use self::settings::Settings;
 use crate::capsule::Capsule;
 use crate::config::ProgramCluster;
+use crate::config::plugin::program_plugin;
 use crate::judge::HistoryChecks;
 use crate::judge::precedence::Sources;
 use crate::judge::signature::Signature;
@@ -107,6 +109,9 @@ pub trait ConfiguredDeployment: Deployment {
     /// Returns the number of seeds that cover every scenario, if the faults of `case` are one of a list of scenarios.
     fn count_scenarios(&self, case: &Case) -> Option<u64>;
 
+    /// Returns whether programs get the same memory addresses in every run on this machine.
+    fn has_fixed_addresses(&self) -> bool;
+
     /// Returns the section of `log.txt` that lists `crashes`.
     fn describe_crashes(&self, crashes: &[ProgramCrash]) -> String;
 
@@ -117,14 +122,10 @@ pub trait ConfiguredDeployment: Deployment {
     fn rule_status(&self, trial: &Trial, signature: &Signature) -> RuleStatus;
 }
 
-/// The function that returns the kind of a config's nodes. `netsplit-programs` registers it at link time.
-pub struct DeploymentFactory(pub fn(&ProgramCluster) -> Box<dyn NodeKind + '_>);
-
-inventory::collect!(DeploymentFactory);
-
 /// Returns the deployment for real programs.
 pub(crate) fn configured() -> &'static dyn ConfiguredDeployment {
-    &crate::host::RealPrograms
+    let registered: &dyn Any = program_plugin().deployment;
+    *registered.downcast_ref::<&dyn ConfiguredDeployment>().expect("the plugin registers this type")
 }
 
 /// Returns the deployment for real programs if the run has any, and otherwise [`Simulated`].

@@ -1,7 +1,5 @@
 //! Describes what runs on the nodes, and how clients call it: Rust nodes, the programs of a config, or Maelstrom nodes.
 
-use std::collections::{BTreeMap, BTreeSet};
-use std::rc::Rc;
 use std::sync::Arc;
 use std::time::Duration;
 
@@ -10,18 +8,14 @@ use netsplit_checker::{Checker, Evidence, Value};
 use netsplit_runtime::net::Net;
 use netsplit_runtime::net::call::CallError;
 use netsplit_runtime::node::rng::labeled_rng;
-use netsplit_runtime::system::FsyncPolicy;
 use netsplit_workloads::load::KeyDistribution;
 use netsplit_workloads::{Client, ConsistencyGuarantee, Op, Script, Workload, WorkloadShape};
 use turmoil::Sim;
 
 use super::Settings;
-use crate::config::application::calls::ObservedCall;
-use crate::config::node_program::NodeProgram;
-use crate::config::{Mounts, ProgramCluster, ProgramsNotAllowedError};
+use crate::config::ProgramCluster;
 use crate::recording::error_kinds::ErrorKinds;
 use crate::recording::{EarlyTermination, NodeFailure, Recording};
-use crate::stdio_protocol::StdioProtocol;
 use crate::untrusted::shell_quote;
 
 /// The default length of a simulation step, in milliseconds.
@@ -96,12 +90,6 @@ pub trait NodeKind {
         (workload.checkers)(guarantee)
     }
 
-    /// Returns the programs to run on the hosts, and the client programs if there are any. Returns `Ok(None)` if the
-    /// run uses no real programs.
-    fn programs(&self, _run: &RunParams<'_>) -> Result<Option<InstalledPrograms>, ProgramsNotAllowedError> {
-        Ok(None)
-    }
-
     /// Returns the [`Server`] interface if the nodes serve requests on a port, as described by a config file.
     fn server(&self) -> Option<&dyn Server> {
         None
@@ -117,9 +105,6 @@ pub trait NodeKind {
 pub trait Server {
     /// Returns the timeouts after which the nodes react to a fault. Many faults last slightly longer than one of them.
     fn timeouts(&self) -> Vec<Duration>;
-
-    /// Returns the kinds of calls between the nodes in a run without faults.
-    fn observed_calls(&self) -> Vec<ObservedCall>;
 
     /// Returns the number of clients and the request rate to use for this seed when the user specifies neither.
     fn clients_and_rate(&self, seed: u64, defaults: (usize, u32)) -> (usize, u32);
@@ -216,24 +201,6 @@ pub(crate) const LOCAL_REQUEST_TIMEOUT: Duration = Duration::from_secs(1);
 /// The minimum time that nodes have to respond to the final reads.
 pub const MIN_RECOVERY_TIME: Duration = Duration::from_secs(10);
 
-/// The parameters of a run that its programs depend on, in addition to their config.
-pub struct RunParams<'p> {
-    /// The workload of the run.
-    pub workload: &'p Workload,
-    /// The names of all nodes.
-    pub nodes: &'p [String],
-    /// The number of clients.
-    pub client_count: usize,
-    /// The seed of the run.
-    pub seed: u64,
-    /// The length of a simulation step, in milliseconds.
-    pub tick_ms: u64,
-    /// The format of the plan.
-    pub plan_format: u32,
-    /// The fsync policy of the real Redis server that backs the nodes, or `None` if there is no such server.
-    pub redis_fsync: Option<FsyncPolicy>,
-}
-
 /// The set of runs that a command line generates.
 pub struct RunSelection<'p> {
     /// The duration of a run, the total request rate and the number of clients. This is `None` for a shrunk plan.
@@ -242,24 +209,4 @@ pub struct RunSelection<'p> {
     pub nemesis: &'p str,
     /// The seed or the range of seeds.
     pub seeds: &'p str,
-}
-
-/// The programs of a run, ready to start.
-pub struct InstalledPrograms {
-    /// The program of each host that runs a program, keyed by host name.
-    pub node_programs: BTreeMap<String, NodeProgram>,
-    /// The command line of each client program. This is empty if the run uses netsplit's built-in clients.
-    pub client_commands: Vec<Vec<String>>,
-    /// The port that clients connect to.
-    pub port: u16,
-    /// The ports on which the programs may connect to each other in real-time mode, or `None` in simulated time.
-    pub real_time_ports: Option<BTreeSet<u16>>,
-    /// The wall-clock time of the hosts at the start of the run, measured from the Unix epoch.
-    pub initial_clock_time: Option<Duration>,
-    /// The protocol that the programs use on standard input and output, if any.
-    pub protocol: Option<Rc<dyn StdioProtocol>>,
-    /// The host directories that are mounted specially for the programs.
-    pub mounts: Mounts,
-    /// The `PATH` of the commands that do not run on a node of the cluster, if the config can have such commands.
-    pub command_search_path: Option<String>,
 }

@@ -1,18 +1,13 @@
 //! Nodes that are Rust futures, which includes both built-in and user-defined systems.
 
-use std::collections::BTreeMap;
 use std::time::Duration;
 
 use netsplit_nemesis::family::Family;
 use netsplit_nemesis::interleave::INTERLEAVE;
 use netsplit_runtime::net::Net;
-use netsplit_runtime::node::{REDIS_HOST, REDIS_PORT};
-use netsplit_runtime::system::FsyncPolicy;
 use netsplit_workloads::{Client, Workload};
 
-use super::{ClientRun, DEFAULT_TICK_MS, InstalledPrograms, NodeKind, RunParams, Settings, Timing};
-use crate::config::node_program::NodeProgram;
-use crate::config::{Mounts, ProgramsNotAllowedError};
+use super::{ClientRun, DEFAULT_TICK_MS, NodeKind, Settings, Timing};
 
 /// The time allowed for the setup phase, if the run has a setup phase.
 const SETUP_DURATION: Duration = Duration::from_secs(3);
@@ -59,28 +54,6 @@ impl NodeKind for RustNodes {
             request_timeout: timing.request_timeout * timeout_scale,
             ..timing
         }
-    }
-
-    /// Returns the `redis-server` program if the nodes use a real Redis server.
-    fn programs(&self, run: &RunParams<'_>) -> Result<Option<InstalledPrograms>, ProgramsNotAllowedError> {
-        let Some(fsync) = run.redis_fsync else { return Ok(None) };
-        let appendfsync = if fsync == FsyncPolicy::EverySecond { "everysec" } else { "always" };
-        let port = REDIS_PORT.to_string();
-        let command = [
-            &["redis-server", "--port", &port, "--protected-mode", "no", "--databases", "1", "--loglevel", "warning"][..],
-            &["--save", "", "--appendonly", "yes", "--appendfsync", appendfsync, "--auto-aof-rewrite-percentage", "0"],
-        ];
-        let command = command.concat().into_iter().map(str::to_owned).collect();
-        Ok(Some(InstalledPrograms {
-            node_programs: BTreeMap::from([(REDIS_HOST.to_owned(), NodeProgram { command, ..NodeProgram::default() })]),
-            client_commands: Vec::new(),
-            port: REDIS_PORT,
-            real_time_ports: None,
-            initial_clock_time: None,
-            protocol: None,
-            command_search_path: None,
-            mounts: Mounts::default(),
-        }))
     }
 
     fn create_client(&self, workload: &Workload, run: &ClientRun<'_>, net: Net) -> Box<dyn Client> {

@@ -104,7 +104,7 @@ impl<'h> MainPhase<'h> {
     }
 
     /// Describes a type of operation that never succeeded, although the other types show that the system works.
-    pub(super) fn find_dead_request(&self) -> Option<String> {
+    pub fn find_dead_request(&self) -> Option<String> {
         let succeeded = |operation: &&Operation<'_>| operation.completion.is_some_and(is_success);
         let names: BTreeSet<&str> = self.operations.iter().map(Operation::f).collect();
         names.into_iter().find_map(|name| {

@@ -3,40 +3,17 @@
 //! A *source* looks at a run for one kind of problem, such as an inconsistent history or a node that did not recover.
 //! [`sources`] has those that apply to every run, and the table in [`precedence`] says which source hides which.
 
-mod accesses;
-pub(crate) mod actions;
-pub mod activity;
 mod availability;
-#[doc(hidden)]
-pub mod checks;
 pub mod convergence;
 pub mod coverage;
-mod crash_loops;
-pub mod crashes;
-mod disturbances;
 pub mod effects;
-pub mod exits;
 pub mod experiment;
-#[doc(hidden)]
-pub mod guesses;
 pub mod invariants;
-mod misconfiguration;
 pub mod misconfiguration_hint;
-pub mod monotonic;
-mod node_errors;
-mod observed_updates;
 pub mod precedence;
-pub(crate) mod program_sources;
-pub mod recovery;
-mod required_availability;
-#[doc(hidden)]
-pub mod server_errors;
 pub mod signature;
 pub mod sources;
-pub mod stack_trace;
-mod unanswered;
-#[doc(hidden)]
-pub mod violation_time;
+pub mod unanswered;
 
 use std::borrow::Cow;
 use std::time::Duration;
@@ -53,9 +30,7 @@ use serde::{Deserialize, Serialize};
 pub use crate::judge::effects::Effect;
 use crate::judge::effects::measure_effects;
 use crate::judge::experiment::Experiment;
-pub use crate::judge::program_sources::no_success_reason;
-pub use crate::judge::recovery::data_loss;
-use crate::judge::signature::Signature;
+pub use crate::judge::signature::Signature;
 use crate::judge::sources::CommonSources;
 use crate::plan::case::Case;
 use crate::recording::error_kinds::ErrorKinds;
@@ -241,7 +216,7 @@ impl<'h> HistoryChecks<'h> {
 }
 
 /// Returns the guarantee that the system claims under the faults of `case`.
-pub(crate) fn claimed_guarantee(case: &Case, history: &History) -> ConsistencyGuarantee {
+pub fn claimed_guarantee(case: &Case, history: &History) -> ConsistencyGuarantee {
     let settle_time = Duration::from_millis(case.settled_ms());
     let settled_from = history.events.partition_point(|event| event.time < settle_time) as u64;
     ConsistencyGuarantee { level: case.applicable_claim().level, settled_from }

@@ -11,7 +11,7 @@ use crate::judge::Results;
 use crate::plan::Plan;
 
 /// The pseudo-checker name for nodes that failed to recover.
-pub(super) const RECOVERY_CHECKER: &str = "recovery";
+pub const RECOVERY_CHECKER: &str = "recovery";
 
 /// Identifies the type of a finding, independently of the operations involved.
 #[derive(Clone, Debug, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize)]

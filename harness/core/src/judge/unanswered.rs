@@ -10,7 +10,7 @@ use crate::plan::LinkLatency;
 use crate::plan::case::Case;
 
 /// The name of this checker in results.
-pub(super) const CHECKER_NAME: &str = "every-request-answered";
+pub const CHECKER_NAME: &str = "every-request-answered";
 
 /// Returns a finding if any request received no response in a run with no faults and fast links.
 ///

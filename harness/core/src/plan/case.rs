@@ -233,7 +233,8 @@ impl Case {
     }
 
     /// Returns the fsync latency of the disk on `host`.
-    pub(crate) fn sync_latency(&self, host: &str) -> Duration {
+    #[doc(hidden)]
+    pub fn sync_latency(&self, host: &str) -> Duration {
         self.syncs_ms.get(host).map_or(DEFAULT_SYNC_LATENCY, |ms| Duration::from_millis(*ms))
     }
 

@@ -162,7 +162,7 @@ fn choose_dead_nodes(seed: u64, cluster: &Cluster) -> Vec<String> {
 /// Generates the combined schedule of `nemeses`. Each nemesis uses its own RNG stream, so adding a nemesis does not
 /// change the faults of any other nemesis. If `timeouts` is given, fault durations are adapted to the timeouts of real
 /// servers.
-pub(crate) fn generate_schedule(
+pub fn generate_schedule(
     seed: u64,
     nemeses: &[(&Nemesis, u32)],
     cluster: &Cluster,
@@ -191,7 +191,7 @@ pub(crate) fn generate_schedule(
 }
 
 /// Sorts the steps by their start times and assigns consecutive IDs.
-pub(super) fn number_steps(mut schedule: Schedule) -> Schedule {
+pub fn number_steps(mut schedule: Schedule) -> Schedule {
     schedule.sort_by_key(|step| step.at_ms);
     for (id, step) in schedule.iter_mut().enumerate() {
         step.id = u32::try_from(id).expect("a schedule is short");

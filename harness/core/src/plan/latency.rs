@@ -74,7 +74,8 @@ pub(super) fn scale_for_timeout(request_timeout: Duration, links: &[Latency]) ->
 
 impl Plan {
     /// Returns the latencies of each link that has more than one.
-    pub(crate) fn varying_links(&self) -> BTreeMap<(&str, &str), Vec<u64>> {
+    #[doc(hidden)]
+    pub fn varying_links(&self) -> BTreeMap<(&str, &str), Vec<u64>> {
         let mut links: BTreeMap<(&str, &str), Vec<u64>> = BTreeMap::new();
         for Latency { a, b, ms } in &self.latencies {
             links.entry((a, b)).or_default().push(*ms);
@@ -84,12 +85,14 @@ impl Plan {
     }
 
     /// Returns whether the links between the nodes have the latency of a local network, which a plan stores as zero.
-    pub(crate) fn has_local_network(&self) -> bool {
+    #[doc(hidden)]
+    pub fn has_local_network(&self) -> bool {
         self.cluster.as_ref().is_some_and(|cluster| cluster.application.local_network)
     }
 
     /// Returns a sentence, without its period, if the latency between the services can explain a timeout.
-    pub(crate) fn latency_advice(&self) -> Option<String> {
+    #[doc(hidden)]
+    pub fn latency_advice(&self) -> Option<String> {
         self.cluster.as_ref().filter(|cluster| cluster.is_application())?;
         let slowest_ms = self.latencies.iter().filter(|link| link.b != super::CLIENTS).map(|link| link.ms).max()?;
         (slowest_ms > 0).then(|| format!("The simulated latency adds up to {} ms to each call between services. If a request makes many calls, set \

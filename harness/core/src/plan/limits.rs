@@ -8,7 +8,7 @@ use crate::plan::{BadConfig, Config, Plan, to_millis};
 use crate::registry::Registry;
 
 /// The failed requests that prove a node unavailable. Fewer can come from connections that broke in an earlier fault.
-pub(crate) const MIN_FAILURES: usize = 5;
+pub const MIN_FAILURES: usize = 5;
 
 /// The maximum number of nodes in a plan.
 pub(crate) const MAX_NODES: u64 = crate::config::MAX_NODES;

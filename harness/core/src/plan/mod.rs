@@ -1,26 +1,17 @@
 //! Defines the plan, which is plain data that fully determines a run. [`crate::plan::case::Case`] generates a plan from
 //! a seed and validates it.
 
-mod application;
 mod backoff;
-mod call_faults;
 pub mod case;
-pub(crate) mod configured;
 pub mod default_mix;
 pub(crate) mod disks;
-#[doc(hidden)]
-pub mod drills;
 pub mod faults;
 mod generate;
 pub mod latency;
-pub(crate) mod limits;
-pub mod logins;
-mod outages;
-pub(crate) mod program_faults;
+pub mod limits;
 pub mod schedule;
 pub mod seeds;
-pub(crate) mod shutdown;
-mod targeting;
+pub mod shutdown;
 mod waits;
 
 use std::collections::{BTreeMap, BTreeSet};
@@ -52,10 +43,10 @@ pub const MANUAL_NEMESIS: &str = "schedule";
 pub use netsplit_nemesis::CLIENTS;
 
 /// The fsync latency of a host's disk, unless the plan overrides it.
-pub(crate) const DEFAULT_SYNC_LATENCY: Duration = Duration::from_millis(6);
+pub const DEFAULT_SYNC_LATENCY: Duration = Duration::from_millis(6);
 
 /// Converts a duration to whole milliseconds, saturating at the maximum.
-pub(crate) fn to_millis(duration: Duration) -> u64 {
+pub fn to_millis(duration: Duration) -> u64 {
     u64::try_from(duration.as_millis()).unwrap_or(u64::MAX)
 }
 
@@ -294,7 +285,8 @@ impl Plan {
     }
 
     /// Returns every client operation in the plan, paired with the node that it is sent to.
-    pub(crate) fn requests(&self) -> impl Iterator<Item = (&str, &Op)> {
+    #[doc(hidden)]
+    pub fn requests(&self) -> impl Iterator<Item = (&str, &Op)> {
         let scripted_requests =
             self.scripts.iter().flatten().map(|planned_op| (planned_op.node.as_str(), &planned_op.op));
         let on_final_read_nodes = |op| self.finale_nodes.iter().map(move |node| (node.as_str(), op));
@@ -308,7 +300,8 @@ impl Plan {
     }
 
     /// Returns the properties of the plan's nodes.
-    pub(crate) fn settings(&self) -> Settings {
+    #[doc(hidden)]
+    pub fn settings(&self) -> Settings {
         crate::deployment::node_kind(self.cluster.as_ref()).settings()
     }
 

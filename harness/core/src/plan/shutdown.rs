@@ -9,7 +9,7 @@ use crate::config::{CONTAINER_FORMAT, ProgramCluster};
 const DEFAULT_GRACE_MS: u64 = 10_000;
 
 /// Returns the grace period of a node's service.
-pub(crate) fn grace_ms(cluster: Option<&ProgramCluster>, node: &str) -> u64 {
+pub fn grace_ms(cluster: Option<&ProgramCluster>, node: &str) -> u64 {
     cluster.and_then(|cluster| cluster.service_definition(node)?.stop_grace_ms).unwrap_or(DEFAULT_GRACE_MS)
 }
 

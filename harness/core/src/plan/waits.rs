@@ -10,7 +10,8 @@ use crate::config::application::test_commands::{TEST_COMMANDS_WORKLOAD, TestComm
 
 impl Plan {
     /// Returns the settings of the recovery checks, or `None` if the plan does not use these checks.
-    pub(crate) fn recovery_settings(&self) -> Option<&RecoverySettings> {
+    #[doc(hidden)]
+    pub fn recovery_settings(&self) -> Option<&RecoverySettings> {
         // A test command is not a request, and the last test command checks the recovery itself.
         self.cluster.as_ref()?.application.recovery.as_ref().filter(|_| self.test_commands().is_none())
     }
@@ -46,7 +47,8 @@ impl Plan {
     }
 
     /// Returns the test commands if they are the workload of this plan.
-    pub(crate) fn test_commands(&self) -> Option<&TestCommands> {
+    #[doc(hidden)]
+    pub fn test_commands(&self) -> Option<&TestCommands> {
         self.cluster.as_ref()?.application.test_commands.as_ref().filter(|_| self.workload == TEST_COMMANDS_WORKLOAD)
     }
 

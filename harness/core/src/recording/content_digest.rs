@@ -106,7 +106,7 @@ impl ContentDigest {
 }
 
 /// Returns the hash of each line that the programs printed.
-pub(crate) fn line_hashes(recording: &Recording) -> Vec<u64> {
+pub fn line_hashes(recording: &Recording) -> Vec<u64> {
     let annotations = &recording.contents.annotations;
     match &annotations.unmasked_hashes {
         Some(hashes) => hashes.lines.clone(),

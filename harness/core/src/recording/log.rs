@@ -24,12 +24,12 @@ pub struct Log(Arc<Mutex<Vec<u8>>>);
 
 impl Log {
     /// Appends text from netsplit itself.
-    pub(crate) fn append(&self, text: &str) {
+    pub fn append(&self, text: &str) {
         self.0.lock().expect("the mutex is not poisoned").extend_from_slice(text.as_bytes());
     }
 
     /// Removes the log and returns it with control characters and CI commands escaped.
-    pub(crate) fn take(&self) -> String {
+    pub fn take(&self) -> String {
         let bytes = std::mem::take(&mut *self.0.lock().expect("the mutex is not poisoned"));
         escape_for_file(&String::from_utf8_lossy(&bytes))
     }
@@ -63,17 +63,17 @@ thread_local! {
 }
 
 /// Sets the timestamp for lines that are logged between two simulation steps, such as fault events.
-pub(crate) fn set_time_between_steps(now: Duration) {
+pub fn set_time_between_steps(now: Duration) {
     TIME_BETWEEN_STEPS.set(now);
 }
 
 /// Returns the simulated time at the most recent boundary between two steps.
-pub(crate) fn time_between_steps() -> Duration {
+pub fn time_between_steps() -> Duration {
     TIME_BETWEEN_STEPS.get()
 }
 
 /// Returns the simulated time, both during a step and between steps.
-pub(crate) fn now() -> Duration {
+pub fn now() -> Duration {
     turmoil::sim_elapsed().unwrap_or_else(|| TIME_BETWEEN_STEPS.get())
 }
 

@@ -2,15 +2,10 @@
 //! from it.
 
 #[doc(hidden)]
-pub mod checks;
-#[doc(hidden)]
 pub mod content_digest;
-#[doc(hidden)]
-pub mod crashes;
 pub mod digest;
 pub mod error_kinds;
 pub mod log;
-pub mod node_errors;
 pub mod transcript;
 
 use std::collections::BTreeMap;
@@ -110,7 +105,8 @@ impl Recording {
     }
 
     /// Returns the kind and the reason of the error in a history event, if the client classified the error.
-    pub(crate) fn error_details(&self, event: &Event) -> Option<&ErrorDetails> {
+    #[doc(hidden)]
+    pub fn error_details(&self, event: &Event) -> Option<&ErrorDetails> {
         self.contents.annotations.errors.get(event.error.as_deref()?)
     }
 

@@ -57,7 +57,7 @@ pub fn load(file: &Path, registry: &Registry) -> Result<(Capsule, Case), LoadErr
 }
 
 /// Returns the number of client-facing nodes. A shrunk plan keeps its own number unless the config has changed it.
-pub(super) fn node_count(plan: &Plan, current: &ProgramCluster) -> usize {
+pub fn node_count(plan: &Plan, current: &ProgramCluster) -> usize {
     match &plan.cluster {
         Some(stored) if stored.nodes == current.nodes && current.has_command_nodes() => {
             stored.service_nodes(CLIENT_FACING_PREFIX, &plan.nodes).len().max(1)

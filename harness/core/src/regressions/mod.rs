@@ -13,11 +13,9 @@
 //! latency and order. The test fails if any variation reproduces the bug.
 
 mod bug;
-pub(crate) mod checkout;
 mod control;
-mod load;
+pub mod load;
 mod replay;
-mod scenario;
 mod variations;
 
 use std::io;

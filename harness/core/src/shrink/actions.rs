@@ -26,7 +26,7 @@ pub(super) fn invoked_op_positions(trial: &Trial) -> BTreeMap<u64, OpPosition> {
 }
 
 /// Adds to `positions` the actions whose responses provide values for those actions, directly or indirectly.
-pub(super) fn add_providers(plan: &Plan, positions: &mut BTreeSet<OpPosition>) {
+pub fn add_providers(plan: &Plan, positions: &mut BTreeSet<OpPosition>) {
     let action_at = |(client, index): OpPosition| PlannedAction::from_op(&plan.scripts[client][index].op);
     let actions =
         all_op_positions(plan).into_iter().filter_map(|position| Some((action_at(position)?.number, position)));
@@ -40,7 +40,7 @@ pub(super) fn add_providers(plan: &Plan, positions: &mut BTreeSet<OpPosition>) {
 }
 
 /// Removes the setup of the clients that have no actions left.
-pub(super) fn remove_unused_client_setups(plan: &mut Plan) {
+pub fn remove_unused_client_setups(plan: &mut Plan) {
     let ops = plan.scripts.iter().flatten().map(|planned_op| &planned_op.op).chain(&plan.finale);
     let clients: BTreeSet<u32> = ops.filter_map(PlannedAction::from_op).map(|op| op.client).collect();
     plan.setup

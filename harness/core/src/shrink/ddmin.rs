@@ -10,7 +10,7 @@ use crate::simulate::SimulationError;
 
 /// Removes as many items from the plan as possible. `list_items` returns the removable items of a plan, and
 /// `remove_items` returns the plan with the given items removed. On return, no single remaining item can be removed.
-pub(super) fn ddmin<T: Sync>(
+pub fn ddmin<T: Sync>(
     search: &mut Search<'_>,
     list_items: impl Fn(&Plan) -> Vec<T>,
     remove_items: impl Fn(&Plan, &[T]) -> Plan + Sync,

@@ -90,7 +90,7 @@ pub(super) fn try_minimal_candidates(search: &mut Search<'_>) -> Result<(), Simu
 }
 
 /// Returns `plan` with only the operations in `retained_ops`.
-pub(super) fn retain_operations(search: &Search<'_>, plan: &Plan, retained_ops: &BTreeSet<OpPosition>) -> Plan {
+pub fn retain_operations(search: &Search<'_>, plan: &Plan, retained_ops: &BTreeSet<OpPosition>) -> Plan {
     let removed_ops: Vec<OpPosition> =
         all_op_positions(plan).into_iter().filter(|position| !retained_ops.contains(position)).collect();
     without_operations(plan, &removed_ops, search.workload())
@@ -113,21 +113,22 @@ fn ops_shortly_before(plan: &Plan, counterexample: &BTreeSet<OpPosition>, lookba
     all_op_positions(plan).into_iter().filter(is_in_lookback_window).collect()
 }
 
-pub(super) fn with_schedule(plan: &Plan, schedule: &[&Step]) -> Plan {
+/// Returns `plan` with only the faults in `schedule`.
+pub fn with_schedule(plan: &Plan, schedule: &[&Step]) -> Plan {
     let mut schedule: Schedule = schedule.iter().map(|&step| step.clone()).collect();
     schedule.sort_by_key(|step| (step.at_ms, step.id));
     Plan { schedule, ..plan.clone() }
 }
 
 /// Returns the time by which every fault has healed and every operation has completed or timed out.
-pub(super) fn last_event_end_ms(plan: &Plan) -> u64 {
+pub fn last_event_end_ms(plan: &Plan) -> u64 {
     let op_deadlines = plan.scripts.iter().flatten().map(|planned| planned.at_ms + plan.deadline_ms);
     let end_times = plan.schedule.iter().map(Step::ends_ms).chain(op_deadlines);
     end_times.max().unwrap_or(0).clamp(plan.start_ms + 1, plan.length_ms)
 }
 
 /// Returns the faults that had an effect, sorted by their distance in time from the nearest invocation in the plan.
-pub(super) fn faults_by_distance<'p>(search: &Search<'_>, plan: &'p Plan) -> Vec<&'p Step> {
+pub fn faults_by_distance<'p>(search: &Search<'_>, plan: &'p Plan) -> Vec<&'p Step> {
     let invocation_times: Vec<u64> = plan.scripts.iter().flatten().map(|planned| planned.at_ms).collect();
     let effects = &search.trial.results.effects;
     let is_effective = |step: &&Step| effects.iter().any(|effect| effect.step == step.id && effect.is_effective());

@@ -2,18 +2,9 @@
 //!
 //! | Module | Purpose |
 //! |---|---|
-//! | `rounds` | Chooses the passes for a plan and repeats them. |
 //! | `oracle` | Runs candidates in parallel and finds the first candidate that reproduces the failure. |
 //! | `final_read_guard` | Rejects candidates that fail only because their final reads were removed. |
-//! | `same_violation` | Rejects candidates that break the same rule for another reason. |
 //! | `heuristics` | Tries only the operations in the evidence and the nearby faults. |
-//! | `neighborhood` | Applies similar heuristics to real programs, whose runs take seconds. |
-//! | `application` | Goes straight to the requests that an application's finding names. |
-//! | `fault_alignment` | Moves faults so that they hit the same step of a request in a smaller run. |
-//! | `short_waits` | Runs candidates with shorter time limits, and confirms the result with the real limits. |
-//! | `retiming` | Tries the transactions in the evidence at different times. |
-//! | `delayed_writes` | Tries a write that a fault delayed at different times before the fault. |
-//! | `merge_faults` | Merges overlapping faults into a single fault. |
 //! | `ddmin` | Removes items by delta debugging (Zeller & Hildebrandt, IEEE TSE 2002). |
 //! | `passes` | Pins start times, truncates the run, and removes families, faults, operations, reads and clients. |
 //! | `nodes` | Removes nodes, removes targets from faults, and permutes nodes. |
@@ -25,24 +16,15 @@
 //! individual fault and operation. The result is therefore *1-minimal*: removing any single fault or operation makes
 //! the anomaly disappear.
 
-mod actions;
-mod application;
-mod ddmin;
-mod delayed_writes;
+pub mod actions;
+pub mod ddmin;
 mod experiments;
-mod fault_alignment;
 mod final_read_guard;
-mod heuristics;
-mod merge_faults;
-mod neighborhood;
-mod nodes;
+pub mod heuristics;
+pub mod nodes;
 pub mod oracle;
-pub(crate) mod passes;
-mod retiming;
-pub(crate) mod rounds;
-mod same_violation;
-mod short_waits;
-mod times;
+pub mod passes;
+pub mod times;
 pub mod work;
 
 use std::time::Duration;
@@ -252,12 +234,14 @@ pub fn with_experiments(trial: Trial, signature: &Signature) -> Result<Trial, Si
 
 /// The state of a search: the smallest failing run so far, and the oracle that tests candidates.
 pub struct Search<'a> {
-    pub(crate) trial: Trial,
-    oracle: Oracle<'a>,
+    /// The smallest failing run so far.
+    pub trial: Trial,
+    /// Runs the candidates.
+    pub oracle: Oracle<'a>,
     /// The smallest run that has failed with the real time limits, if `trial` has failed only with the short limits.
-    last_confirmed: Option<Trial>,
+    pub last_confirmed: Option<Trial>,
     /// Whether a result of the short limits has held with the real limits.
-    has_confirmed_short_waits: bool,
+    pub has_confirmed_short_waits: bool,
 }
 
 impl<'a> Search<'a> {
@@ -266,16 +250,18 @@ impl<'a> Search<'a> {
         Search { trial, oracle, last_confirmed: None, has_confirmed_short_waits: false }
     }
 
-    fn workload(&self) -> &'static Workload {
+    /// Returns the workload of the run.
+    pub fn workload(&self) -> &'static Workload {
         self.trial.case.workload
     }
 
-    fn plan(&self) -> &Plan {
+    /// Returns the smallest failing plan so far.
+    pub fn plan(&self) -> &Plan {
         &self.trial.case.plan
     }
 
     /// Accepts the first of `candidates` that reproduces the failure, and returns its index.
-    fn try_candidates(
+    pub fn try_candidates(
         &mut self,
         candidates: impl Iterator<Item = Plan> + Send,
     ) -> Result<Option<usize>, SimulationError> {
@@ -285,7 +271,7 @@ impl<'a> Search<'a> {
     }
 
     /// Continues the search from an attempt that has reproduced the failure.
-    fn accept(&mut self, trial: Trial) {
+    pub fn accept(&mut self, trial: Trial) {
         let previous_trial = std::mem::replace(&mut self.trial, trial);
         if self.oracle.shortcut.is_some() {
             self.last_confirmed.get_or_insert(previous_trial);

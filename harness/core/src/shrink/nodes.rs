@@ -18,7 +18,7 @@ const MIN_NODES_WITH_QUORUMS: usize = 3;
 
 /// Tries to remove each node, from last to first. The node's requests are dropped, or sent to another node if the
 /// failure needs them.
-pub(super) fn drop_nodes(search: &mut Search<'_>) -> Result<(), SimulationError> {
+pub fn drop_nodes(search: &mut Search<'_>) -> Result<(), SimulationError> {
     loop {
         let plan = search.plan().clone();
         let min_nodes = if search.trial.case.system.redis.is_some() { 1 } else { MIN_NODES_WITH_QUORUMS };
@@ -39,7 +39,7 @@ pub(super) fn drop_nodes(search: &mut Search<'_>) -> Result<(), SimulationError>
 
 /// Removes targets from faults that affect several hosts. For example, when all hosts crash, the crash of a single
 /// worker may be enough to cause the failure.
-pub(super) fn remove_fault_targets(search: &mut Search<'_>) -> Result<(), SimulationError> {
+pub fn remove_fault_targets(search: &mut Search<'_>) -> Result<(), SimulationError> {
     let removable_targets = |step: &Step| -> Vec<(u32, Target)> {
         let targets = step.fault.targets();
         targets.iter().filter(|_| targets.len() > 1).map(|target| (step.id, target.clone())).collect()
@@ -58,7 +58,7 @@ pub(super) fn remove_fault_targets(search: &mut Search<'_>) -> Result<(), Simula
 }
 
 /// Returns the original node order and up to five permutations. For three nodes, the result contains every permutation.
-pub(super) fn node_permutations(nodes: &[String]) -> Vec<Vec<String>> {
+pub fn node_permutations(nodes: &[String]) -> Vec<Vec<String>> {
     let rotations =
         |nodes: Vec<String>| (0..nodes.len().min(3)).map(move |offset| [&nodes[offset..], &nodes[..offset]].concat());
     let reversed_rotations = (nodes.len() > 2).then(|| rotations(nodes.iter().rev().cloned().collect()));
@@ -66,7 +66,7 @@ pub(super) fn node_permutations(nodes: &[String]) -> Vec<Vec<String>> {
 }
 
 /// Returns a plan in which each node's faults and requests go to the node at the same index in `order`.
-pub(super) fn permute_nodes(plan: &Plan, order: &[String]) -> Plan {
+pub fn permute_nodes(plan: &Plan, order: &[String]) -> Plan {
     let rename_map: RenameMap<'_> = plan.nodes.iter().zip(order).collect();
     let mut permuted_plan = plan.clone();
     permuted_plan.scripts.iter_mut().flatten().for_each(|planned| rename(&mut planned.node, &rename_map));

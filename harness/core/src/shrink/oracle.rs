@@ -37,12 +37,12 @@ pub struct ShortenedCase {
 }
 
 /// Returns the simulated time for which a run continued after its main phase.
-pub(super) fn wait_after_main_phase(trial: &Trial) -> Duration {
+pub fn wait_after_main_phase(trial: &Trial) -> Duration {
     trial.recording.simulated.saturating_sub(Duration::from_millis(trial.case.length_ms))
 }
 
 /// Runs candidates until the time budget or the work limit is reached.
-pub(crate) struct Oracle<'a> {
+pub struct Oracle<'a> {
     /// The original case, which resolves the names in each candidate.
     case: Case,
     signature: Signature,
@@ -50,9 +50,9 @@ pub(crate) struct Oracle<'a> {
     /// [`final_read_guard`].
     must_be_conclusive: bool,
     /// Decides whether a run with the right signature fails for the original reason.
-    pub(super) guard: Box<dyn Fn(&Trial) -> bool + Sync>,
+    pub guard: Box<dyn Fn(&Trial) -> bool + Sync>,
     /// Gives candidates shorter time limits. A failure under those limits still has to be confirmed.
-    pub(super) shortcut: Option<fn(&Case) -> Option<ShortenedCase>>,
+    pub shortcut: Option<fn(&Case) -> Option<ShortenedCase>>,
     options: &'a Options<'a>,
     /// The work limit for the search, in the units of [`work::run_cost`]. The experiments may exceed this limit by 50%.
     max_work: u64,
@@ -148,7 +148,7 @@ impl<'a> Oracle<'a> {
     }
 
     /// Runs one candidate within the limits. Returns the run and whether it reproduces the failure.
-    pub(super) fn probe(&self, plan: Plan) -> Result<Option<(Trial, bool)>, SimulationError> {
+    pub fn probe(&self, plan: Plan) -> Result<Option<(Trial, bool)>, SimulationError> {
         let digest = plan_digest(&plan);
         let Some(case) = self.case.with_plan(plan).ok().filter(|_| !self.is_out_of_time()) else { return Ok(None) };
         let attempt = self.run_candidate(case, digest)?;
@@ -159,7 +159,7 @@ impl<'a> Oracle<'a> {
     }
 
     /// Runs `case` with its own time limits, regardless of the budget. Returns the run if it reproduces the failure.
-    pub(super) fn run_with_real_limits(&self, case: Case) -> Result<Option<Trial>, SimulationError> {
+    pub fn run_with_real_limits(&self, case: Case) -> Result<Option<Trial>, SimulationError> {
         let digest = plan_digest(&case);
         let attempt = self.run_attempt(case, digest, BatchPurpose::Search)?;
         self.state().record(&attempt, BatchPurpose::Search);
@@ -297,12 +297,12 @@ impl<'a> Oracle<'a> {
     }
 
     /// Returns whether half of the time budget is spent.
-    pub(crate) fn is_half_of_budget_spent(&self) -> bool {
+    pub fn is_half_of_budget_spent(&self) -> bool {
         self.start_time.elapsed() > self.options.budget / 2
     }
 
     /// Returns whether a limit ended the search.
-    pub(crate) fn is_exhausted(&self) -> bool {
+    pub fn is_exhausted(&self) -> bool {
         self.state().is_exhausted
     }
 
@@ -312,12 +312,12 @@ impl<'a> Oracle<'a> {
     }
 
     /// Returns the signature of the failure.
-    pub(crate) fn signature(&self) -> &Signature {
+    pub fn signature(&self) -> &Signature {
         &self.signature
     }
 
     /// Reports the smallest plan so far to the progress callback.
-    pub(crate) fn report_progress(&self, plan: &Plan) {
+    pub fn report_progress(&self, plan: &Plan) {
         let size = Size::from_plan(plan);
         self.state().size = Some(size);
         (self.options.progress)(&size, self.run_count());

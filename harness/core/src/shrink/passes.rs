@@ -12,7 +12,7 @@ use crate::plan::Plan;
 use crate::simulate::SimulationError;
 
 /// A shrinking pass, which tries candidates and accepts those that reproduce the failure.
-pub(super) type Pass = fn(&mut Search<'_>) -> Result<(), SimulationError>;
+pub type Pass = fn(&mut Search<'_>) -> Result<(), SimulationError>;
 
 /// The passes, in execution order.
 const PASSES: &[Pass] = &[
@@ -70,7 +70,7 @@ fn pin_start_times(search: &mut Search<'_>) -> Result<(), SimulationError> {
 /// Without pinning, an operation that waited for its client would start earlier once preceding operations are removed,
 /// and would overlap with different operations. Likewise, a fault that waited for a sync would be triggered by a
 /// different sync.
-pub(super) fn pin_to_recorded_times(search: &Search<'_>) -> Plan {
+pub fn pin_to_recorded_times(search: &Search<'_>) -> Plan {
     let (mut pinned_plan, positions_by_event) = (search.plan().clone(), invoked_op_positions(&search.trial));
     for step in &mut pinned_plan.schedule {
         *step = search.trial.recording.resolve_step(step);
@@ -87,7 +87,7 @@ pub(super) fn pin_to_recorded_times(search: &Search<'_>) -> Plan {
 
 /// Removes the part of the run after the anomaly: first the final reads and the quiet period, then the end of the main
 /// phase.
-pub(super) fn trim_end(search: &mut Search<'_>) -> Result<(), SimulationError> {
+pub fn trim_end(search: &mut Search<'_>) -> Result<(), SimulationError> {
     let workload = search.workload();
     let plan = search.plan().clone();
     if !plan.finale.is_empty() {
@@ -118,7 +118,7 @@ pub(super) fn trim_end(search: &mut Search<'_>) -> Result<(), SimulationError> {
 }
 
 /// Truncates the main phase to `length_ms` and removes the faults and operations that would start after it.
-pub(super) fn truncate_plan(plan: &Plan, length_ms: u64, workload: &Workload) -> Plan {
+pub fn truncate_plan(plan: &Plan, length_ms: u64, workload: &Workload) -> Plan {
     let mut plan = Plan { length_ms, ..plan.clone() };
     plan.schedule.retain(|step| step.at_ms < length_ms);
     for step in &mut plan.schedule {
@@ -145,7 +145,8 @@ fn remove_fault_families(search: &mut Search<'_>) -> Result<(), SimulationError>
     )
 }
 
-pub(super) fn remove_faults(search: &mut Search<'_>) -> Result<(), SimulationError> {
+/// Removes as many faults as possible.
+pub fn remove_faults(search: &mut Search<'_>) -> Result<(), SimulationError> {
     ddmin(
         search,
         |plan| plan.schedule.iter().map(|step| step.id).collect(),
@@ -174,7 +175,8 @@ fn remove_keys(search: &mut Search<'_>) -> Result<(), SimulationError> {
     )
 }
 
-pub(super) fn remove_operations(search: &mut Search<'_>) -> Result<(), SimulationError> {
+/// Removes as many operations of the main phase as possible.
+pub fn remove_operations(search: &mut Search<'_>) -> Result<(), SimulationError> {
     let workload = search.workload();
     ddmin(search, all_op_positions, |plan, removed_ops| without_operations(plan, removed_ops, workload))
 }
@@ -192,7 +194,7 @@ fn remove_setup_ops(search: &mut Search<'_>) -> Result<(), SimulationError> {
 }
 
 /// Removes final reads, and reduces the set of nodes that receive them.
-pub(super) fn remove_final_reads(search: &mut Search<'_>) -> Result<(), SimulationError> {
+pub fn remove_final_reads(search: &mut Search<'_>) -> Result<(), SimulationError> {
     ddmin(
         search,
         |plan| (0..plan.finale.len()).collect(),
@@ -215,7 +217,7 @@ pub(super) fn remove_final_reads(search: &mut Search<'_>) -> Result<(), Simulati
 }
 
 /// Removes clients that have no operations, then tries to merge pairs of clients.
-pub(super) fn remove_clients(search: &mut Search<'_>) -> Result<(), SimulationError> {
+pub fn remove_clients(search: &mut Search<'_>) -> Result<(), SimulationError> {
     let mut active_clients_plan = search.plan().clone();
     active_clients_plan.scripts.retain(|script| !script.is_empty());
     active_clients_plan.scripts.extend(active_clients_plan.scripts.is_empty().then(Script::new));
@@ -248,10 +250,10 @@ fn merge_clients(plan: &Plan, source_client: usize, target_client: usize) -> Pla
 }
 
 /// The position of an operation in a plan: the index of its client, and its index in that client's script.
-pub(super) type OpPosition = (usize, usize);
+pub type OpPosition = (usize, usize);
 
 /// Returns the positions of all operations, ordered by start time.
-pub(super) fn all_op_positions(plan: &Plan) -> Vec<OpPosition> {
+pub fn all_op_positions(plan: &Plan) -> Vec<OpPosition> {
     let mut positions: Vec<OpPosition> = plan
         .scripts
         .iter()
@@ -268,7 +270,7 @@ fn op_at(plan: &Plan, (client, index): OpPosition) -> &Op {
 
 /// Returns the plan without the given operations, and without the setup operations and final reads that are no longer
 /// relevant.
-pub(super) fn without_operations(plan: &Plan, removed_ops: &[OpPosition], workload: &Workload) -> Plan {
+pub fn without_operations(plan: &Plan, removed_ops: &[OpPosition], workload: &Workload) -> Plan {
     let removed_ops: BTreeSet<OpPosition> = removed_ops.iter().copied().collect();
     let mut plan = plan.clone();
     for (client, script) in plan.scripts.iter_mut().enumerate() {
@@ -310,7 +312,7 @@ fn remove_indices<T>(items: Vec<T>, indices: &[usize]) -> Vec<T> {
 
 /// Returns all evidence that matches the signature. The iterator is empty if the signature does not come from a
 /// checker.
-pub(super) fn matching_evidence<'s>(search: &'s Search<'_>) -> impl Iterator<Item = &'s Evidence> {
+pub fn matching_evidence<'s>(search: &'s Search<'_>) -> impl Iterator<Item = &'s Evidence> {
     let signature = search.oracle.signature();
     let all_evidence = search.trial.results.evidence();
     all_evidence
@@ -319,7 +321,7 @@ pub(super) fn matching_evidence<'s>(search: &'s Search<'_>) -> impl Iterator<Ite
 }
 
 /// Returns the evidence that was complete earliest, because the fewest faults can have contributed to it.
-pub(super) fn earliest_evidence<'s>(search: &'s Search<'_>) -> Option<&'s Evidence> {
+pub fn earliest_evidence<'s>(search: &'s Search<'_>) -> Option<&'s Evidence> {
     let (events, length_ms) = (&search.trial.recording.history.events, u128::from(search.plan().length_ms));
     let first_final_read = events.iter().find(|event| event.time.as_millis() >= length_ms).map(|event| event.index);
     // Ignore final reads, because the anomaly that they reveal already existed when the other operations completed.
@@ -337,7 +339,7 @@ pub(super) fn earliest_evidence<'s>(search: &'s Search<'_>) -> Option<&'s Eviden
 }
 
 /// Returns the positions of the script operations that `evidence` refers to.
-pub(super) fn evidence_op_positions(search: &Search<'_>, evidence: &Evidence) -> BTreeSet<OpPosition> {
+pub fn evidence_op_positions(search: &Search<'_>, evidence: &Evidence) -> BTreeSet<OpPosition> {
     let positions_by_event = invoked_op_positions(&search.trial);
     evidence.operations.iter().filter_map(|index| positions_by_event.get(index).copied()).collect()
 }
@@ -355,7 +357,7 @@ fn evidence_end_ms(trial: &Trial, evidence: &Evidence) -> Option<u64> {
 }
 
 /// Returns the positions of the script operations that were invoked, keyed by the history index of the invocation.
-pub(super) fn invoked_op_positions(trial: &Trial) -> BTreeMap<u64, OpPosition> {
+pub fn invoked_op_positions(trial: &Trial) -> BTreeMap<u64, OpPosition> {
     if trial.case.runs_actions() {
         return actions::invoked_op_positions(trial);
     }

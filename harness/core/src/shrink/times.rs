@@ -18,7 +18,7 @@ const ROUNDING_UNITS_MS: [u64; 6] = [1000, 500, 100, 50, 20, 10];
 const DEFAULT_LATENCY_MS: u64 = 10;
 
 /// Shortens long idle gaps by shifting all later events earlier.
-pub(super) fn close_gaps(search: &mut Search<'_>) -> Result<(), SimulationError> {
+pub fn close_gaps(search: &mut Search<'_>) -> Result<(), SimulationError> {
     let workload = search.workload();
     loop {
         let plan = search.plan().clone();
@@ -44,7 +44,7 @@ pub(super) fn close_gaps(search: &mut Search<'_>) -> Result<(), SimulationError>
 
 /// Returns a plan in which every time at or after `from_ms` is `shift_ms` earlier. A fault that spans the gap becomes
 /// shorter.
-pub(super) fn shift_earlier(plan: &Plan, from_ms: u64, shift_ms: u64, workload: &Workload) -> Plan {
+pub fn shift_earlier(plan: &Plan, from_ms: u64, shift_ms: u64, workload: &Workload) -> Plan {
     let shift_time = |ms: u64| if ms >= from_ms { ms - shift_ms } else { ms };
     let mut plan = plan.clone();
     for step in &mut plan.schedule {
@@ -60,7 +60,7 @@ pub(super) fn shift_earlier(plan: &Plan, from_ms: u64, shift_ms: u64, workload: 
 
 /// Rounds all times at once to the coarsest unit that reproduces the failure, then rounds each time individually. The
 /// quiet period is unchanged if there are final reads, because even a correct system needs that time to converge.
-pub(super) fn round_times(search: &mut Search<'_>) -> Result<(), SimulationError> {
+pub fn round_times(search: &mut Search<'_>) -> Result<(), SimulationError> {
     let plan = search.plan().clone();
     // Real programs need the time before the main phase to start up.
     if plan.setup.is_empty() && plan.start_ms > 0 && !search.trial.case.settings().needs_startup_time {

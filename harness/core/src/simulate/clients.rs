@@ -1,10 +1,6 @@
 //! Runs the clients as tasks on a single host. Each client performs its share of the setup, then its script, and then
 //! its share of the final reads, which read every object from every node.
 
-mod final_phase;
-pub(super) mod programs;
-mod retries;
-
 use std::collections::BTreeMap;
 use std::sync::Arc;
 use std::time::Duration;
@@ -22,7 +18,7 @@ use crate::config::application::action_record::is_refusal;
 use crate::plan::{CLIENTS, FINAL_READ_RETRY_MS, Plan};
 
 /// The delay before a client retries a setup operation or a final read.
-const RETRY_DELAY: Duration = Duration::from_millis(FINAL_READ_RETRY_MS);
+pub const RETRY_DELAY: Duration = Duration::from_millis(FINAL_READ_RETRY_MS);
 
 /// Registers the client host, which runs one task for each script. The simulation ends when they have all finished.
 pub(super) fn start(sim: &mut Sim<'_>, state: &RunState) {
@@ -47,15 +43,15 @@ pub(super) fn start(sim: &mut Sim<'_>, state: &RunState) {
 }
 
 /// One client, which performs one operation at a time and records it.
-struct ClientTask {
+pub struct ClientTask {
     /// Sends the requests.
-    client: Box<dyn Client>,
+    pub client: Box<dyn Client>,
     /// The history that receives the operations.
-    history_writer: SharedHistory,
+    pub history_writer: SharedHistory,
     /// The responses that all clients have received.
-    tracker: ProgressTracker,
+    pub tracker: ProgressTracker,
     /// The position of the client's script in the plan.
-    index: usize,
+    pub index: usize,
     /// The process ID under which operations are recorded. It changes after every `info` outcome.
     process_id: u64,
     client_count: usize,
@@ -65,7 +61,7 @@ struct ClientTask {
 
 impl ClientTask {
     /// Creates the client for script `index`. The times in the plan count from `start_time`.
-    fn new(state: &RunState, index: usize, client: Box<dyn Client>, start_time: Instant) -> ClientTask {
+    pub fn new(state: &RunState, index: usize, client: Box<dyn Client>, start_time: Instant) -> ClientTask {
         ClientTask {
             client,
             history_writer: state.history.clone(),
@@ -89,12 +85,12 @@ impl ClientTask {
     }
 
     /// Converts a time in the plan to an instant.
-    fn instant_at(&self, ms: u64) -> Instant {
+    pub fn instant_at(&self, ms: u64) -> Instant {
         self.start_time + Duration::from_millis(ms)
     }
 
     /// Performs this client's share of the setup. Each operation is retried until it succeeds or the main phase starts.
-    async fn run_setup(&mut self, plan: &Plan) {
+    pub async fn run_setup(&mut self, plan: &Plan) {
         for (op_index, op) in plan.setup.iter().enumerate().skip(self.index).step_by(self.client_count) {
             for node in plan.nodes.iter().cycle().skip(op_index) {
                 if Instant::now() + RETRY_DELAY >= self.instant_at(plan.start_ms) {
@@ -112,7 +108,7 @@ impl ClientTask {
     }
 
     /// Executes the script until the main phase ends.
-    async fn run_main_phase(&mut self, plan: &Plan, script: &[PlannedOp]) {
+    pub async fn run_main_phase(&mut self, plan: &Plan, script: &[PlannedOp]) {
         // The events of a node share one copy of its name.
         let nodes: BTreeMap<&str, Arc<str>> =
             plan.nodes.iter().map(|node| (node.as_str(), node.as_str().into())).collect();
@@ -131,7 +127,7 @@ impl ClientTask {
     }
 
     /// Returns this client's share of the final reads, each with its node.
-    fn final_reads<'p>(&self, plan: &'p Plan) -> Vec<(Arc<str>, &'p Op)> {
+    pub fn final_reads<'p>(&self, plan: &'p Plan) -> Vec<(Arc<str>, &'p Op)> {
         let reads = plan.finale_nodes.iter().flat_map(|node| plan.finale.iter().map(move |op| (node, op)));
         let share = reads.skip(self.index).step_by(self.client_count);
         share.map(|(node, op)| (node.as_str().into(), op)).collect()
@@ -159,7 +155,7 @@ impl ClientTask {
 
     /// Performs one operation, and records its invocation and completion. Returns the error text if the system did not
     /// handle the operation. A refusal, such as "sold out", counts as handled.
-    async fn invoke(&mut self, node: &Arc<str>, op: &Op) -> Result<(), String> {
+    pub async fn invoke(&mut self, node: &Arc<str>, op: &Op) -> Result<(), String> {
         let invocation = ClientEvent {
             process_id: self.process_id,
             node,

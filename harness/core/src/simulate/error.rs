@@ -88,7 +88,8 @@ impl ProgramError {
     }
 
     /// Converts an exceeded resource limit into a finding. Any other error is returned unchanged as `Err`.
-    pub(crate) fn into_finding(self) -> Result<EarlyTermination, ProgramError> {
+    #[doc(hidden)]
+    pub fn into_finding(self) -> Result<EarlyTermination, ProgramError> {
         match self {
             ProgramError::Engine(Error::Excess { ref node, ref program, ref excess }) => Ok(EarlyTermination {
                 message: self.to_string(),

@@ -4,58 +4,27 @@
 //! |---|---|
 //! | `shared_history` | Writes the history, using a single event counter |
 //! | `clients` | The client tasks, which run scripts and then final reads |
-//! | `checks` | The host that evaluates an application's checks |
 //! | `hosts` | The nodes, Redis and their simulated machines |
 //! | `main_loop` | Steps the simulation, and starts and ends faults between steps |
 //! | `supervisor` | Restarts processes that exit on their own |
-//! | `leader` | Tracks the leader among real programs |
-//! | `startup_probe` | Measures how long the services of an application need to start |
-//! | `timeouts` | Infers a server's timeouts from a fault-free run |
-//! | [`observed_calls`] | Lists the calls between services in a fault-free run |
-//! | `topology` | Observes which services of an application call each other |
-//! | `cache`, `observation_cache` | Keeps prepared disks and observed topologies between processes |
-//! | `oversized_results` | Limits the total size of oversized results from real programs |
 //! | `panics` | Catches panics in node code and reports them as findings |
 //! | [`redis_kind`], [`redis_server`] | The simulated or real Redis of a run |
-//! | [`processes`] | Nodes that are real Linux programs |
-//! | [`exec`] | Runs additional commands, such as the checks of an application |
-//! | [`debug`] | Saves the files of a replay, and stops it for inspection |
-//! | `test_commands` | Runs Antithesis test commands as the workload |
 //! | [`direct`] | Injects faults into a plain turmoil simulation |
 
-#[doc(hidden)]
-pub mod checks;
-#[doc(hidden)]
-pub mod debug;
 pub mod direct;
-pub mod exec;
-pub mod observed_calls;
-pub mod processes;
-mod redis_keys;
 pub mod redis_kind;
 pub mod redis_server;
 
-mod cache;
-mod clients;
+pub mod clients;
 mod error;
 pub(crate) mod fault_queue;
 pub mod hosts;
-mod leader;
 pub mod main_loop;
-mod observation_cache;
-mod oversized_results;
 pub mod panics;
-mod program_hosts;
-pub(crate) mod program_run;
 pub mod progress;
 pub mod shared_history;
-mod startup_probe;
 mod state;
 mod supervisor;
-mod tasks;
-mod test_commands;
-pub mod timeouts;
-pub mod topology;
 
 use std::sync::atomic::{AtomicBool, Ordering};
 use std::time::{Duration, SystemTime};
@@ -65,12 +34,10 @@ use turmoil::Sim;
 
 use crate::plan::case::Case;
 use crate::plan::{CLIENTS, Plan};
-pub use crate::recording::{EarlyEnd, EarlyTermination, Exit, Recording, StuckNode, error_kinds, log, node_errors};
+pub use crate::recording::{EarlyEnd, EarlyTermination, Exit, Recording, StuckNode, error_kinds, log};
 pub use error::{ProgramError, SimulationError, UnfinishedRun};
 use hosts::Hosts;
 use main_loop::Driver;
-pub use processes::{probe_engine, require_engine};
-pub use program_run::run_with_debugging;
 pub use state::RunState;
 
 /// Runs a case on a dedicated thread, so that thread-local state never leaks between runs.
@@ -96,7 +63,7 @@ pub fn run_unless_canceled(case: &Case, cancel_flag: &AtomicBool) -> Result<Opti
 }
 
 /// Calls `work` on a new thread that is suitable for a run.
-fn on_run_thread<T: Send>(work: impl FnOnce() -> T + Send) -> T {
+pub fn on_run_thread<T: Send>(work: impl FnOnce() -> T + Send) -> T {
     let thread_builder = std::thread::Builder::new().name("run".into()).stack_size(16 << 20);
     std::thread::scope(|scope| {
         let handle = thread_builder.spawn_scoped(scope, work).expect("a thread can be spawned");

@@ -90,7 +90,7 @@ impl SharedHistory {
     }
 
     /// Returns the descriptions of the faults that have started and not ended.
-    pub(crate) fn active_faults(&self) -> Vec<String> {
+    pub fn active_faults(&self) -> Vec<String> {
         self.active_faults.lock().expect("the mutex is not poisoned").values().cloned().collect()
     }
 
@@ -111,13 +111,13 @@ impl SharedHistory {
     }
 
     /// Returns the number of processes that have exited on their own since `time`.
-    pub(crate) fn exit_count_since(&self, time: Duration) -> usize {
+    pub fn exit_count_since(&self, time: Duration) -> usize {
         let is_exit = |event: &&Event| matches!(event.process, Actor::Other(_)) && *event.f == *EXIT_EVENT;
         self.with_events(|events| events.iter().rev().take_while(|event| event.time >= time).filter(is_exit).count())
     }
 
     /// Records an event at the current time that belongs to no client, so that consistency checkers ignore it.
-    pub(crate) fn record_observation(&self, actor: &str, name: &str, value: Value) {
+    pub fn record_observation(&self, actor: &str, name: &str, value: Value) {
         self.append(Event {
             index: 0,
             time: message_log::now(),
@@ -146,7 +146,7 @@ impl SharedHistory {
     }
 
     /// Calls `inspect` with the events so far.
-    pub(crate) fn with_events<T>(&self, inspect: impl FnOnce(&[Event]) -> T) -> T {
+    pub fn with_events<T>(&self, inspect: impl FnOnce(&[Event]) -> T) -> T {
         inspect(&self.history.lock().expect("the mutex is not poisoned").events)
     }
 

@@ -1,7 +1,7 @@
 //! Reads, validates and runs the parts of a config that describe an application.
 
 pub(crate) mod actions;
-pub(crate) mod checks;
+pub mod checks;
 pub mod compose;
 mod fault_settings;
 pub(crate) mod faults;

@@ -4,6 +4,7 @@
 use std::collections::{BTreeMap, VecDeque};
 use std::rc::Rc;
 
+use netsplit_diagnosis::records::node_errors;
 use netsplit_runtime::net::Net;
 use netsplit_runtime::net::datagram::Exchange;
 use netsplit_runtime::net::message_log::now;
@@ -18,7 +19,6 @@ use super::Maelstrom;
 use super::address::PORT;
 use super::message::{Message, into_object};
 use crate::program_output::{MAX_BYTES_PER_SECOND, RateLimit};
-use crate::recording::node_errors;
 
 /// The host names of the services.
 pub(crate) const SERVICES: [&str; 4] = ["lin-kv", "seq-kv", "lww-kv", "lin-tso"];

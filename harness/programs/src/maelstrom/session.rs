@@ -12,6 +12,7 @@ use std::time::Duration;
 
 use futures::FutureExt;
 use futures::future::LocalBoxFuture;
+use netsplit_diagnosis::records::node_errors;
 use netsplit_runtime::net::Net;
 use netsplit_runtime::net::datagram::{DatagramSocket, Exchange};
 use netsplit_runtime::node::NodeError;
@@ -27,7 +28,6 @@ use super::options::WorkloadKind;
 use super::{Maelstrom, validation};
 use crate::program_output::{LineBuffer, MAX_LINE_BYTES};
 use crate::recording::log::with_host;
-use crate::recording::node_errors;
 use crate::stdio_protocol::{StdinWriter, StdioProtocol, StdioSession};
 
 /// The time that a node has to complete initialization.

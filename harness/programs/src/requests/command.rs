@@ -6,11 +6,11 @@ use std::time::Duration;
 
 use netsplit_core::config::application::command::UserCommand;
 use netsplit_core::config::application::request::RequestKeys;
-use netsplit_core::simulate::exec::ExecRequest;
 
 use super::template::{Part, RenderError, Template, TemplateParser};
 use super::values::to_plain_text;
 use super::{KeyError, ServiceDirectory, Values, reject_unused_keys, summarize};
+use crate::exec::ExecRequest;
 use crate::untrusted::shell_quote;
 
 /// The programs whose argument after `-c` is a shell script.

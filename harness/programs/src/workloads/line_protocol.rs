@@ -42,7 +42,7 @@ enum ClientResponse {
 }
 
 /// Formats the request line for an operation.
-pub(crate) fn format_request(node: &str, address: &str, op: &Op) -> String {
+pub fn format_request(node: &str, address: &str, op: &Op) -> String {
     let mut request = json!({ "node": node, "address": address, "f": op.f });
     if let Some(key) = &op.key {
         request["key"] = key.as_str().into();
@@ -58,7 +58,7 @@ pub(crate) fn format_request(node: &str, address: &str, op: &Op) -> String {
 }
 
 /// Parses the response line for `op`. The outer `Err` explains why the line is not a valid response.
-pub(crate) fn parse_response(workload: &str, op: &Op, line: &str) -> Result<Result<Value, CallError>, String> {
+pub fn parse_response(workload: &str, op: &Op, line: &str) -> Result<Result<Value, CallError>, String> {
     let response: ClientResponse = serde_json::from_str(line).map_err(|error| {
         let example = r#"{"type":"ok","value":7}"#;
         format!(
@@ -76,7 +76,7 @@ pub(crate) fn parse_response(workload: &str, op: &Op, line: &str) -> Result<Resu
 }
 
 /// Returns the name or address of the last node that the client program contacted, if the response reports it.
-pub(crate) fn responding_node(line: &str) -> Option<String> {
+pub fn responding_node(line: &str) -> Option<String> {
     Some(serde_json::from_str::<Json>(line).ok()?.get("node")?.as_str()?.to_owned())
 }
 

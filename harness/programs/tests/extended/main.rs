@@ -15,14 +15,15 @@ use std::time::Duration;
 
 use netsplit_nemesis::{Fault, Schedule, Step};
 // These crates register their plugins when they are linked.
-use serde_json::{Value as Json, json};
-use {netsplit_programs as _, netsplit_report as _, netsplit_systems as _};
-
 use netsplit_core::config::ProgramCluster;
 use netsplit_core::plan::case::Case;
 use netsplit_core::plan::{Config, Plan};
 use netsplit_core::registry::Registry;
 use netsplit_core::simulate::{Recording, SimulationError, log, run};
+use netsplit_host as _;
+use netsplit_report as _;
+use netsplit_systems as _;
+use serde_json::{Value as Json, json};
 
 /// Panics with an installation hint if a program is missing.
 #[track_caller]

@@ -6,15 +6,15 @@
 use std::time::Duration;
 
 use netsplit_checker::{Operation, Outcome};
+use netsplit_diagnosis::checks::describe::code;
+use netsplit_diagnosis::records::checks::{CheckKind, Mismatch};
 
 use super::statements::{self, Statement};
 use super::{FailedCheck, disagreement};
 use crate::context::{FaultWindow, ReportContext};
 use crate::formatting::{self, format_timestamp};
-use crate::judge::checks::describe::code;
 use crate::message_trace::DeliveryOutcome;
 use crate::program_cause;
-use crate::recording::checks::{CheckKind, Mismatch};
 
 /// The maximum number of faults that the line describes.
 const MAX_FAULTS: usize = 2;

@@ -1,15 +1,15 @@
 //! Explains why two queries disagree, by tracing the values that only one of them returned.
 
 use netsplit_checker::{Operation, Outcome};
+use netsplit_diagnosis::checks::describe::code;
+use netsplit_diagnosis::checks::request_mentions;
+use netsplit_diagnosis::records::checks::Mismatch;
 
 use super::FailedCheck;
 use super::cause::{Fact, has_arrived, may_write};
 use super::statements::{self, Statement};
 use crate::context::ReportContext;
 use crate::formatting::format_timestamp;
-use crate::judge::checks::describe::code;
-use crate::judge::checks::request_mentions;
-use crate::recording::checks::Mismatch;
 
 /// Returns the last write among `operations` that sent a value on which the queries disagree, and that value. Returns
 /// `None` if there is no such write, or if the check failed in another way.

@@ -12,15 +12,15 @@ mod statements;
 
 use netsplit_checker::Evidence;
 use netsplit_core::config::application::checks::{Check, Condition};
+use netsplit_diagnosis::activity::{ActionCounts, Activity};
+use netsplit_diagnosis::checks::describe::{self, code};
+use netsplit_diagnosis::checks::{checker_name, find_violation};
+use netsplit_diagnosis::records::checks::{CheckKind, CheckRecord, CheckViolation, Mismatch};
 
 use super::context::ReportContext;
 use super::document::{Block, Section};
 use super::formatting;
 use super::table::captioned::CaptionedTable;
-use crate::judge::activity::{ActionCounts, Activity};
-use crate::judge::checks::describe::{self, code};
-use crate::judge::checks::{checker_name, find_violation};
-use crate::recording::checks::{CheckKind, CheckRecord, CheckViolation, Mismatch};
 
 /// The maximum number of rows in the table of rules.
 const MAX_RULES: usize = 250;

@@ -11,6 +11,7 @@ use netsplit_campaign::junit;
 use netsplit_campaign::run::{Campaign, RunOptions};
 use netsplit_core::config::find_installed_program;
 use netsplit_core::output_dir;
+use netsplit_host::simulate::processes::probe_engine;
 use serde_json::json;
 
 use super::config::resolve_registry;
@@ -18,7 +19,7 @@ use super::{CliError, cpu_count, explain, interrupt, output, prepare_output_dir,
 use crate::judge::EXIT_HARNESS_FAILURE;
 use crate::pipeline::Trial;
 use crate::registry::Registry;
-use crate::simulate::{ProgramError, probe_engine};
+use crate::simulate::ProgramError;
 use crate::suggestions::unknown_name_message;
 use crate::untrusted;
 

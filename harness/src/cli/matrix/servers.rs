@@ -2,16 +2,17 @@
 
 use std::path::Path;
 
+use netsplit_core::capsule;
+use netsplit_host::simulate::processes::require_engine;
+use netsplit_learn::servers::describe::{self, PAGE_FILE, TABLE_FILE};
+use netsplit_learn::servers::{self, Budget, ServerResult};
+use netsplit_report::table::Table;
+
 use super::{Arguments, check};
 use crate::cli::planted_bugs::emit_json_rows;
 use crate::cli::{CliError, interrupt, prepare_output_dir, prepare_runs_dir, print_info, write_error, write_file};
 use crate::cluster::built_in::BuiltInServer;
 use crate::registry::Registry;
-use crate::simulate::require_engine;
-use netsplit_core::capsule;
-use netsplit_learn::servers::describe::{self, PAGE_FILE, TABLE_FILE};
-use netsplit_learn::servers::{self, Budget, ServerResult};
-use netsplit_report::table::Table;
 
 /// The default maximum number of seeds for each server configuration.
 const DEFAULT_MAX_SEEDS: u64 = 50;

@@ -3,8 +3,8 @@
 use std::path::{Path, PathBuf};
 
 use netsplit_core::config::nodes::CLIENT_FACING_PREFIX;
+use netsplit_core::config::plugin::program_support;
 use netsplit_core::config::template::Template;
-use netsplit_core::deployment::RunParams;
 
 use crate::cli::config::{config_path, resolve_registry};
 use crate::cli::{CliError, output};
@@ -94,16 +94,7 @@ fn change_cluster(
 }
 
 fn is_approved(case: &Case) -> bool {
-    let run = RunParams {
-        workload: case.workload,
-        nodes: &case.nodes,
-        client_count: case.scripts.len(),
-        seed: case.seed,
-        tick_ms: case.tick_ms,
-        plan_format: case.format,
-        redis_fsync: None,
-    };
-    case.node_kind().programs(&run).is_ok()
+    case.plan.cluster.as_ref().is_none_or(|cluster| program_support().is_allowed(cluster))
 }
 
 /// Replaces everything in `recorded` that defines the programs with the settings of `current`, which was read from

@@ -3,10 +3,11 @@
 use std::path::PathBuf;
 use std::time::Duration;
 
+use netsplit_host::simulate::debug::{DebugOptions, StopAction};
+
 use crate::cli::CliError;
 use crate::plan::case::Case;
 use crate::real_duration;
-use netsplit_core::simulate::debug::{DebugOptions, StopAction};
 
 /// The value of `--until`.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]

@@ -2,16 +2,15 @@
 
 use std::time::Duration;
 
+use netsplit_core::simulate;
+use netsplit_diagnosis::records::crashes::GDB_INSTALL_HINT;
+use netsplit_host::simulate::debug::{DebugOptions, GdbOptions};
+
 use super::debug_flags::find_program_node;
 use crate::cli::CliError;
 use crate::cli::output::print_progress;
 use crate::cluster::find_installed_program;
 use crate::plan::case::Case;
-use netsplit_core::recording::crashes::GDB_INSTALL_HINT;
-use netsplit_core::simulate::{
-    self,
-    debug::{DebugOptions, GdbOptions},
-};
 
 /// The flags that select a process for gdb.
 #[derive(clap::Args)]

@@ -5,6 +5,9 @@
 use std::path::Path;
 use std::time::Duration;
 
+use netsplit_campaign::regressions;
+use netsplit_host::simulate::debug::{DebugError, DebugOptions, DebugOutput, StopAction};
+use netsplit_host::simulate::run_with_debugging;
 use serde_json::json;
 
 use super::debug_flags::Until;
@@ -21,9 +24,6 @@ use crate::pipeline::Trial;
 use crate::plan::case::Case;
 use crate::recording::Recording;
 use crate::registry::Registry;
-use netsplit_campaign::regressions;
-use netsplit_core::simulate::debug::{DebugError, DebugOptions, DebugOutput, StopAction};
-use netsplit_core::simulate::run_with_debugging;
 
 /// Replays the capsule at `path`, and returns the exit code of the verdict or of the action at the stop.
 pub(super) fn replay(path: &Path, arguments: &Arguments, registry: &Registry) -> Result<u8, CliError> {

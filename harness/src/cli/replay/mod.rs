@@ -12,22 +12,23 @@ mod stop;
 use std::fs;
 use std::path::{Path, PathBuf};
 
+use netsplit_campaign::regressions::{self, RegressionStatus};
+use netsplit_core::config::built_in::BuiltInServer;
+use netsplit_host::simulate::processes::require_engine;
+use netsplit_programs::application::images;
+use serde_json::json;
+
 use super::output::{self, print_info, warn};
 use super::{CliError, portability, run_path};
-use crate::capsule::digest;
 use crate::capsule::transcript::Difference;
-use crate::capsule::{self, Capsule, CapsuleError, capsule_path};
+use crate::capsule::{self, Capsule, CapsuleError, capsule_path, digest};
 use crate::cluster::{NO_REPLAY_REASON, PROGRAMS_FORMAT};
 use crate::pipeline::Trial;
 use crate::plan::case::Case;
 use crate::plan::{Plan, RedisKind};
 use crate::recording::Recording;
 use crate::registry::Registry;
-use crate::simulate::{redis_server, require_engine};
-use netsplit_campaign::regressions::{self, RegressionStatus};
-use netsplit_core::config::built_in::BuiltInServer;
-use netsplit_programs::application::images;
-use serde_json::json;
+use crate::simulate::redis_server;
 
 /// Arguments of `replay`.
 #[derive(clap::Args)]

@@ -5,7 +5,7 @@ use std::path::{Path, PathBuf};
 use netsplit_checker::formats::{self, Format};
 use netsplit_core::capsule::{LOG_FILE, RUN_FILES};
 use netsplit_core::output_dir::{self, Claim};
-use netsplit_core::simulate::debug::DebugOptions;
+use netsplit_host::simulate::debug::DebugOptions;
 
 use crate::cli::{CliError, prepare_output_dir, write_error};
 use crate::cluster::ProgramCluster;

@@ -6,6 +6,9 @@ use std::collections::BTreeMap;
 use std::path::Path;
 use std::time::Duration;
 
+use netsplit_campaign::regressions::recorded_signature;
+use netsplit_diagnosis::violation_time::{EarlierEvent, ViolationTime};
+use netsplit_host::simulate::debug::GdbOptions;
 use netsplit_runtime::node::monitor::states::StateChange;
 
 use super::failure::FailureStatus;
@@ -15,9 +18,6 @@ use crate::cli::output::{print_info, print_progress};
 use crate::pipeline::Trial;
 use crate::plan::case::Case;
 use crate::recording::Recording;
-use netsplit_campaign::regressions::recorded_signature;
-use netsplit_core::judge::violation_time::{EarlierEvent, ViolationTime};
-use netsplit_core::simulate::debug::GdbOptions;
 
 /// The maximum number of stored values that are printed for each node.
 const MAX_PRINTED_VALUES: usize = 8;

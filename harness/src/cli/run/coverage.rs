@@ -1,10 +1,10 @@
 //! Prints what a range of seeds has not tested.
 
 use netsplit_core::plan::default_mix::count_scenarios;
+use netsplit_diagnosis::checks::goals::{Goals, describe_miss};
 
 use super::FinishedRun;
 use crate::cli::output::{is_verbose, print_info};
-use crate::judge::checks::goals::{Goals, describe_miss};
 use crate::judge::coverage::Coverage;
 
 /// The maximum number of missed coverage targets to list.

@@ -14,8 +14,7 @@ use netsplit_core::config::ProgramCluster;
 use netsplit_core::config::application::action_record::{ActionRecord, CLIENT_SETUP, PlannedAction, SETUP};
 use netsplit_core::config::application::actions::MAX_RETRY_DELAY;
 use netsplit_core::deployment::ClientRun;
-use netsplit_core::recording::checks::{Assumption, Subject, record_guess};
-use netsplit_core::simulate::exec;
+use netsplit_diagnosis::records::checks::{Assumption, Subject, record_guess};
 use netsplit_runtime::net::call::CallError;
 use netsplit_runtime::net::{Net, message_log};
 use netsplit_workloads::{Client, Invocation, Op};
@@ -27,6 +26,7 @@ use super::outcome::{Attempt, Effect, Handling};
 use super::random_values::select;
 use super::run_state::{RunState, SETUP_CLIENT, Session};
 use super::step::{Step, Task};
+use crate::exec;
 use crate::requests::values::{excerpt, to_plain_text};
 use crate::requests::{ServiceClient, Values};
 

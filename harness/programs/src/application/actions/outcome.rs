@@ -7,10 +7,10 @@ use std::borrow::Cow;
 use netsplit_core::config::application::action_record::MAX_EXCERPT_CHARS;
 use netsplit_core::config::application::actions::Action;
 use netsplit_core::config::request_config::Matchers;
-use netsplit_core::simulate::exec::{ExecOutput, ExecResult};
 use netsplit_runtime::net::call::CallError;
 use serde_json::Value as Json;
 
+use crate::exec::{ExecOutput, ExecResult};
 use crate::requests::conventions::{Sender, find_listed};
 use crate::requests::outcome::{ResponseClass, has_failure_flag, has_graphql_errors, is_error_envelope, is_html_page};
 use crate::requests::redirects::LoginPages;

@@ -4,7 +4,7 @@ use std::cmp::Ordering;
 use std::collections::{BTreeMap, BTreeSet};
 
 use netsplit_core::config::application::checks::{Check, Condition};
-use netsplit_core::recording::checks::{CheckKind, Mismatch, Sample};
+use netsplit_diagnosis::records::checks::{CheckKind, Mismatch, Sample};
 use serde_json::{Number, Value as Json};
 
 use super::rows::{Rows, Shape, pairs_to_object};

@@ -7,16 +7,16 @@ use netsplit_core::config::application::Application;
 use netsplit_core::config::application::action_record::PlannedAction;
 use netsplit_core::config::application::actions::Action;
 use netsplit_core::config::application::checks::{Check, Condition};
-use netsplit_core::judge::checks::describe::code;
-use netsplit_core::judge::guesses;
-use netsplit_core::recording::checks::{Assumption, Inconclusive};
-use netsplit_core::simulate::checks::CheckContext;
+use netsplit_diagnosis::checks::describe::code;
+use netsplit_diagnosis::guesses;
+use netsplit_diagnosis::records::checks::{Assumption, Inconclusive};
 
 use super::deletes::{Deleters, is_write};
 use super::ids::IdLedger;
 use super::page_limit::{PageLimit, Suspicion};
 use super::query::Reply;
 use super::session::Session;
+use crate::application::checks::context::CheckContext;
 
 /// The state that shows whether a different guess would have changed the result of a rule.
 pub(super) struct Doubts {

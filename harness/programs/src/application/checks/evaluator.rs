@@ -5,11 +5,9 @@ use std::sync::Arc;
 
 use futures::future::LocalBoxFuture;
 use netsplit_core::config::application::checks::{Check, Condition};
-use netsplit_core::recording::checks::{
+use netsplit_diagnosis::records::checks::{
     Assumption, CheckKind, Inconclusive, Mismatch, Observation, Subject, forget_guesses, record_guess,
 };
-use netsplit_core::simulate::checks::CheckContext;
-use netsplit_core::simulate::exec::ExecOutput;
 use netsplit_runtime::net::contents::hash_bytes;
 use serde_json::Value as Json;
 use tokio::sync::Mutex;
@@ -28,6 +26,8 @@ use super::sources::{KeySource, Sources};
 use super::tally::{Next, Tally};
 use super::{ErrorKind, Evaluate, Evaluation, EvaluationError, Outcome, View, keys, nulls};
 use crate::application::actions::Login;
+use crate::application::checks::context::CheckContext;
+use crate::exec::ExecOutput;
 use crate::requests::conventions::Sender;
 use crate::requests::values::{excerpt, to_plain_text};
 use crate::requests::{KeyError, ServiceClient, ServiceDirectory};

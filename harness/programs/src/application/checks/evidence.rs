@@ -6,8 +6,8 @@
 use std::collections::{BTreeMap, BTreeSet};
 
 use netsplit_core::config::application::checks::{Check, Condition, Keys};
-use netsplit_core::judge::checks::describe::code;
-use netsplit_core::recording::checks::Inconclusive;
+use netsplit_diagnosis::checks::describe::code;
+use netsplit_diagnosis::records::checks::Inconclusive;
 use serde_json::Value as Json;
 
 use super::rows::{Presence, Rows, Shape};

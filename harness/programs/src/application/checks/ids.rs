@@ -12,8 +12,8 @@ use std::sync::Arc;
 
 use netsplit_checker::{Actor, Event, Kind};
 use netsplit_core::config::application::action_record::ActionRecord;
-use netsplit_core::judge::checks::describe::code;
-use netsplit_core::recording::checks::{Assumption, Inconclusive, Mismatch, Sample};
+use netsplit_diagnosis::checks::describe::code;
+use netsplit_diagnosis::records::checks::{Assumption, Inconclusive, Mismatch, Sample};
 
 use super::deletes::{Aim, Deleters};
 use super::typed::canonical_id;

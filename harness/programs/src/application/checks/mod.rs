@@ -15,6 +15,7 @@
 
 mod alignment;
 mod conditions;
+pub mod context;
 mod deletes;
 mod doubts;
 mod evaluator;
@@ -35,21 +36,19 @@ mod validation;
 use std::cell::Cell;
 use std::time::Duration;
 
-use futures::FutureExt;
 use futures::future::LocalBoxFuture;
 use netsplit_core::config::ProgramCluster;
 use netsplit_core::config::application::checks::DELAYED_WORK_TIME;
-use netsplit_core::recording::checks::{Inconclusive, Observation};
-use netsplit_core::simulate::checks::{CheckContext, CheckRunner};
+use netsplit_diagnosis::records::checks::{Inconclusive, Observation};
 use tokio::sync::Mutex;
 use toml::de::DeTable;
 
+use crate::application::checks::context::CheckContext;
 use crate::requests::conventions::Sender;
 use crate::requests::{ServiceClient, ServiceDirectory};
+pub(crate) use deletes::looks_like_deletion;
 use evaluator::Evaluator;
 use schedule::{Monitor, Timeline};
-
-pub(crate) use deletes::looks_like_deletion;
 
 /// The maximum number of checks that send requests at once. A database accepts only so many connections.
 const MAX_CLIENTS: usize = 16;
@@ -135,8 +134,6 @@ pub(crate) fn apply_defaults(cluster: &mut ProgramCluster, document: &DeTable<'_
         cluster.quiet = DELAYED_WORK_TIME;
     }
 }
-
-inventory::submit! { CheckRunner(|context| run_checks(context).boxed_local()) }
 
 /// Evaluates the checks of a run until they are decided. Returns an error if a check is misconfigured.
 async fn run_checks(context: CheckContext) -> Result<(), String> {

@@ -1,7 +1,7 @@
 //! Decides what a null or missing value means to a condition on numbers.
 
 use netsplit_core::config::application::checks::Condition;
-use netsplit_core::recording::checks::{Assumption, CheckKind};
+use netsplit_diagnosis::records::checks::{Assumption, CheckKind};
 use serde_json::Value as Json;
 
 use super::conditions::values;

@@ -16,8 +16,8 @@ use std::time::Duration;
 
 use futures::future::try_join_all;
 use netsplit_core::config::application::checks::{Check, MAX_SETTLE_EXTENSION};
-use netsplit_core::judge::checks::describe::code;
-use netsplit_core::recording::checks::{
+use netsplit_diagnosis::checks::describe::code;
+use netsplit_diagnosis::records::checks::{
     CheckKind, CheckRecord, CheckViolation, Inconclusive, Mismatch, Observation, record_check,
 };
 use tokio::time::{Instant, sleep, sleep_until};

@@ -3,7 +3,7 @@
 //! One key on one replica can break a rule, or satisfy a `sometimes` condition. A rule holds only if every key was
 //! evaluated on every replica.
 
-use netsplit_core::recording::checks::{CheckKind, Mismatch, Observation};
+use netsplit_diagnosis::records::checks::{CheckKind, Mismatch, Observation};
 
 use super::{ErrorKind, Evaluation, EvaluationError, Outcome};
 

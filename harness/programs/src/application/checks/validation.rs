@@ -7,8 +7,8 @@ use std::collections::BTreeMap;
 use std::time::Duration;
 
 use netsplit_core::config::application::checks::{Check, Condition};
-use netsplit_core::judge::checks::{anomaly_name, checker_name};
-use netsplit_core::recording::checks::CheckKind;
+use netsplit_diagnosis::checks::{anomaly_name, checker_name};
+use netsplit_diagnosis::records::checks::CheckKind;
 use serde_json::Value as Json;
 
 use super::sources::Sources;

@@ -1,6 +1,6 @@
 //! Reads all pages of a query's result.
 
-use netsplit_core::recording::checks::Assumption;
+use netsplit_diagnosis::records::checks::Assumption;
 use serde_json::Value as Json;
 
 use super::{Reply, Source, Status};

@@ -8,15 +8,15 @@ use netsplit_core::config::application::checks::Query;
 use netsplit_core::config::application::command::UserCommand;
 use netsplit_core::config::application::request::RequestKeys;
 use netsplit_core::config::request_config::Matchers;
-use netsplit_core::judge::checks::describe::code;
-use netsplit_core::recording::checks::Assumption;
-use netsplit_core::simulate::exec::ExecOutput;
+use netsplit_diagnosis::checks::describe::code;
+use netsplit_diagnosis::records::checks::Assumption;
 use serde_json::Value as Json;
 
 use super::rows::{Content, Presence, Rows};
 use super::session::Session;
 use super::{ErrorKind, EvaluationError, conditions};
 use crate::application::actions::shared_value_names;
+use crate::exec::ExecOutput;
 use crate::requests::command::CommandTemplate;
 use crate::requests::conventions::find_listed;
 use crate::requests::exact::decode_bytes;

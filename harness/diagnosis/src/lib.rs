@@ -1,0 +1,40 @@
+//! The judges of real programs and applications. They read a recording and need no engine.
+//!
+//! This crate is internal. [`sources`] connects the judges to the precedence table of the core, and reports use the same
+//! functions to explain a finding.
+//!
+//! | Modules | Question |
+//! |---|---|
+//! | `misconfiguration`, `actions`, [`activity`], [`guesses`] | Does the test work as its author intended? |
+//! | [`crashes`], `crash_loops`, [`exits`], [`server_errors`], `node_errors` | Did a program fail? |
+//! | `disturbances` | Does a fault excuse that? |
+//! | [`checks`], [`monotonic`], `observed_updates` | Did the rules hold? |
+//! | [`recovery`], `required_availability` | Did the system work during and after the faults? |
+//! | [`violation_time`], [`stack_trace`] | Where should the user look? |
+
+#![expect(clippy::unnested_or_patterns, reason = "macros for groups of faults expand to or-patterns")]
+
+mod accesses;
+mod actions;
+pub mod activity;
+pub mod checks;
+mod crash_loops;
+pub mod crashes;
+mod disturbances;
+pub mod exits;
+pub mod guesses;
+pub mod logins;
+mod misconfiguration;
+pub mod monotonic;
+mod node_errors;
+mod observed_updates;
+pub mod records;
+pub mod recovery;
+mod required_availability;
+pub mod server_errors;
+pub mod sources;
+pub mod stack_trace;
+pub mod violation_time;
+
+#[cfg(test)]
+use netsplit_systems as _;

@@ -1,0 +1,31 @@
+//! Runs real programs as the nodes of a simulation.
+//!
+//! This crate is internal. It implements [`netsplit_core::deployment::Deployment`] in `deployment`, and its other
+//! modules have the names of the stages in the core that they extend.
+//!
+//! | Module | Purpose |
+//! |---|---|
+//! | `plan` | Generates the faults that depend on a config. |
+//! | [`simulate`] | Advances the engine in step with the simulation, and inspects replays. |
+//! | `secrets` | Masks the project's secrets in the recording. |
+//! | `shrink` | Shrinks failures with few runs. |
+//! | `regressions` | Applies a regression test to the project's current config. |
+//!
+//! [`netsplit_programs`] reads configs and implements their clients, and [`netsplit_diagnosis`] judges the recordings.
+
+#![expect(clippy::unnested_or_patterns, reason = "macros for groups of faults expand to or-patterns")]
+
+mod compat;
+mod deployment;
+#[cfg(test)]
+#[path = "../../core/src/fuzz.rs"]
+#[expect(dead_code, reason = "the file is shared with the tests of other crates")]
+mod fuzz;
+mod plan;
+mod regressions;
+mod secrets;
+mod shrink;
+pub mod simulate;
+
+#[cfg(test)]
+use netsplit_systems as _;

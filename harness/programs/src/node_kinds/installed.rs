@@ -1,0 +1,72 @@
+//! Lists the programs that the engine has to start for a run.
+
+use std::collections::{BTreeMap, BTreeSet};
+use std::rc::Rc;
+use std::time::Duration;
+
+use netsplit_core::config::node_program::NodeProgram;
+use netsplit_core::config::{Mounts, ProgramsNotAllowedError};
+use netsplit_core::plan::RedisKind;
+use netsplit_core::plan::case::Case;
+use netsplit_runtime::node::{REDIS_HOST, REDIS_PORT};
+use netsplit_runtime::system::FsyncPolicy;
+
+use super::maelstrom::MaelstromNodes;
+use super::programs::ProgramNodes;
+use crate::stdio_protocol::StdioProtocol;
+use crate::view::ClusterView;
+
+/// The programs of a run, ready to start.
+pub struct InstalledPrograms {
+    /// The program of each host that runs a program, keyed by host name.
+    pub node_programs: BTreeMap<String, NodeProgram>,
+    /// The command line of each client program. This is empty if the run uses netsplit's built-in clients.
+    pub client_commands: Vec<Vec<String>>,
+    /// The port that clients connect to.
+    pub port: u16,
+    /// The ports on which the programs may connect to each other in real-time mode, or `None` in simulated time.
+    pub real_time_ports: Option<BTreeSet<u16>>,
+    /// The wall-clock time of the hosts at the start of the run, measured from the Unix epoch.
+    pub initial_clock_time: Option<Duration>,
+    /// The protocol that the programs use on standard input and output, if any.
+    pub protocol: Option<Rc<dyn StdioProtocol>>,
+    /// The host directories that are mounted specially for the programs.
+    pub mounts: Mounts,
+    /// The `PATH` of the commands that do not run on a node of the cluster, if the config can have such commands.
+    pub command_search_path: Option<String>,
+}
+
+impl InstalledPrograms {
+    /// Returns the programs of the hosts and of the clients, or `None` if `case` has no real programs.
+    pub fn for_case(case: &Case) -> Result<Option<InstalledPrograms>, ProgramsNotAllowedError> {
+        let Some(cluster) = &case.plan.cluster else {
+            return Ok(if case.redis == RedisKind::Server { case.system.redis.map(redis_server) } else { None });
+        };
+
+        match &cluster.maelstrom {
+            None => ProgramNodes(ClusterView(cluster)).programs(case).map(Some),
+            Some(options) => MaelstromNodes { cluster, options }.programs(case).map(Some),
+        }
+    }
+}
+
+/// Returns the real Redis server behind Rust nodes.
+fn redis_server(fsync: FsyncPolicy) -> InstalledPrograms {
+    let appendfsync = if fsync == FsyncPolicy::EverySecond { "everysec" } else { "always" };
+    let port = REDIS_PORT.to_string();
+    let command = [
+        &["redis-server", "--port", &port, "--protected-mode", "no", "--databases", "1", "--loglevel", "warning"][..],
+        &["--save", "", "--appendonly", "yes", "--appendfsync", appendfsync, "--auto-aof-rewrite-percentage", "0"],
+    ];
+    let command = command.concat().into_iter().map(str::to_owned).collect();
+    InstalledPrograms {
+        node_programs: BTreeMap::from([(REDIS_HOST.to_owned(), NodeProgram { command, ..NodeProgram::default() })]),
+        client_commands: Vec::new(),
+        port: REDIS_PORT,
+        real_time_ports: None,
+        initial_clock_time: None,
+        protocol: None,
+        command_search_path: None,
+        mounts: Mounts::default(),
+    }
+}

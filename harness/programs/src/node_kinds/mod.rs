@@ -1,0 +1,105 @@
+//! Connects this crate to the core by implementing [`ProgramSupport`] and [`NodeKind`].
+//!
+//! | Module | Nodes |
+//! |---|---|
+//! | `programs` | Linux programs that a config file describes |
+//! | `maelstrom` | Programs that implement the Maelstrom protocol |
+//!
+//! To add a kind of node, add a file here and a match arm in [`for_cluster`].
+
+mod installed;
+mod maelstrom;
+mod programs;
+
+use std::collections::{BTreeMap, BTreeSet};
+use std::sync::Arc;
+use std::time::Duration;
+
+use netsplit_core::config::node_program::NodeProgram;
+use netsplit_core::config::plugin::{NumberReader, ProgramSupport};
+use netsplit_core::config::request::Request;
+use netsplit_core::config::{ProgramCluster, ProgramDigests};
+use netsplit_core::deployment::NodeKind;
+use netsplit_runtime::net::Net;
+use netsplit_runtime::system::System;
+use netsplit_workloads::Workload;
+
+use crate::config;
+use crate::view::ClusterView;
+pub use installed::InstalledPrograms;
+use maelstrom::MaelstromNodes;
+use programs::ProgramNodes;
+
+/// Returns the kind of a config's nodes.
+pub fn for_cluster(cluster: &ProgramCluster) -> Box<dyn NodeKind + '_> {
+    match &cluster.maelstrom {
+        None => Box::new(ProgramNodes(ClusterView(cluster))),
+        Some(options) => Box::new(MaelstromNodes { cluster, options }),
+    }
+}
+
+/// This crate's implementation of [`ProgramSupport`].
+pub struct ProgramSupportImpl;
+
+impl ProgramSupport for ProgramSupportImpl {
+    fn parse(&self, text: &str) -> Result<ProgramCluster, (usize, String)> {
+        config::parse(text)
+    }
+
+    fn read(&self, path: &std::path::Path) -> Result<ProgramCluster, String> {
+        config::read(path).map_err(|error| error.to_string())
+    }
+
+    fn read_external_values(&self, path: &std::path::Path) -> Option<BTreeSet<(String, String)>> {
+        config::read_external_values(path)
+    }
+
+    fn is_allowed(&self, cluster: &ProgramCluster) -> bool {
+        ClusterView(cluster).check_allowed().is_ok()
+    }
+
+    fn update_values(
+        &self,
+        old_config: &ProgramCluster,
+        config: &ProgramCluster,
+        seed: u64,
+        ops: Vec<&mut netsplit_workloads::Op>,
+    ) {
+        crate::application::actions::update_values(old_config, config, seed, ops);
+    }
+
+    fn system(&self, cluster: &ProgramCluster) -> &'static System {
+        ClusterView(cluster).system()
+    }
+
+    fn workloads(&self, cluster: &ProgramCluster) -> Vec<&'static Workload> {
+        ClusterView(cluster).workloads()
+    }
+
+    fn node_programs(&self, cluster: &ProgramCluster, nodes: &[String], seed: u64) -> BTreeMap<String, NodeProgram> {
+        ClusterView(cluster).programs(nodes, seed)
+    }
+
+    fn program_digests(&self, cluster: &ProgramCluster) -> ProgramDigests {
+        ClusterView(cluster).program_digests()
+    }
+
+    fn allow_programs(&self, cluster: &ProgramCluster) {
+        ClusterView(cluster).allow();
+    }
+
+    fn allow_persistently(&self, cluster: &ProgramCluster) {
+        ClusterView(cluster).persist_approval();
+    }
+
+    fn number_reader(
+        &self,
+        cluster: &ProgramCluster,
+        net: &Net,
+        node: Arc<str>,
+        request: Request,
+        request_timeout: Duration,
+    ) -> Box<dyn NumberReader> {
+        Box::new(ClusterView(cluster).number_reader(net, node, request, request_timeout))
+    }
+}

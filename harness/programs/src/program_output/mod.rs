@@ -1,0 +1,14 @@
+//! Bounded buffers, rate limits and parsers for the output of programs under test.
+
+mod line_buffer;
+mod rate_limit;
+pub mod sdk;
+
+pub use line_buffer::LineBuffer;
+pub use rate_limit::RateLimit;
+
+/// The maximum length of a line that a client program or a Maelstrom node prints on its standard output.
+pub const MAX_LINE_BYTES: usize = 16 << 20;
+
+/// The maximum number of bytes that netsplit buffers for the programs of a run in one second of simulated time.
+pub const MAX_BYTES_PER_SECOND: usize = 128 << 20;
