@@ -15,6 +15,7 @@ pub use netsplit_core::simulate::{redis_kind, redis_server};
 #[doc(hidden)]
 pub use netsplit_learn::{matrix, planted_bugs as zoo, speed};
 #[doc(hidden)]
+#[cfg(feature = "programs")]
 pub use netsplit_programs::maelstrom;
 #[doc(hidden)]
 pub use netsplit_report::table as sheet;
@@ -46,6 +47,7 @@ pub(crate) mod in_capsule {
 }
 
 /// Old names of items in `crate::cluster`.
+#[cfg(feature = "programs")]
 pub(crate) mod in_cluster {
     pub use netsplit_programs::cluster::{
         ConfigFileError as BadFile, ConsistencyGuarantee as Promised, ProgramDigests as Programs,
@@ -107,6 +109,11 @@ pub(crate) mod in_simulate {
         redis_server, run_idle, run_idle as idle,
     };
     pub use netsplit_diagnosis::records::node_errors;
+}
+
+/// The undocumented items of `crate::simulate` that concern real programs.
+#[cfg(feature = "programs")]
+pub(crate) mod in_simulate_programs {
     pub use netsplit_host::simulate::probes::{observed_calls, timeouts, topology};
     pub use netsplit_host::simulate::processes::{self, probe_engine, require_engine};
     pub use netsplit_host::simulate::{debug, run_with_debugging};

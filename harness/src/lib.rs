@@ -22,6 +22,9 @@
 //! If you only need [`test()`], depend on the `netsplit-testing` crate instead. It has the same [`prelude`], and it
 //! does not compile the example systems or the command line. `netsplit new NAME` creates a crate that uses it.
 //!
+//! The default feature `programs` adds real programs: [`cluster`], the built-in servers and Maelstrom nodes. Without it,
+//! netsplit builds faster and runs only Rust nodes.
+//!
 //! # Example
 //!
 //! A run is deterministic, so the same plan always produces the same digest.
@@ -48,10 +51,6 @@ mod compat;
 #[doc(hidden)]
 pub mod serve;
 
-#[doc(inline)]
-pub use cli::main;
-#[doc(hidden)]
-pub use compat::*;
 pub use netsplit_checker as checker;
 use netsplit_core::{date, notice, real_duration, rerun_command, suggestions, untrusted};
 pub use netsplit_nemesis as nemesis;
@@ -61,6 +60,11 @@ pub use netsplit_systems as systems;
 pub use netsplit_testing::explore::{Exploration, ExplorationResult, TestFailure, test};
 pub use netsplit_testing::prelude;
 pub use netsplit_workloads as workloads;
+
+#[doc(inline)]
+pub use cli::main;
+#[doc(hidden)]
+pub use compat::*;
 
 // Each module below lists its supported items. Its other released paths are listed by name in a `compat` module,
 // so that a new internal item never becomes public.
@@ -75,6 +79,7 @@ pub mod capsule {
 
 /// Reads a config file for real programs. Pass the result to
 /// [`Registry::with_cluster`](registry::Registry::with_cluster).
+#[cfg(feature = "programs")]
 pub mod cluster {
     #[doc(hidden)]
     pub use netsplit_programs::cluster::*;
@@ -149,4 +154,7 @@ pub mod simulate {
 
     #[doc(hidden)]
     pub use crate::compat::in_simulate::*;
+    #[cfg(feature = "programs")]
+    #[doc(hidden)]
+    pub use crate::compat::in_simulate_programs::*;
 }

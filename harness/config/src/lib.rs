@@ -66,6 +66,10 @@ pub use version::{
 };
 use words::Words;
 
+/// The message that explains why a real-time run cannot be replayed.
+pub const NO_REPLAY_REASON: &str =
+    "a real-time run cannot be replayed or shrunk; see the history and the logs in its run directory";
+
 /// The maximum number of nodes, including those of `[services.*]` tables.
 pub const MAX_NODES: u64 = 128;
 
@@ -218,6 +222,9 @@ impl ProgramCluster {
         deserializer: D,
     ) -> Result<Option<ProgramCluster>, D::Error> {
         let json = Option::<serde_json::Value>::deserialize(deserializer)?;
+        if json.is_some() {
+            plugin::require_plugin().map_err(serde::de::Error::custom)?;
+        }
         json.map(ProgramCluster::from_json).transpose().map_err(serde::de::Error::custom)
     }
 

@@ -86,13 +86,22 @@ pub trait NumberReader {
 
 inventory::collect!(ProgramPlugin);
 
+/// The error for anything that needs the plugin in a build without it.
+pub const NOT_BUILT: &str =
+    "this build of netsplit cannot run real programs; build it with the Cargo feature `programs`";
+
+/// Fails with [`NOT_BUILT`] if this build has no plugin.
+pub fn require_plugin() -> Result<(), &'static str> {
+    find_program_plugin().map(drop).ok_or(NOT_BUILT)
+}
+
 fn find_program_plugin() -> Option<&'static ProgramPlugin> {
     inventory::iter::<ProgramPlugin>.into_iter().next()
 }
 
 /// Returns the plugin. Panics if `netsplit-host` is not linked.
 pub fn program_plugin() -> &'static ProgramPlugin {
-    find_program_plugin().expect("every crate that accepts a config for real programs links `netsplit-host`")
+    find_program_plugin().expect(NOT_BUILT)
 }
 
 /// Returns the operations on configs. Panics if `netsplit-host` is not linked.

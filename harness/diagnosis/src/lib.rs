@@ -10,7 +10,7 @@
 //! | `disturbances` | Does a fault excuse that? |
 //! | [`checks`], [`monotonic`], `observed_updates` | Did the rules hold? |
 //! | [`recovery`], `required_availability` | Did the system work during and after the faults? |
-//! | [`violation_time`], [`stack_trace`] | Where should the user look? |
+//! | [`violation_time`], [`stack_trace`], [`debug_options`] | Where should the user look? |
 
 #![expect(clippy::unnested_or_patterns, reason = "macros for groups of faults expand to or-patterns")]
 
@@ -20,6 +20,7 @@ pub mod activity;
 pub mod checks;
 mod crash_loops;
 pub mod crashes;
+pub mod debug_options;
 mod disturbances;
 pub mod exits;
 pub mod guesses;

@@ -7,7 +7,10 @@ use std::path::Path;
 use std::process::{Child, Command, Stdio};
 use std::time::Instant;
 
-use netsplit_processes::run_pinned_to_cpu;
+use netsplit_campaign::jobs::Jobs;
+use netsplit_core::config::{NO_REPLAY_REASON, ProgramCluster};
+use netsplit_core::recording::content_digest::render_contents;
+use serde_json::json;
 
 use super::config::{PlanArguments, seeds};
 use super::output::{self, print_info};
@@ -15,14 +18,11 @@ use super::perturbed_host::PerturbedHost;
 use super::progress_bar::progress_bar;
 use super::{CliError, cpu_count, interrupt};
 use crate::capsule::transcript::{Difference, render_transcript};
-use crate::cluster::{NO_REPLAY_REASON, ProgramCluster};
+use crate::cli::programs::run_pinned_to_cpu;
 use crate::pipeline::Trial;
 use crate::plan::Plan;
 use crate::plan::case::Case;
 use crate::registry::Registry;
-use netsplit_campaign::jobs::Jobs;
-use netsplit_core::recording::content_digest::render_contents;
-use serde_json::json;
 
 /// The name of the hidden subcommand that each of the two child processes runs.
 pub(super) const RECORD_COMMAND: &str = "record";

@@ -3,12 +3,12 @@
 use std::path::{Path, PathBuf};
 use std::time::Duration;
 
-use netsplit_host::simulate::probes::{timeouts, topology};
+use netsplit_core::config::ProgramCluster;
 use netsplit_nemesis::NONE;
 use netsplit_systems::system::System;
 
 use super::CliError;
-use crate::cluster::{self, ProgramCluster};
+use super::programs::{self, with_measured_startup, with_observed_timeouts};
 use crate::plan::case::Case;
 use crate::plan::default_mix::{self, choose_workload_and_nemeses};
 use crate::plan::schedule::{self, ScheduleFile};
@@ -174,7 +174,9 @@ impl PlanArguments {
     /// Returns the specified system, or the first registered system by default.
     fn system(&self, registry: &Registry) -> Result<&'static System, CliError> {
         match self.system_name() {
-            Some(name) => registry.system(name).map_err(CliError::usage),
+            Some(name) => registry
+                .system(name)
+                .map_err(|error| CliError::usage(format!("{error}{}", programs::UNKNOWN_SYSTEM_HINT))),
             None => registry.systems().first().copied().ok_or_else(|| CliError::usage("no system is registered")),
         }
     }
@@ -207,36 +209,12 @@ pub(super) fn resolve_registry(
             |server| registry.with_cluster(&server.cluster().with_default_date(&date::today())),
         ));
     };
-    let (config_file, warnings) = cluster::read_with_warnings(file).map_err(CliError::usage)?;
+    let (config_file, warnings) = programs::read_config(file)?;
     for warning in warnings {
         super::output::print_progress(&format!("note: {warning}"));
     }
     config_file.allow();
     Ok(registry.with_cluster(&config_file.with_default_date(&date::today())))
-}
-
-/// Fills in the cluster's timeouts and the startup time of its services by observing a run without faults. The timeouts
-/// are not observed if the config file lists them, or in real-time mode.
-///
-/// For an application, the run also shows which services call each other.
-pub(super) fn with_observed_timeouts(registry: Registry) -> Registry {
-    let Some(cluster) = registry.cluster().map(topology::decide_kind) else { return registry };
-    let registry = if cluster.application.kind.is_some() { registry.with_cluster(&cluster) } else { registry };
-    if cluster.application.topology.is_some() {
-        return registry;
-    }
-    let cluster_without_timeouts =
-        registry.cluster().filter(|cluster| cluster.timeouts.is_none() && !cluster.real_time);
-    let Some(cluster) = cluster_without_timeouts.cloned() else { return with_measured_startup(registry) };
-    registry
-        .with_cluster(&timeouts::observe(&registry).unwrap_or(ProgramCluster { timeouts: Some(Vec::new()), ..cluster }))
-}
-
-/// Fills in the startup time of the cluster's services, unless the config file sets it.
-fn with_measured_startup(registry: Registry) -> Registry {
-    let needs_probe = registry.cluster().is_some_and(|cluster| cluster.application.measure_startup);
-    let measured_cluster = needs_probe.then(|| timeouts::measure_startup(&registry)).flatten();
-    measured_cluster.map(|cluster| registry.with_cluster(&cluster)).unwrap_or(registry)
 }
 
 /// Describes how the operations of a plan with setup actions are divided. The history has the operations of all phases,

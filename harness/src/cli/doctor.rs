@@ -4,13 +4,13 @@ use std::path::PathBuf;
 use std::process::{Command, Stdio};
 use std::time::Duration;
 
-use netsplit_host::simulate::processes::probe_engine;
+use netsplit_core::config::built_in::BuiltInServer;
 use netsplit_platform::Platform;
 use serde_json::json;
 
 use super::output::{self, print_info};
 use super::{CliError, EXIT_HARNESS_FAILURE, check_determinism, cpu_count};
-use crate::cluster::built_in::BuiltInServer;
+use crate::cli::programs::probe_engine;
 use crate::plan::Config;
 use crate::plan::case::Case;
 use crate::registry::Registry;
@@ -67,8 +67,8 @@ pub(super) fn doctor(arguments: &Arguments, registry: &Registry) -> Result<u8, C
     }
     let config_file = arguments.file.as_deref().or(arguments.config.as_deref());
     let registry = super::config::resolve_registry(config_file, None, registry)?;
-    super::run::require_server_installed(&registry)?;
-    let registry = &super::config::with_observed_timeouts(registry);
+    super::programs::require_server_installed(&registry)?;
+    let registry = &super::programs::with_observed_timeouts(registry);
     let Some(mut config) = Config::for_first_system(registry) else {
         return Err(CliError::usage("no system is registered"));
     };

@@ -4,20 +4,20 @@ use std::iter;
 
 use clap::ValueEnum;
 use netsplit_checker::judge;
+use netsplit_core::config::plugin::built_in_servers;
 use netsplit_core::variant::{declared_parameters, describe_values, split_name};
+use netsplit_nemesis::Nemesis;
 use netsplit_report::{AnomalyClass, actual_claims};
 use netsplit_runtime::system::parameters::Parameter;
 use netsplit_systems::system::{BASELINE_FAULTS, Claim, System};
+use netsplit_workloads::Workload;
+use serde_json::json;
 use textwrap::{Options, WordSplitter, fill};
 
 use super::CliError;
 use super::output::{self, print_info};
-use crate::cluster::built_in::BUILT_IN_CLUSTERS;
 use crate::registry::Registry;
 use crate::serve::redis;
-use netsplit_nemesis::Nemesis;
-use netsplit_workloads::Workload;
-use serde_json::json;
 
 /// Arguments of `list`.
 #[derive(clap::Args)]
@@ -197,7 +197,7 @@ fn print_system(system: &System, registry: &Registry) {
         print_property("storage", &format!("Redis, appendfsync {}", redis::appendfsync_value(fsync)));
     }
     print_property("source", system.source);
-    if let Some(server) = BUILT_IN_CLUSTERS.iter().find(|server| server.name == system.name) {
+    if let Some(server) = built_in_servers().iter().find(|server| server.name == system.name) {
         let documented_source = iter::once(("documented", server.promised));
         for (label, source) in documented_source.chain(server.published.map(|published| ("published", published))) {
             print_property(label, &format!("{} ({})", source.says, source.link));

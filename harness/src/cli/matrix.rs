@@ -7,17 +7,10 @@ use std::path::{Path, PathBuf};
 use std::time::Duration;
 
 use clap::{Args, FromArgMatches};
-
-use super::progress_bar::with_bar;
-use super::{CliError, cpu_count, interrupt, prepare_output_dir, print_info, write_error, write_file};
-use crate::browse::index;
-use crate::cluster;
-use crate::plan::LinkLatency;
-use crate::registry::Registry;
-use crate::untrusted::shell_quote;
 use netsplit_campaign::SweepError;
 use netsplit_campaign::cell::RunSize;
 use netsplit_campaign::jobs::JobsError;
+use netsplit_core::config::ProgramCluster;
 use netsplit_core::output_dir;
 use netsplit_learn::lessons;
 use netsplit_learn::matrix::aggregate::Aggregate;
@@ -25,6 +18,13 @@ use netsplit_learn::matrix::design_table::Designs;
 use netsplit_learn::matrix::{Scope, counterexamples, describe, gallery, literature, messages, page, stored};
 use netsplit_learn::servers::describe as of_servers;
 use netsplit_report::table::Table;
+
+use super::progress_bar::with_bar;
+use super::{CliError, cpu_count, interrupt, prepare_output_dir, print_info, write_error, write_file};
+use crate::browse::index;
+use crate::plan::LinkLatency;
+use crate::registry::Registry;
+use crate::untrusted::shell_quote;
 
 const EXAMPLES: &str = "\
 For a short comparison of a few systems, use `netsplit compare`.
@@ -126,12 +126,13 @@ impl Arguments {
         };
         let nemeses = nemeses.iter().map(|names| registry.normalize_nemeses(names));
         let nemeses: Vec<String> = nemeses.collect::<Result<_, _>>().map_err(CliError::usage)?;
-        let cluster = self.cluster.as_deref().map(cluster::read).transpose().map_err(CliError::usage)?;
+        let cluster =
+            self.cluster.as_deref().map(super::programs::read_config).transpose()?.map(|(cluster, _)| cluster);
         let cluster = cluster.and_then(|cluster| {
             cluster.allow();
-            super::config::with_observed_timeouts(registry.with_cluster(&cluster)).cluster().cloned()
+            super::programs::with_observed_timeouts(registry.with_cluster(&cluster)).cluster().cloned()
         });
-        let custom_system = cluster.as_ref().map(cluster::ProgramCluster::system);
+        let custom_system = cluster.as_ref().map(ProgramCluster::system);
         let systems = if systems.is_empty() { registry.systems().to_vec() } else { systems };
         let (length_secs, rate) = if self.quick { (5, 30) } else { (15, 50) };
         let default_size = RunSize::with_length(Duration::from_secs(length_secs));

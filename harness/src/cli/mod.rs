@@ -17,11 +17,9 @@ mod fast_path;
 mod grade;
 mod help;
 mod history_source;
-mod init;
 mod interrupt;
 mod limits;
 mod list;
-mod maelstrom;
 mod manifest;
 mod matrix;
 mod merge;
@@ -35,6 +33,8 @@ mod plan;
 mod planted_bugs;
 mod playground;
 mod portability;
+#[cfg_attr(not(feature = "programs"), path = "programs/not_built.rs")]
+mod programs;
 mod progress_bar;
 #[cfg(test)]
 mod reference;
@@ -54,15 +54,13 @@ use std::path::Path;
 use std::process::ExitCode;
 
 use clap::{CommandFactory, FromArgMatches, Parser, Subcommand};
+use netsplit_campaign::jobs::JobsError;
+use netsplit_campaign::{CampaignError, SweepError, worker};
 use netsplit_checker::Evidence;
 
-use crate::browse;
 use crate::judge::{EXIT_HARNESS_FAILURE, worst_exit_code};
-use crate::notice;
 use crate::registry::Registry;
-use netsplit_campaign::SweepError;
-use netsplit_campaign::jobs::JobsError;
-use netsplit_campaign::{CampaignError, worker};
+use crate::{browse, notice};
 use out_dir::{prepare_indexed_runs_dir, prepare_output_dir, prepare_runs_dir, write_error, write_file};
 use output::{print_important, print_info, warn};
 
@@ -93,7 +91,7 @@ enum Command {
     /// netsplit checks the results of those operations and shrinks each failure to a small example.
     Run(run::Arguments),
     /// Test a node that implements the Maelstrom protocol
-    Maelstrom(Box<maelstrom::Arguments>),
+    Maelstrom(Box<programs::MaelstromArguments>),
     /// Print a seed's fault schedule without running the test
     ///
     /// The output is a TOML file that you can edit and pass to `netsplit run --schedule`. For a config file, netsplit
@@ -169,7 +167,7 @@ enum Command {
     ///
     /// netsplit reads the Docker Compose file in the current directory, if there is one. It prints the local program
     /// that will run each service. An existing netsplit.toml is never overwritten.
-    Init(init::Arguments),
+    Init(programs::InitArguments),
     /// Create a Rust test project, an exercise or a config file
     ///
     /// With a NAME, this command creates a Rust crate that contains an example system and a test. With --exercise, it
@@ -267,7 +265,7 @@ fn run_command(registry: &Registry) -> ExitCode {
     let result = match arguments.command {
         Command::Compare(arguments) => compare::compare(&arguments, registry),
         Command::Run(arguments) => run::run(&arguments, registry),
-        Command::Maelstrom(arguments) => maelstrom::maelstrom(&arguments, registry),
+        Command::Maelstrom(arguments) => programs::maelstrom(&arguments, registry),
         Command::Plan(arguments) => plan::plan(&arguments, registry),
         Command::Replay(arguments) => replay::replay(&arguments, registry),
         Command::Shrink(arguments) => shrink::shrink(&arguments, registry),
@@ -287,7 +285,7 @@ fn run_command(registry: &Registry) -> ExitCode {
         Command::Explain(arguments) => explain::explain(&arguments, registry),
         Command::Check(arguments) => check::check(&arguments),
         Command::List(arguments) => list::list(&arguments, registry),
-        Command::Init(arguments) => init::init(&arguments),
+        Command::Init(arguments) => programs::init(&arguments),
         Command::New(arguments) => new::new(&arguments),
         Command::Doctor(arguments) => doctor::doctor(&arguments, registry),
         Command::Bench(arguments) => bench::bench(&arguments, registry),

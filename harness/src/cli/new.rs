@@ -99,7 +99,7 @@ const TEMPLATE_FILES: [(&str, &str); 7] = [
 
 pub(super) fn new(arguments: &Arguments) -> Result<u8, CliError> {
     if let Some(file) = &arguments.compose {
-        return super::init::create_config(Some(file));
+        return super::programs::create_config(Some(file));
     }
     if let Some(exercise) = arguments.exercise {
         return create_exercise(exercise, arguments.name.as_deref().unwrap_or(exercise.name()));

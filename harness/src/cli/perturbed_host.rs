@@ -1,16 +1,16 @@
 //! Perturbs the host environment for the second run of a determinism check. The start time, CPU, temporary directory,
 //! free disk space and system load all differ, and none of them may affect the run.
 
-use std::fs;
-use std::io;
 use std::path::Path;
 use std::sync::Arc;
 use std::sync::atomic::{AtomicBool, Ordering};
 use std::thread::{self, JoinHandle, sleep};
 use std::time::{Duration, Instant};
+use std::{fs, io};
 
-use netsplit_processes::run_pinned_to_cpu;
 use tempfile::TempDir;
+
+use crate::cli::programs::run_pinned_to_cpu;
 
 /// The minimum delay between the starts of the two runs. Programs might not observe a difference of less than one
 /// second.

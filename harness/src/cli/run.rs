@@ -9,17 +9,17 @@ use std::ops::Range;
 use std::path::{Path, PathBuf};
 
 use netsplit_campaign::jobs::Jobs;
+use netsplit_core::config::ProgramCluster;
 use netsplit_core::deployment::Server;
 use netsplit_diagnosis::activity::Activity;
 use netsplit_diagnosis::checks::describe;
 use netsplit_diagnosis::checks::goals::Goals;
-use netsplit_host::simulate::processes::require_engine;
-use netsplit_programs::application::images;
 
 use self::coverage::{report_coverage, report_goals, report_scenarios};
 use self::seed_output::{print_node_logs, print_run};
 use super::config::{PlanArguments, PlanSource, seeds};
 use super::output::{is_verbose, print_info, warn};
+use super::programs::require_server_installed;
 use super::progress_bar::progress_bar;
 use super::summary::Summary;
 use super::{
@@ -27,7 +27,7 @@ use super::{
     write_error,
 };
 use crate::capsule::{self, Capsule, Reports};
-use crate::cluster::ProgramCluster;
+use crate::cli::programs::require_engine;
 use crate::judge::coverage::Coverage;
 use crate::judge::misconfiguration_hint::misconfiguration_hint;
 use crate::judge::signature::Signature;
@@ -130,7 +130,7 @@ pub(super) fn run(arguments: &Arguments, registry: &Registry) -> Result<u8, CliE
     let redis_version = match arguments.plan.redis {
         RedisKind::Embedded => None,
         RedisKind::Server => {
-            require_engine().map_err(CliError::internal)?;
+            require_engine()?;
             Some(redis_server::installed_version().map_err(CliError::usage)?)
         }
     };
@@ -147,19 +147,6 @@ pub(super) fn run(arguments: &Arguments, registry: &Registry) -> Result<u8, CliE
         shrink_failures,
     }
     .run()
-}
-
-/// Fails with the install command if a built-in server or the server of an image is not installed. Prints the server
-/// that replaces each image.
-pub(super) fn require_server_installed(registry: &Registry) -> Result<(), CliError> {
-    let services = registry.cluster().into_iter().flat_map(|cluster| cluster.application.services.values());
-    for image in services.filter_map(|service| service.image.as_deref()).collect::<BTreeSet<_>>() {
-        if let Some(server) = images::describe_installed(image).map_err(CliError::internal)? {
-            print_info(&format!("{image} runs as {server}"));
-        }
-    }
-    let hint = registry.cluster().and_then(|cluster| cluster.built_in_server()?.install_hint());
-    hint.map_or(Ok(()), |hint| Err(CliError::internal(hint)))
 }
 
 /// A batch of runs over a range of seeds.

@@ -5,6 +5,7 @@ use std::ops::Range;
 use std::path::Path;
 
 use netsplit_checker::Evidence;
+use netsplit_core::config::NO_REPLAY_REASON;
 use netsplit_diagnosis::guesses;
 use netsplit_diagnosis::violation_time::ViolationTime;
 use serde_json::json;
@@ -14,7 +15,6 @@ use super::output::{self, print_important, print_info};
 use super::run::FinishedRun;
 use super::{print_evidence, print_steps, run_path};
 use crate::capsule;
-use crate::cluster::NO_REPLAY_REASON;
 use crate::judge::{CheckerResult, Overall};
 use crate::pipeline::Trial;
 use crate::plan::case::Case;

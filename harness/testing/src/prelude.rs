@@ -1,8 +1,7 @@
 //! The items commonly needed to define your own system. Import them with `use netsplit::prelude::*`.
 
-#[doc(hidden)]
-pub use crate::compat::in_prelude::*;
 pub use netsplit_checker::{Checker, Value};
+#[cfg(feature = "programs")]
 pub use netsplit_programs::workloads::by_requests;
 pub use netsplit_runtime::net::Net;
 pub use netsplit_runtime::net::call::CallError;
@@ -14,3 +13,6 @@ pub use netsplit_workloads::read_write::{REGISTERS, read_write, to_history_value
 pub use netsplit_workloads::{
     Client, ConsistencyGuarantee, Invocation, Op, PlannedOp, Script, Workload, WorkloadShape,
 };
+
+#[doc(hidden)]
+pub use crate::compat::in_prelude::*;

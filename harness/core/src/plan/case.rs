@@ -17,6 +17,7 @@ use netsplit_workloads::{Client, ConsistencyGuarantee, Workload};
 
 use crate::config::ProgramCluster;
 use crate::config::application::faults::find_undefined_name;
+use crate::config::plugin::require_plugin;
 use crate::deployment::{self, ClientRun, Deployment, NodeKind, Settings};
 use crate::plan::disks::NormalDisks;
 use crate::plan::generate::generate_plan;
@@ -64,6 +65,9 @@ impl Case {
 
     /// Validates a plan from any source. Fails if the plan cannot be run or exceeds the limits.
     pub fn from_plan(plan: Plan, registry: &Registry) -> Result<Case, BadConfig> {
+        if plan.cluster.is_some() || plan.redis == super::RedisKind::Server {
+            require_plugin().map_err(|reason| BadConfig::Inconsistent(reason.into()))?;
+        }
         if let Some(reason) = deployment::node_kind(plan.cluster.as_ref()).validation_error() {
             return Err(BadConfig::Inconsistent(reason));
         }

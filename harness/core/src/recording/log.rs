@@ -44,7 +44,7 @@ pub fn log_filter() -> Targets {
 }
 
 /// Runs `body`, and writes all `tracing` output of this thread to `log`.
-pub(crate) fn capture<T>(log: &Log, body: impl FnOnce() -> T) -> T {
+pub fn capture<T>(log: &Log, body: impl FnOnce() -> T) -> T {
     let subscriber = tracing_subscriber::fmt()
         .with_timer(SimulatedTimer)
         .with_ansi(false)

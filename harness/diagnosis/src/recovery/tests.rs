@@ -12,8 +12,8 @@ use crate::recovery::events::RECOVERY_ACTOR;
 
 /// Builds the history of a single client. Times are in seconds unless their name says otherwise.
 #[derive(Default)]
-pub(in crate::judge) struct Script {
-    pub(in crate::judge) history: History,
+pub(crate) struct Script {
+    pub(crate) history: History,
 }
 
 impl Script {
@@ -39,15 +39,15 @@ impl Script {
     }
 
     /// Adds the element that equals `time`.
-    pub(in crate::judge) fn add(&mut self, time: u32) {
+    pub(crate) fn add(&mut self, time: u32) {
         self.operation(time, Kind::Ok, "add", Value::Int(time.into()), Value::Int(time.into()));
     }
 
-    pub(in crate::judge) fn read(&mut self, time: u32, elements: impl Iterator<Item = u32>) {
+    pub(crate) fn read(&mut self, time: u32, elements: impl Iterator<Item = u32>) {
         self.operation(time, Kind::Ok, "read", Value::Nil, Value::list(elements.map(|n| Value::Int(n.into()))));
     }
 
-    pub(in crate::judge) fn note(&mut self, actor: &str, time_ms: u64, f: &str, value: Value) {
+    pub(crate) fn note(&mut self, actor: &str, time_ms: u64, f: &str, value: Value) {
         self.push(Actor::Other(actor.into()), time_ms, Kind::Info, f, value);
     }
 

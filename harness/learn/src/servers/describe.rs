@@ -5,6 +5,8 @@
 
 use maud::{Markup, html};
 use netsplit_checker::escape;
+use netsplit_core::config::built_in::{BuiltInServer, Citation};
+use netsplit_report::table::{Row, Table};
 
 use super::{SeedResults, ServerResult};
 #[doc(hidden)]
@@ -13,8 +15,6 @@ use crate::costs;
 use crate::report::layout::render_inline_code;
 use crate::report::{escaped_for_markdown, format_count};
 use crate::shrink::Size;
-use netsplit_programs::servers::{BuiltInServer, Citation};
-use netsplit_report::table::{Row, Table};
 
 /// The file name of the machine-readable table, in the comparison's directory.
 pub const TABLE_FILE: &str = "servers.csv";

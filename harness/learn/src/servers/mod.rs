@@ -15,10 +15,13 @@ pub mod describe;
 use std::process::Command;
 use std::time::Duration;
 
+use netsplit_campaign::SweepError;
+use netsplit_core::config::built_in::BuiltInServer;
+use netsplit_core::config::find_installed_program;
+use netsplit_core::config::plugin::built_in_servers;
+
 #[doc(hidden)]
 pub use crate::compat::in_servers::*;
-use crate::costs;
-use crate::date;
 use crate::judge::Overall;
 use crate::judge::signature::Signature;
 use crate::pipeline::Trial;
@@ -27,10 +30,8 @@ use crate::plan::default_mix::choose_workload_and_nemeses;
 use crate::plan::{BadConfig, Config};
 use crate::registry::Registry;
 use crate::shrink::{Options, ShrinkResult, shrink};
+use crate::{costs, date};
 use cpu::CpuInstant;
-use netsplit_campaign::SweepError;
-use netsplit_core::config::find_installed_program;
-use netsplit_programs::servers::{BUILT_IN_CLUSTERS, BuiltInServer};
 
 /// The combined results of consecutive seeds, starting at seed 0.
 #[derive(Clone, Debug, Default)]
@@ -82,7 +83,7 @@ pub struct Budget<'a> {
 
 /// Returns the built-in servers that have a published finding.
 pub fn servers_with_findings() -> impl Iterator<Item = &'static BuiltInServer> {
-    BUILT_IN_CLUSTERS.iter().filter(|server| server.published.is_some())
+    built_in_servers().iter().filter(|server| server.published.is_some())
 }
 
 /// Tries to reproduce a server's published finding.

@@ -37,6 +37,7 @@ mod trust;
 mod validation;
 mod version_manager;
 
+pub use netsplit_core::config::NO_REPLAY_REASON;
+
 pub use file::{ConfigFileError, read, read_with_warnings};
 pub(crate) use file::{parse, read_external_values};
-pub use real_time::NO_REPLAY_REASON;

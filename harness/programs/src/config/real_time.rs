@@ -42,10 +42,6 @@ fn needs_engine(family: Family) -> bool {
     }
 }
 
-/// The message that explains why a real-time run cannot be replayed.
-pub const NO_REPLAY_REASON: &str =
-    "a real-time run cannot be replayed or shrunk; see the history and the logs in its run directory";
-
 impl ClusterView<'_> {
     /// Returns whether faults of this family can be injected. Real-time mode does not support the faults that need the
     /// engine.

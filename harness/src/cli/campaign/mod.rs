@@ -6,19 +6,19 @@ pub(super) mod regression_tests;
 
 use std::path::PathBuf;
 
+use netsplit_campaign::jobs::Jobs;
+use netsplit_campaign::options::CampaignOptions;
+use netsplit_campaign::run::{Campaign, Event};
+use netsplit_campaign::shard::{Shard, gitlab_matrix_job};
+use netsplit_campaign::spec::Spec;
+use netsplit_campaign::{CampaignError, directory};
+
 use super::config::resolve_registry;
 use super::{CliError, cpu_count, interrupt, print_info};
 use crate::registry::Registry;
 use crate::report::format_count;
 use crate::suggestions::find_line_with_string;
 use crate::untrusted;
-use netsplit_campaign::CampaignError;
-use netsplit_campaign::directory;
-use netsplit_campaign::jobs::Jobs;
-use netsplit_campaign::options::CampaignOptions;
-use netsplit_campaign::run::{Campaign, Event};
-use netsplit_campaign::shard::{Shard, gitlab_matrix_job};
-use netsplit_campaign::spec::Spec;
 use progress::Progress;
 
 const EXAMPLES: &str = "\
@@ -120,10 +120,10 @@ pub(super) fn campaign(arguments: &Arguments, registry: &Registry) -> Result<u8,
     let registry = resolve_registry(options.cluster.as_deref(), single_system(&options.systems), registry)?;
     // The regression tests read the config again in worker processes.
     registry.cluster().inspect(|cluster| cluster.allow_persistently());
-    let registry = &super::config::with_observed_timeouts(registry);
+    let registry = &super::programs::with_observed_timeouts(registry);
     let has_default_canary = options.canary_runs.is_none();
     let (mut spec, skipped_scenarios) = Spec::from_options(options, resolve_shard(arguments.shard)?, registry)?;
-    super::run::require_server_installed(registry)?;
+    super::programs::require_server_installed(registry)?;
     // Remember the config file, so that the commands printed by the campaign are allowed to run its programs.
     registry.cluster().inspect(|cluster| cluster.allow_persistently());
     let dir = arguments.out.clone().unwrap_or_else(|| directory::default_dir(&spec));

@@ -6,13 +6,13 @@ use netsplit_checker::formats::{self, Format};
 use netsplit_compare::measure::example::dir_name;
 use netsplit_compare::measure::{Anomaly, AnomalyStatus, Example, Profile};
 use netsplit_compare::side_by_side::{ListedAnomaly, describe_example};
+use netsplit_core::config::ProgramCluster;
 use serde_json::json;
 
 use super::jobs_error;
 use super::progress::with_progress;
 use crate::capsule;
 use crate::cli::{CliError, interrupt, output, write_error, write_file};
-use crate::cluster::ProgramCluster;
 use crate::pipeline::Trial;
 use crate::report::Report;
 use crate::rerun_command::Launcher;

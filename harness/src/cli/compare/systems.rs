@@ -4,13 +4,14 @@ use std::path::Path;
 
 use netsplit_compare::measure::{ComparedSystem, Experiment, Settings};
 use netsplit_compare::study::Study;
+use netsplit_core::config::built_in::BuiltInServer;
 use netsplit_core::variant::{parse_value, split_name};
 use netsplit_runtime::system::parameters::{NODES, Value};
 
 use super::Arguments;
 use crate::cli::CliError;
-use crate::cli::config::{resolve_registry, with_observed_timeouts};
-use crate::cluster::built_in::BuiltInServer;
+use crate::cli::config::resolve_registry;
+use crate::cli::programs::with_observed_timeouts;
 use crate::registry::Registry;
 use crate::untrusted::shell_quote;
 

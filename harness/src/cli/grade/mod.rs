@@ -11,15 +11,14 @@ use netsplit_campaign::junit;
 use netsplit_campaign::run::{Campaign, RunOptions};
 use netsplit_core::config::find_installed_program;
 use netsplit_core::output_dir;
-use netsplit_host::simulate::processes::probe_engine;
 use serde_json::json;
 
 use super::config::resolve_registry;
 use super::{CliError, cpu_count, explain, interrupt, output, prepare_output_dir, print_info, write_error, write_file};
+use crate::cli::programs::is_engine_unavailable;
 use crate::judge::EXIT_HARNESS_FAILURE;
 use crate::pipeline::Trial;
 use crate::registry::Registry;
-use crate::simulate::ProgramError;
 use crate::suggestions::unknown_name_message;
 use crate::untrusted;
 
@@ -115,13 +114,6 @@ pub(super) fn grade(arguments: &Arguments, registry: &Registry) -> Result<u8, Cl
     Ok(if is_incomplete { EXIT_HARNESS_FAILURE } else { u8::from(first_failure.is_some()) })
 }
 
-/// Returns whether this machine can never run the engine. Any other error must not weaken the checks.
-fn is_engine_unavailable() -> bool {
-    use netsplit_platform::Error::{TracingForbidden, WrongSystem};
-
-    matches!(probe_engine(), Err(ProgramError::Engine(WrongSystem | TracingForbidden(_))))
-}
-
 fn announce_real_time(stages: &[&Stage]) {
     let stage_checks = stages.iter().flat_map(|stage| stage.unchecked_in_real_time).copied();
     let unchecked = Vec::from_iter(stage_checks.chain(["precisely timed races"]).collect::<BTreeSet<_>>());
@@ -153,7 +145,7 @@ fn run_stage(
     }
 
     let registry = resolve_registry(Some(config), None, registry)?;
-    super::run::require_server_installed(&registry)?;
+    super::programs::require_server_installed(&registry)?;
     // The runs happen in worker processes.
     registry.cluster().inspect(|cluster| cluster.allow_persistently());
 

@@ -3,15 +3,15 @@
 use std::path::Path;
 
 use netsplit_core::capsule;
-use netsplit_host::simulate::processes::require_engine;
+use netsplit_core::config::built_in::BuiltInServer;
 use netsplit_learn::servers::describe::{self, PAGE_FILE, TABLE_FILE};
 use netsplit_learn::servers::{self, Budget, ServerResult};
 use netsplit_report::table::Table;
 
 use super::{Arguments, check};
 use crate::cli::planted_bugs::emit_json_rows;
+use crate::cli::programs::require_engine;
 use crate::cli::{CliError, interrupt, prepare_output_dir, prepare_runs_dir, print_info, write_error, write_file};
-use crate::cluster::built_in::BuiltInServer;
 use crate::registry::Registry;
 
 /// The default maximum number of seeds for each server configuration.
@@ -28,7 +28,7 @@ pub(super) fn measure(arguments: &Arguments, registry: &Registry) -> Result<u8, 
         cpu: arguments.budget,
         stop: &interrupt::stop_requested,
     };
-    require_engine().map_err(CliError::internal)?;
+    require_engine()?;
     prepare_output_dir(out_dir, &[TABLE_FILE])?;
     let runs_dir = out_dir.join(RUNS_DIR);
     capsule::require_replaceable_latest(&runs_dir).map_err(CliError::usage)?;

@@ -2,13 +2,13 @@
 
 use std::path::{Path, PathBuf};
 
+use netsplit_core::config::ProgramCluster;
 use netsplit_core::config::nodes::CLIENT_FACING_PREFIX;
 use netsplit_core::config::plugin::program_support;
 use netsplit_core::config::template::Template;
 
 use crate::cli::config::{config_path, resolve_registry};
 use crate::cli::{CliError, output};
-use crate::cluster::ProgramCluster;
 use crate::plan::Plan;
 use crate::plan::case::Case;
 

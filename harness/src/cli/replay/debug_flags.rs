@@ -3,7 +3,7 @@
 use std::path::PathBuf;
 use std::time::Duration;
 
-use netsplit_host::simulate::debug::{DebugOptions, StopAction};
+use netsplit_diagnosis::debug_options::{DebugOptions, StopAction};
 
 use crate::cli::CliError;
 use crate::plan::case::Case;

@@ -2,14 +2,14 @@
 
 use std::time::Duration;
 
+use netsplit_core::config::find_installed_program;
 use netsplit_core::simulate;
+use netsplit_diagnosis::debug_options::{DebugOptions, GdbOptions};
 use netsplit_diagnosis::records::crashes::GDB_INSTALL_HINT;
-use netsplit_host::simulate::debug::{DebugOptions, GdbOptions};
 
 use super::debug_flags::find_program_node;
 use crate::cli::CliError;
 use crate::cli::output::print_progress;
-use crate::cluster::find_installed_program;
 use crate::plan::case::Case;
 
 /// The flags that select a process for gdb.

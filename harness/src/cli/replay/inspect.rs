@@ -6,8 +6,9 @@ use std::path::Path;
 use std::time::Duration;
 
 use netsplit_campaign::regressions;
-use netsplit_host::simulate::debug::{DebugError, DebugOptions, DebugOutput, StopAction};
-use netsplit_host::simulate::run_with_debugging;
+use netsplit_core::config::NO_REPLAY_REASON;
+use netsplit_core::config::plugin::require_plugin;
+use netsplit_diagnosis::debug_options::{DebugError, DebugOptions, DebugOutput, StopAction};
 use serde_json::json;
 
 use super::debug_flags::Until;
@@ -17,8 +18,8 @@ use super::{Arguments, require_runnable, stop};
 use crate::capsule::{Capsule, LOG_FILE};
 use crate::cli::CliError;
 use crate::cli::output::{self, print_important, print_info, print_progress};
+use crate::cli::programs::run_with_debugging;
 use crate::cli::summary::print_summary;
-use crate::cluster::NO_REPLAY_REASON;
 use crate::judge::check_run;
 use crate::pipeline::Trial;
 use crate::plan::case::Case;
@@ -27,6 +28,8 @@ use crate::registry::Registry;
 
 /// Replays the capsule at `path`, and returns the exit code of the verdict or of the action at the stop.
 pub(super) fn replay(path: &Path, arguments: &Arguments, registry: &Registry) -> Result<u8, CliError> {
+    require_plugin().map_err(|reason| CliError::usage(format!("cannot inspect a replay: {reason}")))?;
+
     let (capsule, mut case) = super::read_for_run(path, registry)?;
     if let Some(variation) = arguments.shift {
         case = case.with_plan(regressions::plan_variation(&case, variation)).map_err(CliError::usage)?;

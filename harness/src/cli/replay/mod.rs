@@ -13,16 +13,14 @@ use std::fs;
 use std::path::{Path, PathBuf};
 
 use netsplit_campaign::regressions::{self, RegressionStatus};
-use netsplit_core::config::built_in::BuiltInServer;
-use netsplit_host::simulate::processes::require_engine;
-use netsplit_programs::application::images;
+use netsplit_core::config::{NO_REPLAY_REASON, PROGRAMS_FORMAT};
 use serde_json::json;
 
 use super::output::{self, print_info, warn};
 use super::{CliError, portability, run_path};
 use crate::capsule::transcript::Difference;
 use crate::capsule::{self, Capsule, CapsuleError, capsule_path, digest};
-use crate::cluster::{NO_REPLAY_REASON, PROGRAMS_FORMAT};
+use crate::cli::programs::{require_engine, require_installed};
 use crate::pipeline::Trial;
 use crate::plan::case::Case;
 use crate::plan::{Plan, RedisKind};
@@ -201,15 +199,11 @@ pub(super) fn require_runnable(path: &Path, capsule: &Capsule, case: &Case) -> R
         Capsule { plan: case.plan.clone(), ..capsule.clone() }
             .require_external_values()
             .map_err(|error| file_error(&error))?;
-        let mut image_names = cluster.application.services.values().filter_map(|service| service.image.as_deref());
-        image_names.try_for_each(images::require_installed).map_err(CliError::internal)?;
-        if let Some(hint) = cluster.built_in_server().and_then(BuiltInServer::install_hint) {
-            return Err(CliError::internal(hint));
-        }
+        require_installed(cluster)?;
     }
     warn_if_programs_changed(capsule, case);
     if case.redis == RedisKind::Server {
-        require_engine().map_err(CliError::internal)?;
+        require_engine()?;
         let installed_version = redis_server::installed_version().map_err(CliError::usage)?;
         if capsule.redis_version.as_deref() != Some(installed_version.as_str()) {
             let recorded_version = capsule.redis_version.as_deref().unwrap_or("an unknown version");

@@ -4,11 +4,11 @@ use std::path::{Path, PathBuf};
 
 use netsplit_checker::formats::{self, Format};
 use netsplit_core::capsule::{LOG_FILE, RUN_FILES};
+use netsplit_core::config::ProgramCluster;
 use netsplit_core::output_dir::{self, Claim};
-use netsplit_host::simulate::debug::DebugOptions;
+use netsplit_diagnosis::debug_options::DebugOptions;
 
 use crate::cli::{CliError, prepare_output_dir, write_error};
-use crate::cluster::ProgramCluster;
 use crate::pipeline::Trial;
 use crate::recording::Recording;
 

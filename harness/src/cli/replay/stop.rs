@@ -7,8 +7,8 @@ use std::path::Path;
 use std::time::Duration;
 
 use netsplit_campaign::regressions::recorded_signature;
+use netsplit_diagnosis::debug_options::GdbOptions;
 use netsplit_diagnosis::violation_time::{EarlierEvent, ViolationTime};
-use netsplit_host::simulate::debug::GdbOptions;
 use netsplit_runtime::node::monitor::states::StateChange;
 
 use super::failure::FailureStatus;

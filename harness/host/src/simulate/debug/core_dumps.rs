@@ -4,15 +4,13 @@
 use std::sync::{Arc, OnceLock};
 
 use netsplit_core::recording::log::Log;
+use netsplit_diagnosis::debug_options::CORES_DIR;
 use netsplit_diagnosis::records::crashes::{self, CoreDump, ProgramCrash};
 use netsplit_processes::{CoreContents, CoreFile, Engine};
 use netsplit_runtime::annotations::crashes::TemporaryDir;
 
 use super::Inspector;
 use crate::simulate::processes::{ProgramError, Programs};
-
-/// The subdirectory of the output directory that contains the core dumps.
-pub(super) const CORES_DIR: &str = "cores";
 
 /// The number of frames in the error of a program that crashes during startup.
 const MAX_FRAMES_IN_ERROR: usize = 8;

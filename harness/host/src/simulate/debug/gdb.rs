@@ -4,42 +4,14 @@ use std::io::{self, IsTerminal, Write};
 use std::time::Duration;
 
 use netsplit_core::notice;
-use netsplit_core::recording::Recording;
 use netsplit_core::untrusted::sanitize;
-use netsplit_diagnosis::records::crashes::ProgramCrash;
 use netsplit_processes::{Engine, ProcessInfo};
 
-use super::{DebugError, Inspector};
+use super::{DebugError, GdbOptions, Inspector};
 use crate::simulate::processes::Programs;
 
 /// The number of characters that are listed from a process's command line.
 const MAX_COMMAND_CHARS: usize = 100;
-
-/// The process to debug with gdb.
-#[derive(Clone, Debug)]
-pub struct GdbOptions {
-    /// The name of the node.
-    pub node: String,
-    /// The process ID that programs see. It is optional if the node has only one process.
-    pub pid: Option<i32>,
-    /// The additional arguments for gdb.
-    pub arguments: Vec<String>,
-    /// The index in [`Recording::crashes`] of the crash at which gdb starts, instead of at the time of the stop.
-    pub crash_index: Option<usize>,
-}
-
-impl GdbOptions {
-    /// Makes gdb start at the faulting instruction if the node crashes at the time of the violation in `recording`.
-    pub fn stop_at_crash(&mut self, recording: &Recording, violation_time: Duration) {
-        let is_violation = |crash: &ProgramCrash| self.selects(crash) && crash.coincides_with(violation_time);
-        self.crash_index = recording.crashes().iter().position(is_violation);
-    }
-
-    /// Returns whether `crash` belongs to the selected node and process.
-    pub fn selects(&self, crash: &ProgramCrash) -> bool {
-        crash.node == self.node && self.pid.is_none_or(|pid| pid == crash.pid)
-    }
-}
 
 /// The progress of the gdb session.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]

@@ -9,8 +9,6 @@ mod node_files;
 mod traces;
 
 use std::collections::BTreeMap;
-use std::io;
-use std::path::PathBuf;
 use std::time::Duration;
 
 use netsplit_core::notice;
@@ -18,82 +16,12 @@ use netsplit_core::plan::case::Case;
 use netsplit_core::recording::format_timestamp;
 use netsplit_core::simulate::RunState;
 use netsplit_core::simulate::shared_history::SharedHistory;
+pub use netsplit_diagnosis::debug_options::{
+    DebugError, DebugOptions, DebugOutput, GdbOptions, NODES_DIR, StopAction, TraceOptions,
+};
 use netsplit_runtime::node::disk::SimulatedDisk;
 
-pub use self::gdb::GdbOptions;
 use super::processes::Programs;
-pub use traces::TraceOptions;
-
-/// The options for inspecting a run. The default inspects nothing.
-#[derive(Clone, Debug, Default)]
-pub struct DebugOptions {
-    /// An existing directory that receives the entries in [`DebugOptions::output_names`].
-    pub out_dir: Option<PathBuf>,
-    /// The simulated time at which the run stops. Faults that are due at this time are not applied.
-    pub stop_at: Option<Duration>,
-    /// The action to perform when the run stops.
-    pub stop_action: Option<StopAction>,
-    /// The packet capture and the system call logs to write.
-    pub traces: TraceOptions,
-    /// The process to debug. The run then continues past [`DebugOptions::stop_at`] until gdb disconnects.
-    pub gdb: Option<GdbOptions>,
-}
-
-impl DebugOptions {
-    /// Returns the names of all files and directories that a run can create directly in [`DebugOptions::out_dir`].
-    pub fn output_names(&self) -> Vec<String> {
-        let mut names = Vec::new();
-        names.push(NODES_DIR.to_owned());
-        names.extend(self.traces.file_names());
-        names.push(core_dumps::CORES_DIR.to_owned());
-        names
-    }
-}
-
-/// The subdirectory of the output directory that contains the files of each node.
-pub const NODES_DIR: &str = "nodes";
-
-/// An action on a run that has stopped. The run ends after the action.
-#[derive(Clone, Debug)]
-pub enum StopAction {
-    /// Runs a command on a node, connected to this process's standard streams.
-    Exec {
-        /// The name of the node.
-        node: String,
-        /// The program and its arguments. An empty list starts a shell.
-        argv: Vec<String>,
-    },
-}
-
-/// The results of inspecting a run.
-#[derive(Debug, Default)]
-pub struct DebugOutput {
-    /// The simulated time at which the run stopped, or `None` if the run reached its end.
-    pub stopped_at: Option<Duration>,
-    /// The exit code of the [`StopAction`], if it was performed.
-    pub action_exit_code: Option<u8>,
-    /// The first error that prevented part of the inspection.
-    pub error: Option<DebugError>,
-}
-
-/// The reason that a run could not be inspected.
-#[derive(Debug, thiserror::Error)]
-pub enum DebugError {
-    /// An output file could not be written.
-    #[error("cannot write {}: {error}", path.display())]
-    Write {
-        /// The path of the file or directory.
-        path: PathBuf,
-        /// The operating system's error.
-        error: io::Error,
-    },
-    /// The request cannot be fulfilled in this run. The message suggests a fix.
-    #[error("{0}")]
-    Usage(String),
-    /// The engine or an external tool failed.
-    #[error("{0}")]
-    Failed(String),
-}
 
 /// The inspection of one run. Its methods are the hooks that the simulation calls on the run's thread.
 pub(super) struct Inspector<'a> {

@@ -1,46 +1,14 @@
 //! Starts and ends the packet capture and the system call logs of a replay.
 
-use std::collections::BTreeSet;
 use std::fs::File;
 use std::io;
 use std::path::PathBuf;
 
+use netsplit_diagnosis::debug_options::{CAPTURE_FILE, strace_file_name};
+
 use super::{DebugError, Inspector, NODES_DIR, capture};
 use crate::secrets::Secrets;
 use crate::simulate::processes::Programs;
-
-/// The name of the packet capture in the output directory.
-const CAPTURE_FILE: &str = "capture.pcapng";
-
-const STRACE_FILE_PREFIX: &str = "strace-";
-
-/// The traces that a replay writes to its output directory. The default writes none.
-#[derive(Clone, Debug, Default)]
-pub struct TraceOptions {
-    /// Whether to capture all packets.
-    pub captures_packets: bool,
-    /// The nodes whose system calls are logged.
-    pub strace_nodes: BTreeSet<String>,
-}
-
-impl TraceOptions {
-    /// Returns the names of the files that the traces are written to.
-    pub(super) fn file_names(&self) -> impl Iterator<Item = String> {
-        let capture_file = self.captures_packets.then(|| CAPTURE_FILE.to_owned());
-        capture_file.into_iter().chain(self.strace_nodes.iter().map(|node| strace_file_name(node)))
-    }
-}
-
-impl super::DebugOptions {
-    /// Returns whether a replay with other options could write a trace with this name.
-    pub fn is_trace_name(name: &str) -> bool {
-        name == CAPTURE_FILE || name.starts_with(STRACE_FILE_PREFIX)
-    }
-}
-
-fn strace_file_name(node: &str) -> String {
-    format!("{STRACE_FILE_PREFIX}{node}.txt")
-}
 
 impl Inspector<'_> {
     /// Creates the files of the traces, before any host or program has started.

@@ -6,9 +6,9 @@ use std::time::Duration;
 
 use netsplit_host::simulate::processes::require_engine;
 
-use super::CliError;
-use super::config::{PlanSource, seeds};
-use super::run::Batch;
+use crate::cli::CliError;
+use crate::cli::config::{PlanSource, seeds};
+use crate::cli::run::Batch;
 use crate::cluster::template::Template;
 use crate::maelstrom::options::{LatencyDistribution, Topology, WorkloadKind};
 use crate::maelstrom::{Maelstrom, program};
@@ -23,7 +23,7 @@ Examples:
 
 /// Arguments of `maelstrom`.
 #[derive(clap::Args)]
-pub(super) struct Arguments {
+pub(in crate::cli) struct Arguments {
     #[command(subcommand)]
     command: Command,
 }
@@ -186,7 +186,7 @@ fn parse_isolation_level(text: &str) -> Result<String, String> {
     Err(format!("expected one of {}", known_names.collect::<Vec<_>>().join(", ")))
 }
 
-pub(super) fn maelstrom(arguments: &Arguments, registry: &Registry) -> Result<u8, CliError> {
+pub(in crate::cli) fn maelstrom(arguments: &Arguments, registry: &Registry) -> Result<u8, CliError> {
     let Command::Test(test_args) = &arguments.command;
     require_engine().map_err(CliError::internal)?;
     let program = program::validate_executable(&test_args.bin).map_err(CliError::usage)?;

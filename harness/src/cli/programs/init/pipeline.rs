@@ -64,11 +64,11 @@ impl Pipeline {
     pub(super) fn new(service: Service, source: Option<&str>) -> Result<Pipeline, CliError> {
         let current_dir = Path::new(".").canonicalize().map_err(CliError::internal)?;
         let root = current_dir.ancestors().find(|dir| dir.join(".git").exists()).unwrap_or(&current_dir).to_owned();
-        let gitlab_template = include_str!("../../../template/application-gitlab.yml");
+        let gitlab_template = include_str!("../../../../template/application-gitlab.yml");
         let (file, template, next_step) = match service {
             Service::Github => (
                 ".github/workflows/netsplit.yml",
-                include_str!("../../../template/application-github.yml"),
+                include_str!("../../../../template/application-github.yml"),
                 "commit both files",
             ),
             Service::Gitlab if root.join(".gitlab-ci.yml").exists() => (
@@ -107,7 +107,7 @@ impl Pipeline {
             "BUILD" => needs.commands.join("\n    "),
             text => text.to_owned(),
         };
-        let script: String = include_str!("../../../template/application-ci.sh").split("__").map(fill).collect();
+        let script: String = include_str!("../../../../template/application-ci.sh").split("__").map(fill).collect();
         for (name, text) in [(SCRIPT_FILE, script.as_str()), (self.file, self.template)] {
             let path = self.root.join(name);
             std::fs::create_dir_all(path.parent().unwrap_or(&self.root)).map_err(|error| write_error(&path, &error))?;

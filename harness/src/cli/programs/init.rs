@@ -9,7 +9,7 @@ use std::path::{Path, PathBuf};
 use netsplit_programs::application::compose::{self, ComposeServices, LikelyFix, LocalProgram, override_header};
 use netsplit_programs::application::images;
 
-use super::{CliError, doctor, print_info};
+use crate::cli::{CliError, doctor, print_info};
 use crate::untrusted::shell_quote;
 
 const CONFIG_FILE_NAME: &str = "netsplit.toml";
@@ -20,7 +20,7 @@ const CONFIG_FILE_NAME: &str = "netsplit.toml";
   netsplit init
   netsplit init --compose deploy/compose.yaml
   netsplit init --ci github --netsplit https://git.example.com/tools/netsplit")]
-pub(super) struct Arguments {
+pub(in crate::cli) struct Arguments {
     /// Write netsplit.toml next to this Docker Compose file [default: the Compose file in the current
     /// directory, if there is one]
     #[arg(long, value_name = "FILE")]
@@ -34,7 +34,7 @@ pub(super) struct Arguments {
     netsplit: Option<String>,
 }
 
-pub(super) fn init(arguments: &Arguments) -> Result<u8, CliError> {
+pub(in crate::cli) fn init(arguments: &Arguments) -> Result<u8, CliError> {
     let compose_file = arguments.compose.as_deref();
     let Some(service) = arguments.ci else { return create_config(compose_file) };
     let pipeline = pipeline::Pipeline::new(service, arguments.netsplit.as_deref())?;
@@ -47,7 +47,7 @@ pub(super) fn init(arguments: &Arguments) -> Result<u8, CliError> {
 }
 
 /// Writes a config next to `compose_file`, or in the current directory if no file is given.
-pub(super) fn create_config(compose_file: Option<&Path>) -> Result<u8, CliError> {
+pub(in crate::cli) fn create_config(compose_file: Option<&Path>) -> Result<u8, CliError> {
     if let Some(file) = compose_file.filter(|file| !file.is_file()) {
         return Err(CliError::usage(format!("{} is not a file; give the path of a Compose file", file.display())));
     }

@@ -1,0 +1,95 @@
+//! Everything in the command line that needs the feature `programs`. Without it, `not_built.rs` replaces this module.
+
+mod init;
+mod maelstrom;
+
+use std::collections::BTreeSet;
+use std::path::Path;
+
+use netsplit_core::config::ProgramCluster;
+use netsplit_core::config::built_in::BuiltInServer;
+use netsplit_host::simulate::probes::{timeouts, topology};
+use netsplit_host::simulate::processes;
+pub(super) use netsplit_host::simulate::run_with_debugging;
+pub(super) use netsplit_processes::run_pinned_to_cpu;
+use netsplit_programs::application::images;
+
+pub(super) use self::init::{Arguments as InitArguments, create_config, init};
+pub(super) use self::maelstrom::{Arguments as MaelstromArguments, maelstrom};
+use super::{CliError, print_info};
+use crate::registry::Registry;
+use crate::simulate::ProgramError;
+
+/// The text that follows the error for an unknown system.
+pub(super) const UNKNOWN_SYSTEM_HINT: &str = "";
+
+/// Reads a config file, and returns it with its warnings.
+pub(super) fn read_config(file: &Path) -> Result<(ProgramCluster, Vec<String>), CliError> {
+    let (cluster, warnings) = netsplit_programs::config::read_with_warnings(file).map_err(CliError::usage)?;
+    Ok((cluster, warnings.iter().map(ToString::to_string).collect()))
+}
+
+/// Fails if the platform does not support the engine.
+pub(super) fn require_engine() -> Result<(), CliError> {
+    processes::require_engine().map_err(CliError::internal)
+}
+
+/// Runs a trivial program under the engine.
+pub(super) fn probe_engine() -> Result<(), String> {
+    processes::probe_engine().map_err(|error| error.to_string())
+}
+
+/// Like [`require_server_installed`], but prints nothing.
+pub(super) fn require_installed(cluster: &ProgramCluster) -> Result<(), CliError> {
+    let mut image_names = cluster.application.services.values().filter_map(|service| service.image.as_deref());
+    image_names.try_for_each(images::require_installed).map_err(CliError::internal)?;
+
+    match cluster.built_in_server().and_then(BuiltInServer::install_hint) {
+        Some(hint) => Err(CliError::internal(hint)),
+        None => Ok(()),
+    }
+}
+
+/// Fills in the cluster's timeouts and the startup time of its services by observing a run without faults. The timeouts
+/// are not observed if the config file lists them, or in real-time mode.
+///
+/// For an application, the run also shows which services call each other.
+pub(super) fn with_observed_timeouts(registry: Registry) -> Registry {
+    let Some(cluster) = registry.cluster().map(topology::decide_kind) else { return registry };
+    let registry = if cluster.application.kind.is_some() { registry.with_cluster(&cluster) } else { registry };
+    if cluster.application.topology.is_some() {
+        return registry;
+    }
+    let cluster_without_timeouts =
+        registry.cluster().filter(|cluster| cluster.timeouts.is_none() && !cluster.real_time);
+    let Some(cluster) = cluster_without_timeouts.cloned() else { return with_measured_startup(registry) };
+    registry
+        .with_cluster(&timeouts::observe(&registry).unwrap_or(ProgramCluster { timeouts: Some(Vec::new()), ..cluster }))
+}
+
+/// Fills in the startup time of the cluster's services, unless the config file sets it.
+pub(super) fn with_measured_startup(registry: Registry) -> Registry {
+    let needs_probe = registry.cluster().is_some_and(|cluster| cluster.application.measure_startup);
+    let measured_cluster = needs_probe.then(|| timeouts::measure_startup(&registry)).flatten();
+    measured_cluster.map(|cluster| registry.with_cluster(&cluster)).unwrap_or(registry)
+}
+
+/// Fails with the install command if a built-in server or the server of an image is not installed. Prints the server
+/// that replaces each image.
+pub(super) fn require_server_installed(registry: &Registry) -> Result<(), CliError> {
+    let services = registry.cluster().into_iter().flat_map(|cluster| cluster.application.services.values());
+    for image in services.filter_map(|service| service.image.as_deref()).collect::<BTreeSet<_>>() {
+        if let Some(server) = images::describe_installed(image).map_err(CliError::internal)? {
+            print_info(&format!("{image} runs as {server}"));
+        }
+    }
+    let hint = registry.cluster().and_then(|cluster| cluster.built_in_server()?.install_hint());
+    hint.map_or(Ok(()), |hint| Err(CliError::internal(hint)))
+}
+
+/// Returns whether this machine can never run the engine. Any other error must not weaken the checks.
+pub(super) fn is_engine_unavailable() -> bool {
+    use netsplit_platform::Error::{TracingForbidden, WrongSystem};
+
+    matches!(processes::probe_engine(), Err(ProgramError::Engine(WrongSystem | TracingForbidden(_))))
+}
