@@ -82,7 +82,7 @@ fn the_reference_solutions_pass_every_stage() {
 #[test]
 fn correct_solutions_in_other_styles_pass() {
     assert_results(SHORTENER, include_str!("correct-shortener.toml"), &["memory", "disk", "redis", "quorum", "crdt"]);
-    assert_results(PING_PONG, include_str!("correct-ping-pong.toml"), &["crdt"]);
+    assert_results(PING_PONG, include_str!("correct-ping-pong.toml"), &["disk", "crdt"]);
 }
 
 #[test]

@@ -5,7 +5,7 @@ use netsplit_workloads::Op;
 
 use super::outages::{REACTION_MS, wait_after_partition};
 use super::timeline::{
-    Design, GOSSIP_MS, REQUEST_MS, SLOW_REQUEST_MS, Timeline, isolate, slow_disks, stall_link, targets,
+    Design, GOSSIP_MS, Interruptions, REQUEST_MS, SLOW_REQUEST_MS, Timeline, isolate, slow_disks, stall_link, targets,
 };
 use crate::plan::limits::MIN_FAILURES;
 
@@ -60,10 +60,11 @@ pub(super) fn plan_partitions(timeline: &mut Timeline<'_>) {
 pub(super) fn plan_restarts(timeline: &mut Timeline<'_>) {
     let [a, b, c] = timeline.roles;
     if timeline.design == Design::SingleNode {
+        // The interrupted pings below may count, so they would hide the loss of only a few pings.
         send_bursts(timeline, a, 5);
-        timeline.restart(&[a], 0);
+        timeline.restart_and_interrupt_recovery(a, Interruptions { power_losses: 2, crashes: 2 });
+
         ping_across_restart(timeline, a);
-        timeline.restart_and_interrupt_recovery(a, 2);
         for _ in 0..3 {
             timeline.crash_during_write(a, |timeline| ping(timeline, a));
         }
@@ -84,7 +85,7 @@ pub(super) fn plan_restarts(timeline: &mut Timeline<'_>) {
 
     timeline.during(isolate(b), |timeline| {
         send_bursts(timeline, b, 1);
-        timeline.restart_and_interrupt_recovery(b, 1);
+        timeline.restart_and_interrupt_recovery(b, Interruptions { power_losses: 1, crashes: 0 });
     });
 }
 

@@ -1,7 +1,7 @@
 //! Cuts the power after writes, during writes and during recovery, and updates the same links again after the restart.
 
 use super::links::Link;
-use super::timeline::{Design, REQUEST_MS, SLOW_REQUEST_MS, Timeline, isolate, slow_disks};
+use super::timeline::{Design, Interruptions, REQUEST_MS, SLOW_REQUEST_MS, Timeline, isolate, slow_disks};
 use super::{partitions, races};
 
 pub(super) fn plan(timeline: &mut Timeline<'_>) {
@@ -68,7 +68,7 @@ fn interrupt_recovery(timeline: &mut Timeline<'_>) {
     link.update_with_punctuation(timeline, node);
     timeline.wait(REQUEST_MS);
 
-    timeline.restart_and_interrupt_recovery(node, 3);
+    timeline.restart_and_interrupt_recovery(node, Interruptions { power_losses: 3, crashes: 3 });
     link.read(timeline, node);
     timeline.wait(REQUEST_MS);
 }
@@ -159,8 +159,9 @@ fn restart_smallest_majority(timeline: &mut Timeline<'_>) {
             unsynced.update(timeline, b);
             timeline.wait(SLOW_REQUEST_MS);
         });
-        timeline.restart(&[a, b, c], 0);
-        timeline.restart_and_interrupt_recovery(c, 2);
+        timeline.cut_power(&[a, b], 0);
+        timeline.restart_and_interrupt_recovery(c, Interruptions { power_losses: 2, crashes: 2 });
+        timeline.wait_for_startup(&[a, b]);
     });
 
     timeline.during(isolate(b), |timeline| {
@@ -198,6 +199,6 @@ fn restart_before_replication(timeline: &mut Timeline<'_>) {
 
         updated.update(timeline, a);
         timeline.wait(SLOW_REQUEST_MS);
-        timeline.restart_and_interrupt_recovery(a, 2);
+        timeline.restart_and_interrupt_recovery(a, Interruptions { power_losses: 2, crashes: 2 });
     });
 }

@@ -30,7 +30,7 @@ const FAST_LINK_MS: u64 = 5;
 /// The time for a sync on a slow disk. It exceeds `STARTUP_MS`, so a starting node is still in its first sync by then.
 const SLOW_SYNC_MS: u64 = 2 * SLOW_REQUEST_MS;
 
-/// A power loss with this share keeps an unsynced truncation, but none of the data that was written after it.
+/// After a power loss with this share, a file that was rewritten in place has its old contents, cut to its new length.
 const ONLY_TRUNCATION_PERMILLE: u16 = 1;
 
 /// The number of final reads of linearizable replicas. These reads are expensive, and only show that a node recovered.
@@ -46,6 +46,15 @@ pub(super) enum Design {
     Quorum,
     /// The nodes are replicas that converge.
     Gossip,
+}
+
+/// The number of times that each fault interrupts a recovery.
+#[derive(Clone, Copy)]
+pub(super) struct Interruptions {
+    /// The power fails during the first sync, then during the second, and so on. This damages a file that has shrunk.
+    pub(super) power_losses: u64,
+    /// A crash usually follows the first truncation, unless a sync precedes it. This empties a file of any length.
+    pub(super) crashes: u64,
 }
 
 #[derive(Default)]
@@ -169,23 +178,39 @@ impl<'c> Timeline<'c> {
         self.wait_for_startup(hosts);
     }
 
-    /// Restarts `node`, and cuts its power again during each of the first `sync_count` syncs of its recovery. Each sync
-    /// needs its own start. Real-time mode cannot hold a node in a sync, and restarts it only once.
-    pub(super) fn restart_and_interrupt_recovery(&mut self, node: &'c str, sync_count: u64) {
+    /// Restarts `node` and interrupts its recovery. Each interruption needs its own start. Real-time mode cannot time
+    /// them, and restarts the node only once.
+    ///
+    /// The node's latest writes must follow its previous start. Otherwise that start has already compacted them.
+    pub(super) fn restart_and_interrupt_recovery(&mut self, node: &'c str, interruptions: Interruptions) {
         let slow_disk = slow_disks(&[node]);
-        if self.supports(&slow_disk) {
-            self.during(slow_disk, |timeline| {
-                for finished_syncs in 0..sync_count {
-                    timeline.cut_power(&[node], ONLY_TRUNCATION_PERMILLE);
-                    timeline.wait(STARTUP_MS + finished_syncs * SLOW_SYNC_MS);
-                }
-            });
+        if !self.supports(&slow_disk) {
+            return self.restart(&[node], ONLY_TRUNCATION_PERMILLE);
         }
 
-        self.restart(&[node], ONLY_TRUNCATION_PERMILLE);
+        self.during(slow_disk, |timeline| {
+            for finished_syncs in 0..interruptions.power_losses {
+                timeline.cut_power(&[node], ONLY_TRUNCATION_PERMILLE);
+                timeline.wait(STARTUP_MS + finished_syncs * SLOW_SYNC_MS);
+            }
+        });
+        self.cut_power(&[node], ONLY_TRUNCATION_PERMILLE);
+
+        for _ in 0..interruptions.crashes {
+            self.schedule_crash_at_file_operation(node, 2 * STARTUP_MS);
+            self.wait(2 * STARTUP_MS);
+        }
+        self.wait_for_startup(&[node]);
     }
 
-    fn cut_power(&mut self, hosts: &[&str], torn_permille: u16) {
+    /// The crash waits for a file operation during the first half of `lasts_ms`.
+    fn schedule_crash_at_file_operation(&mut self, node: &str, lasts_ms: u64) {
+        let fault = Fault::Crash { hosts: targets(&[node]) };
+        self.schedule.push(Step { id: 0, at_ms: self.now_ms, lasts_ms, mid_sync: true, fault });
+    }
+
+    /// Cuts the power of `hosts`, and does not wait until they serve again.
+    pub(super) fn cut_power(&mut self, hosts: &[&str], torn_permille: u16) {
         let power_loss = Fault::PowerLoss { hosts: targets(hosts), torn_permille };
         let fault = if self.supports(&power_loss) { power_loss } else { Fault::Crash { hosts: targets(hosts) } };
         self.during(fault, |timeline| timeline.wait(DOWNTIME_MS));
@@ -193,8 +218,7 @@ impl<'c> Timeline<'c> {
 
     /// Kills `node` while it stores the write that `send` starts, usually between a truncation and the next write.
     pub(super) fn crash_during_write(&mut self, node: &'c str, send: impl FnOnce(&mut Self)) {
-        let fault = Fault::Crash { hosts: targets(&[node]) };
-        self.schedule.push(Step { id: 0, at_ms: self.now_ms, lasts_ms: REQUEST_MS, mid_sync: true, fault });
+        self.schedule_crash_at_file_operation(node, REQUEST_MS);
         send(self);
 
         self.wait(REQUEST_MS);
