@@ -14,7 +14,7 @@ use netsplit_runtime::catalog::DeliberateBug;
 use netsplit_runtime::system::System;
 
 use super::account::scene::find_violation;
-use super::classification::AnomalyClass;
+use super::classification::{AnomalyClass, equivalent_preset};
 use super::context::ReportContext;
 use super::{formatting, protocol_trace, step_conditions, unclaimed_faults};
 use crate::judge::{CheckerResult, Overall, check_run};
@@ -39,7 +39,9 @@ pub(super) enum Attribution {
 impl Attribution {
     /// Runs the experiments. Returns `None` if there is no counterexample, or if the system has no deliberate bug.
     pub(super) fn for_run(context: &ReportContext<'_>) -> Option<Attribution> {
-        let system = context.case.system;
+        // Parameters share the flaw of their preset, but it cannot excuse breaking a guarantee that they still make.
+        let preset = if context.is_outside_guarantees() { equivalent_preset(context.case) } else { None };
+        let system = preset.unwrap_or(context.case.system);
         let bug =
             DeliberateBug::for_system(system.name).filter(|_| system.claims.iter().any(|claim| claim.weakened))?;
         let (_, evidence) = context.counterexample()?;

@@ -9,6 +9,7 @@ use super::context::ReportContext;
 use super::guarantee::CheckedGuarantee;
 use super::unclaimed_faults;
 use crate::judge::signature::Signature;
+use crate::plan::case::Case;
 use crate::registry::Registry;
 
 /// The variants that people run on purpose. netsplit tests each against a stronger guarantee than it makes, to show
@@ -45,6 +46,17 @@ impl AnomalyClass {
         if TRADE_OFFS.contains(&split_name(name).0) { AnomalyClass::TradeOff } else { AnomalyClass::Bug }
     }
 
+    /// Returns the class of an anomaly under fault families for which the system makes no guarantee. It is a trade-off
+    /// if a parameter gave up a guarantee of the default settings, as `fsync=everysec` does.
+    pub fn of_unclaimed_faults(case: &Case, families: &[&str]) -> AnomalyClass {
+        let covers_faults = |defaults: &System| defaults.claim_under(families).is_some();
+        if case.cluster.is_none() && case.registry.system(split_name(case.system.name).0).is_ok_and(covers_faults) {
+            AnomalyClass::TradeOff
+        } else {
+            AnomalyClass::OutsideClaim
+        }
+    }
+
     /// Returns the class of a finding. If both a variant's flaw and an unclaimed fault could have caused the finding,
     /// experiments decide.
     pub fn of_finding(context: &ReportContext<'_>, finding: &Signature) -> AnomalyClass {
@@ -60,14 +72,7 @@ impl AnomalyClass {
         }
 
         if is_outside {
-            // A parameter can give up a guarantee of the default settings, as `fsync=everysec` does.
-            let covers_faults = |defaults: &System| defaults.claim_under(&context.fault_families()).is_some();
-            let defaults = case.registry.system(split_name(case.system.name).0).ok().filter(|_| case.cluster.is_none());
-            return if defaults.is_some_and(covers_faults) {
-                AnomalyClass::TradeOff
-            } else {
-                AnomalyClass::OutsideClaim
-            };
+            return AnomalyClass::of_unclaimed_faults(case, &context.fault_families());
         }
         if CheckedGuarantee::for_finding(case, finding).is_some_and(|guarantee| guarantee.is_disclaimed) {
             return AnomalyClass::TradeOff;
@@ -97,6 +102,17 @@ impl AnomalyClass {
             AnomalyClass::OutsideClaim => "the result of a fault that the design does not claim to tolerate",
         }
     }
+}
+
+/// Returns the preset that has the same design parameters as the system of `case`.
+pub(super) fn equivalent_preset(case: &Case) -> Option<&'static System> {
+    let design = case.registry.design(split_name(case.system.name).0)?;
+    let given = case.registry.variant(case.system.name, None).ok()?.parameters;
+    let (name, _) = design
+        .presets
+        .iter()
+        .find(|(_, preset)| design.parameters.iter().all(|parameter| preset.get(parameter) == given.get(parameter)))?;
+    case.registry.system(name).ok()
 }
 
 /// Returns the guarantees that a system really makes. A preset has those of its parameters.

@@ -1,5 +1,6 @@
 //! Prints the result of one seed.
 
+use netsplit_report::AnomalyClass;
 use serde_json::json;
 
 use super::FinishedRun;
@@ -116,11 +117,11 @@ fn describe_seed_settings(case: &Case) -> Vec<String> {
     lines.extend(case.describe_slow_disks().map(|disks| format!("slow disks for the entire run: {disks}")));
     let unclaimed_faults = case.unclaimed_families();
     if !unclaimed_faults.is_empty() {
-        lines.push(format!(
-            "faults that `{}` does not claim to tolerate: {}",
-            case.system.name,
-            unclaimed_faults.join(", ")
-        ));
+        let faults = unclaimed_faults.join(", ");
+        lines.push(match AnomalyClass::of_unclaimed_faults(case, &case.families()) {
+            class @ AnomalyClass::TradeOff => format!("an anomaly under {faults} is {}", class.description()),
+            _ => format!("faults that `{}` does not claim to tolerate: {faults}", case.system.name),
+        });
     }
     lines
 }
