@@ -69,6 +69,10 @@ fn trace_copies<'r>(scene: &Scene<'_, 'r>, missed: &MissedWrite<'r>) -> Option<A
     let consultation = std::mem::take(&mut account.facts);
     let tracer = Tracer { scene, missed, write_time: write_visit.start, ack_time: witness_visit.end, read_time };
     tracer.add_acknowledgment(&mut account, witness_visit.host);
+    // Replicas share their facts, so all receipts must come first to precede a loss at the same instant.
+    for replica in &scene.replicas {
+        tracer.add_receipt(&mut account, replica);
+    }
     for replica in &scene.replicas {
         tracer.add_fate(&mut account, replica);
     }
@@ -149,10 +153,25 @@ impl<'t, 'r> Tracer<'t, 'r> {
         );
     }
 
-    /// Adds when a replica got the write, and how it lost the write.
-    fn add_fate(&self, account: &mut Account<'r>, replica: &Replica<'r>) {
+    fn copies_before_anomaly(&self, replica: &Replica<'r>) -> Vec<ValueCopy<'r>> {
         let mut copies = self.copies(replica);
         copies.retain(|copy| copy.period.start <= self.read_time.max(self.ack_time));
+        copies
+    }
+
+    /// Adds when a replica got a write that it later lost, unless the acknowledgment already lists the replica.
+    fn add_receipt(&self, account: &mut Account<'r>, replica: &Replica<'r>) {
+        let copies = self.copies_before_anomaly(replica);
+        let (Some(first), Some(last)) = (copies.first(), copies.last()) else { return };
+        let period = first.period.start..last.period.end;
+        if period.end <= self.read_time && !period.contains(&self.ack_time) {
+            account.add(period.start, &replica.name, FactKind::Replicated);
+        }
+    }
+
+    /// Adds the message that brought the write to a replica, and how the replica lost the write.
+    fn add_fate(&self, account: &mut Account<'r>, replica: &Replica<'r>) {
+        let copies = self.copies_before_anomaly(replica);
         let (Some(first), Some(last)) = (copies.first(), copies.last()) else { return };
         let delivery = self.scene.trigger(&replica.name, first.key, Some(&first.value), first.period.start);
         account.messages.extend(delivery.cloned());
@@ -164,9 +183,6 @@ impl<'t, 'r> Tracer<'t, 'r> {
                 account.add(period.end, &replica.name, FactKind::Unlogged);
             }
             return;
-        }
-        if first.period.start > self.ack_time || end <= self.ack_time {
-            account.add(first.period.start, &replica.name, FactKind::Replicated);
         }
         if let Some(outage) = replica.outage_at(end) {
             let has_restarted = outage.period.end <= self.read_time;
