@@ -5,8 +5,10 @@
 
 use netsplit_checker::finding::{Context, Finding};
 use netsplit_checker::{Evidence, Operation};
+use netsplit_runtime::node::monitor::{Invariant, Observation, Violation};
 
 use super::account::operations::{MissedWrite, seen_value};
+use super::account::scene::find_violation;
 use super::checks::FailedCheck;
 use super::context::ReportContext;
 use super::formatting;
@@ -234,11 +236,13 @@ pub(super) fn description(context: &ReportContext<'_>, evidence: &Evidence) -> S
             formatting::truncate(&evidence.anomaly)
         );
     }
-    let mut sentences = vec![formatting::truncate_to(&evidence.summary, MAX_SUMMARY_CHARS)];
-    if is_node_invariant(context, evidence) {
-        // The first two steps are the observations that contradict each other, with their times.
-        sentences.extend(evidence.steps.iter().take(2).map(|step| formatting::truncate_to(step, MAX_SUMMARY_CHARS)));
-    }
+    let text = if is_node_invariant(context, evidence) {
+        describe_observations(context, evidence)
+    } else {
+        vec![evidence.summary.clone()]
+    };
+    let mut sentences: Vec<String> =
+        text.iter().map(|sentence| formatting::truncate_to(sentence, MAX_SUMMARY_CHARS)).collect();
     if REGISTER_TITLES.iter().any(|(anomaly_name, ..)| *anomaly_name == evidence.anomaly)
         && evidence.operations.len() <= MAX_LISTED_OPERATIONS
     {
@@ -246,6 +250,31 @@ pub(super) fn description(context: &ReportContext<'_>, evidence: &Evidence) -> S
             .extend(evidence.operations.iter().filter_map(|&index| context.operation(index)).map(describe_operation));
     }
     sentences.iter().map(|sentence| sentence.trim_end_matches('.')).collect::<Vec<_>>().join(". ")
+}
+
+/// Returns one sentence for each of the two observations that violate an invariant. The summary would repeat them.
+fn describe_observations(context: &ReportContext<'_>, evidence: &Evidence) -> Vec<String> {
+    let describe_commit = |Observation { node, term, at, .. }: &Observation, entry: &str| {
+        format!("At {}, {node} committed {entry}, from term {term}", formatting::format_timestamp(*at))
+    };
+
+    // The first two steps are the observations, but those of two invariants are incomplete without the summary.
+    match find_violation(context, evidence) {
+        Some(Violation { invariant: Invariant::Committed(index), first, second }) => vec![
+            describe_commit(first, &format!("log entry {index}")),
+            describe_commit(second, "a different entry at that index"),
+        ],
+        Some(Violation { invariant: Invariant::Complete(index), first, second }) => vec![
+            describe_commit(first, &format!("log entry {index}")),
+            format!(
+                "At {}, {} became leader in term {} without that entry",
+                formatting::format_timestamp(second.at),
+                second.node,
+                second.term
+            ),
+        ],
+        _ => evidence.steps.iter().take(2).cloned().collect(),
+    }
 }
 
 /// Returns a sentence such as `#4 at n1 (process 2) was read "k" → 1`.

@@ -213,6 +213,6 @@ pub(super) fn keys_of_write(context: &ReportContext<'_>, key: &str, value: &str)
 pub(crate) fn find_violation<'r>(context: &ReportContext<'r>, evidence: &Evidence) -> Option<&'r Violation> {
     context.recording.contradictions.iter().find(|violation| {
         let verdict = invariants::violation_to_result(violation).verdict;
-        matches!(verdict, netsplit_checker::Verdict::Invalid(all) if all.iter().any(|own| own.anomaly == evidence.anomaly))
+        matches!(verdict, netsplit_checker::Verdict::Invalid(all) if all.iter().any(|own| own.summary == evidence.summary))
     })
 }
