@@ -139,11 +139,17 @@ pub(crate) fn format_request_with_login(operation: &Operation<'_>, login: Option
         (_, true, false, Some(items)) if items.len() > 3 => {
             format!("{function} {} and {} more", items[0], items.len() - 1)
         }
+        ("read", true, false, Some(items @ [_, ..])) => format!("read {}", format_values(items)),
+        ("read", false, false, Some(items @ [_, ..])) => format!("read {key}: {}", format_values(items)),
         (_, true, false, _) => format!("{function} {value}"),
         ("cas", false, false, Some([old, new])) => format!("{function} {key} from {old} to {new}"),
         ("swap", false, false, Some([first, second])) => format!("{function} {first} and {second}"),
         (_, false, false, _) => format!("{function} {key} {value}"),
     }
+}
+
+fn format_values(values: &[Value]) -> String {
+    format_list(&values.iter().map(Value::to_string).collect::<Vec<_>>())
 }
 
 /// Formats a transaction as in `append 3 to "a", read "b" → [1 2]`. Returns `None` for any other value.
@@ -180,7 +186,7 @@ pub fn format_response(operation: &Operation<'_>) -> Option<String> {
     }
     let Outcome::Ok(result) = operation.outcome() else {
         let error = operation.completion.and_then(|event| event.error.as_deref());
-        return error.map(str::to_owned);
+        return error.map(|error| reword_missed_quorum(error).unwrap_or_else(|| error.to_owned()));
     };
     if let Some(response) = result.as_refused().and_then(|value| value.as_text()?.strip_prefix(UNEXPECTED_RESPONSE)) {
         return Some(format!("HTTP {response}, which is not a valid response to this request"));
@@ -200,6 +206,15 @@ pub fn format_response(operation: &Operation<'_>) -> Option<String> {
             _ => Some(result.to_string()),
         },
     }
+}
+
+/// Rewords `1 of 3 replicas replied`, in which 3 is the size of the quorum and not of the cluster. The nodes cannot change
+/// this text, because it is part of a run's digest.
+fn reword_missed_quorum(error: &str) -> Option<String> {
+    let (counts, rest) = error.split_once(" replicas replied; ")?;
+    let (start, needed) = counts.rsplit_once(" of ")?;
+    let (status, replied) = start.rsplit_once(": ")?;
+    Some(format!("{status}: the quorum is {needed}, but {replied} replied; {rest}"))
 }
 
 /// Formats the status and the body of an action's response, or else its error.
