@@ -48,6 +48,7 @@ mod redis;
 mod registry_and_mailbox;
 mod regression_tests;
 mod released;
+mod report_wording;
 mod riak;
 #[path = "../support/schema.rs"]
 mod schema;
