@@ -59,7 +59,10 @@ fn check_accepts_generated_files_and_rejects_modified_files() {
     remove_checksums(out_dir);
     assert_eq!(run_matrix(out_dir, &["--retell"]).0, 0);
     assert_eq!(run_matrix(out_dir, &["--check"]).0, 0, "the gallery is rendered again as it was");
-    // Without flags that select systems or nemeses, the check uses the scope recorded in matrix.md.
+    // Without flags that select systems or nemeses, the check uses the scope recorded in matrix.json.
+    run_expecting_exit(0, netsplit().args(["matrix", "--check", "--out"]).arg(out_dir));
+    // Earlier releases recorded the scope only in matrix.md.
+    std::fs::remove_file(out_dir.join("matrix.json")).unwrap();
     run_expecting_exit(0, netsplit().args(["matrix", "--check", "--out"]).arg(out_dir));
     let (code, stdout) = run_matrix(out_dir, &["--check", "--systems=quorum"]);
     assert!(code == 1 && stdout.contains("quorum under none is missing"), "{stdout}");

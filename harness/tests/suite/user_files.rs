@@ -30,7 +30,10 @@ const COMMANDS: &[(&str, &[&str])] = &[
     ("campaign --out o", &["o/index.html", "o/summary.md", "o/campaign.json", "o/runs.jsonl", "o/issues/001.md"]),
     ("campaign --resume --out o", &["o/campaign.json", "o/junit.xml"]),
     ("merge shard --out o", &["o/index.html", "o/results.json", "o/findings/notes.md"]),
-    ("matrix --out o", &["o/index.html", "o/matrix.md", "o/messages.csv", "o/gallery/cat.png", "o/lessons/1.md"]),
+    (
+        "matrix --out o",
+        &["o/index.html", "o/matrix.md", "o/matrix.json", "o/messages.csv", "o/gallery/cat.png", "o/lessons/1.md"],
+    ),
     ("matrix --lessons --out o", &["o/index.html", "o/lessons/raft.html", "o/lessons/runs/notes.md"]),
     ("matrix --render-only --out o", &["o/matrix.html", "o/gallery/README.md"]),
     ("matrix --servers --out o", &["o/servers.md"]),

@@ -16,6 +16,7 @@
 //! | `observation`, `probe_results` | Apply the metrics to one run. |
 //! | `anomaly`, `example` | Classify the anomalies of a run, and shrink an example of each. |
 //! | `profile`, `claim` | Combine the runs of one system. |
+//! | `request_stats` | Combines the requests under one nemesis, for a row of the matrix. |
 //! | `statistics`, `estimate` | Compute confidence intervals over runs. |
 //! | `figures` | Lists the figures that requirements and baselines use. |
 //! | `scorecard`, `service` | Reduce a profile to the facts from which every statement is derived. |
@@ -41,6 +42,7 @@ mod probe_results;
 pub(crate) mod probes;
 pub(crate) mod profile;
 pub(crate) mod regions;
+pub mod request_stats;
 pub mod requests;
 pub mod scenario;
 pub(crate) mod scorecard;

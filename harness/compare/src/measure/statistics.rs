@@ -66,7 +66,7 @@ pub fn to_f64(count: u64) -> f64 {
 
 /// Rounds to the nearest count.
 #[expect(clippy::cast_possible_truncation, clippy::cast_sign_loss, reason = "the conversion saturates")]
-pub(crate) fn to_u64(number: f64) -> u64 {
+pub fn to_u64(number: f64) -> u64 {
     number.round() as u64
 }
 

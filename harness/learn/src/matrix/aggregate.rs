@@ -4,9 +4,9 @@ use std::time::Duration;
 
 use netsplit_runtime::system::Level;
 
-use super::counterexamples::{self, GALLERY_DIR};
 use super::measure::{Measurement, Ratio, ServiceStats};
 use super::model_results::ModelResults;
+use super::row::MatrixRow;
 use crate::judge::signature::Signature;
 use crate::measure::statistics::percentile;
 
@@ -77,15 +77,13 @@ impl Aggregate {
     /// Returns `true` if a run violated the system's claim. A system that makes no claim under these faults cannot
     /// violate one.
     pub fn violates_claim(&self) -> bool {
-        self.claim.is_some() && self.broken.hits > 0
+        MatrixRow::from(self).violates_claim()
     }
 
     /// Returns the directory of the first finding's shrunk run, relative to the page. Returns `None` if there is no
     /// finding or no claim.
     pub fn counterexample_dir(&self) -> Option<String> {
-        self.claim?;
-        let (_, _, signature) = self.first.as_ref()?;
-        Some(format!("{GALLERY_DIR}/{}", counterexamples::dir_name(&signature.system, &signature.anomaly)))
+        MatrixRow::from(self).counterexample_dir()
     }
 
     /// Returns the given percentile of the response latencies, using the nearest-rank method.

@@ -6,8 +6,8 @@
 
 use maud::{Markup, html};
 
-use super::aggregate::Aggregate;
-use super::describe::{fraction, to_ms};
+use super::describe::to_ms;
+use super::row::MatrixRow;
 
 /// The consistency models from strongest to weakest, keyed by
 /// [`ModelResults::strongest_rank`](super::model_results::ModelResults::strongest_rank).
@@ -30,50 +30,46 @@ pub(super) const ROW_HEIGHT: u32 = 18;
 
 /// One system's row in a chart: the positions of two dots, from 0 (left) to 1 (right), and a label with both values.
 struct SystemRow<'a> {
-    aggregate: &'a Aggregate,
+    result: &'a MatrixRow,
     filled_dot: f64,
     hollow_dot: f64,
     label: String,
 }
 
 /// Renders both charts without the buggy variants, followed by a collapsed copy that includes them.
-pub(super) fn render_charts(aggregates: &[Aggregate]) -> Markup {
-    let (buggy_aggregates, correct_aggregates): (Vec<&Aggregate>, Vec<&Aggregate>) =
-        aggregates.iter().partition(|aggregate| is_buggy_variant(&aggregate.system, aggregates));
-    let all_aggregates: Vec<&Aggregate> = aggregates.iter().collect();
+pub(super) fn render_charts(results: &[MatrixRow]) -> Markup {
+    let (buggy_results, correct_results): (Vec<&MatrixRow>, Vec<&MatrixRow>) =
+        results.iter().partition(|result| is_buggy_variant(&result.system, results));
+    let all_results: Vec<&MatrixRow> = results.iter().collect();
     html! {
-        div.charts { (render_chart_pair(&correct_aggregates)) }
-        @if !buggy_aggregates.is_empty() {
-            details { summary { "Show these charts with the buggy variants and trade-offs" } div.charts { (render_chart_pair(&all_aggregates)) } }
+        div.charts { (render_chart_pair(&correct_results)) }
+        @if !buggy_results.is_empty() {
+            details { summary { "Show these charts with the buggy variants and trade-offs" } div.charts { (render_chart_pair(&all_results)) } }
         }
     }
 }
 
 /// Returns `true` if the system is a buggy variant, which means that all of its claims are deliberately too strong.
-fn is_buggy_variant(system: &str, aggregates: &[Aggregate]) -> bool {
-    let mut claims = aggregates
-        .iter()
-        .filter(|aggregate| aggregate.system == system)
-        .filter_map(|aggregate| aggregate.claim)
-        .peekable();
+fn is_buggy_variant(system: &str, results: &[MatrixRow]) -> bool {
+    let mut claims =
+        results.iter().filter(|result| result.system == system).filter_map(|result| result.claim).peekable();
     claims.peek().is_some() && claims.all(|(_, is_overclaimed)| is_overclaimed)
 }
 
 /// Renders the availability chart and the latency chart. A chart is omitted if its nemesis has no runs.
-fn render_chart_pair(aggregates: &[&Aggregate]) -> Markup {
-    let rows_for_nemesis = |nemesis: &str, make_row: fn(&Aggregate) -> Option<SystemRow<'_>>| -> Vec<SystemRow<'_>> {
-        let is_included =
-            |aggregate: &&Aggregate| aggregate.nemesis == nemesis && aggregate.rungs.strongest_rank().is_some();
-        aggregates.iter().copied().filter(is_included).filter_map(make_row).collect()
+fn render_chart_pair(results: &[&MatrixRow]) -> Markup {
+    let rows_for_nemesis = |nemesis: &str, make_row: fn(&MatrixRow) -> Option<SystemRow<'_>>| -> Vec<SystemRow<'_>> {
+        let is_included = |result: &&MatrixRow| result.nemesis == nemesis && result.models.strongest_rank().is_some();
+        results.iter().copied().filter(is_included).filter_map(make_row).collect()
     };
     let mut availability_rows = rows_for_nemesis("partition", availability_row);
     availability_rows
         .sort_by(|a, b| (b.hollow_dot, b.filled_dot).partial_cmp(&(a.hollow_dot, a.filled_dot)).expect("numbers"));
-    availability_rows.sort_by_key(|row| row.aggregate.violates_claim());
+    availability_rows.sort_by_key(|row| row.result.violates_claim());
     let mut latency_rows = rows_for_nemesis("none", latency_row);
     latency_rows
         .sort_by(|a, b| (a.filled_dot, a.hollow_dot).partial_cmp(&(b.filled_dot, b.hollow_dot)).expect("numbers"));
-    latency_rows.sort_by_key(|row| row.aggregate.violates_claim());
+    latency_rows.sort_by_key(|row| row.result.violates_claim());
     html! {
         @if !availability_rows.is_empty() {
             (render_chart(PARTITION_CHART_TITLE, &["0%", "25%", "50%", "75%", "100%"], &availability_rows, &html! {
@@ -93,22 +89,22 @@ fn render_chart_pair(aggregates: &[&Aggregate]) -> Markup {
     }
 }
 
-fn availability_row(aggregate: &Aggregate) -> Option<SystemRow<'_>> {
-    let majority_availability = fraction(aggregate.service.majority)?;
-    let minority_availability = fraction(aggregate.service.minority)?;
+fn availability_row(result: &MatrixRow) -> Option<SystemRow<'_>> {
+    let majority_availability = result.service.majority?.fraction;
+    let minority_availability = result.service.minority?.fraction;
     Some(SystemRow {
-        aggregate,
+        result,
         filled_dot: majority_availability,
         hollow_dot: minority_availability,
         label: format!("{:.0}% / {:.0}%", 100.0 * majority_availability, 100.0 * minority_availability),
     })
 }
 
-fn latency_row(aggregate: &Aggregate) -> Option<SystemRow<'_>> {
-    let (p50, p99) = (to_ms(aggregate.latency_percentile(50)?), to_ms(aggregate.latency_percentile(99)?));
+fn latency_row(result: &MatrixRow) -> Option<SystemRow<'_>> {
+    let (p50, p99) = (to_ms(result.service.p50?), to_ms(result.service.p99?));
     let log_position = |ms: f64| (ms.max(1.0).log10() / 3.0).min(1.0);
     Some(SystemRow {
-        aggregate,
+        result,
         filled_dot: log_position(p50),
         hollow_dot: log_position(p99),
         label: format!("{p50:.0} / {p99:.0} ms"),
@@ -161,7 +157,7 @@ fn group_by_model<'a>(all_rows: &'a [SystemRow<'a>]) -> Vec<Row<'a>> {
     let mut rows = Vec::new();
     for (rank, name) in MODELS {
         let system_rows =
-            all_rows.iter().filter(|row| row.aggregate.rungs.strongest_rank() == Some(rank)).map(Row::System);
+            all_rows.iter().filter(|row| row.result.models.strongest_rank() == Some(rank)).map(Row::System);
         let group_start = rows.len();
         rows.extend(system_rows);
         if rows.len() > group_start {
@@ -172,16 +168,16 @@ fn group_by_model<'a>(all_rows: &'a [SystemRow<'a>]) -> Vec<Row<'a>> {
 }
 
 fn render_system_row(y: u32, line: &SystemRow<'_>) -> Markup {
-    let SystemRow { aggregate, filled_dot: filled_position, hollow_dot: hollow_position, label: label_text } = line;
+    let SystemRow { result, filled_dot: filled_position, hollow_dot: hollow_position, label: label_text } = line;
     let x = |fraction: f64| format!("{:.1}", f64::from(PLOT_LEFT) + f64::from(PLOT_WIDTH) * fraction);
     let center_y = y - 4;
     html! {
-        g.dot.broken[aggregate.violates_claim()] data-system=(aggregate.system) data-faults=(aggregate.nemesis) {
-            text.lanelabel x=(PLOT_LEFT - 10) y=(y) text-anchor="end" { (aggregate.system) }
+        g.dot.broken[result.violates_claim()] data-system=(result.system) data-faults=(result.nemesis) {
+            text.lanelabel x=(PLOT_LEFT - 10) y=(y) text-anchor="end" { (result.system) }
             line x1=(x(*hollow_position)) y1=(center_y) x2=(x(*filled_position)) y2=(center_y) {}
             circle.hollow cx=(x(*hollow_position)) cy=(center_y) r="4.5" {}
             circle cx=(x(*filled_position)) cy=(center_y) r="4.5" {}
-            text.tick x=(PLOT_RIGHT + 12) y=(y) { (label_text) @if aggregate.violates_claim() { ", violated" } }
+            text.tick x=(PLOT_RIGHT + 12) y=(y) { (label_text) @if result.violates_claim() { ", violated" } }
         }
     }
 }

@@ -4,11 +4,10 @@ use std::collections::BTreeSet;
 
 use netsplit_campaign::cell::RunSize;
 use netsplit_campaign::jobs::{Jobs, JobsError};
-use netsplit_report::table::Table;
 use netsplit_runtime::system::{BASELINE_FAULTS, Offer};
 
 use super::Scope;
-use super::aggregate::Aggregate;
+use super::row::MatrixRow;
 use crate::cell::TableCell;
 #[doc(hidden)]
 pub use crate::compat::in_comparison_choice::*;
@@ -101,7 +100,7 @@ const METRICS: [Metric<SystemResults>; 18] = [
         name: "Lost writes after disk loss",
         method: "The same count in runs that replace hosts with empty ones (the amnesia nemesis). A write that only some \
             nodes still return does not count, so a count of zero also shows how many runs were invalid.",
-        compute_cell: |measured| lost_after_disk_loss(measured.aggregate_for("amnesia")),
+        compute_cell: |measured| lost_after_disk_loss(measured.row_for("amnesia")),
     },
     shared_row!(rows::MAJORITY),
     shared_row!(rows::MINORITY),
@@ -132,7 +131,7 @@ struct SystemResults {
     profile: Profile,
     wan_profile: Profile,
     convergence_profile: Profile,
-    aggregates: Vec<Aggregate>,
+    rows: Vec<MatrixRow>,
 }
 
 impl SystemResults {
@@ -147,25 +146,25 @@ impl SystemResults {
         }
     }
 
-    fn aggregate_for(&self, nemesis: &str) -> Option<&Aggregate> {
-        self.aggregates.iter().find(|row| row.nemesis == nemesis)
+    fn row_for(&self, nemesis: &str) -> Option<&MatrixRow> {
+        self.rows.iter().find(|row| row.nemesis == nemesis)
     }
 
     /// Returns the rows of the standard faults, and of any other fault that the system claims to tolerate.
-    fn rows_for_expected_faults(&self) -> impl Iterator<Item = &Aggregate> {
-        self.aggregates.iter().filter(|row| row.claim.is_some() || BASELINE_FAULTS.contains(&row.nemesis.as_str()))
+    fn rows_for_expected_faults(&self) -> impl Iterator<Item = &MatrixRow> {
+        self.rows.iter().filter(|row| row.claim.is_some() || BASELINE_FAULTS.contains(&row.nemesis.as_str()))
     }
 
     fn stale_reads(&self) -> TableCell {
-        let is_stale = |row: &Aggregate| row.rungs.strongest_rank().is_some_and(|rank| rank < 4);
-        let without_faults = self.aggregate_for("none").is_some_and(is_stale)
+        let is_stale = |row: &MatrixRow| row.models.strongest_rank().is_some_and(|rank| rank < 4);
+        let without_faults = self.row_for("none").is_some_and(is_stale)
             || self.profile.runs_without_faults().any(|run| run.freshness.stale_reads.ratio.hits > 0);
         let stale_reads = self.profile.stale_reads();
         match (without_faults, stale_reads.total.hits > 0 || self.rows_for_expected_faults().any(is_stale)) {
             (true, _) => TableCell::new("even without faults", true),
             (false, true) => TableCell::new("under faults", true),
             (false, false)
-                if stale_reads.runs == 0 && self.aggregates.iter().all(|row| row.rungs.strongest_rank().is_none()) =>
+                if stale_reads.runs == 0 && self.rows.iter().all(|row| row.models.strongest_rank().is_none()) =>
             {
                 TableCell::not_measured()
             }
@@ -174,49 +173,40 @@ impl SystemResults {
     }
 }
 
-/// Adds the lost writes of `aggregates` to `share`.
-fn lost_writes<'a>(mut share: Share, aggregates: impl Iterator<Item = &'a Aggregate>) -> TableCell {
-    for aggregate in aggregates {
-        share.total.add(aggregate.lost);
-        share.runs += aggregate.broken.all;
+/// Adds the lost writes of `rows` to `share`.
+fn lost_writes<'a>(mut share: Share, rows: impl Iterator<Item = &'a MatrixRow>) -> TableCell {
+    for row in rows {
+        share.total.add(row.lost_writes);
+        share.runs += row.failed_runs.all;
     }
     TableCell::anomaly_share(share)
 }
 
-fn lost_after_disk_loss(aggregate: Option<&Aggregate>) -> TableCell {
-    match aggregate {
-        Some(Aggregate { lost, broken, .. }) if lost.hits == 0 && broken.hits > 0 => {
-            TableCell::new(format!("0, but {} of {} runs invalid", broken.hits, broken.all), true)
+fn lost_after_disk_loss(row: Option<&MatrixRow>) -> TableCell {
+    match row {
+        Some(MatrixRow { lost_writes, failed_runs, .. }) if lost_writes.hits == 0 && failed_runs.hits > 0 => {
+            TableCell::new(format!("0, but {} of {} runs invalid", failed_runs.hits, failed_runs.all), true)
         }
-        _ => lost_writes(Share::default(), aggregate.into_iter()),
+        _ => lost_writes(Share::default(), row.into_iter()),
     }
-}
-
-/// Returns a table with one row for each design that was compared.
-pub fn table(aggregates: &[Aggregate], registry: &Registry) -> Table {
-    Designs::with_defaults(aggregates, registry).summary.table_by_system("Design")
 }
 
 /// The table of designs, followed by the user's own systems.
 pub struct Designs {
-    pub(super) summary: Summary,
+    pub(crate) summary: Summary,
     pub(super) footnote: String,
 }
 
 impl Designs {
-    /// Runs the scenarios of `netsplit compare` that have no random faults, for each design in `aggregates`.
-    pub fn measure(
-        aggregates: &[Aggregate],
-        scope: &Scope,
-        jobs: &Jobs<'_>,
-    ) -> Result<Designs, JobsError<MeasureError>> {
+    /// Runs the scenarios of `netsplit compare` that have no random faults, for each design in `rows`.
+    pub fn for_rows(rows: &[MatrixRow], scope: &Scope, jobs: &Jobs<'_>) -> Result<Designs, JobsError<MeasureError>> {
         let RunSize { nodes, latency, .. } = scope.size;
         let settings = Settings { seeds: scope.seeds, nodes: Some(nodes), latency, ..Settings::default() };
         // All links are equal in these runs, so further seeds would repeat the result.
         let wan_settings = Settings { latency: WAN_LATENCY, seeds: 1, ..settings.clone() };
         let probe_settings = Settings { is_detailed: true, seeds: scope.seeds.min(3), ..settings.clone() };
         let builtin_registry = Registry::builtin();
-        let compared_names: BTreeSet<&str> = aggregates.iter().map(|row| row.system.as_str()).collect();
+        let compared_names: BTreeSet<&str> = rows.iter().map(|row| row.system.as_str()).collect();
         let custom_names = compared_names.iter().copied().filter(|name| builtin_registry.system(name).is_err());
         let design_names = DESIGNS.iter().map(|design| design.system).filter(|name| compared_names.contains(name));
         let mut columns = Vec::new();
@@ -244,7 +234,7 @@ impl Designs {
                 convergence_profile: measure(&probe_settings, |scenario| {
                     matches!(scenario, Scenario::Convergence { .. })
                 })?,
-                aggregates: aggregates.iter().filter(|row| row.system == system.name).cloned().collect(),
+                rows: rows.iter().filter(|row| row.system == system.name).cloned().collect(),
             });
         }
         let footnote = format!(
@@ -261,7 +251,7 @@ impl Designs {
     }
 
     /// Measures the designs with one seed and the default cluster. The table is empty if a system cannot run.
-    pub(super) fn with_defaults(aggregates: &[Aggregate], registry: &Registry) -> Designs {
+    pub(crate) fn with_defaults(rows: &[MatrixRow], registry: &Registry) -> Designs {
         let scope = Scope {
             registry: registry.clone(),
             systems: Vec::new(),
@@ -271,21 +261,22 @@ impl Designs {
             cluster: None,
         };
         let no_designs = |_| Designs { summary: Summary::new(&METRICS, std::iter::empty()), footnote: String::new() };
-        Designs::measure(aggregates, &scope, &Jobs::quiet()).unwrap_or_else(no_designs)
+        Designs::for_rows(rows, &scope, &Jobs::quiet()).unwrap_or_else(no_designs)
     }
 }
 
 #[cfg(test)]
 mod tests {
     use super::*;
+    use crate::matrix::aggregate::Aggregate;
 
     #[test]
     fn no_lost_writes_after_disk_loss_does_not_hide_invalid_runs() {
-        let mut aggregate = Aggregate::new("quorum", "amnesia");
-        (aggregate.lost.all, aggregate.broken.all) = (900, 20);
-        assert_eq!(lost_after_disk_loss(Some(&aggregate)).text, "0 of 900");
-        aggregate.broken.hits = 7;
-        assert_eq!(lost_after_disk_loss(Some(&aggregate)).text, "0, but 7 of 20 runs invalid");
+        let mut row = MatrixRow::from(&Aggregate::new("quorum", "amnesia"));
+        (row.lost_writes.all, row.failed_runs.all) = (900, 20);
+        assert_eq!(lost_after_disk_loss(Some(&row)).text, "0 of 900");
+        row.failed_runs.hits = 7;
+        assert_eq!(lost_after_disk_loss(Some(&row)).text, "0, but 7 of 20 runs invalid");
     }
 
     #[test]

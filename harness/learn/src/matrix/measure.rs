@@ -9,12 +9,12 @@ use netsplit_checker::{Actor, History, Operation, Outcome, Value, Verdict};
 use netsplit_runtime::system::Level;
 
 use super::model_results::{ModelResult, ModelStatus};
-pub use super::service::ServiceStats;
 #[doc(hidden)]
 pub use crate::compat::in_comparison_measure::*;
 use crate::judge::convergence;
 use crate::judge::signature::Signature;
 use crate::measure::observation::measure_freshness;
+pub use crate::measure::request_stats::ServiceStats;
 pub use crate::measure::statistics::Ratio;
 use crate::pipeline::Trial;
 use crate::plan::Plan;
@@ -45,6 +45,14 @@ pub struct Measurement {
 impl Measurement {
     /// Extracts the measurements from a completed run.
     pub fn from_trial(trial: &Trial) -> Measurement {
+        Measurement {
+            service: ServiceStats::from_run(&trial.case, &trial.recording),
+            ..Measurement::without_service(trial)
+        }
+    }
+
+    /// Extracts everything except availability, latency and traffic.
+    pub(super) fn without_service(trial: &Trial) -> Measurement {
         let Trial { case, recording, results } = trial;
         let plan = &case.plan;
         let operations = recording.history.operations().unwrap_or_default();
@@ -55,7 +63,7 @@ impl Measurement {
             is_vacuous: results.vacuous.is_some(),
             rungs: check_models(plan, &recording.history),
             lost: measure_freshness(trial, &operations).lost_writes.ratio,
-            service: ServiceStats::from_run(case, recording),
+            service: ServiceStats::default(),
             converged: convergence::convergence_time(plan, &convergence::final_reads(plan, &operations)),
         }
     }

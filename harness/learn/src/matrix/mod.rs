@@ -3,12 +3,12 @@
 //! | Module | Purpose |
 //! |---|---|
 //! | [`measure`] | Applies the metrics of [`crate::measure`] to one run. |
-//! | [`service`] | Measures availability, latency and messages, with the same requests for all link shorteners. |
 //! | [`model_results`] | Finds the strongest consistency model that held in all runs. |
 //! | [`aggregate`] | Combines the runs of one system under one nemesis. |
+//! | [`row`] | Defines the figures from which the tables and the pages are rendered. |
 //! | [`counterexamples`], [`gallery`] | Produce a shrunk run for every anomaly. |
 //! | [`literature`] | Checks the results against published claims. |
-//! | [`describe`], [`stored`] | Format the results as CSV and Markdown, and read them back from CSV. |
+//! | [`describe`], [`stored`] | Format the rows for a reader, and store them as CSV. |
 //! | [`messages`] | Measures messages per operation in larger clusters. |
 //! | [`design_table`], [`page`], [`chart`] | Render the HTML page, which starts with a comparison of six designs. |
 //!
@@ -26,7 +26,7 @@ pub mod measure;
 pub mod messages;
 pub mod model_results;
 pub mod page;
-mod service;
+pub mod row;
 pub mod stored;
 
 #[cfg(test)]
@@ -38,16 +38,22 @@ pub mod cell {
     pub use super::aggregate::Aggregate as Cell;
 }
 
+use std::time::Duration;
+
 use netsplit_runtime::system::System;
+use netsplit_workloads::retarget::RETARGET;
 
 #[doc(hidden)]
 pub use crate::compat::in_comparison::*;
-use crate::measure::ComparedSystem;
+use crate::measure::requests::is_shortener;
 pub use crate::measure::requests::{REGISTER_WORKLOADS, SET_WORKLOAD, workloads};
+use crate::measure::scenario::Run;
+use crate::measure::{ComparedSystem, Settings};
 use crate::pipeline::Trial;
 use crate::registry::Registry;
+use crate::simulate;
 use aggregate::Aggregate;
-use measure::Measurement;
+use measure::{Measurement, ServiceStats};
 use netsplit_campaign::SweepError;
 use netsplit_campaign::cell::{Cell, RunParams, RunSize};
 use netsplit_campaign::jobs::{Jobs, JobsError};
@@ -114,23 +120,65 @@ impl Scope {
         jobs: &Jobs<'_>,
         extract: impl Fn(&Trial) -> T + Sync,
     ) -> Result<Vec<(RunParams, T)>, JobsError<SweepError>> {
-        let runs = cells.iter().flat_map(|cell| (0..self.seeds).map(|seed| self.run_params(cell, seed)));
-        let runs: Vec<RunParams> = runs.collect();
+        let runs = self.runs(cells);
         let results = jobs.try_map(&runs, |params| Ok(extract(&params.run(&self.registry)?)))?;
         Ok(runs.into_iter().zip(results).collect())
     }
 
+    fn runs(&self, cells: &[Cell]) -> Vec<RunParams> {
+        cells.iter().flat_map(|cell| (0..self.seeds).map(|seed| self.run_params(cell, seed))).collect()
+    }
+
     /// Runs the cells and combines the measurements for each system and nemesis.
     pub fn measure(&self, cells: &[Cell], jobs: &Jobs<'_>) -> Result<Vec<Aggregate>, JobsError<SweepError>> {
-        let mut aggregates: Vec<Aggregate> = Vec::new();
-        for (RunParams { cell, seed, .. }, measurement) in self.run(cells, jobs, Measurement::from_trial)? {
-            let is_same_group = |last: &Aggregate| last.system == cell.system && last.nemesis == cell.nemesis;
-            if !aggregates.last().is_some_and(is_same_group) {
-                aggregates.push(Aggregate::new(&cell.system, &cell.nemesis));
+        let systems = self.systems.iter().map(|system| self.compared_system(system));
+        let shorteners: Vec<ComparedSystem> = systems.filter(is_shortener).collect();
+
+        let runs = self.runs(cells);
+        let measurements = jobs.try_map(&runs, |params| -> Result<_, SweepError> {
+            let RunParams { cell, seed, .. } = params;
+            let trial = params.run(&self.registry)?;
+            let Some(shortener) = shorteners.iter().find(|system| system.label == cell.system) else {
+                return Ok(Measurement::from_trial(&trial));
+            };
+
+            // A row takes its availability and latency only from its first cell.
+            let verdicts = Measurement::without_service(&trial);
+            if cells.iter().find(|other| is_same_row(other, cell)) != Some(cell) {
+                return Ok(verdicts);
             }
-            aggregates.last_mut().expect("the list is not empty after the push").add(&cell.workload, seed, measurement);
+            Ok(Measurement { service: self.measure_common_requests(shortener, &cell.nemesis, *seed)?, ..verdicts })
+        })?;
+
+        let mut measurements = measurements.into_iter();
+        let mut aggregates = Vec::new();
+        for row in runs.chunk_by(|a, b| is_same_row(&a.cell, &b.cell)) {
+            let mut aggregate = Aggregate::new(&row[0].cell.system, &row[0].cell.nemesis);
+            for (run, measurement) in row.iter().zip(&mut measurements) {
+                aggregate.add(&run.cell.workload, run.seed, measurement);
+            }
+            aggregates.push(aggregate);
         }
-        service::measure_shorteners(self, &mut aggregates, jobs)?;
         Ok(aggregates)
     }
+
+    /// Measures a link shortener in the run that `netsplit compare` performs under `nemesis`. The runs that give the
+    /// verdicts cannot be compared, because each design supports other operations.
+    fn measure_common_requests(
+        &self,
+        shortener: &ComparedSystem,
+        nemesis: &str,
+        seed: u64,
+    ) -> Result<ServiceStats, SweepError> {
+        let RunSize { nodes, length_ms, latency, .. } = self.size;
+        let duration = Duration::from_millis(length_ms);
+        let settings = Settings { seeds: self.seeds, duration, nodes: Some(nodes), latency, ..Settings::default() };
+
+        let case = Run::under_first_nemesis(nemesis, RETARGET.name, seed).plan(shortener, &settings)?;
+        Ok(ServiceStats::from_run(&case, &simulate::run(&case)?))
+    }
+}
+
+fn is_same_row(a: &Cell, b: &Cell) -> bool {
+    a.system == b.system && a.nemesis == b.nemesis
 }

@@ -5,15 +5,15 @@ use std::sync::LazyLock;
 
 use maud::{Markup, html};
 
-use super::aggregate::Aggregate;
 use super::chart::render_charts;
-use super::describe::{COLUMNS, data_table, report_path};
+use super::describe::{DETAILED_COLUMNS, report_path};
 use super::design_table::Designs;
 use super::literature::{ExpectationResult, check_expectations};
 use super::messages;
+use super::row::MatrixRow;
+use super::stored::to_table;
 #[doc(hidden)]
 pub use crate::compat::in_comparison_page::*;
-use crate::registry::Registry;
 use crate::report::layout::{Page, TABLE_SCRIPT, render_inline_code};
 use crate::side_by_side::Summary;
 use netsplit_report::table::Table;
@@ -26,38 +26,9 @@ pub const SCRIPT: &str = include_str!("page.js");
 /// The path of the index of the handwritten analyses.
 pub const ANALYSES_PATH: &str = "analyses/README.md";
 
-/// Renders the page without the chart of messages per operation.
-pub fn render_html(aggregates: &[Aggregate], command: &str, registry: &Registry) -> String {
-    html_with_messages(aggregates, &Table::default(), command, registry)
-}
-
-/// Renders the page with the chart of messages per operation, as measured by [`messages`].
-pub fn html_with_messages(aggregates: &[Aggregate], messages: &Table, command: &str, registry: &Registry) -> String {
-    html_with_servers(aggregates, messages, &Table::default(), false, command, registry)
-}
-
-/// Renders the full page, including the table of real servers. Links to the analyses if `has_analyses` is `true`.
-pub fn html_with_servers(
-    aggregates: &[Aggregate],
-    messages: &Table,
-    servers: &Table,
-    has_analyses: bool,
-    command: &str,
-    registry: &Registry,
-) -> String {
-    html_with_designs(
-        aggregates,
-        &Designs::with_defaults(aggregates, registry),
-        messages,
-        servers,
-        has_analyses,
-        command,
-    )
-}
-
-/// Like [`html_with_servers`], with designs that have already been measured.
-pub fn html_with_designs(
-    aggregates: &[Aggregate],
+/// Renders the page. It links to the analyses if `has_analyses` is `true`.
+pub fn html_page(
+    rows: &[MatrixRow],
     designs: &Designs,
     messages: &Table,
     servers: &Table,
@@ -79,7 +50,7 @@ pub fn html_with_designs(
                 (designs.methods_html())
             }
         }
-        (render_charts(aggregates))
+        (render_charts(rows))
         (messages::render_chart(messages))
         (crate::servers::describe::render_html(servers))
         @if has_analyses {
@@ -87,13 +58,13 @@ pub fn html_with_designs(
         }
         h2 #table { "Detailed results" }
         details {
-            summary { "Every system under every fault family (" (aggregates.len()) " rows)" }
+            summary { "Every system under every fault family (" (rows.len()) " rows)" }
             (render_filters())
-            (results_table(aggregates))
+            (results_table(rows))
         }
-        details #columns { summary { "Meaning of the columns" } (sortable::render_legend(COLUMNS)) }
+        details #columns { summary { "Meaning of the columns" } (sortable::render_legend(DETAILED_COLUMNS)) }
         h2 #literature { "Agreement with published results" }
-        ul { @for result in check_expectations(&data_table(aggregates)) { (expectation_item(&result)) } }
+        ul { @for result in check_expectations(&to_table(rows)) { (expectation_item(&result)) } }
     };
     let page = Page { title: "netsplit matrix", style: &STYLE, scripts: &[TABLE_SCRIPT, SCRIPT], allows_forms: false };
     page.render(Some("wide"), &header, &main)
@@ -111,13 +82,13 @@ fn render_filters() -> Markup {
     }
 }
 
-fn results_table(aggregates: &[Aggregate]) -> Markup {
+fn results_table(rows: &[MatrixRow]) -> Markup {
     html! {
         div.scroll tabindex="0" role="group" aria-label="Detailed results" {
             table.numbers.sortable #comparison {
                 caption { "Every system under every fault family" }
-                thead { tr { (sortable::render_headings(COLUMNS)) th.words scope="col" { "Counterexample" } } }
-                tbody { @for aggregate in aggregates { (render_row(aggregate)) } }
+                thead { tr { (sortable::render_headings(DETAILED_COLUMNS)) th.words scope="col" { "Counterexample" } } }
+                tbody { @for row in rows { (detailed_row(row)) } }
             }
         }
     }
@@ -129,13 +100,13 @@ pub fn expectation_item(result: &ExpectationResult) -> Markup {
 }
 
 /// Renders one row of the detailed table.
-pub fn render_row(aggregate: &Aggregate) -> Markup {
-    let is_violation = aggregate.violates_claim();
-    let anomaly = aggregate.first.as_ref().map_or("", |(_, _, signature)| &signature.anomaly);
+pub(crate) fn detailed_row(row: &MatrixRow) -> Markup {
+    let is_violation = row.violates_claim();
+    let anomaly = row.anomaly().unwrap_or_default();
     html! {
-        tr.culprit[is_violation] data-system=(aggregate.system) data-faults=(aggregate.nemesis) data-broken[is_violation] {
-            (sortable::render_cells(COLUMNS, aggregate, None))
-            td { @if let Some(counterexample) = aggregate.counterexample_dir() { a href=(report_path(&counterexample)) { (anomaly) } } @else if anomaly.is_empty() { "–" } @else { (anomaly) } }
+        tr.culprit[is_violation] data-system=(row.system) data-faults=(row.nemesis) data-broken[is_violation] {
+            (sortable::render_cells(DETAILED_COLUMNS, row, None))
+            td { @if let Some(counterexample) = row.counterexample_dir() { a href=(report_path(&counterexample)) { (anomaly) } } @else if anomaly.is_empty() { "–" } @else { (anomaly) } }
         }
     }
 }

@@ -1,16 +1,16 @@
-//! Reconstructs aggregates from the machine-readable table, so that the page and the human-readable table can be
-//! regenerated without any runs.
+//! Converts the rows to and from `matrix.csv`.
 
 use std::time::Duration;
 
 use netsplit_runtime::system::Level;
 
-use super::aggregate::Aggregate;
-use super::measure::{Ratio, ServiceStats};
 use super::model_results::ModelResults;
+use super::row::{Finding, MatrixRow};
+use crate::cell::{format_number, to_ms};
 #[doc(hidden)]
 pub use crate::compat::in_comparison_stored::*;
-use crate::judge::signature::Signature;
+use crate::measure::request_stats::{ServiceFigures, SuccessRate};
+use crate::measure::statistics::{Ratio, fraction, to_u64};
 use netsplit_report::table::{Row, Table};
 
 const LEVELS: [Level; 7] = [
@@ -23,63 +23,109 @@ const LEVELS: [Level; 7] = [
     Level::Fifo,
 ];
 
-/// The denominator of a ratio in a table of an earlier release, which has fractions with four decimal places and no
-/// sample sizes.
-const UNKNOWN_SAMPLE_SIZE: u32 = 1_000_000_000;
+/// A column of the machine-readable table: its name and the function that formats its cell.
+type CsvColumn = (&'static str, fn(&MatrixRow) -> String);
 
-/// Returns the denominator of a ratio, unless it is zero or the table did not store it.
-pub(super) fn sample_size(ratio: Ratio) -> Option<u64> {
-    Some(ratio.all).filter(|size| ![0, UNKNOWN_SAMPLE_SIZE.into()].contains(size))
+const CSV_COLUMNS: &[CsvColumn] = &[
+    ("system", |row| row.system.clone()),
+    ("nemesis", |row| row.nemesis.clone()),
+    ("workloads", |row| row.workloads.join("+")),
+    ("claim", |row| row.claim.map(|(level, _)| level.description().to_owned()).unwrap_or_default()),
+    ("weakened", |row| row.claim.is_some_and(|(_, is_buggy)| is_buggy).to_string()),
+    ("strongest", |row| row.models.describe().unwrap_or_default()),
+    ("runs", |row| row.failed_runs.all.to_string()),
+    ("broken", |row| row.failed_runs.hits.to_string()),
+    ("unknown", |row| row.undecided_runs.to_string()),
+    ("vacuous", |row| row.vacuous_runs.hits.to_string()),
+    ("writes_acknowledged", |row| row.lost_writes.all.to_string()),
+    ("writes_lost", |row| row.lost_writes.hits.to_string()),
+    ("lost_share", |row| format_number(fraction(row.lost_writes))),
+    ("lost_low", |row| format_number(row.lost_interval().map(|(low, _)| low))),
+    ("lost_high", |row| format_number(row.lost_interval().map(|(_, high)| high))),
+    ("available", |row| format_number(row.service.availability.map(|rate| rate.fraction))),
+    ("available_majority", |row| format_number(row.service.majority.map(|rate| rate.fraction))),
+    ("available_minority", |row| format_number(row.service.minority.map(|rate| rate.fraction))),
+    ("p50_ms", |row| format_number(row.service.p50.map(to_ms))),
+    ("p99_ms", |row| format_number(row.service.p99.map(to_ms))),
+    ("messages_per_operation", |row| format_number(row.service.messages_per_operation)),
+    ("converged", |row| row.converged_runs.hits.to_string()),
+    ("converged_ms", |row| format_number((row.converged_runs.hits > 0).then(|| to_ms(row.max_convergence_time)))),
+    ("anomaly", |row| row.anomaly().unwrap_or_default().to_owned()),
+    ("seed", |row| row.first_finding.as_ref().map(|finding| finding.seed.to_string()).unwrap_or_default()),
+    ("counterexample", |row| row.counterexample_dir().unwrap_or_default()),
+    ("requests", |row| format_sample_size(row.service.availability)),
+    ("requests_majority", |row| format_sample_size(row.service.majority)),
+    ("requests_minority", |row| format_sample_size(row.service.minority)),
+];
+
+/// Returns the machine-readable table. Fractions range from 0 to 1, times are in milliseconds, and an empty cell means
+/// unknown.
+pub fn to_table(rows: &[MatrixRow]) -> Table {
+    let names: Vec<&str> = CSV_COLUMNS.iter().map(|(name, _)| *name).collect();
+    let mut table = Table::new(&names);
+    table.rows = rows.iter().map(|row| CSV_COLUMNS.iter().map(|(_, format_cell)| format_cell(row)).collect()).collect();
+    table
 }
 
-/// Parses a table produced by [`data_table`](super::describe::data_table). Individual latencies cannot be recovered.
-pub fn parse_aggregates(table: &Table) -> Vec<Aggregate> {
-    table.rows().map(|row| parse_aggregate(&row)).collect()
+fn format_sample_size(rate: Option<SuccessRate>) -> String {
+    rate.and_then(|rate| rate.requests).map(|requests| requests.to_string()).unwrap_or_default()
 }
 
-fn parse_aggregate(row: &Row<'_>) -> Aggregate {
+/// Parses a table that [`to_table`] or an earlier release produced.
+pub fn parse_rows(table: &Table) -> Vec<MatrixRow> {
+    table.rows().map(|row| parse_row(&row)).collect()
+}
+
+fn parse_row(row: &Row<'_>) -> MatrixRow {
     let parse_count = |column: &str| row.text(column).parse::<u64>().unwrap_or_default();
-    let run_count = parse_count("runs");
-    let ratio_of_runs = |column: &str| Ratio { hits: parse_count(column), all: run_count };
+    let ratio_of_runs = |column: &str| Ratio { hits: parse_count(column), all: parse_count("runs") };
     let level = LEVELS.into_iter().find(|level| level.description() == row.text("claim"));
-    let (system, anomaly) = (row.text("system").to_owned(), row.text("anomaly").to_owned());
-    let first_finding = (!anomaly.is_empty()).then(|| {
-        (String::new(), parse_count("seed"), Signature { system: system.clone(), checker: String::new(), anomaly })
-    });
-    Aggregate {
+    let system = row.text("system").to_owned();
+    let first_finding = match row.text("anomaly") {
+        "" => None,
+        anomaly => Some(Finding { system: system.clone(), anomaly: anomaly.to_owned(), seed: parse_count("seed") }),
+    };
+
+    MatrixRow {
         system,
         nemesis: row.text("nemesis").to_owned(),
-        claim: level.map(|level| (level, row.text("weakened") == "true")),
         workloads: row.text("workloads").split('+').map(str::to_owned).collect(),
-        broken: ratio_of_runs("broken"),
-        first: first_finding,
-        alike: 0,
-        unknown: parse_count("unknown"),
-        vacuous: ratio_of_runs("vacuous"),
-        rungs: ModelResults::parse(row.text("strongest")),
-        lost: Ratio { hits: parse_count("writes_lost"), all: parse_count("writes_acknowledged") },
+        claim: level.map(|level| (level, row.text("weakened") == "true")),
+        models: ModelResults::parse(row.text("strongest")),
+        failed_runs: ratio_of_runs("broken"),
+        undecided_runs: parse_count("unknown"),
+        vacuous_runs: ratio_of_runs("vacuous"),
+        converged_runs: ratio_of_runs("converged"),
+        max_convergence_time: parse_duration(row, "converged_ms").unwrap_or_default(),
+        lost_writes: Ratio { hits: parse_count("writes_lost"), all: parse_count("writes_acknowledged") },
         service: parse_service(row),
-        converged: (ratio_of_runs("converged"), parse_duration(row, "converged_ms").unwrap_or_default()),
+        first_finding,
     }
 }
 
-fn parse_service(row: &Row<'_>) -> ServiceStats {
-    let parse_size = |column: &str| row.number(column).unwrap_or(UNKNOWN_SAMPLE_SIZE.into());
-    let parse_ratio = |column: &str, size_column: &str| {
-        let size = parse_size(size_column);
-        let ratio =
-            row.number(column).map(|fraction| Ratio { hits: round_to_u64(fraction * size), all: round_to_u64(size) });
-        ratio.unwrap_or_default()
+fn parse_service(row: &Row<'_>) -> ServiceFigures {
+    let parse_rate = |column: &str, size_column: &str| {
+        let fraction = parse_quotient(row, column, size_column)?;
+        Some(SuccessRate { fraction, requests: row.number(size_column).map(to_u64) })
     };
-    let (p50, p99) = (parse_duration(row, "p50_ms"), parse_duration(row, "p99_ms"));
-    // Construct 100 latencies whose 50th and 99th values match the percentiles in the table.
-    let latencies = p50.zip(p99).map(|(p50, p99)| [vec![p50; 50], vec![p99; 50]].concat());
-    ServiceStats {
-        answered: parse_ratio("available", "requests"),
-        majority: parse_ratio("available_majority", "requests_majority"),
-        minority: parse_ratio("available_minority", "requests_minority"),
-        latencies: latencies.unwrap_or_default(),
-        messages: round_to_u64(row.number("messages_per_operation").unwrap_or_default() * parse_size("requests")),
+
+    ServiceFigures {
+        availability: parse_rate("available", "requests"),
+        majority: parse_rate("available_majority", "requests_majority"),
+        minority: parse_rate("available_minority", "requests_minority"),
+        p50: parse_duration(row, "p50_ms"),
+        p99: parse_duration(row, "p99_ms"),
+        messages_per_operation: parse_quotient(row, "messages_per_operation", "requests"),
+    }
+}
+
+/// Parses a quotient of two counts. If the table has the denominator, it restores the digits that rounding removed.
+fn parse_quotient(row: &Row<'_>, column: &str, size_column: &str) -> Option<f64> {
+    let rounded = row.number(column)?;
+    match row.number(size_column) {
+        Some(size) => fraction(Ratio { hits: to_u64(rounded * size), all: to_u64(size) }),
+        // The charts cannot sort NaN, which `max` turns into zero.
+        None => Some(rounded.max(0.0)),
     }
 }
 
@@ -87,19 +133,9 @@ fn parse_duration(row: &Row<'_>, column: &str) -> Option<Duration> {
     Duration::try_from_secs_f64(row.number(column)? / 1000.0).ok()
 }
 
-/// Rounds to the nearest integer. Negative numbers and NaN become 0.
-#[expect(
-    clippy::cast_possible_truncation,
-    clippy::cast_sign_loss,
-    reason = "table values are small, and negative values and NaN become 0"
-)]
-fn round_to_u64(number: f64) -> u64 {
-    number.round() as u64
-}
-
 #[cfg(test)]
 mod tests {
-    use super::parse_aggregates;
+    use super::{parse_aggregates, parse_rows, to_table};
     use crate::matrix::describe::data_table;
     use netsplit_report::table::Table;
 
@@ -113,5 +149,17 @@ mod tests {
             assert_eq!(row, round_tripped_row);
         }
         assert_eq!(table.rows.len(), round_tripped.rows.len());
+        assert_eq!(to_table(&parse_rows(&table)).rows, table.rows);
+    }
+
+    #[test]
+    fn a_table_without_sample_sizes_keeps_its_figures() {
+        let table = Table::from_csv("system,available,p50_ms,p99_ms,messages_per_operation\nraft,0.6251,20,90,4.5\n");
+        let table = table.unwrap();
+        for written in [to_table(&parse_rows(&table)), data_table(&parse_aggregates(&table))] {
+            let row = written.rows().next().unwrap();
+            let columns = ["available", "requests", "available_minority", "p50_ms", "p99_ms", "messages_per_operation"];
+            assert_eq!(columns.map(|column| row.text(column)), ["0.6251", "", "", "20.0000", "90.0000", "4.5000"]);
+        }
     }
 }

@@ -5,6 +5,7 @@
 use std::collections::BTreeSet;
 use std::path::Path;
 
+use super::settings::SavedScope;
 use super::{Arguments, GALLERY_CSV_FILE, GALLERY_README_FILE};
 use crate::browse::index;
 use crate::capsule;
@@ -18,25 +19,27 @@ use crate::shrink::with_experiments;
 use netsplit_campaign::cell::Cell;
 use netsplit_learn::lessons;
 use netsplit_learn::matrix::aggregate::Aggregate;
-use netsplit_learn::matrix::{Scope, counterexamples, describe, messages, stored};
+use netsplit_learn::matrix::row::MatrixRow;
+use netsplit_learn::matrix::{Scope, counterexamples, messages, stored};
 use netsplit_report::table::{Row, Table};
 
 /// The saved comparison files.
 struct SavedResults {
     matrix_table: Table,
-    markdown: String,
+    /// The command that generated the files.
+    command: String,
     gallery_table: Table,
 }
 
 /// Verifies the saved results, measuring `sample_size` rows again. Returns exit code 1 if anything differs.
 pub(super) fn check(arguments: &Arguments, registry: &Registry, sample_size: usize) -> Result<u8, CliError> {
     let out_dir = arguments.out_dir();
-    let markdown = read_text(out_dir, "matrix.md")?;
-    let arguments = &arguments.with_saved_scope(&markdown)?;
+    let saved_scope = SavedScope::read(out_dir)?;
+    let arguments = &saved_scope.apply_to(arguments)?;
     let scope = &arguments.scope(registry)?;
     let saved_results = SavedResults {
         matrix_table: read_table(out_dir, "matrix.csv")?,
-        markdown,
+        command: saved_scope.command(),
         gallery_table: read_table(out_dir, GALLERY_CSV_FILE)?,
     };
     let mut differences = saved_results.diff_scope(scope, &arguments.regenerate_command(scope));
@@ -73,25 +76,25 @@ pub(super) fn check(arguments: &Arguments, registry: &Registry, sample_size: usi
 /// Measures the rows of the systems in `--only` again, and regenerates the pages.
 pub(super) fn measure_again(arguments: &Arguments, registry: &Registry) -> Result<u8, CliError> {
     let out_dir = arguments.out_dir();
-    let markdown = read_text(out_dir, "matrix.md")?;
-    let saved_arguments = arguments.with_saved_scope(&markdown)?;
+    let saved_scope = SavedScope::read(out_dir)?;
+    let saved_arguments = saved_scope.apply_to(arguments)?;
     let scope = saved_arguments.scope(registry)?;
-    if describe::parse_command(&markdown) != Some(&saved_arguments.regenerate_command(&scope)) {
+    if saved_scope.command() != saved_arguments.regenerate_command(&scope) {
         return Err(CliError::usage("`--only` needs the settings of the saved matrix; remove the options that differ"));
     }
-    let mut aggregates = stored::parse_aggregates(&read_table(out_dir, "matrix.csv")?);
-    if let Some(name) = arguments.only.iter().find(|name| aggregates.iter().all(|row| row.system != **name)) {
+    let mut rows = stored::parse_rows(&read_table(out_dir, "matrix.csv")?);
+    if let Some(name) = arguments.only.iter().find(|name| rows.iter().all(|row| row.system != **name)) {
         return Err(CliError::usage(format!("matrix.csv has no system `{name}`; for a real server, add `--servers`")));
     }
     let mut cells = scope.cells();
     cells.retain(|cell| arguments.only.contains(&cell.system));
     let new_rows = with_bar(arguments.parallelism(), |jobs, _| scope.measure(&cells, jobs))?;
-    for row in &mut aggregates {
+    for row in &mut rows {
         if let Some(new_row) = new_rows.iter().find(|new| new.system == row.system && new.nemesis == row.nemesis) {
-            row.clone_from(new_row);
+            *row = MatrixRow::from(new_row);
         }
     }
-    write_file(&out_dir.join("matrix.csv"), &describe::data_table(&aggregates).csv())?;
+    write_file(&out_dir.join("matrix.csv"), &stored::to_table(&rows).csv())?;
     regenerate(arguments, registry)
 }
 
@@ -123,10 +126,9 @@ pub(super) fn regenerate(arguments: &Arguments, registry: &Registry) -> Result<u
 /// Renders the pages from the saved tables, and returns the scope that produced those tables.
 pub(super) fn render_pages(arguments: &Arguments, registry: &Registry) -> Result<Scope, CliError> {
     let out_dir = arguments.out_dir();
-    let markdown = read_text(out_dir, "matrix.md")?;
-    let scope = arguments.with_saved_scope(&markdown)?.scope(registry)?;
-    let command = describe::parse_command(&markdown).unwrap_or("netsplit matrix");
-    super::write_pages(arguments, &read_table(out_dir, "matrix.csv")?, command, &scope)?;
+    let saved_scope = SavedScope::read(out_dir)?;
+    let scope = saved_scope.apply_to(arguments)?.scope(registry)?;
+    super::write_pages(arguments, &read_table(out_dir, "matrix.csv")?, &saved_scope.command(), &scope)?;
     Ok(scope)
 }
 
@@ -195,7 +197,7 @@ fn sample_indexes(total: usize, sample_size: usize) -> BTreeSet<usize> {
 }
 
 impl SavedResults {
-    /// Checks that the saved rows match the current systems and nemeses, and that `matrix.md` records `command`.
+    /// Checks that the saved rows match the current systems and nemeses, and that `command` generated them.
     /// Returns the differences.
     fn diff_scope(&self, scope: &Scope, command: &str) -> Vec<String> {
         let mut current_rows: Vec<(String, String)> =
@@ -216,7 +218,7 @@ impl SavedResults {
             differences.push("matrix.csv: the rows are in the wrong order".to_owned());
         }
         // Files written by version 0.2.0 use the flag's old name, `--cluster`.
-        if !self.markdown.replace(" --cluster ", " --config ").contains(&format!("`{command}`")) {
+        if self.command.replace(" --cluster ", " --config ") != command {
             differences.push(format!("matrix.md: not generated by `{command}`"));
         }
         differences
@@ -238,7 +240,7 @@ impl SavedResults {
         let mut add_difference = |name: &str, difference: String| {
             differences.push(format!("{name}: {} under {}{difference}", aggregate.system, aggregate.nemesis));
         };
-        let current = describe::data_table(std::slice::from_ref(aggregate));
+        let current = stored::to_table(&[MatrixRow::from(aggregate)]);
         for ((column, current), saved_value) in
             current.head.iter().zip(&current.rows[0]).zip(&self.matrix_table.rows[index])
         {
@@ -276,8 +278,7 @@ impl SavedResults {
         differences.extend(
             missing_examples.map(|name| format!("{name}: matrix.csv links to this counterexample, but it is missing")),
         );
-        let command = describe::parse_command(&self.markdown).unwrap_or_default();
-        for (name, text) in super::generate_pages(arguments, &self.matrix_table, command, scope)? {
+        for (name, text) in super::generate_pages(arguments, &self.matrix_table, &self.command, scope)? {
             if read_text(out_dir, name)? != text {
                 differences.push(format!("{name}: does not match matrix.csv; run `netsplit matrix --render-only`"));
             }

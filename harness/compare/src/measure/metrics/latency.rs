@@ -18,7 +18,7 @@ pub const DEFINITION: &str = "The median and the 99th percentile (p50 / p99) of 
 
 /// The kinds of requests whose latencies are reported separately.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub enum RequestKind {
+pub(crate) enum RequestKind {
     /// A read that changes nothing.
     Read,
     /// A read of a link that also counts a click, if the design has click counters.
@@ -33,9 +33,9 @@ pub enum RequestKind {
 
 /// The measured requests of one run.
 #[derive(Clone, Debug, Default)]
-pub struct Latencies {
+pub(crate) struct Latencies {
     /// The successful requests, out of all measured requests.
-    pub served: Ratio,
+    pub(crate) served: Ratio,
     samples: Vec<(RequestKind, Duration)>,
     failures: Vec<RequestKind>,
 }
@@ -43,7 +43,7 @@ pub struct Latencies {
 impl Latencies {
     /// Returns the latencies of one kind of request. `None` selects the requests that are the same work for every
     /// design, so that a design is not slower only because it has more features.
-    pub fn of_kind(&self, kind: Option<RequestKind>) -> Vec<Duration> {
+    pub(crate) fn of_kind(&self, kind: Option<RequestKind>) -> Vec<Duration> {
         let is_selected = |sample_kind| match kind {
             Some(kind) => sample_kind == kind,
             None => !matches!(sample_kind, RequestKind::Click | RequestKind::Claim),
@@ -60,13 +60,13 @@ impl Latencies {
 }
 
 /// Returns the part of the main phase whose requests count.
-pub fn after_warm_up(case: &Case) -> Range<Duration> {
+pub(crate) fn after_warm_up(case: &Case) -> Range<Duration> {
     let [start, end] = [case.start_ms, case.length_ms].map(Duration::from_millis);
     start + end.saturating_sub(start) / 5..end
 }
 
 /// Measures the requests of a run of `case`.
-pub fn measure(case: &Case, operations: &[Operation<'_>]) -> Latencies {
+pub(crate) fn measure(case: &Case, operations: &[Operation<'_>]) -> Latencies {
     let period = after_warm_up(case);
     // Under faults, a client is idle for a whole timeout after each request. On slow links, most requests are therefore
     // the first of their client, and leaving them out would leave only the end of the run.

@@ -1,5 +1,7 @@
 //! Hidden aliases that keep the names of earlier releases compiling. New code should not use these names.
 
+mod aggregates;
+
 /// Old names of items in `crate::matrix`.
 pub(crate) mod in_comparison {
     pub use crate::matrix::{REGISTER_WORKLOADS as REGISTERS, SET_WORKLOAD as SET};
@@ -8,6 +10,7 @@ pub(crate) mod in_comparison {
 
 /// Old names of items in `crate::matrix::design_table`.
 pub(crate) mod in_comparison_choice {
+    pub use super::aggregates::table;
     pub use crate::measure::figure_text::{format_thousands, format_thousands as grouped};
     pub use crate::measure::metrics::latency::{DEFINITION as ASSUMPTIONS, DEFINITION as LATENCY_METHOD};
 }
@@ -23,6 +26,9 @@ pub(crate) mod in_comparison_counterexamples {
 
 /// Old names of items in `crate::matrix::describe`.
 pub(crate) mod in_comparison_describe {
+    pub use super::aggregates::{
+        COLUMNS, data_table, display_table, markdown_with_designs, render_markdown, terminal_table,
+    };
     pub use crate::matrix::describe::render_markdown as markdown;
     pub use crate::matrix::describe::{
         data_table as programs, display_table as people, fraction as share, parse_command as command_in,
@@ -42,6 +48,7 @@ pub(crate) mod in_comparison_measure {
 
 /// Old names of items in `crate::matrix::page`.
 pub(crate) mod in_comparison_page {
+    pub use super::aggregates::{html_with_designs, html_with_messages, html_with_servers, render_html, render_row};
     pub use crate::matrix::page::{expectation_item as literature, html_with_messages as html_with};
     pub use crate::matrix::page::{render_html as html, render_row as row};
 }
@@ -53,6 +60,7 @@ pub(crate) mod in_comparison_rungs {
 
 /// Old names of items in `crate::matrix::stored`.
 pub(crate) mod in_comparison_stored {
+    pub use super::aggregates::parse_aggregates;
     pub use crate::matrix::stored::parse_aggregates as aggregates;
 }
 

@@ -1,0 +1,167 @@
+//! Stores the flags of a matrix next to its table, so that later commands can check it and measure parts of it again.
+
+use std::path::{Path, PathBuf};
+
+use clap::{Args, FromArgMatches};
+use netsplit_campaign::cell::RunSize;
+use netsplit_learn::matrix::{Scope, describe};
+use serde::{Deserialize, Serialize};
+
+use super::check::read_text;
+use super::{Arguments, MAX_SEEDS};
+use crate::cli::{CliError, write_file};
+use crate::plan::LinkLatency;
+use crate::untrusted::shell_quote;
+
+pub(super) const FILE: &str = "matrix.json";
+
+/// The flags that select what a matrix measures. An empty list selects the flag's default.
+#[derive(Serialize, Deserialize)]
+pub(super) struct Settings {
+    /// Identifies the file as netsplit's output.
+    what: String,
+    seeds: u64,
+    quick: bool,
+    systems: Vec<String>,
+    nemeses: Vec<String>,
+    config: Option<String>,
+    nodes: usize,
+    latency: LinkLatency,
+}
+
+impl Settings {
+    pub(super) fn new(arguments: &Arguments, scope: &Scope) -> Settings {
+        Settings {
+            what: "netsplit matrix".to_owned(),
+            seeds: scope.seeds,
+            quick: arguments.quick,
+            systems: arguments.systems.clone(),
+            nemeses: arguments.nemeses.clone(),
+            config: scope.cluster.as_ref().and_then(|cluster| cluster.file.clone()),
+            nodes: scope.size.nodes,
+            latency: scope.size.latency,
+        }
+    }
+
+    pub(super) fn write(&self, out_dir: &Path) -> Result<(), CliError> {
+        let json = serde_json::to_string_pretty(self).expect("the settings are plain data");
+        write_file(&out_dir.join(FILE), &(json + "\n"))
+    }
+
+    /// Returns the command that measures a matrix with these settings.
+    pub(super) fn command(&self) -> String {
+        let parts = [
+            Some(format!("netsplit matrix --seeds {}", self.seeds)),
+            self.quick.then(|| "--quick".to_owned()),
+            (!self.systems.is_empty()).then(|| format!("--systems {}", self.systems.join(","))),
+            (!self.nemeses.is_empty()).then(|| format!("--nemeses {}", self.nemeses.join(","))),
+            self.config.as_ref().map(|file| format!("--config {}", shell_quote(file))),
+            (self.nodes != RunSize::default().nodes).then(|| format!("--nodes {}", self.nodes)),
+            (!self.latency.is_default()).then(|| format!("--latency {}", self.latency)),
+        ];
+        parts.into_iter().flatten().collect::<Vec<_>>().join(" ")
+    }
+}
+
+/// The record of how a saved matrix was measured.
+pub(super) enum SavedScope {
+    Settings(Settings),
+    /// Earlier releases recorded only the command in `matrix.md`.
+    Command(String),
+}
+
+impl SavedScope {
+    pub(super) fn read(out_dir: &Path) -> Result<SavedScope, CliError> {
+        let path = out_dir.join(FILE);
+        if !path.is_file() {
+            return Ok(SavedScope::from_markdown(&read_text(out_dir, "matrix.md")?));
+        }
+
+        let invalid = |reason: String| {
+            CliError::usage(format!("{}: {reason}; delete the file to use the command in matrix.md", path.display()))
+        };
+        let json = read_text(out_dir, FILE)?;
+        let settings: Settings = serde_json::from_str(&json).map_err(|error| invalid(error.to_string()))?;
+        if !(1..=MAX_SEEDS).contains(&settings.seeds) {
+            return Err(invalid(format!("`seeds` must be from 1 to {MAX_SEEDS}")));
+        }
+        Ok(SavedScope::Settings(settings))
+    }
+
+    fn from_markdown(markdown: &str) -> SavedScope {
+        SavedScope::Command(describe::parse_command(markdown).unwrap_or("netsplit matrix").to_owned())
+    }
+
+    /// Returns the command that generated the matrix.
+    pub(super) fn command(&self) -> String {
+        match self {
+            SavedScope::Settings(settings) => settings.command(),
+            SavedScope::Command(command) => command.clone(),
+        }
+    }
+
+    /// Returns `arguments` with the saved scope, unless the user specified a scope.
+    pub(super) fn apply_to(&self, arguments: &Arguments) -> Result<Arguments, CliError> {
+        let arguments = arguments.clone();
+        if arguments.has_explicit_scope() {
+            return Ok(arguments);
+        }
+
+        Ok(match self {
+            SavedScope::Settings(settings) => Arguments {
+                seeds: Some(settings.seeds),
+                quick: settings.quick,
+                systems: settings.systems.clone(),
+                nemeses: settings.nemeses.clone(),
+                cluster: settings.config.as_ref().map(PathBuf::from),
+                nodes: settings.nodes,
+                latency: settings.latency,
+                ..arguments
+            },
+            SavedScope::Command(command) => Arguments {
+                check: arguments.check,
+                jobs: arguments.jobs,
+                out: arguments.out,
+                ..parse_arguments(command)?
+            },
+        })
+    }
+}
+
+fn parse_arguments(command: &str) -> Result<Arguments, CliError> {
+    let invalid = |reason: &str| CliError::usage(format!("matrix.md was generated by `{command}`, which {reason}"));
+    let words = shlex::split(command).ok_or_else(|| invalid("has an unmatched quote"))?;
+
+    // Skip the program name, which precedes the subcommand.
+    Arguments::augment_args(clap::Command::new("matrix"))
+        .try_get_matches_from(words.into_iter().skip(1))
+        .and_then(|matches| Arguments::from_arg_matches(&matches))
+        .map_err(|error| invalid(&format!("is not a valid command: {}", error.kind())))
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+    use crate::registry::Registry;
+
+    #[test]
+    fn the_saved_command_keeps_a_quoted_path_in_one_argument() {
+        let arguments = parse_arguments("netsplit matrix").unwrap();
+        let path = "my project/it's.toml";
+        let markdown = format!("Generated by `netsplit matrix --seeds 3 --config {}`.", shell_quote(path));
+        assert_eq!(SavedScope::from_markdown(&markdown).apply_to(&arguments).unwrap().cluster, Some(path.into()));
+        assert!(SavedScope::from_markdown("Generated by `netsplit matrix --config 'a`.").apply_to(&arguments).is_err());
+    }
+
+    #[test]
+    fn the_settings_are_restored_without_the_markdown_page() {
+        let command = "netsplit matrix --seeds 3 --quick --systems raft,crdt --nemeses crash --nodes 3 --latency 20ms";
+        let settings_of =
+            |arguments: Arguments| Settings::new(&arguments, &arguments.scope(&Registry::builtin()).unwrap());
+        let dir = tempfile::tempdir().unwrap();
+        settings_of(parse_arguments(command).unwrap()).write(dir.path()).unwrap();
+
+        let restored = SavedScope::read(dir.path()).unwrap().apply_to(&parse_arguments("netsplit matrix").unwrap());
+        assert_eq!(settings_of(restored.unwrap()).command(), command);
+    }
+}
