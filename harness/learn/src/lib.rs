@@ -22,5 +22,5 @@ pub mod servers;
 pub mod speed;
 
 use netsplit_compare::{cell, measure, side_by_side};
-use netsplit_core::{capsule, date, judge, pipeline, plan, recording, registry, shrink, simulate};
+use netsplit_core::{capsule, date, judge, pipeline, plan, recording, registry, rerun_command, shrink, simulate};
 use netsplit_report as report;

@@ -29,6 +29,8 @@ pub struct ReportContext<'a> {
     pub results: &'a Results,
     /// The command that replays the run.
     pub(crate) replay_command: &'a str,
+    /// The capsule of the run, if the `netsplit` program can open it.
+    pub(crate) playground_capsule: Option<&'a Path>,
     /// How often the anomaly occurs across seeds, if known.
     pub frequency: Option<Frequency>,
     /// The command that measured `frequency`, if any.
@@ -82,6 +84,7 @@ impl<'a> ReportContext<'a> {
             recording: report.recording,
             results: report.results,
             replay_command: report.replay,
+            playground_capsule: None,
             frequency: report.frequency,
             frequency_command: None,
             directory: None,

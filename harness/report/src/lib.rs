@@ -78,6 +78,7 @@ mod rates;
 #[doc(hidden)]
 pub mod replicas;
 mod run_setup;
+mod saved;
 mod space_time;
 mod statistics;
 mod step_conditions;
@@ -101,7 +102,7 @@ use std::path::Path;
 
 use netsplit_core::capsule::Reports;
 pub use netsplit_core::pipeline::Frequency;
-use netsplit_core::pipeline::{ReportRenderer, ReportRequest, Trial};
+use netsplit_core::pipeline::{ReportRenderer, ReportRequest};
 #[cfg(test)]
 use netsplit_core::{capsule, pipeline};
 use netsplit_core::{config, deployment, judge, plan, recording, registry, rerun_command, simulate, untrusted};
@@ -109,6 +110,7 @@ use netsplit_core::{config, deployment, judge, plan, recording, registry, rerun_
 use crate::judge::Results;
 use crate::plan::case::Case;
 use crate::recording::Recording;
+use crate::rerun_command::Launcher;
 use context::ReportContext;
 
 #[doc(hidden)]
@@ -118,6 +120,8 @@ pub use formatting::format_count;
 pub use guarantee::CheckedGuarantee;
 pub use markdown::escaped as escaped_for_markdown;
 pub use page::SCRIPTS;
+#[doc(hidden)]
+pub use saved::SavedRun;
 pub use terminal::TerminalOptions;
 pub use terminal::verdict_style;
 
@@ -144,14 +148,14 @@ impl Report<'_> {
     /// Renders the report as a single HTML file of at most 0.5 MB. The file needs neither network access nor
     /// JavaScript.
     pub fn html(&self) -> String {
-        page::html(&ReportContext::new(self))
+        page::html(&self.context_with_capsule())
     }
 
     /// Returns the HTML and Markdown reports to be stored in `directory`. `frequency_command` is the command that
     /// measured the frequency.
     #[doc(hidden)]
     pub fn files(&self, directory: &Path, frequency_command: Option<&str>) -> (String, String) {
-        let mut context = ReportContext::new(self);
+        let mut context = self.context_with_capsule();
         (context.directory, context.frequency_command) = (Some(directory), frequency_command);
         (page::html(&context), markdown::render(&context))
     }
@@ -168,7 +172,7 @@ impl Report<'_> {
     /// Renders the report as Markdown, for use in an issue tracker. Figures are omitted, but their data appears in
     /// tables.
     pub fn markdown(&self) -> String {
-        markdown::render(&ReportContext::new(self))
+        markdown::render(&self.context_with_capsule())
     }
 
     /// Returns the summary as pairs of a label and a short text. The summary covers the expected behavior, the observed
@@ -194,21 +198,20 @@ impl Report<'_> {
 
     /// Renders the report for a terminal, without figures or optional details.
     pub fn terminal(&self, options: TerminalOptions) -> String {
-        terminal::render(&ReportContext::new(self), options)
+        terminal::render(&self.context_with_capsule(), options)
     }
 }
 
 inventory::submit! { ReportRenderer(render) }
 
-/// Renders the reports that [`Trial::files`] stores with a run.
+/// Renders the reports that `Trial::files` stores with a run.
 fn render(request: &ReportRequest<'_>) -> Reports {
-    let ReportRequest {
-        trial: Trial { case, recording, results },
-        directory,
-        replay_command: replay,
-        frequency,
-        frequency_command: measuring_command,
-    } = *request;
-    let (html, markdown) = Report { case, recording, results, replay, frequency }.files(directory, measuring_command);
-    Reports { html, markdown }
+    let capsule = request.directory.join("capsule.json");
+    let run = SavedRun::new(request.trial, &Launcher::for_system(request.trial.case.system.name), &capsule);
+
+    let mut context = run.context();
+    context.directory = Some(request.directory);
+    context.frequency = request.frequency;
+    context.frequency_command = request.frequency_command;
+    Reports { html: page::html(&context), markdown: markdown::render(&context) }
 }

@@ -82,10 +82,11 @@ fn replay_blocks(context: &ReportContext<'_>) -> Vec<Block> {
         ));
         blocks.push(Block::Command(format!("{} {flags}", context.replay_command)));
     }
-    let capsule = context.replay_command.strip_prefix("netsplit replay ");
-    if let Some(capsule) = capsule.filter(|_| context.case.fits_playground()) {
+    if let Some(capsule) = context.playground_capsule
+        && context.case.fits_playground()
+    {
         blocks.push(Block::Text("This command opens the run in a browser, where you can remove a fault:".to_owned()));
-        blocks.push(Block::Command(format!("netsplit playground {capsule}")));
+        blocks.push(Block::Command(format!("netsplit playground {}", capsule.display())));
     }
     blocks
 }

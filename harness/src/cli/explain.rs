@@ -14,10 +14,10 @@ use crate::capsule::capsule_path;
 use crate::judge::{Results, check_run};
 use crate::pipeline::Trial;
 use crate::registry::Registry;
-use crate::report::{Report, TerminalOptions};
 use crate::rerun_command::Launcher;
 use crate::simulate::{self, Recording};
 use crate::untrusted;
+use netsplit_report::{SavedRun, TerminalOptions};
 use serde_json::json;
 
 /// Arguments of `explain`.
@@ -64,10 +64,10 @@ pub(super) fn load_trial(path: &Path, registry: &Registry) -> Result<Trial, CliE
 }
 
 /// Prints the JSON document of the report for the run at `path`. Does nothing in text mode.
-pub(super) fn emit_report(path: &Path, Trial { case, recording, results }: &Trial) {
-    let replay_command = Launcher::current().replay_command(&capsule_path(path));
-    let report = Report { case, recording, results, replay: &replay_command, frequency: None };
-    output::emit_json("explain", &json!({ "folder": path, "markdown": report.markdown(), "results": results }));
+pub(super) fn emit_report(path: &Path, trial: &Trial) {
+    let capsule = capsule_path(path);
+    let report = SavedRun::new(trial, &Launcher::current(), &capsule);
+    output::emit_json("explain", &json!({ "folder": path, "markdown": report.markdown(), "results": trial.results }));
 }
 
 /// Prints the report of a run directory or a capsule, and returns the exit code of its verdict.
@@ -75,15 +75,14 @@ fn print_report(path: &Path, width: Option<u16>, registry: &Registry) -> Result<
     let trial = load_trial(path, registry)?;
     emit_report(path, &trial);
 
-    let Trial { case, recording, results } = &trial;
-    let replay_command = Launcher::current().replay_command(&capsule_path(path));
-    let report = Report { case, recording, results, replay: &replay_command, frequency: None };
+    let capsule = capsule_path(path);
+    let report = SavedRun::new(&trial, &Launcher::current(), &capsule);
     if !is_json() {
         // Print the report without sanitizing it, because it contains color codes. The text that it quotes contains
         // none.
         print(report.terminal(terminal_options(width)).trim_end());
     }
-    Ok(results.overall.exit_code())
+    Ok(trial.results.overall.exit_code())
 }
 
 /// An upper bound on the duration of any valid plan. A file with a later timestamp cannot come from a real run.

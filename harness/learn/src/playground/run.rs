@@ -21,7 +21,8 @@ use crate::measure::observation::measure_freshness;
 use crate::measure::scenario::{self, Run};
 use crate::pipeline::Trial;
 use crate::plan::case::Case;
-use crate::report::Report;
+use crate::report::{Report, SavedRun};
+use crate::rerun_command::Launcher;
 
 /// The least time between two steps. It lets the messages of a request arrive at the other nodes.
 const PAUSE_MS: u64 = 50;
@@ -179,16 +180,15 @@ impl DesignRun {
     /// Renders the ordinary report, which starts with the anomaly at this position in [`DesignRun::anomalies`].
     pub(super) fn report(&self, position: Option<usize>) -> String {
         let anomaly = position.and_then(|position| self.anomalies.get(position));
-        let Trial { case, recording, results } =
-            &anomaly.map_or_else(|| self.trial.clone(), |anomaly| self.with_evidence(anomaly));
-        let report = Report { case, recording, results, replay: "netsplit replay capsule.json", frequency: None };
-        match anomaly.and_then(|anomaly| self.strict_object(anomaly)) {
-            Some(kind) => {
-                let command = format!("netsplit check history.jsonl --model {}", kind.strict_model());
-                Report { replay: &command, ..report }.files_for_allowed_anomaly().0
-            }
-            None => report.html(),
-        }
+        let trial = anomaly.map_or_else(|| self.trial.clone(), |anomaly| self.with_evidence(anomaly));
+        let Some(kind) = anomaly.and_then(|anomaly| self.strict_object(anomaly)) else {
+            let launcher = Launcher::Program("netsplit".to_owned());
+            return SavedRun::new(&trial, &launcher, "capsule.json".as_ref()).html();
+        };
+
+        let Trial { case, recording, results } = &trial;
+        let command = format!("netsplit check history.jsonl --model {}", kind.strict_model());
+        Report { case, recording, results, replay: &command, frequency: None }.files_for_allowed_anomaly().0
     }
 }
 
