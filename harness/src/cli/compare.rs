@@ -25,8 +25,9 @@ use crate::untrusted::shell_quote;
 use netsplit_campaign::jobs::JobsError;
 use netsplit_compare::measure::example::dir_name;
 use netsplit_compare::measure::{Experiment, MeasureError, Profile, Regions, Scorecard, Settings, Source};
-use netsplit_compare::side_by_side::{self, Conclusions};
-use netsplit_compare::study::{self, Baseline, Direction, MAX_SEEDS, METRICS_FILE, Study};
+use netsplit_compare::side_by_side::{self, Conclusions, ListedAnomaly};
+use netsplit_compare::study::{self, Baseline, Change, Changes, Decision, Direction, MAX_SEEDS, METRICS_FILE, Study};
+use netsplit_report::table::Table;
 use progress::with_progress;
 use systems::Column;
 
@@ -113,12 +114,15 @@ impl Arguments {
         };
         let names = [&self.nemeses, &study.nemeses].into_iter().find(|names| !names.is_empty());
         let names = names.map_or(DEFAULT_NEMESES.to_vec(), |names| names.iter().map(String::as_str).collect());
+
         if study.regions.is_some() && !self.latency.is_default() {
             return Err(CliError::usage("the study gives the round trips; remove --latency"));
         }
+
         let has_real_programs = columns.iter().any(|column| column.system.registry.cluster().is_some());
         let default_duration =
             if has_real_programs { DEFAULT_REAL_PROGRAM_DURATION } else { Settings::DEFAULT_DURATION };
+
         Ok(Settings {
             nemeses: names.into_iter().map(canonical_name).collect::<Result<_, CliError>>()?,
             seeds: self.seeds.or(study.seeds).unwrap_or(1),
@@ -155,100 +159,184 @@ impl Arguments {
 }
 
 pub(super) fn compare(arguments: &Arguments, registry: &Registry) -> Result<u8, CliError> {
-    let study = arguments.study.as_deref().map(Study::read).transpose().map_err(CliError::usage)?.unwrap_or_default();
-    for note in &study.notes {
-        output::warn(&format!("note: {note}"));
-    }
-    let columns = systems::resolve(arguments, &study, registry)?;
-    let settings = arguments.settings(&study, &columns, registry)?;
-    let labels: Vec<&str> = columns.iter().map(|column| column.system.label.as_str()).collect();
-    // The baseline can be the output directory, which this comparison overwrites.
-    let baseline =
-        arguments.baseline.as_deref().map(|dir| Baseline::read(dir, &labels)).transpose().map_err(CliError::usage)?;
-    let experiments = columns.iter().map(|column| column.plan(&settings)).collect::<Result<Vec<_>, _>>()?;
+    let comparison = Comparison::plan(arguments, registry)?;
+
+    // The histories go to a staging directory, so an interrupted comparison leaves the previous results whole.
     let out_dir = &arguments.out;
-    prepare_output_dir(out_dir, &[RUNS_DIR, PAGE_FILE, RESULTS_FILE, METRICS_FILE, STALENESS_FILE])?;
-    prepare_runs_dir(out_dir, |name| examples::may_write(&out_dir.join(name), &labels))?;
+    comparison.prepare_output()?;
     interrupt::install_handlers("stopping after the current runs");
-    let jobs = arguments.jobs.map_or_else(cpu_count, usize::from);
-    // An interrupted comparison leaves the previous results whole.
     let staging_dir = tempfile::tempdir_in(out_dir).map_err(|error| write_error(out_dir, &error))?;
-    let new_runs_dir = staging_dir.path();
-    let open_sources = |profile: &Profile| match arguments.seeds.or(study.seeds) {
-        Some(_) => BTreeSet::new(),
-        None => study::open_sources(&Scorecard::new(profile), &study.requirements),
-    };
-    let profiles = run_experiments(&experiments, &open_sources, jobs, new_runs_dir)?;
+
+    let jobs = arguments.jobs.map_or_else(cpu_count, usize::from);
+    let profiles = comparison.measure(jobs, staging_dir.path())?;
     let shrunk_anomalies = examples::shrink_all(&profiles, jobs)?;
     output::print_progress("");
 
-    let runs_table =
-        side_by_side::runs_table(&profiles, &|column, run| history_file(column, profiles[column].label(), run));
-    let runs_dir = out_dir.join(RUNS_DIR);
-    replace_runs(&runs_dir, new_runs_dir, &runs_table.csv()).map_err(|error| write_error(&runs_dir, &error))?;
+    save_runs(&profiles, staging_dir.path(), out_dir)?;
     let anomalies = examples::write_all(&shrunk_anomalies, out_dir)?;
-    let results_table = side_by_side::results_table(&profiles);
-    let metrics_table = study::metrics_table(&profiles, &settings);
-    let cards: Vec<Scorecard> = profiles.iter().map(Scorecard::new).collect();
-    let decisions = study::decide(&cards, &study.requirements);
-    let changes = baseline.map(|baseline| baseline.compare(&metrics_table));
-    let conclusions =
-        Conclusions { cards: &cards, anomalies: &anomalies, decisions: &decisions, changes: changes.as_ref() };
-    let html_path = out_dir.join(PAGE_FILE);
-    write_file(&html_path, &side_by_side::render_html(&profiles, &settings, &conclusions, &arguments.rerun_command()))?;
-    write_file(&out_dir.join(RESULTS_FILE), &results_table.csv())?;
-    write_file(&out_dir.join(METRICS_FILE), &metrics_table.csv())?;
-    write_file(&out_dir.join(STALENESS_FILE), &side_by_side::staleness_table(&profiles).csv())?;
 
-    emit_json_rows("compare", &results_table);
-    if settings.is_detailed {
-        emit_json_rows("metric", &metrics_table);
+    let outcome = comparison.evaluate(profiles, anomalies);
+    comparison.write_files(&outcome)?;
+    comparison.print(&outcome);
+    Ok(outcome.exit_code())
+}
+
+/// A comparison whose inputs are valid and whose runs are planned.
+struct Comparison<'a> {
+    arguments: &'a Arguments,
+    study: Study,
+    settings: Settings,
+    baseline: Option<Baseline>,
+    experiments: Vec<Experiment>,
+}
+
+impl<'a> Comparison<'a> {
+    fn plan(arguments: &'a Arguments, registry: &Registry) -> Result<Comparison<'a>, CliError> {
+        let study = match &arguments.study {
+            Some(path) => Study::read(path).map_err(CliError::usage)?,
+            None => Study::default(),
+        };
+        for note in &study.notes {
+            output::warn(&format!("note: {note}"));
+        }
+
+        let columns = systems::resolve(arguments, &study, registry)?;
+        let settings = arguments.settings(&study, &columns, registry)?;
+
+        // The baseline can be the output directory, which this comparison overwrites.
+        let labels: Vec<&str> = columns.iter().map(|column| column.system.label.as_str()).collect();
+        let baseline = match &arguments.baseline {
+            Some(dir) => Some(Baseline::read(dir, &labels).map_err(CliError::usage)?),
+            None => None,
+        };
+
+        let experiments = columns.iter().map(|column| column.plan(&settings)).collect::<Result<_, _>>()?;
+        Ok(Comparison { arguments, study, settings, baseline, experiments })
     }
-    for decision in &decisions {
-        output::emit_json("decision", decision);
+
+    /// Creates the output directory. Fails if the results would replace a file of the user.
+    fn prepare_output(&self) -> Result<(), CliError> {
+        let out_dir = &self.arguments.out;
+        prepare_output_dir(out_dir, &[RUNS_DIR, PAGE_FILE, RESULTS_FILE, METRICS_FILE, STALENESS_FILE])?;
+
+        let labels: Vec<&str> = self.experiments.iter().map(Experiment::label).collect();
+        prepare_runs_dir(out_dir, |name| examples::may_write(&out_dir.join(name), &labels))
     }
-    let changes = changes.iter().flat_map(|changes| &changes.list);
-    changes.clone().for_each(|change| output::emit_json("change", change));
-    terminal::print_results(&profiles, &settings, &conclusions, arguments.detailed);
-    print_info(&format!("\nCharts and details: {}", html_path.display()));
-    let is_worse = changes.into_iter().any(|change| change.direction == Direction::Worse);
-    Ok(if is_worse { 1 } else { study::exit_code(&decisions) })
+
+    /// Runs the experiments, and saves all histories in `runs_dir`.
+    fn measure(&self, jobs: usize, runs_dir: &Path) -> Result<Vec<Profile>, CliError> {
+        let total_runs: usize = self.experiments.iter().map(Experiment::run_count).sum();
+        let mut profiles = Vec::new();
+        let mut finished_runs = 0;
+
+        for (column, experiment) in self.experiments.iter().enumerate() {
+            let label = experiment.label();
+            let save = |run: usize, history: &History| {
+                let mut bytes = Vec::new();
+                formats::write(Format::Jsonl, history, &mut bytes)?;
+                fs::write(runs_dir.join(history_file(column, label, run)), bytes)
+            };
+
+            let run_count = format_count(experiment.run_count(), "run");
+            let heading = format!("[{}/{}] Running {label} ({run_count})", column + 1, self.experiments.len());
+            let profile = with_progress(&heading, jobs, |jobs| {
+                let mut profile = experiment.run(jobs, &save)?;
+                let sources = self.open_sources(&profile);
+                experiment.follow_up(&mut profile, &sources, jobs, &save)?;
+                Ok(profile)
+            });
+
+            profiles.push(profile.map_err(|error| jobs_error(error, label, finished_runs, total_runs))?);
+            finished_runs += experiment.run_count();
+        }
+        Ok(profiles)
+    }
+
+    /// Returns the kinds of runs whose repetition could change the answer. A number of seeds from the user is final.
+    fn open_sources(&self, profile: &Profile) -> BTreeSet<Source> {
+        if self.arguments.seeds.is_some() || self.study.seeds.is_some() {
+            return BTreeSet::new();
+        }
+        study::open_sources(&Scorecard::new(profile), &self.study.requirements)
+    }
+
+    /// Checks the measurements against the requirements and the baseline.
+    fn evaluate(&self, profiles: Vec<Profile>, anomalies: Vec<ListedAnomaly>) -> Outcome {
+        let cards: Vec<Scorecard> = profiles.iter().map(Scorecard::new).collect();
+        let decisions = study::decide(&cards, &self.study.requirements);
+
+        let results_table = side_by_side::results_table(&profiles);
+        let metrics_table = study::metrics_table(&profiles, &self.settings);
+        let changes = self.baseline.as_ref().map(|baseline| baseline.compare(&metrics_table));
+
+        Outcome { profiles, anomalies, cards, decisions, results_table, metrics_table, changes }
+    }
+
+    fn write_files(&self, outcome: &Outcome) -> Result<(), CliError> {
+        let command = self.arguments.rerun_command();
+        let page = side_by_side::render_html(&outcome.profiles, &self.settings, &outcome.conclusions(), &command);
+
+        let out_dir = &self.arguments.out;
+        write_file(&out_dir.join(PAGE_FILE), &page)?;
+        write_file(&out_dir.join(RESULTS_FILE), &outcome.results_table.csv())?;
+        write_file(&out_dir.join(METRICS_FILE), &outcome.metrics_table.csv())?;
+        write_file(&out_dir.join(STALENESS_FILE), &side_by_side::staleness_table(&outcome.profiles).csv())
+    }
+
+    /// Prints the outcome as JSON or as text, depending on the output mode.
+    fn print(&self, outcome: &Outcome) {
+        emit_json_rows("compare", &outcome.results_table);
+        if self.settings.is_detailed {
+            emit_json_rows("metric", &outcome.metrics_table);
+        }
+        for decision in &outcome.decisions {
+            output::emit_json("decision", decision);
+        }
+        for change in outcome.changed_figures() {
+            output::emit_json("change", change);
+        }
+
+        terminal::print_results(&outcome.profiles, &self.settings, &outcome.conclusions(), self.arguments.detailed);
+        print_info(&format!("\nCharts and details: {}", self.arguments.out.join(PAGE_FILE).display()));
+    }
+}
+
+/// The measurements of a comparison, and the conclusions from them.
+struct Outcome {
+    profiles: Vec<Profile>,
+    anomalies: Vec<ListedAnomaly>,
+    cards: Vec<Scorecard>,
+    decisions: Vec<Decision>,
+    results_table: Table,
+    metrics_table: Table,
+    changes: Option<Changes>,
+}
+
+impl Outcome {
+    fn conclusions(&self) -> Conclusions<'_> {
+        Conclusions {
+            cards: &self.cards,
+            anomalies: &self.anomalies,
+            decisions: &self.decisions,
+            changes: self.changes.as_ref(),
+        }
+    }
+
+    fn changed_figures(&self) -> impl Iterator<Item = &Change> {
+        self.changes.iter().flat_map(|changes| &changes.list)
+    }
+
+    fn exit_code(&self) -> u8 {
+        if self.changed_figures().any(|change| change.direction == Direction::Worse) {
+            return 1;
+        }
+        study::exit_code(&self.decisions)
+    }
 }
 
 /// Returns the name of the file for a run's history. It starts with the column, because labels can be similar.
 fn history_file(column: usize, label: &str, run: usize) -> String {
     format!("{}-{}.jsonl", column + 1, dir_name(label, &format!("{run:03}")))
-}
-
-/// Runs the experiments, and saves all histories in `runs_dir`. `open_sources` chooses the runs that follow the planned ones.
-fn run_experiments(
-    experiments: &[Experiment],
-    open_sources: &dyn Fn(&Profile) -> BTreeSet<Source>,
-    jobs: usize,
-    runs_dir: &Path,
-) -> Result<Vec<Profile>, CliError> {
-    let total_runs: usize = experiments.iter().map(Experiment::run_count).sum();
-    let mut profiles = Vec::new();
-    let mut finished_runs = 0;
-    for (column, experiment) in experiments.iter().enumerate() {
-        let label = experiment.label();
-        let save = |run: usize, history: &History| {
-            let mut bytes = Vec::new();
-            formats::write(Format::Jsonl, history, &mut bytes)?;
-            fs::write(runs_dir.join(history_file(column, label, run)), bytes)
-        };
-        let run_count = format_count(experiment.run_count(), "run");
-        let heading = format!("[{}/{}] Running {label} ({run_count})", column + 1, experiments.len());
-        let profile = with_progress(&heading, jobs, |jobs| {
-            let mut profile = experiment.run(jobs, &save)?;
-            let sources = open_sources(&profile);
-            experiment.follow_up(&mut profile, &sources, jobs, &save)?;
-            Ok(profile)
-        });
-        profiles.push(profile.map_err(|error| jobs_error(error, label, finished_runs, total_runs))?);
-        finished_runs += experiment.run_count();
-    }
-    Ok(profiles)
 }
 
 /// Describes why a batch of runs ended early. `earlier_runs` of `total_runs` had finished before the batch.
@@ -260,6 +348,13 @@ fn jobs_error(error: JobsError<MeasureError>, subject: &str, earlier_runs: usize
         JobsError::Failed(MeasureError::Plan(error)) => CliError::usage(format!("{subject}: {error}")),
         JobsError::Failed(error) => CliError::internal(format!("{subject}: {error}")),
     }
+}
+
+/// Moves the histories from `staging_dir` to the output directory, and lists them in a table.
+fn save_runs(profiles: &[Profile], staging_dir: &Path, out_dir: &Path) -> Result<(), CliError> {
+    let table = side_by_side::runs_table(profiles, &|column, run| history_file(column, profiles[column].label(), run));
+    let runs_dir = out_dir.join(RUNS_DIR);
+    replace_runs(&runs_dir, staging_dir, &table.csv()).map_err(|error| write_error(&runs_dir, &error))
 }
 
 /// Replaces the contents of `runs_dir` with the histories in `new_runs_dir` and the table of the runs.

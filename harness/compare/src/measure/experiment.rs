@@ -76,25 +76,15 @@ impl Experiment {
     /// Lists all runs. Invalid settings are reported here, before any run starts.
     pub fn plan(compared_system: ComparedSystem, settings: &Settings) -> Result<Experiment, BadConfig> {
         let compared_system = compared_system.with_timeout_scale(settings.timeout_scale());
-        let workloads = if requests::is_shortener(&compared_system) {
-            vec![RETARGET.name]
-        } else {
-            requests::workloads(compared_system.system, &compared_system.registry)
-        };
-        let Some(&main_workload) = workloads.first() else {
-            return Err(BadConfig::Inconsistent("none of the registered workloads can run on this system".to_owned()));
-        };
-        if settings.traffic.is_some() && !has_registers(main_workload) {
-            let reason = "regions and a workload need reads and writes of keys; use a link shortener, or add `[registers]` \
-                          to the config";
-            return Err(BadConfig::Inconsistent(reason.to_owned()));
-        }
+        let workloads = choose_workloads(&compared_system, settings)?;
         let settings = &settings.for_variant(&compared_system.registry.variant(compared_system.system.name, None)?);
-        let sample_run = Run::new(Scenario::NoFaults, main_workload, 0, 0);
+
+        let sample_run = Run::new(Scenario::NoFaults, workloads[0], 0, 0);
         let sample = sample_run.plan(&compared_system, settings)?;
         let placement = Placement::new(&sample, settings.regions.as_ref())?;
         // A claim can depend on the number of nodes.
         let compared_system = ComparedSystem { system: sample.system, ..compared_system }.with_regions(&placement)?;
+
         let mut experiment =
             Experiment { compared_system, settings: settings.clone(), sample, placement, workloads, runs: Vec::new() };
         experiment.runs = (0..settings.seeds).flat_map(|seed| experiment.runs_of_seed(seed)).collect();
@@ -121,10 +111,12 @@ impl Experiment {
             }
             plan_seed += 1;
         };
+
         for _ in 0..LATENCY_RUNS {
             add_group(&[Scenario::NoFaults], &workloads[..1]);
         }
         add_group(&self.partitions(), workloads);
+
         let hosts = Scenario::fallible_hosts(&self.sample).into_iter();
         if has_registers(workloads[0]) {
             let failures: Vec<Scenario> = hosts.map(|host| Scenario::HostFailure { host }).collect();
@@ -133,33 +125,49 @@ impl Experiment {
             let outages: Vec<Scenario> = hosts.map(|host| Scenario::WriteOutage { host }).collect();
             add_group(&outages, &[write_only_workload(&self.compared_system)]);
         }
+
         for nemesis in &self.settings.nemeses {
             add_group(&[Scenario::RandomFaults { nemesis: nemesis.clone() }], workloads);
         }
+
         let ComparedSystem { system, registry, .. } = &self.compared_system;
         let (rotated_workload, _) = choose_workload_and_nemeses(registry, system, seed, (None, Some(NONE.name)));
         add_group(&[Scenario::Stress { nemesis: self.claimed_nemesis(seed).to_owned() }], &[&rotated_workload]);
         if self.compared_system.supports(CROWD.name) {
-            // Slow disks keep a write on only some of the nodes while a crowd reads it.
-            let disks = if system.leads { BUSY_DISKS } else { UNEVEN_DISKS };
-            let nemesis = self.claimed_nemesis(seed + 1);
-            let with_disks =
-                if nemesis == NONE.name { disks.name.to_owned() } else { format!("{nemesis}+{}", disks.name) };
-            let nemesis = if self.is_claimed(&with_disks) { with_disks } else { nemesis.to_owned() };
-            add_group(&[Scenario::Stress { nemesis }], &[CROWD.name]);
+            add_group(&[Scenario::Stress { nemesis: self.crowd_nemesis(seed) }], &[CROWD.name]);
         }
-        let workload = write_only_workload(&self.compared_system);
-        // A parameter that gives up durability must show its cost.
-        let has_blackout = self.is_claimed(POWER_LOSS.name) || self.compared_system.has_parameters();
-        if has_blackout && ObjectKind::from_workload(workload).is_some() {
-            let plan_seed = (seed + 1) * PLAN_SEED_STRIDE - 1;
-            runs.push(Run::new(Scenario::Blackout, workload, seed, plan_seed));
+
+        // The remaining runs count down from the end of this repetition's plan seeds.
+        let last_plan_seed = (seed + 1) * PLAN_SEED_STRIDE - 1;
+        if let Some(workload) = self.blackout_workload() {
+            runs.push(Run::new(Scenario::Blackout, workload, seed, last_plan_seed));
         }
-        for (scenario, group) in self.probes().into_iter().filter(|_| has_registers(workloads[0])) {
-            let plan_seed = (seed + 1) * PLAN_SEED_STRIDE - 2 - group;
-            runs.push(Run::new(scenario, workloads[0], seed, plan_seed));
+        if has_registers(workloads[0]) {
+            for (scenario, group) in self.probes() {
+                runs.push(Run::new(scenario, workloads[0], seed, last_plan_seed - 1 - group));
+            }
         }
         runs
+    }
+
+    /// Returns the faults for the crowd workload. Slow disks keep a write on only some nodes while the crowd reads it.
+    fn crowd_nemesis(&self, seed: u64) -> String {
+        let disks = if self.compared_system.system.leads { BUSY_DISKS } else { UNEVEN_DISKS };
+        let nemesis = self.claimed_nemesis(seed + 1);
+        let with_disks = if nemesis == NONE.name { disks.name.to_owned() } else { format!("{nemesis}+{}", disks.name) };
+
+        if self.is_claimed(&with_disks) { with_disks } else { nemesis.to_owned() }
+    }
+
+    /// Returns the workload of the run in which all hosts lose power, if the system gets such a run.
+    fn blackout_workload(&self) -> Option<&str> {
+        // A parameter that gives up durability must show its cost.
+        if !self.is_claimed(POWER_LOSS.name) && !self.compared_system.has_parameters() {
+            return None;
+        }
+
+        let workload = write_only_workload(&self.compared_system);
+        ObjectKind::from_workload(workload).is_some().then_some(workload)
     }
 
     /// Returns the long partitions. If the hosts are in several regions, each region in turn is isolated.
@@ -247,23 +255,31 @@ impl Experiment {
         if follow_up.is_empty() {
             return Ok(());
         }
+
         let seeds: Vec<u64> = follow_up::SEEDS.collect();
-        let runs =
-            Jobs { progress: &|_, _| (), ..*jobs }.try_map(&seeds, |seed| -> Result<Vec<Run>, MeasureError> {
-                let mut selected_runs = Vec::new();
-                // The runs of one plan seed have the same leader.
-                for group in self.runs_of_seed(*seed).chunk_by(|a, b| a.plan_seed == b.plan_seed) {
-                    let may_repeat = |run: &Run| follow_up.select(run.clone(), None).is_some();
-                    let needs_leader =
-                        follow_up.needs_leader() && group[0].scenario.is_failure() && may_repeat(&group[0]);
-                    let leader = if needs_leader { self.find_leader(&group[0])? } else { None };
-                    selected_runs.extend(group.iter().filter_map(|run| follow_up.select(run.clone(), leader.as_ref())));
-                }
-                Ok(selected_runs)
-            })?;
+        let silent_jobs = Jobs { progress: &|_, _| (), ..*jobs };
+        let runs = silent_jobs.try_map(&seeds, |seed| self.select_runs(&follow_up, *seed))?;
+
         let observations = self.observe_all(&runs.concat(), profile.observations.len(), jobs, save)?;
         profile.observations.extend(observations);
         Ok(())
+    }
+
+    /// Returns the runs of `seed` that `follow_up` needs.
+    fn select_runs(&self, follow_up: &FollowUp<'_>, seed: u64) -> Result<Vec<Run>, MeasureError> {
+        let mut selected_runs = Vec::new();
+
+        // The runs of one plan seed have the same leader.
+        for group in self.runs_of_seed(seed).chunk_by(|a, b| a.plan_seed == b.plan_seed) {
+            let first = &group[0];
+            let needs_leader = follow_up.needs_leader()
+                && first.scenario.is_failure()
+                && follow_up.select(first.clone(), None).is_some();
+            let leader = if needs_leader { self.find_leader(first)? } else { None };
+
+            selected_runs.extend(group.iter().filter_map(|run| follow_up.select(run.clone(), leader.as_ref())));
+        }
+        Ok(selected_runs)
     }
 
     /// Simulates the beginning of a run without its requests, and returns the node that then leads.
@@ -302,6 +318,7 @@ impl Experiment {
     fn observe(&self, run: &Run, number: usize, save: Save<'_>) -> Result<Observation, MeasureError> {
         let (case, clients) = run.plan_with_clients(&self.compared_system, &self.settings)?;
         let trial = Trial::run(case)?;
+
         let completed_run = CompletedRun {
             run,
             trial: &trial,
@@ -309,10 +326,30 @@ impl Experiment {
             settings: &self.settings,
             clients: &clients,
         };
+
         let history = completed_run.history();
         save(number, &history)?;
         Ok(Observation::new(&completed_run, &history))
     }
+}
+
+/// Returns at least one workload for the system. The first workload measures latency and availability.
+fn choose_workloads(compared_system: &ComparedSystem, settings: &Settings) -> Result<Vec<&'static str>, BadConfig> {
+    let workloads = if requests::is_shortener(compared_system) {
+        vec![RETARGET.name]
+    } else {
+        requests::workloads(compared_system.system, &compared_system.registry)
+    };
+
+    let Some(&main_workload) = workloads.first() else {
+        return Err(BadConfig::Inconsistent("none of the registered workloads can run on this system".to_owned()));
+    };
+    if settings.traffic.is_some() && !has_registers(main_workload) {
+        let reason = "regions and a workload need reads and writes of keys; use a link shortener, or add `[registers]` \
+                          to the config";
+        return Err(BadConfig::Inconsistent(reason.to_owned()));
+    }
+    Ok(workloads)
 }
 
 #[cfg(test)]

@@ -143,12 +143,40 @@ pub(crate) struct Request {
 
 impl Observation {
     pub(super) fn new(completed_run: &CompletedRun<'_>, history: &History) -> Observation {
-        let CompletedRun { run, trial, settings, clients, .. } = *completed_run;
-        let Trial { case, recording, results } = trial;
+        let CompletedRun { run, trial, .. } = *completed_run;
+        let results = &trial.results;
         let operations = history.operations().unwrap_or_default();
-        let mut observation = Observation {
+        let mut observation = Observation::empty(completed_run, &operations);
+
+        // These scenarios have no verdict.
+        if run.scenario.is_failure() || run.scenario == Scenario::SkewedOverwrites {
+            observation.pause = completed_run.measure_pause(&operations);
+            observation.probes = ProbeResults::new(completed_run, &operations);
+            return observation;
+        }
+
+        observation.verdict = Some(results.overall);
+        observation.inconclusive_reason = results.vacuous.clone().filter(|_| results.overall == Overall::Vacuous);
+
+        // If the test setup is wrong, for example because no write was ever read back, the history proves nothing.
+        if results.was_checked() {
+            observation.apply_metrics(completed_run, &operations);
+        }
+
+        observation.anomalies = anomaly::find_all(run, trial, &observation.freshness, &observation.duplicate_aliases);
+        observation.timeline.mark_anomalies(&observation.freshness);
+        if run.scenario.is_uncounted() {
+            observation.freshness = Freshness::default();
+        }
+        observation
+    }
+
+    /// Returns an observation with a timeline and no metrics.
+    fn empty(completed_run: &CompletedRun<'_>, operations: &[Operation<'_>]) -> Observation {
+        let CompletedRun { run, trial, settings, clients, .. } = *completed_run;
+        Observation {
             run: run.clone(),
-            timeline: Timeline::new(trial, if run.seed == 0 || run.short_fault.is_some() { &operations } else { &[] }),
+            timeline: Timeline::new(trial, if run.seed == 0 || run.short_fault.is_some() { operations } else { &[] }),
             verdict: None,
             inconclusive_reason: None,
             claim: None,
@@ -162,49 +190,46 @@ impl Observation {
             anomalies: Vec::new(),
             probes: ProbeResults::default(),
             clients: if settings.regions.is_some() { clients.clone() } else { ClientRegions::default() },
-        };
-        if run.scenario.is_failure() || run.scenario == Scenario::SkewedOverwrites {
-            observation.pause = completed_run.measure_pause(&operations);
-            observation.probes = ProbeResults::new(completed_run, &operations);
-            return observation;
         }
-        observation.verdict = Some(results.overall);
-        observation.inconclusive_reason = results.vacuous.clone().filter(|_| results.overall == Overall::Vacuous);
-        let is_uncounted = run.scenario.is_uncounted();
-        // If the test setup is wrong, for example because no write was ever read back, the history proves nothing.
-        if results.was_checked() {
-            observation.claim = Some(CheckedClaim::new(trial));
-            observation.probes = ProbeResults::new(completed_run, &operations);
-            // In a stress run or a probe, the counts only show whether a checker's finding is a lost write.
-            if !is_uncounted || results.overall == Overall::Invalid && case.workload.name != COUNTER.name {
-                observation.freshness = measure_freshness(trial, &operations);
-            }
-            if case.workload.name == RETARGET.name {
-                observation.duplicate_aliases = aliases::count_duplicates(&operations);
-            }
-            if completed_run.shows_partition_sides() {
-                observation.availability = availability::by_side(case, recording, &operations);
-                let availability_of = |kind| {
-                    let mut requests = operations.clone();
-                    requests.retain(|request| requests::kind_of(case, request) == kind);
-                    // A refusal, such as "there is no such link", needs only a read.
-                    requests.retain(|request| request.completion.is_none_or(|end| end.value.as_refused().is_none()));
-                    availability::by_side(case, recording, &requests)
-                };
-                observation.read_availability = availability_of(RequestKind::Read);
-                observation.write_availability = availability_of(RequestKind::Write);
-            }
-            if matches!(run.scenario, Scenario::NoFaults | Scenario::RandomFaults { .. }) {
-                observation.latencies = latency::measure(case, &operations);
-            }
-        }
-        observation.anomalies = anomaly::find_all(run, trial, &observation.freshness, &observation.duplicate_aliases);
-        observation.timeline.mark_anomalies(&observation.freshness);
-        if is_uncounted {
-            observation.freshness = Freshness::default();
-        }
-        observation
     }
+
+    /// Applies the metrics that the run's scenario and workload support.
+    fn apply_metrics(&mut self, completed_run: &CompletedRun<'_>, operations: &[Operation<'_>]) {
+        let CompletedRun { run, trial, .. } = *completed_run;
+        let Trial { case, recording, results } = trial;
+
+        self.claim = Some(CheckedClaim::new(trial));
+        self.probes = ProbeResults::new(completed_run, operations);
+
+        // In a stress run or a probe, the counts only show whether a checker's finding is a lost write.
+        if !run.scenario.is_uncounted() || results.overall == Overall::Invalid && case.workload.name != COUNTER.name {
+            self.freshness = measure_freshness(trial, operations);
+        }
+
+        if case.workload.name == RETARGET.name {
+            self.duplicate_aliases = aliases::count_duplicates(operations);
+        }
+
+        if completed_run.shows_partition_sides() {
+            self.availability = availability::by_side(case, recording, operations);
+            self.read_availability = availability_of(trial, operations, RequestKind::Read);
+            self.write_availability = availability_of(trial, operations, RequestKind::Write);
+        }
+
+        if matches!(run.scenario, Scenario::NoFaults | Scenario::RandomFaults { .. }) {
+            self.latencies = latency::measure(case, operations);
+        }
+    }
+}
+
+/// Measures the availability of one kind of request on each side of a partition.
+fn availability_of(trial: &Trial, operations: &[Operation<'_>], kind: RequestKind) -> Availability {
+    let mut requests = operations.to_vec();
+    requests.retain(|request| requests::kind_of(&trial.case, request) == kind);
+    // A refusal, such as "there is no such link", needs only a read.
+    requests.retain(|request| request.completion.is_none_or(|end| end.value.as_refused().is_none()));
+
+    availability::by_side(&trial.case, &trial.recording, &requests)
 }
 
 /// Counts the stale reads and the lost writes of a run, if its workload and its test setup allow that.

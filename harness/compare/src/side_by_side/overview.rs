@@ -59,15 +59,18 @@ fn common<T: PartialEq>(cards: &[&Scorecard], value: fn(&Scorecard) -> T) -> Opt
 pub fn overview(cards: &[Scorecard]) -> Summary {
     let cards = columns(cards);
     let mut summary = Summary::without_rows(cards.iter().map(|card| card.label.clone()));
+
     if common(&cards, |card| card.service).is_none() {
         summary.add_row("Service", "", cards.iter().map(|card| TableCell::plain(card.service)));
     }
     if common(&cards, |card| card.nodes).is_none() {
         summary.add_row("Nodes", "", cards.iter().map(|card| TableCell::plain(card.nodes.to_string())));
     }
+
     for (name, definition, to_cell) in ROWS {
         summary.add_row(name, definition, cards.iter().map(|card| to_cell(card)));
     }
+
     let has_only_other_requests = |card: &&Scorecard| card.value(&READ_P50).or(card.value(&WRITE_P50)).is_none();
     if cards.iter().any(has_only_other_requests) {
         let cells = cards.iter().map(|card| terms::latency(card, &MEAN_LATENCY));

@@ -19,10 +19,12 @@ pub(super) fn print_results(
     if is_detailed {
         print_details(profiles, settings, anomalies);
     }
+
     if is_detailed || decisions.is_empty() {
         print_section(&side_by_side::title(profiles, cards, settings), &side_by_side::overview(cards));
         print_paragraphs(&side_by_side::trade_offs(cards));
     }
+
     if !decisions.is_empty() {
         if is_detailed {
             print_info("");
@@ -30,9 +32,11 @@ pub(super) fn print_results(
         print_section(&side_by_side::grid_title(cards), &side_by_side::grid(decisions));
         print_paragraphs(&study::recommend(cards, decisions));
     }
+
     for warning in side_by_side::warnings(profiles) {
         print_wrapped("", &format!("Warning: {warning}"));
     }
+
     if let Some(changes) = changes {
         print_info("");
         print_wrapped("", &changes.sentences.join(" "));
