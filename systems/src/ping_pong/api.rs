@@ -9,12 +9,11 @@ use axum::response::{IntoResponse, Response};
 use axum::routing::{get, post};
 use futures::future::join_all;
 
-use super::{PingPongNode, Reply, Request};
+use super::PingPongNode;
+use super::message::{Reply, Request};
 use crate::membership::HEARTBEAT_TIMEOUT;
 use crate::net::call::Unavailable;
 use crate::net::json;
-use crate::node::disk::DiskError;
-use crate::node::spawn;
 use crate::routes::with_service;
 
 /// Builds a node's HTTP router.
@@ -27,25 +26,13 @@ pub(super) fn router(pinger: PingPongNode) -> Router {
     with_service(routes, pinger)
 }
 
-/// Counts a ping and responds with the new count once the local consumer has recorded it. Peers are notified in the
-/// background.
+/// Counts a ping and responds with the new count.
 async fn ping(Extension(pinger): Extension<PingPongNode>) -> Response {
-    let result = record_ping(&pinger).await;
-    for peer in pinger.members.live_peers() {
-        spawn(pinger.clone().send_count(peer));
-    }
-    match result {
+    match pinger.ping().await {
         Ok(count) => count.to_string().into_response(),
         // The count may have reached the disk even though the disk reported an error.
         Err(error) => Unavailable::MayTakeEffect(error.to_string()).into_response(),
     }
-}
-
-/// Durably increments the producer's count, records it in the local consumer, and returns it.
-async fn record_ping(pinger: &PingPongNode) -> Result<u64, DiskError> {
-    let count = pinger.producer.ping().await?;
-    pinger.consumer.record_count(&pinger.node_id, count).await?;
-    Ok(count)
 }
 
 async fn get_total(Extension(pinger): Extension<PingPongNode>) -> String {

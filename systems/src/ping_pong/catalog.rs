@@ -1,6 +1,6 @@
 //! The catalog entry of `ping-pong`: its guarantees, and the text for listings and reports.
 
-use super::{Durability, start};
+use super::variant::{Durability, start};
 use crate::system::description::{FailureMode, SystemDescription};
 use crate::system::{BASELINE_FAULTS, Claim, Level, Offer, System};
 

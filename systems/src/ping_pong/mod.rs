@@ -10,59 +10,34 @@
 //! |---|---|
 //! | [`api`], [`client`] | The HTTP API and its client |
 //! | `producer`, `consumer` | The two components of a node |
+//! | `message` | The requests between nodes, and their replies |
+//! | `variant` | The settings of the variants, and the start of a node |
 //! | `catalog` | The guarantees, and the text for listings and reports |
 
 #[doc(hidden)]
 pub mod api;
 mod catalog;
 mod consumer;
+mod message;
 mod producer;
+mod variant;
 
 #[doc(hidden)]
 pub use netsplit_runtime::clients::ping_pong as client;
 
 use std::sync::Arc;
 
-use futures::future::try_join;
-use rand::Rng;
-use serde::{Deserialize, Serialize};
 use tokio::sync::mpsc;
 
-use crate::membership::{HEARTBEAT_TIMEOUT, Heartbeat, Membership, MembershipEvent};
-use crate::net::http;
+use crate::membership::{HEARTBEAT_TIMEOUT, Membership, MembershipEvent};
 use crate::net::peers::{self, Peers};
+use crate::node::disk::DiskError;
 use crate::node::monitor::InvariantMonitor;
-use crate::node::monitor::states::StateLog;
-use crate::node::{Node, NodeError, NodeFuture, spawn};
+use crate::node::{Node, NodeError, spawn};
 pub use catalog::{PING_PONG, PING_PONG_DURABLE, PING_PONG_VOLATILE};
 use consumer::Consumer;
+use message::{Reply, Request};
 use producer::Producer;
-
-/// A request from one node to another.
-#[derive(Debug, Serialize, Deserialize)]
-enum Request {
-    /// A heartbeat.
-    Beat(Heartbeat),
-    /// Announces the number of pings that the sender's producer has sent.
-    Count(u64),
-    /// Queries the ping count of the receiver's producer.
-    AskCount,
-    /// Queries the total of the receiver's consumer.
-    AskTotal,
-}
-
-/// The response to a [`Request`].
-#[derive(Debug, Serialize, Deserialize)]
-enum Reply {
-    /// The response to a heartbeat.
-    Beat(Heartbeat),
-    /// The receiver recorded the announced count.
-    Noted,
-    /// The receiver could not record the announced count because of a disk error.
-    Refused,
-    /// The requested ping count or total.
-    Number(u64),
-}
 
 /// A ping-pong node: its producer, its consumer and its view of the cluster.
 #[derive(Clone, Debug)]
@@ -78,30 +53,24 @@ struct PingPongNode {
 /// The invariant monitor's label for the ping count, which a producer must keep across restarts.
 const PING_COUNT_LABEL: &str = "ping count";
 
-fn start(mut node: Node, durability: Durability) -> NodeFuture {
-    Box::pin(async move {
-        let seed_node = node.all_nodes().swap_remove(0);
-        let (members, events) = Membership::new(node.id.clone(), node.rng.random(), seed_node);
-        let pinger = PingPongNode {
-            node_id: node.id.clone(),
-            producer: Producer::open(&node.disk, durability.persist_producer)?,
-            consumer: Consumer::open(&node.disk, durability.persist_consumer)?
-                .reporting_to(StateLog::new(&node.id, &node.board)),
-            members,
-            peers: Peers::new(&node),
-            monitor: node.board.clone(),
-        };
-        node.board.check_recovered(&node.id, PING_COUNT_LABEL, |_| Some((pinger.producer.count(), 0)));
-        // A starting consumer needs the count of every producer, including the local producer.
-        pinger.consumer.record_count(&pinger.node_id, pinger.producer.count()).await?;
-        let to_heartbeat = |reply| if let Reply::Beat(heartbeat) = reply { Some(heartbeat) } else { None };
-        spawn(pinger.members.clone().run_heartbeats_over(pinger.peers.clone(), Request::Beat, to_heartbeat));
-        spawn(pinger.clone().handle_membership_events(events));
-        try_join(pinger.clone().serve(&node), http::serve(&node.net, api::router(pinger))).await.map(|_| ())
-    })
-}
-
 impl PingPongNode {
+    /// Counts a ping and returns the new count once the local consumer has recorded it. Peers are notified in the
+    /// background.
+    async fn ping(&self) -> Result<u64, DiskError> {
+        let result = self.record_ping().await;
+        for peer in self.members.live_peers() {
+            spawn(self.clone().send_count(peer));
+        }
+        result
+    }
+
+    /// Durably increments the producer's count, records it in the local consumer, and returns it.
+    async fn record_ping(&self) -> Result<u64, DiskError> {
+        let count = self.producer.ping().await?;
+        self.consumer.record_count(&self.node_id, count).await?;
+        Ok(count)
+    }
+
     /// Serves requests from peers.
     async fn serve(self, node: &Node) -> Result<(), NodeError> {
         let handler = move |from: Arc<str>, request: Request| {
@@ -167,11 +136,4 @@ impl PingPongNode {
             tokio::time::sleep(HEARTBEAT_TIMEOUT / 3).await;
         }
     }
-}
-
-/// Selects which components persist their counts.
-#[derive(Clone, Copy, Debug)]
-struct Durability {
-    persist_producer: bool,
-    persist_consumer: bool,
 }

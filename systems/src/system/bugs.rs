@@ -128,7 +128,7 @@ pub(crate) static BUGS: &[DeliberateBug] = &[
         "shortener/cached/broadcast.rs",
         "a node never revalidates its cache against Redis, so it relies on receiving every update"
     ),
-    bug!("redis-cas-race", "shortener/redis.rs", "compare-and-set is a separate read and write without WATCH"),
+    bug!("redis-cas-race", "shortener/redis/mod.rs", "compare-and-set is a separate read and write without WATCH"),
     bug!(
         "redis-everysec",
         "systems/runtime/src/redis/host.rs",
@@ -140,9 +140,13 @@ pub(crate) static BUGS: &[DeliberateBug] = &[
         "shortener/failover/primary.rs",
         "the primary responds without waiting for any replica, even if another node has replaced it"
     ),
-    bug!("redis-resend", "shortener/redis.rs", "a node sends a command again when Redis does not respond in time"),
+    bug!("redis-resend", "shortener/redis/mod.rs", "a node sends a command again when Redis does not respond in time"),
     bug!("redis-ring-twice", "shortener/cached/owner.rs", "a link's owner does not check idempotency keys"),
-    bug!("redis-stale-cache", "shortener/redis.rs", "each node serves reads from a cache that is never invalidated"),
+    bug!(
+        "redis-stale-cache",
+        "shortener/redis/variant.rs",
+        "each node serves reads from a cache that is never invalidated"
+    ),
     bug!(
         "redis-torn-multi",
         "systems/runtime/src/redis/aof.rs",

@@ -1,6 +1,7 @@
 //! Buggy variants of `crdt`. Each variant breaks one rule but still claims eventual consistency.
 
-use super::{CORRECT_CONFIG, CRDT, MergeStrategy, VariantConfig, start};
+use super::CRDT;
+use super::variant::{CORRECT_CONFIG, MergeStrategy, VariantConfig, start};
 use crate::system::description::{FailureMode, SystemDescription};
 use crate::system::{BASELINE_FAULTS, Claim, Level, System};
 

@@ -1,6 +1,6 @@
 //! The catalog entry of `crdt`: its guarantees, and the text for listings and reports.
 
-use super::{CORRECT_CONFIG, start};
+use super::variant::{CORRECT_CONFIG, start};
 use crate::system::description::{FailureMode, SystemDescription};
 use crate::system::{BASELINE_FAULTS, Claim, Level, Offer, System};
 

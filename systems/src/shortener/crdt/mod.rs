@@ -8,6 +8,7 @@
 //! | [`counter`], [`link`] | The replicated data types |
 //! | [`replica`], [`store`] | A node's replica and its persistence |
 //! | [`gossip`] | Anti-entropy between replicas |
+//! | `variant` | The settings of the variants, and the start of a node |
 //! | `parameters` | The gossip interval |
 //! | [`buggy`] | Buggy variants |
 //! | `catalog` | The guarantees, and the text for listings and reports |
@@ -28,16 +29,14 @@ mod merge_tests;
 pub(crate) mod parameters;
 mod replica;
 mod store;
+mod variant;
 mod version;
 
 use async_trait::async_trait;
-use futures::future::try_join;
 
-use super::{Links, Target, Unavailable, WriteResult, api};
+use super::{Links, Target, Unavailable, WriteResult};
 #[doc(hidden)]
 pub use crate::compat::in_shortener_crdt::*;
-use crate::net::http;
-use crate::node::{Node, NodeFuture};
 pub use catalog::CRDT;
 use store::Store;
 
@@ -109,35 +108,4 @@ impl Links for CrdtLinks {
 
 fn refused(current_url: &str) -> WriteResult {
     WriteResult::Refused(Some(current_url.to_owned()))
-}
-
-/// How a node combines a link from a peer with its local state.
-#[derive(Clone, Copy, Debug)]
-enum MergeStrategy {
-    /// Merges the peer's state with the local state.
-    Merge,
-    /// Overwrites the local state with the peer's state.
-    Replace,
-    /// Merges the states, but adds up their redirect counts.
-    AddCounts,
-    /// Keeps all targets of both states, including removed targets.
-    KeepRemoved,
-}
-
-/// The settings that distinguish the variants.
-#[derive(Clone, Copy, Debug)]
-struct VariantConfig {
-    merge_strategy: MergeStrategy,
-    /// Whether a change is synced to disk before it is acknowledged.
-    sync_before_ack: bool,
-}
-
-const CORRECT_CONFIG: VariantConfig = VariantConfig { merge_strategy: MergeStrategy::Merge, sync_before_ack: true };
-
-fn start(node: Node, config: VariantConfig) -> NodeFuture {
-    Box::pin(async move {
-        let store = Store::open(&node, config)?;
-        let router = api::router(CrdtLinks(store.clone()));
-        try_join(gossip::run(&node, store), http::serve(&node.net, router)).await.map(|_| ())
-    })
 }

@@ -8,8 +8,8 @@ use serde::{Deserialize, Serialize};
 
 use super::link::Link;
 use super::replica::{Chunk, Replica};
+use super::variant::{MergeStrategy, VariantConfig};
 use super::version::{Actor, Dot, VersionVector};
-use super::{MergeStrategy, VariantConfig};
 use crate::node::Node;
 use crate::node::disk::DiskError;
 use crate::node::journal::{Journal, JournalError};

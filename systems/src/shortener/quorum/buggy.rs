@@ -3,8 +3,11 @@
 
 use netsplit_runtime::system::parameters::Parameters;
 
+use super::quorums::QuorumRule;
+use super::startup::{start, start_altered};
+use super::variant::HandoffPolicy;
 use super::version::VersionSource;
-use super::{HandoffPolicy, QUORUM, QuorumRule, parameters, start, start_altered};
+use super::{QUORUM, parameters};
 use crate::system::description::{FailureMode, LOST_WRITE_ANOMALIES, STALE_READ_ANOMALIES, SystemDescription};
 use crate::system::{BASELINE_FAULTS, Claim, Level, System, baseline_faults_without};
 

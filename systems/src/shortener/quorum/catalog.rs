@@ -1,6 +1,6 @@
 //! The catalog entry of `quorum`: its guarantees, and the text for listings and reports.
 
-use super::start;
+use super::startup::start;
 use crate::system::description::SystemDescription;
 use crate::system::{BASELINE_FAULTS, Claim, Level, Offer, System};
 

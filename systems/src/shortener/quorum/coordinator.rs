@@ -6,9 +6,10 @@ use std::time::Duration;
 use netsplit_runtime::annotations::ProtocolStep;
 
 use super::hints::HintStore;
+use super::message::{Reply, Request};
 use super::quorums::Quorum;
 use super::replica::{LINK_VERSION_LABEL, Replica};
-use super::{HandoffPolicy, Reply, Request};
+use super::variant::HandoffPolicy;
 use crate::net::message_log;
 use crate::net::peers::{Peers, request_all};
 use crate::node::monitor::InvariantMonitor;

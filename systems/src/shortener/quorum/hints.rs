@@ -8,9 +8,9 @@ use std::sync::{Arc, Mutex, MutexGuard};
 
 use serde::{Deserialize, Serialize};
 
+use super::message::{Reply, Request};
 use super::replica::{Record, Replica};
 use super::version::Versioned;
-use super::{Reply, Request};
 use crate::node::Node;
 use crate::node::fail_stop::FailStop;
 use crate::node::journal::{Journal, JournalError};

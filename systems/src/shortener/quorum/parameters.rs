@@ -5,9 +5,10 @@
 
 use netsplit_runtime::system::parameters::{Consequences, Design, Domain, Parameter, Parameters, REGIONS, Value};
 
+use super::QUORUM;
 use super::quorums::QuorumRule;
+use super::variant::{HandoffPolicy, ReadRepair, VariantConfig};
 use super::version::VersionSource;
-use super::{HandoffPolicy, QUORUM, ReadRepair, VariantConfig};
 use crate::node::majority;
 use crate::system::description::{FailureMode, STALE_READ_ANOMALIES, SystemDescription};
 use crate::system::{BASELINE_FAULTS, Claim, Level, System, baseline_faults_without};

@@ -3,10 +3,11 @@
 use std::sync::Arc;
 
 use super::coordinator::{Coordinator, NoQuorumError};
+use super::message::{Reply, Request};
 use super::quorums::Quorum;
 use super::replica::Record;
+use super::variant::{ReadRepair, VariantConfig};
 use super::version::{Version, VersionGenerator, VersionSource, Versioned};
-use super::{ReadRepair, Reply, Request, VariantConfig};
 
 /// Serves the registers of all links on one node.
 pub(super) struct Register {

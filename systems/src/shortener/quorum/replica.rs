@@ -8,8 +8,8 @@ use std::sync::{Arc, Mutex, MutexGuard};
 
 use serde::{Deserialize, Serialize};
 
+use super::message::{Reply, Request};
 use super::version::{VersionSource, Versioned};
-use super::{Reply, Request};
 use crate::node::disk::{Disk, DiskError};
 use crate::node::fail_stop::FailStop;
 use crate::node::journal::{Journal, JournalError};

@@ -6,10 +6,12 @@ use std::time::Duration;
 use futures::FutureExt;
 use netsplit_runtime::system::parameters::Value;
 
+use super::message::{Reply, Request};
+use super::parameters;
 use super::quorums::{Quorum, QuorumRule};
 use super::replica::{Record, Replica};
+use super::startup::start;
 use super::version::{Version, Versioned};
-use super::{Parameters, Reply, Request, parameters, start};
 use crate::net::Net;
 use crate::net::call::CallError;
 use crate::net::http::Client;
@@ -19,6 +21,7 @@ use crate::node::fail_stop::FailStop;
 use crate::shortener::client::LinkClient;
 use crate::shortener::{WriteResult, short_code};
 use crate::test_cluster::{Cluster, standalone_node};
+use netsplit_runtime::system::parameters::Parameters;
 
 const ABD: Parameters = Parameters::DEFAULTS;
 const URL: &str = "https://example.com";

@@ -1,6 +1,7 @@
 //! Buggy variants of `redis`. Each variant breaks one rule but still claims linearizability.
 
-use super::{CORRECT_CONFIG, REDIS, VariantConfig, start};
+use super::REDIS;
+use super::variant::{CORRECT_CONFIG, VariantConfig, start};
 use crate::system::description::{
     DUPLICATE_EXECUTION_ANOMALIES, FailureMode, LOST_WRITE_ANOMALIES, STALE_READ_ANOMALIES, SystemDescription,
 };

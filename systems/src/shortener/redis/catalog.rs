@@ -1,6 +1,6 @@
 //! The catalog entry of `redis`: its guarantees, and the text for listings and reports.
 
-use super::{CORRECT_CONFIG, start};
+use super::variant::{CORRECT_CONFIG, start};
 use crate::system::description::SystemDescription;
 use crate::system::{Claim, FsyncPolicy, Level, Offer, System};
 

@@ -7,10 +7,7 @@
 pub mod buggy;
 mod catalog;
 pub(crate) mod parameters;
-
-use std::collections::BTreeMap;
-use std::sync::Mutex;
-use std::time::Duration;
+mod variant;
 
 use ::redis::{Cmd, cmd, pipe};
 use async_trait::async_trait;
@@ -18,37 +15,12 @@ use async_trait::async_trait;
 use super::redis_pool::{Pool, PooledConnection, as_unknown_outcome, map_error_to_no_effect};
 use super::transaction::{TransactionView, Write, accessed_codes};
 use super::{
-    FencedWriteResult, Links, LockResult, MicroOperation, Target, TransactionResult, Unavailable, WriteResult, api,
+    FencedWriteResult, Links, LockResult, MicroOperation, Target, TransactionResult, Unavailable, WriteResult,
 };
-use crate::annotations::storage::StoredValue;
 #[doc(hidden)]
 pub use crate::compat::in_shortener_redis::*;
-use crate::net::http;
-use crate::node::monitor::states::StateLog;
-use crate::node::{Node, NodeFuture};
 pub use catalog::REDIS;
-
-/// The link cache of a node that does not always read from Redis.
-struct Cache {
-    urls: Mutex<BTreeMap<String, String>>,
-    state_log: StateLog,
-}
-
-impl Cache {
-    fn get(&self, code: &str) -> Option<String> {
-        self.urls.lock().expect("the mutex is not poisoned").get(code).cloned()
-    }
-
-    fn insert(&self, code: &str, url: &str) {
-        let mut value = StoredValue::new(url);
-        value.is_cached = true;
-        self.state_log.report_value(code, Some(value));
-        self.urls.lock().expect("the mutex is not poisoned").insert(code.to_owned(), url.to_owned());
-    }
-}
-
-/// The timeout for a call to Redis. It is shorter than the client's timeout.
-const REDIS_TIMEOUT: Duration = Duration::from_millis(500);
+use variant::{Cache, VariantConfig};
 
 /// The maximum number of compare-and-set attempts when concurrent writes interfere.
 const MAX_CAS_ATTEMPTS: usize = 8;
@@ -58,49 +30,6 @@ pub(crate) struct RedisLinks {
     pool: Pool,
     cache: Option<Cache>,
     config: VariantConfig,
-}
-
-fn link_key(code: &str) -> String {
-    format!("link:{code}")
-}
-
-fn redirects_key(code: &str) -> String {
-    format!("redirects:{code}")
-}
-
-/// Returns the key that stores the newest fencing token that the link was written with.
-fn token_key(code: &str) -> String {
-    format!("token:{code}")
-}
-
-fn lock_key(name: &str) -> String {
-    format!("lock:{name}")
-}
-
-fn history_key(code: &str) -> String {
-    format!("history:{code}")
-}
-
-impl RedisLinks {
-    async fn run_command<T: ::redis::FromRedisValue>(&self, command: &Cmd) -> Result<T, Unavailable> {
-        match self.run_once(command).await {
-            // Deliberate bug in `redis-resend`.
-            Err(Unavailable::MayTakeEffect(_)) if !self.config.never_retries => self.run_once(command).await,
-            result => result,
-        }
-    }
-
-    async fn run_once<T: ::redis::FromRedisValue>(&self, command: &Cmd) -> Result<T, Unavailable> {
-        let mut connection = self.pool.acquire().await?;
-        let reply = connection.run(command).await?;
-        connection.release();
-        Ok(reply)
-    }
-
-    /// Creates the link if it does not exist. Otherwise returns its current target.
-    async fn set_if_absent(&self, code: &str, url: &str) -> Result<Option<String>, Unavailable> {
-        self.run_command(cmd("SET").arg(link_key(code)).arg(url).arg("NX").arg("GET")).await
-    }
 }
 
 #[async_trait]
@@ -254,6 +183,28 @@ impl Links for RedisLinks {
     }
 }
 
+impl RedisLinks {
+    async fn run_command<T: ::redis::FromRedisValue>(&self, command: &Cmd) -> Result<T, Unavailable> {
+        match self.run_once(command).await {
+            // Deliberate bug in `redis-resend`.
+            Err(Unavailable::MayTakeEffect(_)) if !self.config.never_retries => self.run_once(command).await,
+            result => result,
+        }
+    }
+
+    async fn run_once<T: ::redis::FromRedisValue>(&self, command: &Cmd) -> Result<T, Unavailable> {
+        let mut connection = self.pool.acquire().await?;
+        let reply = connection.run(command).await?;
+        connection.release();
+        Ok(reply)
+    }
+
+    /// Creates the link if it does not exist. Otherwise returns its current target.
+    async fn set_if_absent(&self, code: &str, url: &str) -> Result<Option<String>, Unavailable> {
+        self.run_command(cmd("SET").arg(link_key(code)).arg(url).arg("NX").arg("GET")).await
+    }
+}
+
 /// Clears the watched keys and returns the connection to the pool.
 async fn unwatch(mut connection: PooledConnection<'_>) -> Result<(), Unavailable> {
     map_error_to_no_effect(connection.run::<()>(&cmd("UNWATCH")).await)?;
@@ -307,27 +258,23 @@ async fn run_optimistic_transaction(
     })
 }
 
-/// The rules that a buggy variant can disable.
-#[derive(Clone, Copy, Debug)]
-struct VariantConfig {
-    /// Whether every read goes to Redis.
-    always_read_redis: bool,
-    /// Whether a command that may have been sent is never retried.
-    never_retries: bool,
-    /// Whether a compare-and-set uses WATCH between its read and its write.
-    use_watch: bool,
+fn link_key(code: &str) -> String {
+    format!("link:{code}")
 }
 
-const CORRECT_CONFIG: VariantConfig = VariantConfig { always_read_redis: true, never_retries: true, use_watch: true };
+fn redirects_key(code: &str) -> String {
+    format!("redirects:{code}")
+}
 
-fn start(node: Node, config: VariantConfig) -> NodeFuture {
-    Box::pin(async move {
-        // A variant that retries halves the timeout, so that both attempts fit in the same time.
-        let timeout = if config.never_retries { REDIS_TIMEOUT } else { REDIS_TIMEOUT / 2 };
-        // Deliberate bug in `redis-stale-cache`.
-        let cache = (!config.always_read_redis)
-            .then(|| Cache { urls: Mutex::default(), state_log: StateLog::new(&node.id, &node.board) });
-        let links = RedisLinks { pool: Pool::new(node.net.clone(), timeout * node.net.timeout_scale()), cache, config };
-        http::serve(&node.net, api::router(links)).await
-    })
+/// Returns the key that stores the newest fencing token that the link was written with.
+fn token_key(code: &str) -> String {
+    format!("token:{code}")
+}
+
+fn lock_key(name: &str) -> String {
+    format!("lock:{name}")
+}
+
+fn history_key(code: &str) -> String {
+    format!("history:{code}")
 }

@@ -1,0 +1,46 @@
+//! The settings in which the variants of `ping-pong` differ, and the start of a node.
+
+use futures::future::try_join;
+use rand::Rng;
+
+use super::consumer::Consumer;
+use super::message::{Reply, Request};
+use super::producer::Producer;
+use super::{PING_COUNT_LABEL, PingPongNode, api};
+use crate::membership::Membership;
+use crate::net::http;
+use crate::net::peers::Peers;
+use crate::node::monitor::states::StateLog;
+use crate::node::{Node, NodeFuture, spawn};
+
+/// Selects which components persist their counts.
+#[derive(Clone, Copy, Debug)]
+pub(super) struct Durability {
+    pub(super) persist_producer: bool,
+    pub(super) persist_consumer: bool,
+}
+
+pub(super) fn start(mut node: Node, durability: Durability) -> NodeFuture {
+    Box::pin(async move {
+        let seed_node = node.all_nodes().swap_remove(0);
+        let (members, events) = Membership::new(node.id.clone(), node.rng.random(), seed_node);
+        let pinger = PingPongNode {
+            node_id: node.id.clone(),
+            producer: Producer::open(&node.disk, durability.persist_producer)?,
+            consumer: Consumer::open(&node.disk, durability.persist_consumer)?
+                .reporting_to(StateLog::new(&node.id, &node.board)),
+            members,
+            peers: Peers::new(&node),
+            monitor: node.board.clone(),
+        };
+
+        node.board.check_recovered(&node.id, PING_COUNT_LABEL, |_| Some((pinger.producer.count(), 0)));
+        // A starting consumer needs the count of every producer, including the local producer.
+        pinger.consumer.record_count(&pinger.node_id, pinger.producer.count()).await?;
+
+        let to_heartbeat = |reply| if let Reply::Beat(heartbeat) = reply { Some(heartbeat) } else { None };
+        spawn(pinger.members.clone().run_heartbeats_over(pinger.peers.clone(), Request::Beat, to_heartbeat));
+        spawn(pinger.clone().handle_membership_events(events));
+        try_join(pinger.clone().serve(&node), http::serve(&node.net, api::router(pinger))).await.map(|_| ())
+    })
+}

@@ -1,0 +1,26 @@
+//! The messages between a coordinator and the replicas.
+
+use serde::{Deserialize, Serialize};
+
+use super::replica::Record;
+use super::version::Versioned;
+
+/// A request to a replica.
+#[derive(Clone, Debug, Serialize, Deserialize)]
+pub(super) enum Request {
+    /// Requests the replica's value for this link.
+    Query(String),
+    /// Stores these records, unless the replica has newer versions.
+    Store(Vec<Record>),
+}
+
+/// A replica's reply.
+#[derive(Clone, Debug, Serialize, Deserialize)]
+pub(super) enum Reply {
+    /// The replica's value for the link, if it has one.
+    Held(Option<Versioned>),
+    /// The replica has durably stored each link at the requested version or a newer version.
+    Stored,
+    /// The replica's disk write failed.
+    Failed,
+}

@@ -1,0 +1,64 @@
+//! Starts a node: recovers its replica, and connects the register to its peers and to the HTTP API.
+
+use futures::future::try_join;
+use netsplit_runtime::system::parameters::Parameters;
+
+use super::coordinator::Coordinator;
+use super::hints::HintStore;
+use super::parameters;
+use super::quorums::{Quorum, QuorumRule};
+use super::register::Register;
+use super::replica::{self, Replica};
+use super::variant::VariantConfig;
+use super::version::VersionGenerator;
+use crate::net::http;
+use crate::net::peers::{self, Peers};
+use crate::node::fail_stop::FailStop;
+use crate::node::monitor::states::StateLog;
+use crate::node::{Node, NodeFuture};
+use crate::shortener::api;
+
+/// Starts a node with these parameters. The defaults are the ABD algorithm as published.
+pub(super) fn start(node: Node, parameters: Parameters) -> NodeFuture {
+    start_altered(node, parameters, |_| ())
+}
+
+/// Like [`start`], but `alter` introduces a bug that no parameter can express.
+pub(super) fn start_altered(node: Node, parameters: Parameters, alter: impl FnOnce(&mut VariantConfig)) -> NodeFuture {
+    let region_sizes = parameters::region_sizes(parameters, node.peers.len() + 1);
+    let mut variant = VariantConfig::new(parameters, &region_sizes);
+    alter(&mut variant);
+
+    Box::pin(async move {
+        let version_generator = VersionGenerator::begin_incarnation(&node, variant.version_source).await?;
+        if let (QuorumRule::Any(read_size), QuorumRule::Any(write_size)) = (variant.read_quorum, variant.write_quorum) {
+            node.board.report_quorum_sizes(read_size, write_size);
+        }
+
+        let fail_stop = FailStop::new();
+        let state_log = StateLog::new(&node.id, &node.board);
+        let replica = Replica::open(&node.disk, variant.sync_before_ack, fail_stop.clone())?
+            .with_state_log(state_log, variant.version_source);
+        node.board.check_recovered(&node.id, replica::LINK_VERSION_LABEL, |code| {
+            replica.version_time(code).map(|time| (time, 0))
+        });
+
+        let uses_hints = variant.hinted_handoff.is_some();
+        let hints = if uses_hints { Some(HintStore::open(&node, &replica, fail_stop.clone())?) } else { None };
+        let coordinator = Coordinator::new(&node, Peers::new(&node), replica.clone(), hints, variant.is_sloppy);
+        if let Some(policy) = variant.hinted_handoff {
+            coordinator.start_handoff(policy);
+        }
+
+        let peer_server = peers::serve(&node, move |_, request| {
+            let replica = replica.clone();
+            async move { replica.handle_request(request).await }
+        });
+
+        let read_quorum = Quorum::new(variant.read_quorum, &node, &region_sizes);
+        let write_quorum = Quorum::new(variant.write_quorum, &node, &region_sizes);
+        let links = Register { coordinator, version_generator, variant, read_quorum, write_quorum };
+        let http_server = http::serve(&node.net, api::router(links));
+        fail_stop.run_until_disk_failure(async { try_join(peer_server, http_server).await.map(|_| ()) }).await
+    })
+}

@@ -1,0 +1,41 @@
+//! The settings in which the variants of `quorum` differ.
+
+use super::quorums::QuorumRule;
+use super::version::VersionSource;
+
+/// The settings that distinguish the variants.
+#[derive(Clone, Copy, Debug)]
+pub(super) struct VariantConfig {
+    /// The quorum for a read or for the first phase of a write.
+    pub(super) read_quorum: QuorumRule,
+    /// The quorum for a write.
+    pub(super) write_quorum: QuorumRule,
+    pub(super) read_repair: ReadRepair,
+    /// The source of version numbers.
+    pub(super) version_source: VersionSource,
+    /// Whether a replica syncs a write to disk before acknowledging it.
+    pub(super) sync_before_ack: bool,
+    /// Whether a hint counts toward a quorum.
+    pub(super) is_sloppy: bool,
+    /// The handoff policy for hints, or `None` if hinted handoff is disabled.
+    pub(super) hinted_handoff: Option<HandoffPolicy>,
+}
+
+/// When a read writes its value back, so that later reads cannot return an older value.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub(super) enum ReadRepair {
+    /// If the replies differ, unless a write quorum has reported the value.
+    OnMismatch,
+    /// Unless a write quorum has reported the value.
+    Always,
+    Off,
+}
+
+/// How a node delivers hints to their owner.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub(super) enum HandoffPolicy {
+    /// Retries until the owner has stored the hint.
+    UntilStored,
+    /// Tries once and then drops the hint.
+    Once,
+}
