@@ -112,7 +112,7 @@ pub(super) fn start_serving(node: Node, rules: SafetyRules, build_router: fn(Raf
         let state_machine = Arc::new(Mutex::new(state_machine));
         let peers = Peers::new(&node);
         let service = Service::new(&node, incarnation, peers.clone(), event_sender.clone(), leader.clone());
-        // Deliberate bug in `raft-stale-read`.
+        // Trade-off in `raft-stale-read`.
         let read_kind = if rules.is_enabled(SafetyRule::ReadFromLeader) {
             ReadKind::new(node.parameters())
         } else {

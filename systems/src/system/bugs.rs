@@ -1,12 +1,13 @@
 //! The deliberate bug of each buggy variant, and its location in the source code.
 //!
 //! A marker comment precedes the line of each bug. The line numbers are computed from these markers at compile time, so
-//! they cannot become outdated, and a missing marker is a compile error.
+//! they cannot become outdated, and a missing marker is a compile error. The marker says "Trade-off" instead of
+//! "Deliberate bug" if people run such a design on purpose.
 
 pub use netsplit_runtime::catalog::DeliberateBug;
 
 /// Returns the number of the line that follows `marker`.
-const fn line_after(source: &str, marker: &str) -> usize {
+const fn line_after(source: &str, marker: &str) -> Option<usize> {
     let (mut remaining_bytes, marker) = (source.as_bytes(), marker.as_bytes());
     let (mut line_number, mut matched_len) = (1, 0);
     while let [byte, tail @ ..] = remaining_bytes {
@@ -16,10 +17,10 @@ const fn line_after(source: &str, marker: &str) -> usize {
         }
         matched_len = if *byte == marker[matched_len] { matched_len + 1 } else { 0 };
         if matched_len == marker.len() {
-            return line_number + 1;
+            return Some(line_number + 1);
         }
     }
-    panic!("the source file has no marker comment for this variant");
+    None
 }
 
 /// Describes a bug in a file of this crate, or in a file of `netsplit-runtime` that exports its source code as a
@@ -33,7 +34,13 @@ macro_rules! bug {
             system: $system,
             description: $description,
             path: $path,
-            line: const { line_after($source, concat!("Deliberate bug in `", $system, "`.")) },
+            line: const {
+                match line_after($source, concat!("Deliberate bug in `", $system, "`.")) {
+                    Some(line) => line,
+                    None => line_after($source, concat!("Trade-off in `", $system, "`."))
+                        .expect("the source file has a marker comment for this variant"),
+                }
+            },
         }
     };
 }

@@ -69,7 +69,9 @@ fn every_buggy_variant_has_a_location_and_a_fix_that_leads_to_a_correct_implemen
             .unwrap_or_else(|| panic!("{system_name} has no entry in system/bugs.rs"));
         let source = std::fs::read_to_string(Path::new(REPO_ROOT).join(bug.path)).unwrap();
         let lines: Vec<&str> = source.lines().map(str::trim).collect();
-        assert_eq!(lines[bug.line - 2], format!("// Deliberate bug in `{system_name}`."));
+        let is_trade_off = crate::AnomalyClass::of_variant(system_name) == crate::AnomalyClass::TradeOff;
+        let marker = if is_trade_off { "Trade-off" } else { "Deliberate bug" };
+        assert_eq!(lines[bug.line - 2], format!("// {marker} in `{system_name}`."));
         assert!(
             !lines[bug.line - 1].is_empty() && !lines[bug.line - 1].starts_with("//"),
             "{system_name} points to no code"

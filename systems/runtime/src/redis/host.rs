@@ -94,7 +94,7 @@ async fn serve_connection(
             }
         }
         if !replies.is_empty() {
-            // Deliberate bug in `redis-everysec`.
+            // Trade-off in `redis-everysec`.
             if fsync != FsyncPolicy::EverySecond
                 && let Err(error) = redis.sync().await
             {

@@ -73,7 +73,7 @@ impl Recovery {
                 let recovery = self.clone();
                 spawn(async move {
                     if recovery.config.has_pre_commit_phase {
-                        // Deliberate bug in `three-phase-commit`.
+                        // Trade-off in `three-phase-commit`.
                         recovery.run_termination_protocol(&txn, &prepared_txn).await;
                     } else {
                         recovery.resolve_with_coordinator(&txn).await;

@@ -42,11 +42,11 @@ impl Server {
             Err(error) => Err(error),
         };
         match sync_result {
-            // Deliberate bug in `redis-wait`.
+            // Trade-off in `redis-wait`.
             Ok((outcome, log_end)) if has_written && self.variant.replicas_to_wait_for > 0 => {
                 self.wait_for_replicas(outcome, log_end, epoch).await
             }
-            // Deliberate bug in `redis-failover`.
+            // Trade-off in `redis-failover`.
             Ok((outcome, _)) => Reply::Executed(outcome),
             Err(error) => Reply::Uncertain(error.to_string()),
         }

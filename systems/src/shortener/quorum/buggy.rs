@@ -67,7 +67,7 @@ pub const QUORUM_WEAK: System = System {
             cost: "Each request waits for a majority, and the minority side of a partition is unavailable.",
         }],
     },
-    // Deliberate bug in `quorum-weak`.
+    // Trade-off in `quorum-weak`.
     start: |node| start(node, parameters::WEAK),
     ..QUORUM
 };
@@ -145,7 +145,7 @@ pub const QUORUM_SLOPPY_LWW: System = System {
         failures: &[FailureMode { variant: Some("quorum-sloppy"), ..CLOCK_SKEW_FAILURE }, SLOPPY_QUORUM_FAILURE],
         ..QUORUM_SLOPPY.story
     },
-    // Deliberate bug in `quorum-sloppy-lww`.
+    // Trade-off in `quorum-sloppy-lww`.
     start: |node| start(node, parameters::SLOPPY_LWW),
     claims: SLOPPY_LWW_CLAIMS,
     ..QUORUM_SLOPPY

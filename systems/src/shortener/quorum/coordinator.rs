@@ -112,7 +112,7 @@ impl Coordinator {
                 hints.reply_on_behalf_of(replica_id, request).await;
                 None
             }
-            // Deliberate bug in `quorum-sloppy`.
+            // Trade-off in `quorum-sloppy`.
             (Some(Reply::Failed) | None, Some(hints)) => {
                 let reply = hints.reply_on_behalf_of(replica_id, request).await?;
                 self.monitor.report_step(&self.node_id, ProtocolStep::StoodIn(replica_id.clone()));

@@ -59,7 +59,7 @@ impl Register {
         let has_enough_holders = match self.variant.read_repair {
             ReadRepair::Always => self.write_quorum.is_met_by(&holders),
             ReadRepair::OnMismatch => self.write_quorum.is_met_by(&holders) || self.read_quorum.is_met_by(&holders),
-            // Deliberate bug in `quorum-no-write-back`.
+            // Trade-off in `quorum-no-write-back`.
             ReadRepair::Off => true,
         };
         if let Some(value) = &highest

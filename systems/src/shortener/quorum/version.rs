@@ -89,7 +89,7 @@ impl VersionGenerator {
             VersionSource::Counter | VersionSource::CounterOnly => {
                 latest_version.map_or(0, |latest_version| latest_version.time) + 1
             }
-            // Deliberate bug in `quorum-lww`.
+            // Trade-off in `quorum-lww`.
             VersionSource::WallClock | VersionSource::WallClockWithoutRead => {
                 u64::try_from(self.clock.now().as_nanos()).unwrap_or(u64::MAX)
             }

@@ -90,7 +90,7 @@ impl Replica {
             match find_load_source(&self.node_statuses(), &self.node_id) {
                 LoadSource::Disk => self.load_from_disk().await,
                 LoadSource::Node(node) => self.load_from(&txn_id, &node).await,
-                // Deliberate bug in `tables-force-load`.
+                // Trade-off in `tables-force-load`.
                 LoadSource::WaitFor(awaited_nodes)
                     if !self.config.enforces(Rule::AwaitNewestReplica)
                         && start_time.elapsed() >= FORCE_LOAD_TIMEOUT * self.peers.timeout_scale() =>

@@ -256,7 +256,7 @@ impl Replica {
         }
         let append_result = self.apply_commit(txn_id, writes);
         self.ok_or_fail_stop(append_result).await;
-        // Deliberate bug in `tables-no-sync`.
+        // Trade-off in `tables-no-sync`.
         if self.config.enforces(Rule::SyncLog) {
             self.ok_or_fail_stop(self.sync().await).await;
         }
