@@ -1,12 +1,13 @@
 //! The deliberate bug of each buggy variant, and its location in the source code.
 //!
 //! A marker comment precedes the line of each bug. The line numbers are computed from these markers at compile time, so
-//! they cannot become outdated, and a missing marker is a compile error.
+//! they cannot become outdated, and a missing marker is a compile error. The marker says "Trade-off" instead of
+//! "Deliberate bug" if people run such a design on purpose.
 
 pub use netsplit_runtime::catalog::DeliberateBug;
 
 /// Returns the number of the line that follows `marker`.
-const fn line_after(source: &str, marker: &str) -> usize {
+const fn line_after(source: &str, marker: &str) -> Option<usize> {
     let (mut remaining_bytes, marker) = (source.as_bytes(), marker.as_bytes());
     let (mut line_number, mut matched_len) = (1, 0);
     while let [byte, tail @ ..] = remaining_bytes {
@@ -16,10 +17,10 @@ const fn line_after(source: &str, marker: &str) -> usize {
         }
         matched_len = if *byte == marker[matched_len] { matched_len + 1 } else { 0 };
         if matched_len == marker.len() {
-            return line_number + 1;
+            return Some(line_number + 1);
         }
     }
-    panic!("the source file has no marker comment for this variant");
+    None
 }
 
 /// Describes a bug in a file of this crate, or in a file of `netsplit-runtime` that exports its source code as a
@@ -33,7 +34,13 @@ macro_rules! bug {
             system: $system,
             description: $description,
             path: $path,
-            line: const { line_after($source, concat!("Deliberate bug in `", $system, "`.")) },
+            line: const {
+                match line_after($source, concat!("Deliberate bug in `", $system, "`.")) {
+                    Some(line) => line,
+                    None => line_after($source, concat!("Trade-off in `", $system, "`."))
+                        .expect("the source file has a marker comment for this variant"),
+                }
+            },
         }
     };
 }
@@ -128,7 +135,7 @@ pub(crate) static BUGS: &[DeliberateBug] = &[
         "shortener/cached/broadcast.rs",
         "a node never revalidates its cache against Redis, so it relies on receiving every update"
     ),
-    bug!("redis-cas-race", "shortener/redis.rs", "compare-and-set is a separate read and write without WATCH"),
+    bug!("redis-cas-race", "shortener/redis/mod.rs", "compare-and-set is a separate read and write without WATCH"),
     bug!(
         "redis-everysec",
         "systems/runtime/src/redis/host.rs",
@@ -140,9 +147,13 @@ pub(crate) static BUGS: &[DeliberateBug] = &[
         "shortener/failover/primary.rs",
         "the primary responds without waiting for any replica, even if another node has replaced it"
     ),
-    bug!("redis-resend", "shortener/redis.rs", "a node sends a command again when Redis does not respond in time"),
+    bug!("redis-resend", "shortener/redis/mod.rs", "a node sends a command again when Redis does not respond in time"),
     bug!("redis-ring-twice", "shortener/cached/owner.rs", "a link's owner does not check idempotency keys"),
-    bug!("redis-stale-cache", "shortener/redis.rs", "each node serves reads from a cache that is never invalidated"),
+    bug!(
+        "redis-stale-cache",
+        "shortener/redis/variant.rs",
+        "each node serves reads from a cache that is never invalidated"
+    ),
     bug!(
         "redis-torn-multi",
         "systems/runtime/src/redis/aof.rs",

@@ -67,6 +67,7 @@ const OUTPUTS: &[&[(&str, &str)]] = &[
     &[
         ("matrix.csv", "system,nemesis,workloads,"),
         ("matrix.html", PAGE),
+        ("matrix.json", "{\n  \"what\": \"netsplit matrix\","),
         ("matrix.md", TEXT),
         ("messages.csv", "system,nodes,operations,"),
     ],

@@ -3,8 +3,11 @@
 
 use netsplit_runtime::system::parameters::Parameters;
 
+use super::quorums::QuorumRule;
+use super::startup::{start, start_altered};
+use super::variant::HandoffPolicy;
 use super::version::VersionSource;
-use super::{HandoffPolicy, QUORUM, QuorumRule, parameters, start, start_altered};
+use super::{QUORUM, parameters};
 use crate::system::description::{FailureMode, LOST_WRITE_ANOMALIES, STALE_READ_ANOMALIES, SystemDescription};
 use crate::system::{BASELINE_FAULTS, Claim, Level, System, baseline_faults_without};
 
@@ -64,7 +67,7 @@ pub const QUORUM_WEAK: System = System {
             cost: "Each request waits for a majority, and the minority side of a partition is unavailable.",
         }],
     },
-    // Deliberate bug in `quorum-weak`.
+    // Trade-off in `quorum-weak`.
     start: |node| start(node, parameters::WEAK),
     ..QUORUM
 };
@@ -142,7 +145,7 @@ pub const QUORUM_SLOPPY_LWW: System = System {
         failures: &[FailureMode { variant: Some("quorum-sloppy"), ..CLOCK_SKEW_FAILURE }, SLOPPY_QUORUM_FAILURE],
         ..QUORUM_SLOPPY.story
     },
-    // Deliberate bug in `quorum-sloppy-lww`.
+    // Trade-off in `quorum-sloppy-lww`.
     start: |node| start(node, parameters::SLOPPY_LWW),
     claims: SLOPPY_LWW_CLAIMS,
     ..QUORUM_SLOPPY

@@ -3,10 +3,11 @@
 use std::sync::Arc;
 
 use super::coordinator::{Coordinator, NoQuorumError};
+use super::message::{Reply, Request};
 use super::quorums::Quorum;
 use super::replica::Record;
+use super::variant::{ReadRepair, VariantConfig};
 use super::version::{Version, VersionGenerator, VersionSource, Versioned};
-use super::{ReadRepair, Reply, Request, VariantConfig};
 
 /// Serves the registers of all links on one node.
 pub(super) struct Register {
@@ -58,7 +59,7 @@ impl Register {
         let has_enough_holders = match self.variant.read_repair {
             ReadRepair::Always => self.write_quorum.is_met_by(&holders),
             ReadRepair::OnMismatch => self.write_quorum.is_met_by(&holders) || self.read_quorum.is_met_by(&holders),
-            // Deliberate bug in `quorum-no-write-back`.
+            // Trade-off in `quorum-no-write-back`.
             ReadRepair::Off => true,
         };
         if let Some(value) = &highest
