@@ -8,34 +8,31 @@
 //!
 //! | Module | Purpose |
 //! |---|---|
-//! | [`regressions`], [`commits`] | Replay the stored runs of earlier bugs, and record their Git commits. |
-//! | [`shrink`] | Reduces a failing plan to a minimal example. |
 //! | [`pipeline`] | Performs a single run by calling each stage in order. |
-//! | [`simulate`] | Executes a plan and records what happens. |
-//! | [`capsule`] | Reads and writes the files of a run. |
-//! | `output_dir`, `secrets` | Protect the user's files in output directories, and mask the user's secrets. |
-//! | [`judge`] | Runs the checkers and computes the verdict. |
-//! | [`plan`] | Generates a plan from a seed, and parses fault schedule files. |
 //! | [`registry`], [`builtin`] | Look up systems, workloads and nemeses by name. |
-//! | [`deployment`], [`stdio_protocol`] | Define the interface to Rust nodes, real programs and Maelstrom nodes. |
+//! | [`plan`] | Generates a plan from a seed, and parses fault schedule files. |
+//! | [`simulate`] | Executes a plan and records what happens. |
 //! | [`recording`] | Stores the history and the network traffic, and computes the digest. |
-//! | [`rerun_command`], [`notice`], [`text`], [`suggestions`] | Format commands, notices, counts and suggestions. |
+//! | [`judge`] | Runs the checkers and computes the verdict. |
+//! | [`shrink`] | Reduces a failing plan to a minimal example. |
+//! | [`deployment`] | Lets another crate replace the parts of these stages that depend on how the nodes run. |
+//! | [`capsule`], `output_dir` | Read and write the files of a run, and protect the user's other files. |
+//! | [`regressions`], [`commits`] | Replay the stored runs of earlier bugs, and record their Git commits. |
+//! | [`rerun_command`], [`notice`], [`text`], [`real_duration`] | Format commands, notices and counts, and parse time limits. |
 //!
 //! # Link-time registration
 //!
-//! The core does not depend on the example systems, the protocol clients or the reports. However, a plan can contain a
-//! config for real programs, and [`Trial::write`](pipeline::Trial::write) stores reports. The core therefore defines
-//! interfaces, and other crates register their implementations at link time with [`inventory::submit!`].
+//! The core does not depend on the example systems, the reports or the code for real programs. Those crates register
+//! themselves at link time with [`inventory::submit!`].
 //!
 //! | Interface | Registered by | If that crate is not linked |
 //! |---|---|---|
-//! | [`config::plugin::ProgramPlugin`] | `netsplit-programs` | There are no built-in servers. |
-//! | [`deployment::DeploymentFactory`] | `netsplit-programs` | Running a config panics. |
+//! | [`config::plugin::ProgramPlugin`] | `netsplit-host` | A plan with real programs is rejected. |
 //! | [`pipeline::ReportRenderer`] | `netsplit-report` | Writing a run returns an error. |
 //! | [`netsplit_runtime::catalog::Catalog`] | `netsplit-systems` | There are no example systems. |
 //!
-//! `netsplit` links all three crates, and `netsplit-testing` links the first two. Rust links a dependency only if the
-//! code names it, so a crate that needs only the registration has a line such as `use netsplit_report as _;`.
+//! Rust links a dependency only if the code names it, so a crate that needs only the registration has a line such as
+//! `use netsplit_report as _;`.
 
 #![expect(clippy::unnested_or_patterns, reason = "macros for groups of faults expand to or-patterns")]
 

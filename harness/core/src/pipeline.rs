@@ -1,5 +1,4 @@
-//! Runs a plan and checks the result. This module is the only place that connects the pipeline stages, and all commands
-//! use it to perform runs.
+//! Runs a plan, checks the recording and writes the reports. All commands perform their runs with [`Trial`].
 
 use std::io;
 use std::path::Path;
@@ -9,7 +8,6 @@ use crate::config::ProgramCluster;
 use crate::judge::signature::Signature;
 use crate::judge::{Results, check_run};
 use crate::plan::case::Case;
-use crate::rerun_command::Launcher;
 use crate::simulate::{self, Recording, SimulationError, UnfinishedRun};
 
 /// How often the same result occurred in runs that differ only in their seeds.
@@ -85,14 +83,8 @@ impl Trial {
     ) -> io::Result<OutputFiles> {
         let Trial { case, recording, results } = self;
         let capsule = Capsule::new(case, results, redis_version.map(str::to_owned)).with_file_digests(recording);
-        let replay_command = Launcher::for_system(case.system.name).replay_command(&dir.join("capsule.json"));
-        let request = ReportRequest {
-            trial: self,
-            directory: dir,
-            replay_command: &replay_command,
-            frequency,
-            frequency_command,
-        };
+
+        let request = ReportRequest { trial: self, directory: dir, frequency, frequency_command };
         capsule::output_files(&capsule, recording, results, render_reports(&request)?)
     }
 }
@@ -107,8 +99,6 @@ pub struct ReportRequest<'a> {
     pub trial: &'a Trial,
     /// The directory in which the reports will be stored.
     pub directory: &'a Path,
-    /// The command that replays the run.
-    pub replay_command: &'a str,
     /// How often other seeds had the same result, if that was measured.
     pub frequency: Option<Frequency>,
     /// The command that measured `frequency`.

@@ -52,7 +52,7 @@ pub(super) fn chapters(context: &ReportContext<'_>) -> Vec<Chapter> {
         vec![Section::new("replay", "Replay", replay_blocks(context)), frequency::section(context)]
     };
     chapters.push(Chapter::expanded("reproduce", "Reproduce this run", replay_sections));
-    let limitation_notes = glossary::limitations(context.case.settings().uses_engine);
+    let limitation_notes = glossary::limitations(context.case.plan.cluster.is_some());
     let setup_section = Section::new("tried", "Test setup and faults", run_setup::blocks(context));
     detail_sections.extend([
         Section::new("numbers", "Statistics", statistics::blocks(context)),

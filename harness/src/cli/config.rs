@@ -3,7 +3,6 @@
 use std::path::{Path, PathBuf};
 use std::time::Duration;
 
-use netsplit_core::config::ProgramCluster;
 use netsplit_nemesis::NONE;
 use netsplit_systems::system::System;
 
@@ -103,62 +102,67 @@ pub(super) struct PlanSource {
 impl PlanArguments {
     /// Builds the plan generator. Fails if a name is unknown or if the schedule file cannot be read.
     pub(super) fn plan_source(&self, registry: &Registry) -> Result<PlanSource, CliError> {
-        let mut registry = resolve_registry(self.config_file().as_deref(), self.system_name(), registry)?;
+        let registry = resolve_registry(self.config_file().as_deref(), self.system_name(), registry)?;
         if self.config_file().is_none() && self.system_name().is_none() && Path::new("netsplit.toml").is_file() {
             super::output::print_progress(
                 "note: this command does not use netsplit.toml; to test your own programs, pass that file as an argument",
             );
         }
-        if let Some(date) = &self.date {
-            let Some(cluster) = registry.cluster().cloned() else {
-                return Err(CliError::usage(
-                    "`--date` applies only to real programs; use it with a config file or a built-in server",
-                ));
-            };
-            registry = registry.with_cluster(&ProgramCluster { date: Some(date.clone()), ..cluster });
-        }
-        if self.real_time {
-            let Some(cluster) = registry.cluster().cloned() else {
-                return Err(CliError::usage(
-                    "`--real-time` applies only to real programs; use it with a config file or a built-in server",
-                ));
-            };
-            registry = registry.with_cluster(&cluster.into_real_time());
-        }
-        if self.schedule.is_none() && self.nemesis.as_deref() != Some(NONE.name) {
-            registry = with_observed_timeouts(registry);
-        } else {
-            registry = with_measured_startup(registry);
-        }
-        let registry = &registry;
-        let system = self.system(registry)?;
+        let registry = self.complete_cluster(registry)?;
+
+        let system = self.system(&registry)?;
         if self.workload.is_none() && registry.first_supported_workload(system).is_none() {
             let name = system.name;
             return Err(CliError::usage(format!("system `{name}` supports none of the registered workloads")));
         }
+
         let config = Config {
             system: system.name.into(),
-            nodes: self.nodes.unwrap_or_else(|| Config::default_nodes(registry)),
+            nodes: self.nodes.unwrap_or_else(|| Config::default_nodes(&registry)),
             redis: self.redis,
             beyond: self.beyond,
             core: self.core,
             latency: self.latency,
             ..Config::default()
         };
-        let (workload, nemesis) = (self.workload.clone(), self.nemesis.clone());
-        let PlanArguments { time_limit, clients, rate, .. } = *self;
         let source = PlanSource {
             config,
             system,
-            workload,
-            nemesis,
-            time_limit,
-            clients,
-            rate,
+            workload: self.workload.clone(),
+            nemesis: self.nemesis.clone(),
+            time_limit: self.time_limit,
+            clients: self.clients,
+            rate: self.rate,
             manual_schedule: None,
-            registry: registry.clone(),
+            registry,
         };
         source.with_schedule(self.schedule.as_deref())
+    }
+
+    /// Adds the flags for real programs, and what a probe observes, to the registry's config. Rust nodes have no config.
+    fn complete_cluster(&self, registry: Registry) -> Result<Registry, CliError> {
+        let Some(mut cluster) = registry.cluster().cloned() else {
+            if self.date.is_none() && !self.real_time {
+                return Ok(registry);
+            }
+            let flag = if self.date.is_some() { "--date" } else { "--real-time" };
+            return Err(CliError::usage(format!(
+                "`{flag}` applies only to real programs; use it with a config file or a built-in server"
+            )));
+        };
+
+        cluster.date = self.date.clone().or(cluster.date);
+        if self.real_time {
+            cluster = cluster.into_real_time();
+        }
+        let registry = registry.with_cluster(&cluster);
+
+        // Only generated faults depend on the programs' timeouts.
+        if self.schedule.is_none() && self.nemesis.as_deref() != Some(NONE.name) {
+            Ok(with_observed_timeouts(registry))
+        } else {
+            Ok(with_measured_startup(registry))
+        }
     }
 
     /// Returns the config file from `--config` or from the positional argument.
@@ -173,12 +177,12 @@ impl PlanArguments {
 
     /// Returns the specified system, or the first registered system by default.
     fn system(&self, registry: &Registry) -> Result<&'static System, CliError> {
-        match self.system_name() {
-            Some(name) => registry
-                .system(name)
-                .map_err(|error| CliError::usage(format!("{error}{}", programs::UNKNOWN_SYSTEM_HINT))),
-            None => registry.systems().first().copied().ok_or_else(|| CliError::usage("no system is registered")),
-        }
+        let Some(name) = self.system_name() else {
+            return registry.systems().first().copied().ok_or_else(|| CliError::usage("no system is registered"));
+        };
+
+        let hint = if programs::IS_BUILT { "" } else { ". Servers such as etcd need the Cargo feature `programs`" };
+        registry.system(name).map_err(|error| CliError::usage(format!("{error}{hint}")))
     }
 }
 

@@ -1,21 +1,20 @@
 //! `netsplit run`: runs a range of seeds, prints the verdicts and writes the output files.
 
 mod coverage;
+mod program_notes;
+mod seed;
 mod seed_output;
 
 use std::collections::BTreeSet;
-use std::io;
 use std::ops::Range;
 use std::path::{Path, PathBuf};
 
 use netsplit_campaign::jobs::Jobs;
-use netsplit_core::config::ProgramCluster;
 use netsplit_core::deployment::Server;
-use netsplit_diagnosis::activity::Activity;
-use netsplit_diagnosis::checks::describe;
-use netsplit_diagnosis::checks::goals::Goals;
 
 use self::coverage::{report_coverage, report_goals, report_scenarios};
+pub(super) use self::seed::FinishedRun;
+use self::seed::SeedError;
 use self::seed_output::{print_node_logs, print_run};
 use super::config::{PlanArguments, PlanSource, seeds};
 use super::output::{is_verbose, print_info, warn};
@@ -24,20 +23,15 @@ use super::progress_bar::progress_bar;
 use super::summary::Summary;
 use super::{
     CliError, EXIT_HARNESS_FAILURE, auto_shrink, cpu_count, interrupt, prepare_indexed_runs_dir, worst_exit_code,
-    write_error,
 };
-use crate::capsule::{self, Capsule, Reports};
+use crate::capsule;
 use crate::cli::programs::require_engine;
-use crate::judge::coverage::Coverage;
-use crate::judge::misconfiguration_hint::misconfiguration_hint;
+use crate::judge::Overall;
 use crate::judge::signature::Signature;
-use crate::judge::{Overall, Results};
-use crate::pipeline::Trial;
 use crate::plan::RedisKind;
 use crate::plan::case::Case;
 use crate::registry::Registry;
-use crate::simulate::{ProgramError, SimulationError, UnfinishedRun, redis_server};
-use crate::untrusted::escape_for_terminal;
+use crate::simulate::redis_server;
 
 const EXAMPLES: &str = "\
 Examples:
@@ -78,75 +72,38 @@ pub(super) struct Arguments {
     out: PathBuf,
 }
 
-/// The reason that a seed did not produce a saved run.
-enum SeedError {
-    /// This seed could not run, but other seeds may succeed.
-    Run(String),
-    /// No seed can run.
-    Fatal(String),
-    /// The programs did not start. This is fatal unless an earlier seed finished.
-    Startup(String),
-    /// The output files could not be written, which is fatal for all seeds.
-    Write(CliError),
-}
-
-/// The data that stays in memory after a run's files are written.
-pub(super) struct FinishedRun {
-    pub(super) case: Case,
-    pub(super) results: Results,
-    pub(super) dir: PathBuf,
-    coverage: Coverage,
-    /// The conditions that must be true in at least one run of the batch.
-    goals: Goals,
-    activity: Activity,
-    /// The guesses on which the verdict depends.
-    pub(super) guesses: Vec<String>,
-    /// A line about the 5xx responses that are not violations.
-    server_errors: Option<String>,
-    /// Lines that describe the client load of this seed.
-    load_description: Vec<String>,
-    /// A line that states how long the `eventually` checks took to hold.
-    convergence: Option<String>,
-    /// A line that states how long the system needed to recover.
-    recovery_time: Option<String>,
-    /// The description and backtrace of the first crash, if the run is not valid.
-    crash_lines: Vec<String>,
-    /// A troubleshooting hint, if the history suggests that the test is misconfigured.
-    pub(super) hint: Option<&'static str>,
-    /// The complete run, retained only if it is the first run with one of its findings. It is used for shrinking and
-    /// for the summary.
-    pub(super) trial: Option<Trial>,
-}
-
 pub(super) fn run(arguments: &Arguments, registry: &Registry) -> Result<u8, CliError> {
     let source = arguments.plan.plan_source(registry)?;
+
     // A configuration error affects every seed, so report it before any run starts.
     let first_case = source.generate_case(arguments.seed.start).map_err(CliError::usage)?;
     require_server_installed(&first_case.registry)?;
-    if arguments.plan.redis == RedisKind::Server && first_case.system.redis.is_none() {
-        let name = first_case.system.name;
+
+    let batch = Batch {
+        source,
+        seeds: arguments.seed.clone(),
+        jobs: arguments.jobs,
+        require_coverage: arguments.require,
+        redis_version: real_redis_version(&first_case)?,
+        out_dir: &arguments.out,
+        print_log: false,
+        shrink_failures: !arguments.no_shrink,
+    };
+    batch.run()
+}
+
+/// Returns the version of the installed Redis server, if `--redis server` asks for it.
+fn real_redis_version(case: &Case) -> Result<Option<String>, CliError> {
+    if case.redis == RedisKind::Embedded {
+        return Ok(None);
+    }
+    if case.system.redis.is_none() {
+        let name = case.system.name;
         return Err(CliError::usage(format!("system `{name}` does not use Redis; remove `--redis server`")));
     }
-    let redis_version = match arguments.plan.redis {
-        RedisKind::Embedded => None,
-        RedisKind::Server => {
-            require_engine()?;
-            Some(redis_server::installed_version().map_err(CliError::usage)?)
-        }
-    };
-    let Arguments { seed, jobs, require, no_shrink, out, .. } = arguments;
-    let (seeds, shrink_failures) = (seed.clone(), !no_shrink);
-    Batch {
-        source,
-        seeds,
-        jobs: *jobs,
-        require_coverage: *require,
-        redis_version,
-        out_dir: out,
-        print_log: false,
-        shrink_failures,
-    }
-    .run()
+
+    require_engine()?;
+    redis_server::installed_version().map(Some).map_err(CliError::usage)
 }
 
 /// A batch of runs over a range of seeds.
@@ -172,47 +129,68 @@ pub(super) struct Batch<'a> {
 impl Batch<'_> {
     /// Runs, checks and saves every seed, prints the results, and returns the exit code.
     pub(super) fn run(&self) -> Result<u8, CliError> {
-        let Batch { source, seeds, require_coverage: coverage_required, out_dir: out, .. } = self;
-        // A configuration error affects every seed, so report it before any run starts.
-        let first_case = source.generate_case(seeds.start).map_err(CliError::usage)?;
-        prepare_indexed_runs_dir(out, |name| self.may_write(name, &first_case))?;
+        let first_case = self.source.generate_case(self.seeds.start).map_err(CliError::usage)?;
+        prepare_indexed_runs_dir(self.out_dir, |name| self.may_write(name, &first_case))?;
         interrupt::install_handlers("stopping after the current runs finish");
-        let seed_count = seeds.end - seeds.start;
-        let varies_by_seed = seed_count > 1 && source.varies_by_seed();
-        print_info(&format_header(&first_case, varies_by_seed, seeds));
+        self.print_header(&first_case);
+
+        let (finished_runs, error_count) = self.run_seeds();
+        // Seeds start in order, and every started seed is completed, so the skipped seeds are the end of the range.
+        let skipped_seeds = self.seeds.start + (finished_runs.len() + error_count) as u64..self.seeds.end;
+
+        let runs_to_shrink: &[FinishedRun] = if self.shrink_failures { &finished_runs } else { &[] };
+        let trials = runs_to_shrink.iter().filter_map(|run| run.trial.as_ref());
+        let shrunk_runs =
+            auto_shrink::shrink_each_finding(trials, self.redis_version.as_deref(), self.out_dir, self.parallelism())?;
+
+        let summary = Summary {
+            finished_runs: &finished_runs,
+            error_count,
+            skipped_seeds: &skipped_seeds,
+            requested_runs: self.seed_count(),
+            shrunk_runs: &shrunk_runs,
+        };
+        summary.print();
+        super::update_index(self.out_dir)?;
+
+        report_scenarios(&finished_runs);
+        let misses_coverage = report_coverage(&finished_runs, self.require_coverage);
+        let misses_goals = report_goals(&finished_runs, self.seed_count());
+
+        if interrupt::stop_requested() && !skipped_seeds.is_empty() {
+            return Err(interrupt::skipped_seeds_error(&skipped_seeds));
+        }
+        if error_count > 0 {
+            return Ok(EXIT_HARNESS_FAILURE);
+        }
+
+        let mut verdicts: Vec<Overall> = finished_runs.iter().map(|run| run.results.overall).collect();
+        if misses_coverage || misses_goals {
+            verdicts.push(Overall::Vacuous);
+        }
+        Ok(worst_exit_code(verdicts.into_iter().map(Overall::exit_code)))
+    }
+
+    fn seed_count(&self) -> u64 {
+        self.seeds.end - self.seeds.start
+    }
+
+    fn parallelism(&self) -> usize {
+        self.jobs.map_or_else(cpu_count, usize::from)
+    }
+
+    fn varies_by_seed(&self) -> bool {
+        self.seed_count() > 1 && self.source.varies_by_seed()
+    }
+
+    fn print_header(&self, first_case: &Case) {
+        print_info(&format_header(first_case, self.varies_by_seed(), &self.seeds));
+
         let timeouts = first_case.node_kind().server().map(Server::timeouts).unwrap_or_default();
         if is_verbose() && !timeouts.is_empty() {
             let timeouts: Vec<String> = timeouts.iter().map(|timeout| format!("{} s", timeout.as_secs_f64())).collect();
             print_info(&format!("timeouts    {}", timeouts.join(", ")));
         }
-        let (finished_runs, error_count) = self.run_seeds(seed_count, varies_by_seed);
-        // Seeds start in order, and every started seed is completed, so the skipped seeds are the end of the range.
-        let skipped_seeds = seeds.start + (finished_runs.len() + error_count) as u64..seeds.end;
-        let failing_trials = finished_runs.iter().filter_map(|run| run.trial.as_ref()).filter(|_| self.shrink_failures);
-        let shrunk_runs = auto_shrink::shrink_each_finding(
-            failing_trials,
-            self.redis_version.as_deref(),
-            out,
-            self.jobs.map_or_else(cpu_count, usize::from),
-        )?;
-        Summary {
-            finished_runs: &finished_runs,
-            error_count,
-            skipped_seeds: &skipped_seeds,
-            requested_runs: seed_count,
-            shrunk_runs: &shrunk_runs,
-        }
-        .print();
-        super::update_index(out)?;
-        report_scenarios(&finished_runs);
-        let coverage_unmet = report_coverage(&finished_runs, *coverage_required);
-        let coverage_unmet = report_goals(&finished_runs, seed_count) || coverage_unmet;
-        if interrupt::stop_requested() && !skipped_seeds.is_empty() {
-            return Err(interrupt::skipped_seeds_error(&skipped_seeds));
-        }
-        let extra_exit_codes = (0..error_count).map(|_| EXIT_HARNESS_FAILURE);
-        let extra_exit_codes = extra_exit_codes.chain(coverage_unmet.then(|| Overall::Vacuous.exit_code()));
-        Ok(worst_exit_code(finished_runs.iter().map(|run| run.results.overall.exit_code()).chain(extra_exit_codes)))
     }
 
     /// Returns whether `name` is the directory of one of the runs, or of its shrunk version.
@@ -227,51 +205,55 @@ impl Batch<'_> {
         })
     }
 
-    /// Runs each seed. Returns the finished runs and the number of seeds that could not run.
-    fn run_seeds(&self, seed_count: u64, varies_by_seed: bool) -> (Vec<FinishedRun>, usize) {
-        let bar = progress_bar(seed_count);
-        let (mut finished_runs, mut error_count, mut seen_signatures) = (Vec::new(), 0, BTreeSet::new());
+    /// Runs the seeds in parallel, and prints them in order. Returns the finished runs and the number of other seeds
+    /// that were attempted.
+    fn run_seeds(&self) -> (Vec<FinishedRun>, usize) {
+        let bar = progress_bar(self.seed_count());
+        let mut finished_runs = Vec::new();
+        let mut seen_signatures = BTreeSet::new();
+        let mut error_count = 0;
         let mut fatal_errors = BTreeSet::new();
-        let parallelism = self.jobs.map_or_else(cpu_count, usize::from);
-        let jobs = Jobs { at_a_time: parallelism, stop: &interrupt::stop_requested, progress: &|_, _| () };
-        jobs.for_each_ordered(
-            self.seeds.clone(),
-            |seed| {
-                // The first seed always keeps its report, because the summary links to it if all runs are valid.
-                let keep_all_files = seed_count <= MAX_RUNS_WITH_REPORTS || seed == self.seeds.start || self.print_log;
-                run_seed(seed, &self.source, self.redis_version.as_deref(), self.out_dir, keep_all_files)
-            },
-            |seed, result| {
-                bar.inc(1);
-                let (message, should_continue) = match result {
-                    Ok(mut run) => {
-                        let previous_signature_count = seen_signatures.len();
-                        seen_signatures.extend(Signature::from_results(&run.case, &run.results));
-                        run.trial = run.trial.filter(|_| seen_signatures.len() > previous_signature_count);
-                        bar.suspend(|| {
-                            print_run(&run, varies_by_seed);
-                            if self.print_log {
-                                print_node_logs(&run);
-                            }
-                        });
-                        finished_runs.push(run);
-                        return true;
+
+        let handle_result = |seed, result: Result<FinishedRun, SeedError>| {
+            bar.inc(1);
+            let (message, should_continue) = match result {
+                Ok(mut run) => {
+                    let signatures = Signature::from_results(&run.case, &run.results);
+                    if signatures.iter().all(|signature| seen_signatures.contains(signature)) {
+                        run.trial = None;
                     }
-                    Err(SeedError::Run(message)) => (message, true),
-                    Err(SeedError::Fatal(message)) => (message, false),
-                    Err(SeedError::Startup(message)) => (message, !finished_runs.is_empty()),
-                    Err(SeedError::Write(error)) => (error.message, false),
-                };
-                // Runs that were already in progress repeat the error that stops the batch.
-                if should_continue || fatal_errors.insert(message.clone()) {
-                    bar.suspend(|| warn(&format!("seed {seed}: {message}")));
+                    seen_signatures.extend(signatures);
+
+                    bar.suspend(|| self.print_seed(&run));
+                    finished_runs.push(run);
+                    return true;
                 }
-                error_count += 1;
-                should_continue
-            },
-        );
+                Err(SeedError::Run(message)) => (message, true),
+                Err(SeedError::Fatal(message)) => (message, false),
+                Err(SeedError::Startup(message)) => (message, !finished_runs.is_empty()),
+                Err(SeedError::Write(error)) => (error.message, false),
+            };
+
+            // Runs that were already in progress repeat the error that stops the batch.
+            if should_continue || fatal_errors.insert(message.clone()) {
+                bar.suspend(|| warn(&format!("seed {seed}: {message}")));
+            }
+            error_count += 1;
+            should_continue
+        };
+
+        let jobs = Jobs { at_a_time: self.parallelism(), stop: &interrupt::stop_requested, progress: &|_, _| () };
+        jobs.for_each_ordered(self.seeds.clone(), |seed| self.run_seed(seed), handle_result);
+
         bar.finish_and_clear();
         (finished_runs, error_count)
+    }
+
+    fn print_seed(&self, run: &FinishedRun) {
+        print_run(run, self.varies_by_seed());
+        if self.print_log {
+            print_node_logs(run);
+        }
     }
 }
 
@@ -286,90 +268,4 @@ fn format_header(first_case: &Case, varies_by_seed: bool, seeds: &Range<u64>) ->
         format!("seeds {}..{}", seeds.start, seeds.end)
     };
     format!("{} · {scenario} · {seeds}", first_case.system.name)
-}
-
-/// The maximum batch size for which every run keeps all of its files. In a larger batch, valid runs keep only the files
-/// needed to regenerate the rest.
-const MAX_RUNS_WITH_REPORTS: u64 = 50;
-
-/// The files that a valid run keeps in a large batch.
-const MINIMAL_FILES: [&str; 3] = ["capsule.json", "results.json", "history.jsonl"];
-
-/// Writes a run's files. Unless `keep_all_files` is set, a valid run that can be replayed gets only the files in
-/// `MINIMAL_FILES`.
-fn write_run(trial: &Trial, dir: &Path, redis_version: Option<&str>, keep_all_files: bool) -> io::Result<()> {
-    if keep_all_files || trial.results.overall != Overall::Valid || trial.case.is_nondeterministic() {
-        return trial.write(dir, redis_version);
-    }
-    let Trial { case, recording, results } = trial;
-    let capsule = Capsule::new(case, results, redis_version.map(str::to_owned)).with_file_digests(recording);
-    let mut files = capsule::output_files(&capsule, recording, results, Reports::default())?;
-    files.retain(|(name, _)| MINIMAL_FILES.contains(name));
-    capsule::write_run_dir(dir, &files)?;
-    case.plan.cluster.iter().for_each(ProgramCluster::allow_persistently);
-    capsule::update_latest_link(dir)
-}
-
-/// Plans, runs, checks and saves one seed.
-fn run_seed(
-    seed: u64,
-    source: &PlanSource,
-    redis_version: Option<&str>,
-    out_dir: &Path,
-    keep_all_files: bool,
-) -> Result<FinishedRun, SeedError> {
-    let case = source.generate_case(seed).map_err(|error| SeedError::Run(error.to_string()))?;
-    let dir = out_dir.join(capsule::run_dir_name(&case));
-    let trial = Trial::run_with_log(case).map_err(|unfinished_run| handle_unfinished(&dir, unfinished_run))?;
-    write_run(&trial, &dir, redis_version, keep_all_files)
-        .map_err(|error| SeedError::Write(write_error(&dir, &error)))?;
-    super::bytecode_hint::warn_about_missing_bytecode(&trial.recording.files_read);
-    let coverage = Coverage::from_run(&trial.case, &trial.recording);
-    let hint = misconfiguration_hint(&trial.recording.history).filter(|_| trial.results.was_checked());
-    let (load_description, case, results) =
-        (source.describe_load(&trial.case), trial.case.clone(), trial.results.clone());
-    let recovery_time = netsplit_diagnosis::recovery::describe_recovery_time(&case, &trial.recording, &results);
-    let goals = Goals::from_run(&trial.recording);
-    let server_errors = netsplit_diagnosis::server_errors::describe_tolerated(&case, &trial.recording);
-    let activity = Activity::from_run(&case, &trial.recording);
-    let guesses = netsplit_diagnosis::guesses::describe_all(&trial.recording);
-    let convergence = describe::convergence(trial.recording.checks(), !case.schedule.is_empty());
-    let crash_lines = super::crashes::summarize(&trial);
-    let trial = Some(trial).filter(|trial| !trial.signatures().is_empty());
-    Ok(FinishedRun {
-        case,
-        results,
-        dir,
-        coverage,
-        goals,
-        activity,
-        guesses,
-        server_errors,
-        load_description,
-        convergence,
-        recovery_time,
-        crash_lines,
-        hint,
-        trial,
-    })
-}
-
-/// Saves the log of a run that did not finish to its directory, and returns the corresponding error.
-fn handle_unfinished(dir: &Path, UnfinishedRun { reason, log }: UnfinishedRun) -> SeedError {
-    let make_error = match &reason {
-        SimulationError::Programs(ProgramError::NotReady { .. }) => SeedError::Startup,
-        SimulationError::Programs(error) if error.affects_all_runs() => SeedError::Fatal,
-        SimulationError::Programs(_) => SeedError::Run,
-    };
-    let mut message = reason.to_string();
-    if !log.is_empty() {
-        let text = format!("{log}{}\n", escape_for_terminal(&message)).into_bytes();
-        match capsule::write_run_dir(dir, &vec![(capsule::LOG_FILE, text)])
-            .and_then(|()| capsule::update_latest_link(dir))
-        {
-            Ok(()) => message = format!("{message}\n            log     {}", dir.join(capsule::LOG_FILE).display()),
-            Err(error) => return SeedError::Write(write_error(dir, &error)),
-        }
-    }
-    make_error(message)
 }

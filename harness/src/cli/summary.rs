@@ -84,7 +84,7 @@ impl Summary<'_> {
     /// Prints each guess of the batch once, except for those in the summary of `shown_trial`.
     fn print_other_guesses(&self, shown_trial: Option<&Trial>) {
         let shown = shown_trial.map(|trial| guesses::describe_all(&trial.recording)).unwrap_or_default();
-        let all: BTreeSet<&String> = self.finished_runs.iter().flat_map(|run| &run.guesses).collect();
+        let all: BTreeSet<&String> = self.finished_runs.iter().flat_map(|run| &run.notes.guesses).collect();
         for guess in all.into_iter().filter(|guess| !shown.contains(guess)) {
             print_important(&format!("guess   {guess}."));
         }

@@ -169,14 +169,13 @@ pub fn capsule_path(path: &Path) -> PathBuf {
 impl Capsule {
     /// Creates the capsule for a finished run.
     pub fn new(plan: &Plan, results: &Results, redis_version: Option<String>) -> Capsule {
-        let node_kind = deployment::node_kind(plan.cluster.as_ref());
         Capsule {
             what: FILE_TYPE_MARKER.into(),
             netsplit: env!("CARGO_PKG_VERSION").into(),
             redis_version,
             programs: plan.cluster.as_ref().map(config::ProgramCluster::program_digests).unwrap_or_default(),
             files: ProgramDigests::new(),
-            engine: node_kind.settings().uses_engine.then_some(ENGINE_VERSION),
+            engine: plan.cluster.is_some().then_some(ENGINE_VERSION),
             verdict: results.overall,
             digest: results.digest.clone(),
             bug: None,
@@ -188,7 +187,7 @@ impl Capsule {
     /// differ from the recorded run.
     #[doc(hidden)]
     pub fn has_different_engine_version(&self) -> bool {
-        deployment::node_kind(self.plan.cluster.as_ref()).settings().uses_engine && self.engine != Some(ENGINE_VERSION)
+        self.plan.cluster.is_some() && self.engine != Some(ENGINE_VERSION)
     }
 
     /// Adds the hashes of the host files that the run's programs read.

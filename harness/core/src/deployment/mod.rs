@@ -4,6 +4,7 @@
 //! to the stages in this crate. `netsplit-host` has the only other implementation, which runs real programs.
 
 mod node_kind;
+mod protocols;
 mod rust_nodes;
 mod settings;
 
@@ -17,9 +18,10 @@ use netsplit_runtime::system::System;
 
 pub(crate) use self::node_kind::LOCAL_REQUEST_TIMEOUT;
 pub use self::node_kind::{
-    CallAttempt, ClientRun, DEFAULT_TICK_MS, MIN_RECOVERY_TIME, MessageProtocol, NodeKind, OuterPhases, RunSelection,
-    Server, Timing, client_facing_nodes, format_system_flags, node_names,
+    ClientRun, DEFAULT_TICK_MS, MIN_RECOVERY_TIME, NodeKind, OuterPhases, Timing, client_facing_nodes,
+    format_system_flags, node_names,
 };
+pub use self::protocols::{CallAttempt, MessageProtocol, RunSelection, Server};
 pub use self::rust_nodes::RustNodes;
 pub use self::settings::Settings;
 use crate::capsule::Capsule;

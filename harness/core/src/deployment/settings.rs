@@ -1,4 +1,4 @@
-//! The properties that differ between Rust nodes, real programs and Maelstrom nodes.
+//! The properties that differ between the kinds of nodes.
 
 use netsplit_nemesis::Nemesis;
 
@@ -21,8 +21,6 @@ pub struct Settings {
     pub has_tcp_backoff: bool,
     /// The reason why a run cannot be replayed, or `None` if runs are deterministic.
     pub no_replay_reason: Option<&'static str>,
-    /// The nodes run in the engine. A capsule records the engine's version, and a report lists the engine's limits.
-    pub uses_engine: bool,
     /// A run needs much more CPU time than its recording suggests, so shrinking and campaigns use larger limits that
     /// are measured in wall-clock time.
     pub has_expensive_runs: bool,
@@ -59,7 +57,6 @@ impl Settings {
         uses_server_fault_mix: false,
         has_tcp_backoff: false,
         no_replay_reason: None,
-        uses_engine: false,
         has_expensive_runs: false,
         needs_startup_time: false,
         may_miss_deadlines: false,

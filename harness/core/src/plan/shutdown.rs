@@ -5,7 +5,7 @@ use netsplit_nemesis::{Fault, Step};
 use super::Plan;
 use crate::config::{CONTAINER_FORMAT, ProgramCluster};
 
-/// The default time between the stop signal and `SIGKILL`, as in Docker.
+/// The default time between the stop signal and `SIGKILL`, as for containers.
 const DEFAULT_GRACE_MS: u64 = 10_000;
 
 /// Returns the grace period of a node's service.

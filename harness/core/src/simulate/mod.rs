@@ -2,26 +2,26 @@
 //!
 //! | Module | Purpose |
 //! |---|---|
-//! | `shared_history` | Writes the history, using a single event counter |
-//! | `clients` | The client tasks, which run scripts and then final reads |
-//! | `hosts` | The nodes, Redis and their simulated machines |
-//! | `main_loop` | Steps the simulation, and starts and ends faults between steps |
+//! | `state` | Creates the simulation, and turns it into a recording |
+//! | [`hosts`] | The nodes, Redis and their simulated machines |
+//! | [`clients`] | The client tasks, which run scripts and then final reads |
+//! | [`main_loop`], `fault_queue` | Steps the simulation, and starts and ends faults between steps |
+//! | [`shared_history`], [`progress`] | Record the history, and the nodes that failed their final reads |
 //! | `supervisor` | Restarts processes that exit on their own |
 //! | `panics` | Catches panics in node code and reports them as findings |
 //! | [`redis_kind`], [`redis_server`] | The simulated or real Redis of a run |
 //! | [`direct`] | Injects faults into a plain turmoil simulation |
 
-pub mod direct;
-pub mod redis_kind;
-pub mod redis_server;
-
 pub mod clients;
+pub mod direct;
 mod error;
-pub(crate) mod fault_queue;
+mod fault_queue;
 pub mod hosts;
 pub mod main_loop;
 pub mod panics;
 pub mod progress;
+pub mod redis_kind;
+pub mod redis_server;
 pub mod shared_history;
 mod state;
 mod supervisor;

@@ -59,7 +59,6 @@ impl NodeKind for ProgramNodes<'_> {
             uses_server_fault_mix: true,
             has_tcp_backoff: true,
             no_replay_reason: self.0.real_time.then_some(NO_REPLAY_REASON),
-            uses_engine: true,
             has_expensive_runs: true,
             needs_startup_time: true,
             may_miss_deadlines: true,

@@ -20,8 +20,7 @@ use super::{CliError, print_info};
 use crate::registry::Registry;
 use crate::simulate::ProgramError;
 
-/// The text that follows the error for an unknown system.
-pub(super) const UNKNOWN_SYSTEM_HINT: &str = "";
+pub(super) const IS_BUILT: bool = true;
 
 /// Reads a config file, and returns it with its warnings.
 pub(super) fn read_config(file: &Path) -> Result<(ProgramCluster, Vec<String>), CliError> {

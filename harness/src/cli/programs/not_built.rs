@@ -1,8 +1,5 @@
 //! Replaces `mod.rs` in a build without the feature `programs`. A command that needs real programs says so.
-//!
-//! No registry has a config in this build, because every attempt to read one fails.
 
-pub(super) use std::convert::{identity as with_measured_startup, identity as with_observed_timeouts};
 use std::ffi::OsString;
 use std::path::Path;
 
@@ -17,7 +14,7 @@ use crate::plan::Case;
 use crate::recording::Recording;
 use crate::registry::Registry;
 
-pub(super) const UNKNOWN_SYSTEM_HINT: &str = ". Built-in servers, such as etcd, need the Cargo feature `programs`";
+pub(super) const IS_BUILT: bool = false;
 
 /// Accepts every argument, so that the error is about the build and not about a flag.
 #[derive(clap::Args)]

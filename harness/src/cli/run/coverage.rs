@@ -39,7 +39,7 @@ pub(super) fn report_coverage(finished_runs: &[FinishedRun], require_coverage: b
 /// never the case for a single seed.
 pub(super) fn report_goals(finished_runs: &[FinishedRun], seed_count: u64) -> bool {
     let mut goals = Goals::default();
-    finished_runs.iter().filter(|run| run.results.was_checked()).for_each(|run| goals.merge(&run.goals));
+    finished_runs.iter().filter(|run| run.results.was_checked()).for_each(|run| goals.merge(&run.notes.goals));
     let missed_goals = goals.missed();
     let label = if seed_count > 1 { "inconclusive:" } else { "note   " };
     for name in missed_goals.iter().take(MAX_LISTED_TARGETS) {

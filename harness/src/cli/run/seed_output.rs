@@ -34,7 +34,7 @@ pub(super) fn print_run(run: &FinishedRun, varies_by_seed: bool) {
         "ok": overall_stats.ok, "fail": overall_stats.fail, "info": overall_stats.info, "messages": results.messages,
         "faults": results.effects.len(), "faults_hit": results.effects.iter().filter(|effect| effect.is_effective()).count(),
         "simulated_ms": u64::try_from(results.simulated.as_millis()).unwrap_or(u64::MAX), "digest": results.digest,
-        "folder": run.dir, "actions": run.activity.actions, "rules": run.activity.rules, "guesses": run.guesses,
+        "folder": run.dir, "actions": run.notes.activity.actions, "rules": run.notes.activity.rules, "guesses": run.notes.guesses,
     });
     output::emit_json("run", &document);
 }
@@ -60,7 +60,7 @@ fn format_result(run: &FinishedRun, varies_by_seed: bool) -> String {
         total => format!("{effective_fault_count} of {total} faults took effect"),
     };
     let availability_permille = overall_stats.availability_permille.unwrap_or(0);
-    let refusal_count = run.activity.actions.values().map(|counts| counts.refused + counts.unexpected).sum();
+    let refusal_count = run.notes.activity.actions.values().map(|counts| counts.refused + counts.unexpected).sum();
     let refusals = format_refusals(refusal_count, total_operations(overall_stats));
     let mut lines = vec![format!(
         "{} operations, {}.{}% succeeded{refusals}, {fault_summary}, {:.1} s simulated",
@@ -72,17 +72,17 @@ fn format_result(run: &FinishedRun, varies_by_seed: bool) -> String {
     lines.extend(
         varies_by_seed.then(|| format!("workload {}, nemesis {}", run.case.plan.workload, run.case.plan.nemesis)),
     );
-    lines.extend(run.load_description.iter().cloned());
+    lines.extend(run.notes.load_description.iter().cloned());
     lines.extend(describe_seed_settings(&run.case));
-    lines.extend(run.activity.lines());
-    lines.extend(run.server_errors.clone());
-    lines.extend(run.convergence.clone());
-    lines.extend(run.recovery_time.clone());
+    lines.extend(run.notes.activity.lines());
+    lines.extend(run.notes.server_errors.clone());
+    lines.extend(run.notes.convergence.clone());
+    lines.extend(run.notes.recovery_time.clone());
     if let Some((checker, evidence)) = results.evidence().next() {
         let key_suffix = if evidence.key.is_empty() { String::new() } else { format!(" on {}", evidence.key) };
         lines.push(format!("the {checker} checker found an anomaly: {}{key_suffix}", evidence.anomaly));
     }
-    lines.extend(run.crash_lines.iter().cloned());
+    lines.extend(run.notes.crash_lines.iter().cloned());
     if let (Overall::Vacuous, Some(reason)) = (results.overall, &results.vacuous) {
         lines.push(if results.was_checked() {
             reason.clone()

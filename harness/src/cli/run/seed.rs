@@ -1,0 +1,112 @@
+//! Takes one seed through the whole pipeline, from its plan to its report.
+
+use std::io;
+use std::path::{Path, PathBuf};
+
+use netsplit_core::config::ProgramCluster;
+
+use super::Batch;
+use super::program_notes::ProgramNotes;
+use crate::capsule::{self, Capsule, Reports};
+use crate::cli::{CliError, write_error};
+use crate::judge::coverage::Coverage;
+use crate::judge::misconfiguration_hint::misconfiguration_hint;
+use crate::judge::{Overall, Results};
+use crate::pipeline::Trial;
+use crate::plan::case::Case;
+use crate::simulate::{ProgramError, SimulationError, UnfinishedRun};
+use crate::untrusted::escape_for_terminal;
+
+/// The maximum batch size for which every run keeps all of its files. In a larger batch, valid runs keep only the files
+/// needed to regenerate the rest.
+const MAX_RUNS_WITH_REPORTS: u64 = 50;
+
+/// The files that a valid run keeps in a large batch.
+const MINIMAL_FILES: [&str; 3] = ["capsule.json", "results.json", "history.jsonl"];
+
+/// The reason that a seed did not produce a saved run.
+pub(super) enum SeedError {
+    /// This seed could not run, but other seeds may succeed.
+    Run(String),
+    /// No seed can run.
+    Fatal(String),
+    /// The programs did not start. This is fatal unless an earlier seed finished.
+    Startup(String),
+    /// The output files could not be written, which is fatal for all seeds.
+    Write(CliError),
+}
+
+/// The data that stays in memory after a run's files are written.
+pub(in crate::cli) struct FinishedRun {
+    pub(in crate::cli) case: Case,
+    pub(in crate::cli) results: Results,
+    pub(in crate::cli) dir: PathBuf,
+    pub(super) coverage: Coverage,
+    /// A troubleshooting hint, if the history suggests that the test is misconfigured.
+    pub(in crate::cli) hint: Option<&'static str>,
+    pub(in crate::cli) notes: ProgramNotes,
+    /// The complete run, retained only if it is the first run with one of its findings. It is used for shrinking and
+    /// for the summary.
+    pub(in crate::cli) trial: Option<Trial>,
+}
+
+impl Batch<'_> {
+    /// Plans, runs, checks and saves one seed.
+    pub(super) fn run_seed(&self, seed: u64) -> Result<FinishedRun, SeedError> {
+        let case = self.source.generate_case(seed).map_err(|error| SeedError::Run(error.to_string()))?;
+        let dir = self.out_dir.join(capsule::run_dir_name(&case));
+
+        let trial = Trial::run_with_log(case).map_err(|unfinished_run| handle_unfinished(&dir, unfinished_run))?;
+        self.write_run(&trial, &dir).map_err(|error| SeedError::Write(write_error(&dir, &error)))?;
+
+        let hint = if trial.results.was_checked() { misconfiguration_hint(&trial.recording.history) } else { None };
+        Ok(FinishedRun {
+            case: trial.case.clone(),
+            results: trial.results.clone(),
+            dir,
+            coverage: Coverage::from_run(&trial.case, &trial.recording),
+            hint,
+            notes: ProgramNotes::collect(&trial, &self.source),
+            trial: if trial.signatures().is_empty() { None } else { Some(trial) },
+        })
+    }
+
+    /// Writes a run's files. In a large batch, a valid run that can be replayed gets only [`MINIMAL_FILES`].
+    fn write_run(&self, trial: &Trial, dir: &Path) -> io::Result<()> {
+        let Trial { case, recording, results } = trial;
+
+        // The first seed always keeps its report, because the summary links to it if all runs are valid.
+        let is_wanted = self.seed_count() <= MAX_RUNS_WITH_REPORTS || case.seed == self.seeds.start || self.print_log;
+        if is_wanted || results.overall != Overall::Valid || case.is_nondeterministic() {
+            return trial.write(dir, self.redis_version.as_deref());
+        }
+
+        let capsule = Capsule::new(case, results, self.redis_version.clone()).with_file_digests(recording);
+        let mut files = capsule::output_files(&capsule, recording, results, Reports::default())?;
+        files.retain(|(name, _)| MINIMAL_FILES.contains(name));
+
+        capsule::write_run_dir(dir, &files)?;
+        case.plan.cluster.iter().for_each(ProgramCluster::allow_persistently);
+        capsule::update_latest_link(dir)
+    }
+}
+
+/// Saves the log of a run that did not finish to its directory, and returns the corresponding error.
+fn handle_unfinished(dir: &Path, UnfinishedRun { reason, log }: UnfinishedRun) -> SeedError {
+    let make_error = match &reason {
+        SimulationError::Programs(ProgramError::NotReady { .. }) => SeedError::Startup,
+        SimulationError::Programs(error) if error.affects_all_runs() => SeedError::Fatal,
+        SimulationError::Programs(_) => SeedError::Run,
+    };
+    let mut message = reason.to_string();
+    if !log.is_empty() {
+        let text = format!("{log}{}\n", escape_for_terminal(&message)).into_bytes();
+        match capsule::write_run_dir(dir, &vec![(capsule::LOG_FILE, text)])
+            .and_then(|()| capsule::update_latest_link(dir))
+        {
+            Ok(()) => message = format!("{message}\n            log     {}", dir.join(capsule::LOG_FILE).display()),
+            Err(error) => return SeedError::Write(write_error(dir, &error)),
+        }
+    }
+    make_error(message)
+}
