@@ -3,6 +3,7 @@
 use std::collections::{BTreeMap, BTreeSet};
 use std::fs;
 use std::path::{Path, PathBuf};
+use std::process::Command;
 
 /// Maps each top-level module in `src` to the other top-level modules that it imports.
 type ImportGraph = BTreeMap<String, BTreeSet<String>>;
@@ -35,7 +36,9 @@ fn import_graph(directory: &str) -> ImportGraph {
         let is_test = relative_path.split('/').any(|part| part == "tests");
         let top_module = relative_path.split('/').next().expect("a path has a part").to_owned();
         // `compat` holds only aliases. Other modules re-export these aliases, but do not depend on them.
-        if !is_test && !["lib", "main", "compat"].contains(&top_module.as_str()) {
+        // The core's stages call the trait `Deployment`, whose signatures in turn name the types of every stage.
+        let is_interface = directory == "core" && relative_path == "deployment/mod";
+        if !is_test && !is_interface && !["lib", "main", "compat"].contains(&top_module.as_str()) {
             let text = fs::read_to_string(&path).expect("source is text");
             imports.entry(top_module).or_default().extend(imported_modules(&text));
         }
@@ -57,17 +60,20 @@ fn netsplit_dependencies(directory: &str) -> BTreeSet<String> {
 
 #[test]
 fn each_crate_depends_only_on_the_layers_below_it() {
-    const FOUNDATION_CRATES: [&str; 5] = ["checker", "runtime", "nemesis", "workloads", "processes"];
-    let layers: [(&str, &[&str]); 9] = [
+    const FOUNDATION_CRATES: [&str; 5] = ["checker", "runtime", "nemesis", "workloads", "platform"];
+    let layers: [(&str, &[&str]); 12] = [
         ("../nemesis", &[]),
         ("../workloads", &[]),
-        ("core", &[]),
-        ("programs", &["core", "compose"]),
-        ("report", &["core"]),
-        ("testing", &["core", "programs", "report"]),
-        ("campaign", &["core", "programs", "report"]),
+        ("config", &[]),
+        ("core", &["config"]),
+        ("diagnosis", &["core"]),
+        ("programs", &["core", "diagnosis", "compose", "processes"]),
+        ("host", &["core", "diagnosis", "programs", "processes"]),
+        ("report", &["core", "diagnosis"]),
+        ("testing", &["core", "host", "programs", "report"]),
+        ("campaign", &["core", "diagnosis", "report"]),
         ("compare", &["core", "report", "campaign", "systems"]),
-        ("learn", &["core", "programs", "report", "campaign", "compare"]),
+        ("learn", &["core", "report", "campaign", "compare"]),
     ];
     for (directory, allowed_dependencies) in layers {
         let dependencies = netsplit_dependencies(directory);
@@ -92,6 +98,7 @@ fn module_imports_have_no_cycles() {
         facade_imports,
         core_imports,
         import_graph("programs"),
+        import_graph("host"),
         import_graph("compare"),
         import_graph("learn"),
         import_graph("testing"),
@@ -114,13 +121,18 @@ fn module_imports_have_no_cycles() {
 #[test]
 fn generic_code_does_not_import_the_maelstrom_module() {
     let root = Path::new(env!("CARGO_MANIFEST_DIR"));
-    let exempt_paths = [
-        root.join("src/cli"),
-        root.join("src/compat.rs"),
-        root.join("core/src/compat.rs"),
-        root.join("core/src/config"),
-    ];
-    for directory in ["src", "core/src", "report/src", "testing/src", "campaign/src", "compare/src", "learn/src"] {
+    let exempt_paths = [root.join("src/cli"), root.join("src/compat.rs")];
+    for directory in [
+        "src",
+        "core/src",
+        "diagnosis/src",
+        "host/src",
+        "report/src",
+        "testing/src",
+        "campaign/src",
+        "compare/src",
+        "learn/src",
+    ] {
         for path in list_files_recursively(&root.join(directory)) {
             let is_exempt = exempt_paths.iter().any(|exempt_prefix| path.starts_with(exempt_prefix));
             let is_test = path.strip_prefix(root).is_ok_and(|path| path.iter().any(|part| part == "tests"));
@@ -130,9 +142,47 @@ fn generic_code_does_not_import_the_maelstrom_module() {
                 let path = path.display();
                 assert!(
                     !non_test_code.contains("::maelstrom"),
-                    "{path} imports `maelstrom`; use a `Deployment` method instead"
+                    "{path} imports `maelstrom`; use a `NodeKind` method instead"
                 );
             }
         }
+    }
+}
+
+#[test]
+fn the_core_does_not_name_the_engine_or_compose() {
+    let core_dir = Path::new(env!("CARGO_MANIFEST_DIR")).join("core/src");
+    // The released error type wraps the engine's error, and the released capsule stores the engine's version.
+    let released_data = ["simulate/error.rs", "capsule/mod.rs", "capsule/provenance.rs"];
+
+    for path in list_files_recursively(&core_dir) {
+        let source = fs::read_to_string(&path).expect("source is text").to_lowercase();
+        let code = source.split("#[cfg(test)]\nmod tests {").next().unwrap_or_default();
+        let word = ["engine", "ptrace", "gdb", "compose", "docker"].into_iter().find(|word| code.contains(word));
+        assert!(
+            word.is_none() || released_data.iter().any(|file| path.ends_with(file)),
+            "{}: {word:?}",
+            path.display()
+        );
+    }
+}
+
+#[test]
+fn only_the_feature_programs_adds_the_engine_compose_and_database_protocols() {
+    let list_packages = |package: &str, features: &str| {
+        let mut cargo = Command::new(env!("CARGO"));
+        cargo.args(["tree", "--frozen", "--edges=normal,build", "--prefix=none", "--no-default-features"]);
+        let output = cargo.args(["--package", package, "--features", features]).output().expect("Cargo starts");
+        assert!(output.status.success(), "{}", String::from_utf8_lossy(&output.stderr));
+        String::from_utf8_lossy(&output.stdout).into_owned()
+    };
+
+    for package in ["netsplit", "netsplit-testing"] {
+        let light = list_packages(package, "");
+        let full = list_packages(package, "programs");
+        for name in ["netsplit-processes ", "netsplit-host ", "netsplit-compose ", "postgres-protocol "] {
+            assert!(full.contains(name) && !light.contains(name), "{package}: {name}");
+        }
+        assert!(!light.contains("iced-x86 "), "{package}");
     }
 }
