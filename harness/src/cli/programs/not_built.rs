@@ -1,5 +1,6 @@
 //! Replaces `mod.rs` in a build without the feature `programs`. A command that needs real programs says so.
 
+pub(super) use std::convert::{identity as with_measured_startup, identity as with_observed_timeouts};
 use std::ffi::OsString;
 use std::path::Path;
 
