@@ -343,8 +343,10 @@ pub(super) fn describe_fault(context: &ReportContext<'_>, fault: &FaultWindow, n
         ("pause", _) => format!("{hosts} {verb} paused between {from} and {to}."),
         ("power-loss", _) => {
             let discarded_data = discarded_bytes(context, step).map(|bytes| {
+                let is_torn = matches!(step.fault, netsplit_nemesis::Fault::PowerLoss { torn_permille: 1.., .. });
+                let tear = if is_torn { ", and may have left part of a write" } else { "" };
                 format!(
-                    " The power loss discarded {} that had not been synced to disk.",
+                    " The power loss discarded {} that had not been synced to disk{tear}.",
                     formatting::format_count(bytes, "byte")
                 )
             });

@@ -31,6 +31,7 @@ const WRITE_BACK: Rule = Rule { title: "Write-back", stage: "quorum" };
 const DURABLE_VERSIONS: Rule = Rule { title: "Durable versions", stage: "quorum" };
 const TIMESTAMPS: Rule = Rule { title: "Timestamps", stage: "crdt" };
 const MERGING: Rule = Rule { title: "Merging", stage: "crdt" };
+const RECOVERY: Rule = Rule { title: "Recovery", stage: "crdt" };
 const GOSSIP: Rule = Rule { title: "Gossip", stage: "crdt" };
 
 /// One kind of run in a stage.
@@ -138,7 +139,7 @@ const CRDT: Stage = Stage {
         drill(&RACES, MERGING),
         drill(&PARTITIONS, GOSSIP),
         drill(&CLOCKS, TIMESTAMPS),
-        drill(&RESTARTS, DURABLE_VERSIONS),
+        drill(&RESTARTS, RECOVERY),
         drill(&OUTAGES, AVAILABILITY),
     ],
     ..MEMORY

@@ -72,6 +72,20 @@ fn a_cause_names_the_torn_write_before_the_lost_write() {
 
     let (before_write, _) = cause.split_once("acknowledged write").expect(&cause);
     assert!(before_write.contains("The power loss discarded"), "{cause}");
+    assert!(before_write.contains("part of a write"), "{cause}");
+}
+
+#[test]
+fn a_file_from_the_first_start_survives_a_power_loss_without_a_sync_of_its_directory() {
+    let dir = create_project(SHORTENER.0, SHORTENER.1);
+    let project = dir.path().join("project");
+    let config = fs::read_to_string(project.join("netsplit.toml")).unwrap();
+    fs::write(project.join("disk.toml"), format!("{config}STAGE = 'disk'\n")).unwrap();
+    let power_loss = "[[fault]]\nat = '4s'\nfor = '100ms'\npower-loss = ['n1']\ntorn_permille = 0\n";
+    fs::write(project.join("faults.toml"), power_loss).unwrap();
+
+    let arguments = "run disk.toml --schedule faults.toml --workload set --duration 3s --rate 10 --no-shrink";
+    run_expecting_exit(0, netsplit().args(arguments.split(' ')).current_dir(&project));
 }
 
 #[test]

@@ -165,7 +165,8 @@ impl Programs {
         for (index, name) in case.cluster().hosts().iter().enumerate() {
             let Some(program) = programs.remove(name) else { continue };
             let machine = MachineState::new(machines[name].clone(), case.sync_latency(name), main_phase_start)
-                .with_kills_of(case, name);
+                .with_kills_of(case, name)
+                .with_startup_sync_of(case);
             let address = config.and_then(|config| config.node_ip(&case.nodes, name)).unwrap_or(node_address(index));
             let node = match config.and_then(|config| Container::new(config, name, &program, &mounts)) {
                 Some(container) => ProgramNode::for_service(&mut engine, (name, address), container, machine)?,

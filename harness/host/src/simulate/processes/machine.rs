@@ -5,7 +5,7 @@
 
 use std::time::Duration;
 
-use netsplit_core::config::CONTAINER_FORMAT;
+use netsplit_core::config::{CONTAINER_FORMAT, RETRY_FORMAT};
 use netsplit_core::plan::{DEFAULT_SYNC_LATENCY, Plan, to_millis};
 use netsplit_nemesis::Fault;
 use netsplit_nemesis::inject::Machine;
@@ -21,6 +21,8 @@ pub(super) struct MachineState {
     /// The start of the main phase. Until then the disk has the default fsync latency, because the startup timeout
     /// assumes a normal disk.
     main_phase_start: Duration,
+    /// Whether the whole disk still has to be synced at the start of the main phase.
+    needs_startup_sync: bool,
     is_preparing: bool,
     is_paused: bool,
     clock_offset_ms: i64,
@@ -37,6 +39,7 @@ impl MachineState {
             machine,
             sync_latency,
             main_phase_start,
+            needs_startup_sync: false,
             is_preparing: false,
             is_paused: false,
             clock_offset_ms: 0,
@@ -67,6 +70,12 @@ impl MachineState {
         }
     }
 
+    /// Makes the files that a server with an `api` creates at its first start durable. The exercises promise this.
+    pub(super) fn with_startup_sync_of(self, plan: &Plan) -> MachineState {
+        let has_api = plan.cluster.as_ref().is_some_and(|cluster| cluster.application.api.is_some());
+        MachineState { needs_startup_sync: has_api && plan.format >= RETRY_FORMAT, ..self }
+    }
+
     /// Applies the nemesis's changes to the node in the engine.
     ///
     /// While the node is being prepared, syncs take no time. Afterward its whole disk is synced, as if the machine had
@@ -78,6 +87,10 @@ impl MachineState {
         is_preparing: bool,
     ) -> Result<(), Error> {
         if std::mem::replace(&mut self.is_preparing, is_preparing) && !is_preparing {
+            engine.sync_disk(node);
+        }
+        if self.needs_startup_sync && engine.now() >= self.main_phase_start {
+            self.needs_startup_sync = false;
             engine.sync_disk(node);
         }
         let is_paused = self.machine.pause_gate.is_paused();
