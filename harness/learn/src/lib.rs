@@ -23,4 +23,7 @@ pub mod speed;
 
 use netsplit_compare::{cell, measure, side_by_side};
 use netsplit_core::{capsule, date, judge, pipeline, plan, recording, registry, rerun_command, shrink, simulate};
+// The tests of the servers page need the built-in servers.
+#[cfg(test)]
+use netsplit_host as _;
 use netsplit_report as report;
