@@ -16,7 +16,7 @@ use crate::config::built_in::BuiltInServer;
 use crate::config::{ProgramCluster, drills, plugin};
 use crate::deployment::{self, Deployment, NodeKind};
 pub use crate::suggestions::UnknownNameError;
-use crate::suggestions::{find_by_name, format_names, resolve_fault_alias};
+use crate::suggestions::{did_you_mean, find_by_name, format_names, resolve_fault_alias};
 use crate::variant::{Variant, split_name, suggest_colons};
 
 /// The error returned when a system lacks a capability that a workload needs.
@@ -278,7 +278,15 @@ impl Registry {
             .iter()
             .map(|system| system.name)
             .chain(self.0.builtin_servers.iter().map(|server| server.name));
-        self.find_system(name).ok_or_else(|| UnknownNameError::new("system", name, known_names))
+
+        self.find_system(name).ok_or_else(|| {
+            let is_typo = !did_you_mean(name, known_names.clone()).is_empty();
+            let error = UnknownNameError::new("system", name, known_names);
+            if plugin::built_in_servers().is_empty() && !is_typo {
+                return error.with_hint("Servers such as etcd need the Cargo feature `programs`");
+            }
+            error
+        })
     }
 
     /// Returns the workload with the given name.
@@ -379,6 +387,7 @@ mod tests {
         let error = lookup_error("rediss");
         assert!(error.contains("did you mean `redis`") && error.contains("run `netsplit list systems`"), "{error}");
         assert!(!lookup_error("zzz").contains("mean"));
+        assert!(lookup_error("etcd").contains("feature `programs`") && !error.contains("feature"));
     }
 
     #[test]

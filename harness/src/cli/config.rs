@@ -181,8 +181,7 @@ impl PlanArguments {
             return registry.systems().first().copied().ok_or_else(|| CliError::usage("no system is registered"));
         };
 
-        let hint = if programs::IS_BUILT { "" } else { ". Servers such as etcd need the Cargo feature `programs`" };
-        registry.system(name).map_err(|error| CliError::usage(format!("{error}{hint}")))
+        registry.system(name).map_err(CliError::usage)
     }
 }
 

@@ -16,7 +16,7 @@ use super::scenario::{Run, Scenario};
 /// The seeds of a share, a percentile or a mean, including the first.
 pub(crate) const SEED_BUDGET: u64 = 5;
 
-/// The runs that a figure is computed from.
+/// The runs to add or repeat when a figure needs more evidence. A figure selects the runs that it counts by itself.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
 #[non_exhaustive]
 pub enum Source {

@@ -62,6 +62,13 @@ impl UnknownNameError {
         UnknownNameError { adjective: "invalid", kind: "system", name, meant: String::new(), all: reason }
     }
 
+    /// Adds a sentence to the end of the message.
+    #[must_use]
+    #[doc(hidden)]
+    pub fn with_hint(self, hint: &str) -> UnknownNameError {
+        UnknownNameError { all: format!("{}. {hint}", self.all), ..self }
+    }
+
     /// Returns the message without the suggestion and the list of valid names.
     pub fn short_message(&self) -> String {
         format!("no {} `{}` is registered", self.kind, self.name)

@@ -96,7 +96,7 @@ const fn variant_entry(nemesis: Nemesis) -> NemesisEntry {
     NemesisEntry { nemesis, in_swarms: true, in_comparison: false }
 }
 
-/// Creates the entry for a nemesis that [`crate::plan::default_mix`] runs separately from the swarms.
+/// Creates the entry for a nemesis that runs only on request, unless [`crate::plan::default_mix`] lists it.
 const fn standalone_entry(nemesis: Nemesis) -> NemesisEntry {
     NemesisEntry { nemesis, in_swarms: false, in_comparison: false }
 }
