@@ -11,6 +11,7 @@
 //! | Run an existing `tokio`, `axum` or `reqwest` service | [`drop_in`] |
 //! | Test a system from a `#[test]` | [`test()`] |
 //! | Get the command line for your own system | [`main()`] and [`registry`] |
+//! | Compare your own link shortener with the examples | [`design`] |
 //! | Define a workload or a nemesis | [`workloads`] and [`nemesis`] |
 //! | Generate a plan and run it | [`plan`] and [`pipeline`] |
 //! | Run real programs from a config file | [`cluster`] |
@@ -23,7 +24,8 @@
 //! does not compile the example systems or the command line. `netsplit new NAME` creates a crate that uses it.
 //!
 //! The default feature `programs` adds real programs: [`cluster`], the built-in servers and Maelstrom nodes. Without it,
-//! netsplit builds faster and runs only Rust nodes.
+//! netsplit builds faster and runs only Rust nodes. The default feature `porcupine` adds porcupine-rs. The feature
+//! `deterministic-deps` makes `HashMap`, `rand` and `std::time` follow the run.
 //!
 //! # Example
 //!
@@ -87,6 +89,16 @@ pub mod cluster {
 
     #[doc(hidden)]
     pub use crate::compat::in_cluster::*;
+}
+
+/// The items that your own link shortener needs besides the [`prelude`]. `netsplit new --design NAME` writes an example.
+pub mod design {
+    pub use netsplit_core::design::{Design, Parameter, Values};
+    pub use netsplit_runtime::net::peers::Peers;
+    pub use netsplit_runtime::net::{http, peers};
+    pub use netsplit_runtime::node::journal::Journal;
+    pub use netsplit_runtime::system::BASELINE_FAULTS;
+    pub use netsplit_systems::shortener::{Links, Target, Unavailable, WriteResult, api};
 }
 
 /// Checks a run and holds the resulting verdicts.

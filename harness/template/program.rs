@@ -7,5 +7,5 @@ use netsplit::registry::Registry;
 use own_system::{REGISTER, WORKLOAD};
 
 fn main() -> ExitCode {
-    netsplit::main(&Registry::of(&[REGISTER]).with_workloads(&[WORKLOAD]))
+    netsplit::main(&Registry::new(&[REGISTER]).with_workloads(&[WORKLOAD]))
 }

@@ -10,6 +10,7 @@
 //! |---|---|
 //! | [`pipeline`] | Performs a single run by calling each stage in order. |
 //! | [`registry`], [`builtin`] | Look up systems, workloads and nemeses by name. |
+//! | [`design`], [`variant`] | Declare the parameters of a system, and parse their values. |
 //! | [`plan`] | Generates a plan from a seed, and parses fault schedule files. |
 //! | [`simulate`] | Executes a plan and records what happens. |
 //! | [`recording`] | Stores the history and the network traffic, and computes the digest. |
@@ -41,6 +42,7 @@ pub mod capsule;
 pub mod commits;
 mod compat;
 pub mod deployment;
+pub mod design;
 #[cfg(test)]
 #[expect(dead_code, reason = "the file is shared with the tests of other crates")]
 mod fuzz;

@@ -55,7 +55,7 @@ struct Tables {
     buggy_variants: Vec<&'static System>,
     /// Systems that can be run by name but do not appear in any listing.
     unlisted_systems: Vec<&'static System>,
-    designs: &'static [Design],
+    designs: Vec<&'static Design>,
     workloads: Vec<&'static Workload>,
     nemeses: Vec<&'static Nemesis>,
     cluster: Option<ProgramCluster>,
@@ -70,7 +70,7 @@ impl Registry {
         registry.modify(|tables| {
             tables.buggy_variants.extend(catalog.buggy_variants);
             tables.unlisted_systems.extend(catalog.unlisted);
-            tables.designs = catalog.designs;
+            tables.designs.extend(catalog.designs);
             tables.builtin_servers = plugin::built_in_servers();
         })
     }
@@ -119,6 +119,23 @@ impl Registry {
     #[must_use]
     pub fn with_system(self, system: &'static System) -> Registry {
         if self.system(system.name).is_ok() { self } else { self.modify(|tables| tables.systems.push(system)) }
+    }
+
+    /// Adds a system with parameters, and makes it the default. Panics if its name is duplicated.
+    #[must_use]
+    pub fn with_design(self, design: crate::design::Design) -> Registry {
+        let (system, design) = design.leak();
+        self.modify(|tables| {
+            tables.systems.insert(0, system);
+            tables.designs.push(design);
+        })
+    }
+
+    /// Returns the listed systems that are not built in.
+    #[doc(hidden)]
+    pub fn own_systems(&self) -> impl Iterator<Item = &'static System> {
+        let is_builtin = |name| Catalog::linked().systems.iter().any(|system| system.name == name);
+        self.0.systems.iter().copied().filter(move |system| !is_builtin(system.name))
     }
 
     /// Returns a registry whose only system is `cluster`, and whose workloads are those that the cluster's clients
@@ -236,7 +253,7 @@ impl Registry {
     /// Returns the design whose parameters the system with this name has, besides the common parameters.
     #[doc(hidden)]
     pub fn design(&self, system: &str) -> Option<&'static Design> {
-        self.0.designs.iter().find(|design| design.system == system)
+        self.0.designs.iter().find(|design| design.system == system).copied()
     }
 
     /// Returns the full name of the variant that the preset with this name stands for.

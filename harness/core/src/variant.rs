@@ -7,6 +7,7 @@ use std::collections::BTreeMap;
 use std::sync::Mutex;
 use std::time::Duration;
 
+use netsplit_runtime::catalog::Catalog;
 use netsplit_runtime::system::System;
 use netsplit_runtime::system::parameters::{
     self, BATCHED_REPLICATION, Consequences, Design, Domain, NODES, Parameter, Parameters, REGIONS, TIMEOUT, Value,
@@ -77,6 +78,7 @@ pub fn describe_domain(domain: Domain) -> String {
         Domain::Nodes => format!("1 to {MAX_NODES}"),
         Domain::Quorum => "1 to N, majority, all, local or each".to_owned(),
         Domain::OtherReplicas => "0 to N-1, majority or all".to_owned(),
+        Domain::Number(min, max) => format!("{min} to {max}"),
         Domain::Duration(min, max) => format!("{} to {}", Value::Duration(min), Value::Duration(max)),
         Domain::Switch => "true or false".to_owned(),
         Domain::Choice(words) => words.join(", "),
@@ -103,6 +105,9 @@ pub fn parse_value(parameter: &Parameter, text: &str) -> Result<Value, String> {
         (Domain::Quorum, "each") => Some(Value::Word("each")),
         (Domain::Nodes | Domain::Quorum, _) => count(1),
         (Domain::OtherReplicas, _) => count(0),
+        (Domain::Number(min, max), _) => {
+            text.parse().ok().filter(|number| (min..=max).contains(number)).map(Value::Count)
+        }
         (Domain::Duration(min, max), _) => {
             let is_valid =
                 |time: &Duration| (min..=max).contains(time) && time.subsec_nanos().is_multiple_of(1_000_000);
@@ -254,7 +259,9 @@ impl Variant {
 
     /// Lengthens the phases of a run, so that slow gossip or a slow election does not look like a failure.
     pub(crate) fn adapt_timing(&self, timing: Timing) -> Timing {
-        if self.parameters.is_empty() {
+        // The usual phases are long enough for the defaults of the built-in designs.
+        let is_builtin = Catalog::linked().designs.iter().any(|design| design.system == self.system.name);
+        if self.parameters.is_empty() && is_builtin {
             return timing;
         }
         // The first election can end in a split vote, and a change can need two hops.

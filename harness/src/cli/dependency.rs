@@ -36,10 +36,12 @@ impl Dependency {
     /// Detects the source automatically, using the first candidate that exists.
     pub(super) fn detect() -> Result<Dependency, String> {
         let current_dir = std::env::current_dir().unwrap_or_default();
-        let enclosing_checkout = current_dir.ancestors().find_map(|dir| from_checkout(&dir.join("harness")));
-        let current_exe = std::env::current_exe().ok();
-        enclosing_checkout
-            .or_else(|| from_install_root(current_exe?.parent()?.parent()?))
+        let current_exe = std::env::current_exe().unwrap_or_default();
+        let enclosing_checkout = |path: &Path| path.ancestors().find_map(|dir| from_checkout(&dir.join("harness")));
+
+        enclosing_checkout(&current_dir)
+            .or_else(|| from_install_root(current_exe.parent()?.parent()?))
+            .or_else(|| enclosing_checkout(&current_exe))
             .or_else(from_public_repository)
             .ok_or_else(|| {
                 format!(

@@ -6,17 +6,22 @@ use netsplit_campaign::exercises::Exercise;
 
 use super::dependency::{Dependency, SOURCE_FLAG};
 use super::{CliError, print_info};
+use crate::registry::Registry;
 
 /// Arguments of `new`.
 #[derive(clap::Args)]
 #[command(after_help = "Examples:
   netsplit new my-store
+  netsplit new --design my-design
   netsplit new --exercise shortener
   netsplit new --compose docker-compose.yml")]
 pub(super) struct Arguments {
     /// Name of the new crate and of its directory [default for an exercise: its name]
     #[arg(required_unless_present_any = ["compose", "exercise"])]
     name: Option<String>,
+    /// Create a link shortener that `compare` shows next to the built-in designs
+    #[arg(long, conflicts_with_all = ["compose", "exercise"])]
+    design: bool,
     /// Write a Python starter for this exercise instead of creating a crate. `netsplit grade` checks it
     #[arg(long, conflicts_with_all = ["compose", "netsplit"])]
     exercise: Option<Exercise>,
@@ -42,6 +47,9 @@ const TEMPLATE_TESTING_DEPENDENCY: &str = "path = \"../testing\"";
 const RESERVED_NAMES: &[&str] = &[
     "netsplit",
     "netsplit-testing",
+    "async-trait",
+    "serde",
+    "tokio",
     "test",
     "core",
     "std",
@@ -87,14 +95,26 @@ const RESERVED_NAMES: &[&str] = &[
     "while",
 ];
 
-const TEMPLATE_FILES: [(&str, &str); 7] = [
-    ("Cargo.toml", include_str!("../../template/manifest.toml")),
-    ("clippy.toml", include_str!("../../template/clippy.toml")),
+const COMMON_FILES: &[(&str, &str)] =
+    &[(".cargo/config.toml", include_str!("../../template/cargo-config.toml")), (".gitignore", "/target\n/results\n")];
+
+const DESIGN_FILES: &[(&str, &str)] = &[
+    (
+        "Cargo.toml",
+        concat!(include_str!("../../template/design/manifest.toml"), include_str!("../../template/profile.toml")),
+    ),
+    ("src/lib.rs", include_str!("../../template/design/lib.rs")),
+    ("src/replica.rs", include_str!("../../template/design/replica.rs")),
+    ("src/main.rs", include_str!("../../template/design/main.rs")),
+    ("tests/claims.rs", include_str!("../../template/design/test.rs")),
+];
+
+const REGISTER_FILES: &[(&str, &str)] = &[
+    ("Cargo.toml", concat!(include_str!("../../template/manifest.toml"), include_str!("../../template/profile.toml"))),
     ("src/lib.rs", include_str!("../../template/lib.rs")),
     ("tests/register.rs", include_str!("../../template/test.rs")),
     ("examples/netsplit.rs", include_str!("../../template/program.rs")),
     (".github/workflows/netsplit.yml", include_str!("../../template/workflow.yml")),
-    (".gitignore", "/target\n"),
 ];
 
 pub(super) fn new(arguments: &Arguments) -> Result<u8, CliError> {
@@ -105,9 +125,36 @@ pub(super) fn new(arguments: &Arguments) -> Result<u8, CliError> {
         return create_exercise(exercise, arguments.name.as_deref().unwrap_or(exercise.name()));
     }
     let name = arguments.name.as_ref().expect("clap requires a name or a compose file");
+    if arguments.design { create_design(name, arguments) } else { create_register(name, arguments) }
+}
+
+fn create_design(name: &str, arguments: &Arguments) -> Result<u8, CliError> {
+    let registry = Registry::builtin();
+    if registry.system(name).is_ok() || registry.builtin_servers().iter().any(|server| server.name == name) {
+        return Err(CliError::usage(format!("`{name}` is a built-in system; choose another name")));
+    }
+
+    let dependency = create_crate(name, arguments, DESIGN_FILES)?;
+    print_info(&format!("created {name}: a link shortener with a primary and backups, in src/replica.rs"));
+    print_info(&format!("uses    netsplit from {dependency}"));
+    print_info(&format!("compare cd {name} && cargo run -- compare"));
+    Ok(0)
+}
+
+fn create_register(name: &str, arguments: &Arguments) -> Result<u8, CliError> {
+    let dependency = create_crate(name, arguments, REGISTER_FILES)?;
+    print_info(&format!("created {name}: a replicated register with a deliberate bug, and a test that finds the bug"));
+    print_info(&format!("uses    netsplit from {dependency}"));
+    print_info(&format!("test    cd {name} && cargo test -- --nocapture"));
+    print_info(&format!("explore cd {name} && cargo run --features cli --example netsplit -- run --seed 0..20"));
+    Ok(0)
+}
+
+/// Writes a crate, and returns the source of its netsplit dependency.
+fn create_crate(name: &str, arguments: &Arguments, files: &[(&str, &str)]) -> Result<Dependency, CliError> {
     let is_valid_name = name.starts_with(|c: char| c.is_ascii_lowercase())
         && name.bytes().all(|byte| byte.is_ascii_lowercase() || byte.is_ascii_digit() || b"-_".contains(&byte));
-    if RESERVED_NAMES.contains(&name.as_str()) {
+    if RESERVED_NAMES.contains(&name) {
         return Err(CliError::usage(format!("`{name}` is a reserved name in Rust; choose another name")));
     }
     if !is_valid_name || name.len() > 64 {
@@ -116,20 +163,18 @@ pub(super) fn new(arguments: &Arguments) -> Result<u8, CliError> {
             name.escape_debug()
         )));
     }
+
     let dependency = match &arguments.netsplit {
         Some(source) => Dependency::parse(source),
         None => Dependency::detect(),
     }
     .map_err(CliError::usage)?;
+
     let dir = create_project_dir(name)?;
-    for (path, text) in TEMPLATE_FILES {
+    for (path, text) in files.iter().chain(COMMON_FILES) {
         write_file(&dir.join(path), &render_template(text, name, &dependency))?;
     }
-    print_info(&format!("created {name}: a replicated register with a deliberate bug, and a test that finds the bug"));
-    print_info(&format!("uses    netsplit from {dependency}"));
-    print_info(&format!("test    cd {name} && cargo test -- --nocapture"));
-    print_info(&format!("explore cd {name} && cargo run --features cli --example netsplit -- run --seed 0..20"));
-    Ok(0)
+    Ok(dependency)
 }
 
 /// Pairs the name of each file of an exercise's starter with its text.

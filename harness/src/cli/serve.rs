@@ -89,7 +89,7 @@ pub(super) fn serve(arguments: &Arguments, registry: &Registry) -> Result<u8, Cl
         }
         Some(name) => {
             let layout = Layout::new(arguments.nodes, arguments.port).map_err(CliError::usage)?;
-            run_single_node(arguments, system, name, &layout.with_redis(redis_addr))
+            run_single_node(arguments, registry, system, name, &layout.with_redis(redis_addr))
         }
     }
 }
@@ -100,7 +100,13 @@ fn host_data_dir(data_dir: &Path, system: &System, host: &str) -> PathBuf {
 }
 
 /// Runs a single node in this process.
-fn run_single_node(arguments: &Arguments, system: &System, name: &str, layout: &Layout) -> Result<u8, CliError> {
+fn run_single_node(
+    arguments: &Arguments,
+    registry: &Registry,
+    system: &System,
+    name: &str,
+    layout: &Layout,
+) -> Result<u8, CliError> {
     let node_names = layout.node_names();
     let Some(name) = node_names.iter().find(|candidate| candidate.as_ref() == name) else {
         let last_node = &node_names[node_names.len() - 1];
@@ -115,8 +121,16 @@ fn run_single_node(arguments: &Arguments, system: &System, name: &str, layout: &
         ));
     }
     let dir = host_data_dir(arguments.data.as_deref().expect("--node requires --data"), system, name);
-    node::run(system, name, layout, &arguments.cookie, &dir, stop::wait_for_shutdown(arguments.until_eof))
-        .map_err(|error| CliError::internal(format!("{name} stopped: {error}")))?;
+    node::run_from_registry(
+        registry,
+        system,
+        name,
+        layout,
+        &arguments.cookie,
+        &dir,
+        stop::wait_for_shutdown(arguments.until_eof),
+    )
+    .map_err(|error| CliError::internal(format!("{name} stopped: {error}")))?;
     Ok(0)
 }
 

@@ -54,8 +54,21 @@ pub fn run(
     dir: &Path,
     stop: impl Future<Output = ()>,
 ) -> Result<(), NodeError> {
+    run_from_registry(&Registry::builtin(), system, name, layout, cookie, dir, stop)
+}
+
+/// Like [`run`], for a system whose parameters `registry` declares.
+pub(crate) fn run_from_registry(
+    registry: &Registry,
+    system: &System,
+    name: &Arc<str>,
+    layout: &Layout,
+    cookie: &str,
+    dir: &Path,
+    stop: impl Future<Output = ()>,
+) -> Result<(), NodeError> {
     let disk = DirectoryDisk::open(dir).map_err(|source| NodeError::Folder { folder: dir.to_owned(), source })?;
-    let variant = Registry::builtin().variant(system.name, None);
+    let variant = registry.variant(system.name, None);
     let node = Node {
         id: name.clone(),
         peers: layout.node_names().into_iter().filter(|peer| peer != name).collect(),

@@ -124,6 +124,11 @@ fn the_compare_tutorial_works() {
 }
 
 #[test]
+fn the_commands_for_your_own_design_work() {
+    run_tutorial("own-design.md");
+}
+
+#[test]
 fn the_commands_about_studies_work() {
     run_tutorial("studies.md");
 }

@@ -65,7 +65,7 @@ fn each_crate_depends_only_on_the_layers_below_it() {
         ("../nemesis", &[]),
         ("../workloads", &[]),
         ("config", &[]),
-        ("core", &["config"]),
+        ("core", &["config", "interpose"]),
         ("diagnosis", &["core"]),
         ("programs", &["core", "diagnosis", "compose", "processes"]),
         ("host", &["core", "diagnosis", "programs", "processes"]),

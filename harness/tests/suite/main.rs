@@ -30,6 +30,7 @@ mod manual_links;
 #[path = "../support/markdown.rs"]
 mod markdown;
 mod output;
+mod own_design;
 mod panics;
 mod ping_pong;
 mod platforms;
@@ -41,6 +42,7 @@ mod schedule;
 #[path = "../support/schema.rs"]
 mod schema;
 mod shell;
+mod tokio_tasks;
 mod turmoil_sockets;
 mod user_files;
 

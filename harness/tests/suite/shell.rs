@@ -80,11 +80,13 @@ fn new_creates_a_crate_with_the_given_netsplit_source_and_never_overwrites() {
     assert_eq!(read_file("my-store/src/lib.rs"), include_str!("../../template/lib.rs"));
     let workflow = read_file("my-store/.github/workflows/netsplit.yml");
     assert!(workflow.starts_with("# Chaos tests of my-store.") && workflow.contains("--example netsplit -- campaign"));
-    assert!(!dir.path().join("my-store/.cargo").exists(), "no flag is needed");
+    assert!(read_file("my-store/.cargo/config.toml").contains("tokio_unstable"));
     assert_eq!(run_new("from-git", "https://git.example/netsplit"), 0);
     let manifest = read_file("from-git/Cargo.toml");
-    assert!(manifest.contains("netsplit = { git = \"https://git.example/netsplit\", optional = true }"));
-    assert!(manifest.contains("netsplit-testing = { git = \"https://git.example/netsplit\" }"));
+    assert!(manifest.contains("netsplit = { git = \"https://git.example/netsplit\", default-features = false,"));
+    assert!(
+        manifest.contains("netsplit-testing = { git = \"https://git.example/netsplit\", default-features = false,")
+    );
     for rejected_name in ["my-store", "../my-store", "Store", ""] {
         assert_eq!(run_new(rejected_name, harness_dir), 64, "{rejected_name}");
     }

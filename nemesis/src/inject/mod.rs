@@ -13,6 +13,7 @@ mod state;
 
 use std::collections::{BTreeMap, BTreeSet};
 
+use netsplit_runtime::node::process::Process;
 use turmoil::Sim;
 
 use crate::class::FaultClass;
@@ -210,6 +211,9 @@ impl<M: Machines> Injector<M> {
             for peer in &peers {
                 self.links.suppress_delivery(sim, host, peer);
             }
+        }
+        if let Some(process) = Process::on_host(host) {
+            process.begin_crash();
         }
         sim.crash(host);
         self.machines.crashed(host);

@@ -67,7 +67,7 @@ pub(crate) const DESIGN: Design = Design {
     system: RAFT.name,
     parameters: &[ELECTION_TIMEOUT, READS, REGION],
     presets: &[],
-    derive: |parameters, _| {
+    derive: &|parameters, _| {
         let election_time = 2 * parameters.duration(&ELECTION_TIMEOUT).unwrap_or_default();
         let system = System { gives_up: "availability without a majority, and during an election", ..RAFT };
         Ok(match ReadKind::new(parameters) {

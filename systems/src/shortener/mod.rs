@@ -111,9 +111,14 @@ pub trait Links: Send + Sync + 'static {
         self.follow(code).await
     }
 
-    /// Returns the target of a link without counting a redirect.
+    /// Returns the target of a link without counting a redirect. A store that counts redirects needs this method or
+    /// [`Links::compare_and_set`].
     async fn look(&self, code: &str) -> Result<Option<Target>, Unavailable> {
-        look_with_compare_and_set(self, code).await
+        let result = look_with_compare_and_set(self, code).await;
+        if is_unsupported(&result) && is_unsupported(&self.redirects(code).await) {
+            return self.follow(code).await;
+        }
+        result
     }
 
     /// Creates a link from `alias` to `url`. The write is rejected if the alias exists, regardless of its target.
@@ -171,6 +176,10 @@ async fn look_with_compare_and_set(links: &(impl Links + ?Sized), code: &str) ->
         Err(Unavailable::MayTakeEffect(reason)) => Err(Unavailable::NoEffect(reason)),
         Err(error) => Err(error),
     }
+}
+
+fn is_unsupported<T>(result: &Result<T, Unavailable>) -> bool {
+    matches!(result, Err(Unavailable::NotOffered(_)))
 }
 
 fn unsupported<T>(feature: &'static str) -> Result<T, Unavailable> {

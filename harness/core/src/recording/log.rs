@@ -7,7 +7,7 @@ use std::time::Duration;
 
 use netsplit_runtime::node::pause::PauseGate;
 use tracing::Level;
-use tracing_subscriber::filter::Targets;
+use tracing_subscriber::filter::{LevelFilter, ParseError, Targets};
 use tracing_subscriber::fmt::MakeWriter;
 use tracing_subscriber::fmt::format::Writer;
 use tracing_subscriber::fmt::time::FormatTime;
@@ -35,17 +35,34 @@ impl Log {
     }
 }
 
-/// Returns the log filter: `INFO` for netsplit and its systems, and `WARN` for all other crates.
+/// Returns the log filter: `INFO` for netsplit and its systems, `WARN` for all other crates, and whatever `RUST_LOG` adds.
 pub fn log_filter() -> Targets {
+    let requested = requested_levels().unwrap_or_default();
+    let default_level = requested.default_level().unwrap_or(LevelFilter::WARN);
+
+    // Verdicts and reports use the default lines, so `RUST_LOG` cannot remove them. turmoil would only repeat the trace.
     Targets::new()
-        .with_default(Level::WARN)
+        .with_default(default_level.max(LevelFilter::WARN))
+        .with_targets(requested.into_iter().map(|(target, level)| {
+            let min_level = if target.starts_with("netsplit") { LevelFilter::INFO } else { LevelFilter::WARN };
+            (target, level.max(min_level))
+        }))
         .with_target("netsplit", Level::INFO)
-        .with_target("netsplit_systems", Level::INFO)
+        .with_target("turmoil", Level::WARN)
+}
+
+fn requested_levels() -> Result<Targets, ParseError> {
+    std::env::var("RUST_LOG").map_or_else(|_| Ok(Targets::new()), |directives| directives.parse())
 }
 
 /// Runs `body`, and writes all `tracing` output of this thread to `log`.
 pub fn capture<T>(log: &Log, body: impl FnOnce() -> T) -> T {
+    if let Err(error) = requested_levels() {
+        log.append(&format!("RUST_LOG is ignored: {error}\n"));
+    }
+
     let subscriber = tracing_subscriber::fmt()
+        .with_max_level(Level::TRACE)
         .with_timer(SimulatedTimer)
         .with_ansi(false)
         .with_target(false)

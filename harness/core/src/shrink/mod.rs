@@ -37,6 +37,7 @@ use crate::pipeline::Trial;
 use crate::plan::Plan;
 use crate::plan::case::Case;
 use crate::simulate::SimulationError;
+use crate::simulate::dependencies::NONDETERMINISM_HINT;
 use crate::text::format_count;
 pub(crate) use oracle::Oracle;
 
@@ -160,17 +161,13 @@ pub enum ShrinkError {
     /// A run could not be executed.
     #[error(transparent)]
     NoRedis(#[from] SimulationError),
-    /// Two runs of the shrunk plan produced different digests.
+    /// Two runs of one plan produced different digests.
     #[error(
-        "the system is not deterministic: two runs of the shrunk plan first differ at line {}{}\n{NONDETERMINISM_HINT}",
+        "the system is not deterministic: two runs of one plan first differ at line {}{}\n{NONDETERMINISM_HINT}",
         .0.line, .0.describe("first run", "second run")
     )]
     Differs(Box<Difference>),
 }
-
-/// The hint that lists common causes of nondeterminism.
-const NONDETERMINISM_HINT: &str = "Common causes are the real clock, host files, unseeded random numbers, `HashMap` iteration order, threads, \
-     `tokio::spawn`, and `tokio::select!` without `biased`.";
 
 /// Shrinks the plan of `trial`, which must fail with `signature`. The result is run two more times to confirm that its
 /// digest is stable.
@@ -205,7 +202,7 @@ pub fn shrink_within(
 }
 
 /// Runs the plan of `trial` again, and fails if the digest differs.
-fn check_rerun(trial: &Trial) -> Result<(), ShrinkError> {
+pub fn check_rerun(trial: &Trial) -> Result<(), ShrinkError> {
     let rerun = Trial::run(trial.case.clone())?;
     if rerun.results.digest == trial.results.digest {
         return Ok(());

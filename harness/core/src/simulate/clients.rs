@@ -6,6 +6,8 @@ use std::sync::Arc;
 use std::time::Duration;
 
 use netsplit_checker::{Kind, Outcome};
+use netsplit_runtime::net::Net;
+use netsplit_runtime::node::process::Process;
 use netsplit_workloads::{Client, Op, PlannedOp, Workload, outcome};
 use tokio::task::spawn_local;
 use tokio::time::{Instant, sleep, sleep_until};
@@ -25,21 +27,23 @@ pub(super) fn start(sim: &mut Sim<'_>, state: &RunState) {
     let net = state.hosts.net(CLIENTS);
     let state = state.clone();
 
-    sim.client(CLIENTS, async move {
-        let start_time = Instant::now();
+    sim.client(CLIENTS, async move { Process::for_clients(net.clone()).run(run_clients(state, net)).await });
+}
 
-        let mut tasks = Vec::new();
-        for index in 0..state.case.scripts.len() {
-            let case = state.case.clone();
-            let task = ClientTask::new(&state, index, case.create_client(net.clone()), start_time);
-            tasks.push(spawn_local(async move { task.run(&case).await }));
-        }
+async fn run_clients(state: RunState, net: Net) -> turmoil::Result {
+    let start_time = Instant::now();
 
-        for task in tasks {
-            task.await?;
-        }
-        Ok(())
-    });
+    let mut tasks = Vec::new();
+    for index in 0..state.case.scripts.len() {
+        let case = state.case.clone();
+        let task = ClientTask::new(&state, index, case.create_client(net.clone()), start_time);
+        tasks.push(spawn_local(async move { task.run(&case).await }));
+    }
+
+    for task in tasks {
+        task.await?;
+    }
+    Ok(())
 }
 
 /// One client, which performs one operation at a time and records it.

@@ -12,6 +12,7 @@ use netsplit_runtime::node::clock::{Clock, START_TIME};
 use netsplit_runtime::node::disk::{DiskFault, SimulatedDisk};
 use netsplit_runtime::node::monitor::InvariantMonitor;
 use netsplit_runtime::node::pause::PauseGate;
+use netsplit_runtime::node::process::Process;
 use netsplit_runtime::node::rng::labeled_rng;
 use netsplit_runtime::node::{Node, NodeFuture, REDIS_HOST};
 use netsplit_runtime::redis::host;
@@ -56,7 +57,7 @@ impl Hosts {
             let machine = Machine {
                 disk,
                 // Unlike turmoil's clock, this time source also works between two steps.
-                clock: Clock::from_time_source(|| START_TIME + log::now()),
+                clock: Clock::from_time_source(|| START_TIME + Process::current_time().unwrap_or_else(log::now)),
                 pause_gate: PauseGate::for_host(&host),
                 threads: ThreadControl::default(),
             };
@@ -102,11 +103,12 @@ impl Hosts {
         let net = self.net(name);
         let monitor = self.monitor.clone();
         let machine = self.machines[name].clone();
+        let supervisor = self.supervisor.clone();
         let seed = case.seed;
         let system = case.system;
         let start_count = Cell::new(0_u64);
 
-        self.start_process(sim, name, move || {
+        sim.host(name, move || {
             // A restarted node must not repeat the random choices of its previous life.
             let incarnation = start_count.replace(start_count.get() + 1);
             let node = Node {
@@ -121,7 +123,9 @@ impl Hosts {
             };
 
             monitor.record_process_reset(&id);
-            (system.start)(node)
+            let gate = machine.pause_gate.clone();
+            let process = Process::for_node(&node, gate.clone(), log::time_between_steps());
+            process.run(supervisor.clone().supervise(id.to_string(), gate, (system.start)(node)))
         });
     }
 

@@ -4,14 +4,16 @@ use std::ops::ControlFlow;
 use std::sync::atomic::{AtomicBool, Ordering};
 use std::time::Duration;
 
+use netsplit_nemesis::Fault;
 use netsplit_nemesis::inject::{Injector, Machines};
+use netsplit_runtime::node::process::Process;
 use netsplit_runtime::node::rng::labeled_rng;
 use rand::seq::IndexedRandom;
 use turmoil::Sim;
 
 use super::fault_queue::{FaultQueue, apply_due_faults};
 use super::{RunState, panics};
-use crate::plan::to_millis;
+use crate::plan::{Plan, to_millis};
 use crate::recording::log;
 
 /// Starts the hosts of a run, and advances whatever runs outside of turmoil.
@@ -77,6 +79,8 @@ pub(super) fn run_main_loop<D: Driver>(
             injector.set_base_latency(sim, a, b, *latency_ms);
         }
 
+        Process::enforce_pauses(Duration::from_millis(plan.tick_ms), || max_pause_duration(plan, now_ms))?;
+
         // One step delivers the messages that are due, and runs every host for one tick.
         let is_finished = sim.step().map_err(|error| format!("the simulation ended: {error}"))?;
         panics::check_no_panic()?;
@@ -91,6 +95,20 @@ pub(super) fn run_main_loop<D: Driver>(
     }
 
     Err("the run was canceled".into())
+}
+
+/// Returns the time from `now_ms` until no pause can be in effect. Pauses that overlap or touch count as one.
+fn max_pause_duration(plan: &Plan, now_ms: u64) -> Duration {
+    let mut pauses: Vec<_> = plan.schedule.iter().filter(|step| matches!(step.fault, Fault::Pause { .. })).collect();
+    pauses.sort_by_key(|step| step.at_ms);
+
+    let mut end_ms = now_ms;
+    for pause in pauses {
+        if pause.at_ms <= end_ms + plan.tick_ms {
+            end_ms = end_ms.max(pause.ends_ms().min(plan.length_ms));
+        }
+    }
+    Duration::from_millis(end_ms - now_ms)
 }
 
 /// Records the processes that have exited on their own, and restarts those whose delay has passed.

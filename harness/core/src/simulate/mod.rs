@@ -7,12 +7,14 @@
 //! | [`clients`] | The client tasks, which run scripts and then final reads |
 //! | [`main_loop`], `fault_queue` | Steps the simulation, and starts and ends faults between steps |
 //! | [`shared_history`], [`progress`] | Record the history, and the nodes that failed their final reads |
+//! | [`dependencies`] | Gives the run's seed and clocks to code that does not know about netsplit |
 //! | `supervisor` | Restarts processes that exit on their own |
 //! | `panics` | Catches panics in node code and reports them as findings |
 //! | [`redis_kind`], [`redis_server`] | The simulated or real Redis of a run |
 //! | [`direct`] | Injects faults into a plain turmoil simulation |
 
 pub mod clients;
+pub mod dependencies;
 pub mod direct;
 mod error;
 mod fault_queue;
@@ -73,9 +75,11 @@ pub fn on_run_thread<T: Send>(work: impl FnOnce() -> T + Send) -> T {
 
 /// Executes a case whose hosts are all Rust code.
 pub(crate) fn record(case: &Case, cancel_flag: &AtomicBool) -> Recording {
-    let state = RunState::new(case);
-    let end = state.simulate(&mut RustHosts, cancel_flag);
-    state.take_recording(end, &[])
+    dependencies::run_deterministically(case.seed, || {
+        let state = RunState::new(case);
+        let end = state.simulate(&mut RustHosts, cancel_flag);
+        state.take_recording(end, &[])
+    })
 }
 
 /// Drives a run in which turmoil's steps do all the work.

@@ -182,7 +182,7 @@ impl DesignRun {
         let anomaly = position.and_then(|position| self.anomalies.get(position));
         let trial = anomaly.map_or_else(|| self.trial.clone(), |anomaly| self.with_evidence(anomaly));
         let Some(kind) = anomaly.and_then(|anomaly| self.strict_object(anomaly)) else {
-            let launcher = Launcher::Program("netsplit".to_owned());
+            let launcher = Launcher::for_system(trial.case.system.name);
             return SavedRun::new(&trial, &launcher, "capsule.json".as_ref()).html();
         };
 

@@ -6,6 +6,7 @@ use netsplit_compare::measure::{ComparedSystem, Experiment, Settings};
 use netsplit_compare::study::Study;
 use netsplit_core::config::built_in::BuiltInServer;
 use netsplit_core::variant::{parse_value, split_name};
+use netsplit_runtime::system::Offer;
 use netsplit_runtime::system::parameters::{NODES, Value};
 
 use super::Arguments;
@@ -45,8 +46,8 @@ struct Source<'a> {
     location: String,
 }
 
-/// Looks up the systems. If none is specified and the default systems are not registered, as in a user's own binary,
-/// returns all registered systems.
+/// Looks up the systems. If none is specified, returns the user's own shorteners and the default systems, or all systems
+/// of a registry that lacks the defaults.
 pub(super) fn resolve(arguments: &Arguments, study: &Study, registry: &Registry) -> Result<Vec<Column>, CliError> {
     let plain = |name: &str| Source { name: name.to_owned(), dir: Path::new(""), location: String::new() };
     let defaults = if arguments.study.is_some() { &DEFAULT_STUDY_SYSTEMS[..] } else { &DEFAULT_SYSTEMS };
@@ -61,7 +62,8 @@ pub(super) fn resolve(arguments: &Arguments, study: &Study, registry: &Registry)
             .map(|listed| Source { name: listed.name.clone(), dir, location: location(listed.line) })
             .collect()
     } else if defaults.iter().all(|name| registry.system(name).is_ok()) {
-        defaults.iter().map(|name| plain(name)).collect()
+        let own_shorteners = registry.own_systems().filter(|system| system.offers.contains(&Offer::Links));
+        own_shorteners.map(|system| system.name).chain(defaults.iter().copied()).map(plain).collect()
     } else {
         registry.systems().iter().map(|system| plain(system.name)).collect()
     };

@@ -9,29 +9,29 @@
 //! ```
 //!
 //! Later imports, such as `use tokio::net::TcpListener;`, then resolve to the replacements. A test in the same crate
-//! starts the service with [`within`]. The test supports all faults, message traces in reports, replay and shrinking:
+//! starts the service as a node. The test supports all faults, message traces in reports, replay and shrinking:
 //!
 //! ```ignore
 //! const STORE: System = System {
 //!     offers: &[REGISTERS],
 //!     claims: &[Claim { level: Level::Linearizable, under: &["none", "partition"], weakened: false }],
-//!     ..System::new("store", |node| {
-//!         Box::pin(within(node.clone(), async move { Ok(crate::serve(config(&node)).await?) }))
-//!     })
+//!     ..System::new("store", |node| Box::pin(async move { Ok(crate::serve(config(&node)).await?) }))
 //! };
 //! ```
 //!
 //! | Module | Replaced items |
 //! |---|---|
-//! | [`tokio`] | `spawn`, `task::JoinSet`, `net::{TcpListener, TcpStream}`, and reads, overwrites and appends in `fs` |
+//! | [`tokio`] | `spawn`, `spawn_local`, `JoinSet`, TCP and UDP sockets, `lookup_host`, and reads, overwrites and appends in `fs` |
 //! | [`axum`] | `serve`, for a `Router` |
 //! | [`reqwest`] | The whole crate. Only plain HTTP requests are supported, including JSON bodies. |
+//! | [`grpc`] | The sockets of `tonic` |
 //!
 //! Hosts are named `n1`, `n2` and so on, and addresses use these names: `n2:8080`. See [`Node`] for sources of
 //! nondeterminism, such as an observable `HashMap` iteration order or a random ID. If other tests in the crate need
 //! real sockets, gate the import on a Cargo feature instead of `test`.
 
 pub mod axum;
+pub mod grpc;
 pub mod reqwest;
 #[cfg(test)]
 mod tests;
@@ -48,6 +48,7 @@ use crate::net::Net;
 use crate::node::Node;
 use crate::node::disk::Disk;
 use crate::node::pause::PauseGate;
+use crate::node::process::{self, Process};
 
 ::tokio::task_local! {
     /// The network and disk of the host on which the current task runs.
@@ -62,23 +63,29 @@ struct HostContext {
     disk: Option<Disk>,
 }
 
-/// Runs `service`, and every task that it spawns, on `node`.
+/// Runs `service`, and every task that it spawns, on `node`. The nodes of a simulated run do not need this.
 pub async fn within<T>(node: Node, service: impl Future<Output = T>) -> T {
     HOST_CONTEXT.scope(HostContext { net: node.net, disk: Some(node.disk) }, service).await
 }
 
-/// Runs a service's own client code on `net`, the network handle that a workload passes to each client.
+/// Runs a service's own client code on `net`, the network handle that a workload passes to each client. The
+/// clients of a simulated run do not need this.
 pub async fn run_as_client<T>(net: Net, client: impl Future<Output = T>) -> T {
     HOST_CONTEXT.scope(HostContext { net, disk: None }, client).await
 }
 
 fn current_context() -> io::Result<HostContext> {
-    HOST_CONTEXT.try_with(Clone::clone).map_err(|_| {
-        io::Error::other(
-            "this code is not running on a simulated node: start the service with `netsplit::drop_in::within` and \
-             spawn its tasks with `tokio::spawn`",
-        )
-    })
+    if let Ok(context) = HOST_CONTEXT.try_with(Clone::clone) {
+        return Ok(context);
+    }
+
+    let Some(process) = Process::current() else {
+        return Err(io::Error::other(
+            "this code is not running on a simulated host: call it from an async task of a netsplit node or client, \
+             and not from another thread or runtime",
+        ));
+    };
+    Ok(HostContext { net: process.net.clone(), disk: process.node.as_ref().map(|node| node.disk.clone()) })
 }
 
 /// Wraps `task` so that it runs on the current node and is suspended while that node is paused. Panics outside a
@@ -92,5 +99,6 @@ fn bind_to_current_node<T: 'static>(task: impl Future<Output = T> + 'static) -> 
 /// Spawns a task on the current simulated node.
 #[track_caller]
 pub fn spawn<T: 'static>(task: impl Future<Output = T> + 'static) -> JoinHandle<T> {
+    let _guard = process::allow_local_tasks();
     ::tokio::task::spawn_local(bind_to_current_node(task))
 }

@@ -3,6 +3,7 @@
 
 use std::cell::RefCell;
 use std::io;
+use std::net::SocketAddr;
 use std::rc::Rc;
 use std::sync::Arc;
 use std::time::Duration;
@@ -17,6 +18,7 @@ use super::tap::SocketAction;
 use super::{Backend, Net, SegmentState};
 #[doc(hidden)]
 pub use crate::compat::in_net_datagram::*;
+use crate::node::process;
 
 /// The size of the largest datagram that can be received without truncation.
 const MAX_DATAGRAM_BYTES: usize = 32 << 20;
@@ -41,7 +43,7 @@ pub struct Exchange {
 
 /// A UDP socket on a simulated host. Clones share the same socket.
 #[derive(Clone, Debug)]
-pub struct DatagramSocket(Rc<SocketInner>);
+pub struct DatagramSocket(Arc<SocketInner>);
 
 #[derive(Debug)]
 struct SocketInner {
@@ -61,7 +63,7 @@ impl Net {
             return Err(io::Error::new(io::ErrorKind::Unsupported, "datagrams are supported only in a simulation"));
         }
         let udp = UdpSocket::bind(("0.0.0.0", port)).await?;
-        Ok(DatagramSocket(Rc::new(SocketInner { udp_socket: udp, net: self.clone() })))
+        Ok(DatagramSocket(Arc::new(SocketInner { udp_socket: udp, net: self.clone() })))
     }
 }
 
@@ -126,6 +128,7 @@ impl DatagramSocket {
         if delay.is_zero() && departure_time.is_none() {
             return send_now();
         }
+        let _guard = process::allow_local_tasks();
         spawn_local(async move {
             while let Some(SegmentState::Queued(_, poll_timer)) =
                 departure_time.map(|departure_time| net.check_queue(&host, departure_time))
@@ -140,21 +143,34 @@ impl DatagramSocket {
     /// Waits for the next datagram, and returns its sender and payload.
     pub async fn receive(&self) -> io::Result<(Arc<str>, Vec<u8>)> {
         loop {
-            self.0.udp_socket.readable().await?;
-            if let Some(message) = RECEIVE_BUFFER.with_borrow_mut(|buffer| self.try_receive(buffer)) {
-                return Ok(message);
+            self.readable().await?;
+            if let Some((address, bytes)) = self.try_receive() {
+                return Ok((host_name(address), bytes));
             }
         }
     }
 
+    /// Waits until a datagram is pending.
+    pub(crate) async fn readable(&self) -> io::Result<()> {
+        self.0.udp_socket.readable().await
+    }
+
     /// Receives a pending datagram without blocking. Returns `None` if none is pending or its header is incomplete.
-    fn try_receive(&self, buffer: &mut [u8]) -> Option<(Arc<str>, Vec<u8>)> {
+    pub(crate) fn try_receive(&self) -> Option<(SocketAddr, Vec<u8>)> {
+        RECEIVE_BUFFER.with_borrow_mut(|buffer| self.try_receive_through(buffer))
+    }
+
+    fn try_receive_through(&self, buffer: &mut [u8]) -> Option<(SocketAddr, Vec<u8>)> {
         let SocketInner { udp_socket: udp, net } = &*self.0;
         let (size_bytes, address) = udp.try_recv_from(buffer).ok()?;
         let (header, bytes) = buffer[..size_bytes].split_first_chunk::<HEADER_BYTES>()?;
-        let sender: Arc<str> = turmoil::reverse_lookup(address.ip()).unwrap_or_else(|| address.ip().to_string()).into();
         let connection = Connection { port: u16::from_le_bytes([header[0], header[1]]), is_initiator: header[2] == 0 };
-        net.record_event(&sender, &net.local_host, connection, MessageEvent::Deliver, bytes);
-        Some((sender, bytes.to_vec()))
+        net.record_event(&host_name(address), &net.local_host, connection, MessageEvent::Deliver, bytes);
+        Some((address, bytes.to_vec()))
     }
+}
+
+/// Returns the name of the simulated host at `address`, or its IP address if it has no name.
+pub(crate) fn host_name(address: SocketAddr) -> Arc<str> {
+    turmoil::reverse_lookup(address.ip()).unwrap_or_else(|| address.ip().to_string()).into()
 }

@@ -57,6 +57,7 @@ use crate::annotations::checks::CHECKS_HOST;
 use crate::net::call::CallError;
 use crate::net::conditions::{DeliveryOutcome, LinkConditions, RETRANSMISSION_TIMEOUT};
 use crate::net::message_log::{Connection, MessageEvent, Recorder};
+use crate::node::process;
 use crate::system::parameters::Parameters;
 use socket::{Acceptor, Socket};
 use tap::{ConnectTap, StreamTap};
@@ -236,6 +237,7 @@ impl Net {
             && ![&**from, &**to].contains(&CHECKS_HOST)
         {
             recorder.record(from, to, connection, event, bytes);
+            process::note_traffic();
         }
     }
 }
@@ -344,6 +346,12 @@ impl Stream {
                 SegmentState::Ready => return Poll::Ready(()),
             }
         }
+    }
+}
+
+impl Drop for Stream {
+    fn drop(&mut self) {
+        self.socket.close();
     }
 }
 

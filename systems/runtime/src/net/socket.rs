@@ -9,6 +9,8 @@ use std::time::Duration;
 
 use tokio::io::{AsyncRead, AsyncWrite, ReadBuf};
 
+use crate::node::process;
+
 /// The delay before retrying after `accept` fails.
 const ACCEPT_RETRY_DELAY: Duration = Duration::from_millis(50);
 
@@ -17,6 +19,8 @@ const ACCEPT_RETRY_DELAY: Duration = Duration::from_millis(50);
 pub(super) enum Socket {
     Simulated(turmoil::net::TcpStream),
     Real(tokio::net::TcpStream),
+    /// The state of a socket whose stream is being dropped.
+    Closed,
 }
 
 /// A listening socket.
@@ -26,6 +30,13 @@ pub(super) enum Acceptor {
 }
 
 impl Socket {
+    /// Closes the socket.
+    pub(super) fn close(&mut self) {
+        if let Socket::Simulated(stream) = std::mem::replace(self, Socket::Closed) {
+            process::close_connection(stream);
+        }
+    }
+
     /// Connects to a simulated host. Returns the socket and its local port.
     pub(super) async fn connect_simulated(host: &str, port: u16) -> io::Result<(Socket, u16)> {
         let stream = turmoil::net::TcpStream::connect((host, port)).await?;
@@ -87,6 +98,7 @@ impl AsyncRead for Socket {
         match self.get_mut() {
             Socket::Simulated(stream) => Pin::new(stream).poll_read(cx, buffer),
             Socket::Real(stream) => Pin::new(stream).poll_read(cx, buffer),
+            Socket::Closed => Poll::Ready(Err(io::ErrorKind::NotConnected.into())),
         }
     }
 }
@@ -96,6 +108,7 @@ impl AsyncWrite for Socket {
         match self.get_mut() {
             Socket::Simulated(stream) => Pin::new(stream).poll_write(cx, buffer),
             Socket::Real(stream) => Pin::new(stream).poll_write(cx, buffer),
+            Socket::Closed => Poll::Ready(Err(io::ErrorKind::NotConnected.into())),
         }
     }
 
@@ -103,6 +116,7 @@ impl AsyncWrite for Socket {
         match self.get_mut() {
             Socket::Simulated(stream) => Pin::new(stream).poll_flush(cx),
             Socket::Real(stream) => Pin::new(stream).poll_flush(cx),
+            Socket::Closed => Poll::Ready(Err(io::ErrorKind::NotConnected.into())),
         }
     }
 
@@ -110,6 +124,7 @@ impl AsyncWrite for Socket {
         match self.get_mut() {
             Socket::Simulated(stream) => Pin::new(stream).poll_shutdown(cx),
             Socket::Real(stream) => Pin::new(stream).poll_shutdown(cx),
+            Socket::Closed => Poll::Ready(Err(io::ErrorKind::NotConnected.into())),
         }
     }
 }

@@ -5,7 +5,7 @@
 //! | [`disk`], [`journal`] | A host's disk, and durable records stored on it |
 //! | [`clock`], [`rng`] | A wall clock that can be skewed, and seeded random number generators |
 //! | [`monitor`] | Checks the state that nodes report against their invariants |
-//! | [`pause`] | Pauses a process, as SIGSTOP does |
+//! | [`process`], [`pause`] | The owner of all tasks on a host, and the gate that pauses it |
 //! | `watched`, `fail_stop` | A deterministic watch channel, and stopping a node when its disk fails |
 //!
 //! The network API is in [`crate::net`].
@@ -18,6 +18,8 @@ pub mod journal;
 pub mod monitor;
 #[doc(hidden)]
 pub mod pause;
+#[doc(hidden)]
+pub mod process;
 pub mod rng;
 #[doc(hidden)]
 pub mod watched;
@@ -52,10 +54,10 @@ pub const REDIS_HOST: &str = "redis";
 
 /// A node's name, peers, random number generator, disk, clock and network.
 ///
-/// To keep runs deterministic, node code must use this struct instead of the machine's clock, files and random numbers.
-/// It must also avoid anything with a nondeterministic order: `HashMap`, threads, `tokio::select!` without `biased`,
-/// and a `tokio::sync::watch` channel with several waiting tasks. `netsplit check-determinism` finds the first message
-/// that differs between two runs of the same plan.
+/// To keep runs deterministic, node code must use this struct instead of the machine's sockets and files. Without the
+/// Cargo feature `deterministic-deps`, it must also avoid `std::time`, unseeded random numbers, `HashMap`, and
+/// `tokio::select!` without `biased`. `netsplit check-determinism` finds the first message that differs between two
+/// runs of the same plan.
 ///
 /// # Examples
 ///
@@ -140,13 +142,10 @@ pub type NodeError = Box<dyn std::error::Error>;
 pub type NodeFuture = Pin<Box<dyn Future<Output = Result<(), NodeError>>>>;
 
 /// Spawns a task in the current node's process. The task stops when the host stops and is suspended while the process
-/// is paused.
-///
-/// Never use `tokio::spawn` in node code. When a crash drops the runtime, such tasks are dropped in an order that
-/// depends on their task IDs, which are global to the OS process. Two runs of the same plan would then close their
-/// connections in different orders. See [`Node`] for other sources of nondeterminism.
+/// is paused. Unlike `tokio::spawn`, this function accepts a future that is not `Send`.
 #[track_caller]
 pub fn spawn(task: impl Future<Output = ()> + 'static) {
+    let _guard = process::allow_local_tasks();
     // Boxing the future means that the runtime's task code is compiled once instead of once per future type.
     tokio::task::spawn_local(PauseGate::current().run_gated(Box::pin(task)));
 }

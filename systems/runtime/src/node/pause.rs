@@ -9,6 +9,7 @@ use std::task::{Context, Poll, Waker, ready};
 
 use futures::future::LocalBoxFuture;
 
+use super::process::Process;
 #[doc(hidden)]
 pub use crate::compat::pause_aliases::*;
 
@@ -37,7 +38,7 @@ impl PauseGate {
 
     /// Returns the host of the process that owns the current task, if known.
     pub fn current_host() -> Option<Arc<str>> {
-        CURRENT_GATE.try_with(|gate| gate.0.lock().expect("the mutex is not poisoned").host.clone()).ok().flatten()
+        PauseGate::current().0.lock().expect("the mutex is not poisoned").host.clone()
     }
 
     /// Pauses the process.
@@ -70,7 +71,13 @@ impl PauseGate {
     /// Returns the gate of the process that owns the current task. Outside any process, returns a new gate that is
     /// always open.
     pub(crate) fn current() -> PauseGate {
-        CURRENT_GATE.try_with(Clone::clone).unwrap_or_default()
+        let task_gate = CURRENT_GATE.try_with(Clone::clone).ok();
+        task_gate.or_else(|| Some(Process::current()?.gate.clone())).unwrap_or_default()
+    }
+
+    /// Returns whether the current task runs inside [`PauseGate::run_gated`].
+    pub(crate) fn controls_current_task() -> bool {
+        CURRENT_GATE.try_with(|_| ()).is_ok()
     }
 
     /// Returns `Ready` if the process is running. Otherwise, registers the task to be woken when the process resumes.

@@ -1,10 +1,11 @@
 //! The parameters of a design, as in `quorum:r=1:w=3`.
 //!
-//! A *design* is an example system that declares parameters. A *variant* is a system together with values for them. A
+//! A *design* is a system that declares parameters. A *variant* is a system together with values for them. A
 //! *preset* is a variant with a name and a catalog entry of its own.
 
 use std::fmt;
 use std::num::NonZeroU8;
+use std::panic::RefUnwindSafe;
 use std::time::Duration;
 
 use super::System;
@@ -32,6 +33,8 @@ pub enum Domain {
     Quorum,
     /// A number of replicas besides the primary, `majority` or `all`.
     OtherReplicas,
+    /// A whole number in an inclusive range.
+    Number(usize, usize),
     /// A whole number of milliseconds in an inclusive range.
     Duration(Duration, Duration),
     /// `true` or `false`.
@@ -45,7 +48,7 @@ pub enum Domain {
 /// The value of a parameter.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Value {
-    /// A number of nodes or replicas.
+    /// A whole number, such as a number of nodes.
     Count(usize),
     /// The smallest majority of the nodes.
     Majority,
@@ -172,7 +175,7 @@ impl fmt::Display for Parameters {
     }
 }
 
-/// An example system that declares parameters.
+/// A system that declares parameters.
 #[derive(Clone, Copy)]
 pub struct Design {
     /// The name of the system.
@@ -182,8 +185,11 @@ pub struct Design {
     /// The name of each preset, and the values that make the design behave the same.
     pub presets: &'static [(&'static str, Parameters)],
     /// Returns what follows from the values in a cluster of this many nodes, or why they contradict each other.
-    pub derive: fn(Parameters, usize) -> Result<Consequences, &'static str>,
+    pub derive: &'static Derive,
 }
+
+/// The type of [`Design::derive`].
+pub type Derive = dyn Fn(Parameters, usize) -> Result<Consequences, &'static str> + Sync + RefUnwindSafe;
 
 /// What follows from the values of a design's parameters.
 #[derive(Clone, Copy)]

@@ -79,7 +79,7 @@ pub(crate) const DESIGN: Design = Design {
         ("quorum-sloppy", SLOPPY_QUORUMS),
         ("quorum-sloppy-lww", SLOPPY_LWW),
     ],
-    derive,
+    derive: &derive,
 };
 
 /// Returns the number of nodes in each region of a cluster of `replica_count` nodes.

@@ -20,7 +20,7 @@ pub(crate) const DESIGN: Design = Design {
     system: REDIS.name,
     parameters: &[FSYNC, REGION],
     presets: &[(REDIS_EVERYSEC.name, Parameters(&[(FSYNC.name, Value::Word("everysec"))]))],
-    derive: |parameters, _| Ok(Consequences::new(if syncs_every_second(parameters) { EVERY_SECOND } else { REDIS })),
+    derive: &|parameters, _| Ok(Consequences::new(if syncs_every_second(parameters) { EVERY_SECOND } else { REDIS })),
 };
 
 const EVERY_SECOND: System = System {

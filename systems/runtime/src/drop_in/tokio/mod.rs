@@ -7,6 +7,7 @@ pub use super::spawn;
 
 pub mod fs;
 pub mod net;
+mod udp;
 
 /// Tasks that run on the current simulated node.
 pub mod task {
@@ -16,7 +17,7 @@ pub mod task {
     #[doc(no_inline)]
     pub use ::tokio::task::*;
 
-    pub use crate::drop_in::spawn;
+    pub use crate::drop_in::{spawn, spawn as spawn_local};
 
     /// A collection of tasks that can be awaited together.
     #[derive(Debug)]
@@ -37,6 +38,7 @@ pub mod task {
         /// Spawns a task on the current simulated node and adds it to the set.
         #[track_caller]
         pub fn spawn(&mut self, task: impl Future<Output = T> + 'static) -> AbortHandle {
+            let _guard = crate::node::process::allow_local_tasks();
             self.0.spawn_local(crate::drop_in::bind_to_current_node(task))
         }
 

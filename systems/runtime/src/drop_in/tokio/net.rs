@@ -1,8 +1,8 @@
-//! Drop-in replacements for the TCP sockets of `tokio::net`, on the simulated network.
+//! Drop-in replacements for the sockets of `tokio::net`, on the simulated network.
 
 use std::fmt::{self, Display};
 use std::io;
-use std::net::{IpAddr, SocketAddr};
+use std::net::{IpAddr, SocketAddr, SocketAddrV4, SocketAddrV6};
 use std::pin::Pin;
 use std::sync::Arc;
 use std::task::{Context, Poll};
@@ -12,6 +12,7 @@ use ::tokio::io::{AsyncRead, AsyncWrite, ReadBuf};
 #[doc(no_inline)]
 pub use ::tokio::net::*;
 
+pub use super::udp::UdpSocket;
 use crate::drop_in::current_context;
 use crate::net::{Listener, Stream};
 
@@ -27,7 +28,7 @@ pub trait ToSocketAddrs {
 macro_rules! impl_to_socket_addrs {
     ($($kind:ty),*) => { $(impl ToSocketAddrs for $kind { fn text(&self) -> String { self.to_string() } })* };
 }
-impl_to_socket_addrs!(str, String, SocketAddr);
+impl_to_socket_addrs!(str, String, SocketAddr, SocketAddrV4, SocketAddrV6);
 
 impl<T: ToSocketAddrs + ?Sized> ToSocketAddrs for &T {
     fn text(&self) -> String {
@@ -41,10 +42,24 @@ impl<H: Display> ToSocketAddrs for (H, u16) {
     }
 }
 
-fn parse_host_and_port(address: &impl ToSocketAddrs) -> io::Result<(String, u16)> {
+pub(super) fn parse_host_and_port(address: &impl ToSocketAddrs) -> io::Result<(String, u16)> {
     let text = address.text();
     let parts = text.rsplit_once(':').and_then(|(host, port)| Some((host.to_owned(), port.parse().ok()?)));
     parts.ok_or_else(|| io::Error::new(io::ErrorKind::InvalidInput, format!("`{text}` is no HOST:PORT")))
+}
+
+pub(super) fn resolve(address: &impl ToSocketAddrs) -> io::Result<SocketAddr> {
+    // turmoil would panic outside a simulation.
+    current_context()?;
+
+    let (host, port) = parse_host_and_port(address)?;
+    Ok(SocketAddr::new(turmoil::lookup(host), port))
+}
+
+/// Returns the address of a simulated host, such as `"n2:80"`.
+#[expect(clippy::unused_async, reason = "the function that this replaces is async, so callers await it")]
+pub async fn lookup_host(address: impl ToSocketAddrs) -> io::Result<impl Iterator<Item = SocketAddr>> {
+    resolve(&address).map(std::iter::once)
 }
 
 /// The read and write halves of a TCP connection.

@@ -11,17 +11,19 @@
 //! [`regressions`]). They are stored in `netsplit-regressions/`. To add one, run `netsplit replay FOUND --keep
 //! netsplit-regressions/NAME.json`.
 
+mod failure;
+
 use std::fmt;
 use std::ops::Range;
 use std::path::PathBuf;
 use std::time::Duration;
 
-use netsplit_checker::Evidence;
 use netsplit_runtime::system::System;
 use netsplit_workloads::Workload;
 
 #[doc(hidden)]
 pub use crate::compat::in_explore::*;
+pub use failure::TestFailure;
 use netsplit_core::capsule::{self, Capsule};
 use netsplit_core::judge::Overall;
 use netsplit_core::judge::misconfiguration_hint::misconfiguration_hint;
@@ -33,8 +35,12 @@ use netsplit_core::plan::seeds;
 use netsplit_core::registry::Registry;
 use netsplit_core::regressions::{self, RegressionStatus};
 use netsplit_core::rerun_command::Launcher;
-use netsplit_core::shrink::{Options, Size, search_limits, shrink_within, work};
+use netsplit_core::shrink::{Options, Size, check_rerun, search_limits, shrink_within, work};
+use netsplit_core::simulate::dependencies;
 use netsplit_core::untrusted::escape_for_terminal;
+
+/// The number of seeds that a test runs twice. A source of nondeterminism may not show in every run.
+const REPEATED_SEED_COUNT: usize = 3;
 
 /// Creates a test of `system`. By default it runs seeds 0 to 9 with five nodes and ten clients, for 30 simulated
 /// seconds each, under partitions and crashes.
@@ -83,6 +89,16 @@ impl Exploration {
     pub fn workload(mut self, workload: &'static Workload) -> Exploration {
         self.config.workload = workload.name.into();
         self.registry = self.registry.with_only_workload(workload);
+        self
+    }
+
+    /// Takes the nemeses, and the parameters of the system, from `registry`.
+    pub fn registry(mut self, registry: Registry) -> Exploration {
+        let mut registry = registry.with_only_system(self.registry.systems()[0]);
+        if let Ok(workload) = self.registry.workload(&self.config.workload) {
+            registry = registry.with_only_workload(workload);
+        }
+        self.registry = registry;
         self
     }
 
@@ -158,7 +174,10 @@ impl Exploration {
     }
 
     /// Replays the regression tests, then runs the seeds until one fails, and returns the outcome. Panics if a setting
-    /// is invalid, a regression test cannot run, a file cannot be written, or two runs of the same plan differ.
+    /// is invalid, a regression test cannot run, or a file cannot be written.
+    ///
+    /// The first seeds run twice. If the runs differ, this panics with the Cargo feature `deterministic-deps`, and
+    /// prints a warning without it.
     #[track_caller]
     pub fn explore(self) -> ExplorationResult {
         let env_var = |name: &str| std::env::var(name).ok();
@@ -174,9 +193,16 @@ impl Exploration {
         if result.found.is_some() {
             return result;
         }
-        for seed in selected_seeds.unwrap_or_else(|error| panic!("{error}")) {
+
+        let mut is_deterministic = true;
+        for (index, seed) in selected_seeds.unwrap_or_else(|error| panic!("{error}")).enumerate() {
             let case = Case::generate(seed, &self.config, &self.registry).unwrap_or_else(|error| panic!("{error}"));
-            if result.record_run(run_case(case), |trial, signature| self.shrink_and_save(trial, signature)) {
+            let trial = run_case(case);
+            if is_deterministic && index < REPEATED_SEED_COUNT {
+                is_deterministic = check_determinism(&trial);
+            }
+
+            if result.record_run(trial, |trial, signature| self.shrink_and_save(trial, signature)) {
                 break;
             }
         }
@@ -197,14 +223,12 @@ impl Exploration {
         let unknown_file =
             other_files.iter().find(|file| own_files.is_empty() && Capsule::read(file, &self.registry).is_err());
         if let Some(file) = unknown_file {
-            let warning = format!(
-                "warning: the test of `{}` skips {}, whose system or workload it does not know. After a rename, \
-                 replace the old name in that file.\n",
+            print_warning(&format!(
+                "the test of `{}` skips {}, whose system or workload it does not know. After a rename, \
+                 replace the old name in that file.",
                 self.config.system,
                 file.display()
-            );
-            // The test harness hides the output of `eprintln!` if the test passes. A closed stream is harmless.
-            let _ = std::io::Write::write_all(&mut std::io::stderr(), escape_for_terminal(&warning).as_bytes());
+            ));
         }
         for file in own_files {
             let panic_with_error = |error: &dyn fmt::Display| -> ! {
@@ -306,6 +330,23 @@ fn run_case(case: Case) -> Trial {
     Trial::run(case).unwrap_or_else(|error| panic!("{}", escape_for_terminal(&error.to_string())))
 }
 
+/// Runs the plan of `trial` again, and returns whether the two runs are equal.
+#[track_caller]
+fn check_determinism(trial: &Trial) -> bool {
+    let Err(error) = check_rerun(trial) else { return true };
+
+    let message = format!("{}, seed {}: {error}", trial.case.system.name, trial.case.seed);
+    assert!(!dependencies::are_deterministic(), "{}", escape_for_terminal(&message));
+    print_warning(&message);
+    false
+}
+
+fn print_warning(message: &str) {
+    let line = format!("warning: {}\n", escape_for_terminal(message));
+    // The test harness hides the output of `eprintln!` if the test passes. A closed stream is harmless.
+    let _ = std::io::Write::write_all(&mut std::io::stderr(), line.as_bytes());
+}
+
 fn core_count() -> usize {
     std::thread::available_parallelism().map_or(1, usize::from)
 }
@@ -349,71 +390,5 @@ impl ExplorationResult {
             }
         }
         self.found.is_some()
-    }
-}
-
-/// A failing run that has been shrunk, if possible, and saved to disk.
-#[derive(Clone, Debug)]
-pub struct TestFailure {
-    /// The smallest known run that reproduces the failure.
-    pub trial: Trial,
-    /// The signature of the failure.
-    pub signature: Signature,
-    /// The directory that contains the report, the history and `capsule.json`.
-    pub folder: PathBuf,
-    /// The size of the plan before shrinking, and whether the result is minimal. `None` if the run was not shrunk.
-    shrink_info: Option<(Size, bool)>,
-    /// A troubleshooting hint, if the test setup may be wrong.
-    hint: Option<&'static str>,
-    /// The error message, if shrinking failed.
-    shrink_error: Option<String>,
-    /// The regression test's message, if a regression test found the failure.
-    regression_message: Option<String>,
-    /// The test that found the failure. It is used to build the commands that reproduce the failure.
-    launcher: Launcher,
-}
-
-impl TestFailure {
-    /// Returns the evidence of the violation, if a checker reported it.
-    pub fn evidence(&self) -> Option<&Evidence> {
-        self.trial.results.evidence_of(&self.signature)
-    }
-}
-
-/// Describes the failure and lists the commands that reproduce it.
-impl fmt::Display for TestFailure {
-    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        let mut text = String::new();
-        self.write_unescaped(&mut text)?;
-        f.write_str(&escape_for_terminal(&text))
-    }
-}
-
-impl TestFailure {
-    fn write_unescaped(&self, f: &mut impl fmt::Write) -> fmt::Result {
-        let case = &self.trial.case;
-        writeln!(f, "{} under {}, seed {}: {}", case.system.name, case.nemesis, case.seed, self.signature.anomaly)?;
-        if let Some(evidence) = self.evidence() {
-            writeln!(f, "  {}", evidence.summary)?;
-            evidence.steps.iter().try_for_each(|step| writeln!(f, "    - {step}"))?;
-        }
-        self.trial.results.stuck.iter().try_for_each(|stuck| writeln!(f, "  {stuck}"))?;
-        if let Some((original_size, is_minimal)) = &self.shrink_info {
-            let size_change = Size::from_plan(case).describe_change_from(original_size);
-            let size_change = size_change.as_deref().unwrap_or("no fault or operation was removed");
-            writeln!(f, "shrunk  {size_change} ({})", if *is_minimal { "minimal" } else { "stopped at the limit" })?;
-        }
-        if let Some(hint) = self.hint {
-            writeln!(f, "hint    {hint}")?;
-        }
-        if let Some(error) = &self.shrink_error {
-            writeln!(f, "shrinking failed: {error}")?;
-        }
-        match &self.regression_message {
-            Some(message) => writeln!(f, "source  regression test {message}")?,
-            None => writeln!(f, "seed    {}", self.launcher.run_command("", &case.seed.to_string()))?,
-        }
-        writeln!(f, "replay  {}", self.launcher.replay_command(&self.folder.join("capsule.json")))?;
-        write!(f, "report  {}", self.folder.join("report.html").display())
     }
 }

@@ -1,0 +1,24 @@
+//! Makes the C library's clocks and random numbers follow a simulation, on Linux with glibc.
+//!
+//! A program that links this crate gets its own `clock_gettime`, `getrandom`, `syscall` and `pthread_create`. They call
+//! the real functions, except on the threads of a [`simulate`] call. `mad-turmoil` uses the same technique, but has one
+//! seed and one switch for the whole process, whereas netsplit executes several runs at once and next to other tests.
+//!
+//! | Module | Purpose |
+//! |---|---|
+//! | `exports` | The replacements of the C functions |
+//! | `real` | The original C functions |
+//! | `simulation` | The state of a simulation, and the role of each thread in it |
+//! | `workers` | Runs the jobs of `spawn_blocking` while the main thread waits |
+
+#![cfg(all(target_os = "linux", target_env = "gnu"))]
+#![expect(unsafe_code, reason = "this crate defines and calls C functions")]
+
+mod exports;
+mod real;
+mod simulation;
+#[cfg(test)]
+mod tests;
+mod workers;
+
+pub use simulation::{Clocks, simulate};
