@@ -103,6 +103,7 @@ pub(crate) fn partition(card: &Scorecard) -> TableCell {
         Side::MajorityAndSome => "majority + some",
         Side::Majority => "majority",
         Side::Redis => "Redis's side",
+        Side::Leader => "leader's side",
         Side::Some => "some requests",
         Side::None => "nobody",
     };

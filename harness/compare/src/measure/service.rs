@@ -2,6 +2,8 @@
 
 use std::collections::BTreeMap;
 
+use netsplit_runtime::system::System;
+
 use super::figures::AVAILABLE_SHARE;
 use super::metrics::outage::Downtime;
 use super::metrics::pause::Pause;
@@ -18,6 +20,8 @@ pub(crate) enum Side {
     Majority,
     /// The nodes that can reach the Redis server.
     Redis,
+    /// The nodes that can reach a leader that is not replaced.
+    Leader,
     /// Requests fail on both sides, but not all of them.
     Some,
     None,
@@ -25,16 +29,21 @@ pub(crate) enum Side {
 
 impl Side {
     /// Returns `None` if neither side got a request.
-    fn classify(majority: PlacementRange, minority: PlacementRange, has_redis: bool) -> Option<Side> {
+    fn classify(majority: PlacementRange, minority: PlacementRange, system: &System) -> Option<Side> {
         let [majority_worst, minority_worst] = [majority, minority].map(|range| fraction(range.worst.total));
         let best = [majority, minority].into_iter().filter_map(|range| fraction(range.best.total)).reduce(f64::max)?;
         let is_served = |share: f64| share >= AVAILABLE_SHARE;
+        let is_all_or_nothing =
+            |range: PlacementRange| range.worst.total.hits == 0 && fraction(range.best.total).is_some_and(is_served);
+
         Some(if majority_worst.is_none_or(is_served) && minority_worst.is_none_or(is_served) {
             Side::All
-        } else if has_redis && is_served(best) {
+        } else if system.redis.is_some() && is_served(best) {
             Side::Redis
         } else if majority_worst.is_some_and(is_served) {
             if fraction(minority.best.total).is_some_and(is_served) { Side::MajorityAndSome } else { Side::Majority }
+        } else if system.leads && is_all_or_nothing(majority) && is_all_or_nothing(minority) {
+            Side::Leader
         } else if best > 0.0 {
             Side::Some
         } else {
@@ -52,13 +61,13 @@ pub(crate) struct Partition {
 
 impl Partition {
     pub(super) fn of(profile: &Profile) -> Option<Partition> {
-        let has_redis = profile.compared_system.system.redis.is_some();
-        let overall = Side::classify(profile.majority_availability(), profile.minority_availability(), has_redis)?;
+        let system = profile.compared_system.system;
+        let overall = Side::classify(profile.majority_availability(), profile.minority_availability(), system)?;
         let majority_reads = profile.partition_range(|run| run.read_availability.majority);
         let minority_reads = profile.partition_range(|run| run.read_availability.minority);
         Some(Partition {
-            reads: Side::classify(majority_reads, minority_reads, has_redis).unwrap_or(overall),
-            writes: Side::classify(profile.majority_writes(), profile.minority_writes(), has_redis).unwrap_or(overall),
+            reads: Side::classify(majority_reads, minority_reads, system).unwrap_or(overall),
+            writes: Side::classify(profile.majority_writes(), profile.minority_writes(), system).unwrap_or(overall),
         })
     }
 

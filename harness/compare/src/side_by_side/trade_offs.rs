@@ -138,6 +138,7 @@ fn describe_partition(partition: Partition) -> Option<String> {
         Side::MajorityAndSome => Some(format!("can fail{purpose} on the minority side of a partition")),
         Side::Majority => Some(format!("needs a majority{purpose}")),
         Side::Redis => Some(format!("must reach Redis{purpose}")),
+        Side::Leader => Some(format!("must reach its leader{purpose}")),
         Side::Some | Side::None => Some(format!("can fail{purpose} on both sides of a partition")),
     }
 }

@@ -95,7 +95,7 @@ fn random_card(rng: &mut ChaCha8Rng, label: &str) -> Scorecard {
     if durability.has_loss || staleness != Staleness::Never {
         guarantees.remove(0);
     }
-    let sides = [Side::All, Side::MajorityAndSome, Side::Majority, Side::Redis, Side::Some, Side::None];
+    let sides = [Side::All, Side::MajorityAndSome, Side::Majority, Side::Redis, Side::Leader, Side::Some, Side::None];
     Scorecard {
         label: label.to_owned(),
         service: SHORTENER,
