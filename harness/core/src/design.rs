@@ -20,12 +20,13 @@ pub struct Design {
     system: System,
     parameters: Vec<parameters::Parameter>,
     claims: Option<fn(Values) -> &'static [Claim]>,
+    has_initial_leader: bool,
 }
 
 impl Design {
     /// Creates a design that has only the parameters `nodes` and `timeout`.
     pub fn new(system: &System) -> Design {
-        Design { system: *system, parameters: Vec::new(), claims: None }
+        Design { system: *system, parameters: Vec::new(), claims: None, has_initial_leader: false }
     }
 
     /// Declares a parameter. Panics if its name is taken or not a single word, or if its default is not a valid value.
@@ -52,6 +53,11 @@ impl Design {
         Design { claims: Some(claims), ..self }
     }
 
+    /// Declares that n1 leads at the start of every run. Otherwise, studies assume that any node can be elected.
+    pub fn led_by_first_node(self) -> Design {
+        Design { system: System { leads: true, ..self.system }, has_initial_leader: true, ..self }
+    }
+
     /// Returns the entries of a registry, which holds static references.
     pub(crate) fn leak(self) -> (&'static System, &'static parameters::Design) {
         let design: &'static Design = Box::leak(Box::new(self));
@@ -60,6 +66,7 @@ impl Design {
             system: design.system.name,
             parameters: &design.parameters,
             presets: &[],
+            has_initial_leader: design.has_initial_leader,
             derive: Box::leak(Box::new(derive)),
         };
 

@@ -6,7 +6,7 @@ use netsplit_learn::playground::Playground;
 
 use super::{CliError, print_info, run_path, view};
 use crate::browse;
-use crate::capsule::{Capsule, capsule_path};
+use crate::capsule::capsule_path;
 use crate::registry::Registry;
 
 /// Arguments of `playground`.
@@ -23,7 +23,7 @@ pub(super) struct Arguments {
 pub(super) fn playground(arguments: &Arguments, registry: &Registry) -> Result<u8, CliError> {
     let read_run = |path: &PathBuf| {
         let path = capsule_path(&run_path::resolve(Some(path))?);
-        Capsule::read(&path, registry).map(|(_, case)| case).map_err(CliError::usage)
+        super::replay::read_capsule(&path, registry).map(|(_, case)| case)
     };
     let playground =
         Playground::new(registry, arguments.run.as_ref().map(read_run).transpose()?).map_err(CliError::usage)?;

@@ -12,7 +12,6 @@ const SHORTENER: System = System {
     about: "link shortener with a fixed primary, and backups that poll its log",
     gives_up: "writes while the primary is unreachable",
     offers: &[Offer::Links, Offer::Retarget, Offer::Claim],
-    leads: true,
     ..System::new("own-system", |node| Box::pin(replica::serve(node)))
 };
 
@@ -29,7 +28,8 @@ const FAULTS: &[&str] =
 
 /// Returns the built-in systems and this design.
 pub fn registry() -> Registry {
-    let design = Design::new(&SHORTENER).with_parameter(&READS).with_parameter(&POLL).with_claims(claims);
+    let design =
+        Design::new(&SHORTENER).led_by_first_node().with_parameter(&READS).with_parameter(&POLL).with_claims(claims);
     Registry::builtin().with_design(design)
 }
 

@@ -179,6 +179,28 @@ fn a_connected_udp_socket_truncates_datagrams_and_ignores_other_senders() {
     assert_eq!(warnings(&trial, "n1"), ["hell"]);
 }
 
+#[test]
+fn a_node_connects_to_a_free_port_of_localhost() {
+    let trial = run(PAUSE, |_| {
+        Box::pin(async {
+            let listener = TcpListener::bind("127.0.0.1:0").await?;
+            let port = listener.local_addr()?.port();
+            let _connection = tokio::try_join!(TcpStream::connect(("localhost", port)), listener.accept())?;
+            tracing::warn!("connected");
+            pending().await
+        })
+    });
+    assert_eq!(warnings(&trial, "n1"), ["connected"]);
+}
+
+#[test]
+fn the_failure_of_a_real_socket_names_the_simulated_ones() {
+    let trial = run(PAUSE, |_| Box::pin(async { Ok(tokio::net::TcpListener::bind("127.0.0.1:0").await.map(drop)?) }));
+
+    let evidence = trial.results.evidence_of(&trial.signatures()[0]).unwrap();
+    assert!(evidence.steps.concat().contains("`drop_in`"), "{evidence:?}");
+}
+
 /// Calls `body` in a process with this `RUST_LOG`, and passes its standard error to `check`.
 fn check_child(rust_log: &str, body: fn(), check: fn(&str)) {
     if std::env::var_os("IS_CHILD").is_some() {

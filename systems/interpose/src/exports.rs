@@ -118,6 +118,9 @@ unsafe fn futex(thread: &Thread, arguments: [c_long; 6]) -> (c_long, c_int) {
         None => {
             let result = call();
             workers.give_turn(|| thread.clocks());
+            if workers.has_unfinished_job() {
+                thread.simulation.watchdog.start();
+            }
             result
         }
     }

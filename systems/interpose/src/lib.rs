@@ -10,6 +10,7 @@
 //! | `real` | The original C functions |
 //! | `simulation` | The state of a simulation, and the role of each thread in it |
 //! | `workers` | Runs the jobs of `spawn_blocking` while the main thread waits |
+//! | `watchdog` | Detects a job that waits forever |
 
 #![cfg(all(target_os = "linux", target_env = "gnu"))]
 #![expect(unsafe_code, reason = "this crate defines and calls C functions")]
@@ -19,6 +20,8 @@ mod real;
 mod simulation;
 #[cfg(test)]
 mod tests;
+mod watchdog;
 mod workers;
 
 pub use simulation::{Clocks, simulate};
+pub use watchdog::has_stuck_job;

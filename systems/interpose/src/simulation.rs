@@ -8,6 +8,7 @@ use std::time::Duration;
 use rand_chacha::ChaCha8Rng;
 use rand_chacha::rand_core::{RngCore, SeedableRng};
 
+use crate::watchdog::Watchdog;
 use crate::workers::{Worker, Workers};
 
 /// A reading of the simulated clocks.
@@ -33,7 +34,13 @@ pub fn simulate<T>(seed: u64, read_clocks: fn() -> Clocks, run: impl FnOnce() ->
     // This crate seeds itself from the ID of the thread, which depends on earlier runs.
     fastrand::seed(seed);
 
-    let simulation = Simulation { seed, read_clocks, rngs: Mutex::default(), workers: Workers::default() };
+    let simulation = Simulation {
+        seed,
+        read_clocks,
+        rngs: Mutex::default(),
+        workers: Workers::default(),
+        watchdog: Watchdog::default(),
+    };
     Thread { simulation: Arc::new(simulation), worker: None }.enter(run)
 }
 
@@ -45,6 +52,7 @@ pub(crate) struct Simulation {
     /// then rarely changes the numbers that others get.
     rngs: Mutex<BTreeMap<usize, ChaCha8Rng>>,
     pub(crate) workers: Workers,
+    pub(crate) watchdog: Watchdog,
 }
 
 impl Simulation {

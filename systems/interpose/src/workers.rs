@@ -14,10 +14,10 @@ use crate::real;
 use crate::simulation::{Clocks, lock};
 
 /// How long a thread waits for another thread that may never take part in the turns.
-const PATIENCE: Duration = Duration::from_secs(1);
+pub(crate) const PATIENCE: Duration = Duration::from_secs(1);
 
 /// The real time between two looks at another thread.
-const POLL_INTERVAL: Duration = Duration::from_micros(20);
+pub(crate) const POLL_INTERVAL: Duration = Duration::from_micros(20);
 
 /// The threads that the main thread has started from inside a runtime.
 #[derive(Default)]
@@ -32,6 +32,8 @@ pub(crate) struct Workers {
 pub(crate) struct Worker {
     runtime_id: runtime::Id,
     state: Mutex<State>,
+    /// Whether the thread last went to sleep in the middle of a job.
+    has_unfinished_job: AtomicBool,
 }
 
 #[derive(Clone, Copy, PartialEq, Eq)]
@@ -95,6 +97,10 @@ impl Workers {
         result
     }
 
+    pub(crate) fn has_unfinished_job(&self) -> bool {
+        lock(&self.threads).iter().any(|worker| worker.is_in_pool() && worker.has_unfinished_job.load(Ordering::SeqCst))
+    }
+
     pub(crate) fn clocks(&self) -> Clocks {
         *lock(&self.clocks)
     }
@@ -103,7 +109,11 @@ impl Workers {
 impl Worker {
     /// Describes a thread that is about to start, or returns `None` outside a runtime.
     pub(crate) fn for_current_runtime() -> Option<Arc<Worker>> {
-        Some(Arc::new(Worker { runtime_id: current_runtime_id()?, state: Mutex::new(State::Starting) }))
+        Some(Arc::new(Worker {
+            runtime_id: current_runtime_id()?,
+            state: Mutex::new(State::Starting),
+            has_unfinished_job: AtomicBool::new(false),
+        }))
     }
 
     pub(crate) fn is_in_pool(&self) -> bool {
@@ -123,6 +133,7 @@ impl Worker {
             State::Gone => false,
         };
 
+        self.has_unfinished_job.store(tokio::task::try_id().is_some(), Ordering::SeqCst);
         *state = if is_in_pool { State::Sleeping(futex) } else { State::Gone };
         is_in_pool
     }

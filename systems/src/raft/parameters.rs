@@ -67,6 +67,7 @@ pub(crate) const DESIGN: Design = Design {
     system: RAFT.name,
     parameters: &[ELECTION_TIMEOUT, READS, REGION],
     presets: &[],
+    has_initial_leader: false,
     derive: &|parameters, _| {
         let election_time = 2 * parameters.duration(&ELECTION_TIMEOUT).unwrap_or_default();
         let system = System { gives_up: "availability without a majority, and during an election", ..RAFT };

@@ -5,7 +5,7 @@ use std::time::Duration;
 use netsplit_core::config::ProgramCluster;
 use netsplit_core::variant::{Variant, split_name};
 use netsplit_runtime::system::System;
-use netsplit_runtime::system::parameters::{REGION, REGIONS, Value};
+use netsplit_runtime::system::parameters::{REGIONS, Value};
 
 use super::metrics::pause;
 use super::regions::{Placement, Regions};
@@ -142,9 +142,9 @@ impl ComparedSystem {
     /// Returns whether the system can have a leader whose region differs from run to run.
     pub(crate) fn can_lead_anywhere(&self) -> bool {
         let Ok(variant) = self.registry.variant(self.system.name, None) else { return false };
-        // A design with a location but no elections starts with its primary in the first region.
-        let has_fixed_primary = self.has_parameter(REGION.name) && !self.has_parameter("election-timeout");
-        self.is_real() || self.system.leads && variant.region().is_none() && !has_fixed_primary
+        let design = self.registry.design(split_name(self.system.name).0);
+        let has_initial_leader = design.is_some_and(|design| design.has_initial_leader);
+        self.is_real() || self.system.leads && variant.region().is_none() && !has_initial_leader
     }
 
     /// Returns whether a simulated system loses its guarantee if the clocks differ.

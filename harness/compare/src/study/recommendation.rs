@@ -78,7 +78,7 @@ pub fn recommend(cards: &[Scorecard], decisions: &[Decision]) -> Vec<String> {
         ),
         (
             select(&|candidate| candidate.fails_only_by(&Assumption::Leader)),
-            "The latency of {} depends on its leader, which the parameter `region` places.",
+            "The latency of {} depends on the region of its leader. For raft, the parameter `region` chooses it.",
         ),
     ];
     for (designs, sentence) in advice.iter().filter(|(designs, _)| !designs.is_empty()) {

@@ -86,10 +86,16 @@ pub(super) fn early_end_verdict(early_end: &EarlyTermination) -> Verdict {
         let summary = format!("a limit was exceeded: {excess}");
         return Verdict::Invalid(vec![Evidence { anomaly: "panic".into(), summary, ..Evidence::default() }]);
     }
+
+    let mut steps = vec![format!("The panic occurred at {}. The backtrace is in log.txt.", early_end.location)];
+    // tokio's own advice would connect the node to the real network.
+    if early_end.message.contains("Call `enable_io`") {
+        steps.push("The code opened a real socket. Use the sockets of netsplit's module `drop_in` instead.".to_owned());
+    }
     Verdict::Invalid(vec![Evidence {
         anomaly: "panic".into(),
         summary: format!("node code panicked: {}", early_end.message),
-        steps: vec![format!("The panic occurred at {}. The backtrace is in log.txt.", early_end.location)],
+        steps,
         ..Evidence::default()
     }])
 }

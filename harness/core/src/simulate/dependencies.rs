@@ -1,6 +1,6 @@
 //! Makes the dependencies of a node follow the run's seed and clocks, if the Cargo feature `deterministic-deps` is on.
 
-pub(super) use interposed::run_deterministically;
+pub(super) use interposed::{has_stuck_job, run_deterministically};
 
 /// Returns whether this build makes dependencies deterministic.
 pub const fn are_deterministic() -> bool {
@@ -21,20 +21,36 @@ pub(crate) const NONDETERMINISM_HINT: &str = if !are_deterministic() {
 
 #[cfg(all(feature = "deterministic-deps", target_os = "linux", target_env = "gnu"))]
 mod interposed {
+    use std::collections::BTreeMap;
+    use std::sync::{Arc, Mutex, OnceLock};
     use std::time::Duration;
 
     use netsplit_interpose::Clocks;
+    pub(crate) use netsplit_interpose::has_stuck_job;
     use netsplit_runtime::node::clock::START_TIME;
     use netsplit_runtime::node::process::Process;
 
+    use crate::plan::case::Case;
     use crate::recording::log;
+    use crate::simulate::on_run_thread;
+    use crate::variant::split_name;
 
     /// turmoil advances each new runtime by this time, after the runtime has copied the monotonic clock.
     const RUNTIME_HEAD_START: Duration = Duration::from_millis(1);
 
     /// Calls `run`, which must be the first work of its thread.
-    pub(crate) fn run_deterministically<T>(seed: u64, run: impl FnOnce() -> T) -> T {
-        netsplit_interpose::simulate(seed, read_clocks, run)
+    ///
+    /// The first run of each system is executed twice. Initializing a lazy `static` can use up a `HashMap` key or a random
+    /// number, so that execution would differ from all later ones.
+    pub(crate) fn run_deterministically<T>(case: &Case, run: impl Fn() -> T + Sync) -> T {
+        static WARM_UPS: Mutex<BTreeMap<&str, Arc<OnceLock<()>>>> = Mutex::new(BTreeMap::new());
+        let simulate = || netsplit_interpose::simulate(case.seed, read_clocks, &run);
+
+        let (system, _) = split_name(case.system.name);
+        let warm_up = WARM_UPS.lock().expect("the mutex is not poisoned").entry(system).or_default().clone();
+        warm_up.get_or_init(|| on_run_thread(|| drop(simulate())));
+
+        simulate()
     }
 
     fn read_clocks() -> Clocks {
@@ -52,7 +68,13 @@ mod interposed {
 
 #[cfg(not(all(feature = "deterministic-deps", target_os = "linux", target_env = "gnu")))]
 mod interposed {
-    pub(crate) fn run_deterministically<T>(_seed: u64, run: impl FnOnce() -> T) -> T {
+    use crate::plan::case::Case;
+
+    pub(crate) fn run_deterministically<T>(_case: &Case, run: impl Fn() -> T + Sync) -> T {
         run()
+    }
+
+    pub(crate) fn has_stuck_job() -> bool {
+        false
     }
 }

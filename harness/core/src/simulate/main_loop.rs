@@ -12,7 +12,7 @@ use rand::seq::IndexedRandom;
 use turmoil::Sim;
 
 use super::fault_queue::{FaultQueue, apply_due_faults};
-use super::{RunState, panics};
+use super::{RunState, dependencies, panics};
 use crate::plan::{Plan, to_millis};
 use crate::recording::log;
 
@@ -84,6 +84,11 @@ pub(super) fn run_main_loop<D: Driver>(
         // One step delivers the messages that are due, and runs every host for one tick.
         let is_finished = sim.step().map_err(|error| format!("the simulation ended: {error}"))?;
         panics::check_no_panic()?;
+        if dependencies::has_stuck_job() {
+            return Err(
+                "a job of `spawn_blocking` waits, which stops the simulated clock; make it an async task".into()
+            );
+        }
         driver.after_step(sim.elapsed(), is_finished)?;
 
         if is_finished {

@@ -75,7 +75,7 @@ pub fn on_run_thread<T: Send>(work: impl FnOnce() -> T + Send) -> T {
 
 /// Executes a case whose hosts are all Rust code.
 pub(crate) fn record(case: &Case, cancel_flag: &AtomicBool) -> Recording {
-    dependencies::run_deterministically(case.seed, || {
+    dependencies::run_deterministically(case, || {
         let state = RunState::new(case);
         let end = state.simulate(&mut RustHosts, cancel_flag);
         state.take_recording(end, &[])

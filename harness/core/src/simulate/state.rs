@@ -12,7 +12,7 @@ use super::hosts::Hosts;
 use super::main_loop::{Driver, run_main_loop};
 use super::progress::ProgressTracker;
 use super::shared_history::SharedHistory;
-use super::{build_sim, panics, set_latencies};
+use super::{build_sim, dependencies, panics, set_latencies};
 use crate::plan::Plan;
 use crate::plan::case::Case;
 use crate::recording::log::{self, Log};
@@ -56,7 +56,13 @@ impl RunState {
             set_latencies(&sim, case);
 
             let injector = Injector::new(case.cluster(), link_latencies_ms(case), machines, self.impacts.clone());
-            run_main_loop(&mut sim, self, injector, driver, cancel_flag)
+            let end = run_main_loop(&mut sim, self, injector, driver, cancel_flag);
+
+            // Dropping a runtime waits for its blocking jobs.
+            if dependencies::has_stuck_job() {
+                std::mem::forget(sim);
+            }
+            end
         };
 
         log::capture(&self.log, || panics::catch(run))

@@ -2,6 +2,7 @@
 
 use std::collections::{BTreeSet, HashSet};
 use std::process::Command;
+use std::sync::LazyLock;
 use std::sync::atomic::{AtomicI64, Ordering};
 use std::time::{Duration, Instant, UNIX_EPOCH};
 use std::{env, thread};
@@ -102,4 +103,23 @@ fn a_test_fails_if_state_outlives_a_run() {
     const SYSTEM: System = source!("counter", _node => COUNTER.fetch_add(1, Ordering::Relaxed));
 
     netsplit_testing::test(&SYSTEM).workload(&WORKLOAD).time_limit(Duration::from_secs(1)).explore();
+}
+
+#[test]
+fn a_lazy_static_does_not_change_the_first_run() {
+    static TABLE: LazyLock<HashSet<i64>> = LazyLock::new(|| (0..99).collect());
+    const SYSTEM: System = source!("lazy", _node => *TABLE.iter().collect::<HashSet<_>>().into_iter().next().unwrap());
+
+    assert_eq!(digest(&SYSTEM, "none", 10, 0), digest(&SYSTEM, "none", 10, 0));
+}
+
+#[test]
+#[should_panic(expected = "a job of `spawn_blocking` waits")]
+fn a_test_fails_instead_of_hanging_if_a_blocking_job_waits() {
+    const SYSTEM: System = source!("stuck", _node => {
+        let (_sender, receiver) = tokio::sync::oneshot::channel();
+        spawn_blocking(|| receiver.blocking_recv()).await.unwrap().unwrap()
+    });
+
+    netsplit_testing::test(&SYSTEM).workload(&WORKLOAD).time_limit(Duration::from_secs(1)).run();
 }

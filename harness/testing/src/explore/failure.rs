@@ -3,7 +3,7 @@
 use std::fmt;
 use std::path::PathBuf;
 
-use netsplit_checker::Evidence;
+use netsplit_checker::{Evidence, Verdict};
 use netsplit_core::judge::signature::Signature;
 use netsplit_core::pipeline::Trial;
 use netsplit_core::rerun_command::Launcher;
@@ -54,6 +54,11 @@ impl TestFailure {
         if let Some(evidence) = self.evidence() {
             writeln!(f, "  {}", evidence.summary)?;
             evidence.steps.iter().try_for_each(|step| writeln!(f, "    - {step}"))?;
+        }
+        for result in &self.trial.results.verdicts {
+            if let Verdict::Unknown(cause) = &result.verdict {
+                writeln!(f, "  {cause}")?;
+            }
         }
         self.trial.results.stuck.iter().try_for_each(|stuck| writeln!(f, "  {stuck}"))?;
         if let Some((original_size, is_minimal)) = &self.shrink_info {

@@ -254,6 +254,14 @@ pub struct Listener {
 }
 
 impl Listener {
+    pub(crate) fn port(&self) -> io::Result<u16> {
+        let address = match &self.acceptor {
+            Acceptor::Simulated(listener) => listener.local_addr()?,
+            Acceptor::Real(listener) => listener.local_addr()?,
+        };
+        Ok(address.port())
+    }
+
     /// Waits for the next connection.
     pub async fn accept(&self) -> io::Result<Stream> {
         let (socket, port, peer) = self.acceptor.accept().await?;

@@ -184,6 +184,8 @@ pub struct Design {
     pub parameters: &'static [Parameter],
     /// The name of each preset, and the values that make the design behave the same.
     pub presets: &'static [(&'static str, Parameters)],
+    /// Whether the first leader is chosen in advance instead of elected.
+    pub has_initial_leader: bool,
     /// Returns what follows from the values in a cluster of this many nodes, or why they contradict each other.
     pub derive: &'static Derive,
 }

@@ -17,6 +17,7 @@ pub(crate) const DESIGN: Design = Design {
     system: CRDT.name,
     parameters: &[GOSSIP],
     presets: &[],
+    has_initial_leader: false,
     derive: &|parameters, node_count| {
         let interval = pull_interval(parameters);
         let convergence_time = interval + super::gossip::max_extra_delay(interval, node_count.saturating_sub(1));

@@ -90,6 +90,7 @@ pub(crate) const DESIGN: Design = Design {
     system: REDIS_FAILOVER.name,
     parameters: &[WAIT, READS, MIN_REPLICAS_TO_WRITE, MIN_REPLICAS_MAX_LAG, DOWN_AFTER, REPLICATION, REGION],
     presets: &[("redis-wait", WAIT_FOR_MAJORITY)],
+    has_initial_leader: true,
     derive: &derive,
 };
 

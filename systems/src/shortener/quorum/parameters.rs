@@ -79,6 +79,7 @@ pub(crate) const DESIGN: Design = Design {
         ("quorum-sloppy", SLOPPY_QUORUMS),
         ("quorum-sloppy-lww", SLOPPY_LWW),
     ],
+    has_initial_leader: false,
     derive: &derive,
 };
 

@@ -2,7 +2,7 @@
 
 use std::fmt::{self, Display};
 use std::io;
-use std::net::{IpAddr, SocketAddr, SocketAddrV4, SocketAddrV6};
+use std::net::{IpAddr, Ipv4Addr, SocketAddr, SocketAddrV4, SocketAddrV6};
 use std::pin::Pin;
 use std::sync::Arc;
 use std::task::{Context, Poll};
@@ -44,8 +44,12 @@ impl<H: Display> ToSocketAddrs for (H, u16) {
 
 pub(super) fn parse_host_and_port(address: &impl ToSocketAddrs) -> io::Result<(String, u16)> {
     let text = address.text();
-    let parts = text.rsplit_once(':').and_then(|(host, port)| Some((host.to_owned(), port.parse().ok()?)));
-    parts.ok_or_else(|| io::Error::new(io::ErrorKind::InvalidInput, format!("`{text}` is no HOST:PORT")))
+    let parts = text.rsplit_once(':').and_then(|(host, port)| Some((host, port.parse().ok()?)));
+    match parts {
+        Some(("localhost", port)) => Ok((Ipv4Addr::LOCALHOST.to_string(), port)),
+        Some((host, port)) => Ok((host.to_owned(), port)),
+        None => Err(io::Error::new(io::ErrorKind::InvalidInput, format!("`{text}` is no HOST:PORT"))),
+    }
 }
 
 pub(super) fn resolve(address: &impl ToSocketAddrs) -> io::Result<SocketAddr> {
@@ -83,11 +87,12 @@ impl fmt::Debug for TcpListener {
 }
 
 impl TcpListener {
-    /// Listens on the port of `address`. The host part is ignored.
+    /// Listens on the port of `address`, or on a free port if it is 0. The host part is ignored.
     pub async fn bind(address: impl ToSocketAddrs) -> io::Result<TcpListener> {
         let (net, (_, port)) = (current_context()?.net, parse_host_and_port(&address)?);
         let ip = turmoil::lookup(&**net.host());
-        Ok(TcpListener { listener: net.listen(port).await?, address: (ip, port).into() })
+        let listener = net.listen(port).await?;
+        Ok(TcpListener { address: (ip, listener.port()?).into(), listener })
     }
 
     /// Accepts the next connection and returns it with the peer's address.
