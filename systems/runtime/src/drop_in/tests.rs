@@ -113,5 +113,5 @@ async fn error_outside_a_simulation_explains_how_to_start_the_service() {
     let error = super::tokio::net::TcpListener::bind("0.0.0.0:80")
         .await
         .expect_err("binding outside a simulated node should fail");
-    assert!(error.to_string().contains("drop_in::within"), "{error}");
+    assert!(error.to_string().contains("call it from an async task of a netsplit node"), "{error}");
 }

@@ -137,7 +137,7 @@ fn assert_sentence_agrees(card: &Scorecard, sentence: &str) {
         ("loss", says(&["loses writes", "can lose writes"])),
         ("staleness", says(&["returns stale reads"])),
         ("duplicates", says(&["gives aliases twice"])),
-        ("partition", says(&["needs a majority", "reach Redis", "of a partition"])),
+        ("partition", says(&["needs a majority", "reach Redis", "reach its leader", "of a partition"])),
         ("stop", stops),
         ("pause", stops || says(&["pauses"])),
     ] {
