@@ -40,7 +40,6 @@ mod engine;
 #[cfg(all(target_os = "linux", target_arch = "x86_64"))]
 mod tests;
 
-use netsplit_platform::error;
 pub use netsplit_platform::{Emulator, Error, PROJECT_DIRECTORY, Platform, listen_address};
 
 #[doc(hidden)]

@@ -7,6 +7,7 @@ use nix::libc;
 use nix::sys::ptrace;
 use nix::unistd::Pid;
 
+use crate::Error;
 use crate::engine::Engine;
 use crate::engine::arch::{BREAKPOINT_INSTRUCTION, Registers};
 use crate::engine::instructions::{LOOKBEHIND_BYTES, ends_with_call_or_function_end};
@@ -14,7 +15,6 @@ use crate::engine::memory::Memory;
 use crate::engine::start::poke;
 use crate::engine::tasks::{ProcessId, ThreadId};
 use crate::engine::turn::ignore_esrch;
-use crate::error::Error;
 
 /// Maps each breakpoint's process and address to the original code byte.
 pub(crate) type Breakpoints = BTreeMap<(ProcessId, u64), u8>;

@@ -8,11 +8,11 @@ use nix::libc;
 use nix::unistd::Pid;
 use syscalls::Sysno as S;
 
+use crate::Error;
 use crate::engine::Engine;
 use crate::engine::arch::{self, Registers};
 use crate::engine::memory::Memory;
 use crate::engine::tasks::{ExitAction, ProcessId, ThreadId, Wait};
-use crate::error::Error;
 use crate::program::NodeId;
 
 /// A system call that a thread is stopped at the entry of.

@@ -28,11 +28,11 @@ use nix::sys::memfd::{MFdFlags, memfd_create};
 use rand_chacha::ChaCha8Rng;
 use rand_chacha::rand_core::RngCore;
 
+use crate::Error;
 use crate::engine::arch::{CLOCK_CODE, CLOCK_CODE_ADDRESS, CLOCK_PAGE_ADDRESS};
 use crate::engine::direct_calls::{MAX_DIRECT_FDS, OTHER_TRANSFER_CALLS, READ_CALLS as READS_OF_FILES};
 use crate::engine::random;
 use crate::engine::sys::SharedPage;
-use crate::error::Error;
 
 /// The default wall-clock time at the start of a run, which is in November 2023.
 pub(crate) const DEFAULT_START_DATE: Duration = Duration::from_secs(1_700_000_000);

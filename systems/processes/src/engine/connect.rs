@@ -9,12 +9,12 @@ use nix::errno::Errno;
 use nix::sys::socket::sockopt::SocketError;
 use nix::sys::socket::{AddressFamily, MsgFlags, SockFlag, SockType, UnixAddr, connect, getsockopt, send, socket};
 
+use crate::Error;
 use crate::engine::Engine;
 use crate::engine::arch;
 use crate::engine::connections::{ConnectionState, Sockets};
 use crate::engine::sockets::ports::SocketState;
 use crate::engine::tasks::{ResumeAction, Wait};
-use crate::error::Error;
 use crate::event::{End, Refusal};
 use crate::program::NodeId;
 

@@ -13,12 +13,12 @@ use nix::errno::Errno;
 use nix::sys::epoll::{Epoll, EpollCreateFlags, EpollEvent, EpollFlags};
 use nix::sys::socket::UnixAddr;
 
+use crate::Error;
 use crate::engine::Engine;
 use crate::engine::calls::Call;
 use crate::engine::sockets::dns::DnsServer;
 use crate::engine::sockets::loopback::Loopback;
 use crate::engine::sockets::ports::{Socket, SocketState};
-use crate::error::Error;
 use crate::event::{End, Event};
 use crate::program::NodeId;
 

@@ -7,8 +7,8 @@ use std::rc::Rc;
 use nix::sys::socket::{AddressFamily, ControlMessage, MsgFlags, SockFlag, SockType, sendmsg, socketpair};
 use nix::sys::stat::fstat;
 
+use crate::Error;
 use crate::engine::sys;
-use crate::error::Error;
 
 /// The source of the descriptors that the engine polls on behalf of programs.
 #[derive(Debug)]

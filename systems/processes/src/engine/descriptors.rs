@@ -17,11 +17,11 @@ use nix::fcntl::{FcntlArg, fcntl};
 use nix::libc;
 use nix::unistd::{Pid, Whence, lseek};
 
+use crate::Error;
 use crate::engine::Engine;
 use crate::engine::arch;
 use crate::engine::calls::{Call, CallError};
 use crate::engine::sys::{self, CHANNEL_FD, ResumeMode};
-use crate::error::Error;
 
 /// Cached information about one of a program's file descriptors.
 #[derive(Clone, Debug)]

@@ -4,12 +4,12 @@ use nix::errno::Errno;
 use nix::sys::ptrace;
 use syscalls::Sysno as S;
 
+use crate::Error;
 use crate::engine::Engine;
 use crate::engine::arch::{self, Registers};
 use crate::engine::calls::{Action, Call, CallError};
 use crate::engine::tasks::{ResumeAction, ThreadId, Wait};
 use crate::engine::turn::{MAX_CALLS_PER_INSTANT, TIME_SLICE, ignore_esrch, try_read_registers};
-use crate::error::Error;
 
 impl Engine {
     /// Handles a thread's stop at system call entry. Returns whether the thread can keep running.

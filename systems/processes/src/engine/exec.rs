@@ -13,13 +13,13 @@ use std::process::Stdio;
 
 use nix::fcntl::{FcntlArg, OFlag, fcntl};
 
+use crate::Error;
 use crate::engine::Engine;
 use crate::engine::calls::{Action, Call, CallError};
 use crate::engine::console::Console;
 use crate::engine::start::start_error;
 use crate::engine::tasks::ProcessId;
 use crate::engine::transfer::{STDOUT_WRITE_COST, write_buffers};
-use crate::error::Error;
 use crate::exec::{ExecEnd, ExecId, ExecOutcome, InputFile, MAX_EXEC_STDERR_BYTES, MAX_EXEC_STDOUT_BYTES};
 use crate::program::{NodeId, Program};
 

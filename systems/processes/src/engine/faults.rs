@@ -2,10 +2,10 @@
 
 use std::net::Ipv4Addr;
 
+use crate::Error;
 use crate::engine::Engine;
 use crate::engine::sys;
 use crate::engine::tasks::ProcessId;
-use crate::error::Error;
 use crate::program::NodeId;
 
 impl Engine {

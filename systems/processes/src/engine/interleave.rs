@@ -17,12 +17,12 @@ use rand_chacha::ChaCha8Rng;
 use rand_chacha::rand_core::RngCore;
 use syscalls::Sysno as S;
 
+use crate::Error;
 use crate::engine::Engine;
 use crate::engine::arch::Registers;
 use crate::engine::calls::Call;
 use crate::engine::program_code::ProgramCode;
 use crate::engine::tasks::{ResumeAction, ThreadId, Wait};
-use crate::error::Error;
 use crate::program::NodeId;
 
 /// The range of the average number of system calls between two scheduling changes, as powers of two.

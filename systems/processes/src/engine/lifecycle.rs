@@ -6,6 +6,7 @@ use std::fs;
 use nix::libc;
 use nix::unistd::Pid;
 
+use crate::Error;
 use crate::engine::Engine;
 use crate::engine::calls::Call;
 use crate::engine::delivery::SignalStatus;
@@ -14,7 +15,6 @@ use crate::engine::memory::Memory;
 use crate::engine::sys::{self, Exit, ResumeMode, StopReason};
 use crate::engine::tasks::{ExitAction, Process, ProcessId, ResumeAction, Thread, ThreadId, Wait, Zombie};
 use crate::engine::turn::{event_tid, ignore_esrch};
-use crate::error::Error;
 use crate::event::Event;
 
 impl Engine {

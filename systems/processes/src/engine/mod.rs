@@ -136,6 +136,7 @@ use std::marker::PhantomData;
 use std::path::{Path, PathBuf};
 use std::time::Duration;
 
+use crate::Error;
 use crate::engine::breakpoints::Breakpoints;
 use crate::engine::calls::{Call, CallError};
 use crate::engine::captured_file::CapturedFile;
@@ -161,7 +162,6 @@ use crate::engine::vdso::Vdso;
 use crate::engine::vfs::FileSystem;
 use crate::engine::wait_queues::WaitQueues;
 use crate::engine::watchdog::Watchdog;
-use crate::error::Error;
 #[cfg(doc)]
 use crate::event::Event;
 use crate::program::{Bounds, Machine, NodeId};

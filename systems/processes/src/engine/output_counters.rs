@@ -6,9 +6,9 @@
 use std::collections::BTreeMap;
 use std::time::Duration;
 
+use crate::Error;
 use crate::engine::Engine;
 use crate::engine::calls::Call;
-use crate::error::Error;
 use crate::output_limits::{MAX_LOG_BYTES, MAX_UNREAD_INPUT_BYTES, input_limit_message, log_limit_message};
 use crate::program::NodeId;
 

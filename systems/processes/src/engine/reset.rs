@@ -8,11 +8,11 @@ use std::rc::Rc;
 use nix::errno::Errno;
 use nix::sys::socket::{MsgFlags, send};
 
+use crate::Error;
 use crate::engine::Engine;
 use crate::engine::calls::{Call, CallError};
 use crate::engine::connections::Connection;
 use crate::engine::tasks::{Thread, ThreadId, Wait};
-use crate::error::Error;
 use crate::event::{End, Timeouts};
 
 impl Engine {

@@ -5,12 +5,12 @@ use std::time::Duration;
 
 use nix::errno::Errno;
 
+use crate::Error;
 use crate::engine::Engine;
 use crate::engine::poll::poll_each;
 use crate::engine::spin_detection::has_spin_input_changed;
 use crate::engine::tasks::{ProcessId, ResumeAction, Thread, ThreadId, Wait};
 use crate::engine::tsc::TscGuard;
-use crate::error::Error;
 use crate::event::Event;
 use netsplit_platform::block_spawns;
 

@@ -11,6 +11,7 @@ use nix::libc;
 use nix::sys::ptrace;
 use syscalls::Sysno as S;
 
+use crate::Error;
 use crate::engine::Engine;
 use crate::engine::arch::CLOCK_CODE_ADDRESS;
 use crate::engine::calls::{Action, Call, CallError};
@@ -20,7 +21,6 @@ use crate::engine::siginfo::Siginfo;
 use crate::engine::start::poke;
 use crate::engine::sys;
 use crate::engine::tasks::{ExitAction, Process};
-use crate::error::Error;
 
 /// The BPF opcode that returns a constant.
 const BPF_RETURN_CONSTANT: u16 = (libc::BPF_RET | libc::BPF_K) as u16;

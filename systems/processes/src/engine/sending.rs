@@ -7,10 +7,10 @@ use std::os::unix::net::UnixStream;
 
 use nix::sys::epoll::{EpollEvent, EpollFlags, EpollTimeout};
 
+use crate::Error;
 use crate::engine::Engine;
 use crate::engine::connections::{Connection, ConnectionState, Sockets};
 use crate::engine::sockets::loopback::Segment;
-use crate::error::Error;
 use crate::event::End;
 use crate::program::NodeId;
 

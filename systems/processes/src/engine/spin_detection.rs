@@ -24,6 +24,7 @@ use nix::libc;
 use nix::sys::ptrace;
 use nix::unistd::Pid;
 
+use crate::Error;
 use crate::engine::Engine;
 use crate::engine::arch::{PAUSE_INSTRUCTION, RESUME_FLAG, Registers, reads_flags};
 use crate::engine::endless_loops::{CodeLocation, ProofError, code_location, locations_visited_once, prove_endless};
@@ -31,7 +32,6 @@ use crate::engine::memory::Memory;
 use crate::engine::sys::{self, ResumeMode, StopReason};
 use crate::engine::tasks::{Thread, ThreadId, Wait};
 use crate::engine::turn::ignore_esrch;
-use crate::error::Error;
 
 /// The maximum length, in instructions, of a loop that gets a breakpoint. An interpreter needs hundreds of instructions
 /// for an empty loop. Each further inspection of a thread extends the search by this many instructions.

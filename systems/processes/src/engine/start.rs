@@ -16,6 +16,7 @@ use seccompiler::{
     BpfProgram, SeccompAction, SeccompCmpArgLen, SeccompCmpOp, SeccompCondition, SeccompFilter, SeccompRule, TargetArch,
 };
 
+use crate::Error;
 use crate::engine::Engine;
 use crate::engine::arch::{self, CLOCK_CODE_ADDRESS, CLOCK_PAGE_ADDRESS, SYSCALL_INSTRUCTION};
 use crate::engine::direct_calls::stub_filter_prefix;
@@ -27,7 +28,6 @@ use crate::engine::sys::{
     self, CLOCK_PAGE_FD, ExecImage, Exit, ResumeMode, SpawnConfig, StopReason, UNTRACED_EXIT_FLAG,
 };
 use crate::engine::tasks::{Process, ProcessId, Thread, ThreadId};
-use crate::error::Error;
 use crate::program::{NodeId, Program};
 
 impl Engine {

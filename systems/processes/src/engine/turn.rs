@@ -8,6 +8,7 @@ use nix::libc;
 use nix::sys::ptrace;
 use nix::unistd::Pid;
 
+use crate::Error;
 use crate::engine::Engine;
 use crate::engine::arch::{self, Registers};
 use crate::engine::clock::{READS_PER_MICROSECOND, to_nanos};
@@ -15,7 +16,6 @@ use crate::engine::direct_calls::is_in_stub;
 use crate::engine::spin_detection::StepOutcome;
 use crate::engine::sys::{self, ResumeMode, StopReason};
 use crate::engine::tasks::{ResumeAction, Thread, ThreadId, Wait};
-use crate::error::Error;
 use crate::program::NodeId;
 
 /// The maximum number of system calls in one turn. Without this limit, a thread that polls for another thread's

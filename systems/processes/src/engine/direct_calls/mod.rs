@@ -15,6 +15,7 @@ use nix::libc;
 use nix::sys::ptrace;
 use syscalls::Sysno as S;
 
+use crate::Error;
 use crate::engine::Engine;
 use crate::engine::arch::Registers;
 use crate::engine::calls::{Call, CallError};
@@ -29,7 +30,6 @@ use crate::engine::memory::Memory;
 use crate::engine::poll::FREE_EMPTY_POLLS;
 use crate::engine::start::poke;
 use crate::engine::tasks::{ProcessId, Thread, ThreadId, Wait};
-use crate::error::Error;
 use crate::program::NodeId;
 
 /// The number of calls after which a site is patched. For fewer calls, patching costs more than it saves.

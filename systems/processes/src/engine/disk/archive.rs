@@ -10,8 +10,8 @@ use std::os::unix::ffi::OsStrExt;
 use std::os::unix::fs::{MetadataExt, PermissionsExt, symlink};
 use std::path::{Component, Path, PathBuf};
 
+use crate::Error;
 use crate::engine::Engine;
-use crate::error::Error;
 use crate::program::NodeId;
 
 const DIRECTORY: u64 = 0;

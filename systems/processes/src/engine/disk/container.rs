@@ -4,11 +4,11 @@ use std::path::PathBuf;
 use std::{fs, io};
 
 use super::faults::clear_dir;
+use crate::Error;
 use crate::engine::Engine;
 use crate::engine::ipc::Ipc;
 use crate::engine::node::Node;
 use crate::engine::vfs::{FinalLink, Layer, MountKind};
-use crate::error::Error;
 use crate::program::NodeId;
 
 impl Engine {

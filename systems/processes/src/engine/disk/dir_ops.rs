@@ -9,6 +9,7 @@ use nix::errno::Errno;
 use nix::libc;
 use syscalls::Sysno as S;
 
+use crate::Error;
 use crate::engine::Engine;
 use crate::engine::calls::{Action, Call, CallError};
 use crate::engine::disk::content::DurableContent;
@@ -16,7 +17,6 @@ use crate::engine::disk::dir_journal::{ChangeKind, DirChange, EntryName, SavedEn
 use crate::engine::node::Node;
 use crate::engine::paths::TranslatedCall;
 use crate::engine::tasks::ExitAction;
-use crate::error::Error;
 
 /// The directory entry that a call operates on, with a path that the engine can use.
 #[derive(Debug)]

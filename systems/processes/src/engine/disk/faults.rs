@@ -5,12 +5,12 @@ use std::io;
 use std::os::unix::fs::{FileExt, MetadataExt};
 use std::path::{Path, PathBuf};
 
+use crate::Error;
 use crate::engine::Engine;
 use crate::engine::disk::syncs::ON_DISK_MOUNT_KINDS;
 use crate::engine::ipc::Ipc;
 use crate::engine::node::Node;
 use crate::engine::vfs::MountKind;
-use crate::error::Error;
 use crate::program::NodeId;
 
 impl Engine {

@@ -11,11 +11,11 @@ use nix::errno::Errno;
 use nix::libc;
 use nix::unistd::{Whence, lseek};
 
+use crate::Error;
 use crate::engine::Engine;
 use crate::engine::calls::{Action, Call, CallError};
 use crate::engine::descriptors::DescriptorKind;
 use crate::engine::disk::content::{DurableContent, PAGE_BYTES, page_range, read_at};
-use crate::error::Error;
 
 /// The maximum size of a snapshot. For a larger file, changes made through a mapping always survive a power loss.
 const MAX_SNAPSHOT_BYTES: u64 = 256 << 20;

@@ -32,6 +32,7 @@ use std::os::unix::fs::MetadataExt;
 use std::path::Path;
 use std::time::Duration;
 
+use crate::Error;
 use crate::engine::Engine;
 use crate::engine::disk::content::DurableContent;
 use crate::engine::disk::dir_journal::DirJournal;
@@ -41,7 +42,6 @@ use crate::engine::files::inodes::Inodes;
 use crate::engine::files::inotify::RenameCookies;
 use crate::engine::files::locks::LockWait;
 use crate::engine::tasks::{ThreadId, Wait};
-use crate::error::Error;
 use crate::program::{DiskFault, DiskUse, NodeId};
 
 #[derive(Debug, Default)]

@@ -11,6 +11,7 @@ use nix::sys::stat::fstat;
 use rand_chacha::rand_core::RngCore;
 use syscalls::Sysno as S;
 
+use crate::Error;
 use crate::engine::Engine;
 use crate::engine::calls::{Action, Call, CallError};
 use crate::engine::disk::content::DurableContent;
@@ -18,7 +19,6 @@ use crate::engine::disk::mmap;
 use crate::engine::node::Node;
 use crate::engine::tasks::Wait;
 use crate::engine::vfs::{MountKind, SYSTEM_DIR};
-use crate::error::Error;
 use crate::program::{DiskFault, NodeId};
 
 /// The RNG stream that decides whether a sync also persists a directory entry. No program uses this stream number.

@@ -10,13 +10,13 @@ use nix::libc;
 use nix::sys::stat::fstat;
 use syscalls::Sysno as S;
 
+use crate::Error;
 use crate::engine::Engine;
 use crate::engine::calls::{Action, Call, CallError};
 use crate::engine::descriptors::{FdInfo, query_fd_info};
 use crate::engine::disk::content::{DurableContent, PAGE_BYTES};
 use crate::engine::tasks::ExitAction;
 use crate::engine::transfer::read_iovecs;
-use crate::error::Error;
 
 /// The flags of `pwritev2`.
 const RWF_DSYNC: i32 = 2;

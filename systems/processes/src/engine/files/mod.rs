@@ -37,10 +37,10 @@ pub(crate) mod working_directory;
 
 use syscalls::Sysno as S;
 
+use crate::Error;
 use crate::engine::Engine;
 use crate::engine::calls::{Action, Call, CallError};
 use crate::engine::tasks::ProcessId;
-use crate::error::Error;
 use crate::program::NodeId;
 
 impl Engine {

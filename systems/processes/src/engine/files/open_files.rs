@@ -17,13 +17,13 @@ use nix::sys::stat::Mode;
 use nix::unistd::{Pid, Whence, lseek};
 use syscalls::Sysno as S;
 
+use crate::Error;
 use crate::engine::Engine;
 use crate::engine::calls::{Call, CallError};
 use crate::engine::descriptors::{FdInfo, read_fdinfo};
 use crate::engine::disk::mmap::parse_shared_mapping;
 use crate::engine::revision::Revision;
 use crate::engine::tasks::{ProcessId, Thread};
-use crate::error::Error;
 
 /// A copy that a process does not use yet.
 #[derive(Debug)]

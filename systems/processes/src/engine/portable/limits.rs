@@ -10,11 +10,11 @@ use nix::libc::{self, RLIM_INFINITY as UNLIMITED};
 use nix::sys::resource::{Resource, getrlimit, setrlimit};
 use syscalls::Sysno as S;
 
+use crate::Error;
 use crate::engine::Engine;
 use crate::engine::calls::{Action, Call, CallError};
 use crate::engine::sys::{self, CHANNEL_FD, MAX_OPEN_FILES};
 use crate::engine::tasks::ProcessId;
-use crate::error::Error;
 
 /// A soft limit and a hard limit.
 type Limit = (u64, u64);

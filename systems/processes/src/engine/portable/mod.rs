@@ -19,10 +19,10 @@ pub(crate) mod limits;
 
 use syscalls::Sysno as S;
 
+use crate::Error;
 use crate::engine::Engine;
 use crate::engine::calls::Action;
 use crate::engine::dispatch::Handler;
-use crate::error::Error;
 
 /// The system calls that the engine emulates only while it hides the host's details.
 const HANDLERS: [(Handler, &[S]); 3] = [

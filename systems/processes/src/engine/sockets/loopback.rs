@@ -5,13 +5,13 @@ use std::time::Duration;
 
 use syscalls::Sysno as S;
 
+use crate::Error;
 use crate::engine::Engine;
 use crate::engine::calls::Call;
 use crate::engine::connections::ConnectionState;
 use crate::engine::descriptors::DescriptorKind;
 use crate::engine::direct_calls::{OTHER_TRANSFER_CALLS, POLL_CALLS, READ_CALLS};
 use crate::engine::sockets::loopback_tap::LoopbackTap;
-use crate::error::Error;
 use crate::event::{End, Event, Refusal};
 use crate::program::NodeId;
 

@@ -28,6 +28,7 @@ use nix::libc;
 use nix::sys::ptrace;
 use nix::unistd::Pid;
 
+use crate::Error;
 use crate::engine::Engine;
 use crate::engine::arch::{self, CLOCK_CODE_ADDRESS, CLOCK_PAGE_ADDRESS, Registers, SYSCALL_INSTRUCTION};
 use crate::engine::direct_calls::is_in_fast_half;
@@ -35,7 +36,6 @@ use crate::engine::memory::Memory;
 use crate::engine::sys::{self, Exit, ResumeMode, StopReason};
 use crate::engine::tasks::{Process, Thread, ThreadId};
 use crate::engine::turn::ignore_esrch;
-use crate::error::Error;
 use crate::program::{NodeId, Program};
 use arguments::{Invocation, quote, signal_name};
 use log::{LinePrefix, SyscallLog};

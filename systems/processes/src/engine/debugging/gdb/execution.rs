@@ -13,12 +13,12 @@ use nix::unistd::Pid;
 
 use super::connection::to_hex;
 use super::{Stop, Target, watchpoints};
+use crate::Error;
 use crate::engine::Engine;
 use crate::engine::arch::{BREAKPOINT_INSTRUCTION, Registers};
 use crate::engine::debugging::image::{self, AddressSpace};
 use crate::engine::sys::{self, ResumeMode, StopReason};
 use crate::engine::tasks::ThreadId;
-use crate::error::Error;
 
 /// The `si_code` of a trap from a debug register.
 const TRAP_HWBKPT: i32 = 4;

@@ -26,10 +26,10 @@ use self::connection::Connection;
 use self::execution::ArmedThread;
 use self::watchpoints::Watchpoint;
 use super::image::{self, AddressSpace};
+use crate::Error;
 use crate::engine::Engine;
 use crate::engine::sys::Exit;
 use crate::engine::tasks::{ProcessId, ThreadId};
-use crate::error::Error;
 use crate::program::NodeId;
 
 /// The state of debugging, or the reason that gdb could not be started at a crash.
