@@ -11,7 +11,7 @@ use tokio::runtime::{self, Handle};
 
 use crate::real;
 use crate::simulation::{Thread, lock};
-use crate::workers::{PATIENCE, POLL_INTERVAL};
+use crate::workers::{POLL_INTERVAL, TURN_TIMEOUT};
 
 #[derive(Default)]
 pub(crate) struct Watchdog {
@@ -41,7 +41,7 @@ async fn watch() {
     let watchdog = &simulation.watchdog;
 
     // Another task may release the job at this instant, or another thread may soon release a lock.
-    let deadline = real::monotonic_time() + PATIENCE;
+    let deadline = real::monotonic_time() + TURN_TIMEOUT;
     while real::monotonic_time() < deadline && !has_stuck_job() {
         if !is_unfinished_after_turn() {
             *lock(&watchdog.watched_runtime) = None;

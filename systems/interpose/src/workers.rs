@@ -14,7 +14,7 @@ use crate::real;
 use crate::simulation::{Clocks, lock};
 
 /// How long a thread waits for another thread that may never take part in the turns.
-pub(crate) const PATIENCE: Duration = Duration::from_secs(1);
+pub(crate) const TURN_TIMEOUT: Duration = Duration::from_secs(1);
 
 /// The real time between two looks at another thread.
 pub(crate) const POLL_INTERVAL: Duration = Duration::from_micros(20);
@@ -56,7 +56,7 @@ pub(crate) struct Futex {
 impl Workers {
     /// Waits until a new thread has shown whether it belongs to the pool, and adds it if so.
     pub(crate) fn add(&self, worker: &Arc<Worker>) {
-        wait_patiently(|| *lock(&worker.state) != State::Starting);
+        wait_with_timeout(|| *lock(&worker.state) != State::Starting);
 
         if worker.is_in_pool() {
             lock(&self.threads).push(worker.clone());
@@ -93,7 +93,7 @@ impl Workers {
 
         let result = sleep();
         *lock(&worker.state) = State::Running;
-        wait_patiently(|| self.has_turn.load(Ordering::SeqCst));
+        wait_with_timeout(|| self.has_turn.load(Ordering::SeqCst));
         result
     }
 
@@ -160,8 +160,8 @@ fn current_runtime_id() -> Option<runtime::Id> {
     Handle::try_current().ok().map(|runtime| runtime.id())
 }
 
-fn wait_patiently(is_done: impl Fn() -> bool) {
-    let deadline = real::monotonic_time() + PATIENCE;
+fn wait_with_timeout(is_done: impl Fn() -> bool) {
+    let deadline = real::monotonic_time() + TURN_TIMEOUT;
     while !is_done() && real::monotonic_time() < deadline {
         std::thread::sleep(POLL_INTERVAL);
     }

@@ -1,4 +1,4 @@
-//! Replaces `mod.rs` in a build without the feature `programs`. A command that needs real programs says so.
+//! Replaces `mod.rs` in a build without the feature `programs`. A command that needs real programs fails with an error.
 
 pub(super) use std::convert::{identity as with_measured_startup, identity as with_observed_timeouts};
 use std::ffi::OsString;

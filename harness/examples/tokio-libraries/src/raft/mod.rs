@@ -28,7 +28,7 @@ pub const STORE: System = System {
     ..System::new("openraft", |node| Box::pin(serve(node, Reads::Confirmed)))
 };
 
-/// A store with a deliberate bug: a leader answers reads without confirming that it still leads.
+/// A store with a deliberate bug: a leader serves reads without confirming that it still leads.
 pub const STALE_STORE: System =
     System { name: "openraft-stale", start: |node| Box::pin(serve(node, Reads::Unconfirmed)), ..STORE };
 
