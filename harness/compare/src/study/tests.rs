@@ -2,12 +2,16 @@
 
 mod properties;
 
+use netsplit_core::design::Design;
 use netsplit_report::table::Table;
+use netsplit_runtime::system::System;
 
 use super::evaluation::compare_with_limit;
 use super::*;
+use crate::measure::ComparedSystem;
 use crate::measure::estimate::Estimate;
 use crate::measure::figures::{LOST_WRITES, READ_P99, READS_AFTER_LOSS, RTO};
+use crate::registry::Registry;
 
 const TWO_REGIONS: &str = "[regions]\na = {}\nb = {}\n[round_trip]\na.b = \"75ms\"\n";
 
@@ -135,4 +139,16 @@ fn the_schema_has_every_requirement() {
     let figures = crate::measure::figures::FIGURES.iter().map(|figure| figure.key);
     let expected = figures.chain(["consistency", "unique_aliases", "survives"]).map(str::to_owned).collect();
     assert_eq!(keys(&schema["properties"]["require"]), expected);
+}
+
+#[test]
+fn a_design_that_names_its_leader_has_no_random_leader() {
+    const SYSTEM: System = System { leads: true, ..System::new("mine", |_| Box::pin(std::future::pending())) };
+    let can_lead_anywhere = |design| {
+        let registry = Registry::new(&[]).with_design(design);
+        ComparedSystem { label: "mine".into(), system: registry.system("mine").unwrap(), registry }.can_lead_anywhere()
+    };
+
+    assert!(can_lead_anywhere(Design::new(&SYSTEM)));
+    assert!(!can_lead_anywhere(Design::new(&SYSTEM).led_by_first_node()));
 }
