@@ -259,7 +259,7 @@ impl Variant {
 
     /// Lengthens the phases of a run, so that slow gossip or a slow election does not look like a failure.
     pub(crate) fn adapt_timing(&self, timing: Timing) -> Timing {
-        // The usual phases are long enough for the defaults of the built-in designs.
+        // The default phases are long enough for the defaults of the built-in designs.
         let is_builtin = Catalog::linked().designs.iter().any(|design| design.system == self.system.name);
         if self.parameters.is_empty() && is_builtin {
             return timing;

@@ -1,4 +1,4 @@
-//! What netsplit knows about the design: its name, parameters and guarantees. The algorithm is in `replica.rs`.
+//! Declares the design's name, parameters and guarantees. The algorithm is in `replica.rs`.
 
 mod replica;
 

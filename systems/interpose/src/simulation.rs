@@ -27,7 +27,7 @@ impl Clocks {
 
 /// Calls `run` with random numbers from `seed` and the time from `read_clocks`, which must not panic.
 ///
-/// `HashMap` and `rand` draw their keys once per thread, so call this function first on a new thread.
+/// `HashMap` and `rand` generate their keys once per thread, so call this function first on a new thread.
 pub fn simulate<T>(seed: u64, read_clocks: fn() -> Clocks, run: impl FnOnce() -> T) -> T {
     // The linker drops the replacements unless something refers to them.
     std::hint::black_box(crate::exports::getrandom as *const ());

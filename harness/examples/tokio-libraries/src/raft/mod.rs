@@ -1,4 +1,4 @@
-//! Replicated registers on openraft, with its usual tokio runtime.
+//! Replicated registers on openraft, with its default tokio runtime.
 
 mod client;
 mod log;
