@@ -9,8 +9,7 @@ use crate::Cause;
 pub struct Limits {
     /// The maximum number of search states held in memory at once, across all objects.
     pub states: u64,
-    /// The maximum size of the checker's tables in bytes, across all objects and excluding the history. This limit does
-    /// not apply to porcupine-rs.
+    /// The maximum size of the checker's tables in bytes, across all objects and excluding the history.
     pub bytes: u64,
     /// The maximum wall-clock time.
     pub time: Duration,

@@ -9,7 +9,8 @@ use serde::{Deserialize, Serialize};
 #[doc(hidden)]
 pub use crate::compat::in_verdict::*;
 use crate::finding::Finding;
-use crate::{CompactHistory, History};
+use crate::linearizable::Engine;
+use crate::{CompactHistory, History, Limits};
 
 /// The reason why a checker could not reach a verdict.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, thiserror::Error)]
@@ -119,6 +120,19 @@ impl Verdict {
     }
 }
 
+/// How the result of porcupine-rs compares with a checker's verdict, from the best outcome to the worst.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
+#[non_exhaustive]
+#[doc(hidden)]
+pub enum CrossCheck {
+    /// Both reach the same verdict.
+    Agrees,
+    /// porcupine-rs used up its steps, so the checker's verdict stands alone.
+    ReachedBound,
+    /// One of the two has a bug.
+    Disagrees,
+}
+
 /// A pure function from a history to a verdict, with bounded resource usage.
 ///
 /// # Examples
@@ -160,6 +174,25 @@ pub trait Checker: Send + Sync {
     /// to avoid the memory cost of building a [`History`].
     fn check_compact(&self, compact: &CompactHistory) -> Verdict {
         self.check(&compact.to_history())
+    }
+
+    /// Compares this checker's `verdict` on `history` with that of porcupine-rs. Returns `None` if the verdict is not
+    /// about linearizability, or if the `porcupine` feature is off.
+    #[doc(hidden)]
+    fn cross_check(&self, _history: &History, _verdict: &Verdict) -> Option<CrossCheck> {
+        None
+    }
+
+    /// Selects the algorithm that decides linearizability. Returns `false` if the checker uses none.
+    #[doc(hidden)]
+    fn set_engine(&mut self, _engine: Engine) -> bool {
+        false
+    }
+
+    /// Sets the limits of the search. Returns `false` if the checker does not search.
+    #[doc(hidden)]
+    fn set_limits(&mut self, _limits: Limits) -> bool {
+        false
     }
 }
 

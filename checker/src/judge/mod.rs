@@ -206,6 +206,12 @@ const MULTI_KEY_MODELS: [&str; 7] = [
     "writes-follow-reads",
 ];
 
+/// Returns whether the checker of `model` searches within [`Options::limits`].
+#[doc(hidden)]
+pub fn uses_limits(model: &str) -> bool {
+    model == "register/sequential" || MULTI_KEY_MODELS.contains(&model) || linearizable::NAMES.contains(&model)
+}
+
 /// Checks a history in which each key is a separate object.
 fn check_each_key(
     model: &str,

@@ -7,10 +7,12 @@
 //!   Korach 1997), `unique_queue`, `unique_stack` and `grow_set`. `uniform_counter` applies when all increments are
 //!   equal.
 //! * `general` is a bounded search (Wing, Gong & Lowe) that works for every [`Model`](crate::models::Model).
-//! * `porcupine` uses porcupine-rs as a cross-check. It requires the `porcupine` feature.
+//! * `porcupine` calls porcupine-rs, with which `cross_check` verifies a verdict. Both need the `porcupine` feature.
 
 mod by_name;
 mod call;
+#[cfg(feature = "porcupine")]
+mod cross_check;
 mod evidence;
 mod general;
 mod grow_set;
@@ -348,6 +350,21 @@ impl<S: Specification<Model: 'static>> Checker for Linearizable<S> {
 
     fn check_compact(&self, compact: &CompactHistory) -> Verdict {
         self.check_events(compact)
+    }
+
+    #[cfg(feature = "porcupine")]
+    fn cross_check(&self, history: &History, verdict: &Verdict) -> Option<crate::verdict::CrossCheck> {
+        self.compare_with_porcupine(history, verdict)
+    }
+
+    fn set_engine(&mut self, engine: Engine) -> bool {
+        self.engine = engine;
+        true
+    }
+
+    fn set_limits(&mut self, limits: Limits) -> bool {
+        self.limits = limits;
+        true
     }
 }
 

@@ -1,21 +1,62 @@
-//! Cross-checks linearizability with porcupine-rs.
+//! Decides linearizability with porcupine-rs.
 //!
-//! porcupine-rs runs on a separate thread, which is abandoned when the time limit expires. Only `check_operations` is
-//! used, because the library's event and info APIs return wrong results on a timeout.
+//! The library's own timeout needs threads and depends on the machine. The model counts its steps instead, and refuses
+//! every step once a limit is reached, which makes the search end at once. Only `check_operations` is used, because the
+//! library's event and info APIs return wrong results on a timeout.
 
 use std::any::Any;
 use std::fmt;
 use std::hash::{Hash, Hasher};
-use std::sync::{Arc, mpsc};
-use std::time::Duration;
+use std::sync::atomic::{AtomicU64, Ordering};
+use std::sync::{Arc, OnceLock};
 
 use porcupine_rs as porcupine;
 
 use super::split::ObjectHistory;
 use super::{DISAGREEMENT_PREFIX, Linearizable, ObjectResult, call, evidence};
-use crate::limits::Budget;
+use crate::limits::{Budget, Limits};
 use crate::models::{Call, Calls, Model, Specification, Undecodable};
 use crate::{Cause, Evidence, Verdict};
+
+/// The number of steps between two looks at the clock.
+const STEPS_PER_CLOCK_READ: u64 = 1024;
+
+/// The size of an entry in the library's cache, apart from its bit for each call.
+const CACHE_ENTRY_BYTES: u64 = 128;
+
+/// Counts the steps of one search, and remembers the limit that ended it.
+struct StepCounter {
+    budget: Budget,
+    /// A step adds at most one entry to the library's cache.
+    bytes_per_step: u64,
+    steps: AtomicU64,
+    reached_limit: OnceLock<Cause>,
+}
+
+impl StepCounter {
+    /// Counts a step, and returns whether the limits allow it.
+    fn allows_step(&self) -> bool {
+        if self.reached_limit.get().is_some() {
+            return false;
+        }
+
+        let steps = self.steps.fetch_add(1, Ordering::Relaxed);
+        let Limits { states, bytes, .. } = self.budget.limits;
+        let cause = if steps >= states {
+            Some(Cause::States(states))
+        } else if steps.saturating_mul(self.bytes_per_step) > bytes {
+            Some(Cause::Memory(bytes))
+        } else if steps.is_multiple_of(STEPS_PER_CLOCK_READ) {
+            self.budget.time_limit_cause()
+        } else {
+            None
+        };
+
+        let Some(cause) = cause else { return true };
+        self.reached_limit.get_or_init(|| cause);
+        false
+    }
+}
 
 /// A state of a [`Model`], together with the calls of the history. The model's type is erased, so that all models share
 /// one compiled copy of porcupine-rs.
@@ -29,19 +70,29 @@ trait State: Any + Send + Sync {
 
 struct ModelState<M: Model> {
     model: M,
-    calls: Arc<Calls<M>>,
+    search: Arc<Search<M>>,
+}
+
+/// The data that all states of one search share.
+struct Search<M: Model> {
+    calls: Box<Calls<M>>,
+    counter: StepCounter,
 }
 
 impl<M: Model + 'static> State for ModelState<M> {
     fn step(&self, position: usize) -> Option<Arc<dyn State>> {
-        let call = &self.calls[position];
+        if !self.search.counter.allows_step() {
+            return None;
+        }
+
+        let call = &self.search.calls[position];
         let model = match self.model.step(&call.op, call.ret_value.as_ref()) {
             Some(next_model) => next_model,
             // A pending call has no effect in a state where it is not legal.
             None if call.is_pending() => self.model.clone(),
             None => return None,
         };
-        Some(Arc::new(ModelState { model, calls: self.calls.clone() }))
+        Some(Arc::new(ModelState { model, search: self.search.clone() }))
     }
 
     fn is_equal(&self, other: &dyn State) -> bool {
@@ -108,22 +159,27 @@ impl porcupine::Model for Adapter {
     }
 }
 
-/// Returns whether porcupine-rs finds `calls` linearizable. Fails if the check panics or takes longer than `timeout`.
+/// Returns whether porcupine-rs finds `calls` linearizable. Fails if the search exceeds `budget`, in which each step
+/// of the model counts as a state.
 ///
 /// A pending call is given a return time after all other events. If it never took effect, it can be ordered last, where
 /// no call observes it.
-pub(crate) fn run_porcupine<M: Model + 'static>(
-    initial: &M,
-    calls: &Calls<M>,
-    timeout: Duration,
-) -> Result<bool, Cause> {
+pub(crate) fn run_porcupine<M: Model + 'static>(initial: &M, calls: &Calls<M>, budget: &Budget) -> Result<bool, Cause> {
+    let counter = StepCounter {
+        budget: *budget,
+        bytes_per_step: CACHE_ENTRY_BYTES + calls.len() as u64 / 8,
+        steps: AtomicU64::new(0),
+        reached_limit: OnceLock::new(),
+    };
+    let search = Arc::new(Search { calls: calls.into(), counter });
+
     let last_event_time =
         calls.iter().map(|call| if call.is_pending() { call.call } else { call.ret }).max().unwrap_or(0);
-    let mut operations = vec![porcupine::Operation {
+    let mut operations = vec![porcupine::Operation::<Adapter> {
         client_id: Some(0),
         call_time: -2,
         return_time: -1,
-        op: Input::Init(Arc::new(ModelState { model: initial.clone(), calls: calls.into() })),
+        op: Input::Init(Arc::new(ModelState { model: initial.clone(), search: search.clone() })),
         metadata: None,
     }];
 
@@ -143,16 +199,11 @@ pub(crate) fn run_porcupine<M: Model + 'static>(
             metadata: None,
         });
     }
-    check_with_timeout(operations, timeout)
-}
 
-fn check_with_timeout(operations: Vec<porcupine::Operation<Adapter>>, timeout: Duration) -> Result<bool, Cause> {
-    let (sender, receiver) = mpsc::channel();
-    std::thread::spawn(move || sender.send(porcupine::check_operations(&operations)));
-    match receiver.recv_timeout(timeout) {
-        Ok(is_linearizable) => Ok(is_linearizable),
-        Err(mpsc::RecvTimeoutError::Timeout) => Err(Cause::Time(timeout)),
-        Err(mpsc::RecvTimeoutError::Disconnected) => Err(Cause::Undecided("porcupine-rs panicked".to_owned())),
+    let is_linearizable = porcupine::check_operations(&operations);
+    match search.counter.reached_limit.get() {
+        Some(cause) => Err(cause.clone()),
+        None => Ok(is_linearizable),
     }
 }
 
@@ -165,7 +216,7 @@ impl<S: Specification<Model: 'static>> Linearizable<S> {
     ) -> Result<ObjectResult, Undecodable> {
         let calls = call::decode_calls(&self.specification, object_history)?;
         let is_nonvacuous = self.is_nonvacuous(&calls);
-        let verdict = match run_porcupine(&self.specification.initial(), &calls, budget.time_left()) {
+        let verdict = match run_porcupine(&self.specification.initial(), &calls, budget) {
             Ok(true) => Verdict::VALID,
             Err(cause) => Verdict::Unknown(cause),
             Ok(false) => {

@@ -123,10 +123,10 @@ impl<S: Specification> Generator<S> {
                 }
                 None => {}
             }
-            // Each porcupine-rs check starts a thread, so only a sample of the histories is cross-checked.
+            // porcupine-rs is slow, so only a sample of the histories is cross-checked.
             #[cfg(feature = "porcupine")]
             if seed % 64 == 0 {
-                let porcupine_valid = porcupine::run_porcupine(&initial, &calls, Duration::from_mins(1)).unwrap();
+                let porcupine_valid = porcupine::run_porcupine(&initial, &calls, &budget).unwrap();
                 assert_eq!(porcupine_valid, is_valid, "porcupine-rs, seed {seed}: {calls:#?}");
             }
         }

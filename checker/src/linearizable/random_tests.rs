@@ -118,10 +118,10 @@ fn all_engines_agree_with_brute_force() {
                 || !has_unique_values
                 || calls.iter().any(|call| spec.register_step(&call.op, call.ret_value.as_ref()).is_none())
         );
-        // Each porcupine-rs check starts a thread, so only a sample of the histories is cross-checked.
+        // porcupine-rs is slow, so only a sample of the histories is cross-checked.
         #[cfg(feature = "porcupine")]
         if seed % 16 == 0 {
-            let porcupine_valid = porcupine::run_porcupine(&initial, &calls, Duration::from_mins(1)).unwrap();
+            let porcupine_valid = porcupine::run_porcupine(&initial, &calls, &budget).unwrap();
             assert_eq!(porcupine_valid, is_valid, "porcupine-rs, seed {seed}: {calls:#?}");
         }
     }

@@ -12,7 +12,9 @@ use std::collections::{BTreeMap, BTreeSet};
 use crate::finding::data::{CounterAnomaly, Updates};
 use crate::finding::{Finding, append_findings};
 use crate::history::Operation;
-use crate::{Checker, Evidence, History, Outcome, Value, Verdict};
+use crate::models::counter::CounterSpec;
+use crate::verdict::CrossCheck;
+use crate::{Checker, Evidence, History, Linearizable, Outcome, Value, Verdict};
 
 /// The maximum number of distinct sums to enumerate for pending amounts. Beyond this limit, only the bounds are
 /// checked.
@@ -239,6 +241,23 @@ impl Counter {
 impl Checker for Counter {
     fn name(&self) -> &'static str {
         "counter"
+    }
+
+    /// A read outside its bounds refutes linearizability, but reads within their bounds do not prove it.
+    fn cross_check(&self, history: &History, verdict: &Verdict) -> Option<CrossCheck> {
+        if self.may_lag || !verdict.is_invalid() {
+            return None;
+        }
+
+        // The model has no other operations, and needs the amount of an `add`.
+        let mut history = history.clone();
+        history.events.retain(|event| matches!(&*event.f, "read" | "add" | "inc" | "increment" | "dec" | "decrement"));
+        for event in &mut history.events {
+            if &*event.f == "add" {
+                event.f = "inc".into();
+            }
+        }
+        Linearizable::new(CounterSpec { initial: self.initial }).cross_check(&history, verdict)
     }
 
     fn check(&self, history: &History) -> Verdict {

@@ -27,6 +27,11 @@ impl Checker for Convergence {
         "causal"
     }
 
+    fn set_limits(&mut self, limits: Limits) -> bool {
+        self.limits = limits;
+        true
+    }
+
     fn check(&self, history: &History) -> Verdict {
         let budget = Budget::start(self.limits);
         let (accesses, source_writes) = match decode_with_sources(history, &self.initial, &budget) {

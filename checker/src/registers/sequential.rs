@@ -246,6 +246,11 @@ impl Checker for Sequential {
         "sequential"
     }
 
+    fn set_limits(&mut self, limits: Limits) -> bool {
+        self.limits = limits;
+        true
+    }
+
     fn check(&self, history: &History) -> Verdict {
         let budget = Budget::start(self.limits);
         let accesses = match decode_within_budget(history, &self.initial, &budget) {
