@@ -6,13 +6,12 @@
 use std::sync::Arc;
 
 use futures::FutureExt;
-use netsplit_checker::objects::counter::Counter;
 use netsplit_checker::{Checker, Value};
 use netsplit_runtime::clients::shortener::LinkClient;
 use netsplit_runtime::clients::shortener::{WriteResult, short_code};
 use netsplit_runtime::net::call::CallError;
 use netsplit_runtime::net::http::Client;
-use netsplit_runtime::system::{Level, Offer};
+use netsplit_runtime::system::Offer;
 use rand::Rng;
 use rand_chacha::ChaCha8Rng;
 
@@ -68,8 +67,7 @@ fn generate_with_retargets(rng: &mut ChaCha8Rng, shape: &WorkloadShape) -> Vec<S
 /// Returns the counter checker. If the consistency model allows stale reads, a count may lag but must never exceed the
 /// number of attempted increments. After the quiet period, the count must be exact.
 fn checkers(guarantee: ConsistencyGuarantee) -> Vec<Box<dyn Checker>> {
-    let may_lag = !matches!(guarantee.level, Level::Linearizable | Level::Serializable);
-    vec![Box::new(Counter { initial: 0, settled_from: Some(guarantee.settled_from), may_lag })]
+    vec![Box::new(guarantee.counter_checker())]
 }
 
 fn invoke<'a>(client: &'a mut Client, node: &'a Arc<str>, op: &'a Op) -> Invocation<'a> {

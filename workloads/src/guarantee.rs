@@ -4,6 +4,7 @@
 #[doc(hidden)]
 pub use crate::compat::in_promise::*;
 use netsplit_checker::Checker;
+use netsplit_checker::objects::counter::Counter;
 use netsplit_checker::registers::convergence::Convergence;
 use netsplit_checker::registers::eventual::Eventual;
 use netsplit_checker::registers::sequential::Sequential;
@@ -35,6 +36,12 @@ impl ConsistencyGuarantee {
             }
         };
         vec![checker]
+    }
+
+    /// Returns the checker for counters that start at zero. A count may lag if the level allows stale reads.
+    pub(crate) fn counter_checker(self) -> Counter {
+        let may_lag = !matches!(self.level, Level::Linearizable | Level::Serializable);
+        Counter { initial: 0, settled_from: Some(self.settled_from), may_lag }
     }
 
     /// Returns the transactional consistency model for this level.

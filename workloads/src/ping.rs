@@ -3,7 +3,6 @@
 use std::sync::Arc;
 
 use futures::FutureExt;
-use netsplit_checker::objects::counter::Counter;
 use netsplit_checker::registers::monotonic::Monotonic;
 use netsplit_checker::{Checker, Value};
 use netsplit_runtime::clients::ping_pong::PingClient;
@@ -53,11 +52,10 @@ fn final_reads(scripts: &[Script]) -> Vec<Op> {
     nodes.into_iter().map(|node| Op::on(node, "read", &[])).collect()
 }
 
-/// Returns the checkers. A consumer's count may lag, but it must never include an unsent ping or decrease while the
-/// node is up. After the quiet period, every consumer must report each producer's exact count.
+/// Returns the checkers. A consumer's count may lag if the model allows stale reads. It must never include an unsent ping
+/// or decrease while the node is up. After the quiet period, every consumer must report each producer's exact count.
 fn checkers(guarantee: ConsistencyGuarantee) -> Vec<Box<dyn Checker>> {
-    let counter_checker = Counter { initial: 0, settled_from: Some(guarantee.settled_from), may_lag: true };
-    vec![Box::new(counter_checker), Box::new(Monotonic { forgetful: STATE_LOSING_FAULTS })]
+    vec![Box::new(guarantee.counter_checker()), Box::new(Monotonic { forgetful: STATE_LOSING_FAULTS })]
 }
 
 fn invoke<'a>(client: &'a mut Client, node: &'a Arc<str>, op: &'a Op) -> Invocation<'a> {

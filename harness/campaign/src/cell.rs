@@ -20,7 +20,7 @@ use crate::rerun_command::Launcher;
 /// A combination of a system, a workload and a nemesis, which is run once per seed.
 #[derive(Clone, Debug, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize)]
 pub struct Cell {
-    /// The name of the system.
+    /// The name of the system, followed by the model if one was chosen, as in `crdt@linearizable`.
     pub system: String,
     /// The name of the workload.
     pub workload: String,
@@ -32,6 +32,11 @@ impl Cell {
     /// Creates a cell from the names of its parts.
     pub fn new(system: &str, workload: &str, nemesis: &str) -> Cell {
         Cell { system: system.into(), workload: workload.into(), nemesis: nemesis.into() }
+    }
+
+    /// Returns the name of the system, without a model.
+    pub(crate) fn system_name(&self) -> &str {
+        netsplit_core::model::split(&self.system).0
     }
 }
 

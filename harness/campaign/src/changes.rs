@@ -227,8 +227,9 @@ impl EarlierCampaign {
             // The system or the workload may have a new name.
             return true;
         }
-        let Cell { system, workload, .. } = &finding.first.cell;
-        spec.cells.iter().any(|cell| (has_same_config || cell.system == *system) && cell.workload == *workload)
+        let first = &finding.first.cell;
+        let has_system = |cell: &Cell| has_same_config || cell.system_name() == first.system_name();
+        spec.cells.iter().any(|cell| has_system(cell) && cell.workload == first.workload)
     }
 
     /// Returns this campaign's findings, followed by the unresolved findings that it inherited.

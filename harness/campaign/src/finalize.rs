@@ -5,6 +5,7 @@ use std::collections::BTreeMap;
 use std::path::{Path, PathBuf};
 use std::sync::atomic::{AtomicBool, Ordering};
 
+use super::assessments::Assessments;
 use super::changes::EarlierCampaign;
 use super::clock::BudgetClock;
 use super::code::Code;
@@ -143,20 +144,26 @@ impl Finalizer<'_> {
         if !spec.shard.is_partial() {
             outcome.record_history(changes, baseline.as_ref());
         }
-        write_atomic(dir, directory::PAGE_FILE, &page::render(&outcome, &other_triggers, &coverage))?;
-        write_summaries(dir, &outcome, &other_triggers)?;
+        let assessments = Assessments::read(dir)?;
+        write_atomic(dir, directory::PAGE_FILE, &page::render(&outcome, &other_triggers, &assessments, &coverage))?;
+        write_summaries(dir, &outcome, &other_triggers, &assessments)?;
         if let Some(reason) = interruption_reason {
             let summary_file = dir.join(SUMMARY_FILE);
             let message =
                 format!("{reason}; partial results are in {}; add --resume to continue", summary_file.display());
             return Err(CampaignError::Stopped(message));
         }
-        write_atomic(dir, RESULTS_FILE, &outcome.to_json())?;
+        write_atomic(dir, RESULTS_FILE, &untrusted::pretty_json(&assessments.with_outcome(&outcome)))?;
         Ok(outcome)
     }
 }
 
-fn write_summaries(dir: &Path, outcome: &Outcome, triggers: &triggers::OtherTriggers) -> Result<(), CampaignError> {
+fn write_summaries(
+    dir: &Path,
+    outcome: &Outcome,
+    triggers: &triggers::OtherTriggers,
+    assessments: &Assessments,
+) -> Result<(), CampaignError> {
     let issues_dir = dir.join("issues");
     for (issue, number) in github::issues_with_triggers(outcome, triggers, usize::MAX).iter().zip(1..) {
         directory::create_dir(&issues_dir)?;
@@ -165,7 +172,7 @@ fn write_summaries(dir: &Path, outcome: &Outcome, triggers: &triggers::OtherTrig
     write_atomic(dir, directory::TRIGGERS_FILE, &untrusted::pretty_json(triggers))?;
     let occurrences = Occurrences::read(&dir.join(JOURNAL_FILE))?;
     write_atomic(dir, "junit.xml", &junit::render_with_occurrences(outcome, &occurrences))?;
-    write_atomic(dir, SUMMARY_FILE, &summary::render_with_triggers(outcome, triggers))
+    write_atomic(dir, SUMMARY_FILE, &summary::render(outcome, triggers, assessments))
 }
 
 /// The file name of the human-readable summary.

@@ -6,6 +6,7 @@ use std::fs::{File, OpenOptions};
 use std::io::{self, BufRead, BufReader, BufWriter, Read, Write};
 use std::path::{Path, PathBuf};
 
+use super::assessments::AssessedRecord;
 use super::record::RunRecord;
 use super::spec::Spec;
 #[doc(hidden)]
@@ -50,7 +51,7 @@ impl Journal {
             if !line.ends_with('\n') {
                 break;
             }
-            let record = parse_line(path, &line, line_number)?;
+            let record = parse_line(path, &line, line_number)?.record;
             let is_expected =
                 record.number >= next_run && spec.task(record.number).is_some_and(|task| task.draw.seed == record.seed);
             if !is_expected {
@@ -66,16 +67,27 @@ impl Journal {
 
     /// Appends a run's record with a single write.
     pub fn append(&mut self, record: &RunRecord) -> io::Result<()> {
+        self.append_assessed(&AssessedRecord { record: record.clone(), assessment: None })
+    }
+
+    pub(crate) fn append_assessed(&mut self, record: &AssessedRecord) -> io::Result<()> {
         self.file.write_all(encode_line(record).as_bytes())
     }
 }
 
-fn encode_line(record: &RunRecord) -> String {
+fn encode_line(record: &AssessedRecord) -> String {
     netsplit_checker::escape::json(&serde_json::to_string(record).expect("a run record serializes to JSON")) + "\n"
 }
 
 /// Returns an iterator over the finished runs. The records are streamed, because they may not all fit in memory.
 pub fn records(path: &Path) -> Result<impl Iterator<Item = Result<RunRecord, JournalError>>, JournalError> {
+    Ok(assessed_records(path)?.map(|entry| Ok(entry?.record)))
+}
+
+/// Like [`records`], but includes the assessments.
+pub(crate) fn assessed_records(
+    path: &Path,
+) -> Result<impl Iterator<Item = Result<AssessedRecord, JournalError>>, JournalError> {
     let owned_path = path.to_owned();
     Ok(read_lines(path)?.map(move |line| {
         let (line, line_number) = line?;
@@ -83,16 +95,16 @@ pub fn records(path: &Path) -> Result<impl Iterator<Item = Result<RunRecord, Jou
     }))
 }
 
-fn parse_line(path: &Path, line: &str, line_number: u64) -> Result<RunRecord, JournalError> {
+fn parse_line(path: &Path, line: &str, line_number: u64) -> Result<AssessedRecord, JournalError> {
     let line_error = |reason: String| JournalError::Line(path.into(), line_number, reason);
-    let record: RunRecord =
+    let entry: AssessedRecord =
         serde_json::from_slice(line.as_bytes()).map_err(|error| line_error(sanitize(&error.to_string(), 500)))?;
-    match record.find_invalid_name() {
+    match entry.record.find_invalid_name() {
         Some(name) => Err(line_error(format!(
             "`{}` is not a valid name for a checker, anomaly or fault family",
             name.escape_debug()
         ))),
-        None => Ok(record),
+        None => Ok(entry),
     }
 }
 
@@ -122,17 +134,17 @@ fn read_lines(path: &Path) -> Result<impl Iterator<Item = Result<(String, u64), 
 pub fn merge_journals(source_paths: &[PathBuf], output_path: &Path) -> Result<Vec<JournalError>, JournalError> {
     let io_error = |error| JournalError::Io(output_path.to_owned(), error);
     let mut read_errors = Vec::new();
-    let mut record_or_note_error = |next_result: Option<Result<RunRecord, JournalError>>| match next_result.transpose()
-    {
-        Ok(record) => record,
-        Err(error) => {
-            read_errors.push(error);
-            None
-        }
-    };
+    let mut record_or_note_error =
+        |next_result: Option<Result<AssessedRecord, JournalError>>| match next_result.transpose() {
+            Ok(record) => record,
+            Err(error) => {
+                read_errors.push(error);
+                None
+            }
+        };
     let mut sources = Vec::new();
     for path in source_paths {
-        match records(path) {
+        match assessed_records(path) {
             Ok(mut records) => {
                 let next_record = record_or_note_error(records.next());
                 // Each line holds one record, so the fourth element is the line number of `next_record`.
@@ -146,20 +158,20 @@ pub fn merge_journals(source_paths: &[PathBuf], output_path: &Path) -> Result<Ve
     loop {
         let nonempty_sources = sources.iter_mut().filter(|source| source.2.is_some());
         let Some((path, records, next_record, line_number)) =
-            nonempty_sources.min_by_key(|(_, _, next_record, _)| next_record.as_ref().map(|record| record.number))
+            nonempty_sources.min_by_key(|(_, _, next_record, _)| next_record.as_ref().map(|entry| entry.record.number))
         else {
             return writer.flush().map_err(io_error).map(|()| read_errors);
         };
-        let record =
+        let entry =
             std::mem::replace(next_record, record_or_note_error(records.next())).expect("the source has a next record");
-        if last_number.is_some_and(|last_number| last_number >= record.number) {
-            let reason =
-                format!("run {} appears twice; check that all shards belong to the same campaign", record.number);
+        let number = entry.record.number;
+        if last_number.is_some_and(|last_number| last_number >= number) {
+            let reason = format!("run {number} appears twice; check that all shards belong to the same campaign");
             return Err(JournalError::Line((*path).clone(), *line_number, reason));
         }
         *line_number += 1;
-        last_number = Some(record.number);
-        writer.write_all(encode_line(&record).as_bytes()).map_err(io_error)?;
+        last_number = Some(number);
+        writer.write_all(encode_line(&entry).as_bytes()).map_err(io_error)?;
     }
 }
 

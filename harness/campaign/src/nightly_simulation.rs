@@ -264,7 +264,12 @@ fn nightly_summaries_report_changes_correctly() {
                 .filter_map(|title| Some(format!("{title} (since {})", date_of(first_seen_days.get(title)?))));
             let fixed_titles: Vec<String> =
                 first_seen_days.keys().filter(|title| !present_titles.contains(*title)).cloned().collect();
-            let page = crate::page::render(&outcome, &crate::triggers::OtherTriggers::default(), &[]);
+            let page = crate::page::render(
+                &outcome,
+                &crate::triggers::OtherTriggers::default(),
+                &crate::assessments::Assessments::default(),
+                &[],
+            );
             let has_reappeared = new_titles.clone().any(|title| title.contains("reappeared"));
             assert_eq!(page.contains("reappeared after a fix on"), has_reappeared, "{day}");
             let since_suffix = format!(" since {}, netsplit 0.0.0", date_of(&(day - 1)));

@@ -30,7 +30,7 @@ impl Occurrences {
     /// Returns the findings that may have occurred in `cell`. Without a journal, those are all findings of its system.
     pub(crate) fn findings_in<'o>(&self, cell: &Cell, outcome: &'o Outcome) -> Vec<&'o Finding> {
         let Some(occurrences) = self.0.get(cell) else {
-            return outcome.findings.iter().filter(|finding| finding.signature.system == cell.system).collect();
+            return outcome.findings.iter().filter(|finding| finding.signature.system == cell.system_name()).collect();
         };
         let mut findings = Vec::new();
         for (signature, families) in occurrences {

@@ -13,7 +13,10 @@ use std::ops::{Range, RangeInclusive};
 use std::path::PathBuf;
 use std::time::Duration;
 
+use netsplit_runtime::system::Level;
 use serde::{Deserialize, Deserializer};
+use toml::Spanned;
+use toml::de::{DeTable, DeValue};
 
 use crate::real_duration;
 use crate::untrusted::format_toml_error;
@@ -127,6 +130,17 @@ impl CampaignOptions {
         toml::from_str(text).map_err(|error| format_toml_error(text, &error))
     }
 
+    /// Like [`CampaignOptions::parse`], but the file can also have the key `model`, whose value is returned separately.
+    #[doc(hidden)]
+    pub fn parse_with_model(text: &str) -> Result<(CampaignOptions, Option<Level>), String> {
+        let describe = |error| format_toml_error(text, &error);
+        let mut table = DeTable::parse(text).map_err(describe)?;
+
+        let model = table.get_mut().remove("model").map(|value| parse_model(text, &value));
+        let options = CampaignOptions::deserialize(toml::Deserializer::from(table));
+        Ok((options.map_err(describe)?, model.transpose()?))
+    }
+
     /// Merges two sets of options. Values that are set in `self` take precedence over `other`.
     #[must_use]
     pub fn or(self, other: CampaignOptions) -> CampaignOptions {
@@ -166,6 +180,13 @@ fn parse_seeds(text: &str) -> Result<Seeds, String> {
 fn deserialize_seeds<'de, D: Deserializer<'de>>(deserializer: D) -> Result<Option<Seeds>, D::Error> {
     let text = String::deserialize(deserializer)?;
     parse_seeds(&text).map(Some).map_err(serde::de::Error::custom)
+}
+
+/// Parses the value of the key `model`. The error includes the line number.
+fn parse_model(text: &str, value: &Spanned<DeValue<'_>>) -> Result<Level, String> {
+    let line = 1 + text[..value.span().start].matches('\n').count();
+    let word = value.get_ref().as_str().ok_or_else(|| "`model` must be a string".to_owned());
+    word.and_then(netsplit_core::model::parse).map_err(|reason| format!("line {line}: {reason}"))
 }
 
 fn deserialize_duration<'de, D: Deserializer<'de>>(deserializer: D) -> Result<Option<Duration>, D::Error> {

@@ -2,6 +2,7 @@
 
 use maud::{Markup, html};
 
+use crate::assessments::{self, Assessments};
 use crate::coverage::CoverageTable;
 use crate::findings::Finding;
 use crate::outcome::Outcome;
@@ -19,7 +20,12 @@ table:not(.numbers) tbody th { white-space: normal }
 .trend span { display: block; min-height: 2px; background: currentColor; opacity: .55 }";
 
 /// Returns the contents of `index.html`.
-pub(crate) fn render(outcome: &Outcome, triggers: &OtherTriggers, coverage: &[CoverageTable]) -> String {
+pub(crate) fn render(
+    outcome: &Outcome,
+    triggers: &OtherTriggers,
+    assessments: &Assessments,
+    coverage: &[CoverageTable],
+) -> String {
     let title = format!("netsplit campaign {}", outcome.campaign.name);
     let header = html! {
         h1 { (title) }
@@ -53,6 +59,10 @@ pub(crate) fn render(outcome: &Outcome, triggers: &OtherTriggers, coverage: &[Co
             } }
         }
         h2 { "Coverage" }
+        @for (system, assessment) in assessments.of_systems(outcome) {
+            h3 { (system) }
+            ul { @for line in assessments::describe(assessment) { li { (line) } } }
+        }
         @for (heading, method, table) in coverage { h3 { (heading) } (render_table(heading, table)) p.note { (method) } }
         @if outcome.nights.len() > 1 { (render_trend(outcome)) }
     };

@@ -3,8 +3,9 @@
 use std::path::Path;
 use std::sync::Mutex;
 
-use super::protocol::{Reply, Request};
-use super::record::{RunOutcome, RunRecord, RunSummary};
+use super::assessments::AssessedRecord;
+use super::protocol::{Reply, Request, Response};
+use super::record::{RunOutcome, RunRecord};
 use super::regressions::{self, Regression, RegressionStatus};
 use super::spec::{Limits, RunParams};
 use super::tasks::Task;
@@ -31,17 +32,20 @@ impl Pool<'_> {
     /// Executes a run, and repeats it in a new process if the task includes a determinism check. Returns `None` if the
     /// pool was stopped.
     pub fn execute(&self, task: &Task) -> Option<RunRecord> {
-        let outcome = match self.run(task, false)? {
-            RunOutcome::Judged(summary) if task.again => match self.run(task, true)? {
-                RunOutcome::Judged(rerun_summary) => {
-                    RunOutcome::Judged(RunSummary { again: Some(rerun_summary.digest), ..summary })
-                }
-                other => other,
-            },
-            outcome => outcome,
-        };
-        let RunParams { cell, seed, .. } = task.draw.clone();
-        Some(RunRecord { number: task.number, canary: task.cell.is_none(), cell, seed, ended: outcome })
+        self.execute_and_assess(task).map(|entry| entry.record)
+    }
+
+    /// Like [`Pool::execute`], but includes the assessment.
+    pub(crate) fn execute_and_assess(&self, task: &Task) -> Option<AssessedRecord> {
+        let mut entry = self.run(task, false)?;
+        if let RunOutcome::Judged(summary) = &mut entry.record.ended
+            && task.again
+        {
+            let rerun = self.run(task, true)?;
+            let RunOutcome::Judged(rerun_summary) = rerun.record.ended else { return Some(rerun) };
+            summary.again = Some(rerun_summary.digest);
+        }
+        Some(entry)
     }
 
     /// Replays a regression test, executing up to `jobs` runs in parallel.
@@ -68,12 +72,15 @@ impl Pool<'_> {
         Regression { file: regressions::file_name(file), kept: status, why: reason }
     }
 
-    fn run(&self, task: &Task, fresh_worker: bool) -> Option<RunOutcome> {
+    fn run(&self, task: &Task, fresh_worker: bool) -> Option<AssessedRecord> {
         let request = match task.cell {
             Some(_) => Request::Run(task.draw.clone()),
             None => Request::Canary(task.draw.seed),
         };
-        let outcome = match self.send(&request, fresh_worker) {
+        let mut response = self.exchange(&request, fresh_worker);
+        let assessment = response.as_mut().ok().and_then(|response| response.assessment.take());
+
+        let outcome = match response.map(|response| response.reply) {
             Ok(Reply::Ran(summary)) => RunOutcome::Judged(summary),
             Ok(Reply::Failed(reason)) => RunOutcome::NotRun { why: reason },
             Ok(unexpected_reply) => {
@@ -84,7 +91,10 @@ impl Pool<'_> {
             Err(WorkerError::OutOfMemory) => RunOutcome::OutOfMemory { memory_mib: self.limits.memory_mib },
             Err(WorkerError::Ended(exit_description)) => RunOutcome::Aborted { how: exit_description },
         };
-        Some(outcome)
+
+        let RunParams { cell, seed, .. } = task.draw.clone();
+        let record = RunRecord { number: task.number, canary: task.cell.is_none(), cell, seed, ended: outcome };
+        Some(AssessedRecord { record, assessment })
     }
 
     /// Sends a request to a worker and waits for the response.
@@ -92,6 +102,10 @@ impl Pool<'_> {
     /// If `fresh_worker` is `true`, a new worker handles the request and then exits. Otherwise an idle worker is used
     /// if there is one, and the worker returns to the pool afterward.
     pub fn send(&self, request: &Request, fresh_worker: bool) -> Result<Reply, WorkerError> {
+        self.exchange(request, fresh_worker).map(|response| response.reply)
+    }
+
+    fn exchange(&self, request: &Request, fresh_worker: bool) -> Result<Response, WorkerError> {
         if (self.should_stop)() {
             return Err(WorkerError::Stopped);
         }
@@ -103,10 +117,10 @@ impl Pool<'_> {
             let start_result = Worker::start(self.limits);
             (start_result.map_err(|error| WorkerError::Ended(format!("cannot start a worker process: {error}")))?, 0)
         };
-        let reply = worker.send(request, self.should_stop)?;
+        let response = worker.exchange(request, self.should_stop)?;
         if !fresh_worker && run_count + 1 < MAX_RUNS_PER_WORKER {
             self.idle_workers.lock().expect("the lock is not poisoned").push((worker, run_count + 1));
         }
-        Ok(reply)
+        Ok(response)
     }
 }

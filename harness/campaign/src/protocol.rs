@@ -6,6 +6,7 @@
 use std::collections::BTreeSet;
 use std::path::PathBuf;
 
+use netsplit_core::judge::assessment::Assessment;
 use serde::{Deserialize, Serialize};
 
 use super::record::RunSummary;
@@ -114,6 +115,19 @@ impl From<Size> for PlanSize {
     }
 }
 
+/// A reply as it is sent, with the assessment of its run.
+#[derive(Clone, Debug, Serialize, Deserialize)]
+pub(crate) struct Response {
+    pub(crate) reply: Reply,
+    pub(crate) assessment: Option<Assessment>,
+}
+
+impl From<Reply> for Response {
+    fn from(reply: Reply) -> Response {
+        Response { reply, assessment: None }
+    }
+}
+
 /// Encodes a message as a protocol line. The leading newline ends any partial line that was printed earlier.
 pub(super) fn encode_line(message: &impl Serialize) -> String {
     format!("\n{LINE_PREFIX}{}\n", serde_json::to_string(message).expect("protocol messages serialize to JSON"))
@@ -123,9 +137,10 @@ pub(super) fn encode_line(message: &impl Serialize) -> String {
 ///
 /// A truncated response, or a response from another version, becomes [`Reply::Failed`] so that the caller does not wait
 /// forever.
-pub(super) fn parse_reply(line: &str) -> Option<Reply> {
+pub(super) fn parse_reply(line: &str) -> Option<Response> {
     let reply = serde_json::from_slice(line.trim_end().strip_prefix(LINE_PREFIX)?.as_bytes());
-    Some(reply.unwrap_or_else(|error| Reply::Failed(format!("cannot parse the response of a worker process: {error}"))))
+    let describe = |error| Reply::Failed(format!("cannot parse the response of a worker process: {error}"));
+    Some(reply.unwrap_or_else(|error| describe(error).into()))
 }
 
 /// Parses a request, or returns `None` if the line is not a valid request.

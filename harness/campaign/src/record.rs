@@ -151,6 +151,7 @@ pub struct RunFinding {
 impl RunFinding {
     /// Returns the signature of this finding in `system`.
     pub fn signature(&self, system: &str) -> Signature {
+        let (system, _) = netsplit_core::model::split(system);
         Signature { system: system.into(), checker: self.checker.clone(), anomaly: self.anomaly.clone() }
     }
 }

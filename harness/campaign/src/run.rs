@@ -4,6 +4,7 @@ use std::path::{Path, PathBuf};
 use std::sync::atomic::{AtomicBool, Ordering};
 
 use super::CampaignError;
+use super::assessments::AssessedRecord;
 use super::changes::EarlierCampaign;
 use super::clock::BudgetClock;
 use super::directory::{self, JOURNAL_FILE, OpenJournal};
@@ -90,7 +91,7 @@ enum TaskResult {
     /// The run belongs to another shard.
     OtherShard,
     /// The run was executed.
-    Completed(Box<RunRecord>),
+    Completed(Box<AssessedRecord>),
     /// The time budget is exhausted, or the campaign was interrupted.
     Stopped,
 }
@@ -200,7 +201,8 @@ fn skip_if_unrelated(spec: &Spec, file: &Path, regression: Regression) -> Regres
     }
     match capsule::read_system_and_workload(file) {
         Some((system, _))
-            if regression.kept == RegressionStatus::Stale && spec.cells.iter().all(|cell| cell.system != system) =>
+            if regression.kept == RegressionStatus::Stale
+                && spec.cells.iter().all(|cell| cell.system_name() != system) =>
         {
             let reason = format!(
                 "this campaign does not test `{}`, and the capsule cannot run here: {}",
@@ -238,9 +240,9 @@ fn execute_runs(
         next_run..spec.total_runs().unwrap_or(u64::MAX),
         |number| match spec.task(number) {
             _ if clock.should_stop_runs(has_findings.load(Ordering::Relaxed)) => TaskResult::Stopped,
-            Some(task) => {
-                pool.execute(&task).map_or(TaskResult::Stopped, |record| TaskResult::Completed(Box::new(record)))
-            }
+            Some(task) => pool
+                .execute_and_assess(&task)
+                .map_or(TaskResult::Stopped, |entry| TaskResult::Completed(Box::new(entry))),
             None => TaskResult::OtherShard,
         },
         |_, result| {
@@ -249,8 +251,9 @@ fn execute_runs(
                 TaskResult::Stopped => is_stopped = true,
                 // Discard results that follow a stopped run or a failed write, so that the journal has no gaps.
                 TaskResult::Completed(_) if is_stopped || write_error.is_some() => {}
-                TaskResult::Completed(record) => {
-                    write_error = journal.append(&record).err();
+                TaskResult::Completed(entry) => {
+                    write_error = journal.append_assessed(&entry).err();
+                    let record = entry.record;
                     completed_runs += 1;
                     has_findings.fetch_or(record.has_finding(), Ordering::Relaxed);
                     let has_failed = record.has_finding() || record.ended.failure_kind().is_some();

@@ -1,15 +1,13 @@
 //! Selects a campaign's scenarios: every compatible combination of system, workload and nemesis for which the system
 //! claims a guarantee.
 
-use std::collections::BTreeSet;
-
-use netsplit_runtime::system::System;
-use netsplit_workloads::Workload;
+use netsplit_core::selection::Selection;
+use netsplit_runtime::system::{Level, System};
 
 use super::spec::Cell;
 #[doc(hidden)]
 pub use crate::compat::in_cells::*;
-use crate::plan::default_mix;
+use crate::plan::{LinkLatency, default_mix};
 use crate::registry::{Registry, UnknownNameError};
 
 /// The user's selection of systems, workloads and nemeses. An empty list selects the defaults.
@@ -38,62 +36,77 @@ pub struct SelectedScenarios {
 impl ScenarioSelection {
     /// Expands the selection to all compatible scenarios. Fails if a name is not registered.
     pub fn expand(&self, registry: &Registry) -> Result<SelectedScenarios, UnknownNameError> {
-        let systems = look_up_all(&self.systems, |name| registry.system(name))?;
+        self.expand_for(registry, None, None)
+    }
+
+    /// Like [`Self::expand`], for clusters of `nodes` nodes that are checked against `model`.
+    pub(crate) fn expand_for(
+        &self,
+        registry: &Registry,
+        nodes: Option<usize>,
+        model: Option<Level>,
+    ) -> Result<SelectedScenarios, UnknownNameError> {
         let workloads = look_up_all(&self.workloads, |name| registry.workload(name))?;
         let requested_nemeses: Vec<String> =
             self.nemeses.iter().map(|names| registry.normalize_nemeses(names)).collect::<Result<_, _>>()?;
         let is_correct = |system: &&&System| !system.claims.iter().any(|claim| claim.weakened);
-        let systems = systems.unwrap_or_else(|| registry.systems().iter().filter(is_correct).copied().collect());
+        let names: Vec<&str> = if self.systems.is_empty() {
+            registry.systems().iter().filter(is_correct).map(|system| system.name).collect()
+        } else {
+            self.systems.iter().map(|name| name.trim()).collect()
+        };
+
         let mut scenarios = SelectedScenarios::default();
-        for system in systems {
-            let has_explicit_workloads = workloads.is_some();
-            let default_nemeses = default_mix::default_campaign_nemeses(registry, system)
-                .into_iter()
-                .filter(|nemesis| claims_guarantee_under(system, nemesis, registry));
-            let nemeses =
-                if requested_nemeses.is_empty() { default_nemeses.collect() } else { requested_nemeses.clone() };
+        for name in names {
+            let selection = Selection::new(registry, name, model, LinkLatency::default())?;
+            let system = registry.variant(&selection.name, selection.nodes.or(nodes))?.system;
+            let is_included = |nemesis: &str| self.includes(system, nemesis, registry);
+
+            let mut nemeses = requested_nemeses.clone();
+            if nemeses.is_empty() {
+                nemeses = default_mix::default_campaign_nemeses(registry, system);
+                nemeses.retain(|nemesis| is_included(nemesis));
+            }
+
             for workload in workloads.clone().unwrap_or_else(|| default_mix::rotated_workloads(registry, system)) {
-                match registry.check_supported(workload, system) {
-                    Ok(()) => nemeses.iter().for_each(|nemesis| {
-                        scenarios.add(
-                            system,
-                            workload,
-                            nemesis,
-                            claims_guarantee_under(system, nemesis, registry) || self.beyond,
-                        );
-                    }),
-                    Err(error) if has_explicit_workloads => scenarios.left_out.push(error.to_string()),
-                    Err(_) => {}
+                if let Err(error) = registry.check_supported(workload, system) {
+                    scenarios.left_out.push(error.to_string());
+                    continue;
+                }
+                for nemesis in &nemeses {
+                    let cell = Cell::new(&selection.system_with_nodes(), workload.name, nemesis);
+                    scenarios.add(cell, is_included(nemesis) || self.beyond);
                 }
             }
         }
         Ok(scenarios)
     }
-}
 
-impl SelectedScenarios {
-    fn add(&mut self, system: &System, workload: &Workload, nemesis: &str, should_run: bool) {
-        let cell = Cell { system: system.name.into(), workload: workload.name.into(), nemesis: nemesis.into() };
-        if should_run {
-            // Run a duplicate scenario only once, so that its seeds are not counted twice.
-            if !self.cells.contains(&cell) {
-                self.cells.push(cell);
-            }
-        } else {
-            self.left_out.push(format!(
-                "{cell}: `{}` makes no guarantee under these faults; add --unclaimed-faults to run it anyway",
-                system.name
-            ));
+    /// Returns whether `system` runs under `nemesis` without `--unclaimed-faults`. A system that the user names gets the
+    /// faults of `netsplit run`. The default systems must all pass, so they get only the faults that they claim.
+    fn includes(&self, system: &System, nemesis: &str, registry: &Registry) -> bool {
+        let nemeses = registry.parse_nemesis_list(nemesis).unwrap_or_default();
+        if !self.systems.is_empty() || registry.own_systems().any(|own| own.name == system.name) {
+            return default_mix::allows_nemeses(registry, system, &nemeses);
         }
+
+        let families: Vec<&str> = nemeses.into_iter().flat_map(|nemesis| nemesis.families).copied().collect();
+        system.claim_under(&families).is_some()
     }
 }
 
-/// Returns `true` if the system claims any guarantee under the nemesis.
-fn claims_guarantee_under(system: &System, nemesis: &str, registry: &Registry) -> bool {
-    let selected_nemeses = registry.parse_nemesis_list(nemesis).unwrap_or_default();
-    let families: BTreeSet<&str> =
-        selected_nemeses.into_iter().flat_map(|entry| entry.families.iter().copied()).collect();
-    system.claim_under(&families.into_iter().collect::<Vec<_>>()).is_some()
+impl SelectedScenarios {
+    fn add(&mut self, cell: Cell, should_run: bool) {
+        if !should_run {
+            let system = cell.system_name();
+            self.left_out.push(format!(
+                "{cell}: `{system}` makes no guarantee under these faults; add --unclaimed-faults to run it anyway"
+            ));
+        } else if !self.cells.contains(&cell) {
+            // A duplicate scenario runs only once, so that its seeds are not counted twice.
+            self.cells.push(cell);
+        }
+    }
 }
 
 /// Looks up each name. Returns `None` if `names` is empty.

@@ -4,8 +4,10 @@ use std::io::{self, Write};
 use std::sync::mpsc;
 use std::time::{Duration, Instant};
 
+use netsplit_core::judge::assessment::DISAGREEMENT;
+
 use super::canary;
-use super::protocol::{self, Reply, Request, ShrinkRequest, ShrinkSummary};
+use super::protocol::{self, Reply, Request, Response, ShrinkRequest, ShrinkSummary};
 use super::record::{self, RunSummary};
 use super::regressions;
 use super::spec::RunParams;
@@ -49,23 +51,22 @@ pub fn serve(registry: &Registry) -> ! {
         std::process::exit(0);
     });
     for request in requests {
-        let reply = match request {
-            Request::Run(run_params) => generate_case(&run_params, registry).and_then(run_and_summarize),
-            Request::Canary(seed) => {
-                run_case(canary::test_case(seed)).map(|trial| Reply::Ran(RunSummary::from_trial(&trial)))
-            }
-            Request::Shrink(shrink_request) => shrink_run(&shrink_request, registry).map(Reply::Shrunk),
-            Request::Replay(file, jobs) => {
-                Ok(Reply::Kept(regressions::replay(&file, registry, jobs, &|| send_reply(&Reply::Alive))))
-            }
-            Request::ReplayFor(file, signature, jobs) => {
-                let heartbeat = || send_reply(&Reply::Alive);
-                Ok(Reply::Kept(regressions::replay_for_signature(&file, Some(signature), registry, jobs, &heartbeat)))
-            }
-        };
-        send_reply(&reply.unwrap_or_else(Reply::Failed));
+        send(&respond(request, registry).unwrap_or_else(|reason| Reply::Failed(reason).into()));
     }
     std::process::exit(0);
+}
+
+fn respond(request: Request, registry: &Registry) -> Result<Response, String> {
+    let reply = match request {
+        Request::Run(run_params) => return run_and_summarize(generate_case(&run_params, registry)?),
+        Request::Canary(seed) => Reply::Ran(RunSummary::from_trial(&run_case(canary::test_case(seed))?)),
+        Request::Shrink(shrink_request) => Reply::Shrunk(shrink_run(&shrink_request, registry)?),
+        Request::Replay(file, jobs) => Reply::Kept(regressions::replay(&file, registry, jobs, &send_heartbeat)),
+        Request::ReplayFor(file, signature, jobs) => {
+            Reply::Kept(regressions::replay_for_signature(&file, Some(signature), registry, jobs, &send_heartbeat))
+        }
+    };
+    Ok(reply.into())
 }
 
 /// Ignores `SIGTERM`, which CI systems send to every process of a canceled job.
@@ -78,9 +79,13 @@ fn ignore_sigterm() {
     }
 }
 
-fn send_reply(reply: &Reply) {
+fn send_heartbeat() {
+    send(&Reply::Alive.into());
+}
+
+fn send(response: &Response) {
     let mut output = io::stdout().lock();
-    let write_result = output.write_all(protocol::encode_line(reply).as_bytes()).and_then(|()| output.flush());
+    let write_result = output.write_all(protocol::encode_line(response).as_bytes()).and_then(|()| output.flush());
     if write_result.is_err() {
         std::process::exit(0);
     }
@@ -100,20 +105,36 @@ fn run_case(case: Case) -> Result<Trial, String> {
 ///
 /// A run with findings is repeated without faults. A bug that needs no fault is distinct from a bug that needs one, and
 /// the faults would hide that distinction.
-fn run_and_summarize(case: Case) -> Result<Reply, String> {
+fn run_and_summarize(case: Case) -> Result<Response, String> {
     let trial = run_case(case)?;
+    let assessment = trial.assess();
+    if assessment.porcupine.disagreed > 0 {
+        return Err(keep_disputed_run(&trial));
+    }
+
     let mut summary = RunSummary::from_trial(&trial);
     if !summary.found.is_empty()
         && let Some(fault_free_case) = record::without_faults(&trial.case)
     {
-        send_reply(&Reply::Alive);
+        send_heartbeat();
         let fault_free_signatures =
             self::run_case(fault_free_case).map(|fault_free_trial| fault_free_trial.signatures()).unwrap_or_default();
         for finding in &mut summary.found {
             finding.without_faults = fault_free_signatures.contains(&finding.signature(trial.case.system.name));
         }
     }
-    Ok(Reply::Ran(summary))
+    Ok(Response { reply: Reply::Ran(summary), assessment: Some(assessment) })
+}
+
+/// Writes a run on which the two checkers disagree, and returns the error that names its directory. A worker does not
+/// know the campaign's directory.
+fn keep_disputed_run(trial: &Trial) -> String {
+    let dir =
+        std::env::temp_dir().join(format!("netsplit-{}-{}", std::process::id(), capsule::run_dir_name(&trial.case)));
+    match trial.files(&dir, None, None).and_then(|files| capsule::write_run_dir(&dir, &files)) {
+        Ok(()) => format!("{DISAGREEMENT} with the files in {}", dir.display()),
+        Err(error) => format!("{DISAGREEMENT}; cannot write {}: {error}", dir.display()),
+    }
 }
 
 fn shrink_run(request: &ShrinkRequest, registry: &Registry) -> Result<ShrinkSummary, String> {
@@ -123,7 +144,7 @@ fn shrink_run(request: &ShrinkRequest, registry: &Registry) -> Result<ShrinkSumm
     let original_size = Size::from_plan(&trial.case);
     let start_time = now();
     let heartbeat_and_check_timeout = || {
-        send_reply(&Reply::Alive);
+        send_heartbeat();
         request.most_ms.is_some_and(|timeout_ms| start_time.elapsed() >= Duration::from_millis(timeout_ms))
     };
     let shrunk = counterexamples::shrink_bounded(trial, &request.signature, request.most, &heartbeat_and_check_timeout);
@@ -184,10 +205,13 @@ mod tests {
         let (families, sizes) = (std::collections::BTreeSet::new(), (size, size));
         let (culprit, summary) = (None, truncate_text(&long_text));
         let shrunk = ShrinkSummary { families, culprit, sizes, is_minimal: true, summary, steps };
-        let line = protocol::encode_line(&Reply::Shrunk(shrunk));
+        let line = protocol::encode_line(&Response::from(Reply::Shrunk(shrunk)));
         assert!((line.len() as u64) < MAX_LINE_BYTES);
-        assert!(matches!(protocol::parse_reply(line.trim_start()), Some(Reply::Shrunk(_))));
+        assert!(matches!(protocol::parse_reply(line.trim_start()), Some(Response { reply: Reply::Shrunk(_), .. })));
         let truncated = &line.trim_start()[..100];
-        assert!(matches!(protocol::parse_reply(truncated), Some(Reply::Failed(_))), "a truncated response is an error");
+        assert!(
+            matches!(protocol::parse_reply(truncated), Some(Response { reply: Reply::Failed(_), .. })),
+            "a truncated response is an error"
+        );
     }
 }

@@ -2,6 +2,7 @@
 
 use std::fmt;
 
+use netsplit_runtime::system::Level;
 use serde::{Deserialize, Serialize};
 
 use super::options::{CampaignOptions, Seeds};
@@ -80,6 +81,17 @@ impl Spec {
         shard: Shard,
         registry: &Registry,
     ) -> Result<(Spec, Vec<String>), CampaignError> {
+        Spec::with_model(options, None, shard, registry)
+    }
+
+    /// Like [`Spec::from_options`], but checks every system against `model` instead of its own guarantee.
+    #[doc(hidden)]
+    pub fn with_model(
+        options: CampaignOptions,
+        model: Option<Level>,
+        shard: Shard,
+        registry: &Registry,
+    ) -> Result<(Spec, Vec<String>), CampaignError> {
         let config_error = |error: &dyn fmt::Display| CampaignError::Unusable(error.to_string());
         let requested_selection = ScenarioSelection {
             systems: options.systems,
@@ -87,7 +99,8 @@ impl Spec {
             nemeses: options.nemeses,
             beyond: options.beyond,
         };
-        let scenarios = requested_selection.expand(registry).map_err(|error| config_error(&error))?;
+        let scenarios =
+            requested_selection.expand_for(registry, options.nodes, model).map_err(|error| config_error(&error))?;
         let Seeds { first: first_seed, count: seed_count } = options.seeds.unwrap_or((0..8).into());
         if seed_count.is_none() && options.budget.is_none() {
             return Err(config_error(&format_args!(
@@ -172,7 +185,7 @@ impl Spec {
     /// Returns whether the campaign tests a user's system that is compiled into the running binary.
     pub(crate) fn has_own_rust_system(&self) -> bool {
         let examples = Registry::builtin();
-        self.cluster.is_none() && self.cells.iter().any(|cell| examples.system(&cell.system).is_err())
+        self.cluster.is_none() && self.cells.iter().any(|cell| examples.system(cell.system_name()).is_err())
     }
 
     /// Returns a copy without secrets and values from the environment.

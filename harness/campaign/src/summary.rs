@@ -7,6 +7,7 @@ use std::time::Duration;
 use netsplit_diagnosis::violation_time::{SAVE_FLAGS, SHELL_FLAGS};
 use netsplit_report::table::Table;
 
+use super::assessments::{self, Assessments};
 use super::canary::CanaryResult;
 use super::changes::FindingChange;
 use super::findings::Finding;
@@ -56,6 +57,23 @@ pub fn systems_table(outcome: &Outcome) -> Table {
         table.rows.push([vec![system.to_owned()], counts.to_vec(), vec![tally.format_failure_rate()]].concat());
     }
     table
+}
+
+/// Like [`systems_table`], but also names the guarantees that the runs were checked for.
+pub fn guarantees_table(outcome: &Outcome, assessments: &Assessments) -> Table {
+    let mut table = systems_table(outcome);
+    table.head.push("checked for".to_owned());
+    for row in &mut table.rows {
+        row.push(assessments.name_guarantees(&row[0]));
+    }
+    table
+}
+
+/// Returns the lines that say what the verdict does not prove, and whether porcupine-rs agrees with it.
+pub fn assessment_lines(outcome: &Outcome, assessments: &Assessments) -> Vec<String> {
+    let mut entries: Vec<Entry> = assessments.limits(outcome).into_iter().map(|line| ("note", line)).collect();
+    entries.extend(assessments.describe_cross_checks().map(|text| ("checked", format!("linearizability: {text}"))));
+    aligned_lines(&entries)
 }
 
 /// The label and the text of a summary line.
@@ -173,10 +191,10 @@ pub(crate) fn history_table(outcome: &Outcome) -> Table {
 
 /// Returns the contents of `summary.md`.
 pub fn render_markdown(outcome: &Outcome) -> String {
-    render_with_triggers(outcome, &OtherTriggers::default())
+    render(outcome, &OtherTriggers::default(), &Assessments::default())
 }
 
-pub(crate) fn render_with_triggers(outcome: &Outcome, triggers: &OtherTriggers) -> String {
+pub(crate) fn render(outcome: &Outcome, triggers: &OtherTriggers, assessments: &Assessments) -> String {
     let spec = &outcome.campaign;
     let mut text = format!(
         "# netsplit campaign `{}`: {}\n\n{}netsplit completed {} of {} with seeds {}{}. A scenario combines a system, a workload and a set of faults.\n\n",
@@ -196,7 +214,7 @@ pub(crate) fn render_with_triggers(outcome: &Outcome, triggers: &OtherTriggers) 
     if !outcome.reasons.is_empty() || !remarks.is_empty() {
         text.push('\n');
     }
-    text.push_str(&systems_table(outcome).markdown());
+    text.push_str(&guarantees_table(outcome, assessments).markdown());
     text.push('\n');
     text.push_str(markdown_list(&summary_entries(outcome)).trim_end());
     text.push('\n');
@@ -215,11 +233,25 @@ pub(crate) fn render_with_triggers(outcome: &Outcome, triggers: &OtherTriggers) 
         text.push_str("\n## Known issues\n\n");
         text.extend(known_issue_lines(outcome).map(|line| format!("- {}\n", escaped_for_markdown(&line))));
     }
+    write_assessments(outcome, assessments, &mut text);
     if outcome.nights.len() > 1 {
         write!(text, "\n## The last {} campaigns\n\n{}", outcome.nights.len(), history_table(outcome).markdown())
             .expect(WRITE_CANNOT_FAIL);
     }
     text
+}
+
+fn write_assessments(outcome: &Outcome, assessments: &Assessments, text: &mut String) {
+    for (index, (system, assessment)) in assessments.of_systems(outcome).enumerate() {
+        if index == 0 {
+            text.push_str("\n## What the runs showed\n\n");
+        }
+
+        writeln!(text, "- **{}**", escaped_for_markdown(system)).expect(WRITE_CANNOT_FAIL);
+        for line in assessments::describe(assessment) {
+            writeln!(text, "  - {}", escaped_for_markdown(&line)).expect(WRITE_CANNOT_FAIL);
+        }
+    }
 }
 
 /// Formats entries as a Markdown list with bold labels, followed by a blank line. Returns an empty string if there are

@@ -16,7 +16,7 @@ use std::time::{Duration, Instant};
 use netsplit_platform::between_runs;
 
 use super::memory;
-use super::protocol::{self, Reply, Request};
+use super::protocol::{self, Reply, Request, Response};
 use super::spec::Limits;
 #[doc(hidden)]
 pub use crate::compat::in_worker::*;
@@ -59,7 +59,7 @@ impl std::fmt::Display for WorkerError {
 pub struct Worker {
     child: Child,
     stdin: Option<ChildStdin>,
-    replies: Receiver<Reply>,
+    replies: Receiver<Response>,
     stderr_tail: Arc<Mutex<VecDeque<u8>>>,
     stderr_reader: Option<JoinHandle<()>>,
     limits: Limits,
@@ -99,6 +99,15 @@ impl Worker {
     /// Sends a request and waits for the response. Each heartbeat resets the timeout. Kills the worker if `should_stop`
     /// returns `true` or a limit is exceeded.
     pub fn send(&mut self, request: &Request, should_stop: &dyn Fn() -> bool) -> Result<Reply, WorkerError> {
+        self.exchange(request, should_stop).map(|response| response.reply)
+    }
+
+    /// Like [`Worker::send`], but includes the assessment.
+    pub(crate) fn exchange(
+        &mut self,
+        request: &Request,
+        should_stop: &dyn Fn() -> bool,
+    ) -> Result<Response, WorkerError> {
         let line = protocol::encode_line(request);
         let is_sent = self.stdin.as_mut().is_some_and(|requests| requests.write_all(line.as_bytes()).is_ok());
         if !is_sent {
@@ -111,8 +120,8 @@ impl Worker {
                 return Err(self.kill_with(WorkerError::Stopped));
             }
             match self.replies.recv_timeout(Duration::from_millis(memory::POLL_INTERVAL_MS)) {
-                Ok(Reply::Alive) => last_heartbeat = now(),
-                Ok(reply) => return Ok(reply),
+                Ok(Response { reply: Reply::Alive, .. }) => last_heartbeat = now(),
+                Ok(response) => return Ok(response),
                 Err(RecvTimeoutError::Disconnected) => return Err(self.wait_for_exit()),
                 Err(RecvTimeoutError::Timeout) if last_heartbeat.elapsed() >= timeout => {
                     return Err(self.kill_with(WorkerError::Hung));

@@ -66,6 +66,7 @@ impl Design {
             system: design.system.name,
             parameters: &design.parameters,
             presets: &[],
+            described_defaults: |_| Parameters::DEFAULTS,
             has_initial_leader: design.has_initial_leader,
             derive: Box::leak(Box::new(derive)),
         };

@@ -11,10 +11,12 @@
 //! | [`pipeline`] | Performs a single run by calling each stage in order. |
 //! | [`registry`], [`builtin`] | Look up systems, workloads and nemeses by name. |
 //! | [`design`], [`variant`] | Declare the parameters of a system, and parse their values. |
+//! | [`selection`] | Reduces the system that a user names to one form. |
+//! | [`model`] | Names the consistency models that a run can be checked against. |
 //! | [`plan`] | Generates a plan from a seed, and parses fault schedule files. |
 //! | [`simulate`] | Executes a plan and records what happens. |
 //! | [`recording`] | Stores the history and the network traffic, and computes the digest. |
-//! | [`judge`] | Runs the checkers and computes the verdict. |
+//! | [`judge`] | Runs the checkers, and computes the verdict and what it proves. |
 //! | [`shrink`] | Reduces a failing plan to a minimal example. |
 //! | [`deployment`] | Lets another crate replace the parts of these stages that depend on how the nodes run. |
 //! | [`capsule`], `output_dir` | Read and write the files of a run, and protect the user's other files. |
@@ -47,6 +49,7 @@ pub mod design;
 #[expect(dead_code, reason = "the file is shared with the tests of other crates")]
 mod fuzz;
 pub mod judge;
+pub mod model;
 pub mod notice;
 #[doc(hidden)]
 pub mod output_dir;
@@ -57,6 +60,7 @@ pub mod recording;
 pub mod registry;
 pub mod regressions;
 pub mod rerun_command;
+pub mod selection;
 pub mod shrink;
 pub mod simulate;
 pub mod text;

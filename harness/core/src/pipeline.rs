@@ -5,6 +5,7 @@ use std::path::Path;
 
 use crate::capsule::{self, Capsule, OutputFiles, Reports};
 use crate::config::ProgramCluster;
+use crate::judge::assessment::Assessment;
 use crate::judge::signature::Signature;
 use crate::judge::{Results, check_run};
 use crate::plan::case::Case;
@@ -49,10 +50,22 @@ impl Trial {
         Signature::from_results(&self.case, &self.results)
     }
 
+    /// Returns what the verdict proves. This runs further checkers, including porcupine-rs.
+    #[doc(hidden)]
+    pub fn assess(&self) -> Assessment {
+        Assessment::of_run(&self.case, &self.recording, &self.results)
+    }
+
     /// Writes the capsule, the history and the reports to `dir`, and points the sibling `latest` link to it. The
     /// directory appears only after all files are written.
     pub fn write(&self, dir: &Path, redis_version: Option<&str>) -> io::Result<()> {
-        capsule::write_run_dir(dir, &self.files(dir, redis_version, None)?)?;
+        self.save(dir, &self.files(dir, redis_version, None)?)
+    }
+
+    /// Like [`Trial::write`], but writes the given files.
+    #[doc(hidden)]
+    pub fn save(&self, dir: &Path, files: &OutputFiles) -> io::Result<()> {
+        capsule::write_run_dir(dir, files)?;
         self.case.plan.cluster.iter().for_each(ProgramCluster::allow_persistently);
         capsule::update_latest_link(dir)
     }
@@ -65,28 +78,44 @@ impl Trial {
         redis_version: Option<&str>,
         frequency: Option<Frequency>,
     ) -> io::Result<OutputFiles> {
-        self.render_files(dir, redis_version, frequency, None)
+        let assessment = self.assess();
+        let reports = ReportRequest { frequency, ..ReportRequest::new(self, &assessment, dir) }.render()?;
+        self.files_with_reports(&assessment, reports, redis_version)
     }
 
     /// Like [`Trial::files`], but the report also shows the `command` that measured the frequency.
     #[doc(hidden)]
     pub fn files_with_frequency(&self, dir: &Path, frequency: Frequency, command: &str) -> io::Result<OutputFiles> {
-        self.render_files(dir, None, Some(frequency), Some(command))
+        let assessment = self.assess();
+        let mut request = ReportRequest::new(self, &assessment, dir);
+        request.frequency = Some(frequency);
+        request.frequency_command = Some(command);
+        self.files_with_reports(&assessment, request.render()?, None)
     }
 
-    fn render_files(
+    /// Builds the output files from parts that the caller already has.
+    #[doc(hidden)]
+    pub fn files_with_reports(
         &self,
-        dir: &Path,
+        assessment: &Assessment,
+        reports: Reports,
         redis_version: Option<&str>,
-        frequency: Option<Frequency>,
-        frequency_command: Option<&str>,
     ) -> io::Result<OutputFiles> {
         let Trial { case, recording, results } = self;
         let capsule = Capsule::new(case, results, redis_version.map(str::to_owned)).with_file_digests(recording);
 
-        let request = ReportRequest { trial: self, directory: dir, frequency, frequency_command };
-        capsule::output_files(&capsule, recording, results, render_reports(&request)?)
+        let results = ResultsFile { results, guarantees: assessment.guarantees(), assessment };
+        capsule::serialize_files(&capsule, recording, &results, reports)
     }
+}
+
+/// The contents of `results.json`.
+#[derive(serde::Serialize)]
+struct ResultsFile<'a> {
+    #[serde(flatten)]
+    results: &'a Results,
+    guarantees: Vec<&'a str>,
+    assessment: &'a Assessment,
 }
 
 /// The function that renders the HTML and Markdown reports of a run. `netsplit-report` registers it at link time.
@@ -97,6 +126,8 @@ pub struct ReportRenderer(pub fn(&ReportRequest<'_>) -> Reports);
 pub struct ReportRequest<'a> {
     /// The run to describe.
     pub trial: &'a Trial,
+    /// What the run's verdict proves.
+    pub assessment: &'a Assessment,
     /// The directory in which the reports will be stored.
     pub directory: &'a Path,
     /// How often other seeds had the same result, if that was measured.
@@ -107,9 +138,16 @@ pub struct ReportRequest<'a> {
 
 inventory::collect!(ReportRenderer);
 
-/// Renders the reports of a run. Returns an error if `netsplit-report` is not linked.
-fn render_reports(request: &ReportRequest<'_>) -> io::Result<Reports> {
-    let renderer = inventory::iter::<ReportRenderer>.into_iter().next();
-    let ReportRenderer(render) = renderer.ok_or_else(|| io::Error::other("`netsplit-report` is not linked"))?;
-    Ok(render(request))
+impl<'a> ReportRequest<'a> {
+    /// Describes a run whose frequency was not measured.
+    pub fn new(trial: &'a Trial, assessment: &'a Assessment, directory: &'a Path) -> ReportRequest<'a> {
+        ReportRequest { trial, assessment, directory, frequency: None, frequency_command: None }
+    }
+
+    /// Renders the reports. Returns an error if `netsplit-report` is not linked.
+    pub fn render(&self) -> io::Result<Reports> {
+        let renderer = inventory::iter::<ReportRenderer>.into_iter().next();
+        let ReportRenderer(render) = renderer.ok_or_else(|| io::Error::other("`netsplit-report` is not linked"))?;
+        Ok(render(self))
+    }
 }

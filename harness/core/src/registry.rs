@@ -280,7 +280,7 @@ impl Registry {
             let hint = self.preset(base_name).map(|variant| format!(". `{base_name}` is a preset for `{variant}`"));
             UnknownNameError::invalid_parameters(name, reason + &hint.unwrap_or_default())
         })?;
-        Ok(Variant { system: registered.unwrap_or(variant.system), ..variant })
+        Ok(Variant { system: registered.filter(|_| !is_plain).unwrap_or(variant.system), ..variant })
     }
 
     fn find_system(&self, name: &str) -> Option<&'static System> {

@@ -19,7 +19,7 @@ pub enum Launcher {
 impl Launcher {
     /// Returns the launcher for `system`: `netsplit` if the system is built in, and the current program otherwise.
     pub fn for_system(system: &str) -> Launcher {
-        if Registry::builtin().system(system).is_ok() {
+        if Registry::builtin().system(crate::model::split(system).0).is_ok() {
             Launcher::Program(NETSPLIT_COMMAND.to_owned())
         } else {
             Launcher::current()

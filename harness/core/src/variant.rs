@@ -157,15 +157,16 @@ impl Variant {
         assignments: &[&str],
         node_count: Option<usize>,
     ) -> Result<Variant, String> {
-        /// The address of the base system, the assignments and the number of nodes.
-        type Key = (usize, String, Option<usize>);
+        /// The addresses of the base system and its design, the assignments and the number of nodes.
+        type Key = (usize, Option<usize>, String, Option<usize>);
         /// A registry hands out static references, so each variant is leaked once.
         static VARIANTS: Mutex<BTreeMap<Key, Variant>> = Mutex::new(BTreeMap::new());
 
-        if assignments.is_empty() {
+        if assignments.is_empty() && design.is_none() {
             return Variant::derive(base, design, Parameters::DEFAULTS, node_count);
         }
-        let key = (std::ptr::from_ref(base).addr(), assignments.join(":"), node_count);
+        let design_address = design.map(|design| std::ptr::from_ref(design).addr());
+        let key = (std::ptr::from_ref(base).addr(), design_address, assignments.join(":"), node_count);
         let mut variants = VARIANTS.lock().expect("the mutex is not poisoned");
         if let Some(variant) = variants.get(&key) {
             return Ok(*variant);
@@ -202,8 +203,14 @@ impl Variant {
             Some(design) => (design.derive)(parameters, node_count)?,
             None => Consequences::new(*base),
         };
-        let system = if parameters.is_empty() {
+        let system = match design {
+            Some(design) if sets_only_size(parameters) => resized(base, design, &system),
+            _ => system,
+        };
+        let system = if parameters.is_empty() && system.claims == base.claims {
             base
+        } else if parameters.is_empty() {
+            Box::leak(Box::new(system))
         } else {
             let values: Vec<String> = parameters.0.iter().map(|(name, value)| format!("{name} = {value}")).collect();
             let name = format!("{}{parameters}", split_name(base.name).0);
@@ -260,8 +267,8 @@ impl Variant {
     /// Lengthens the phases of a run, so that slow gossip or a slow election does not look like a failure.
     pub(crate) fn adapt_timing(&self, timing: Timing) -> Timing {
         // The default phases are long enough for the defaults of the built-in designs.
-        let is_builtin = Catalog::linked().designs.iter().any(|design| design.system == self.system.name);
-        if self.parameters.is_empty() && is_builtin {
+        let is_builtin = Catalog::linked().designs.iter().any(|design| design.system == split_name(self.system.name).0);
+        if sets_only_size(self.parameters) && is_builtin {
             return timing;
         }
         // The first election can end in a split vote, and a change can need two hops.
@@ -274,6 +281,19 @@ impl Variant {
             ..timing
         }
     }
+}
+
+/// Returns whether the parameters describe what `--nodes` can describe.
+fn sets_only_size(parameters: Parameters) -> bool {
+    parameters.0.iter().all(|(name, _)| *name == NODES.name)
+}
+
+/// Returns `base` in a cluster of another size, for which `derived` follows from the design. Claims that do not come from
+/// the design stay as they are.
+fn resized(base: &System, design: &Design, derived: &System) -> System {
+    let defaults = (design.derive)(Parameters::DEFAULTS, Settings::RUST_NODES.default_nodes);
+    let has_derived_claims = defaults.is_ok_and(|defaults| defaults.system.claims == base.claims);
+    System { claims: if has_derived_claims { derived.claims } else { base.claims }, ..*base }
 }
 
 /// Checks that a number of replicas does not exceed the cluster.

@@ -40,8 +40,13 @@ impl Attribution {
     /// Runs the experiments. Returns `None` if there is no counterexample, or if the system has no deliberate bug.
     pub(super) fn for_run(context: &ReportContext<'_>) -> Option<Attribution> {
         // Parameters share the flaw of their preset, but it cannot excuse breaking a guarantee that they still make.
-        let preset = if context.is_outside_guarantees() { equivalent_preset(context.case) } else { None };
+        let is_allowed = context.exceeds_guarantee();
+        let preset = if is_allowed || context.is_outside_guarantees() { equivalent_preset(context.case) } else { None };
         let system = preset.unwrap_or(context.case.system);
+        if is_allowed && AnomalyClass::of_variant(system.name) == AnomalyClass::Bug {
+            return None;
+        }
+
         let bug =
             DeliberateBug::for_system(system.name).filter(|_| system.claims.iter().any(|claim| claim.weakened))?;
         let (_, evidence) = context.counterexample()?;

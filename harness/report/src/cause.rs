@@ -34,11 +34,6 @@ pub(super) fn describe_events(context: &ReportContext<'_>) -> Option<String> {
 
 /// Names the flaw. The typical course of a failure is a substitute for the events, if the nodes reported none.
 fn describe_flaw(context: &ReportContext<'_>, has_events: bool) -> Option<String> {
-    // The `Expected` line already says that the guarantee allows the anomaly.
-    if context.shows_allowed_anomaly && has_events {
-        return None;
-    }
-
     let attribution = context.attribution();
     let mut sentences: Vec<String> = attribution.iter().map(|attribution| attribution.describe(context)).collect();
     if matches!(attribution, Some(Attribution::Confirmed(..))) {
@@ -49,6 +44,8 @@ fn describe_flaw(context: &ReportContext<'_>, has_events: bool) -> Option<String
     let cause = mechanism::find_cause(context);
     let gives_up = context.case.system.gives_up;
     match (class, cause) {
+        // A buggy variant gives up what its bug breaks, which does not explain an allowed anomaly.
+        _ if context.exceeds_guarantee() && context.case.applicable_claim().weakened => {}
         (Some(class @ AnomalyClass::TradeOff), _) if has_events && attribution.is_none() && !gives_up.is_empty() => {
             sentences.push(format!("This is {}, which gives up {gives_up}.", class.description()));
         }

@@ -1,33 +1,16 @@
 //! Decides whether an anomaly is a bug, a known cost of the design, or the result of a fault outside its claim. Reports,
 //! comparisons, the catalog and the playground all use this decision. It never affects a verdict.
 
+use netsplit_core::judge::claims::is_trade_off;
+use netsplit_core::judge::guarantee::Guarantee;
 use netsplit_core::variant::split_name;
-use netsplit_runtime::system::{Claim, System};
+use netsplit_runtime::system::System;
 
 use super::attribution::Attribution;
 use super::context::ReportContext;
-use super::guarantee::CheckedGuarantee;
 use super::unclaimed_faults;
 use crate::judge::signature::Signature;
 use crate::plan::case::Case;
-use crate::registry::Registry;
-
-/// The variants that people run on purpose. netsplit tests each against a stronger guarantee than it makes, to show
-/// what the configuration costs.
-const TRADE_OFFS: [&str; 12] = [
-    "quorum-lww",
-    "quorum-no-write-back",
-    "quorum-sloppy",
-    "quorum-sloppy-lww",
-    "quorum-weak",
-    "raft-stale-read",
-    "redis-everysec",
-    "redis-failover",
-    "redis-wait",
-    "tables-force-load",
-    "tables-no-sync",
-    "three-phase-commit",
-];
 
 /// What an anomaly says about a system.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -43,7 +26,7 @@ pub enum AnomalyClass {
 impl AnomalyClass {
     /// Returns the class of the anomalies that the variant with this name is expected to have.
     pub fn of_variant(name: &str) -> AnomalyClass {
-        if TRADE_OFFS.contains(&split_name(name).0) { AnomalyClass::TradeOff } else { AnomalyClass::Bug }
+        if is_trade_off(name) { AnomalyClass::TradeOff } else { AnomalyClass::Bug }
     }
 
     /// Returns the class of an anomaly under fault families for which the system makes no guarantee. It is a trade-off
@@ -60,6 +43,10 @@ impl AnomalyClass {
     /// Returns the class of a finding. If both a variant's flaw and an unclaimed fault could have caused the finding,
     /// experiments decide.
     pub fn of_finding(context: &ReportContext<'_>, finding: &Signature) -> AnomalyClass {
+        if context.exceeds_guarantee() {
+            return AnomalyClass::TradeOff;
+        }
+
         let case = context.case;
         let is_outside = context.is_outside_guarantees();
         if is_outside || unclaimed_faults::has_unclaimed_duplication(context) {
@@ -74,7 +61,8 @@ impl AnomalyClass {
         if is_outside {
             return AnomalyClass::of_unclaimed_faults(case, &context.fault_families());
         }
-        if CheckedGuarantee::for_finding(case, finding).is_some_and(|guarantee| guarantee.is_disclaimed) {
+        let guarantee = Guarantee::for_finding(case, &finding.checker, &finding.anomaly);
+        if guarantee.is_some_and(|guarantee| guarantee.is_disclaimed(case)) {
             return AnomalyClass::TradeOff;
         }
         if case.applicable_claim().weakened { AnomalyClass::of_variant(case.system.name) } else { AnomalyClass::Bug }
@@ -83,9 +71,6 @@ impl AnomalyClass {
     /// Returns the class of the anomaly that a report describes, or `None` if the run has no counterexample.
     pub fn of_run(context: &ReportContext<'_>) -> Option<AnomalyClass> {
         let (checker, evidence) = context.counterexample()?;
-        if context.shows_allowed_anomaly {
-            return Some(AnomalyClass::TradeOff);
-        }
         if let Some(Attribution::Confirmed(system, _)) = context.attribution() {
             return Some(AnomalyClass::of_variant(system.name));
         }
@@ -113,10 +98,4 @@ pub(super) fn equivalent_preset(case: &Case) -> Option<&'static System> {
         .iter()
         .find(|(_, preset)| design.parameters.iter().all(|parameter| preset.get(parameter) == given.get(parameter)))?;
     case.registry.system(name).ok()
-}
-
-/// Returns the guarantees that a system really makes. A preset has those of its parameters.
-pub fn actual_claims(registry: &Registry, system: &System) -> Vec<Claim> {
-    let with_parameters = registry.preset(system.name).and_then(|name| registry.system(&name).ok());
-    with_parameters.unwrap_or(system).claims.iter().filter(|claim| !claim.weakened).copied().collect()
 }

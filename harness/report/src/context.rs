@@ -7,6 +7,8 @@ use std::time::Duration;
 
 use netsplit_checker::finding::Finding;
 use netsplit_checker::{Evidence, Operation, Outcome};
+use netsplit_core::judge::assessment::Assessment;
+use netsplit_core::model;
 use netsplit_diagnosis::logins::Logins;
 use netsplit_runtime::node::monitor::states::{NodeState, StateChange};
 
@@ -37,8 +39,8 @@ pub struct ReportContext<'a> {
     pub(crate) frequency_command: Option<&'a str>,
     /// The directory to which the report is written, if it is written to a file.
     pub(super) directory: Option<&'a Path>,
-    /// Whether the run was checked against a stricter model than the system claims, to show an allowed anomaly.
-    pub(super) shows_allowed_anomaly: bool,
+    /// What the verdict proves, computed on first use.
+    pub(super) assessment: OnceCell<Assessment>,
     /// The operations in invocation order. Empty if the history's invocations and completions cannot be paired.
     pub operations: Vec<Operation<'a>>,
     /// The time at which the run ended.
@@ -88,7 +90,7 @@ impl<'a> ReportContext<'a> {
             frequency: report.frequency,
             frequency_command: None,
             directory: None,
-            shows_allowed_anomaly: false,
+            assessment: OnceCell::new(),
             operations,
             end: last_event_time.max(report.results.simulated),
             fix_result: OnceCell::new(),
@@ -98,6 +100,20 @@ impl<'a> ReportContext<'a> {
             findings: OnceCell::new(),
             states: OnceCell::new(),
         }
+    }
+
+    /// Returns what the verdict proves. The first call may run further checkers.
+    pub(super) fn assessment(&self) -> &Assessment {
+        self.assessment.get_or_init(|| Assessment::of_run(self.case, self.recording, self.results))
+    }
+
+    /// Returns whether the run kept the system's own guarantee, and violates only the stronger model that was chosen.
+    pub(super) fn exceeds_guarantee(&self) -> bool {
+        let case = self.case;
+        !model::implies(case.claimed_level(), case.checked_level())
+            && !case.has_unclaimed_faults()
+            && self.counterexample().is_some()
+            && self.assessment().allows_all_violations()
     }
 
     /// Returns the typed findings of the checkers that found a violation. The first call runs these checkers again.
@@ -234,7 +250,13 @@ impl<'a> ReportContext<'a> {
     /// Returns a label that identifies the run, such as `redis · register · crash · seed 7`.
     pub fn run_label(&self) -> String {
         let plan = &self.case.plan;
-        format!("{} · {} · {} · seed {}", plan.system, plan.workload, formatting::truncate(&plan.nemesis), plan.seed)
+        format!(
+            "{} · {} · {} · seed {}",
+            plan.system_name(),
+            plan.workload,
+            formatting::truncate(&plan.nemesis),
+            plan.seed
+        )
     }
 
     /// Returns the time by which all faults are healed.

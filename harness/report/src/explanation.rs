@@ -58,8 +58,7 @@ fn explain_missing_element(
 ) -> Vec<String> {
     let ack_time = add_op.completion.map_or(add_op.invocation.time, |event| event.time);
     let (element, read_start) = (formatting::truncate(&add_op.invocation.value.to_string()), read_op.invocation.time);
-    let allows_stale_reads =
-        matches!(context.case.applicable_claim().level, Level::Eventual | Level::Causal | Level::Timeline);
+    let allows_stale_reads = matches!(context.case.checked_level(), Level::Eventual | Level::Causal | Level::Timeline);
     let has_settled = read_start >= Duration::from_millis(context.case.settled_ms());
     let start_condition = if allows_stale_reads || has_settled {
         "starts after the cluster has settled".to_owned()

@@ -138,9 +138,7 @@ fn describe_outcome(context: &ReportContext<'_>, experiment: &Experiment) -> Str
         (_, Overall::Invalid) => "a different violation occurs".to_owned(),
         ("lost", _) => "no write is lost".to_owned(),
         // A weaker guarantee allows stale reads in a valid run.
-        ("stale-read", _) if context.case.applicable_claim().level == Level::Linearizable => {
-            "no read is stale".to_owned()
-        }
+        ("stale-read", _) if context.case.checked_level() == Level::Linearizable => "no read is stale".to_owned(),
         ("stuck", _) => "all nodes recover".to_owned(),
         (_, Overall::Valid | Overall::Vacuous) => "no violation occurs".to_owned(),
     }

@@ -1,209 +1,50 @@
 //! Describes the guarantee that a run was checked for, which appears on the report's `Expected` line.
 
-use netsplit_runtime::system::Level;
+use netsplit_core::judge::guarantee::Guarantee;
+use netsplit_core::model;
 
 use super::checks::FailedCheck;
 use super::classification::AnomalyClass;
 use super::context::ReportContext;
-use super::{formatting, model};
-use crate::config::ProgramCluster;
+use super::formatting;
 use crate::judge::Overall;
-use crate::judge::signature::Signature;
-use crate::plan::case::Case;
 
-/// A property that a checker tests.
-pub(super) struct Guarantee {
-    /// The standard term, such as `linearizability`.
-    pub(super) name: String,
-    /// One sentence that defines the term, without the final period.
-    definition: String,
-    /// The consistency model, or `None` if the property is not a consistency model.
-    pub(super) level: Option<Level>,
-}
-
-const DURABILITY: &str = "durability";
-const DURABILITY_DEFINITION: &str =
-    "No acknowledged write is lost, and reads return only values that may have been written";
-const COUNTER_ACCURACY_DEFINITION: &str = "Every acknowledged increment is counted exactly once";
-const ATOMICITY_DEFINITION: &str =
-    "A transaction takes effect completely or not at all, and no reader sees only part of it";
-const ISOLATION: &str = "transaction isolation";
-const SERIALIZABILITY: &str = "serializability";
-const STRICT_SERIALIZABILITY: &str = "strict serializability";
-
-/// The guarantees that do not depend on the system. Each entry has the checker's name, the guarantee's name and its
-/// definition.
-const CHECKER_GUARANTEES: &[(&str, &str, &str)] = &[
-    ("agreement", "agreement", "Two nodes never decide the same question differently"),
-    ("always", "violations of the application's rules", "Every `always` rule holds throughout the run"),
-    ("answers", "valid responses", "Every request receives a response of the expected type"),
-    (
-        "auction",
-        "agreement",
-        "All nodes announce the same winner for an item, and no higher acknowledged bid is ignored",
-    ),
-    ("availability", "availability", "The required share of all requests succeeds"),
-    ("counter", "counter accuracy", COUNTER_ACCURACY_DEFINITION),
-    ("echo", "valid responses", "A node responds with the text that it received"),
-    ("election-safety", "election safety", "Each term has at most one leader, which a majority has elected"),
-    ("eventually", "violations of the application's rules", "Every `eventually` rule holds after the faults end"),
-    ("every-request-answered", "availability", "Nodes complete requests while no fault is active"),
-    ("fencing", "fencing", "Each lock holder gets a higher token, and the storage rejects writes with an older token"),
-    ("kafka", "log consistency", "Every acknowledged message has one offset, and consumers see all messages in order"),
-    ("kept-names", "name stability", "A registered process keeps its name for as long as it is alive"),
-    (
-        "leader",
-        "mutual exclusion",
-        "Only one leader runs the job at a time, so numbers are unique and tokens never decrease",
-    ),
-    ("leader-completeness", "leader completeness", "The log of a new leader contains every committed entry"),
-    ("mailbox", "FIFO order", "Messages from one sender arrive at most once and in the order in which they were sent"),
-    ("monotonic", "monotonic reads", "A count that is read from one node never decreases unless that node restarts"),
-    ("monotonic-numbers", "monotonic numbers", "No number listed under `[monotonic]` decreases while its process runs"),
-    ("mutual-exclusion", "mutual exclusion", "No client acquires a lock while another client holds it"),
-    ("no-panic", "crash freedom", "A node keeps running unless a fault stops it"),
-    ("pn-counter", "counter accuracy", COUNTER_ACCURACY_DEFINITION),
-    ("presence", "accurate membership", "After the cluster settles, every node lists exactly the live group members"),
-    ("protocol", "protocol conformance", "Nodes follow the Maelstrom protocol"),
-    ("recovery", "recovery", "After a fault ends, the system completes its requests and its accepted work"),
-    ("runs-once", "a single instance", "After the cluster settles, each process runs on exactly one node"),
-    ("set", DURABILITY, DURABILITY_DEFINITION),
-    ("set-full", DURABILITY, DURABILITY_DEFINITION),
-    ("single-holder", "name uniqueness", "A global name never has two holders and never resolves to a dead process"),
-    ("stable-storage", DURABILITY, "After a restart, a node still has the state that other nodes rely on"),
-    ("state-machine-safety", "state machine safety", "A committed log entry is never changed or removed on any node"),
-    ("swaps", "atomicity and isolation", ATOMICITY_DEFINITION),
-    ("unique", "uniqueness", "No ID is returned twice"),
-    ("word-count", "exactly-once processing", "Every word of an accepted text is counted exactly once"),
-];
-
-/// Guarantees that netsplit checks but that a built-in server's documentation disclaims. Each entry lists the servers
-/// and then the guarantees.
-const DISCLAIMED_GUARANTEES: &[(&[&str], &[&str])] = &[
-    (&["mongodb", "redis-cluster", "redis-sentinel", "redis-server-everysec"], &[DURABILITY, "linearizability"]),
-    (
-        &["etcd-serializable", "mongodb-local-reads", "mongodb-majority-reads", "postgres-standby", "zookeeper"],
-        &["linearizability"],
-    ),
-    (&["postgres-read-committed"], &[SERIALIZABILITY, STRICT_SERIALIZABILITY]),
-];
-
-impl Guarantee {
-    /// Returns the guarantee of the checker that failed. If no checker failed, returns the guarantee of the workload's
-    /// first checker.
-    pub(super) fn for_run(context: &ReportContext<'_>) -> Guarantee {
-        let level = context.case.applicable_claim().level;
-        if let Some((checker, evidence)) = context.counterexample() {
-            return Guarantee::for_finding(context.case, checker, &evidence.anomaly).unwrap_or_else(|| {
-                let checker = formatting::truncate(checker);
-                Guarantee::new(&checker, &format!("The history passes the {checker} checker"))
-            });
-        }
-        if context.results.overall == Overall::Liveness {
-            return Guarantee::new("recovery", "Every node serves requests again after all faults have ended");
-        }
-        let mut guarantees =
-            context.results.verdicts.iter().filter_map(|result| Guarantee::for_checker(context.case, &result.checker));
-        guarantees.next().unwrap_or_else(|| Guarantee::from_level(level))
+/// Returns the guarantee of the checker that failed. If no checker failed, returns the guarantee of the workload's first
+/// checker.
+pub(super) fn for_run(context: &ReportContext<'_>) -> Guarantee {
+    if context.exceeds_guarantee() {
+        return Guarantee::from_level(context.case.checked_level());
     }
-
-    fn for_finding(case: &Case, checker: &str, anomaly: &str) -> Option<Guarantee> {
-        // A set checker reports a late element only if the system must show writes immediately.
-        if checker == "set-full" && anomaly == "stale-read" {
-            return Some(Guarantee::from_level(case.applicable_claim().level));
-        }
-        match anomaly {
-            "server-error" => {
-                Some(Guarantee::new("server errors", "No request gets a 5xx response while nothing has failed"))
-            }
-            "stayed-down" => Some(Guarantee::new("recovery", "Every service is running at the end of the run")),
-            _ => Guarantee::for_checker(case, checker),
-        }
+    if let Some((checker, evidence)) = context.counterexample() {
+        return Guarantee::for_finding(context.case, checker, &evidence.anomaly).unwrap_or_else(|| {
+            let checker = formatting::truncate(checker);
+            Guarantee::new(&checker, &format!("The history passes the {checker} checker"))
+        });
     }
-
-    fn for_checker(case: &Case, checker: &str) -> Option<Guarantee> {
-        let is_maelstrom = case.cluster.as_ref().is_some_and(|cluster| cluster.maelstrom.is_some());
-        Some(match (checker, case.applicable_claim().level) {
-            ("linearizable", _) => Guarantee::from_level(Level::Linearizable),
-            ("sequential", _) => Guarantee::from_level(Level::Sequential),
-            ("timeline", _) => Guarantee::from_level(Level::Timeline),
-            ("causal", _) => Guarantee::from_level(Level::Causal),
-            ("eventual", _) => Guarantee::from_level(Level::Eventual),
-            ("list-append", Level::Linearizable) if !is_maelstrom => Guarantee::new(
-                STRICT_SERIALIZABILITY,
-                "Transactions behave as if they ran one at a time, in an order that respects real time",
-            ),
-            ("list-append", Level::Serializable) if !is_maelstrom => Guarantee::from_level(Level::Serializable),
-            ("list-append" | "rw-register", _) => {
-                Guarantee::new(ISOLATION, "Transactions show no anomaly that the configured isolation level forbids")
-            }
-            ("total-queue", _) if case.workload.name == "exactly-once-queue" => Guarantee::new(
-                "exactly-once delivery",
-                "Every acknowledged message is delivered exactly once, in any order, and no other message appears",
-            ),
-            ("total-queue", _) => Guarantee::new(
-                "at-least-once delivery",
-                "Every acknowledged message is delivered, in any order, and no other message appears",
-            ),
-            _ => {
-                let (_, name, definition) =
-                    CHECKER_GUARANTEES.iter().find(|(checker_name, ..)| *checker_name == checker)?;
-                Guarantee::new(name, definition)
-            }
-        })
+    if context.results.overall == Overall::Liveness {
+        return Guarantee::new("recovery", "Every node serves requests again after all faults have ended");
     }
-
-    fn new(name: &str, definition: &str) -> Guarantee {
-        Guarantee { name: name.to_owned(), definition: definition.to_owned(), level: None }
-    }
-
-    fn from_level(level: Level) -> Guarantee {
-        Guarantee { level: Some(level), ..Guarantee::new(model::name(level), model::definition(level)) }
-    }
-}
-
-/// A guarantee as a report presents it, for other output that must agree with the report.
-#[derive(Clone, Debug)]
-#[non_exhaustive]
-pub struct CheckedGuarantee {
-    /// The standard term, such as `durability`.
-    pub name: String,
-    /// The consistency model, or `None` if the property is not a consistency model.
-    pub level: Option<Level>,
-    /// Whether the documentation of the built-in server says that its configuration lacks the guarantee.
-    pub is_disclaimed: bool,
-}
-
-impl CheckedGuarantee {
-    /// Returns the guarantee that a checker tests in a run of `case`, or `None` if the checker is not known.
-    pub fn for_checker(case: &Case, checker: &str) -> Option<CheckedGuarantee> {
-        Some(CheckedGuarantee::new(case, Guarantee::for_checker(case, checker)?))
-    }
-
-    /// Returns the guarantee that a finding violates, or `None` if its checker is not known.
-    pub fn for_finding(case: &Case, signature: &Signature) -> Option<CheckedGuarantee> {
-        Some(CheckedGuarantee::new(case, Guarantee::for_finding(case, &signature.checker, &signature.anomaly)?))
-    }
-
-    fn new(case: &Case, Guarantee { name, level, .. }: Guarantee) -> CheckedGuarantee {
-        CheckedGuarantee { is_disclaimed: is_disclaimed(case, &name), name, level }
-    }
+    let mut guarantees =
+        context.results.verdicts.iter().filter_map(|result| Guarantee::for_checker(context.case, &result.checker));
+    guarantees.next().unwrap_or_else(|| Guarantee::from_level(context.case.checked_level()))
 }
 
 /// Returns the `Expected` line: the guarantee, and whether the system claims it under the faults of the run.
 pub(super) fn expected_line(context: &ReportContext<'_>) -> String {
-    if context.shows_allowed_anomaly {
-        return format!(
-            "In a linearizable system, each operation sees every write that completed before it started. {} makes a \
-             weaker guarantee, which allows this anomaly.",
-            context.case.system.name
-        );
-    }
     if let Some(check) = FailedCheck::first(context) {
         return check.expected_line(context);
     }
-    let Guarantee { name, definition: meaning, .. } = Guarantee::for_run(context);
+    let guarantee = for_run(context);
+    let Guarantee { name, definition: meaning, .. } = &guarantee;
     let system = context.case.system;
+    if context.exceeds_guarantee() {
+        return format!(
+            "{meaning} ({name}). This test asks for more than {} guarantees, which is {}.",
+            system.name,
+            model::name(context.case.claimed_level())
+        );
+    }
+
     let families = context.fault_families();
     let class = AnomalyClass::of_run(context);
     let is_trade_off = match class {
@@ -225,8 +66,10 @@ pub(super) fn expected_line(context: &ReportContext<'_>) -> String {
     };
     if !context.case.settings().has_known_design {
         let disclaimer =
-            if is_disclaimed(context.case, &name) { ", which this configuration does not guarantee" } else { "" };
+            if guarantee.is_disclaimed(context.case) { ", which this configuration does not guarantee" } else { "" };
         format!("{meaning}. The run was checked for {name}{disclaimer}.")
+    } else if !model::implies(context.case.claimed_level(), context.case.checked_level()) {
+        format!("{meaning} ({name}). {} guarantees only {}.", system.name, model::name(context.case.claimed_level()))
     } else if !claim.weakened {
         format!("{meaning} ({name}). {} guarantees this {}.", system.name, describe_fault_condition(&families))
     } else if context.has_violation() {
@@ -234,15 +77,6 @@ pub(super) fn expected_line(context: &ReportContext<'_>) -> String {
     } else {
         format!("{meaning} ({name}). This variant has a deliberate bug, so other runs may fail.")
     }
-}
-
-fn is_disclaimed(case: &Case, guarantee: &str) -> bool {
-    let server = case.cluster.as_ref().and_then(ProgramCluster::built_in_server);
-    server.is_some_and(|server| {
-        DISCLAIMED_GUARANTEES
-            .iter()
-            .any(|(servers, guarantees)| servers.contains(&server.name) && guarantees.contains(&guarantee))
-    })
 }
 
 fn describe_fault_condition(families: &[&str]) -> String {
@@ -257,7 +91,7 @@ fn describe_fault_condition(families: &[&str]) -> String {
 
 #[cfg(test)]
 mod tests {
-    use super::DISCLAIMED_GUARANTEES;
+    use netsplit_core::judge::guarantee::DISCLAIMED_GUARANTEES;
     use netsplit_programs::servers::BUILT_IN_CLUSTERS;
 
     #[test]

@@ -6,17 +6,13 @@ use netsplit_checker::{Evidence, Verdict};
 
 use super::classification::AnomalyClass;
 use super::context::ReportContext;
-use super::{anomaly, formatting};
+use super::{anomaly, assessment_text, formatting};
 use crate::judge::{CheckerResult, Overall};
 use crate::recording::StuckNode;
 
 /// Returns the title of the HTML page.
 pub(super) fn title(context: &ReportContext<'_>) -> String {
-    format!(
-        "{}: {}",
-        if context.shows_allowed_anomaly { "allowed" } else { context.results.overall.label() },
-        context.run_label()
-    )
+    format!("{}: {}", context.results.overall.label(), context.run_label())
 }
 
 /// Returns the heading of the report, such as `Lost write: redis-failover dropped an acknowledged write`.
@@ -42,14 +38,18 @@ pub(super) fn heading(context: &ReportContext<'_>) -> String {
             formatting::format_list(&families.into_iter().filter(|family| family != "none").collect::<Vec<_>>())
         )
     };
-    format!("{}: {outcome} {fault_condition}", context.case.system.name)
+    let heading = format!("{}: {outcome} {fault_condition}", context.case.system.name);
+    if results.overall != Overall::Valid {
+        return heading;
+    }
+    format!("{heading}, checked for {}", assessment_text::guarantees(context.assessment()))
 }
 
 /// Returns the CSS class and the text of the verdict badge. It also says if an anomaly is not a bug.
 pub(super) fn badge(context: &ReportContext<'_>) -> (&'static str, String) {
     let overall = context.results.overall;
-    if context.shows_allowed_anomaly {
-        return ("beyond", "allowed by its guarantee".to_owned());
+    if context.exceeds_guarantee() {
+        return ("beyond", format!("not {}, allowed by its guarantee", context.case.checked_level().description()));
     }
     let is_stuck_outside = overall == Overall::Liveness && context.is_outside_guarantees();
     match AnomalyClass::of_run(context).or(is_stuck_outside.then_some(AnomalyClass::OutsideClaim)) {
@@ -117,6 +117,10 @@ pub(super) fn verdict_reasons(context: &ReportContext<'_>) -> Vec<String> {
         results.vacuous.as_ref().filter(|reason| results.overall != Overall::Invalid && !is_listed(reason))
     {
         reasons.insert(0, format!("The run is inconclusive: {reason}."));
+    }
+    if results.overall != Overall::Valid {
+        let answers = assessment_text::answers(context.assessment());
+        reasons.extend(answers.into_iter().map(|(question, answer)| format!("{question}: {answer}.")));
     }
     reasons.extend(results.stuck.iter().take(50).map(describe_unrecovered_node));
     reasons.extend(

@@ -4,7 +4,7 @@
 //! | Module | Purpose |
 //! |---|---|
 //! | [`context`], [`headline`], [`summary`] | Provide the report's view of the run, the title and the summary. |
-//! | [`guarantee`], [`fault_text`] | Describe the checked guarantee and the faults. |
+//! | [`guarantee`], `assessment_text`, [`fault_text`] | Describe the checked guarantee, what the verdict proves, and the faults. |
 //! | [`document`], [`table`] | Represent report content independently of the output format. |
 //! | [`outline`] | Defines the order of chapters and sections. |
 //! | [`plan_command`] | Reconstructs the command that generates the run's plan. |
@@ -34,6 +34,8 @@ pub mod layout;
 #[doc(hidden)]
 pub mod account;
 mod anomaly;
+#[doc(hidden)]
+pub mod assessment_text;
 mod attribution;
 mod availability;
 mod axis;
@@ -114,11 +116,9 @@ use crate::plan::case::Case;
 use crate::recording::Recording;
 use crate::rerun_command::Launcher;
 #[doc(hidden)]
-pub use classification::{AnomalyClass, actual_claims};
+pub use classification::AnomalyClass;
 use context::ReportContext;
 pub use formatting::format_count;
-#[doc(hidden)]
-pub use guarantee::CheckedGuarantee;
 pub use markdown::escaped as escaped_for_markdown;
 pub use page::SCRIPTS;
 #[doc(hidden)]
@@ -160,15 +160,6 @@ impl Report<'_> {
         (page::html(&context), markdown::render(&context))
     }
 
-    /// Returns the HTML and Markdown reports of an anomaly that the system's guarantee allows. The results come from a
-    /// stricter checker, and [`Report::replay`] is the command that repeats that check.
-    #[doc(hidden)]
-    pub fn files_for_allowed_anomaly(&self) -> (String, String) {
-        let mut context = ReportContext::new(self);
-        context.shows_allowed_anomaly = context.has_violation();
-        (page::html(&context), markdown::render(&context))
-    }
-
     /// Renders the report as Markdown, for use in an issue tracker. Figures are omitted, but their data appears in
     /// tables.
     pub fn markdown(&self) -> String {
@@ -182,12 +173,10 @@ impl Report<'_> {
         summary::lines(&ReportContext::new(self))
     }
 
-    /// Returns the `Cause` line. `is_allowed` says that the results come from a stricter checker than the system's own.
+    /// Returns the `Cause` line.
     #[doc(hidden)]
-    pub fn cause(&self, is_allowed: bool) -> Option<String> {
-        let mut context = ReportContext::new(self);
-        context.shows_allowed_anomaly = is_allowed;
-        cause::cause_line(&context)
+    pub fn cause(&self) -> Option<String> {
+        cause::cause_line(&ReportContext::new(self))
     }
 
     /// Returns the title, such as `Lost write: redis-failover dropped an acknowledged write`.
@@ -210,6 +199,7 @@ fn render(request: &ReportRequest<'_>) -> Reports {
     let run = SavedRun::new(request.trial, &Launcher::for_system(request.trial.case.system.name), &capsule);
 
     let mut context = run.context();
+    context.assessment = request.assessment.clone().into();
     context.directory = Some(request.directory);
     context.frequency = request.frequency;
     context.frequency_command = request.frequency_command;

@@ -40,12 +40,12 @@ pub(super) fn section(context: &ReportContext<'_>) -> Option<Section> {
             blocks.push(Block::Subsection("How to fix it".to_owned(), fixes::blocks(context, cause.failure)));
         }
         (None, None) => return Some(design_section(context, blocks)),
-        (None, Some(_)) if context.shows_allowed_anomaly => {}
         (None, Some(_)) if context.attribution().is_some() => {
             blocks.extend(context.attribution().map(|attribution| Block::Text(attribution.describe(context))));
             let fix = failure_of_bug(context).map(|failure| fixes::blocks(context, failure));
             blocks.extend(fix.map(|fix| Block::Subsection("How to fix it".to_owned(), fix)));
         }
+        (None, Some(_)) if context.exceeds_guarantee() => {}
         (None, Some((_, evidence))) => blocks.push(Block::Note(format!(
             "No known failure mode of {} explains `{}` with the faults of this run. This may be a bug in the \
              system or in netsplit.",
@@ -99,6 +99,8 @@ fn candidate_failures(context: &ReportContext<'_>) -> Vec<&'static FailureMode> 
     let anomaly = if is_stale_at_every_node(context, evidence) { "lost" } else { &evidence.anomaly };
     let duplication_failures = unclaimed_faults::duplication_failure(context).into_iter();
     let system = match context.attribution() {
+        // The failure modes of a buggy variant describe its bug, which an allowed anomaly does not need.
+        None if context.exceeds_guarantee() && context.case.applicable_claim().weakened => return Vec::new(),
         None => context.case.system,
         Some(Attribution::Confirmed(system, _)) => return system.story.explanations(anomaly).collect(),
         Some(Attribution::ControlFails(control)) => control,

@@ -1,12 +1,13 @@
 //! The report section that defines the checked consistency model, compares it with other models, and links to further
 //! reading.
 
+use netsplit_core::model::{definition, name};
 use netsplit_runtime::system::Level;
 
 use super::context::ReportContext;
 use super::document::{Block, Section};
 use super::formatting;
-use super::guarantee::Guarantee;
+use super::guarantee;
 
 /// The URL of Jepsen's overview of consistency models.
 pub(super) const MODELS_URL: &str = "https://jepsen.io/consistency";
@@ -16,13 +17,14 @@ const MODEL_HIERARCHY: [Level; 4] = [Level::Linearizable, Level::Sequential, Lev
 
 /// Returns the section, or `None` if the checked guarantee is not a consistency model.
 pub(super) fn section(context: &ReportContext<'_>) -> Option<Section> {
-    let level = Guarantee::for_run(context).level?;
+    let level = guarantee::for_run(context).level?;
     let name = name(level);
     let rank = MODEL_HIERARCHY.iter().position(|candidate| *candidate == level);
     let weaker_models = rank.map_or(&[][..], |rank| &MODEL_HIERARCHY[rank + 1..]);
     let stronger_models = rank.map_or(&[][..], |rank| &MODEL_HIERARCHY[..rank]);
-    let format_names =
-        |levels: &[Level]| formatting::format_list(&levels.iter().copied().map(self::name).collect::<Vec<_>>());
+    let format_names = |levels: &[Level]| {
+        formatting::format_list(&levels.iter().copied().map(netsplit_core::model::name).collect::<Vec<_>>())
+    };
     let mut lines = vec![format!("{}.", definition(level))];
     if !weaker_models.is_empty() {
         lines.push(format!("It implies {}.", format_names(weaker_models)));
@@ -33,39 +35,6 @@ pub(super) fn section(context: &ReportContext<'_>) -> Option<Section> {
     lines.extend(comparison_note(level).map(str::to_owned));
     let blocks = vec![Block::List(lines), Block::Link("Consistency models at jepsen.io", url(level))];
     Some(Section::new("model", format!("Consistency model: {name}"), blocks).collapsed())
-}
-
-/// Returns the name of a consistency model as a noun.
-pub(super) fn name(level: Level) -> &'static str {
-    match level {
-        Level::Linearizable => "linearizability",
-        Level::Sequential => "sequential consistency",
-        Level::Timeline => "timeline consistency",
-        Level::Causal => "causal consistency",
-        Level::Serializable => "serializability",
-        Level::Eventual => "eventual consistency",
-        Level::Fifo => "FIFO order",
-    }
-}
-
-/// Defines a consistency model in one sentence, without the final period.
-pub(super) fn definition(level: Level) -> &'static str {
-    match level {
-        Level::Linearizable => {
-            "Operations behave as if they ran one at a time on a single copy of the data, and each sees every write \
-             that completed before it started"
-        }
-        Level::Sequential => "All clients see the operations in the same order, but possibly with a delay",
-        Level::Timeline => {
-            "The writes to a key take effect in one order, and reads may be stale only until the cluster settles"
-        }
-        Level::Causal => "A client that sees a write also sees every write that it depends on",
-        Level::Serializable => "Transactions behave as if they ran one at a time",
-        Level::Eventual => {
-            "After writes and faults stop, all nodes converge on the same state, and no acknowledged write is lost"
-        }
-        Level::Fifo => "Messages from one node to another may be lost, but they never arrive out of order",
-    }
 }
 
 /// Compares a model with related models. Returns `None` for the models in [`MODEL_HIERARCHY`].

@@ -34,7 +34,7 @@ struct InvalidOrder {
 /// violation.
 pub(super) fn blocks(context: &ReportContext<'_>, checker: &str, operations: &[&Operation<'_>]) -> Option<Vec<Block>> {
     let is_applicable = (2..=MAX_OPERATIONS).contains(&operations.len())
-        && context.case.applicable_claim().level == Level::Linearizable
+        && context.case.checked_level() == Level::Linearizable
         && operations.iter().all(|operation| matches!(operation.outcome(), Outcome::Ok(_)));
     if !is_applicable {
         return None;

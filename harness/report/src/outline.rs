@@ -45,12 +45,7 @@ pub(super) fn chapters(context: &ReportContext<'_>) -> Vec<Chapter> {
     let cause_sections = [experiments_section, mechanism::section(context), model::section(context)];
     let title = if context.has_violation() { "Cause and fix" } else { "Design and guarantee" };
     chapters.push(Chapter::collapsed("cause", title, cause_sections.into_iter().flatten().collect()));
-    let replay_sections = if context.shows_allowed_anomaly {
-        let introduction = Block::Text("This command checks the saved history against the stricter model:".to_owned());
-        vec![Section::new("replay", "Check", vec![introduction, Block::Command(context.replay_command.to_owned())])]
-    } else {
-        vec![Section::new("replay", "Replay", replay_blocks(context)), frequency::section(context)]
-    };
+    let replay_sections = vec![Section::new("replay", "Replay", replay_blocks(context)), frequency::section(context)];
     chapters.push(Chapter::expanded("reproduce", "Reproduce this run", replay_sections));
     let limitation_notes = glossary::limitations(context.case.plan.cluster.is_some());
     let setup_section = Section::new("tried", "Test setup and faults", run_setup::blocks(context));

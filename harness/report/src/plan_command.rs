@@ -54,7 +54,7 @@ fn infer_config(case: &Case) -> Option<Config> {
     let (gap_count, active_ms) = measure_load(case);
     let rate_for = |gap_count: u64| u32::try_from((gap_count * 1000 + active_ms / 2) / active_ms.max(1)).ok();
     let config = Config {
-        system: case.system.name.into(),
+        system: case.plan.system.clone(),
         workload: case.workload.name.into(),
         nemesis: case.nemesis.clone(),
         nodes: count_scalable_nodes(case),

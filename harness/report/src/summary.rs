@@ -4,7 +4,7 @@ use netsplit_diagnosis::recovery;
 
 use super::checks::FailedCheck;
 use super::context::ReportContext;
-use super::{cause, fault_analysis, fixes, formatting, guarantee, headline, mechanism, unrecovered};
+use super::{assessment_text, cause, fault_analysis, fixes, formatting, guarantee, headline, mechanism, unrecovered};
 use crate::judge::Overall;
 
 /// The label and the text of a summary line.
@@ -20,6 +20,9 @@ pub(crate) fn lines(context: &ReportContext<'_>) -> Vec<SummaryLine> {
     let observed_text = format!("{}.", if starts_with_node { observed } else { formatting::capitalize(&observed) });
     let expected_text = guarantee::expected_line(context) + &describe_quorums(context).unwrap_or_default();
     let mut lines = vec![("Expected", expected_text), ("Observed", observed_text)];
+    if context.results.overall == Overall::Valid {
+        lines.extend(assessment_lines(context));
+    }
     match context.results.overall {
         Overall::Valid if !context.case.applicable_claim().weakened => {
             lines.push(("Trade-off", format!("This design gives up {}.", context.case.system.gives_up)));
@@ -32,6 +35,21 @@ pub(crate) fn lines(context: &ReportContext<'_>) -> Vec<SummaryLine> {
     let guesses = netsplit_diagnosis::guesses::describe_all(context.recording);
     lines.extend(guesses.into_iter().map(|guess| ("Guess", format!("{guess}."))));
     lines.into_iter().map(|(label, text)| (label, formatting::strip_url_hosts(&text))).collect()
+}
+
+/// Returns the lines that say what a pass does not prove.
+fn assessment_lines(context: &ReportContext<'_>) -> Vec<SummaryLine> {
+    let assessment = context.assessment();
+    let to_line = |(question, answer): (&'static str, String)| (question, format!("{}.", capitalize_answer(&answer)));
+
+    let mut lines: Vec<SummaryLine> = assessment_text::answers(assessment).into_iter().map(to_line).collect();
+    lines.extend(assessment_text::excluded_faults(assessment).map(|sentence| ("Limit", sentence)));
+    lines
+}
+
+/// Capitalizes an answer, unless it starts with the name of the crate.
+fn capitalize_answer(answer: &str) -> String {
+    if answer.starts_with(assessment_text::PORCUPINE) { answer.to_owned() } else { formatting::capitalize(answer) }
 }
 
 /// Returns the summary lines for a report file. A file outlives changes to the source code, so it locates a bug by its

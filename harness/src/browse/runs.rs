@@ -153,7 +153,7 @@ pub(super) fn read_run(dir: &Path, name: &str) -> Result<Run, String> {
     let effective_fault_count = results.effects.iter().filter(|effect| effect.is_effective()).count();
     Ok(Run {
         folder: name.to_owned(),
-        system: sanitize_name(&plan.system),
+        system: sanitize_name(netsplit_core::model::split(&plan.system).0),
         workload: sanitize_name(&plan.workload),
         nemesis: sanitize_name(&plan.nemesis),
         seed: plan.seed,

@@ -13,11 +13,15 @@ use netsplit_checker::linearizable::{Engine, is_disagreement};
 use netsplit_checker::models::{Options, UnknownModel};
 use netsplit_checker::txn::Model;
 use netsplit_checker::{Actor, Cause, Checker, History, Kind, Verdict};
+use netsplit_core::model;
+use netsplit_runtime::system::Level;
 
 use super::model_choice::{self, Choice};
 use super::output::{self, print_important, print_info, warn};
-use super::{CliError, fast_path, history_source, limits, netsplit_run};
+use super::search_flags::SearchFlags;
+use super::{CliError, consistency_model, fast_path, history_source, limits, netsplit_run};
 use crate::judge::{overall_verdict, worst_exit_code};
+use crate::registry::Registry;
 use crate::suggestions::{closest_names, did_you_mean};
 use serde_json::json;
 
@@ -31,8 +35,8 @@ pub(super) struct Arguments {
     /// the latest run in that directory.
     #[arg(required_unless_present = "manifest")]
     history: Option<PathBuf>,
-    /// Model to check the history against. A model describes a data type, such as `register` (see
-    /// `netsplit list models`) [default: detected from the history]
+    /// Model to check the history against. Use a consistency model of `netsplit run`, such as `linearizable`, or a data
+    /// type, such as `register` (see `netsplit list models`) [default: detected from the history]
     ///
     /// For transactions, add an isolation level, as in `list-append/snapshot-isolation`. The default level is strict
     /// serializability. If the values in the history are `[key value]` tuples, prefix the model name with
@@ -112,16 +116,21 @@ impl From<EngineArg> for Engine {
     }
 }
 
-pub(super) fn check(arguments: &Arguments) -> Result<u8, CliError> {
+pub(super) fn check(arguments: &Arguments, registry: &Registry) -> Result<u8, CliError> {
     let options = Options { engine: arguments.engine.into(), limits: arguments.limits.install(), ..Options::default() };
     let Some(input_path) = arguments.history.as_deref() else {
         return match &arguments.manifest {
-            Some(manifest) => super::manifest::check(manifest, options),
+            Some(manifest) => {
+                if arguments.history_format().is_some() {
+                    warn("warning: --input-format has no effect with --manifest; use the column `format`");
+                }
+                super::manifest::check(manifest, options)
+            }
             None => Err(CliError::usage("`check` needs a history file or --manifest")),
         };
     };
     let history_path = history_source::resolve_history_file(input_path);
-    with_notes(&history_path, |notes| check_history(arguments, &history_path, options, notes))
+    with_notes(&history_path, |notes| check_history(arguments, &history_path, registry, options, notes))
 }
 
 /// The guesses and warnings about one history, each as one line.
@@ -129,7 +138,7 @@ pub(super) fn check(arguments: &Arguments) -> Result<u8, CliError> {
 pub(super) struct Notes(Vec<String>);
 
 impl Notes {
-    fn add(&mut self, line: String) {
+    pub(super) fn add(&mut self, line: String) {
         if !self.0.contains(&line) {
             self.0.push(line);
         }
@@ -152,21 +161,40 @@ pub(super) fn with_notes<T>(path: &Path, check: impl FnOnce(&mut Notes) -> T) ->
     result
 }
 
-fn check_history(arguments: &Arguments, path: &Path, options: Options, notes: &mut Notes) -> Result<u8, CliError> {
+fn check_history(
+    arguments: &Arguments,
+    path: &Path,
+    registry: &Registry,
+    options: Options,
+    notes: &mut Notes,
+) -> Result<u8, CliError> {
     let init = arguments.init.as_deref();
     let format = arguments.history_format();
     if arguments.ladder {
+        search_flags(options).warn_of_engine(notes);
         return super::strongest_model::check(path, init, format, options.limits, notes);
     }
+
+    // A data type or an initial value replaces the checkers of the original run.
+    let level = arguments.model.as_deref().and_then(|word| model::parse(word).ok());
+    let has_data_type = arguments.model.is_some() && level.is_none() || init.is_some();
+    if !has_data_type && let Some(case) = netsplit_run::find_case(path, registry) {
+        let case = level.map_or_else(|| case.clone(), |level| case.with_model(level));
+        let history = read_history(path, format, None, notes)?.history;
+        return netsplit_run::check(path, &case, &history, search_flags(options), notes);
+    }
+
     let Some(model) = &arguments.model else {
         let imported_history = read_history(path, format, None, notes)?;
-        if let (None, Some(case)) = (init, netsplit_run::find_case(path)) {
-            return Ok(netsplit_run::check(path, &case, &imported_history.history));
-        }
         return check_inferred_models(path, &imported_history, init, options, notes);
     };
+    if let Some(level) = level.filter(|_| judge::model_names().all(|name| name != model)) {
+        let imported_history = read_history(path, format, None, notes)?;
+        return check_level(path, &imported_history, level, init, options, notes);
+    }
 
     judge::validate_model(model, init).map_err(|error| model_usage_error(&error))?;
+    search_flags(options).warn_if_unused_by(model, notes);
     notes.warn_of(model_choice::level_hint(model, &model_choice::test_options(path, false)));
     if let Some((judgement, size)) = fast_path::try_check(path, model, init, format, options, notes) {
         return Ok(report_verdict(path, model, &judgement, size));
@@ -175,6 +203,32 @@ fn check_history(arguments: &Arguments, path: &Path, options: Options, notes: &m
     validate_operations(path, model, &imported_history.history)?;
     let judgement = check_imported(path, &imported_history, model, init, options, notes)?;
     Ok(report_verdict(path, model, &judgement, history_size(&imported_history.history)))
+}
+
+fn search_flags(options: Options) -> SearchFlags {
+    SearchFlags { engine: options.engine, limits: options.limits }
+}
+
+/// Checks a history against a consistency model, for the data type that its operations suggest.
+fn check_level(
+    path: &Path,
+    imported_history: &Imported,
+    level: Level,
+    init: Option<&str>,
+    options: Options,
+    notes: &mut Notes,
+) -> Result<u8, CliError> {
+    let flags = search_flags(options);
+    let Some(model) = consistency_model::find_model(level, imported_history) else {
+        return consistency_model::check_convergence(path, level, imported_history, init, flags, notes);
+    };
+
+    notes.add(format!("using the model `{model}` for {}, because the operations match it", model::name(level)));
+    flags.warn_if_unused_by(&model, notes);
+    validate_format(path, imported_history, &model)?;
+
+    let judgement = check_imported(path, imported_history, &model, init, options, notes)?;
+    Ok(report_verdict(path, &model, &judgement, history_size(&imported_history.history)))
 }
 
 /// Checks a history without `--model`, and returns the exit code of the most severe verdict.
@@ -203,6 +257,7 @@ fn check_inferred_models(
     let size = history_size(history);
     let mut exit_codes = Vec::new();
     for model in &models {
+        search_flags(options).warn_if_unused_by(model, notes);
         validate_format(path, imported_history, model)?;
         validate_operations(path, model, history)?;
         let judgement = check_imported(path, imported_history, model, init, options, notes)?;
@@ -366,11 +421,12 @@ fn validate_format(path: &Path, imported_history: &Imported, model: &str) -> Res
 pub(super) fn model_usage_error(error: &JudgeError) -> CliError {
     CliError::usage(match error {
         JudgeError::Model(UnknownModel::Name(name)) => {
-            let similar_names = closest_names(name, judge::model_names()).join(", ");
+            let known_names = || judge::model_names().chain(model::MODELS.map(model::word));
+            let similar_names = closest_names(name, known_names()).join(", ");
             format!(
                 "unknown model `{}`{}; similar names are {similar_names}. Run `netsplit list models` to see all models",
                 name.escape_debug(),
-                did_you_mean(name, judge::model_names())
+                did_you_mean(name, known_names())
             )
         }
         JudgeError::Level { model, level } => {

@@ -17,6 +17,7 @@ use super::planted_bugs::emit_json_rows;
 use super::{
     CliError, cpu_count, interrupt, output, prepare_output_dir, prepare_runs_dir, print_info, write_error, write_file,
 };
+use crate::pipeline::Trial;
 use crate::plan::LinkLatency;
 use crate::registry::Registry;
 use crate::report::format_count;
@@ -27,6 +28,7 @@ use netsplit_compare::measure::example::dir_name;
 use netsplit_compare::measure::{Experiment, MeasureError, Profile, Regions, Scorecard, Settings, Source};
 use netsplit_compare::side_by_side::{self, Conclusions, ListedAnomaly};
 use netsplit_compare::study::{self, Baseline, Change, Changes, Decision, Direction, MAX_SEEDS, METRICS_FILE, Study};
+use netsplit_core::judge::assessment::DISAGREEMENT;
 use netsplit_report::table::Table;
 use progress::with_progress;
 use systems::Column;
@@ -246,6 +248,9 @@ impl<'a> Comparison<'a> {
                 Ok(profile)
             });
 
+            if let Err(JobsError::Failed(MeasureError::Disagreement(trial))) = &profile {
+                return Err(keep_disputed_run(trial, &self.arguments.out));
+            }
             profiles.push(profile.map_err(|error| jobs_error(error, label, finished_runs, total_runs))?);
             finished_runs += experiment.run_count();
         }
@@ -347,6 +352,15 @@ fn jobs_error(error: JobsError<MeasureError>, subject: &str, earlier_runs: usize
         }
         JobsError::Failed(MeasureError::Plan(error)) => CliError::usage(format!("{subject}: {error}")),
         JobsError::Failed(error) => CliError::internal(format!("{subject}: {error}")),
+    }
+}
+
+/// Writes a run on which the two checkers disagree, and returns the error that names its directory.
+fn keep_disputed_run(trial: &Trial, out_dir: &Path) -> CliError {
+    let dir = out_dir.join(crate::capsule::run_dir_name(&trial.case));
+    match trial.write(&dir, None) {
+        Ok(()) => CliError::internal(format!("{DISAGREEMENT} with the files in {}", dir.display())),
+        Err(error) => write_error(&dir, &error),
     }
 }
 

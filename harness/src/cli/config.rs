@@ -3,8 +3,10 @@
 use std::path::{Path, PathBuf};
 use std::time::Duration;
 
+use netsplit_core::model;
+use netsplit_core::selection::Selection;
 use netsplit_nemesis::NONE;
-use netsplit_systems::system::System;
+use netsplit_systems::system::{Level, System};
 
 use super::CliError;
 use super::programs::{self, with_measured_startup, with_observed_timeouts};
@@ -19,6 +21,15 @@ use crate::{date, untrusted};
 
 /// The maximum size of a fault schedule file.
 const MAX_SCHEDULE_BYTES: u64 = 4 << 20;
+
+/// The flag that replaces a system's own guarantee.
+#[derive(clap::Args)]
+pub(super) struct ModelArgument {
+    /// Check for this consistency model: linearizable, serializable, sequential, causal, timeline or eventual [default:
+    /// the system's own guarantee]
+    #[arg(id = "model", long, value_name = "MODEL", value_parser = model::parse)]
+    pub(super) level: Option<Level>,
+}
 
 /// The flags that select the system, the workload and the faults.
 #[derive(clap::Args)]
@@ -37,10 +48,12 @@ pub(super) struct PlanArguments {
     /// workloads, depending on the seed]
     #[arg(long, value_name = "NAME")]
     workload: Option<String>,
-    /// The faults to inject, such as `partition+crash` (see `netsplit list nemeses`) [default: faults that the system
-    /// claims to tolerate, depending on the seed]
+    /// The faults to inject, such as `partition+crash` (see `netsplit list nemeses`) [default: partitions, crashes and
+    /// other faults that the system claims to tolerate, depending on the seed]
     #[arg(long, alias = "faults", value_name = "FAULTS")]
     nemesis: Option<String>,
+    #[command(flatten)]
+    model: ModelArgument,
     /// Inject the faults listed in this TOML file instead of random faults
     ///
     /// Use `netsplit plan` to generate a file that you can edit.
@@ -110,15 +123,20 @@ impl PlanArguments {
         }
         let registry = self.complete_cluster(registry)?;
 
-        let system = self.system(&registry)?;
+        let name = self.system(&registry)?.name;
+        let selection = Selection::new(&registry, name, self.model.level, self.latency).map_err(CliError::usage)?;
+        let nodes = selection.nodes.or(self.nodes).unwrap_or_else(|| Config::default_nodes(&registry));
+
+        // The default faults follow the claims, which can depend on the number of nodes.
+        let system = registry.variant(&selection.name, Some(nodes)).map_err(CliError::usage)?.system;
         if self.workload.is_none() && registry.first_supported_workload(system).is_none() {
             let name = system.name;
             return Err(CliError::usage(format!("system `{name}` supports none of the registered workloads")));
         }
 
         let config = Config {
-            system: system.name.into(),
-            nodes: self.nodes.unwrap_or_else(|| Config::default_nodes(&registry)),
+            system: selection.system(),
+            nodes,
             redis: self.redis,
             beyond: self.beyond,
             core: self.core,

@@ -9,6 +9,7 @@ mod check;
 mod check_determinism;
 mod compare;
 mod config;
+mod consistency_model;
 mod crashes;
 mod dependency;
 mod doctor;
@@ -41,6 +42,7 @@ mod reference;
 mod replay;
 mod run;
 mod run_path;
+mod search_flags;
 mod serve;
 mod shell;
 mod shrink;
@@ -283,7 +285,7 @@ fn run_command(registry: &Registry) -> ExitCode {
         Command::Playground(arguments) => playground::playground(&arguments, registry),
         Command::Grade(arguments) => grade::grade(&arguments, registry),
         Command::Explain(arguments) => explain::explain(&arguments, registry),
-        Command::Check(arguments) => check::check(&arguments),
+        Command::Check(arguments) => check::check(&arguments, registry),
         Command::List(arguments) => list::list(&arguments, registry),
         Command::Init(arguments) => programs::init(&arguments),
         Command::New(arguments) => new::new(&arguments),

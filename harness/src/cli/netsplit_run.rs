@@ -4,36 +4,74 @@
 use std::collections::BTreeMap;
 use std::path::Path;
 
-use netsplit_checker::History;
 use netsplit_checker::judge::Judgement;
+use netsplit_checker::linearizable::is_disagreement;
+use netsplit_checker::verdict::catch_panic;
+use netsplit_checker::{Checker, History};
+use netsplit_core::judge::assessment::DISAGREEMENT;
+use netsplit_core::judge::guarantee::Guarantee;
+use netsplit_core::model;
 
-use super::check::{history_size, report_verdict};
-use super::history_source::display_path;
-use super::output::warn;
+use super::CliError;
+use super::check::{Notes, history_size, report_verdict};
+use super::search_flags::SearchFlags;
 use crate::capsule::Capsule;
-use crate::judge::{run_checkers, worst_exit_code};
+use crate::judge::worst_exit_code;
 use crate::plan::case::Case;
 use crate::registry::Registry;
 
+/// The names under which a run stores its history. A user may have compressed the file.
+const HISTORY_FILES: [&str; 4] = ["history.jsonl", "history.csv", "history.jsonl.gz", "history.csv.gz"];
+
 /// Returns the test case that produced the history file, or `None` if the history is not part of a netsplit run.
-pub(super) fn find_case(history_path: &Path) -> Option<Case> {
+pub(super) fn find_case(history_path: &Path, registry: &Registry) -> Option<Case> {
+    if !HISTORY_FILES.contains(&history_path.file_name()?.to_str()?) {
+        return None;
+    }
+
     let capsule_path = history_path.with_file_name("capsule.json");
-    let has_standard_name =
-        history_path.file_name().is_some_and(|name| name == "history.jsonl" || name == "history.jsonl.gz");
-    let loaded_capsule = has_standard_name.then(|| Capsule::read(&capsule_path, &Registry::builtin()).ok())?;
-    loaded_capsule.map(|(_, case)| case)
+    Capsule::read(&capsule_path, registry).ok().map(|(_, case)| case)
 }
 
-/// Checks the history with all checkers of the original run, and returns the exit code of the most severe verdict.
-pub(super) fn check(path: &Path, case: &Case, history: &History) -> u8 {
-    let (system, workload, level) = (case.system.name, case.workload.name, case.applicable_claim().level.description());
-    warn(&format!(
-        "{}: using the checkers of the original run (system `{system}`, workload `{workload}`, consistency model \
-         {level}); use --model to override",
-        display_path(path)
+/// Checks the history with the checkers of `case`, and returns the exit code of the most severe verdict.
+pub(super) fn check(
+    path: &Path,
+    case: &Case,
+    history: &History,
+    flags: SearchFlags,
+    notes: &mut Notes,
+) -> Result<u8, CliError> {
+    notes.add(format!(
+        "using the checkers of the original run (system `{}`, workload `{}`) for {}; use --model to override",
+        case.system.name,
+        case.workload.name,
+        model::name(case.checked_level())
     ));
-    worst_exit_code(run_checkers(case, history, &std::collections::BTreeMap::new()).into_iter().map(|checker_result| {
-        let judgement = Judgement { verdict: checker_result.verdict, levels: BTreeMap::new(), proven: BTreeMap::new() };
-        report_verdict(path, &checker_result.checker, &judgement, history_size(history))
-    }))
+
+    let mut checks = case.deployment().history_checks(case, history, &BTreeMap::new());
+    flags.apply(&mut checks.checkers, notes);
+
+    let mut guarantees = checks.checkers.iter().filter_map(|checker| Guarantee::for_checker(case, checker.name()));
+    let is_model_tested = guarantees.any(|guarantee| guarantee.level == Some(case.checked_level()));
+    let exit_code = run_checkers(path, &checks.checkers, &checks.history)?;
+
+    if let Some(level) = case.model().filter(|_| !is_model_tested && exit_code == 0) {
+        notes.warn_of([format!("the workload `{}` cannot prove {}", case.workload.name, model::name(level))]);
+    }
+    Ok(exit_code)
+}
+
+/// Prints the verdict of each checker, and returns the most severe exit code.
+pub(super) fn run_checkers(path: &Path, checkers: &[Box<dyn Checker>], history: &History) -> Result<u8, CliError> {
+    let mut exit_codes = Vec::new();
+    for checker in checkers {
+        let verdict = catch_panic(|| checker.check(history));
+        if is_disagreement(&verdict) {
+            return Err(CliError::internal(format!("{}: {DISAGREEMENT} with this history", path.display())));
+        }
+
+        let judgement = Judgement { verdict, levels: BTreeMap::new(), proven: BTreeMap::new() };
+        exit_codes.push(report_verdict(path, checker.name(), &judgement, history_size(history)));
+    }
+    Ok(worst_exit_code(exit_codes.into_iter()))
 }

@@ -113,6 +113,16 @@ pub(super) fn print_verdict_line(seed: u64, overall: Overall, details: &str) {
     print(&wrap_to_width(&line, terminal_width(), VERDICT_INDENT));
 }
 
+/// Prints a sentence that starts with the label of `overall`, and colors that label. `--quiet` suppresses a pass.
+pub(super) fn print_verdict(overall: Overall, sentence: &str) {
+    if is_json() || output_mode().is_quiet && overall == Overall::Valid {
+        return;
+    }
+
+    let text = wrap_to_width(&sanitize(sentence), terminal_width(), "  ");
+    print(&text.replacen(overall.label(), &colorize(&verdict_style(overall), overall.label()), 1));
+}
+
 /// Prints one line of a finding. If the terminal is too narrow, the line is wrapped with a hanging indent.
 pub(super) fn print_indented(line: &str) {
     if !is_json() {

@@ -11,11 +11,12 @@ use std::path::{Path, PathBuf};
 
 use netsplit_campaign::jobs::Jobs;
 use netsplit_core::deployment::Server;
+use netsplit_core::judge::assessment::DISAGREEMENT;
 
 use self::coverage::{report_coverage, report_goals, report_scenarios};
 pub(super) use self::seed::FinishedRun;
 use self::seed::SeedError;
-use self::seed_output::{print_node_logs, print_run};
+use self::seed_output::{Layout, format_scenario, print_node_logs, print_run};
 use super::config::{PlanArguments, PlanSource, seeds};
 use super::output::{is_verbose, print_info, warn};
 use super::programs::require_server_installed;
@@ -40,6 +41,9 @@ Examples:
 
   Test Raft with 20 seeds, each with a different mix of faults:
     netsplit run raft --nemesis swarm --seed 0..20
+
+  Show why a CRDT is not linearizable:
+    netsplit run crdt --model linearizable
 
   Show that Redis loses acknowledged writes in a power loss:
     netsplit run redis-everysec --workload set --nemesis power-loss
@@ -160,6 +164,9 @@ impl Batch<'_> {
         if interrupt::stop_requested() && !skipped_seeds.is_empty() {
             return Err(interrupt::skipped_seeds_error(&skipped_seeds));
         }
+        if let Some(run) = finished_runs.iter().find(|run| run.assessment.porcupine.disagreed > 0) {
+            return Err(CliError::internal(format!("{DISAGREEMENT} with the files in {}", run.dir.display())));
+        }
         if error_count > 0 {
             return Ok(EXIT_HARNESS_FAILURE);
         }
@@ -195,7 +202,7 @@ impl Batch<'_> {
 
     /// Returns whether `name` is the directory of one of the runs, or of its shrunk version.
     fn may_write(&self, name: &str, first_case: &Case) -> bool {
-        let system_name = netsplit_core::variant::file_name(&first_case.plan.system);
+        let system_name = netsplit_core::variant::file_name(first_case.system_name());
         let Some(scenario) = name.strip_prefix(&system_name) else { return false };
         let seeds = scenario.split('-').filter_map(|part| part.parse().ok()).filter(|seed| self.seeds.contains(seed));
         let mut cases = seeds.filter_map(|seed| self.source.generate_case(seed).ok());
@@ -250,18 +257,22 @@ impl Batch<'_> {
     }
 
     fn print_seed(&self, run: &FinishedRun) {
-        print_run(run, self.varies_by_seed());
+        let layout = match self.seed_count() {
+            1 => Layout::Single,
+            _ if self.varies_by_seed() => Layout::VariedRange,
+            _ => Layout::Range,
+        };
+        print_run(run, layout);
         if self.print_log {
             print_node_logs(run);
         }
     }
 }
 
-/// Formats the header line, such as `redis · register · partition,crash · seed 0`.
+/// Formats the header line, such as `redis · register · partition+crash · seed 0`.
 fn format_header(first_case: &Case, varies_by_seed: bool, seeds: &Range<u64>) -> String {
-    let (workload, nemesis) = (&first_case.plan.workload, &first_case.plan.nemesis);
     let scenario =
-        if varies_by_seed { "workload and faults vary by seed".to_owned() } else { format!("{workload} · {nemesis}") };
+        if varies_by_seed { "workload and faults vary by seed".to_owned() } else { format_scenario(first_case) };
     let seeds = if seeds.end - seeds.start == 1 {
         format!("seed {}", seeds.start)
     } else {

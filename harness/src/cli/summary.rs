@@ -6,8 +6,11 @@ use std::path::Path;
 
 use netsplit_checker::Evidence;
 use netsplit_core::config::NO_REPLAY_REASON;
+use netsplit_core::judge::assessment::Assessment;
+use netsplit_core::model;
 use netsplit_diagnosis::guesses;
 use netsplit_diagnosis::violation_time::ViolationTime;
+use netsplit_report::{assessment_text, format_count};
 use serde_json::json;
 
 use super::auto_shrink::ShrunkRun;
@@ -42,6 +45,7 @@ impl Summary<'_> {
         // Show the first run with the most severe verdict. `max_by_key` returns the last maximum, so iterate in
         // reverse.
         let Some(worst_run) = self.finished_runs.iter().rev().max_by_key(|run| run.results.overall) else { return };
+        self.print_assessment(worst_run);
         for CheckerResult { checker, verdict } in &worst_run.results.verdicts {
             if let netsplit_checker::Verdict::Unknown(cause) = verdict {
                 print_info(&format!("the {checker} checker could not decide: {cause}"));
@@ -108,12 +112,62 @@ impl Summary<'_> {
         let verdict_counts: BTreeMap<&str, usize> =
             all_verdicts.iter().map(|verdict| (verdict.as_str(), count_runs(*verdict))).collect();
         let shrunk_json: Vec<_> = self.shrunk_runs.iter().map(ShrunkRun::to_json).collect();
+        let assessment = self.assessment();
         let document = json!({
             "runs": self.requested_runs, "verdicts": verdict_counts, "not_run": self.error_count, "missing": skipped_count, "shrunk": shrunk_json,
+            "guarantees": assessment.guarantees(), "assessment": assessment,
         });
         output::emit_json("runs", &document);
+        if self.requested_runs > 1 || self.finished_runs.is_empty() {
+            print_info("");
+            print_info(&format!("{}: {}", format_count(self.requested_runs, "run"), count_texts.join(", ")));
+        }
+    }
+
+    fn assessment(&self) -> Assessment {
+        let mut total = Assessment::default();
+        self.finished_runs.iter().for_each(|run| total.add(&run.assessment));
+        total
+    }
+
+    /// Prints what the runs have shown, and then the verdict of the batch, which is that of `worst_run`.
+    fn print_assessment(&self, worst_run: &FinishedRun) {
+        let assessment = self.assessment();
+        let mut rows = assessment_text::rows(&assessment);
+        if assessment.runs > 1 {
+            rows.push(("Faults".to_owned(), assessment_text::faults(&assessment)));
+        }
+        print_rows(&rows);
+
         print_info("");
-        print_info(&format!("{}: {}", crate::report::format_count(self.requested_runs, "run"), count_texts.join(", ")));
+        let overall = worst_run.results.overall;
+        let is_complete = self.error_count == 0 && self.skipped_seeds.is_empty();
+        if assessment.porcupine.disagreed == 0 && (is_complete || overall != Overall::Valid) {
+            output::print_verdict(overall, &assessment_text::verdict(&assessment, overall));
+        }
+
+        assessment_text::excluded_faults(&assessment).iter().for_each(|sentence| print_info(sentence));
+        match worst_run.case.model() {
+            Some(level) if assessment_text::misses_model(&assessment, level) => output::warn(&format!(
+                "warning: no run was checked for {}, because its workload cannot test that; choose another --workload",
+                model::name(level)
+            )),
+            _ if assessment_text::has_unreported_violation(&assessment) => {
+                print_info("To see why it is not linearizable, add `--model linearizable`.");
+            }
+            _ => {}
+        }
+        print_info("");
+    }
+}
+
+/// Prints labels and results in two columns, after a blank line.
+fn print_rows(rows: &[(String, String)]) {
+    let Some(width) = rows.iter().map(|(label, _)| label.chars().count()).max() else { return };
+
+    print_info("");
+    for (label, result) in rows {
+        print_info(&format!("  {label:<width$}   {result}"));
     }
 }
 

@@ -129,6 +129,11 @@ fn the_commands_for_your_own_design_work() {
 }
 
 #[test]
+fn the_commands_about_verdicts_work() {
+    run_tutorial("verdicts.md");
+}
+
+#[test]
 fn the_commands_about_studies_work() {
     run_tutorial("studies.md");
 }

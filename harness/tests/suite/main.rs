@@ -45,5 +45,6 @@ mod shell;
 mod tokio_tasks;
 mod turmoil_sockets;
 mod user_files;
+mod verdicts;
 
 use cases::generate_builtin_case;

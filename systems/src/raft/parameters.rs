@@ -3,7 +3,7 @@
 use std::time::Duration;
 
 use netsplit_runtime::system::parameters::{
-    BATCHED_REPLICATION, Consequences, Design, Domain, Parameter, Parameters, REGION,
+    BATCHED_REPLICATION, Consequences, Design, Domain, Parameter, Parameters, REGION, Value,
 };
 
 use super::RAFT;
@@ -67,6 +67,7 @@ pub(crate) const DESIGN: Design = Design {
     system: RAFT.name,
     parameters: &[ELECTION_TIMEOUT, READS, REGION],
     presets: &[],
+    described_defaults: |_| Parameters(&[(ELECTION_TIMEOUT.name, Value::Duration(ElectionTimeout::DEFAULT.base))]),
     has_initial_leader: false,
     derive: &|parameters, _| {
         let election_time = 2 * parameters.duration(&ELECTION_TIMEOUT).unwrap_or_default();

@@ -56,7 +56,9 @@ impl Experiment {
         let measured = self.0.run(jobs, &|_, _| Ok(())).map_err(|error| match error {
             JobsError::Stopped { done, all } => JobsError::Stopped { done, all },
             JobsError::Failed(MeasureError::Simulation(error)) => JobsError::Failed(error),
-            JobsError::Failed(error) => unreachable!("all plans are valid, and nothing is saved: {error}"),
+            JobsError::Failed(error) => {
+                unreachable!("all plans are valid, nothing is saved, and the checkers agree: {error}")
+            }
         })?;
         Ok(Profile {
             label: measured.label().to_owned(),
@@ -80,7 +82,7 @@ fn convert(profile: &measure::Profile, anomaly: &measure::Anomaly) -> Result<Ano
     let run = &anomaly.run;
     let case = run.plan(&profile.compared_system, &profile.settings).expect("the plan has already run");
     let source = if let Some(object_kind) = ObjectKind::from_workload(&run.workload).filter(|_| anomaly.key.is_some()) {
-        AnomalySource::History { history: simulate::run(&case)?.history, model: object_kind.strict_model() }
+        AnomalySource::History { history: simulate::run(&case)?.history, model: strict_model(object_kind) }
     } else {
         let flags = run.config(&profile.compared_system, &profile.settings).non_default_flags(&case.registry);
         let is_generated = matches!(run.scenario, Scenario::Stress { .. });
@@ -99,6 +101,15 @@ fn convert(profile: &measure::Profile, anomaly: &measure::Anomaly) -> Result<Ano
     };
     let nemesis = run.scenario.hosts().is_empty().then(|| run.scenario.nemesis().to_owned());
     Ok(Anomaly { name: anomaly.name.clone(), nemesis, status: anomaly.status, source })
+}
+
+/// Returns the model with which `netsplit check` rejects a stale read of this object.
+fn strict_model(object_kind: ObjectKind) -> &'static str {
+    match object_kind {
+        ObjectKind::Register => "cas-register",
+        ObjectKind::Counter => "counter",
+        ObjectKind::Set => "set-full",
+    }
 }
 
 fn scorecards(profiles: &[Profile]) -> Vec<measure::Scorecard> {

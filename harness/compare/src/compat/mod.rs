@@ -2,13 +2,6 @@
 
 pub mod compare;
 
-impl crate::measure::statistics::Ratio {
-    #[doc(hidden)]
-    pub fn count(&mut self, hit: bool) {
-        self.record(hit);
-    }
-}
-
 impl crate::bugs::Bug {
     #[doc(hidden)]
     pub fn known(

@@ -3,8 +3,9 @@
 use std::cell::LazyCell;
 
 use netsplit_checker::Value;
+use netsplit_core::judge::guarantee::Guarantee;
 use netsplit_report::context::ReportContext;
-use netsplit_report::{AnomalyClass, CheckedGuarantee, Report};
+use netsplit_report::{AnomalyClass, Report};
 use netsplit_runtime::system::Level;
 use serde::Serialize;
 
@@ -91,7 +92,7 @@ pub fn find_all(run: &Run, trial: &Trial, freshness: &Freshness, duplicate_alias
     };
     let signatures = trial.signatures();
     let safety_findings = || signatures.iter().filter(|signature| tests_safety(&signature.checker));
-    let level = trial.case.applicable_claim().level;
+    let level = trial.case.claimed_level();
     let mut anomalies = Vec::new();
     for (name, tally) in [
         (LOST_WRITE, &freshness.lost_writes),
@@ -120,9 +121,10 @@ pub fn find_all(run: &Run, trial: &Trial, freshness: &Freshness, duplicate_alias
 }
 
 fn status_of(trial: &Trial, signature: &Signature) -> AnomalyStatus {
+    let guarantee = Guarantee::for_finding(&trial.case, &signature.checker, &signature.anomaly);
     if trial.case.has_unclaimed_faults() {
         AnomalyStatus::UntoleratedFault
-    } else if CheckedGuarantee::for_finding(&trial.case, signature).is_some_and(|guarantee| guarantee.is_disclaimed) {
+    } else if guarantee.is_some_and(|guarantee| guarantee.is_disclaimed(&trial.case)) {
         AnomalyStatus::Allowed
     } else {
         AnomalyStatus::Violation

@@ -1,6 +1,7 @@
 //! Describes what a system claims in a run. Only a guarantee that a checker tested counts as a claim.
 
-use netsplit_report::CheckedGuarantee;
+use netsplit_core::judge::guarantee::Guarantee;
+pub(crate) use netsplit_core::model::word as level_name;
 use netsplit_runtime::system::Level;
 
 use crate::pipeline::Trial;
@@ -28,14 +29,14 @@ pub(crate) struct CheckedClaim {
 
 impl CheckedClaim {
     pub(super) fn new(Trial { case, results, .. }: &Trial) -> CheckedClaim {
-        let level = case.applicable_claim().level;
+        let level = case.claimed_level();
         let mut checkers = results.verdicts.iter().map(|result| &*result.checker).filter(|name| tests_safety(name));
-        let guarantee = checkers.find_map(|checker| CheckedGuarantee::for_checker(case, checker));
+        let guarantee = checkers.find_map(|checker| Guarantee::for_checker(case, checker));
         let name = match &guarantee {
             None if case.runs_actions() => "none",
             _ if case.runs_actions() => "its own rules",
             // Every checker of an eventually consistent system tests a form of convergence.
-            Some(CheckedGuarantee { level: None, name, .. }) if level != Level::Eventual => name,
+            Some(Guarantee { level: None, name, .. }) if level != Level::Eventual => name,
             Some(_) => level_name(level),
             None if level == Level::Causal => level_name(level),
             None => "its own checks",
@@ -43,21 +44,9 @@ impl CheckedClaim {
         CheckedClaim {
             name: name.to_owned(),
             level,
-            is_disclaimed: guarantee.is_some_and(|guarantee| guarantee.is_disclaimed),
+            is_disclaimed: guarantee.is_some_and(|guarantee| guarantee.is_disclaimed(case)),
             excluded_faults: case.unclaimed_families().into_iter().map(str::to_owned).collect(),
         }
-    }
-}
-
-pub(crate) fn level_name(level: Level) -> &'static str {
-    match level {
-        Level::Linearizable => "linearizable",
-        Level::Sequential => "sequential",
-        Level::Timeline => "timeline",
-        Level::Causal => "causal",
-        Level::Serializable => "serializable",
-        Level::Eventual => "eventual",
-        Level::Fifo => "FIFO",
     }
 }
 

@@ -4,25 +4,21 @@
 
 use std::time::Duration;
 
-use netsplit_checker::objects::counter::Counter;
 use netsplit_checker::{Evidence, Value, Verdict};
-use netsplit_runtime::system::description::SystemDescription;
-use netsplit_runtime::system::{Claim, Level, System};
-use netsplit_workloads::{Op, Workload};
+use netsplit_runtime::system::Level;
+use netsplit_workloads::Op;
 
 use super::anomaly::{Anomaly, DUPLICATE_ALIAS, LOST_WRITE, STALE_READ};
 use super::claim::tests_safety;
 use super::experiment::MeasureError;
 use super::metrics::aliases::count_duplicates;
-use super::metrics::freshness::{Freshness, ObjectKind};
+use super::metrics::freshness::Freshness;
 use super::observation::measure_freshness;
 use super::profile::Profile;
 use crate::judge::signature::Signature;
 use crate::pipeline::Trial;
-use crate::plan::BadConfig;
 use crate::plan::case::Case;
 use crate::shrink::{Options, search_limits, shrink_within, work};
-use netsplit_core::config::ConsistencyGuarantee;
 
 /// The wall-clock time for shrinking one anomaly of a real program.
 const REAL_PROGRAM_BUDGET: Duration = Duration::from_secs(5);
@@ -38,9 +34,6 @@ const ALLOWED_WORK_LIMIT: u64 = work::DEFAULT_WORK_LIMIT / 40;
 pub struct Example {
     /// The run and its results.
     pub trial: Trial,
-    /// The model with which `netsplit check` rejects the history, if the system's own checkers accept it. A replay
-    /// would not show the anomaly in that case.
-    pub strict_model: Option<&'static str>,
 }
 
 impl Example {
@@ -51,20 +44,18 @@ impl Example {
         stop: &(dyn Fn() -> bool + Sync),
     ) -> Result<Example, MeasureError> {
         let mut case = anomaly.run.plan(&profile.compared_system, &profile.settings)?;
-        let strict_object = ObjectKind::from_workload(case.workload.name).filter(|_| anomaly.signature.is_none());
-        if let Some(object_kind) = strict_object {
-            case = with_strict_checker(case, object_kind)?;
+        let is_allowed = anomaly.signature.is_none();
+        if is_allowed {
+            case = case.with_model(Level::Linearizable);
         }
-        let strict_model = strict_object.map(ObjectKind::strict_model);
+
         let (mut trial, work_limit) = match focus_on_key(&case, anomaly).map(Trial::run).transpose()? {
-            Some(trial) if shows(&trial, anomaly) => {
-                (trial, if strict_model.is_some() { ALLOWED_WORK_LIMIT } else { WORK_LIMIT })
-            }
+            Some(trial) if shows(&trial, anomaly) => (trial, if is_allowed { ALLOWED_WORK_LIMIT } else { WORK_LIMIT }),
             _ => (Trial::run(case)?, WORK_LIMIT),
         };
         put_evidence_first(&mut trial, anomaly);
         let Some(signature) = find_signature(&trial, anomaly).filter(|_| !trial.case.is_nondeterministic()) else {
-            return Ok(Example { trial, strict_model });
+            return Ok(Example { trial });
         };
         let (budget, max_work) = search_limits(&trial.case, None, REAL_PROGRAM_BUDGET, work_limit);
         let options = Options { jobs: 1, budget, stop, progress: &|_, _| () };
@@ -75,7 +66,7 @@ impl Example {
         }
         let mut trial = shrunk.filter(|shrunk| shows(shrunk, anomaly)).unwrap_or(trial);
         put_evidence_first(&mut trial, anomaly);
-        Ok(Example { trial, strict_model })
+        Ok(Example { trial })
     }
 
     /// Returns whether the report starts with a stale read from before the final reads. The linearizability checker
@@ -147,34 +138,6 @@ fn focus_on_key(case: &Case, anomaly: &Anomaly) -> Option<Case> {
     }
     plan.scripts.retain(|script| !script.is_empty());
     case.with_plan(plan).ok()
-}
-
-/// Returns the same run, checked for linearizability.
-pub fn with_strict_checker(
-    Case { mut plan, system, workload, registry }: Case,
-    object_kind: ObjectKind,
-) -> Result<Case, BadConfig> {
-    if let Some(cluster) = &mut plan.cluster {
-        cluster.promises = ConsistencyGuarantee::Linearizable;
-        cluster.application.recovery.iter_mut().for_each(|recovery| recovery.max_data_loss = None);
-        // The commands are those of the config that has just run.
-        cluster.allow();
-        return Case::from_plan(plan, &registry);
-    }
-    let mut strict_workload: Workload = *workload;
-    if object_kind == ObjectKind::Counter {
-        strict_workload.checkers = |_| vec![Box::new(Counter::default())];
-    }
-    // The failure modes of a buggy variant describe its bug, which an allowed anomaly does not need.
-    let failures = if system.claims.iter().any(|claim| claim.weakened) { &[] } else { system.story.failures };
-    let story = SystemDescription { failures, ..system.story };
-    let strict_system =
-        System { claims: &[Claim { level: Level::Linearizable, under: &[], weakened: false }], story, ..*system };
-    // A registry holds static references. Each comparison leaks a few of these small values.
-    let registry = registry
-        .with_only_system(Box::leak(Box::new(strict_system)))
-        .with_only_workload(Box::leak(Box::new(strict_workload)));
-    Case::from_plan(plan, &registry)
 }
 
 /// Returns the directory name for an example of a system's anomaly. The name does not depend on the run.

@@ -5,6 +5,7 @@ use std::io;
 
 use netsplit_campaign::jobs::{Jobs, JobsError};
 use netsplit_checker::History;
+use netsplit_core::judge::assessment::DISAGREEMENT;
 use netsplit_nemesis::power::POWER_LOSS;
 use netsplit_nemesis::uneven_disks::{BUSY_DISKS, UNEVEN_DISKS};
 use netsplit_nemesis::{Fault, NONE, Target};
@@ -58,6 +59,9 @@ pub enum MeasureError {
     /// A history could not be saved.
     #[error("cannot save a history: {0}")]
     Save(#[from] io::Error),
+    /// netsplit's checker and porcupine-rs reached opposite verdicts on this run.
+    #[error("{DISAGREEMENT}")]
+    Disagreement(Box<Trial>),
 }
 
 /// The planned runs of one system.
@@ -329,7 +333,12 @@ impl Experiment {
 
         let history = completed_run.history();
         save(number, &history)?;
-        Ok(Observation::new(&completed_run, &history))
+
+        let observation = Observation::new(&completed_run, &history);
+        if observation.cross_checks.disagreed > 0 {
+            return Err(MeasureError::Disagreement(Box::new(trial.clone())));
+        }
+        Ok(observation)
     }
 }
 

@@ -5,14 +5,14 @@ use std::ops::Range;
 use std::time::Duration;
 
 use netsplit_checker::{History, Kind, Operation};
-use netsplit_workloads::counter::COUNTER;
+use netsplit_core::judge::assessment::CrossChecks;
 use netsplit_workloads::retarget::RETARGET;
 
 use super::anomaly::{self, Anomaly};
 use super::claim::CheckedClaim;
 use super::client_view::{ClientRegions, RegionFault, as_seen_by_clients};
 use super::metrics::availability::{self, Availability};
-use super::metrics::freshness::{self, Freshness, ObjectKind};
+use super::metrics::freshness::{self, Freshness};
 use super::metrics::latency::{self, Latencies, RequestKind};
 use super::metrics::pause::Pause;
 use super::metrics::region_fault::missed_existing_link;
@@ -42,7 +42,10 @@ pub struct Observation {
     pub(crate) pause: Option<Pause>,
     pub(crate) latencies: Latencies,
     pub(crate) anomalies: Vec<Anomaly>,
+    /// The anomalies of a probe. They add to no count, but the table names them.
+    pub(crate) probed_anomalies: Vec<Anomaly>,
     pub(crate) probes: ProbeResults,
+    pub(crate) cross_checks: CrossChecks,
     /// The region of each client, if the comparison has regions.
     pub(crate) clients: ClientRegions,
 }
@@ -147,6 +150,7 @@ impl Observation {
         let results = &trial.results;
         let operations = history.operations().unwrap_or_default();
         let mut observation = Observation::empty(completed_run, &operations);
+        observation.probed_anomalies = find_probed_anomalies(run, trial, &operations);
 
         // These scenarios have no verdict.
         if run.scenario.is_failure() || run.scenario == Scenario::SkewedOverwrites {
@@ -156,6 +160,7 @@ impl Observation {
         }
 
         observation.verdict = Some(results.overall);
+        observation.cross_checks = CrossChecks::of_verdicts(&trial.case, &trial.recording, results);
         observation.inconclusive_reason = results.vacuous.clone().filter(|_| results.overall == Overall::Vacuous);
 
         // If the test setup is wrong, for example because no write was ever read back, the history proves nothing.
@@ -188,7 +193,9 @@ impl Observation {
             pause: None,
             latencies: Latencies::default(),
             anomalies: Vec::new(),
+            probed_anomalies: Vec::new(),
             probes: ProbeResults::default(),
+            cross_checks: CrossChecks::default(),
             clients: if settings.regions.is_some() { clients.clone() } else { ClientRegions::default() },
         }
     }
@@ -202,7 +209,7 @@ impl Observation {
         self.probes = ProbeResults::new(completed_run, operations);
 
         // In a stress run or a probe, the counts only show whether a checker's finding is a lost write.
-        if !run.scenario.is_uncounted() || results.overall == Overall::Invalid && case.workload.name != COUNTER.name {
+        if !run.scenario.is_uncounted() || results.overall == Overall::Invalid {
             self.freshness = measure_freshness(trial, operations);
         }
 
@@ -222,6 +229,19 @@ impl Observation {
     }
 }
 
+/// Returns the anomaly that a probe looks for, if it occurred.
+fn find_probed_anomalies(run: &Run, trial: &Trial, operations: &[Operation<'_>]) -> Vec<Anomaly> {
+    let name = match run.scenario {
+        Scenario::SkewedOverwrites => anomaly::LOST_WRITE,
+        Scenario::Staleness | Scenario::OwnWrites { .. } | Scenario::Convergence { .. } => anomaly::STALE_READ,
+        _ => return Vec::new(),
+    };
+
+    let mut anomalies = anomaly::find_all(run, trial, &measure_freshness(trial, operations), &Tally::default());
+    anomalies.retain(|anomaly| anomaly.name == name && anomaly.key.is_some());
+    anomalies
+}
+
 /// Measures the availability of one kind of request on each side of a partition.
 fn availability_of(trial: &Trial, operations: &[Operation<'_>], kind: RequestKind) -> Availability {
     let mut requests = operations.to_vec();
@@ -234,9 +254,8 @@ fn availability_of(trial: &Trial, operations: &[Operation<'_>], kind: RequestKin
 
 /// Counts the stale reads and the lost writes of a run, if its workload and its test setup allow that.
 pub fn measure_freshness(trial: &Trial, operations: &[Operation<'_>]) -> Freshness {
-    let final_reads_from = Duration::from_millis(trial.case.settled_ms());
-    let object_kind = ObjectKind::from_workload(trial.case.workload.name).filter(|_| trial.results.was_checked());
-    object_kind.map(|object_kind| freshness::measure(object_kind, operations, final_reads_from)).unwrap_or_default()
+    let freshness = trial.results.was_checked().then(|| freshness::measure_run(&trial.case, operations));
+    freshness.flatten().unwrap_or_default()
 }
 
 impl Timeline {

@@ -2,6 +2,7 @@
 
 use std::collections::BTreeSet;
 
+use netsplit_core::judge::assessment::CrossChecks;
 use netsplit_nemesis::NONE;
 use netsplit_report::AnomalyClass;
 use netsplit_runtime::system::Level;
@@ -70,6 +71,24 @@ impl Profile {
             }
         }
         anomalies
+    }
+
+    /// Returns the anomalies that need an example: [`Profile::anomalies`], and those that only a probe has shown.
+    pub fn anomalies_to_show(&self) -> Vec<&Anomaly> {
+        let mut anomalies = self.anomalies();
+        for anomaly in self.observations.iter().flat_map(|observation| &observation.probed_anomalies) {
+            if anomalies.iter().all(|earlier| earlier.name != anomaly.name) {
+                anomalies.push(anomaly);
+            }
+        }
+        anomalies
+    }
+
+    /// Returns the results of porcupine-rs for the runs that were checked for linearizability.
+    pub fn cross_checks(&self) -> CrossChecks {
+        let mut total = CrossChecks::default();
+        self.observations.iter().for_each(|observation| total.add(observation.cross_checks));
+        total
     }
 
     pub(crate) fn all_anomalies(&self) -> impl Iterator<Item = &Anomaly> {

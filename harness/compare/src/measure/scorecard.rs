@@ -3,8 +3,8 @@
 
 use std::collections::BTreeMap;
 
+use netsplit_core::judge::claims::actual_claims;
 use netsplit_nemesis::power::POWER_LOSS;
-use netsplit_report::actual_claims;
 use netsplit_runtime::node::REDIS_HOST;
 use netsplit_runtime::system::{BASELINE_FAULTS, Level, Offer};
 

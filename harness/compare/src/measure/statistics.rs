@@ -7,51 +7,13 @@
 use std::time::Duration;
 
 use netsplit_campaign::statistics::wilson_interval_of_share;
+pub use netsplit_core::judge::counts::Ratio;
 
 /// Explains the confidence intervals to a reader.
 pub const DEFINITION: &str = "The requests of one run are not independent, so the intervals treat each run as one \
     sample. A share has a Wilson interval with one trial per run, which is conservative: it allows for rare runs \
     in which every request is affected. A percentile has a Woodruff \
     interval, which is based on the variation between runs.";
-
-/// A count of matching items out of a total.
-#[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
-pub struct Ratio {
-    /// The number of matching items.
-    pub hits: u64,
-    /// The total number of items.
-    pub all: u64,
-}
-
-impl Ratio {
-    /// Counts one item, which matches if `hit` is `true`.
-    pub fn record(&mut self, hit: bool) {
-        self.hits += u64::from(hit);
-        self.all += 1;
-    }
-
-    /// Adds the counts of `other` to this ratio.
-    pub fn add(&mut self, other: Ratio) {
-        self.hits += other.hits;
-        self.all += other.all;
-    }
-}
-
-impl FromIterator<bool> for Ratio {
-    fn from_iter<I: IntoIterator<Item = bool>>(items: I) -> Ratio {
-        let mut ratio = Ratio::default();
-        items.into_iter().for_each(|hit| ratio.record(hit));
-        ratio
-    }
-}
-
-impl std::iter::Sum for Ratio {
-    fn sum<I: Iterator<Item = Ratio>>(ratios: I) -> Ratio {
-        let mut total = Ratio::default();
-        ratios.for_each(|ratio| total.add(ratio));
-        total
-    }
-}
 
 /// Returns `hits / all` as a fraction, or `None` if `all` is zero.
 pub fn fraction(Ratio { hits, all }: Ratio) -> Option<f64> {

@@ -231,6 +231,7 @@ pub(crate) fn describe_anomaly(profile: &Profile, anomaly: &Anomaly) -> String {
     let condition = match (&anomaly.run.scenario, anomaly.run.scenario.nemesis()) {
         (Scenario::Partition { .. } | Scenario::Convergence { .. }, _) => "during a partition".to_owned(),
         (Scenario::Blackout, _) => "after all hosts lost power".to_owned(),
+        (Scenario::SkewedOverwrites, _) => "while a clock is ahead".to_owned(),
         (Scenario::Stress { .. }, _) => "in a stress run".to_owned(),
         (_, "none") => "without faults".to_owned(),
         (_, nemesis) => format!("under {}", describe_nemesis(nemesis)),

@@ -157,7 +157,7 @@ struct PlanHeader {
 pub fn read_system_and_workload(path: &Path) -> Option<(String, String)> {
     let header: Header = serde_json::from_slice(&untrusted::read_bytes(path, MAX_CAPSULE_BYTES).ok()?).ok()?;
     let plan = header.plan.filter(|_| header.what.as_deref() == Some(FILE_TYPE_MARKER))?;
-    plan.system.zip(plan.workload)
+    plan.system.map(|system| crate::model::join(&system, None)).zip(plan.workload)
 }
 
 /// Returns the path of the capsule file. `path` is either the file itself or a run's directory.
@@ -271,7 +271,7 @@ pub struct Reports {
 pub fn run_dir_name(plan: &Plan) -> String {
     let to_safe_char = |c: char| if c.is_ascii_alphanumeric() { c } else { '-' };
     let nemesis: String = plan.nemesis.chars().take(MAX_NEMESIS_NAME_CHARS).map(to_safe_char).collect();
-    format!("{}-{}-{nemesis}-{}", crate::variant::file_name(&plan.system), plan.workload, plan.seed)
+    format!("{}-{}-{nemesis}-{}", crate::variant::file_name(plan.system_name()), plan.workload, plan.seed)
 }
 
 /// The names of the files that a run directory can have.
@@ -298,6 +298,16 @@ pub fn output_files(
     capsule: &Capsule,
     recording: &Recording,
     results: &Results,
+    reports: Reports,
+) -> io::Result<OutputFiles> {
+    serialize_files(capsule, recording, results, reports)
+}
+
+/// Like [`output_files`], but takes the contents of `results.json`.
+pub(crate) fn serialize_files(
+    capsule: &Capsule,
+    recording: &Recording,
+    results: &impl Serialize,
     reports: Reports,
 ) -> io::Result<OutputFiles> {
     let serialize_history = |format| {

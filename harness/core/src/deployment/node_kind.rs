@@ -9,6 +9,7 @@ use netsplit_workloads::{Client, ConsistencyGuarantee, Op, Script, Workload, Wor
 
 use super::{MessageProtocol, Server, Settings};
 use crate::config::ProgramCluster;
+use crate::model;
 use crate::recording::error_kinds::ErrorKinds;
 use crate::untrusted::shell_quote;
 
@@ -28,15 +29,17 @@ pub fn client_facing_nodes(cluster: Option<&ProgramCluster>, nodes: &[String]) -
     cluster.map_or_else(|| nodes.to_vec(), |cluster| cluster.client_facing_nodes(nodes))
 }
 
-/// Returns the command-line arguments that select the system named `system`.
+/// Returns the command-line arguments that select `system`, which is a name with an optional model.
 pub fn format_system_flags(cluster: Option<&ProgramCluster>, system: &str) -> String {
+    let (system, level) = model::split(system);
+    let model_flag = model::flag(level);
     let Some(ProgramCluster { file, date: start_date, real_time: uses_real_time, .. }) = cluster else {
-        return system.to_owned();
+        return format!("{system}{model_flag}");
     };
     let system_flag = file.as_ref().map_or_else(|| system.to_owned(), |file| format!("--config {}", shell_quote(file)));
     let date_flag = start_date.as_ref().map(|date_flag| format!(" --date {date_flag}"));
     let real_time_flag = uses_real_time.then(|| " --real-time".to_owned());
-    [Some(system_flag), date_flag, real_time_flag].into_iter().flatten().collect()
+    [Some(system_flag), Some(model_flag), date_flag, real_time_flag].into_iter().flatten().collect()
 }
 
 /// The facts about one kind of node from which a plan is built.

@@ -2,12 +2,17 @@
 //!
 //! A *source* looks at a run for one kind of problem, such as an inconsistent history or a node that did not recover.
 //! [`sources`] has those that apply to every run, and the table in [`precedence`] says which source hides which.
+//! [`assessment`] states what the verdict proves.
 
+pub mod assessment;
 mod availability;
+pub mod claims;
 pub mod convergence;
+pub mod counts;
 pub mod coverage;
 pub mod effects;
 pub mod experiment;
+pub mod guarantee;
 pub mod invariants;
 pub mod misconfiguration_hint;
 pub mod precedence;
@@ -208,18 +213,18 @@ pub struct HistoryChecks<'h> {
 }
 
 impl<'h> HistoryChecks<'h> {
-    /// Returns the checkers that the workload selects for the system's guarantee.
+    /// Returns the checkers that the workload selects for the run's model.
     pub(crate) fn new(case: &Case, history: &'h History, errors: &ErrorKinds) -> HistoryChecks<'h> {
         let checkers = case.checkers(claimed_guarantee(case, history), errors);
         HistoryChecks { history: Cow::Borrowed(history), checkers }
     }
 }
 
-/// Returns the guarantee that the system claims under the faults of `case`.
+/// Returns the guarantee that the history of a run of `case` is checked against.
 pub fn claimed_guarantee(case: &Case, history: &History) -> ConsistencyGuarantee {
     let settle_time = Duration::from_millis(case.settled_ms());
     let settled_from = history.events.partition_point(|event| event.time < settle_time) as u64;
-    ConsistencyGuarantee { level: case.applicable_claim().level, settled_from }
+    ConsistencyGuarantee { level: case.checked_level(), settled_from }
 }
 
 /// Runs the checkers on `history`. If the history is malformed, no checker runs and the only result is the lint error.

@@ -35,7 +35,7 @@ impl Signature {
     /// Returns the distinct signatures in the results of a run of `plan`, in the order of the evidence.
     pub fn from_results(plan: &Plan, results: &Results) -> Vec<Signature> {
         let new_signature = |checker: &str, anomaly: &str| Signature {
-            system: plan.system.clone(),
+            system: plan.system_name().to_owned(),
             checker: checker.into(),
             anomaly: anomaly.into(),
         };

@@ -12,13 +12,15 @@ use netsplit_nemesis::Cluster;
 use netsplit_nemesis::uneven_disks::UNEVEN_DISKS;
 use netsplit_runtime::net::Net;
 use netsplit_runtime::node::REDIS_HOST;
-use netsplit_runtime::system::{Claim, System};
+use netsplit_runtime::system::{Claim, Level, System};
+use netsplit_workloads::ping::PING;
 use netsplit_workloads::{Client, ConsistencyGuarantee, Workload};
 
 use crate::config::ProgramCluster;
 use crate::config::application::faults::find_undefined_name;
 use crate::config::plugin::require_plugin;
 use crate::deployment::{self, ClientRun, Deployment, NodeKind, Settings};
+use crate::model;
 use crate::plan::disks::NormalDisks;
 use crate::plan::generate::generate_plan;
 use crate::plan::latency::scale_for_timeout;
@@ -73,7 +75,7 @@ impl Case {
         }
 
         let registry = registry.with_optional_cluster(plan.cluster.as_ref());
-        let system = registry.variant(&plan.system, Some(plan.nodes.len()))?.system;
+        let system = registry.variant(plan.system_name(), Some(plan.nodes.len()))?.system;
         let workload = registry.workload(&plan.workload)?;
         registry.check_supported(workload, system)?;
 
@@ -90,7 +92,7 @@ impl Case {
     #[doc(hidden)]
     pub fn variant(&self) -> Variant {
         self.registry
-            .variant(&self.plan.system, Some(self.nodes.len()))
+            .variant(self.system_name(), Some(self.nodes.len()))
             .unwrap_or_else(|_| Variant::without_parameters(self.system))
     }
 
@@ -129,10 +131,11 @@ impl Case {
         deployment::client_facing_nodes(self.plan.cluster.as_ref(), &self.nodes)
     }
 
-    /// Returns the command-line arguments that select `system`, which is the case's system or a variant of it.
+    /// Returns the command-line arguments that select `system`, which is the case's system or a variant of it, and the
+    /// case's model.
     #[doc(hidden)]
     pub fn system_flags(&self, system: &str) -> String {
-        deployment::format_system_flags(self.plan.cluster.as_ref(), system)
+        deployment::format_system_flags(self.plan.cluster.as_ref(), &model::join(system, self.model()))
     }
 
     /// Returns the config of the built-in server `name`, if that server is a variant of the case's server.
@@ -187,7 +190,17 @@ impl Case {
     /// Returns a case with the same operations and faults that runs on the variant `name`.
     #[doc(hidden)]
     pub fn on_variant(&self, name: &str) -> Result<Case, BadConfig> {
-        self.with_plan(Plan { system: name.to_owned(), cluster: self.variant_config(name), ..self.plan.clone() })
+        let system = model::join(name, self.model());
+        self.with_plan(Plan { system, cluster: self.variant_config(name), ..self.plan.clone() })
+    }
+
+    /// Returns the same run, checked against `level`.
+    #[must_use]
+    #[doc(hidden)]
+    pub fn with_model(&self, level: Level) -> Case {
+        let mut case = self.clone();
+        case.plan.system = model::join(&self.plan.system, Some(level));
+        case
     }
 
     /// Returns the fault families of the run. These include the families of the requested nemeses, even if they
@@ -216,8 +229,25 @@ impl Case {
             .collect()
     }
 
-    /// Returns the claim that the run is checked against: the claim that covers its fault families, or otherwise the
-    /// system's strongest claim.
+    /// Returns the model that the history is checked against.
+    #[doc(hidden)]
+    pub fn checked_level(&self) -> Level {
+        self.model().unwrap_or_else(|| self.claimed_level())
+    }
+
+    /// Returns the model that the system claims for this run.
+    #[doc(hidden)]
+    pub fn claimed_level(&self) -> Level {
+        self.level_of(self.applicable_claim())
+    }
+
+    /// Returns what `claim` guarantees for the workload. The API of ping-pong lets a consumer lag behind its producers.
+    pub(crate) fn level_of(&self, claim: &Claim) -> Level {
+        if self.workload.name == PING.name { Level::Eventual } else { claim.level }
+    }
+
+    /// Returns the claim that covers the run's fault families, or otherwise the system's strongest claim. The run is
+    /// checked against this claim, unless its plan names a model.
     pub fn applicable_claim(&self) -> &'static Claim {
         self.system.claim_under(&self.families()).unwrap_or(&self.system.claims[0])
     }

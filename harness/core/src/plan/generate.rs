@@ -13,16 +13,19 @@ use super::latency::{required_timeout_scale, scale_for_timeout};
 use super::{BadConfig, Config, FORMAT, Latency, PROMPT_REPLICATION_FORMAT, Plan, limits, to_millis};
 use crate::config::PROGRAMS_FORMAT;
 use crate::deployment::{self, OuterPhases, Timing};
+use crate::model;
 use crate::registry::Registry;
 use crate::variant::Variant;
 
 pub(super) fn generate_plan(seed: u64, config: &Config, registry: &Registry) -> Result<Plan, BadConfig> {
+    let (system_name, model) = model::split(&config.system);
+
     // A name such as `quorum:nodes=3` overrides the number of nodes.
-    let named_count = registry.variant(&config.system, None)?.node_count();
+    let named_count = registry.variant(system_name, None)?.node_count();
     let config = &Config { nodes: named_count.unwrap_or(config.nodes), ..config.clone() };
     limits::check_config(config, registry)?;
 
-    let variant = registry.variant(&config.system, Some(config.nodes))?;
+    let variant = registry.variant(system_name, Some(config.nodes))?;
     let workload = registry.workload(&config.workload)?;
     let nodes = deployment::node_names(registry.cluster(), config.nodes);
     let cluster = build_cluster(variant.system, &nodes);
@@ -41,7 +44,7 @@ pub(super) fn generate_plan(seed: u64, config: &Config, registry: &Registry) -> 
     let mut plan = Plan {
         format: generator.format(),
         seed,
-        system: variant.system.name.into(),
+        system: model::join(variant.system.name, model),
         workload: workload.name.into(),
         nemesis: registry.normalize_nemeses(&config.nemesis)?,
         redis: config.redis,

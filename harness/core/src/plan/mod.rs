@@ -20,12 +20,14 @@ use std::time::Duration;
 use netsplit_nemesis::swarm::SwarmMember;
 use netsplit_nemesis::target::{LEADER, NEXT_LEADER, RECEIVER, SENDER};
 use netsplit_nemesis::{Cluster, Schedule};
+use netsplit_runtime::system::Level;
 use netsplit_workloads::{Op, Script};
 use serde::{Deserialize, Serialize};
 
 use crate::config::ProgramCluster;
 use crate::config::application::action_record::ACTIONS_WORKLOAD;
 use crate::deployment::Settings;
+use crate::model;
 use crate::registry::{Registry, UnknownNameError, UnsupportedWorkloadError};
 pub use latency::LinkLatency;
 
@@ -64,7 +66,7 @@ pub enum RedisKind {
 /// The user's settings for a run. The seed determines everything else.
 #[derive(Clone, Debug)]
 pub struct Config {
-    /// The name of the system.
+    /// The name of the system, in the form of [`Plan::system`].
     pub system: String,
     /// The name of the workload.
     pub workload: String,
@@ -177,7 +179,8 @@ pub struct Plan {
     pub format: u32,
     /// The seed that the plan was generated from. All RNGs inside the run are labeled streams derived from this seed.
     pub seed: u64,
-    /// The name of the system under test.
+    /// The name of the system under test. If the run is checked against another model than the system's own guarantee,
+    /// that model follows the name, as in `crdt@linearizable`.
     pub system: String,
     /// The name of the workload.
     pub workload: String,
@@ -265,6 +268,18 @@ pub(crate) const FINAL_READ_RETRY_MS: u64 = 100;
 const EXTRA_TIMEOUTS: u64 = 100;
 
 impl Plan {
+    /// Returns the name of the system, without a model.
+    #[doc(hidden)]
+    pub fn system_name(&self) -> &str {
+        model::split(&self.system).0
+    }
+
+    /// Returns the model that was chosen in place of the system's own guarantee.
+    #[doc(hidden)]
+    pub fn model(&self) -> Option<Level> {
+        model::split(&self.system).1
+    }
+
     /// Returns an upper bound on the end time of the run. After the recovery time, each final read is attempted at most
     /// once more, and a node's first read at most twice. Every attempt may time out.
     pub(crate) fn latest_end_ms(&self) -> u64 {

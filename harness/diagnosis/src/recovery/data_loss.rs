@@ -11,23 +11,27 @@ use std::time::Duration;
 use netsplit_checker::{Actor, Event, History, Kind, Outcome, Value};
 use netsplit_core::plan::Plan;
 use netsplit_nemesis::family::Family;
+use netsplit_runtime::system::Level;
 
 /// The error of an operation whose acknowledgment is ignored.
 const EXCUSE: &str = "within `max_data_loss` of a crash or power loss";
 
 /// Returns `history` with an unknown outcome for each operation that the plan allows the system to forget.
 pub fn relax_history<'h>(plan: &Plan, history: &'h History) -> Cow<'h, History> {
-    match plan.recovery_settings().and_then(|settings| settings.max_data_loss) {
+    match allowed_loss(plan) {
         Some(max_loss) => Cow::Owned(forget_recent_operations(history, max_loss, &data_stores(plan))),
         None => Cow::Borrowed(history),
     }
 }
 
+/// Returns `max_data_loss`, unless the user asked for linearizability, which allows no loss.
+fn allowed_loss(plan: &Plan) -> Option<Duration> {
+    plan.recovery_settings()?.max_data_loss.filter(|_| plan.model() != Some(Level::Linearizable))
+}
+
 /// Returns the indices of the completions in `events` that [`relax_history`] changes, in ascending order.
 pub fn excused_completions(plan: &Plan, events: &[Event]) -> Vec<u64> {
-    let Some(max_loss) = plan.recovery_settings().and_then(|settings| settings.max_data_loss) else {
-        return Vec::new();
-    };
+    let Some(max_loss) = allowed_loss(plan) else { return Vec::new() };
     let relaxed_history = forget_recent_operations(&History { events: events.to_vec() }, max_loss, &data_stores(plan));
     let pairs = events.iter().zip(&relaxed_history.events);
     pairs.filter(|(original, relaxed)| original.kind != relaxed.kind).map(|(original, _)| original.index).collect()

@@ -77,7 +77,7 @@ impl LessonRun {
         let report = Report { case: &case, recording: &recording, results: &results, replay: "", frequency: None };
         let context = ReportContext::new(&report);
         let playback = Playback::new(lesson, &context);
-        let account = context.account().and_then(|account| Some((report.cause(false)?, account.figure(&context))));
+        let account = context.account().and_then(|account| Some((report.cause()?, account.figure(&context))));
         let find_event = |search_start: usize, sentence: &str| {
             (search_start..playback.events.len()).find(|event_index| playback.events[*event_index].says == sentence)
         };

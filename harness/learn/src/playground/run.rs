@@ -13,7 +13,7 @@ use crate::judge::check_run;
 use crate::lessons::playback::to_millis;
 use crate::measure::anomaly::{self, Anomaly, DUPLICATE_ALIAS, LOST_WRITE, STALE_READ};
 use crate::measure::claim::tests_safety;
-use crate::measure::example::{put_evidence_first, with_strict_checker};
+use crate::measure::example::put_evidence_first;
 use crate::measure::metrics::aliases::count_duplicates;
 use crate::measure::metrics::freshness::ObjectKind;
 use crate::measure::metrics::{group_by_key, is_acknowledged};
@@ -104,18 +104,12 @@ impl DesignRun {
     /// stricter checker provides its evidence.
     fn with_evidence(&self, anomaly: &Anomaly) -> Trial {
         let mut trial = self.trial.clone();
-        if let Some(case) =
-            self.strict_object(anomaly).and_then(|kind| with_strict_checker(trial.case.clone(), kind).ok())
-        {
-            trial.results = check_run(&case, &trial.recording);
-            trial.case = case;
+        if anomaly.signature.is_none() {
+            trial.case = trial.case.with_model(Level::Linearizable);
+            trial.results = check_run(&trial.case, &trial.recording);
         }
         put_evidence_first(&mut trial, anomaly);
         trial
-    }
-
-    fn strict_object(&self, anomaly: &Anomaly) -> Option<ObjectKind> {
-        ObjectKind::from_workload(self.trial.case.workload.name).filter(|_| anomaly.signature.is_none())
     }
 
     /// Returns the checker's summary of a finding that has no name of its own in a comparison.
@@ -128,7 +122,7 @@ impl DesignRun {
     pub(super) fn cause(&self, anomaly: &Anomaly) -> Option<String> {
         let trial = self.with_evidence(anomaly);
         let Trial { case, recording, results } = &own_stale_read(&trial, anomaly).unwrap_or(trial);
-        Report { case, recording, results, replay: "", frequency: None }.cause(self.strict_object(anomaly).is_some())
+        Report { case, recording, results, replay: "", frequency: None }.cause()
     }
 
     /// Returns the history indexes of the operations that show `anomaly`.
@@ -181,14 +175,8 @@ impl DesignRun {
     pub(super) fn report(&self, position: Option<usize>) -> String {
         let anomaly = position.and_then(|position| self.anomalies.get(position));
         let trial = anomaly.map_or_else(|| self.trial.clone(), |anomaly| self.with_evidence(anomaly));
-        let Some(kind) = anomaly.and_then(|anomaly| self.strict_object(anomaly)) else {
-            let launcher = Launcher::for_system(trial.case.system.name);
-            return SavedRun::new(&trial, &launcher, "capsule.json".as_ref()).html();
-        };
-
-        let Trial { case, recording, results } = &trial;
-        let command = format!("netsplit check history.jsonl --model {}", kind.strict_model());
-        Report { case, recording, results, replay: &command, frequency: None }.files_for_allowed_anomaly().0
+        let launcher = Launcher::for_system(trial.case.system.name);
+        SavedRun::new(&trial, &launcher, "capsule.json".as_ref()).html()
     }
 }
 
@@ -210,12 +198,12 @@ fn own_stale_read(trial: &Trial, anomaly: &Anomaly) -> Option<Trial> {
 
 /// Returns the links that a linearizability checker rejects, if the design's own checkers are less strict.
 fn non_linearizable_keys(trial: &Trial, operations: &[Operation<'_>]) -> BTreeSet<Value> {
-    let is_weak = trial.case.applicable_claim().level != Level::Linearizable;
-    let object =
-        ObjectKind::from_workload(trial.case.workload.name).filter(|kind| is_weak && *kind == ObjectKind::Register);
-    let Some(case) = object.and_then(|kind| with_strict_checker(trial.case.clone(), kind).ok()) else {
+    let is_weak = trial.case.checked_level() != Level::Linearizable;
+    if !is_weak || ObjectKind::from_workload(trial.case.workload.name) != Some(ObjectKind::Register) {
         return BTreeSet::new();
-    };
+    }
+
+    let case = trial.case.with_model(Level::Linearizable);
     let results = check_run(&case, &trial.recording);
     let findings = results.evidence().filter(|(checker, _)| tests_safety(checker));
     let rejected: BTreeSet<&String> = findings.map(|(_, evidence)| &evidence.key).collect();

@@ -12,8 +12,9 @@ use netsplit_campaign::run::{Campaign, Event};
 use netsplit_campaign::shard::{Shard, gitlab_matrix_job};
 use netsplit_campaign::spec::Spec;
 use netsplit_campaign::{CampaignError, directory};
+use netsplit_runtime::system::Level;
 
-use super::config::resolve_registry;
+use super::config::{ModelArgument, resolve_registry};
 use super::{CliError, cpu_count, interrupt, print_info};
 use crate::registry::Registry;
 use crate::report::format_count;
@@ -80,6 +81,8 @@ pub(super) struct Arguments {
     file: Option<PathBuf>,
     #[command(flatten)]
     options: CampaignOptions,
+    #[command(flatten)]
+    model: ModelArgument,
     /// Run only one shard (part) of the campaign. For example, 3/8 runs the third of eight shards. Use `netsplit merge`
     /// to combine the results
     #[arg(help_heading = "Execution", long)]
@@ -105,7 +108,7 @@ pub(super) struct Arguments {
 }
 
 pub(super) fn campaign(arguments: &Arguments, registry: &Registry) -> Result<u8, CliError> {
-    let options = campaign_options(arguments, registry)?;
+    let (options, model) = campaign_options(arguments, registry)?;
     let parallelism = arguments.jobs.map_or_else(cpu_count, usize::from);
     let regressions_dir = regression_tests::resolve_dir(options.regressions.as_deref())?;
     let known_issues = regression_tests::read_known_issues(options.accepted.as_deref())?;
@@ -122,7 +125,7 @@ pub(super) fn campaign(arguments: &Arguments, registry: &Registry) -> Result<u8,
     registry.cluster().inspect(|cluster| cluster.allow_persistently());
     let registry = &super::programs::with_observed_timeouts(registry);
     let has_default_canary = options.canary_runs.is_none();
-    let (mut spec, skipped_scenarios) = Spec::from_options(options, resolve_shard(arguments.shard)?, registry)?;
+    let (mut spec, skipped_scenarios) = Spec::with_model(options, model, resolve_shard(arguments.shard)?, registry)?;
     super::programs::require_server_installed(registry)?;
     // Remember the config file, so that the commands printed by the campaign are allowed to run its programs.
     registry.cluster().inspect(|cluster| cluster.allow_persistently());
@@ -172,12 +175,12 @@ pub(super) fn campaign(arguments: &Arguments, registry: &Registry) -> Result<u8,
 const MAX_CAMPAIGN_FILE_BYTES: u64 = 64 << 10;
 
 /// Merges the command-line flags with the campaign file. The flags take precedence.
-fn campaign_options(arguments: &Arguments, registry: &Registry) -> Result<CampaignOptions, CliError> {
+fn campaign_options(arguments: &Arguments, registry: &Registry) -> Result<(CampaignOptions, Option<Level>), CliError> {
     let cli_options = arguments.options.clone();
-    let Some(path) = &arguments.file else { return Ok(cli_options) };
+    let Some(path) = &arguments.file else { return Ok((cli_options, arguments.model.level)) };
     let file_error = |error: &dyn std::fmt::Display| CliError::usage(format!("{}: {error}", path.display()));
     let text = untrusted::read_text(path, MAX_CAMPAIGN_FILE_BYTES).map_err(|error| file_error(&error))?;
-    let mut file_options = CampaignOptions::parse(&text).map_err(|error| {
+    let (mut file_options, file_model) = CampaignOptions::parse_with_model(&text).map_err(|error| {
         if is_config_file(&text) {
             file_error(&format_args!("this is a config file. Use `netsplit campaign --config {}`", path.display()))
         } else {
@@ -188,7 +191,7 @@ fn campaign_options(arguments: &Arguments, registry: &Registry) -> Result<Campai
     file_options.name = file_options.name.or(stem);
     let options = cli_options.or(file_options);
     check_names(&options, &text, registry).map_err(|error| file_error(&error))?;
-    Ok(options)
+    Ok((options, arguments.model.level.or(file_model)))
 }
 
 /// Returns whether `text` describes programs to test, instead of the options of a campaign.

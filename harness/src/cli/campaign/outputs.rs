@@ -10,12 +10,13 @@ use crate::cli::output::{self, print_important, print_info};
 use crate::cli::{CliError, write_error};
 use crate::report::format_count;
 use crate::rerun_command::Launcher;
+use netsplit_campaign::assessments::Assessments;
 use netsplit_campaign::github::Artifact;
 use netsplit_campaign::outcome::Outcome;
 use netsplit_campaign::regressions::RegressionStatus;
 use netsplit_campaign::run::Event;
 use netsplit_campaign::triggers::OtherTriggers;
-use netsplit_campaign::{github, summary};
+use netsplit_campaign::{CampaignError, github, summary};
 
 /// Options for reporting a campaign, in addition to its output directory and the terminal.
 #[derive(Clone, Debug, clap::Args)]
@@ -98,7 +99,8 @@ pub(in crate::cli) fn report_outcome(
     dir: &Path,
     options: &ReportingOptions,
 ) -> Result<u8, CliError> {
-    output::emit_json("campaign", outcome);
+    let assessments = Assessments::read(dir).map_err(CampaignError::from)?;
+    output::emit_json("campaign", &assessments.with_outcome(outcome));
     print_info("");
     let changes = summary::change_lines(outcome);
     if !changes.is_empty() {
@@ -107,9 +109,9 @@ pub(in crate::cli) fn report_outcome(
         }
         print_info("");
     }
-    print_info(summary::systems_table(outcome).to_plain_text().trim_end());
+    print_info(summary::guarantees_table(outcome, &assessments).to_plain_text().trim_end());
     print_info("");
-    for line in summary::summary_lines(outcome) {
+    for line in summary::summary_lines(outcome).into_iter().chain(summary::assessment_lines(outcome, &assessments)) {
         print_info(&line);
     }
     for line in summary::known_issue_lines(outcome) {

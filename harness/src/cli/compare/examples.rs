@@ -2,7 +2,6 @@
 
 use std::path::Path;
 
-use netsplit_checker::formats::{self, Format};
 use netsplit_compare::measure::example::dir_name;
 use netsplit_compare::measure::{Anomaly, AnomalyStatus, Example, Profile};
 use netsplit_compare::side_by_side::{ListedAnomaly, describe_example};
@@ -12,9 +11,7 @@ use serde_json::json;
 use super::jobs_error;
 use super::progress::with_progress;
 use crate::capsule;
-use crate::cli::{CliError, interrupt, output, write_error, write_file};
-use crate::pipeline::Trial;
-use crate::report::Report;
+use crate::cli::{CliError, interrupt, output, write_error};
 use crate::rerun_command::Launcher;
 use crate::untrusted::shell_quote;
 
@@ -29,7 +26,7 @@ pub(super) struct ShrunkAnomaly<'a> {
 pub(super) fn shrink_all(profiles: &[Profile], jobs: usize) -> Result<Vec<ShrunkAnomaly<'_>>, CliError> {
     let anomalies: Vec<(&Profile, &Anomaly)> = profiles
         .iter()
-        .flat_map(|profile| profile.anomalies().into_iter().map(move |anomaly| (profile, anomaly)))
+        .flat_map(|profile| profile.anomalies_to_show().into_iter().map(move |anomaly| (profile, anomaly)))
         .collect();
     if anomalies.is_empty() {
         return Ok(Vec::new());
@@ -47,7 +44,7 @@ pub(super) fn may_write(path: &Path, labels: &[&str]) -> bool {
     let has_prefix = |label: &&str| {
         path.file_name().is_some_and(|name| name.as_encoded_bytes().starts_with(dir_name(label, "").as_bytes()))
     };
-    labels.iter().any(has_prefix) && path.extension().is_none_or(|extension| extension == "jsonl")
+    labels.iter().any(has_prefix) && path.extension().is_none()
 }
 
 /// Writes the files of each anomaly. With `--format json`, this also prints each anomaly.
@@ -85,28 +82,12 @@ pub(super) fn write_all(
     Ok(listed_anomalies)
 }
 
-/// Writes the report of an example to `dir`, and returns the command that shows the anomaly.
-fn write_example(example: &Example, dir: &Path) -> Result<String, CliError> {
-    let Trial { case, recording, results } = &example.trial;
-    let launcher = Launcher::for_system(case.system.name);
-    let (command, files) = if let Some(model) = example.strict_model {
-        let history_path = dir.with_extension("jsonl");
-        let mut history = Vec::new();
-        formats::write(Format::Jsonl, &recording.history, &mut history).expect("writing to memory cannot fail");
-        write_file(&history_path, &String::from_utf8_lossy(&history))?;
-        let command =
-            launcher.command(&format!("check {} --model {model}", shell_quote(&history_path.to_string_lossy())));
-        let report = Report { case, recording, results, replay: &command, frequency: None };
-        let (html, markdown) = report.files_for_allowed_anomaly();
-        let files = vec![("report.html", html.into_bytes()), ("report.md", markdown.into_bytes())];
-        (command, Ok(files))
-    } else {
-        case.plan.cluster.iter().for_each(ProgramCluster::allow_persistently);
-        (
-            launcher.command(&format!("explain {}", shell_quote(&dir.to_string_lossy()))),
-            example.trial.files(dir, None, None),
-        )
-    };
+/// Writes the run of an example to `dir`, and returns the command that shows the anomaly.
+fn write_example(Example { trial, .. }: &Example, dir: &Path) -> Result<String, CliError> {
+    trial.case.plan.cluster.iter().for_each(ProgramCluster::allow_persistently);
+    let files = trial.files(dir, None, None);
     files.and_then(|files| capsule::write_run_dir(dir, &files)).map_err(|error| write_error(dir, &error))?;
-    Ok(command)
+
+    let launcher = Launcher::for_system(trial.case.system.name);
+    Ok(launcher.command(&format!("explain {}", shell_quote(&dir.to_string_lossy()))))
 }

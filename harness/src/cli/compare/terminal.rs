@@ -3,6 +3,8 @@
 use netsplit_compare::measure::{Profile, Settings};
 use netsplit_compare::side_by_side::{self, Conclusions, ListedAnomaly, Summary, describe_change};
 use netsplit_compare::study;
+use netsplit_core::judge::assessment::CrossChecks;
+use netsplit_report::assessment_text::describe_cross_checks;
 
 use crate::cli::{print_important, print_info};
 
@@ -37,10 +39,21 @@ pub(super) fn print_results(
         print_wrapped("", &format!("Warning: {warning}"));
     }
 
+    print_cross_checks(profiles);
+
     if let Some(changes) = changes {
         print_info("");
         print_wrapped("", &changes.sentences.join(" "));
         changes.list.iter().for_each(|change| print_wrapped("  ", &describe_change(change)));
+    }
+}
+
+fn print_cross_checks(profiles: &[Profile]) {
+    let mut total = CrossChecks::default();
+    profiles.iter().for_each(|profile| total.add(profile.cross_checks()));
+
+    if let Some(text) = describe_cross_checks(total, total.agreed + total.reached_bound) {
+        print_wrapped("", &format!("Cross-check of linearizability: {text}."));
     }
 }
 

@@ -8,9 +8,11 @@ use std::time::Duration;
 
 use clap::{Arg, ArgAction, Args, Command};
 use netsplit_campaign::options::CampaignOptions;
+use netsplit_runtime::system::Level;
 use serde_json::Value;
 
 use super::{bullets, check_page, code_list, group, labeled_list, read};
+use crate::cli::config::ModelArgument;
 
 /// The maximum number of enum values to list. The description of a longer enum must say where its values are listed.
 const MAX_ENUM_VALUES: usize = 12;
@@ -83,7 +85,7 @@ fn key_list(block: &str, schema: &Value) -> String {
 }
 
 fn campaign_options() -> Command {
-    CampaignOptions::augment_args(Command::new("campaign"))
+    ModelArgument::augment_args(CampaignOptions::augment_args(Command::new("campaign")))
 }
 
 /// Returns the type that an option has in a campaign file, and a value of that type.
@@ -95,6 +97,7 @@ fn campaign_type(option: &Arg) -> (&'static str, &'static str) {
         ArgAction::Append => ("List of strings", "['a']"),
         _ if has_type(TypeId::of::<Duration>()) => ("Duration", "'1s'"),
         _ if is_integer => ("Integer", "100"),
+        _ if has_type(TypeId::of::<Level>()) => ("String", "'eventual'"),
         _ => ("String", "'1'"),
     }
 }
@@ -128,11 +131,12 @@ fn a_campaign_file_has_exactly_the_documented_keys_and_types() {
     let mut documented_keys = BTreeSet::new();
     for option in options.get_arguments() {
         for key in option.get_all_aliases().into_iter().flatten().chain(option.get_long()) {
-            assert_eq!(CampaignOptions::parse(&format!("{key} = {}", campaign_type(option).1)).err(), None, "{key}");
+            let line = format!("{key} = {}", campaign_type(option).1);
+            assert_eq!(CampaignOptions::parse_with_model(&line).err(), None, "{key}");
             documented_keys.insert(key);
         }
     }
     let error = toml::from_str::<CampaignOptions>("unknown = 1").expect_err("the key is unknown");
     let (_, accepted_keys) = error.message().split_once("expected one of").expect("serde lists the keys");
-    assert_eq!(documented_keys, accepted_keys.split('`').skip(1).step_by(2).collect());
+    assert_eq!(documented_keys, accepted_keys.split('`').skip(1).step_by(2).chain(["model"]).collect());
 }

@@ -142,10 +142,16 @@ pub(super) fn engine_mismatch_message(capsule: &Capsule, trial: &Trial) -> Strin
 
 fn print_result(path: &Path, capsule: &Capsule, trial: &Trial, is_same: bool) {
     let results = &trial.results;
+    let assessment = trial.assess();
     print_info(&format!("verdict  {} (capsule: {})", results.overall.label(), capsule.verdict.label()));
+    print_info(&format!("checked  {}", netsplit_report::assessment_text::guarantees(&assessment)));
     print_info(&format!("digest   {} (capsule: {})", results.digest, capsule.digest));
     super::crashes::print_crashes(&trial.recording);
-    let document = json!({ "capsule": path, "verdict": results.overall, "digest": results.digest, "same": is_same });
+
+    let document = json!({
+        "capsule": path, "verdict": results.overall, "guarantees": assessment.guarantees(), "digest": results.digest,
+        "same": is_same,
+    });
     output::emit_json("replay", &document);
 }
 

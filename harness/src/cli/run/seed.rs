@@ -3,11 +3,12 @@
 use std::io;
 use std::path::{Path, PathBuf};
 
-use netsplit_core::config::ProgramCluster;
+use netsplit_core::judge::assessment::Assessment;
+use netsplit_core::pipeline::ReportRequest;
 
 use super::Batch;
 use super::program_notes::ProgramNotes;
-use crate::capsule::{self, Capsule, Reports};
+use crate::capsule::{self, Reports};
 use crate::cli::{CliError, write_error};
 use crate::judge::coverage::Coverage;
 use crate::judge::misconfiguration_hint::misconfiguration_hint;
@@ -40,6 +41,7 @@ pub(super) enum SeedError {
 pub(in crate::cli) struct FinishedRun {
     pub(in crate::cli) case: Case,
     pub(in crate::cli) results: Results,
+    pub(in crate::cli) assessment: Assessment,
     pub(in crate::cli) dir: PathBuf,
     pub(super) coverage: Coverage,
     /// A troubleshooting hint, if the history suggests that the test is misconfigured.
@@ -57,12 +59,14 @@ impl Batch<'_> {
         let dir = self.out_dir.join(capsule::run_dir_name(&case));
 
         let trial = Trial::run_with_log(case).map_err(|unfinished_run| handle_unfinished(&dir, unfinished_run))?;
-        self.write_run(&trial, &dir).map_err(|error| SeedError::Write(write_error(&dir, &error)))?;
+        let assessment = trial.assess();
+        self.write_run(&trial, &assessment, &dir).map_err(|error| SeedError::Write(write_error(&dir, &error)))?;
 
         let hint = if trial.results.was_checked() { misconfiguration_hint(&trial.recording.history) } else { None };
         Ok(FinishedRun {
             case: trial.case.clone(),
             results: trial.results.clone(),
+            assessment,
             dir,
             coverage: Coverage::from_run(&trial.case, &trial.recording),
             hint,
@@ -72,22 +76,20 @@ impl Batch<'_> {
     }
 
     /// Writes a run's files. In a large batch, a valid run that can be replayed gets only [`MINIMAL_FILES`].
-    fn write_run(&self, trial: &Trial, dir: &Path) -> io::Result<()> {
-        let Trial { case, recording, results } = trial;
+    fn write_run(&self, trial: &Trial, assessment: &Assessment, dir: &Path) -> io::Result<()> {
+        let Trial { case, results, .. } = trial;
+        let redis_version = self.redis_version.as_deref();
 
         // The first seed always keeps its report, because the summary links to it if all runs are valid.
         let is_wanted = self.seed_count() <= MAX_RUNS_WITH_REPORTS || case.seed == self.seeds.start || self.print_log;
         if is_wanted || results.overall != Overall::Valid || case.is_nondeterministic() {
-            return trial.write(dir, self.redis_version.as_deref());
+            let reports = ReportRequest::new(trial, assessment, dir).render()?;
+            return trial.save(dir, &trial.files_with_reports(assessment, reports, redis_version)?);
         }
 
-        let capsule = Capsule::new(case, results, self.redis_version.clone()).with_file_digests(recording);
-        let mut files = capsule::output_files(&capsule, recording, results, Reports::default())?;
+        let mut files = trial.files_with_reports(assessment, Reports::default(), redis_version)?;
         files.retain(|(name, _)| MINIMAL_FILES.contains(name));
-
-        capsule::write_run_dir(dir, &files)?;
-        case.plan.cluster.iter().for_each(ProgramCluster::allow_persistently);
-        capsule::update_latest_link(dir)
+        trial.save(dir, &files)
     }
 }
 

@@ -1,10 +1,10 @@
 //! Prints the result of one seed.
 
-use netsplit_report::AnomalyClass;
+use netsplit_report::{assessment_text, format_count};
 use serde_json::json;
 
 use super::FinishedRun;
-use crate::cli::output::{self, is_verbose, print_info};
+use crate::cli::output::{self, is_verbose, print_important, print_info};
 use crate::cli::print_evidence;
 use crate::judge::signature::Signature;
 use crate::judge::{Overall, total_operations};
@@ -13,11 +13,22 @@ use crate::recording::log;
 use crate::report::formatting::format_duration;
 use crate::untrusted::sanitize;
 
+/// How much the output says about each run.
+#[derive(Clone, Copy, PartialEq, Eq)]
+pub(super) enum Layout {
+    /// There is only one run, whose verdict follows in the summary.
+    Single,
+    /// All runs have the workload and the faults that the header names.
+    Range,
+    /// The workload or the faults depend on the seed.
+    VariedRange,
+}
+
 /// Prints the result of one run, as text or as a JSON document.
-pub(super) fn print_run(run: &FinishedRun, varies_by_seed: bool) {
+pub(super) fn print_run(run: &FinishedRun, layout: Layout) {
     let results = &run.results;
     let overall_stats = &results.stats.overall;
-    output::print_verdict_line(run.case.seed, results.overall, &format_result(run, varies_by_seed));
+    print_text(run, layout);
     if is_verbose() {
         results.evidence().for_each(|(_, evidence)| print_evidence(evidence));
         print_info(&format!("            {}", run.dir.display()));
@@ -28,6 +39,7 @@ pub(super) fn print_run(run: &FinishedRun, varies_by_seed: bool) {
     let document = json!({
         "system": case.system.name, "workload": case.workload.name, "nemesis": case.nemesis, "seed": case.seed,
         "verdict": results.overall, "exit_code": results.overall.exit_code(),
+        "guarantees": run.assessment.guarantees(), "assessment": run.assessment,
         "signatures": signatures.iter().map(ToString::to_string).collect::<Vec<_>>(), "findings": evidence,
         "vacuous": results.vacuous, "stuck": results.stuck, "beyond": case.unclaimed_families(),
         "operations": total_operations(overall_stats),
@@ -49,35 +61,77 @@ pub(super) fn print_node_logs(run: &FinishedRun) {
     }
 }
 
-/// Formats the details of a run's result, such as `2131 operations, 97.2% succeeded, 9 of 9 faults took effect, 34.5 s
-/// simulated`. If `varies_by_seed` is set, the text also names the workload and the nemesis.
-fn format_result(run: &FinishedRun, varies_by_seed: bool) -> String {
-    let results = &run.results;
-    let overall_stats = &results.stats.overall;
-    let effective_fault_count = results.effects.iter().filter(|effect| effect.is_effective()).count();
-    let fault_summary = match results.effects.len() {
-        0 => "no faults".to_owned(),
-        total => format!("{effective_fault_count} of {total} faults took effect"),
+fn print_text(run: &FinishedRun, layout: Layout) {
+    let FinishedRun { case, results, .. } = run;
+
+    // A line feed in a quoted error would let the program forge a line of this summary.
+    let to_line = |text: &String| sanitize(text, usize::MAX);
+    if layout == Layout::Single {
+        let print = if results.overall == Overall::Valid { print_info } else { print_important };
+        print(&format!("{}, {:.1} s simulated", format_activity(run), results.simulated.as_secs_f64()));
+        describe_details(run).iter().chain(&describe_failure(run)).for_each(|line| print(&to_line(line)));
+        return;
+    }
+
+    let subject = match results.evidence().next() {
+        Some((_, evidence)) => evidence.anomaly.clone(),
+        None => assessment_text::guarantees(&run.assessment),
     };
-    let availability_permille = overall_stats.availability_permille.unwrap_or(0);
+    let inputs = if layout == Layout::VariedRange { format_scenario(case) } else { format_activity(run) };
+    let mut lines = vec![format!("{subject} · {inputs}")];
+
+    // The runs of real programs differ in more than their seeds, and take long enough to be read one by one.
+    if is_verbose() || case.cluster.is_some() {
+        lines.extend((layout == Layout::VariedRange).then(|| format_activity(run)));
+        lines.extend(describe_details(run));
+        lines.extend(describe_failure(run));
+    } else if results.overall != Overall::Invalid {
+        lines.extend(describe_failure(run));
+    }
+
+    let lines: Vec<String> = lines.iter().map(to_line).collect();
+    output::print_verdict_line(case.seed, results.overall, &lines.join("\n            "));
+}
+
+/// Names the workload and the faults, as in `register · partition+crash`.
+pub(super) fn format_scenario(case: &Case) -> String {
+    format!("{} · {}", case.plan.workload, case.nemesis.replace(',', "+"))
+}
+
+/// Counts the operations and the faults, as in `2131 operations (97% succeeded), 9 faults`.
+fn format_activity(run: &FinishedRun) -> String {
+    let results = &run.results;
+    let operation_count = total_operations(&results.stats.overall);
+    let percent = results.stats.overall.availability_permille.unwrap_or(0) / 10;
+
     let refusal_count = run.notes.activity.actions.values().map(|counts| counts.refused + counts.unexpected).sum();
-    let refusals = format_refusals(refusal_count, total_operations(overall_stats));
-    let mut lines = vec![format!(
-        "{} operations, {}.{}% succeeded{refusals}, {fault_summary}, {:.1} s simulated",
-        total_operations(overall_stats),
-        availability_permille / 10,
-        availability_permille % 10,
-        results.simulated.as_secs_f64(),
-    )];
-    lines.extend(
-        varies_by_seed.then(|| format!("workload {}, nemesis {}", run.case.plan.workload, run.case.plan.nemesis)),
-    );
+    let refusals = format_refusals(refusal_count, operation_count);
+
+    let effective_count = results.effects.iter().filter(|effect| effect.is_effective()).count();
+    let faults = match results.effects.len() {
+        0 => "no faults".to_owned(),
+        total if total == effective_count => format_count(total, "fault"),
+        total => format!("{effective_count} of {} took effect", format_count(total, "fault")),
+    };
+    format!("{operation_count} operations ({percent}% succeeded{refusals}), {faults}")
+}
+
+/// Describes what the seed chose, and what real programs did.
+fn describe_details(run: &FinishedRun) -> Vec<String> {
+    let mut lines = Vec::new();
     lines.extend(run.notes.load_description.iter().cloned());
     lines.extend(describe_seed_settings(&run.case));
     lines.extend(run.notes.activity.lines());
     lines.extend(run.notes.server_errors.clone());
     lines.extend(run.notes.convergence.clone());
     lines.extend(run.notes.recovery_time.clone());
+    lines
+}
+
+/// Says why a run is not valid.
+fn describe_failure(run: &FinishedRun) -> Vec<String> {
+    let results = &run.results;
+    let mut lines = Vec::new();
     if let Some((checker, evidence)) = results.evidence().next() {
         let key_suffix = if evidence.key.is_empty() { String::new() } else { format!(" on {}", evidence.key) };
         lines.push(format!("the {checker} checker found an anomaly: {}{key_suffix}", evidence.anomaly));
@@ -99,8 +153,7 @@ fn format_result(run: &FinishedRun, varies_by_seed: bool) -> String {
             format_duration(run.case.recovery_wait(results.simulated))
         ));
     }
-    // A line feed in a quoted error would let the program forge a line of this summary.
-    lines.iter().map(|line| sanitize(line, usize::MAX)).collect::<Vec<_>>().join("\n            ")
+    lines
 }
 
 /// Describes the settings that were chosen by the seed and are not visible in the command line.
@@ -115,14 +168,6 @@ fn describe_seed_settings(case: &Case) -> Vec<String> {
         lines.push(format!("{} stayed down after the workload ended", case.dead.join(", ")));
     }
     lines.extend(case.describe_slow_disks().map(|disks| format!("slow disks for the entire run: {disks}")));
-    let unclaimed_faults = case.unclaimed_families();
-    if !unclaimed_faults.is_empty() {
-        let faults = unclaimed_faults.join(", ");
-        lines.push(match AnomalyClass::of_unclaimed_faults(case, &case.families()) {
-            class @ AnomalyClass::TradeOff => format!("an anomaly under {faults} is {}", class.description()),
-            _ => format!("faults that `{}` does not claim to tolerate: {faults}", case.system.name),
-        });
-    }
     lines
 }
 

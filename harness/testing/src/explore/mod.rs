@@ -18,7 +18,7 @@ use std::ops::Range;
 use std::path::PathBuf;
 use std::time::Duration;
 
-use netsplit_runtime::system::System;
+use netsplit_runtime::system::{Level, System};
 use netsplit_workloads::Workload;
 
 #[doc(hidden)]
@@ -28,6 +28,7 @@ use netsplit_core::capsule::{self, Capsule};
 use netsplit_core::judge::Overall;
 use netsplit_core::judge::misconfiguration_hint::misconfiguration_hint;
 use netsplit_core::judge::signature::Signature;
+use netsplit_core::model;
 use netsplit_core::pipeline::Trial;
 use netsplit_core::plan::Config;
 use netsplit_core::plan::case::Case;
@@ -105,6 +106,26 @@ impl Exploration {
     /// Sets the faults to inject, such as `"partition+crash"`. `netsplit list nemeses` prints the names.
     pub fn nemesis(mut self, names: &str) -> Exploration {
         self.config.nemesis = names.into();
+        self
+    }
+
+    /// Checks the runs against `model` instead of the system's own guarantee. The runs themselves stay the same.
+    ///
+    /// ```
+    /// # mod netsplit { pub use netsplit_systems as systems; pub use netsplit_testing::{prelude, test}; }
+    /// use std::time::Duration;
+    /// use netsplit::prelude::Level;
+    /// use netsplit::systems::shortener::crdt::CRDT;
+    ///
+    /// let test = netsplit::test(&CRDT).nodes(3).time_limit(Duration::from_secs(2)).seeds(0..1);
+    /// let test = test.workload(&netsplit_workloads::retarget::RETARGET).out(std::env::temp_dir().join("netsplit-model"));
+    /// assert!(test.clone().explore().found.is_none());
+    ///
+    /// let failure = test.model(Level::Linearizable).explore().found.expect("a CRDT returns stale values");
+    /// assert_eq!(failure.signature.to_string(), "crdt/linearizable/stale-read");
+    /// ```
+    pub fn model(mut self, model: Level) -> Exploration {
+        self.config.system = model::join(&self.config.system, Some(model));
         self
     }
 
@@ -215,7 +236,8 @@ impl Exploration {
     fn run_regression_tests(&self) -> Option<TestFailure> {
         let files = regressions::list_capsules(&self.regressions_dir);
         let files = files.unwrap_or_else(|error| panic!("cannot read {}: {error}", self.regressions_dir.display()));
-        let system_and_workload = (self.config.system.clone(), self.config.workload.clone());
+        let (system, _) = model::split(&self.config.system);
+        let system_and_workload = (system.to_owned(), self.config.workload.clone());
         let (own_files, other_files): (Vec<_>, Vec<_>) = files
             .iter()
             .partition(|file| capsule::read_system_and_workload(file).as_ref() == Some(&system_and_workload));
@@ -224,9 +246,8 @@ impl Exploration {
             other_files.iter().find(|file| own_files.is_empty() && Capsule::read(file, &self.registry).is_err());
         if let Some(file) = unknown_file {
             print_warning(&format!(
-                "the test of `{}` skips {}, whose system or workload it does not know. After a rename, \
+                "the test of `{system}` skips {}, whose system or workload it does not know. After a rename, \
                  replace the old name in that file.",
-                self.config.system,
                 file.display()
             ));
         }

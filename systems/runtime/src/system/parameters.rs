@@ -1,7 +1,7 @@
 //! The parameters of a design, as in `quorum:r=1:w=3`.
 //!
 //! A *design* is a system that declares parameters. A *variant* is a system together with values for them. A
-//! *preset* is a variant with a name and a catalog entry of its own.
+//! *preset* is a variant with a name and a catalog entry of its own, which is checked for linearizability.
 
 use std::fmt;
 use std::num::NonZeroU8;
@@ -184,6 +184,9 @@ pub struct Design {
     pub parameters: &'static [Parameter],
     /// The name of each preset, and the values that make the design behave the same.
     pub presets: &'static [(&'static str, Parameters)],
+    /// Returns the values of the parameters whose [`Parameter::default`] is a description, given the other parameters.
+    /// A duration is the default only while the timeouts are not multiplied.
+    pub described_defaults: fn(Parameters) -> Parameters,
     /// Whether the first leader is chosen in advance instead of elected.
     pub has_initial_leader: bool,
     /// Returns what follows from the values in a cluster of this many nodes, or why they contradict each other.

@@ -33,6 +33,7 @@ pub(crate) const BROADCAST_DESIGN: Design = Design {
     system: REDIS_CACHE.name,
     parameters: &[TTL, FSYNC, REGION],
     presets: &[],
+    described_defaults: |_| Parameters::DEFAULTS,
     has_initial_leader: false,
     derive: &|parameters, _| Ok(derive(BROADCAST, parameters)),
 };

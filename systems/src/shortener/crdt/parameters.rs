@@ -17,6 +17,7 @@ pub(crate) const DESIGN: Design = Design {
     system: CRDT.name,
     parameters: &[GOSSIP],
     presets: &[],
+    described_defaults: |_| Parameters::DEFAULTS,
     has_initial_leader: false,
     derive: &|parameters, node_count| {
         let interval = pull_interval(parameters);

@@ -53,7 +53,7 @@ const REPLICATION: Parameter = Parameter {
     name: BATCHED_REPLICATION.0,
     about: "`stream` sends each write at once, as Redis does. `batch` first waits for the previous acknowledgment.",
     domain: Domain::Choice(&["stream", "batch"]),
-    default: "stream with any of the five preceding parameters, otherwise batch",
+    default: "stream if one of the five preceding parameters is changed, or is named in a comparison; otherwise batch",
 };
 
 /// The parameters that describe a Redis deployment, and therefore select Redis's kind of replication.
@@ -90,9 +90,24 @@ pub(crate) const DESIGN: Design = Design {
     system: REDIS_FAILOVER.name,
     parameters: &[WAIT, READS, MIN_REPLICAS_TO_WRITE, MIN_REPLICAS_MAX_LAG, DOWN_AFTER, REPLICATION, REGION],
     presets: &[("redis-wait", WAIT_FOR_MAJORITY)],
+    described_defaults,
     has_initial_leader: true,
     derive: &derive,
 };
+
+fn described_defaults(parameters: Parameters) -> Parameters {
+    const ONE_SECOND: (&str, Value) = (DOWN_AFTER.name, Value::Duration(Duration::from_secs(1)));
+
+    if has_redis_setting(parameters) {
+        Parameters(&[ONE_SECOND, (REPLICATION.name, Value::Word("stream"))])
+    } else {
+        Parameters(&[ONE_SECOND, BATCHED_REPLICATION])
+    }
+}
+
+fn has_redis_setting(parameters: Parameters) -> bool {
+    REDIS_SETTINGS.iter().any(|parameter| parameters.get(parameter).is_some())
+}
 
 fn derive(parameters: Parameters, node_count: usize) -> Result<Consequences, &'static str> {
     let config = VariantConfig::new(parameters, node_count);
@@ -118,8 +133,7 @@ fn derive(parameters: Parameters, node_count: usize) -> Result<Consequences, &'s
 impl VariantConfig {
     /// Returns the settings for a cluster of `node_count` nodes.
     pub(super) fn new(parameters: Parameters, node_count: usize) -> VariantConfig {
-        let has_redis_setting = REDIS_SETTINGS.iter().any(|parameter| parameters.get(parameter).is_some());
-        let streams = parameters.word(&REPLICATION).map_or(has_redis_setting, |word| word == "stream");
+        let streams = parameters.word(&REPLICATION).map_or(has_redis_setting(parameters), |word| word == "stream");
         VariantConfig {
             replicas_to_wait_for: parameters.count(&WAIT, node_count).unwrap_or(0),
             longest_log_wins: false,

@@ -79,6 +79,7 @@ pub(crate) const DESIGN: Design = Design {
         ("quorum-sloppy", SLOPPY_QUORUMS),
         ("quorum-sloppy-lww", SLOPPY_LWW),
     ],
+    described_defaults: |_| Parameters::DEFAULTS,
     has_initial_leader: false,
     derive: &derive,
 };

@@ -20,6 +20,7 @@ pub(crate) const DESIGN: Design = Design {
     system: REDIS.name,
     parameters: &[FSYNC, REGION],
     presets: &[(REDIS_EVERYSEC.name, Parameters(&[(FSYNC.name, Value::Word("everysec"))]))],
+    described_defaults: |_| Parameters::DEFAULTS,
     has_initial_leader: false,
     derive: &|parameters, _| Ok(Consequences::new(if syncs_every_second(parameters) { EVERY_SECOND } else { REDIS })),
 };

@@ -1,5 +1,5 @@
-//! Chooses the workload and the faults for each seed when a command names only the system. All chosen faults are ones
-//! that the system claims to tolerate.
+//! Chooses the workload and the faults for each seed when a command names only the system. The chosen faults are those
+//! that the system claims to tolerate. Ping-pong and the link shorteners also get partitions and crashes.
 //!
 //! A bug often appears only with a specific workload and a specific kind of fault. Consecutive seeds therefore rotate
 //! through all workloads, and each *visit* to a workload uses different faults: partitions and crashes, slow disks or
@@ -14,16 +14,19 @@ mod workloads;
 
 use std::time::Duration;
 
+use netsplit_nemesis::Nemesis;
 use netsplit_nemesis::application::APPLICATION;
+use netsplit_nemesis::crash::CRASH;
+use netsplit_nemesis::partition::PARTITION;
 use netsplit_nemesis::swarm::SWARM;
-use netsplit_runtime::system::System;
+use netsplit_runtime::system::{Offer, System};
 use netsplit_workloads::Workload;
 
 use crate::config::ProgramCluster;
 use crate::deployment;
 use crate::plan::Config;
 use crate::registry::Registry;
-use nemeses::{INITIAL_FAULTS, nemeses_for_visit, server_nemeses, with_interleaving};
+use nemeses::{INITIAL_FAULTS, nemeses_for_visit, server_nemeses, tolerates_all, with_interleaving};
 pub use workloads::rotated_workloads;
 use workloads::{substitute_extended_workload, workload_rotation};
 
@@ -55,7 +58,7 @@ pub fn choose_workload_and_nemeses(
         if is_server {
             server_nemeses(system, visit_index)
         } else {
-            nemeses_for_visit(system, visit_index, slot, has_many_workloads)
+            nemeses_for_visit(system, required_faults(registry, system), visit_index, slot, has_many_workloads)
         }
     };
     let default_nemeses = || {
@@ -120,7 +123,37 @@ pub fn campaign_nemeses(system: &System) -> Vec<String> {
 
 /// Returns the default nemeses of a campaign for `system` in `registry`.
 pub fn default_campaign_nemeses(registry: &Registry, system: &System) -> Vec<String> {
-    if uses_application_faults(registry) { vec![APPLICATION.name.to_owned()] } else { campaign_nemeses(system) }
+    if uses_application_faults(registry) {
+        return vec![APPLICATION.name.to_owned()];
+    }
+
+    // A swarm has only the faults that the system claims to tolerate.
+    let mut nemeses = campaign_nemeses(system);
+    let required = required_faults(registry, system);
+    if !tolerates_all(system, &[], required.iter()) {
+        nemeses.push(required.iter().map(|nemesis| nemesis.name).collect::<Vec<_>>().join(","));
+    }
+    nemeses
+}
+
+/// Returns whether the default faults of `system` can include all of `nemeses` in one run.
+#[doc(hidden)]
+pub fn allows_nemeses(registry: &Registry, system: &System, nemeses: &[&Nemesis]) -> bool {
+    tolerates_all(system, required_faults(registry, system), nemeses.iter().copied())
+}
+
+/// Returns the faults that the system gets whatever it claims, because a pass without them would say little about a design.
+///
+/// A config lists its own faults. A variant that is expected to fail claims the faults that show its flaw, and other faults
+/// would hide that flaw.
+fn required_faults(registry: &Registry, system: &System) -> &'static [Nemesis] {
+    let is_design = registry.cluster().is_none() && system.claims.iter().all(|claim| !claim.weakened);
+    if is_design && is_ping_pong_or_shortener(system) { &[PARTITION, CRASH] } else { &[] }
+}
+
+/// Returns whether the system has the API of ping-pong or of a link shortener.
+pub(crate) fn is_ping_pong_or_shortener(system: &System) -> bool {
+    system.offers.iter().any(|offer| matches!(offer, Offer::Links | Offer::Pings))
 }
 
 #[doc(hidden)]

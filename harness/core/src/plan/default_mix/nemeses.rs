@@ -94,7 +94,7 @@ pub(super) fn server_nemeses(system: &System, visit_index: u64) -> String {
         (false, _) => visit_index,
     };
     let index = usize::try_from(visit_index % SERVER_FAULTS.len() as u64).expect("the index is small");
-    join_tolerated_nemeses(system, SERVER_FAULTS[index].iter())
+    join_tolerated_nemeses(system, &[], SERVER_FAULTS[index].iter())
 }
 
 /// The table that supplies the faults for a visit.
@@ -134,17 +134,23 @@ const SOURCES_FOR_MANY_WORKLOADS: [[FaultSource; 6]; 2] = [
     ],
 ];
 
-/// Returns the nemeses for a workload that has been visited `prior_visits` times, limited to the faults that the system
-/// claims to tolerate.
+/// Returns the nemeses for a workload that has been visited `prior_visits` times, limited to the `required` faults and
+/// those that the system claims to tolerate.
 ///
 /// Adjacent workloads start with different faults, because a short range of seeds may visit each workload only once.
 /// Every other visit uses uneven disk speeds, which exposes nodes that do not wait for a sync. The remaining visits use
 /// fast disks and complete more operations. A system with a leader gets slightly slower disks only together with power
 /// loss, because a leader that waits for its disk sends late heartbeats.
-pub(super) fn nemeses_for_visit(system: &System, prior_visits: u64, slot: usize, has_many_workloads: bool) -> String {
+pub(super) fn nemeses_for_visit(
+    system: &System,
+    required: &[Nemesis],
+    prior_visits: u64,
+    slot: usize,
+    has_many_workloads: bool,
+) -> String {
     let prior_visits = usize::try_from(prior_visits).unwrap_or(usize::MAX / 2);
-    if let Some(index) = crash_only_index(system, prior_visits, slot) {
-        return join_tolerated_nemeses(system, CRASH_ONLY_FAULTS[index % CRASH_ONLY_FAULTS.len()].iter());
+    if let Some(index) = crash_only_index(system, required, prior_visits, slot) {
+        return join_tolerated_nemeses(system, required, CRASH_ONLY_FAULTS[index % CRASH_ONLY_FAULTS.len()].iter());
     }
     let initial_faults = if system.leads { INITIAL_LEADER_FAULTS } else { INITIAL_FAULTS };
     let (source, index) = match prior_visits.checked_sub(initial_faults.len()) {
@@ -157,7 +163,8 @@ pub(super) fn nemeses_for_visit(system: &System, prior_visits: u64, slot: usize,
             source => (source, later_visits / 2),
         },
     };
-    let tolerated_fault_sets = || TARGETED_FAULTS.iter().copied().filter(|faults| tolerates_all(system, faults.iter()));
+    let tolerated_fault_sets =
+        || TARGETED_FAULTS.iter().copied().filter(|faults| tolerates_all(system, required, faults.iter()));
     let faults: &[Nemesis] = match source {
         FaultSource::Initial => initial_faults[(index + slot) % initial_faults.len()],
         FaultSource::Targeted => {
@@ -176,7 +183,7 @@ pub(super) fn nemeses_for_visit(system: &System, prior_visits: u64, slot: usize,
     };
     // Nodes that communicate only with Redis exchange no messages that could be delayed, so pause the nodes instead.
     let pause_nemesis = (system.redis.is_some() && has_family(faults, "reordering")).then_some(&PAUSE);
-    join_tolerated_nemeses(system, faults.iter().chain(pause_nemesis).chain(disk_nemesis))
+    join_tolerated_nemeses(system, required, faults.iter().chain(pause_nemesis).chain(disk_nemesis))
 }
 
 /// Adds the `interleave` nemesis on odd seeds, so that every other run of real programs varies the thread order.
@@ -189,35 +196,50 @@ pub(super) fn with_interleaving(system: &System, seed: u64, nemeses: String) -> 
     }
 }
 
-/// Joins the names of the nemeses that the system claims to tolerate. Falls back to a swarm if none remain.
-pub(super) fn join_tolerated_nemeses<'n>(system: &System, candidates: impl Iterator<Item = &'n Nemesis>) -> String {
-    let mut tolerated_nemeses: Vec<&Nemesis> = Vec::new();
+/// Joins the names of the nemeses that are `required` or that the system claims to tolerate. Falls back to a swarm if none
+/// remain, unless the swarm would have none of the required faults.
+pub(super) fn join_tolerated_nemeses<'n>(
+    system: &System,
+    required: &'n [Nemesis],
+    candidates: impl Iterator<Item = &'n Nemesis>,
+) -> String {
+    let mut chosen: Vec<&Nemesis> = Vec::new();
     for nemesis in candidates {
-        if tolerates_all(system, tolerated_nemeses.iter().copied().chain([nemesis])) {
-            tolerated_nemeses.push(nemesis);
+        if tolerates_all(system, required, chosen.iter().copied().chain([nemesis])) {
+            chosen.push(nemesis);
         }
     }
-    if tolerated_nemeses.iter().all(|nemesis| nemesis.families.is_empty()) {
-        return SWARM.name.to_owned();
+
+    if chosen.iter().all(|nemesis| nemesis.families.is_empty()) {
+        let is_claimed = |nemesis: &Nemesis| system.claim_under(nemesis.families).is_some();
+        if required.is_empty() || required.iter().any(is_claimed) {
+            return SWARM.name.to_owned();
+        }
+        chosen = required.iter().collect();
     }
-    tolerated_nemeses.iter().map(|nemesis| nemesis.name).collect::<Vec<_>>().join(",")
+    chosen.iter().map(|nemesis| nemesis.name).collect::<Vec<_>>().join(",")
 }
 
-/// Returns whether a single claim of the system covers all of `nemeses`.
-fn tolerates_all<'n>(system: &System, nemeses: impl Iterator<Item = &'n Nemesis>) -> bool {
-    let families: Vec<&str> = nemeses.flat_map(|nemesis| nemesis.families.iter().copied()).collect();
+/// Returns whether a single claim of the system covers all of `nemeses`, apart from the `required` faults.
+pub(super) fn tolerates_all<'n>(
+    system: &System,
+    required: &[Nemesis],
+    nemeses: impl Iterator<Item = &'n Nemesis>,
+) -> bool {
+    let families = nemeses.flat_map(|nemesis| nemesis.families.iter().copied());
+    let families: Vec<&str> = families.filter(|family| !has_family(required, family)).collect();
     system.claim_under(&families).is_some()
 }
 
 /// Returns an index into [`CRASH_ONLY_FAULTS`] if this visit uses crash-only faults. That applies to every visit if the
-/// system guarantees nothing under partitions, and to two of every three visits if it guarantees less under partitions.
-fn crash_only_index(system: &System, visit_index: usize, slot: usize) -> Option<usize> {
+/// system gets no partitions, and to two of every three visits if it guarantees less under partitions.
+fn crash_only_index(system: &System, required: &[Nemesis], visit_index: usize, slot: usize) -> Option<usize> {
     let claim_for = |nemesis: &Nemesis| system.claim_under(nemesis.families);
     let crash_claim = claim_for(&CRASH)?;
     match claim_for(&PARTITION) {
-        None => Some(visit_index + slot),
+        None if required.is_empty() => Some(visit_index + slot),
         Some(partition_claim) if std::ptr::eq(crash_claim, partition_claim) => None,
-        Some(_) => (!visit_index.is_multiple_of(3)).then(|| visit_index - visit_index / 3 - 1),
+        _ => (!visit_index.is_multiple_of(3)).then(|| visit_index - visit_index / 3 - 1),
     }
 }
 

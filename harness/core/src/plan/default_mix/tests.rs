@@ -14,7 +14,7 @@ use crate::plan::case::Case;
 use netsplit_systems::catalog::SYSTEMS;
 
 #[test]
-fn default_faults_stay_within_each_systems_claims() {
+fn default_faults_stay_within_each_systems_claims_apart_from_the_required_faults() {
     let registry = Registry::builtin();
     for system in SYSTEMS {
         for seed in 0..20 {
@@ -22,8 +22,21 @@ fn default_faults_stay_within_each_systems_claims() {
             let config = Config { system: system.name.into(), workload, nemesis, rate: 1, ..Config::default() };
             let case = Case::generate(seed, &config, &registry);
             let case = case.unwrap_or_else(|error| panic!("{}, seed {seed}: {error}", system.name));
-            assert!(!case.has_unclaimed_faults(), "{}, seed {seed}: {:?}", system.name, case.unclaimed_families());
+
+            let allowed: &[&str] = if system.name == "tables" { &["partition"] } else { &[] };
+            let unclaimed = case.unclaimed_families();
+            assert!(unclaimed.is_empty() || unclaimed == allowed, "{}, seed {seed}: {unclaimed:?}", system.name);
         }
+    }
+}
+
+#[test]
+fn a_design_gets_partitions_and_crashes_whatever_it_claims() {
+    let registry = Registry::builtin();
+    for name in ["redis-failover:wait=1", "redis-failover:reads=replica", "quorum:r=1:w=1:handoff=false", "tables"] {
+        let system = registry.system(name).unwrap();
+        assert_eq!(choose_workload_and_nemeses(&registry, system, 0, (None, None)).1, "partition,crash", "{name}");
+        assert!(default_campaign_nemeses(&registry, system).contains(&"partition,crash".to_owned()), "{name}");
     }
 }
 
@@ -56,9 +69,9 @@ fn crash_tolerant_system_mostly_gets_crash_only_faults() {
 fn unclaimed_faults_are_filtered_out() {
     const PARTITION_CLAIM: Claim = Claim { level: Level::Linearizable, under: &["none", "partition"], weakened: false };
     let system = System { claims: &[PARTITION_CLAIM], ..netsplit_systems::shortener::raft::RAFT };
-    assert_eq!(join_tolerated_nemeses(&system, [PARTITION, CRASH].iter()), "partition");
-    assert_eq!(join_tolerated_nemeses(&system, [BLACKOUT].iter()), "swarm");
-    assert_eq!(join_tolerated_nemeses(&system, [NONE].iter()), "none");
+    assert_eq!(join_tolerated_nemeses(&system, &[], [PARTITION, CRASH].iter()), "partition");
+    assert_eq!(join_tolerated_nemeses(&system, &[], [BLACKOUT].iter()), "swarm");
+    assert_eq!(join_tolerated_nemeses(&system, &[], [NONE].iter()), "none");
 }
 
 #[test]

@@ -2,10 +2,10 @@
 
 use netsplit_checker::Operation;
 
-use super::{Tally, group_by_key, is_acknowledged};
-use crate::measure::statistics::Ratio;
+use super::{Ratio, Tally, group_by_key, is_acknowledged};
 
-pub(crate) const DEFINITION: &str = "The aliases for which more than one claim was acknowledged, out of the aliases that \
+/// Explains the count in a comparison to a reader.
+pub const DEFINITION: &str = "The aliases for which more than one claim was acknowledged, out of the aliases that \
     several users tried to claim. Three users try to claim each alias, usually within a second.";
 
 /// Counts the contested aliases, and those that were granted more than once.

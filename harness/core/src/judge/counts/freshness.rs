@@ -10,16 +10,19 @@ use std::time::Duration;
 use netsplit_checker::{Operation, Outcome, Value};
 
 use super::{Tally, group_by_key, is_acknowledged};
+use crate::plan::case::Case;
 
 /// Explains the count of lost writes to a reader.
 pub const LOST_DEFINITION: &str = "The acknowledged writes that no node's final read reflected after all faults had \
     ended. An update is lost if the final value comes from a write that was acknowledged or read before the update began. \
     The count is a lower bound, because a later update hides the loss of an earlier one. Claims of an alias do not count.";
 
-pub(crate) const UNREPLICATED_DEFINITION: &str =
+/// Explains the count of unreplicated writes to a reader.
+pub const UNREPLICATED_DEFINITION: &str =
     "The acknowledged writes that the final reads found at some nodes, but not at all of them.";
 
-pub(crate) const STALE_DEFINITION: &str = "The successful reads that missed a newer write, although that write had been \
+/// Explains the count of stale reads to a reader.
+pub const STALE_DEFINITION: &str = "The successful reads that missed a newer write, although that write had been \
     acknowledged or read before they began. For a counter, only acknowledged writes count. The final reads are left out.";
 
 /// The kind of object that a workload reads and writes.
@@ -40,18 +43,9 @@ impl ObjectKind {
             "register" | "retarget" | "crowd" | "registers" | "read-write" | "read-write-cas" => {
                 Some(ObjectKind::Register)
             }
-            "ping" | "counter" | "increment" => Some(ObjectKind::Counter),
-            "set" | "add" => Some(ObjectKind::Set),
+            "ping" | "counter" | "counter-retarget" | "increment" => Some(ObjectKind::Counter),
+            "set" | "set-rmw" | "siblings" | "add" => Some(ObjectKind::Set),
             _ => None,
-        }
-    }
-
-    /// Returns the model with which `netsplit check` rejects a stale read of this object.
-    pub fn strict_model(self) -> &'static str {
-        match self {
-            ObjectKind::Register => "cas-register",
-            ObjectKind::Counter => "counter",
-            ObjectKind::Set => "set-full",
         }
     }
 }
@@ -63,9 +57,10 @@ pub struct Freshness {
     pub stale_reads: Tally,
     /// The acknowledged writes that no final read reflected.
     pub lost_writes: Tally,
-    pub(crate) unreplicated_writes: Tally,
+    /// The acknowledged writes that only some final reads reflected.
+    pub unreplicated_writes: Tally,
     /// The completions of the stale reads and of the lost writes.
-    pub(crate) positions: BTreeSet<usize>,
+    pub positions: BTreeSet<usize>,
 }
 
 /// A successful read.
@@ -85,8 +80,14 @@ struct KeyResult {
     misses: Vec<(usize, usize)>,
 }
 
+/// Counts the anomalies of a run of `case`. Returns `None` if this module cannot measure its workload.
+pub fn measure_run(case: &Case, operations: &[Operation<'_>]) -> Option<Freshness> {
+    let object_kind = ObjectKind::from_workload(case.workload.name)?;
+    Some(measure(object_kind, operations, Duration::from_millis(case.settled_ms())))
+}
+
 /// Counts the anomalies. Each node's last successful read of a key from `final_reads_from` on is a final read.
-pub(crate) fn measure(object_kind: ObjectKind, operations: &[Operation<'_>], final_reads_from: Duration) -> Freshness {
+pub fn measure(object_kind: ObjectKind, operations: &[Operation<'_>], final_reads_from: Duration) -> Freshness {
     let mut freshness = Freshness::default();
     for operations in group_by_key(operations) {
         let key = &operations[0].invocation.key;
@@ -174,7 +175,8 @@ fn measure_register(writes: &[Operation<'_>], reads: &[Read<'_>], final_reads: &
 
 fn measure_counter(writes: &[Operation<'_>], reads: &[Read<'_>], final_reads: &[&Read<'_>]) -> KeyResult {
     let count_of = |read: &Read<'_>| read.value.as_int().and_then(|count| usize::try_from(count).ok()).unwrap_or(0);
-    let mut positions: Vec<usize> = writes.iter().filter_map(acknowledged_at).collect();
+    let increments = writes.iter().filter(|write| !matches!(write.f(), "create" | "write"));
+    let mut positions: Vec<usize> = increments.filter_map(acknowledged_at).collect();
     positions.sort_unstable();
     let acknowledged_counts = || positions.iter().copied().zip(1..);
     let known_count = RunningMax::new(acknowledged_counts());
@@ -203,7 +205,8 @@ fn measure_set(writes: &[Operation<'_>], final_reads: &[&Read<'_>]) -> KeyResult
             final_sets.iter().filter(|(read_at, set)| position < *read_at && !set.contains(&add.invocation.value));
         Some((position, misses.count()))
     };
-    KeyResult { stale_reads: Vec::new(), misses: writes.iter().filter_map(count_misses).collect() }
+    let adds = writes.iter().filter(|write| write.f() != "create");
+    KeyResult { stale_reads: Vec::new(), misses: adds.filter_map(count_misses).collect() }
 }
 
 fn acknowledged_at(write: &Operation<'_>) -> Option<usize> {
@@ -282,6 +285,12 @@ mod tests {
         let counter =
             |a, b| counts(ObjectKind::Counter, &[("add", 0), ("add", 0), ("add", 0), ("read", a), ("read", b)]);
         assert_eq!([counter(3, 3), counter(2, 3), counter(1, 2)], [[0, 0, 0], [0, 0, 1], [0, 1, 1]]);
+    }
+
+    #[test]
+    fn creating_or_updating_a_link_is_not_a_click() {
+        let operations = [("create", 7), ("increment", 0), ("write", 8), ("read", 1), ("read", 1), ("read", 1)];
+        assert_eq!(counts(ObjectKind::Counter, &operations), [0, 0, 0]);
     }
 
     #[test]

@@ -1,0 +1,115 @@
+//! What the verdict of a campaign proves about each system.
+//!
+//! The released types for a reply, a run and the results cannot gain a field, so an assessment travels next to them.
+
+use std::collections::BTreeMap;
+use std::path::Path;
+
+use netsplit_core::judge::assessment::{Assessment, CrossChecks};
+use netsplit_report::assessment_text;
+use netsplit_report::formatting::format_list;
+use serde::{Deserialize, Serialize};
+
+use crate::directory::JOURNAL_FILE;
+use crate::journal::{self, JournalError};
+use crate::outcome::Outcome;
+use crate::record::RunRecord;
+use crate::untrusted::sanitize;
+
+/// The number of guarantees that a table cell names.
+const MAX_NAMED_GUARANTEES: usize = 1;
+
+/// The limit on a guarantee's name. A journal may be a download.
+const MAX_NAME_CHARS: usize = 60;
+
+/// A line of the journal. A canary run and a run of an older version have no assessment.
+#[derive(Clone, Debug, Serialize, Deserialize)]
+pub(crate) struct AssessedRecord {
+    #[serde(flatten)]
+    pub(crate) record: RunRecord,
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub(crate) assessment: Option<Assessment>,
+}
+
+/// The sum of the assessments of each system's runs.
+#[derive(Clone, Debug, Default, Serialize)]
+#[serde(transparent)]
+pub struct Assessments(BTreeMap<String, Assessment>);
+
+impl Assessments {
+    /// Adds up the runs of the campaign in `dir`.
+    pub fn read(dir: &Path) -> Result<Assessments, JournalError> {
+        let mut by_system: BTreeMap<String, Assessment> = BTreeMap::new();
+        for entry in journal::assessed_records(&dir.join(JOURNAL_FILE))? {
+            if let AssessedRecord { record, assessment: Some(assessment) } = entry? {
+                by_system.entry(record.cell.system).or_default().add(&assessment);
+            }
+        }
+        Ok(Assessments(by_system))
+    }
+
+    /// Returns the contents of `results.json`.
+    pub fn with_outcome<'a>(&'a self, outcome: &'a Outcome) -> impl Serialize + 'a {
+        #[derive(Serialize)]
+        struct Results<'a> {
+            #[serde(flatten)]
+            outcome: &'a Outcome,
+            assessments: &'a Assessments,
+        }
+
+        Results { outcome, assessments: self }
+    }
+
+    /// Names the guarantees of `system` in a few words. A consistency model comes first.
+    pub(crate) fn name_guarantees(&self, system: &str) -> String {
+        let mut names = self.0.get(system).map(Assessment::guarantees).unwrap_or_default();
+        let is_model = |name: &str| netsplit_core::model::parse(name).is_ok();
+        names.sort_by_key(|name| !is_model(name));
+
+        let mut names: Vec<String> = names.into_iter().map(|name| sanitize(name, MAX_NAME_CHARS)).collect();
+        if names.len() > MAX_NAMED_GUARANTEES + 1 {
+            let others = names.split_off(MAX_NAMED_GUARANTEES);
+            names.push(format!("{} more", others.len()));
+        }
+        if names.is_empty() { "not recorded".to_owned() } else { format_list(&names) }
+    }
+
+    /// Returns each system of `outcome` that has an assessment, in campaign order.
+    pub(crate) fn of_systems<'a>(&'a self, outcome: &'a Outcome) -> impl Iterator<Item = (&'a str, &'a Assessment)> {
+        outcome.systems().into_iter().filter_map(|system| Some((system, self.0.get(system)?)))
+    }
+
+    /// Returns the lines that limit what a pass proves: the anomalies that failed no run, and the excluded faults.
+    pub(crate) fn limits(&self, outcome: &Outcome) -> Vec<String> {
+        let mut lines = Vec::new();
+        for (system, assessment) in self.of_systems(outcome) {
+            let has_lost_writes = assessment.counts.as_ref().is_some_and(|counts| counts.lost_writes > 0);
+            if has_lost_writes || assessment_text::has_unreported_violation(assessment) {
+                let answers = assessment_text::anomaly_answers(assessment).into_iter();
+                lines.extend(answers.map(|(question, answer)| format!("{system}: {question}: {answer}")));
+            }
+            lines.extend(assessment_text::excluded_faults(assessment).map(|sentence| format!("{system}: {sentence}")));
+        }
+        lines
+    }
+
+    /// Describes the results of porcupine-rs for all systems, if it checked any run.
+    pub(crate) fn describe_cross_checks(&self) -> Option<String> {
+        let mut total = CrossChecks::default();
+        self.0.values().for_each(|assessment| total.add(assessment.porcupine));
+
+        let run_count = self.0.values().map(|assessment| assessment.runs).fold(0, u64::saturating_add);
+        assessment_text::describe_cross_checks(total, run_count)
+    }
+}
+
+/// Describes everything that the runs of a system showed, one sentence per line.
+pub(crate) fn describe(assessment: &Assessment) -> Vec<String> {
+    let mut lines = vec![
+        format!("Checked for {}.", assessment_text::guarantees(assessment)),
+        format!("Faults: {}.", assessment_text::faults(assessment)),
+    ];
+    lines.extend(assessment_text::rows(assessment).into_iter().map(|(label, result)| format!("{label}: {result}.")));
+    lines.extend(assessment_text::excluded_faults(assessment));
+    lines
+}

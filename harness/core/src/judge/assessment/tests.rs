@@ -1,0 +1,114 @@
+use std::time::Duration;
+
+use netsplit_checker::linearizable::cas_register;
+use netsplit_checker::verdict::CrossCheck;
+use netsplit_checker::{Checker, History, Verdict};
+use netsplit_workloads::Workload;
+use netsplit_workloads::retarget::RETARGET;
+
+use super::{Assessment, Basis};
+use crate::judge::Overall;
+use crate::pipeline::Trial;
+use crate::plan::Config;
+use crate::plan::case::Case;
+use crate::registry::Registry;
+
+fn run_in(registry: &Registry, system: &str, workload: &str, nemesis: &str) -> Trial {
+    let config = Config {
+        system: system.into(),
+        workload: workload.into(),
+        nemesis: nemesis.into(),
+        nodes: 3,
+        time_limit: Duration::from_secs(4),
+        rate: 40,
+        ..Config::default()
+    };
+    Trial::run(Case::generate(0, &config, registry).unwrap()).unwrap()
+}
+
+fn run(system: &str, workload: &str, nemesis: &str) -> Trial {
+    run_in(&Registry::builtin(), system, workload, nemesis)
+}
+
+/// Returns the guarantee, the basis and the number of violations of each check.
+fn checks(assessment: &Assessment) -> Vec<(&str, Basis, u64)> {
+    assessment.all_checks().map(|check| (check.guarantee.as_str(), check.basis, check.violated)).collect()
+}
+
+#[test]
+fn a_model_changes_the_verdict_but_neither_the_run_nor_the_answers() {
+    let own = ("eventual consistency", Basis::Guaranteed, 0);
+    let strict = ("linearizability", Basis::NotGuaranteed, 1);
+
+    for (system, workload) in [("crdt", "retarget"), ("crdt", "claim"), ("crdt", "counter"), ("ping-pong", "ping")] {
+        let plain = run(system, workload, "partition");
+        let tested = run(&format!("{system}@linearizable"), workload, "partition");
+
+        assert_eq!((plain.results.overall, tested.results.overall), (Overall::Valid, Overall::Invalid), "{workload}");
+        assert_eq!(plain.results.digest, tested.results.digest, "{workload}");
+        assert_eq!(checks(&plain.assess()), [own, strict], "{workload}");
+        assert!(checks(&tested.assess()).contains(&own) && checks(&tested.assess()).contains(&strict), "{workload}");
+        assert_eq!(plain.assess().counts, tested.assess().counts, "{workload}");
+        assert_eq!((plain.assess().porcupine.agreed, tested.assess().porcupine.agreed), (1, 1), "{workload}");
+    }
+}
+
+#[test]
+fn a_workload_that_cannot_prove_linearizability_does_not_claim_it() {
+    let assessment = run("raft", "set", "none").assess();
+    assert_eq!(checks(&assessment), [("durability", Basis::Guaranteed, 0)]);
+    assert_eq!(assessment.porcupine.agreed, 0);
+}
+
+#[test]
+fn a_pass_under_faults_outside_the_claim_is_not_a_guarantee() {
+    let assessment = run("redis:fsync=everysec", "retarget", "power-loss").assess();
+    assert_eq!(assessment.checks[0].basis, Basis::UncoveredFaults);
+    assert_eq!(Vec::from_iter(&assessment.excluded_faults), ["power-loss"]);
+}
+
+#[test]
+fn a_preset_is_its_parameters_and_a_model() {
+    let registry = Registry::builtin();
+    let presets = registry.systems().iter().filter_map(|system| Some((system.name, registry.preset(system.name)?)));
+
+    let mut count = 0;
+    for (preset, parameters) in presets {
+        let selection = crate::selection::Selection::new(&registry, preset, None, Config::default().latency).unwrap();
+        let by_name = run(&selection.system(), "retarget", "partition,crash");
+        let by_parameters = run(&format!("{parameters}@linearizable"), "retarget", "partition,crash");
+
+        assert_eq!(by_name.results.verdicts, by_parameters.results.verdicts, "{preset}");
+        assert_eq!(by_name.assess(), by_parameters.assess(), "{preset}");
+        count += 1;
+    }
+    assert_eq!(count, 7);
+}
+
+/// A linearizability checker with a deliberate bug: it accepts every history.
+struct AcceptsEverything;
+
+impl Checker for AcceptsEverything {
+    fn name(&self) -> &'static str {
+        "linearizable"
+    }
+
+    fn check(&self, _: &History) -> Verdict {
+        Verdict::VALID
+    }
+
+    fn cross_check(&self, history: &History, verdict: &Verdict) -> Option<CrossCheck> {
+        cas_register().cross_check(history, verdict)
+    }
+}
+
+#[test]
+fn porcupine_catches_a_wrong_checker() {
+    const WORKLOAD: Workload = Workload { checkers: |_| vec![Box::new(AcceptsEverything)], ..RETARGET };
+    let registry = Registry::builtin().with_only_workload(&WORKLOAD);
+
+    for (system, disagreements) in [("quorum", 0), ("quorum-weak", 1)] {
+        let trial = run_in(&registry, system, "retarget", "partition");
+        assert_eq!((trial.results.overall, trial.assess().porcupine.disagreed), (Overall::Valid, disagreements));
+    }
+}

@@ -1,0 +1,40 @@
+//! Separates what a system guarantees from what it is tested for.
+
+use netsplit_runtime::system::{Claim, System};
+
+use crate::registry::Registry;
+use crate::variant::split_name;
+
+/// The variants that people run on purpose. netsplit tests each against a stronger guarantee than it makes, to show
+/// what the configuration costs.
+const TRADE_OFFS: [&str; 12] = [
+    "quorum-lww",
+    "quorum-no-write-back",
+    "quorum-sloppy",
+    "quorum-sloppy-lww",
+    "quorum-weak",
+    "raft-stale-read",
+    "redis-everysec",
+    "redis-failover",
+    "redis-wait",
+    "tables-force-load",
+    "tables-no-sync",
+    "three-phase-commit",
+];
+
+/// Returns whether the variant with this name is tested for more than it guarantees, instead of having a bug.
+pub fn is_trade_off(name: &str) -> bool {
+    TRADE_OFFS.contains(&split_name(name).0)
+}
+
+/// Returns the guarantees that a system really makes. A preset has those of its parameters.
+pub fn actual_claims(registry: &Registry, system: &System) -> Vec<Claim> {
+    let with_parameters = registry.preset(split_name(system.name).0).and_then(|name| registry.system(&name).ok());
+    with_parameters.unwrap_or(system).claims.iter().filter(|claim| !claim.weakened).copied().collect()
+}
+
+/// Returns the guarantees that a system is meant to make, including those that a deliberate bug breaks.
+pub(super) fn intended_claims(registry: &Registry, system: &System) -> Vec<Claim> {
+    let is_tested_for_more = is_trade_off(system.name) && system.claims.iter().any(|claim| claim.weakened);
+    if is_tested_for_more { actual_claims(registry, system) } else { system.claims.to_vec() }
+}
