@@ -38,6 +38,7 @@ mod platforms;
 mod program;
 mod released;
 mod replay_debugging;
+mod request_logs;
 mod schedule;
 #[path = "../support/schema.rs"]
 mod schema;

@@ -67,6 +67,7 @@ impl PingPongNode {
     /// Durably increments the producer's count, records it in the local consumer, and returns it.
     async fn record_ping(&self) -> Result<u64, DiskError> {
         let count = self.producer.ping().await?;
+        tracing::debug!("has counted ping {count}");
         self.consumer.record_count(&self.node_id, count).await?;
         Ok(count)
     }
@@ -107,6 +108,7 @@ impl PingPongNode {
     /// comes back, its `Up` event triggers a new send.
     async fn send_count(self, peer: Arc<str>) {
         if !self.producer.try_begin_send(&peer) {
+            tracing::debug!("is already sending to {peer}, and that task will send the new count");
             return;
         }
         while self.members.is_up(&peer) {

@@ -11,6 +11,7 @@
 //! | `super::state_machine` | Applies the commands in the log | Section 2; dissertation, section 6.3 |
 //! | `node` | The event loop, with networking, journal and timers | |
 //! | `service` | Forwards client requests from any node to the leader | Section 8 |
+//! | `spans` | Attributes debug log lines to the operation that proposed an entry | |
 //! | `parameters` | The election timeout and the kind of read | Dissertation, section 6.4 |
 //! | [`buggy`] | Buggy variants | |
 //!
@@ -33,6 +34,7 @@ mod rule_tests;
 #[cfg(test)]
 mod safety_tests;
 mod service;
+mod spans;
 
 use axum::Router;
 

@@ -11,16 +11,18 @@ use axum::Router;
 use serde::{Deserialize, Serialize};
 use tokio::sync::{mpsc, oneshot};
 use tokio::time::Instant;
+use tracing::Span;
 
 use super::consensus::{self, Raft};
 use super::durable::{PersistentState, Record};
 use super::log::Entry;
 use super::parameters::{self, ReadKind};
 use super::service::{RaftLinks, Service};
+use super::spans::ProposalSpans;
 use super::{SafetyRule, SafetyRules};
 use crate::annotations::Role;
-use crate::net::http;
 use crate::net::peers::{self, Peers};
+use crate::net::{http, spans};
 use crate::node::clock::Clock;
 use crate::node::disk::DiskError;
 use crate::node::journal::Journal;
@@ -76,8 +78,8 @@ pub(super) enum Reply {
 
 /// An input to the event loop.
 pub(super) enum Event {
-    /// A request from a peer, or from this node on behalf of a client.
-    RequestReceived(Arc<str>, Request, oneshot::Sender<Reply>),
+    /// A request from a peer, or from this node on behalf of a client, with the span for its log lines.
+    RequestReceived(Arc<str>, Request, oneshot::Sender<Reply>, Span),
     /// A peer's reply to a consensus request, or `None` if the peer did not reply.
     PeerReplied(Arc<str>, Option<consensus::Reply>),
 }
@@ -151,6 +153,7 @@ pub(super) fn start_serving(node: Node, rules: SafetyRules, build_router: fn(Raf
             state_machine,
             pending_requests: PendingRequests::default(),
             speculative_state: None,
+            spans: ProposalSpans::new(&node),
         };
         if !rules.is_enabled(SafetyRule::SyncBeforeSend) {
             spawn(sync_periodically(journal));
@@ -170,7 +173,7 @@ pub(super) fn start_serving(node: Node, rules: SafetyRules, build_router: fn(Raf
 pub(super) async fn submit_request(event_sender: EventSender, from: Arc<str>, request: Request) -> Reply {
     let (reply_sender, reply_receiver) = oneshot::channel();
     // If the loop has stopped, the reply sender is dropped, which is handled below.
-    let _send_result = event_sender.send(Event::RequestReceived(from, request, reply_sender));
+    let _send_result = event_sender.send(Event::RequestReceived(from, request, reply_sender, spans::current()));
     reply_receiver.await.unwrap_or(Reply::NotLeader)
 }
 
@@ -198,7 +201,7 @@ struct PendingRequests {
     /// The commands that are waiting to be committed, keyed by log index.
     commands: BTreeMap<u64, oneshot::Sender<Reply>>,
     /// The reads that are waiting to be confirmed, keyed by read ID.
-    reads: BTreeMap<u64, (Query, oneshot::Sender<Reply>)>,
+    reads: BTreeMap<u64, (Query, oneshot::Sender<Reply>, Span)>,
     last_read_id: u64,
     /// The replies that are held until the current records are durable.
     replies: Vec<(oneshot::Sender<Reply>, Reply)>,
@@ -224,6 +227,7 @@ struct Replica {
     /// The state with all commands in the leader's log applied, including uncommitted commands. Only
     /// `raft-reply-before-commit` uses it.
     speculative_state: Option<StateMachine>,
+    spans: ProposalSpans,
 }
 
 impl Replica {
@@ -262,20 +266,26 @@ impl Replica {
                 self.raft.handle_reply(&from, &peer_reply);
             }
             Event::PeerReplied(from, None) => self.raft.mark_unresponsive(&from),
-            Event::RequestReceived(from, Request::Consensus(request), reply_sender) => {
-                let response = Reply::Consensus(self.raft.handle_request(&from, request));
+            Event::RequestReceived(from, request, reply_sender, span) => {
+                span.in_scope(|| self.handle_request(&from, request, reply_sender));
+            }
+        }
+    }
+
+    fn handle_request(&mut self, from: &Arc<str>, request: Request, reply_sender: oneshot::Sender<Reply>) {
+        match request {
+            Request::Consensus(request) => {
+                let response = Reply::Consensus(self.raft.handle_request(from, request));
                 self.pending_requests.replies.push((reply_sender, response));
             }
-            Event::RequestReceived(_, Request::Incarnation, reply_sender) => {
+            Request::Incarnation => {
                 self.pending_requests.replies.push((reply_sender, Reply::Incarnation(self.incarnation)));
             }
-            Event::RequestReceived(_, Request::Client(ClientRequest::Done(proposal)), reply_sender) => {
-                self.propose(proposal, reply_sender);
-            }
-            Event::RequestReceived(_, Request::Client(ClientRequest::Redirects(code)), reply_sender) => {
+            Request::Client(ClientRequest::Done(proposal)) => self.propose(proposal, reply_sender),
+            Request::Client(ClientRequest::Redirects(code)) => {
                 self.start_read(Box::new(move |state| Outcome::Redirects(state.redirects(&code))), reply_sender);
             }
-            Event::RequestReceived(_, Request::Client(ClientRequest::Target(code)), reply_sender) => {
+            Request::Client(ClientRequest::Target(code)) => {
                 self.start_read(Box::new(move |state| Outcome::Target(state.target(&code))), reply_sender);
             }
         }
@@ -285,7 +295,9 @@ impl Replica {
     fn start_read(&mut self, query: Query, reply_sender: oneshot::Sender<Reply>) {
         self.pending_requests.last_read_id += 1;
         if self.raft.start_read(self.pending_requests.last_read_id) {
-            self.pending_requests.reads.insert(self.pending_requests.last_read_id, (query, reply_sender));
+            tracing::debug!("holds the read until its leadership is confirmed");
+            let read = (query, reply_sender, spans::current());
+            self.pending_requests.reads.insert(self.pending_requests.last_read_id, read);
         }
     }
 
@@ -323,6 +335,8 @@ impl Replica {
         for record in &effects.records {
             self.journal.append(record)?;
             if let Record::Entry(index, entry) = record {
+                let _span = self.spans.of(entry).entered();
+                tracing::debug!("appends entry {index} of term {} to its log", entry.term);
                 report_entry(&self.state_log, *index, entry);
             }
         }
@@ -347,6 +361,8 @@ impl Replica {
     }
 
     fn send(&self, peer: Arc<str>, request: consensus::Request<Proposal>) {
+        self.spans.log_entries_sent(&peer, &request);
+
         let (peers, event_sender) = (self.peers.clone(), self.event_sender.clone());
         spawn(async move {
             let reply =
@@ -366,6 +382,9 @@ impl Replica {
             && let Some(entry) = self.raft.log.get(self.applied_index + 1)
         {
             self.applied_index += 1;
+            let _span = self.spans.of(entry).entered();
+            tracing::debug!("applies entry {}, which is committed", self.applied_index);
+
             self.monitor.record_commit_in_term(&self.raft.node_id, self.applied_index, entry.term, self.raft.term());
             let outcome = entry.command.as_ref().map(|proposal| state_machine.apply(proposal));
             if let Some(proposal) = &entry.command {
@@ -379,7 +398,8 @@ impl Replica {
             }
         }
         for read_id in self.raft.take_ready_reads() {
-            if let Some((query, reply_sender)) = self.pending_requests.reads.remove(&read_id) {
+            if let Some((query, reply_sender, span)) = self.pending_requests.reads.remove(&read_id) {
+                span.in_scope(|| tracing::debug!("serves the read at entry {}", self.applied_index));
                 let _send_result = reply_sender.send(Reply::Outcome(query(&state_machine)));
             }
         }

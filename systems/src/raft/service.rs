@@ -8,6 +8,7 @@ use tokio::time::{Instant, sleep, timeout_at};
 
 use super::node::{ClientRequest, EventSender, Reply, Request, submit_request};
 use super::parameters::ReadKind;
+use super::spans::ProposalSpans;
 use crate::net::call::CallError;
 use crate::net::call::Unavailable;
 use crate::net::peers::Peers;
@@ -36,6 +37,7 @@ pub(super) struct Service {
     event_sender: EventSender,
     current_leader: WatchedValue<Option<Arc<str>>>,
     sequence_numbers: SequenceNumbers,
+    spans: ProposalSpans,
 }
 
 impl Service {
@@ -53,6 +55,7 @@ impl Service {
             event_sender,
             current_leader,
             sequence_numbers: SequenceNumbers::default(),
+            spans: ProposalSpans::new(node),
         }
     }
 
@@ -65,13 +68,9 @@ impl Service {
     async fn run_command(&self, command: Command) -> Result<Outcome, Unavailable> {
         let (pending_command, settled_below) = self.sequence_numbers.next();
         let session = (self.node_id.clone(), self.incarnation);
-        self.forward_to_leader(ClientRequest::Done(Proposal {
-            session,
-            number: pending_command.number,
-            settled: settled_below,
-            command,
-        }))
-        .await
+        let proposal = Proposal { session, number: pending_command.number, settled: settled_below, command };
+        self.spans.share(&proposal);
+        self.forward_to_leader(ClientRequest::Done(proposal)).await
     }
 
     /// Forwards a request to the current leader, retrying until it gets an outcome or times out.
@@ -112,6 +111,7 @@ impl Service {
         client_request: ClientRequest,
         deadline: Instant,
     ) -> Result<Reply, CallError> {
+        tracing::debug!("passes the request to the leader, {leader}");
         let request = Request::Client(client_request);
         if *leader == self.node_id {
             let local_reply = submit_request(self.event_sender.clone(), self.node_id.clone(), request);

@@ -13,20 +13,27 @@ use ::redis::{AsyncConnectionConfig, Cmd, FromRedisValue, Pipeline, RedisConnect
 
 use super::Unavailable;
 use crate::net::Net;
+use crate::net::spans::SharedSpans;
 use crate::node::{REDIS_HOST, REDIS_PORT, spawn};
 
 /// A node's pool of Redis connections.
 #[derive(Clone)]
 pub(crate) struct Pool {
     net: Net,
-    idle_connections: Arc<Mutex<Vec<MultiplexedConnection>>>,
+    idle_connections: Arc<Mutex<Vec<Connection>>>,
     timeout: Duration,
+}
+
+/// An open connection to Redis.
+struct Connection {
+    client: MultiplexedConnection,
+    spans: SharedSpans,
 }
 
 /// A connection that one request uses exclusively. It returns to the pool only through [`PooledConnection::release`].
 pub(crate) struct PooledConnection<'p> {
     pool: &'p Pool,
-    connection: MultiplexedConnection,
+    connection: Connection,
 }
 
 impl Pool {
@@ -41,37 +48,44 @@ impl Pool {
             Some(connection) => connection,
             None => self.connect().await?,
         };
+        connection.spans.share_request();
         Ok(PooledConnection { pool: self, connection })
     }
 
-    async fn connect(&self) -> Result<MultiplexedConnection, Unavailable> {
+    async fn connect(&self) -> Result<Connection, Unavailable> {
         let no_effect_error =
             |error: &dyn std::fmt::Display| Unavailable::NoEffect(format!("Redis is not reached: {error}"));
         let redis_host: Arc<str> = REDIS_HOST.into();
         let stream =
             self.net.connect(&redis_host, REDIS_PORT, self.timeout).await.map_err(|error| no_effect_error(&error))?;
+        let spans = stream.shared_spans();
+        spans.share_request();
+
         let config = AsyncConnectionConfig::new().set_response_timeout(Some(self.timeout));
         let connection_info = RedisConnectionInfo::default();
         let handshake = MultiplexedConnection::new_with_config(&connection_info, stream, config);
-        let (connection, driver) = tokio::time::timeout(self.timeout, handshake)
+        let (client, driver) = tokio::time::timeout(self.timeout, handshake)
             .await
             .map_err(|error| no_effect_error(&error))?
             .map_err(|error| no_effect_error(&error))?;
         spawn(driver);
-        Ok(connection)
+        Ok(Connection { client, spans })
     }
 }
 
 impl PooledConnection<'_> {
     /// Runs one command. An error indicates whether the command may have taken effect.
     pub(crate) async fn run<T: FromRedisValue>(&mut self, command: &Cmd) -> Result<T, Unavailable> {
-        command.query_async(&mut self.connection).await.map_err(|error| classify_error(&error))
+        command.query_async(&mut self.connection.client).await.map_err(|error| classify_error(&error))
     }
 
     /// Runs commands as one transaction. Redis does not roll back the other commands when one command fails, so every
     /// error means that the outcome is unknown.
     pub(crate) async fn run_pipeline<T: FromRedisValue>(&mut self, commands: &Pipeline) -> Result<T, Unavailable> {
-        commands.query_async(&mut self.connection).await.map_err(|error| as_unknown_outcome(classify_error(&error)))
+        commands
+            .query_async(&mut self.connection.client)
+            .await
+            .map_err(|error| as_unknown_outcome(classify_error(&error)))
     }
 
     /// Returns the connection to the pool. Call this only after all replies have arrived.

@@ -39,6 +39,8 @@ impl Log {
 pub fn log_filter() -> Targets {
     let requested = requested_levels().unwrap_or_default();
     let default_level = requested.default_level().unwrap_or(LevelFilter::WARN);
+    let own_level =
+        requested.iter().find(|(target, _)| *target == "netsplit").map_or(default_level, |(_, level)| level);
 
     // Verdicts and reports use the default lines, so `RUST_LOG` cannot remove them. turmoil would only repeat the trace.
     Targets::new()
@@ -47,7 +49,7 @@ pub fn log_filter() -> Targets {
             let min_level = if target.starts_with("netsplit") { LevelFilter::INFO } else { LevelFilter::WARN };
             (target, level.max(min_level))
         }))
-        .with_target("netsplit", Level::INFO)
+        .with_target("netsplit", own_level.max(LevelFilter::INFO))
         .with_target("turmoil", Level::WARN)
 }
 
@@ -112,13 +114,16 @@ pub struct LogLine<'l> {
 }
 
 /// Parses the lines of `log` that nodes wrote. Each such line starts with the prefix that [`SimulatedTimer`] formats.
+///
+/// Lines at the levels `DEBUG` and `TRACE` are skipped, so that they appear in no verdict or report.
 pub fn parse_lines(log: &str) -> impl Iterator<Item = LogLine<'_>> {
     log.lines().filter_map(|line| {
         let (time, rest) = line.trim_start().split_once("s ")?;
         let (host, rest) = rest.split_once(' ')?;
         let (level, text) = rest.trim_start().split_once(' ')?;
         let at = Duration::try_from_secs_f64(time.parse().ok()?).ok()?;
-        (!host.is_empty() && level.parse::<Level>().is_ok()).then_some(LogLine { time: at, host, text })
+        let is_default_level = level.parse::<Level>().is_ok_and(|level| level <= Level::INFO);
+        (!host.is_empty() && is_default_level).then_some(LogLine { time: at, host, text })
     })
 }
 

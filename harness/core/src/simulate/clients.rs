@@ -11,6 +11,7 @@ use netsplit_runtime::node::process::Process;
 use netsplit_workloads::{Client, Op, PlannedOp, Workload, outcome};
 use tokio::task::spawn_local;
 use tokio::time::{Instant, sleep, sleep_until};
+use tracing::{Instrument, Span};
 use turmoil::Sim;
 
 use super::RunState;
@@ -18,6 +19,7 @@ use super::progress::ProgressTracker;
 use super::shared_history::{ClientEvent, SharedHistory};
 use crate::config::application::action_record::is_refusal;
 use crate::plan::{CLIENTS, FINAL_READ_RETRY_MS, Plan};
+use crate::recording::log;
 
 /// The delay before a client retries a setup operation or a final read.
 pub const RETRY_DELAY: Duration = Duration::from_millis(FINAL_READ_RETRY_MS);
@@ -172,7 +174,9 @@ impl ClientTask {
         let invocation_index = self.history_writer.next_index();
         self.history_writer.record_client_event(invocation.clone());
 
-        let result = self.client.invoke(node, op).await;
+        let span = tracing::debug_span!(parent: None, "op", index = invocation_index);
+        log_event(&span, &invocation);
+        let result = self.client.invoke(node, op).instrument(span.clone()).await;
 
         // A client that fails over gets its response from another node.
         let responder = self.client.ended_at();
@@ -200,7 +204,21 @@ impl ClientTask {
             Some(error) if !is_refusal(&value) => Err(error.clone()),
             _ => Ok(()),
         };
-        self.history_writer.record_client_event(ClientEvent { node, kind, value, error, ..invocation });
+        let completion = ClientEvent { node, kind, value, error, ..invocation };
+        log_event(&span, &completion);
+        self.history_writer.record_client_event(completion);
         status
     }
+}
+
+/// Writes an invocation or a completion to the debug log, in the span of its operation.
+fn log_event(span: &Span, event: &ClientEvent<'_>) {
+    if span.is_disabled() {
+        return;
+    }
+
+    let ClientEvent { process_id, node, kind, f, key, value, error } = event;
+    let kind = format!("{kind:?}").to_lowercase();
+    let _entered = span.enter();
+    log::with_host(CLIENTS, || tracing::debug!(process = process_id, %node, %key, %value, error, "{kind} {f}"));
 }

@@ -41,10 +41,11 @@ use std::future::Future;
 use std::io;
 
 use ::tokio::task::JoinHandle;
+use tracing::Instrument;
 
 #[doc(hidden)]
 pub use crate::compat::in_drop_in::*;
-use crate::net::Net;
+use crate::net::{Net, spans};
 use crate::node::Node;
 use crate::node::disk::Disk;
 use crate::node::pause::PauseGate;
@@ -93,7 +94,7 @@ fn current_context() -> io::Result<HostContext> {
 #[track_caller]
 fn bind_to_current_node<T: 'static>(task: impl Future<Output = T> + 'static) -> impl Future<Output = T> + 'static {
     let context = current_context().unwrap_or_else(|error| panic!("{error}"));
-    PauseGate::current().run_gated(Box::pin(HOST_CONTEXT.scope(context, task)))
+    PauseGate::current().run_gated(Box::pin(HOST_CONTEXT.scope(context, task.instrument(spans::current()))))
 }
 
 /// Spawns a task on the current simulated node.

@@ -9,15 +9,19 @@ use std::time::Duration;
 use axum::Router;
 use axum::routing::get;
 use bytes::{Bytes, BytesMut};
+use futures::TryFutureExt;
 use futures::future::LocalBoxFuture;
 use http_body_util::{BodyExt, Full};
 use hyper::body::{Body, Incoming};
 use hyper::client::conn::http1::SendRequest;
+use hyper::service::{Service, service_fn};
 use hyper::{Request, Response};
 use hyper_util::rt::TokioIo;
 use hyper_util::service::TowerToHyperService;
+use tracing::Instrument;
 
 use crate::net::call::CallError;
+use crate::net::spans::SharedSpans;
 use crate::net::{Listener, Net, Stream};
 use crate::node::{HTTP_PORT, NodeError, spawn};
 
@@ -41,7 +45,18 @@ pub(crate) async fn serve_on(
 ) -> io::Result<()> {
     loop {
         let stream = listener.accept().await?;
-        let service = TowerToHyperService::new(router.clone());
+        let router = TowerToHyperService::new(router.clone());
+        let shared_spans = stream.shared_spans();
+        let peer = stream.peer().clone();
+        let service = service_fn(move |request: Request<Incoming>| {
+            let request_span = shared_spans.request();
+            request_span.in_scope(|| tracing::debug!("receives {} {} from {peer}", request.method(), request.uri()));
+            let response = router.call(request);
+            response
+                .inspect_ok(|response| tracing::debug!("responds with {}", response.status()))
+                .instrument(request_span)
+        });
+
         spawn(Box::pin(async move {
             let mut server = hyper::server::conn::http1::Builder::new();
             server.auto_date_header(send_date_header);
@@ -58,11 +73,18 @@ pub struct Client {
     net: Net,
     port: u16,
     timeout: Duration,
-    connections: BTreeMap<Arc<str>, SendRequest<Full<Bytes>>>,
+    connections: BTreeMap<Arc<str>, Connection>,
     /// The maximum size of a response body in bytes, and the error for a larger body.
     body_limit: Option<(usize, CallError)>,
     /// Named numbers from earlier responses that the client's user needs later, such as lock tokens.
     pub notes: BTreeMap<String, u64>,
+}
+
+/// A client's open connection to one node.
+#[derive(Debug)]
+struct Connection {
+    sender: SendRequest<Full<Bytes>>,
+    spans: SharedSpans,
 }
 
 impl Client {
@@ -105,7 +127,8 @@ impl Client {
         let mut connection = self.take_connection(node).await?;
         let remaining_time = self.timeout.saturating_sub(start_time.elapsed());
         let exchange = async {
-            let response = connection.send_request(request).await?;
+            connection.spans.share_request();
+            let response = connection.sender.send_request(request).await?;
             let (head, body) = response.into_parts();
             Ok::<_, hyper::Error>(self.read_body(body).await?.map(|body| Response::from_parts(head, body)))
         };
@@ -139,9 +162,9 @@ impl Client {
 
     /// Returns a connection that is ready to send. The connection is removed from the pool, so a failed connection is
     /// never reused.
-    async fn take_connection(&mut self, node: &Arc<str>) -> Result<SendRequest<Full<Bytes>>, CallError> {
+    async fn take_connection(&mut self, node: &Arc<str>) -> Result<Connection, CallError> {
         if let Some(mut connection) = self.connections.remove(node)
-            && connection.ready().await.is_ok()
+            && connection.sender.ready().await.is_ok()
         {
             return Ok(connection);
         }
@@ -150,12 +173,13 @@ impl Client {
     }
 }
 
-async fn handshake(stream: Stream) -> hyper::Result<SendRequest<Full<Bytes>>> {
+async fn handshake(stream: Stream) -> hyper::Result<Connection> {
+    let spans = stream.shared_spans();
     let (sender, connection) = hyper::client::conn::http1::handshake(TokioIo::new(stream)).await?;
     spawn(async move {
         if let Err(error) = connection.await {
             tracing::trace!("connection closed: {error}");
         }
     });
-    Ok(sender)
+    Ok(Connection { sender, spans })
 }

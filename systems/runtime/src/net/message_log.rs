@@ -7,6 +7,7 @@ use std::time::Duration;
 use serde::{Deserialize, Serialize};
 
 use super::contents::MessageContents;
+use super::spans::SpanTable;
 
 #[doc(hidden)]
 pub use crate::compat::message_log_aliases::*;
@@ -73,7 +74,10 @@ pub struct MessageLog {
 
 /// Records the [`MessageLog`] and the message payloads. Clones write to the same log.
 #[derive(Clone, Debug, Default)]
-pub struct Recorder(Arc<Mutex<(MessageLog, MessageContents)>>);
+pub struct Recorder {
+    recorded: Arc<Mutex<(MessageLog, MessageContents)>>,
+    pub(super) spans: SpanTable,
+}
 
 impl Recorder {
     /// Records an event at the current simulated time.
@@ -100,7 +104,7 @@ impl Recorder {
         bytes: &[u8],
     ) {
         let time_ns = u64::try_from(time.as_nanos()).unwrap_or(u64::MAX);
-        let mut guard = self.0.lock().expect("the mutex is not poisoned");
+        let mut guard = self.recorded.lock().expect("the mutex is not poisoned");
         let (log, contents) = &mut *guard;
         let (from, to) = (log.intern_host(from), log.intern_host(to));
         let size_bytes = u32::try_from(bytes.len()).unwrap_or(u32::MAX);
@@ -113,7 +117,7 @@ impl Recorder {
 
     /// Stores the full payload of the last entry, rather than only its prefix.
     pub(crate) fn store_full_payload(&self, bytes: &[u8]) {
-        let (log, contents) = &mut *self.0.lock().expect("the mutex is not poisoned");
+        let (log, contents) = &mut *self.recorded.lock().expect("the mutex is not poisoned");
         contents.store_full_payload(log.messages.len() - 1, bytes);
     }
 
@@ -124,12 +128,12 @@ impl Recorder {
 
     /// Like [`Recorder::take`], but also returns the message payloads.
     pub fn take_with_contents(&self) -> (MessageLog, MessageContents) {
-        std::mem::take(&mut self.0.lock().expect("the mutex is not poisoned"))
+        std::mem::take(&mut self.recorded.lock().expect("the mutex is not poisoned"))
     }
 
     /// Returns the number of log entries.
     pub fn len(&self) -> usize {
-        self.0.lock().expect("the mutex is not poisoned").0.messages.len()
+        self.recorded.lock().expect("the mutex is not poisoned").0.messages.len()
     }
 
     /// Returns `true` if the log has no entries.

@@ -9,6 +9,7 @@
 //! | [`traffic`] | Messages between nodes, classified by kind |
 //! | [`message_log`], [`contents`], [`message_text`] | The log of every send and delivery, and the message payloads |
 //! | [`tap`] | Reports the activity of simulated sockets to a packet capture |
+//! | [`spans`] | Carries the `tracing` span of an operation from host to host |
 //! | [`peers`] | Links between a system's nodes, with concurrent requests and one-way messages |
 //! | [`datagram`] | Connectionless messages |
 //! | [`packets`] | Packets from real programs, which manage their own connections |
@@ -37,6 +38,8 @@ pub mod packets;
 pub mod peers;
 pub mod rpc;
 mod socket;
+#[doc(hidden)]
+pub mod spans;
 #[doc(hidden)]
 pub mod tap;
 #[doc(hidden)]

@@ -13,11 +13,13 @@ use std::time::Duration;
 use serde::Serialize;
 use serde::de::DeserializeOwned;
 use tokio::io::{AsyncReadExt, AsyncWriteExt};
+use tracing::Instrument;
 
 #[doc(hidden)]
 pub use crate::compat::in_net_rpc::*;
 use crate::net::call::CallError;
 use crate::net::frame::{DecodeResult, decode_first, encode};
+use crate::net::spans::{self, SharedSpans};
 use crate::net::{Net, Stream};
 use crate::node::{NodeError, spawn};
 
@@ -44,9 +46,13 @@ where
         let (mut connection, handler) = (FramedConnection::new(listener.accept().await?), handler.clone());
         spawn(async move {
             // Any error closes the connection, and the client then reconnects.
-            while let Ok(request) = connection.read().await
-                && connection.write(&handler(request).await).await.is_ok()
-            {}
+            while let Ok(request) = connection.read().await {
+                let span = connection.spans.request();
+                let exchange = async { connection.write(&handler(request).await).await };
+                if exchange.instrument(span).await.is_err() {
+                    break;
+                }
+            }
         });
     }
 }
@@ -76,6 +82,7 @@ impl<Q: Serialize, R: DeserializeOwned> RpcClient<Q, R> {
             None => FramedConnection::new(self.net.connect(node, self.port, self.timeout).await?),
         };
         let exchange = async {
+            connection.spans.share_request();
             connection.write(request).await?;
             connection.read().await
         };
@@ -95,15 +102,18 @@ impl<Q: Serialize, R: DeserializeOwned> RpcClient<Q, R> {
 struct FramedConnection {
     stream: Stream,
     read_buffer: Vec<u8>,
+    spans: SharedSpans,
 }
 
 impl FramedConnection {
     fn new(stream: Stream) -> FramedConnection {
-        FramedConnection { stream, read_buffer: Vec::new() }
+        FramedConnection { spans: stream.shared_spans(), stream, read_buffer: Vec::new() }
     }
 
     async fn write(&mut self, value: &impl Serialize) -> std::io::Result<()> {
-        self.stream.write_all(&encode(value)).await?;
+        let frame = encode(value);
+        tracing::debug!("sends to {}: {}", self.stream.peer(), spans::describe(&frame));
+        self.stream.write_all(&frame).await?;
         self.stream.flush().await
     }
 

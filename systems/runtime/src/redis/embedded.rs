@@ -7,7 +7,9 @@ use std::sync::Arc;
 use bytes::{Bytes, BytesMut};
 
 use super::aof::TornTransactionPolicy;
+use super::reply::Reply;
 use super::{Engine, Session, aof};
+use crate::net::spans;
 use crate::node::NodeError;
 use crate::node::disk::Disk;
 use crate::node::monitor::InvariantMonitor;
@@ -67,6 +69,8 @@ impl EmbeddedRedis {
         replies: &mut BytesMut,
     ) -> Result<(), NodeError> {
         let output = self.engine.borrow_mut().execute(session, command);
+        tracing::debug!("executes {}", describe_command(command, &output.reply));
+
         if !output.log.is_empty() {
             for (key, value) in self.engine.borrow().describe_keys_in_log(&output.log) {
                 self.state_log.record_value(&key, value);
@@ -81,6 +85,15 @@ impl EmbeddedRedis {
     pub(super) async fn sync(&self) -> Result<(), NodeError> {
         Ok(self.disk.sync(AOF_FILE_NAME).await?)
     }
+}
+
+/// Formats a command and its reply, as in `INCR a → 1`.
+fn describe_command(command: &[Bytes], reply: &Reply) -> String {
+    let mut reply_bytes = BytesMut::new();
+    reply.encode(&mut reply_bytes);
+
+    let reply_text = spans::describe(&reply_bytes);
+    format!("{} → {}", command.join(&b' ').escape_ascii(), reply_text.trim_start_matches("→ "))
 }
 
 /// Describes a recovery that kept only the first `kept_bytes` of the log.

@@ -9,6 +9,7 @@ use std::time::Duration;
 use bytes::BytesMut;
 use tokio::io::{AsyncReadExt, AsyncWriteExt};
 use tokio::sync::Notify;
+use tracing::Instrument;
 
 use super::{EmbeddedRedis, Session, take_request};
 use crate::net::{Net, Stream};
@@ -77,15 +78,17 @@ async fn serve_connection(
     fsync: FsyncPolicy,
     shutdown: &Shutdown,
 ) -> io::Result<()> {
+    let spans = stream.shared_spans();
     let mut session = Session::default();
     let mut read_buffer = BytesMut::with_capacity(1024);
     loop {
+        let span = spans.request();
         let mut replies = BytesMut::new();
         while let Some(command) = take_request(&mut read_buffer).map_err(io::Error::other)? {
             if shutdown.is_triggered() {
                 return Ok(());
             }
-            if let Err(error) = redis.execute(&mut session, &command, &mut replies) {
+            if let Err(error) = span.in_scope(|| redis.execute(&mut session, &command, &mut replies)) {
                 shutdown.trigger(error);
                 return Ok(());
             }
@@ -96,7 +99,7 @@ async fn serve_connection(
         if !replies.is_empty() {
             // Trade-off in `redis-everysec`.
             if fsync != FsyncPolicy::EverySecond
-                && let Err(error) = redis.sync().await
+                && let Err(error) = redis.sync().instrument(span).await
             {
                 shutdown.trigger(error);
             }

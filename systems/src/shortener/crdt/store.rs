@@ -10,6 +10,7 @@ use super::link::Link;
 use super::replica::{Chunk, Replica};
 use super::variant::{MergeStrategy, VariantConfig};
 use super::version::{Actor, Dot, VersionVector};
+use crate::net::spans::SharedSpans;
 use crate::node::Node;
 use crate::node::disk::DiskError;
 use crate::node::journal::{Journal, JournalError};
@@ -36,6 +37,8 @@ pub(super) struct Store {
     journal: Journal<Record>,
     config: VariantConfig,
     state_log: StateLog,
+    /// The span of the operation that made each change.
+    spans: SharedSpans,
 }
 
 #[derive(Debug)]
@@ -79,7 +82,8 @@ impl Store {
             state_log.report_value(code, link.describe());
         }
         let state = StoreState { replica, record_count, sync_failed: false };
-        Ok(Store { state: Arc::new(Mutex::new(state)), journal, config, state_log })
+        let spans = node.net.shared_spans("crdt");
+        Ok(Store { state: Arc::new(Mutex::new(state)), journal, config, state_log, spans })
     }
 
     /// Returns this replica's state for a link.
@@ -112,6 +116,8 @@ impl Store {
             };
             self.append(&mut state, &Record::Change(code.to_owned(), link.clone(), dot.clone()))
                 .map_err(|error| no_effect_error(&error))?;
+            tracing::debug!("changes its own replica of {code}, which peers will pull");
+            self.spans.share(format_args!("{code} {}", dot.by), dot.at.0);
             self.state_log.report_value(code, link.describe());
             state.replica.apply_local_change(code, link, dot);
             result
@@ -138,12 +144,26 @@ impl Store {
                 MergeStrategy::KeepRemoved => self.merge_keeping_removed(&code, local_link, &remote_link),
             };
             if merged_link != *local_link {
+                self.log_merged_changes(&code, local_link, &merged_link);
                 self.append(&mut state, &Record::Link(code.clone(), merged_link.clone()))?;
                 self.state_log.report_value(&code, merged_link.describe());
                 state.replica.store_link(&code, merged_link);
             }
         }
         Ok(())
+    }
+
+    /// Logs each change that a merge has added to a link, in the span of the operation that made the change.
+    fn log_merged_changes(&self, code: &str, local_link: &Link, merged_link: &Link) {
+        if !self.spans.is_enabled() {
+            return;
+        }
+        for (actor, latest) in merged_link.version_vector().iter() {
+            let seen = local_link.version_vector().latest_timestamp(actor);
+            for span in self.spans.range(format_args!("{code} {actor}"), seen.0.saturating_add(1)..=latest.0) {
+                span.in_scope(|| tracing::debug!("has pulled and merged the change of {} to {code}", actor.node()));
+            }
+        }
     }
 
     /// Merges two states of a link, and reports if the peer's target loses to the local target.

@@ -77,11 +77,14 @@ impl Coordinator {
         let mut replies = Vec::new();
         while !quorum.is_met_by(&senders) {
             let Some((sender, reply)) = reply_rx.recv().await else {
-                return Err(NoQuorumError { replied: quorum.count(&senders), needed: quorum.size() });
+                let error = NoQuorumError { replied: quorum.count(&senders), needed: quorum.size() };
+                tracing::debug!("has no quorum: {error}");
+                return Err(error);
             };
             senders.push(sender);
             replies.push(reply);
         }
+        tracing::debug!("has a quorum: {}", senders.join(", "));
 
         if let Request::Query(code) = request {
             StateLog::new(&self.node_id, &self.monitor).report_quorum_read(start_time, code, senders.clone());

@@ -65,6 +65,7 @@ impl Register {
         if let Some(value) = &highest
             && !has_enough_holders
         {
+            tracing::debug!("writes the highest version back, because it came only from {}", holders.join(", "));
             self.store(code, value.clone()).await?;
         }
         Ok(highest)

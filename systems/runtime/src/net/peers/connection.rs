@@ -15,6 +15,7 @@ use super::{Body, Frame};
 use crate::net::Stream;
 use crate::net::conditions::DeliveryOutcome;
 use crate::net::frame::{DecodeResult, HEADER_BYTES, decode_first, encode};
+use crate::net::spans::SharedSpans;
 use crate::node::spawn;
 
 /// The maximum time that a reordered frame is held back while it waits for a later frame to overtake it.
@@ -28,6 +29,7 @@ pub(super) type Outbox = mpsc::UnboundedSender<Frame>;
 pub(super) struct Connection {
     outbox: Outbox,
     pending_requests: Arc<PendingRequests>,
+    spans: SharedSpans,
 }
 
 /// The requests that are waiting for a reply, keyed by request ID.
@@ -41,13 +43,14 @@ struct PendingRequests {
 impl Connection {
     /// Takes ownership of a newly opened stream and sends the `hello_frame` frame.
     pub(super) fn open(stream: Stream, hello_frame: Frame) -> Connection {
+        let spans = stream.shared_spans();
         let (mut reader, outbox) = split_stream(stream);
         let pending_requests = Arc::new(PendingRequests {
             is_closed: AtomicBool::new(false),
             last_request_id: AtomicU64::new(0),
             reply_senders: Mutex::default(),
         });
-        let connection = Connection { outbox, pending_requests: pending_requests.clone() };
+        let connection = Connection { outbox, pending_requests: pending_requests.clone(), spans };
         connection.send(hello_frame);
         spawn(async move {
             while let Some(Frame::Reply(request_id, reply)) = reader.next_frame().await {
@@ -73,12 +76,15 @@ impl Connection {
         let request_id = self.pending_requests.last_request_id.fetch_add(1, Ordering::Relaxed) + 1;
         let (reply_sender, reply_receiver) = oneshot::channel();
         self.pending_requests.reply_senders.lock().expect("the mutex is not poisoned").insert(request_id, reply_sender);
+        self.spans.share("ask", request_id);
         self.send(Frame::Ask(request_id, request));
         reply_receiver.await.ok()
     }
 
     /// Sends a one-way message.
     pub(super) fn send_one_way(&self, message: Body) {
+        // The message has no ID, so its text identifies it.
+        self.spans.share(&message, 0);
         self.send(Frame::Tell(message));
     }
 

@@ -18,10 +18,12 @@ use serde::de::DeserializeOwned;
 use serde::{Deserialize, Serialize};
 use serde_json::value::{RawValue, to_raw_value};
 use tokio::sync::mpsc;
+use tracing::Instrument;
 
 #[doc(hidden)]
 pub use crate::compat::in_net_peers::*;
 use crate::net::call::CallError;
+use crate::net::spans::log_step;
 use crate::net::{Net, Stream};
 use crate::node::{Node, NodeError, PEER_PORT, spawn};
 use connection::{Connection, split_stream};
@@ -33,6 +35,13 @@ impl<T: Serialize + DeserializeOwned + Send + 'static> Message for T {}
 
 /// A request or reply as raw JSON. Erasing the type lets the link code be compiled once for all protocols.
 type Body = Box<RawValue>;
+
+/// The maximum number of characters of a body in a log line.
+const MAX_LOGGED_CHARS: usize = 200;
+
+fn log_body(action: &str, peer: &str, body: &Body) {
+    log_step(format_args!("{action} {peer}: {:.MAX_LOGGED_CHARS$}", body.get()));
+}
 
 fn to_body(message: &impl Message) -> Body {
     to_raw_value(message).expect("the message serializes to JSON")
@@ -99,7 +108,11 @@ impl<Q: Message, R: Message> Peers<Q, R> {
     /// have received it or may still receive it.
     pub async fn request(&self, peer: &Arc<str>, request: Q, timeout: Duration) -> Result<R, CallError> {
         let request = to_body(&request);
-        let reply = self.links.request(peer, request, timeout).await?;
+        log_body("sends a request to", peer, &request);
+
+        let result = self.links.request(peer, request, timeout).await;
+        let reply = result.inspect_err(|error| log_step(format_args!("gets no reply from {peer}: {error}")))?;
+        log_body("receives the reply of", peer, &reply);
         serde_json::from_str(reply.get())
             .map_err(|error| CallError::Lost(format!("the reply of {peer} is none: {error}")))
     }
@@ -107,6 +120,7 @@ impl<Q: Message, R: Message> Peers<Q, R> {
     /// Sends a one-way message to `peer`. The message is dropped if no connection can be opened within `timeout`.
     pub async fn send_one_way(&self, peer: &Arc<str>, message: Q, timeout: Duration) {
         let message = to_body(&message);
+        log_body("sends a message to", peer, &message);
         self.links.send_one_way(peer, message, timeout).await;
     }
 }
@@ -203,6 +217,7 @@ where
 type RawHandler = Box<dyn Fn(Arc<str>, Body) -> Option<LocalBoxFuture<'static, Body>>>;
 
 async fn serve_connection(stream: Stream, cookie: Arc<str>, handler: RawHandler) {
+    let spans = stream.shared_spans();
     let (mut reader, reply_outbox) = split_stream(stream);
     let from = match reader.next_frame().await {
         Some(Frame::Hello { from, cookie: peer_cookie }) if peer_cookie == cookie => from,
@@ -217,15 +232,23 @@ async fn serve_connection(stream: Stream, cookie: Arc<str>, handler: RawHandler)
                 return tracing::warn!("received a message from {from} that violates the protocol");
             }
         };
-        let Some(reply) = handler(from.clone(), request) else { continue };
+
+        let span = request_id.map_or_else(|| spans.get(&request, 0), |request_id| spans.get("ask", request_id));
+        let reply = span.in_scope(|| {
+            log_body("receives from", &from, &request);
+            handler(from.clone(), request)
+        });
+        let Some(reply) = reply else { continue };
+
         let reply_to = request_id.map(|request_id| (request_id, reply_outbox.clone()));
-        spawn(async move {
+        let task = async move {
             let reply = reply.await;
             if let Some((request_id, reply_outbox)) = reply_to {
                 // The requester may have disconnected, so a send error is ignored.
                 let _send_result = reply_outbox.send(Frame::Reply(request_id, reply));
             }
-        });
+        };
+        spawn(task.instrument(span));
     }
 }
 

@@ -69,7 +69,9 @@ impl Disk {
     /// Makes all data that was appended to the file before this call durable. This takes as long as the disk's sync
     /// latency.
     pub async fn sync(&self, name: &str) -> Result<(), DiskError> {
-        self.0.sync(name).await
+        self.0.sync(name).await?;
+        crate::net::spans::log_step(format_args!("has synced the file `{name}`"));
+        Ok(())
     }
 
     /// Returns the contents of a file, or an empty vector if the file does not exist. Callers must not treat an error

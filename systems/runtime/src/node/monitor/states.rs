@@ -12,6 +12,7 @@ use crate::annotations::{
 #[doc(hidden)]
 pub use crate::compat::in_node_monitor_states::*;
 use crate::net::message_log;
+use crate::net::spans::log_step;
 
 /// A change in the state that a node reports.
 #[derive(Clone, Debug, PartialEq, Eq)]
@@ -43,7 +44,12 @@ impl InvariantMonitor {
 
     /// Records a description of the value that `node` stores under `key`, or `None` if the key was removed.
     pub fn record_value(&self, node: &Arc<str>, key: impl Into<String>, value: Option<String>) {
-        self.record_change(node, StateChange::Holds(key.into(), value));
+        let key = key.into();
+        match &value {
+            Some(value) => log_step(format_args!("now stores {key} = {}", value.escape_debug())),
+            None => log_step(format_args!("no longer stores {key}")),
+        }
+        self.record_change(node, StateChange::Holds(key, value));
     }
 
     /// Records that the process of `node` stopped or is starting, which clears its leadership and its in-memory state.
@@ -146,12 +152,14 @@ impl StateLog {
 
     /// Reports that the node received the value `offered`, and preferred its own value.
     pub fn report_rejection(&self, offered: StoredValue, kept: StoredValue) {
+        log_step(format_args!("keeps {kept} instead of {offered}"));
         let rejection = Rejection { at: message_log::now(), node: self.node.clone(), offered, kept };
         self.monitor.lock_state().annotations.storage.rejections.push(rejection);
     }
 
     /// Reports a decision about a key, or about all keys. `text` follows the node's name in a report.
     pub fn report_decision(&self, key: Option<&str>, text: String) {
+        log_step(format_args!("{text}"));
         let decision = Decision { at: message_log::now(), node: self.node.clone(), key: key.map(str::to_owned), text };
         self.monitor.lock_state().annotations.storage.decisions.push(decision);
     }
