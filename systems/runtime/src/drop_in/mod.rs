@@ -27,8 +27,10 @@
 //! | [`grpc`] | The sockets of `tonic` |
 //!
 //! Hosts are named `n1`, `n2` and so on, and addresses use these names: `n2:8080`. See [`Node`] for sources of
-//! nondeterminism, such as an observable `HashMap` iteration order or a random ID. If other tests in the crate need
-//! real sockets, gate the import on a Cargo feature instead of `test`.
+//! nondeterminism, such as an observable `HashMap` iteration order or a random ID.
+//!
+//! Outside a simulation, `UdpSocket`, `lookup_host` and `spawn_local` behave like tokio's items. The other replacements
+//! fail there. If other tests in the crate need them, gate the import on a Cargo feature instead of `test`.
 
 pub mod axum;
 pub mod grpc;
@@ -87,6 +89,11 @@ fn current_context() -> io::Result<HostContext> {
         ));
     };
     Ok(HostContext { net: process.net.clone(), disk: process.node.as_ref().map(|node| node.disk.clone()) })
+}
+
+/// Returns the network of the current host, or `None` outside a simulation.
+fn simulated_net() -> Option<Net> {
+    current_context().ok().map(|context| context.net).filter(|net| !net.is_real())
 }
 
 /// Wraps `task` so that it runs on the current node and is suspended while that node is paused. Panics outside a

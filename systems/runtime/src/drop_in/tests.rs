@@ -1,10 +1,14 @@
 //! Tests the drop-in modules with an ordinary service that uses only the `tokio`, `axum` and `reqwest` APIs.
 
+use std::future::poll_fn;
+use std::net::{Ipv4Addr, Ipv6Addr, SocketAddr, SocketAddrV4, SocketAddrV6};
 use std::time::Duration;
 
 use bytes::Bytes;
 use hyper::{Request, Response};
+use tokio::io::{Interest, ReadBuf};
 
+use super::tokio::net::UdpSocket;
 use super::{run_as_client, within};
 use crate::net::http_client::HttpClient;
 use crate::test_cluster::Cluster;
@@ -114,4 +118,95 @@ async fn error_outside_a_simulation_explains_how_to_start_the_service() {
         .await
         .expect_err("binding outside a simulated node should fail");
     assert!(error.to_string().contains("call it from an async task of a netsplit node"), "{error}");
+}
+
+#[tokio::test]
+async fn spawn_local_works_outside_a_simulation() {
+    let task = async { super::tokio::task::spawn_local(async { 7 }).await.unwrap() };
+    assert_eq!(tokio::task::LocalSet::new().run_until(task).await, 7);
+}
+
+/// Runs `body` on a real runtime, and then on a simulated host.
+fn on_both_networks<F: Future<Output = ()> + 'static>(body: fn() -> F) {
+    tokio::runtime::Builder::new_current_thread().enable_all().build().unwrap().block_on(body());
+    Cluster::start_node(0, |_| unreachable!()).run_client(|net| run_as_client(net, body()));
+}
+
+#[test]
+fn lookup_host_takes_the_address_types_of_tokio() {
+    macro_rules! assert_same_as_tokio {
+        ($($address:expr),*) => {$(
+            let expected: Vec<SocketAddr> = tokio::net::lookup_host($address).await.unwrap().collect();
+            assert_eq!(Vec::from_iter(super::tokio::net::lookup_host($address).await.unwrap()), expected);
+        )*};
+    }
+
+    on_both_networks(|| async {
+        let v4 = SocketAddrV4::new(Ipv4Addr::LOCALHOST, 80);
+        let v6 = SocketAddrV6::new(Ipv6Addr::LOCALHOST, 81, 0, 0);
+        let both: [SocketAddr; 2] = [v4.into(), v6.into()];
+
+        assert_same_as_tokio!(v4, v6, both[0], &both[..], &both[..0]);
+        assert_same_as_tokio!((*v4.ip(), 80), (*v6.ip(), 80), (both[1].ip(), 80));
+        assert_same_as_tokio!("127.0.0.1:80", "[::1]:80", v4.to_string(), ("::1", 80), ("127.0.0.1".to_owned(), 80));
+        assert!(super::tokio::net::lookup_host("127.0.0.1").await.is_err());
+    });
+}
+
+#[test]
+fn udp_socket_keeps_its_options() {
+    on_both_networks(|| async {
+        let socket = UdpSocket::bind("127.0.0.1:0").await.unwrap();
+        let options = || (socket.broadcast().unwrap(), socket.multicast_loop_v4().unwrap());
+        assert_eq!((options(), socket.multicast_ttl_v4().unwrap()), ((false, true), 1));
+
+        socket.set_broadcast(true).unwrap();
+        socket.set_multicast_loop_v4(false).unwrap();
+        socket.set_ttl(9).unwrap();
+        assert_eq!((options(), socket.ttl().unwrap()), ((true, false), 9));
+        assert!(socket.take_error().unwrap().is_none());
+    });
+}
+
+#[test]
+fn udp_socket_peeks_polls_and_truncates() {
+    on_both_networks(|| async {
+        let sender = UdpSocket::bind("127.0.0.1:0").await.unwrap();
+        let receiver = UdpSocket::bind("127.0.0.1:0").await.unwrap();
+        let sender_address = sender.local_addr().unwrap();
+        sender.connect(receiver.local_addr().unwrap()).await.unwrap();
+        let ready = receiver.ready(Interest::READABLE | Interest::WRITABLE).await.unwrap();
+        assert!(ready.is_writable() && !ready.is_readable());
+
+        let mut bytes = [0; 3];
+        let mut buffer = ReadBuf::new(&mut bytes);
+        let (source, _) =
+            tokio::join!(biased; poll_fn(|cx| receiver.poll_recv_from(cx, &mut buffer)), sender.send(b"first"));
+        assert_eq!((source.unwrap(), buffer.filled()), (sender_address, &b"fir"[..]));
+
+        sender.send(b"second").await.unwrap();
+        assert_eq!(receiver.peek_from(&mut bytes).await.unwrap(), (3, sender_address));
+        assert_eq!((&bytes, receiver.peek_sender().await.unwrap()), (b"sec", sender_address));
+
+        let mut whole = Vec::with_capacity(16);
+        receiver.recv_buf(&mut whole).await.unwrap();
+        assert_eq!(whole, b"second");
+        assert_eq!(receiver.try_recv(&mut bytes).unwrap_err().kind(), std::io::ErrorKind::WouldBlock);
+    });
+}
+
+#[test]
+fn simulated_udp_socket_accepts_broadcast_and_multicast() {
+    Cluster::start_node(0, |_| unreachable!()).run_client(|net| {
+        run_as_client(net, async {
+            let socket = UdpSocket::bind("0.0.0.0:9").await.unwrap();
+            let group = Ipv4Addr::new(239, 0, 0, 1);
+            socket.set_broadcast(true).unwrap();
+            socket.join_multicast_v4(group, Ipv4Addr::UNSPECIFIED).unwrap();
+
+            for target in [Ipv4Addr::BROADCAST, group] {
+                assert_eq!(socket.send_to(b"hello", (target, 9)).await.unwrap(), 5);
+            }
+        })
+    });
 }

@@ -151,7 +151,7 @@ impl Net {
     }
 
     /// Returns `true` if this handle uses real sockets.
-    fn is_real(&self) -> bool {
+    pub(crate) fn is_real(&self) -> bool {
         matches!(self.backend, Backend::Real(_))
     }
 

@@ -17,7 +17,13 @@ pub mod task {
     #[doc(no_inline)]
     pub use ::tokio::task::*;
 
-    pub use crate::drop_in::{spawn, spawn as spawn_local};
+    pub use crate::drop_in::spawn;
+
+    /// Spawns a task on the current simulated node. Outside a simulation, spawns it on the current `LocalSet`.
+    #[track_caller]
+    pub fn spawn_local<T: 'static>(task: impl Future<Output = T> + 'static) -> JoinHandle<T> {
+        if crate::drop_in::current_context().is_ok() { spawn(task) } else { ::tokio::task::spawn_local(task) }
+    }
 
     /// A collection of tasks that can be awaited together.
     #[derive(Debug)]

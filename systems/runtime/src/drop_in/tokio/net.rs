@@ -13,7 +13,7 @@ use ::tokio::io::{AsyncRead, AsyncWrite, ReadBuf};
 pub use ::tokio::net::*;
 
 pub use super::udp::UdpSocket;
-use crate::drop_in::current_context;
+use crate::drop_in::{current_context, simulated_net};
 use crate::net::{Listener, Stream};
 
 /// The time after which Linux gives up on a connection attempt.
@@ -23,6 +23,12 @@ const CONNECT_TIMEOUT: Duration = Duration::from_secs(127);
 pub trait ToSocketAddrs {
     /// Formats the address as `host:port`.
     fn text(&self) -> String;
+
+    /// Formats every address of a list.
+    #[doc(hidden)]
+    fn texts(&self) -> Vec<String> {
+        vec![self.text()]
+    }
 }
 
 macro_rules! impl_to_socket_addrs {
@@ -33,6 +39,21 @@ impl_to_socket_addrs!(str, String, SocketAddr, SocketAddrV4, SocketAddrV6);
 impl<T: ToSocketAddrs + ?Sized> ToSocketAddrs for &T {
     fn text(&self) -> String {
         (*self).text()
+    }
+
+    fn texts(&self) -> Vec<String> {
+        (*self).texts()
+    }
+}
+
+/// A simulated socket uses only the first address.
+impl ToSocketAddrs for [SocketAddr] {
+    fn text(&self) -> String {
+        self.first().map(SocketAddr::text).unwrap_or_default()
+    }
+
+    fn texts(&self) -> Vec<String> {
+        self.iter().map(SocketAddr::text).collect()
     }
 }
 
@@ -56,14 +77,30 @@ pub(super) fn resolve(address: &impl ToSocketAddrs) -> io::Result<SocketAddr> {
     // turmoil would panic outside a simulation.
     current_context()?;
 
+    if let Ok(address) = address.text().parse() {
+        return Ok(address);
+    }
     let (host, port) = parse_host_and_port(address)?;
     Ok(SocketAddr::new(turmoil::lookup(host), port))
 }
 
-/// Returns the address of a simulated host, such as `"n2:80"`.
-#[expect(clippy::unused_async, reason = "the function that this replaces is async, so callers await it")]
+/// Returns the address of a simulated host, such as `"n2:80"`. Outside a simulation, uses the machine's resolver.
 pub async fn lookup_host(address: impl ToSocketAddrs) -> io::Result<impl Iterator<Item = SocketAddr>> {
-    resolve(&address).map(std::iter::once)
+    let texts = address.texts();
+    Ok(lookup_addresses(texts).await?.into_iter())
+}
+
+/// Resolves each `host:port` in `texts`.
+pub(super) async fn lookup_addresses(texts: Vec<String>) -> io::Result<Vec<SocketAddr>> {
+    if simulated_net().is_some() {
+        return texts.iter().map(resolve).collect();
+    }
+
+    let mut addresses = Vec::new();
+    for text in texts {
+        addresses.extend(::tokio::net::lookup_host(text).await?);
+    }
+    Ok(addresses)
 }
 
 /// The read and write halves of a TCP connection.
