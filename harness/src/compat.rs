@@ -15,7 +15,6 @@ pub use netsplit_core::simulate::{redis_kind, redis_server};
 #[doc(hidden)]
 pub use netsplit_learn::{matrix, planted_bugs as zoo, speed};
 #[doc(hidden)]
-#[cfg(feature = "programs")]
 pub use netsplit_programs::maelstrom;
 #[doc(hidden)]
 pub use netsplit_report::table as sheet;
@@ -47,7 +46,6 @@ pub(crate) mod in_capsule {
 }
 
 /// Old names of items in `crate::cluster`.
-#[cfg(feature = "programs")]
 pub(crate) mod in_cluster {
     pub use netsplit_programs::cluster::{
         ConfigFileError as BadFile, ConsistencyGuarantee as Promised, ProgramDigests as Programs,
@@ -109,11 +107,6 @@ pub(crate) mod in_simulate {
         redis_server, run_idle, run_idle as idle,
     };
     pub use netsplit_diagnosis::records::node_errors;
-}
-
-/// The undocumented items of `crate::simulate` that concern real programs.
-#[cfg(feature = "programs")]
-pub(crate) mod in_simulate_programs {
     pub use netsplit_host::simulate::probes::{observed_calls, timeouts, topology};
     pub use netsplit_host::simulate::processes::{self, probe_engine, require_engine};
     pub use netsplit_host::simulate::{debug, run_with_debugging};

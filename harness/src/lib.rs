@@ -23,9 +23,8 @@
 //! If you only need [`test()`], depend on the `netsplit-testing` crate instead. It has the same [`prelude`], and it
 //! does not compile the example systems or the command line. `netsplit new NAME` creates a crate that uses it.
 //!
-//! The default feature `programs` adds real programs: [`cluster`], the built-in servers and Maelstrom nodes. Without it,
-//! netsplit builds faster and runs only Rust nodes. The default feature `porcupine` adds porcupine-rs. The feature
-//! `deterministic-deps` makes `HashMap`, `rand` and `std::time` follow the run.
+//! The default feature `porcupine` adds porcupine-rs. The feature `deterministic-deps` makes `HashMap`, `rand` and
+//! `std::time` follow the run. The feature `programs` has no effect, because this crate always runs real programs.
 //!
 //! # Example
 //!
@@ -81,7 +80,6 @@ pub mod capsule {
 
 /// Reads a config file for real programs. Pass the result to
 /// [`Registry::with_cluster`](registry::Registry::with_cluster).
-#[cfg(feature = "programs")]
 pub mod cluster {
     #[doc(hidden)]
     pub use netsplit_programs::cluster::*;
@@ -166,7 +164,4 @@ pub mod simulate {
 
     #[doc(hidden)]
     pub use crate::compat::in_simulate::*;
-    #[cfg(feature = "programs")]
-    #[doc(hidden)]
-    pub use crate::compat::in_simulate_programs::*;
 }

@@ -262,7 +262,6 @@ fn read_schedule(path: &Path, case: &Case) -> Result<ScheduleFile, CliError> {
 
 impl PlanSource {
     /// Creates a source that uses `config` for every seed. Names in `config` are looked up in `registry`.
-    #[cfg(feature = "programs")]
     pub(super) fn from_config(config: Config, registry: &Registry) -> Result<PlanSource, CliError> {
         let system = registry.system(&config.system).map_err(CliError::usage)?;
         let (workload, nemesis) = (Some(config.workload.clone()), Some(config.nemesis.clone()));

@@ -34,7 +34,6 @@ mod plan;
 mod planted_bugs;
 mod playground;
 mod portability;
-#[cfg_attr(not(feature = "programs"), path = "programs/not_built.rs")]
 mod programs;
 mod progress_bar;
 #[cfg(test)]

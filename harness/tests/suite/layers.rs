@@ -168,7 +168,7 @@ fn the_core_does_not_name_the_engine_or_compose() {
 }
 
 #[test]
-fn only_the_feature_programs_adds_the_engine_compose_and_database_protocols() {
+fn only_netsplit_testing_can_omit_the_engine_compose_and_database_protocols() {
     let list_packages = |package: &str, features: &str| {
         let mut cargo = Command::new(env!("CARGO"));
         cargo.args(["tree", "--frozen", "--edges=normal,build", "--prefix=none", "--no-default-features"]);
@@ -177,12 +177,12 @@ fn only_the_feature_programs_adds_the_engine_compose_and_database_protocols() {
         String::from_utf8_lossy(&output.stdout).into_owned()
     };
 
-    for package in ["netsplit", "netsplit-testing"] {
-        let light = list_packages(package, "");
-        let full = list_packages(package, "programs");
+    let light = list_packages("netsplit-testing", "");
+    for (package, features) in [("netsplit", ""), ("netsplit", "programs"), ("netsplit-testing", "programs")] {
+        let full = list_packages(package, features);
         for name in ["netsplit-processes ", "netsplit-host ", "netsplit-compose ", "postgres-protocol "] {
-            assert!(full.contains(name) && !light.contains(name), "{package}: {name}");
+            assert!(full.contains(name) && !light.contains(name), "{package} with `{features}`: {name}");
         }
-        assert!(!light.contains("iced-x86 "), "{package}");
     }
+    assert!(!light.contains("iced-x86 "));
 }

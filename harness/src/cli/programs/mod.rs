@@ -1,4 +1,4 @@
-//! Everything in the command line that needs the feature `programs`. Without it, `not_built.rs` replaces this module.
+//! The parts of the command line that configure and start real programs.
 
 mod init;
 mod maelstrom;
@@ -19,8 +19,6 @@ pub(super) use self::maelstrom::{Arguments as MaelstromArguments, maelstrom};
 use super::{CliError, print_info};
 use crate::registry::Registry;
 use crate::simulate::ProgramError;
-
-pub(super) const IS_BUILT: bool = true;
 
 /// Reads a config file, and returns it with its warnings.
 pub(super) fn read_config(file: &Path) -> Result<(ProgramCluster, Vec<String>), CliError> {

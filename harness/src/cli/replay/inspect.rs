@@ -17,7 +17,7 @@ use super::{Arguments, require_runnable, stop};
 use crate::capsule::{Capsule, LOG_FILE};
 use crate::cli::CliError;
 use crate::cli::output::{self, print_important, print_info, print_progress};
-use crate::cli::programs::{self, run_with_debugging};
+use crate::cli::programs::run_with_debugging;
 use crate::cli::summary::print_summary;
 use crate::judge::check_run;
 use crate::pipeline::Trial;
@@ -27,10 +27,6 @@ use crate::registry::Registry;
 
 /// Replays the capsule at `path`, and returns the exit code of the verdict or of the action at the stop.
 pub(super) fn replay(path: &Path, arguments: &Arguments, registry: &Registry) -> Result<u8, CliError> {
-    if !programs::IS_BUILT {
-        return Err(CliError::usage("changing or inspecting a replay needs a build with the Cargo feature `programs`"));
-    }
-
     let (capsule, mut case) = super::read_for_run(path, registry)?;
     if let Some(variation) = arguments.shift {
         case = case.with_plan(regressions::plan_variation(&case, variation)).map_err(CliError::usage)?;
