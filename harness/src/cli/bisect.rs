@@ -78,6 +78,7 @@ pub(super) fn bisect(arguments: &Arguments, registry: &Registry) -> Result<u8, C
     }
     match conclusion? {
         Conclusion::Found(commit) => {
+            super::output::emit_json("bisect", &serde_json::json!({ "commit": commit }));
             print_important(&git_stdout(&[
                 "show",
                 "--no-patch",
@@ -87,6 +88,7 @@ pub(super) fn bisect(arguments: &Arguments, registry: &Registry) -> Result<u8, C
             Ok(0)
         }
         Conclusion::Unknown(reason) => {
+            super::output::emit_json("bisect", &serde_json::json!({ "commit": null, "reason": reason }));
             print_important(&format!("cannot determine the first bad commit, because {reason}"));
             Ok(2)
         }

@@ -48,9 +48,12 @@ pub(super) struct Arguments {
 pub(super) fn check_determinism(arguments: &Arguments, registry: &Registry) -> Result<u8, CliError> {
     interrupt::install_handlers("stopping after the current runs finish");
     let source = arguments.plan.plan_source(registry)?;
-    if source.generate_case(arguments.seed.start).map_err(CliError::usage)?.is_nondeterministic() {
+    let first_case = source.generate_case(arguments.seed.start).map_err(CliError::usage)?;
+    if first_case.is_nondeterministic() {
         return Err(CliError::usage(NO_REPLAY_REASON));
     }
+    source.warn_about_ignored_flags(&first_case, arguments.seed.clone());
+
     let seed_count = arguments.seed.end - arguments.seed.start;
     let bar = progress_bar(seed_count);
     let (mut passed_count, mut failure) = (0, None);

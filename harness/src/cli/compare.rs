@@ -205,6 +205,8 @@ impl<'a> Comparison<'a> {
         let columns = systems::resolve(arguments, &study, registry)?;
         let settings = arguments.settings(&study, &columns, registry)?;
 
+        systems::warn_about_ignored_flags(&columns, &settings, registry);
+
         // The baseline can be the output directory, which this comparison overwrites.
         let labels: Vec<&str> = columns.iter().map(|column| column.system.label.as_str()).collect();
         let baseline = match &arguments.baseline {

@@ -1,5 +1,7 @@
 //! The command-line flags that select plans, shared by every command that generates plans.
 
+mod ignored;
+
 use std::path::{Path, PathBuf};
 use std::time::Duration;
 
@@ -125,6 +127,7 @@ impl PlanArguments {
 
         let name = self.system(&registry)?.name;
         let selection = Selection::new(&registry, name, self.model.level, self.latency).map_err(CliError::usage)?;
+        super::ignored_flags::warn_about_nodes(&registry, [name], self.nodes);
         let nodes = selection.nodes.or(self.nodes).unwrap_or_else(|| Config::default_nodes(&registry));
 
         // The default faults follow the claims, which can depend on the number of nodes.

@@ -7,6 +7,7 @@ use std::time::Duration;
 use console::Term;
 use netsplit_checker::formats::{self, Format};
 
+use super::ignored_flags;
 use super::output::{self, is_json, print, warn};
 use super::replay::ProgramConsent;
 use super::{CliError, run_path};
@@ -40,6 +41,9 @@ pub(super) struct Arguments {
 pub(super) fn explain(arguments: &Arguments, registry: &Registry) -> Result<u8, CliError> {
     let path = &run_path::resolve_preferring_shrunk(arguments.run.as_deref())?;
     arguments.consent.apply(&capsule_path(path), registry)?;
+    if is_json() {
+        ignored_flags::warn(&["--width"], "to JSON output");
+    }
     print_report(path, arguments.width, registry)
 }
 

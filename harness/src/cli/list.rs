@@ -16,6 +16,7 @@ use serde_json::json;
 use textwrap::{Options, WordSplitter, fill};
 
 use super::CliError;
+use super::ignored_flags;
 use super::output::{self, print_info};
 use crate::registry::Registry;
 use crate::serve::redis;
@@ -45,6 +46,9 @@ enum Category {
 
 pub(super) fn list(arguments: &Arguments, registry: &Registry) -> Result<u8, CliError> {
     let is_selected = |category| arguments.what.is_none_or(|selected| selected == category);
+    if output::is_json() {
+        ignored_flags::warn(&["CATEGORY", "SYSTEM"], "to JSON output, which lists everything");
+    }
     if !arguments.systems.is_empty() {
         return print_system_details(arguments, registry);
     }

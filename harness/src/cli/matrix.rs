@@ -21,6 +21,7 @@ use netsplit_learn::servers::describe as of_servers;
 use netsplit_report::table::Table;
 use settings::{SavedScope, Settings};
 
+use super::ignored_flags;
 use super::progress_bar::with_bar;
 use super::{CliError, cpu_count, interrupt, prepare_output_dir, print_info, write_error, write_file};
 use crate::browse::index;
@@ -203,6 +204,34 @@ impl Arguments {
             || !self.latency.is_default()
     }
 
+    /// Returns the arguments without the flags that select what to measure. The output directory stays the same.
+    fn without_scope(&self) -> Arguments {
+        Arguments {
+            seeds: None,
+            quick: false,
+            systems: Vec::new(),
+            nemeses: Vec::new(),
+            cluster: None,
+            nodes: RunSize::default().nodes,
+            latency: LinkLatency::default(),
+            out: Some(self.out_dir().to_owned()),
+            ..self.clone()
+        }
+    }
+
+    /// Warns about the flags that the selected mode does not read.
+    fn warn_about_ignored_flags(&self) {
+        if self.lessons {
+            ignored_flags::warn_except(&["--lessons", "--out"], "with `--lessons`");
+        } else if self.servers {
+            ignored_flags::warn_except(&["--servers", "--only", "--seeds", "--budget", "--out"], "with `--servers`");
+        } else if self.render_only {
+            ignored_flags::warn(&["--systems", "--nemeses"], "with `--render-only`, which shows every saved row");
+        } else if self.messages {
+            ignored_flags::warn(&["--nemeses"], "with `--messages`, which measures without faults");
+        }
+    }
+
     /// Returns the command that regenerates the same files.
     fn regenerate_command(&self, scope: &Scope) -> String {
         Settings::new(self, scope).command()
@@ -211,12 +240,14 @@ impl Arguments {
 
 pub(super) fn matrix(arguments: &Arguments, registry: &Registry) -> Result<u8, CliError> {
     interrupt::install_handlers("stopping after the current runs; no table will be written");
+    arguments.warn_about_ignored_flags();
     if let Some(sample_size) = arguments.check {
         return check::check(arguments, registry, sample_size.into());
     }
     output_dir::require_replaceable(arguments.out_dir(), &arguments.output_names()).map_err(CliError::usage)?;
     if arguments.render_only {
-        return check::regenerate(arguments, registry);
+        let arguments = Arguments { systems: Vec::new(), nemeses: Vec::new(), ..arguments.clone() };
+        return check::regenerate(&arguments, registry);
     }
     if arguments.servers {
         return servers::measure(arguments, registry);

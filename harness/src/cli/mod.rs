@@ -18,6 +18,7 @@ mod fast_path;
 mod grade;
 mod help;
 mod history_source;
+mod ignored_flags;
 mod interrupt;
 mod limits;
 mod list;
@@ -256,13 +257,17 @@ fn run_command(registry: &Registry) -> ExitCode {
     // Allow negative numbers, so that `--seed -1` is reported as an invalid value instead of an unknown flag.
     let command =
         help::with_groups(Arguments::command()).mut_subcommands(|subcommand| subcommand.allow_negative_numbers(true));
-    let parse_result = command.clone().try_get_matches().and_then(|matches| Arguments::from_arg_matches(&matches));
-    let arguments = match parse_result {
-        Ok(arguments) => arguments,
+    let parse_result =
+        command.clone().try_get_matches().and_then(|matches| Ok((Arguments::from_arg_matches(&matches)?, matches)));
+    let (arguments, matches) = match parse_result {
+        Ok(parsed) => parsed,
         Err(error) => return usage::report_parse_error(&error, &command),
     };
     arguments.output.apply();
     notice::set_listener(output::warn);
+    ignored_flags::record(&command, &matches);
+    ignored_flags::warn_about_verbosity(matches.subcommand_name().unwrap_or_default());
+
     let result = match arguments.command {
         Command::Compare(arguments) => compare::compare(&arguments, registry),
         Command::Run(arguments) => run::run(&arguments, registry),
@@ -295,7 +300,10 @@ fn run_command(registry: &Registry) -> ExitCode {
         Command::Man => shell::man(),
     };
     match result.and_then(output::check_stdout) {
-        Ok(exit_code) => ExitCode::from(exit_code),
+        Ok(exit_code) => {
+            ignored_flags::warn_about_missing_json();
+            ExitCode::from(exit_code)
+        }
         Err(cli_error) => {
             warn(&cli_error.message);
             ExitCode::from(cli_error.exit_code)

@@ -7,11 +7,14 @@
 //! - `campaign` and `merge` print `campaign`, which has the contents of `results.json`.
 //! - `matrix`, `planted-bugs`, `replay`, `shrink`, `explain`, `check-determinism`, `list`, `doctor` and `bench` each
 //!   have their own kind.
+//! - `matrix --check` and `planted-bugs --check` print `differences`, `bisect` prints `bisect`, and `view` and
+//!   `playground` print `server`.
 //!
 //! In both formats, errors go to standard error as text, and the exit codes are the same.
 
 use std::io::{ErrorKind, Write};
 use std::sync::OnceLock;
+use std::sync::atomic::{AtomicBool, Ordering};
 
 use console::{Style, Term};
 use netsplit_checker::escape;
@@ -80,6 +83,11 @@ pub(super) fn is_verbose() -> bool {
 /// Returns `true` if the output format is JSON.
 pub(super) fn is_json() -> bool {
     output_mode().is_json
+}
+
+/// Returns `true` if [`print_info`] prints its lines.
+pub(super) fn prints_info() -> bool {
+    !output_mode().is_quiet && !is_json()
 }
 
 /// Prints an informational line, unless `--quiet` is set or the format is JSON.
@@ -173,7 +181,15 @@ pub(super) fn print(line: &str) {
 
 /// Prints a JSON document.
 pub(super) fn print_json(document: &str) {
+    HAS_PRINTED_JSON.store(true, Ordering::Relaxed);
     write_line(&escape::json(document));
+}
+
+static HAS_PRINTED_JSON: AtomicBool = AtomicBool::new(false);
+
+/// Returns `true` if the command has printed a JSON document.
+pub(super) fn has_printed_json() -> bool {
+    HAS_PRINTED_JSON.load(Ordering::Relaxed)
 }
 
 /// Prints one of netsplit's own GitHub Actions commands. The text inside the command may be untrusted.
@@ -210,14 +226,14 @@ pub(super) fn warn(line: &str) {
 
 /// Prints a progress line to standard error, so that standard output holds only results.
 pub(super) fn print_progress(line: &str) {
-    if !output_mode().is_quiet && !is_json() {
+    if prints_info() {
         let _write_result = writeln!(std::io::stderr().lock(), "{}", truncate_and_escape(line));
     }
 }
 
 /// Like [`print_progress`], but leaves the line open.
 pub(super) fn print_progress_part(text: &str) {
-    if !output_mode().is_quiet && !is_json() {
+    if prints_info() {
         let _write_result = write!(std::io::stderr().lock(), "{}", truncate_and_escape(text));
     }
 }

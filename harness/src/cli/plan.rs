@@ -30,6 +30,8 @@ pub(super) struct Arguments {
 pub(super) fn plan(arguments: &Arguments, registry: &Registry) -> Result<u8, CliError> {
     let source = arguments.plan.plan_source(registry)?;
     let case = source.generate_case(arguments.seed).map_err(CliError::usage)?;
+    source.warn_about_ignored_flags(&case, arguments.seed..arguments.seed.saturating_add(1));
+
     if is_json() {
         print_json(&serde_json::to_string(&case.plan).expect("plans serialize to JSON"));
     } else if arguments.json {

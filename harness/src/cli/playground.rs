@@ -29,6 +29,7 @@ pub(super) fn playground(arguments: &Arguments, registry: &Registry) -> Result<u
         Playground::new(registry, arguments.run.as_ref().map(read_run).transpose()?).map_err(CliError::usage)?;
     view::serve_on(arguments.port, async |listener, address| {
         let path = playground.start_address();
+        super::output::emit_json("server", &serde_json::json!({ "url": format!("http://{address}{path}") }));
         print_info(&format!(
             "The playground is at http://{address}{path} (local connections only). Press Ctrl-C to stop."
         ));

@@ -93,6 +93,7 @@ pub(super) fn run(arguments: &Arguments, registry: &Registry) -> Result<u8, CliE
         print_log: false,
         shrink_failures: !arguments.no_shrink,
     };
+    batch.source.warn_about_ignored_flags(&first_case, arguments.seed.clone());
     batch.run()
 }
 

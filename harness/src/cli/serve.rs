@@ -14,6 +14,7 @@ use tracing_subscriber::fmt::MakeWriter;
 use tracing_subscriber::layer::SubscriberExt;
 use tracing_subscriber::util::SubscriberInitExt;
 
+use super::ignored_flags;
 use super::{CliError, print_info};
 use crate::recording::log::log_filter;
 use crate::registry::Registry;
@@ -63,6 +64,9 @@ pub(super) struct Arguments {
 pub(super) fn serve(arguments: &Arguments, registry: &Registry) -> Result<u8, CliError> {
     let given_nodes = registry.variant(&arguments.system, None).map_err(CliError::usage)?.node_count();
     let nodes = given_nodes.and_then(|nodes| u16::try_from(nodes).ok()).unwrap_or(arguments.nodes);
+    ignored_flags::warn_about_nodes(registry, [arguments.system.as_str()], Some(arguments.nodes.into()));
+    ignored_flags::warn_about_missing_json();
+
     let arguments = &Arguments { nodes, ..arguments.clone() };
     let system = registry.variant(&arguments.system, Some(nodes.into())).map_err(CliError::usage)?.system;
     let redis_addr = match (&arguments.redis, system.redis) {

@@ -32,7 +32,13 @@ pub(super) fn man() -> Result<u8, CliError> {
 
 /// Prints the JSON Schema of config files.
 pub(super) fn schema() -> Result<u8, CliError> {
-    write_stdout(include_bytes!("../../schema/netsplit.schema.json")).map_err(CliError::internal)
+    let schema = include_str!("../../schema/netsplit.schema.json");
+    if super::output::is_json() {
+        // A JSON string cannot contain a line break, so only the layout changes.
+        super::output::print_json(&schema.lines().map(str::trim).collect::<String>());
+        return Ok(0);
+    }
+    write_stdout(schema.as_bytes()).map_err(CliError::internal)
 }
 
 /// Writes to standard output and returns exit code 0. A broken pipe is not an error.

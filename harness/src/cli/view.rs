@@ -4,6 +4,7 @@ use std::io;
 use std::net::SocketAddr;
 use std::path::PathBuf;
 
+use serde_json::json;
 use tokio::net::TcpListener;
 
 use super::{CliError, print_info};
@@ -31,6 +32,7 @@ pub(super) fn view(arguments: &Arguments) -> Result<u8, CliError> {
         return Err(CliError::usage(message));
     }
     serve_on(arguments.port, async |listener, address| {
+        super::output::emit_json("server", &json!({ "url": format!("http://{address}/") }));
         print_info(&format!(
             "Serving {} at http://{address}/ (local connections only). Press Ctrl-C to stop.",
             dir.display()

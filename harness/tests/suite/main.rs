@@ -23,6 +23,7 @@ mod hostile_capsule;
 mod hostile_directory;
 mod http_api;
 mod http_power_loss;
+mod ignored_flags;
 mod init;
 mod layers;
 mod manual_commands;

@@ -64,7 +64,7 @@ pub enum RedisKind {
 }
 
 /// The user's settings for a run. The seed determines everything else.
-#[derive(Clone, Debug)]
+#[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Config {
     /// The name of the system, in the form of [`Plan::system`].
     pub system: String,

@@ -15,6 +15,7 @@ use netsplit_campaign::{CampaignError, directory};
 use netsplit_runtime::system::Level;
 
 use super::config::{ModelArgument, resolve_registry};
+use super::ignored_flags;
 use super::{CliError, cpu_count, interrupt, print_info};
 use crate::registry::Registry;
 use crate::report::format_count;
@@ -113,6 +114,7 @@ pub(super) fn campaign(arguments: &Arguments, registry: &Registry) -> Result<u8,
     let regressions_dir = regression_tests::resolve_dir(options.regressions.as_deref())?;
     let known_issues = regression_tests::read_known_issues(options.accepted.as_deref())?;
     if arguments.renew {
+        ignored_flags::warn_except(&["--renew", "--regressions", "--jobs", "FILE"], "with `--renew`");
         return regression_tests::renew(regressions_dir.as_deref(), registry, parallelism);
     }
     if options.cluster.is_none() && std::path::Path::new("netsplit.toml").is_file() {
@@ -129,6 +131,7 @@ pub(super) fn campaign(arguments: &Arguments, registry: &Registry) -> Result<u8,
     super::programs::require_server_installed(registry)?;
     // Remember the config file, so that the commands printed by the campaign are allowed to run its programs.
     registry.cluster().inspect(|cluster| cluster.allow_persistently());
+    warn_about_ignored_flags(&spec, registry);
     let dir = arguments.out.clone().unwrap_or_else(|| directory::default_dir(&spec));
     if arguments.resume
         && let Ok(saved_spec) = directory::read_spec(&dir)
@@ -169,6 +172,14 @@ pub(super) fn campaign(arguments: &Arguments, registry: &Registry) -> Result<u8,
     }
     let outcome = outcome?;
     outputs::report_outcome(&outcome, &campaign.folder, &arguments.telling)
+}
+
+fn warn_about_ignored_flags(spec: &Spec, registry: &Registry) {
+    let systems = spec.cells.iter().map(|cell| cell.system.as_str());
+    ignored_flags::warn_about_nodes(registry, systems, Some(spec.size.nodes));
+    if spec.cluster.is_none() {
+        ignored_flags::warn(&["--ignore-sometimes"], "to simulated systems, which have no `sometimes` conditions");
+    }
 }
 
 /// The maximum size of a campaign file.

@@ -6,6 +6,7 @@ use std::path::{Path, PathBuf};
 
 use tempfile::TempDir;
 
+use crate::cli::ignored_flags;
 use crate::cli::output::{self, print_important, print_info};
 use crate::cli::{CliError, write_error};
 use crate::report::format_count;
@@ -169,6 +170,8 @@ pub(in crate::cli) fn report_outcome(
     }
     if options.issues {
         sync_issues(outcome, &triggers, options)?;
+    } else {
+        ignored_flags::warn(&["--max-issues"], "without `--issues`");
     }
     Ok(outcome.exit_code)
 }

@@ -12,6 +12,7 @@ use netsplit_runtime::system::parameters::{NODES, Value};
 use super::Arguments;
 use crate::cli::CliError;
 use crate::cli::config::resolve_registry;
+use crate::cli::ignored_flags;
 use crate::cli::programs::with_observed_timeouts;
 use crate::registry::Registry;
 use crate::untrusted::shell_quote;
@@ -84,6 +85,25 @@ pub(super) fn resolve(arguments: &Arguments, study: &Study, registry: &Registry)
         }
     }
     Ok(columns)
+}
+
+/// Warns about the flags that the study, or else every system, overrides.
+pub(super) fn warn_about_ignored_flags(columns: &[Column], settings: &Settings, registry: &Registry) {
+    let overrides_nodes = |column: &Column| {
+        let named_count = || registry.variant(column.system.system.name, None).ok()?.node_count();
+        column.nodes.or_else(named_count).is_some_and(|count| Some(count) != settings.nodes)
+    };
+    if columns.iter().all(overrides_nodes) {
+        ignored_flags::warn(&["--nodes"], ignored_flags::NODES_IN_NAME);
+    }
+
+    let is_maelstrom =
+        |column: &Column| column.system.registry.cluster().is_some_and(|cluster| cluster.maelstrom.is_some());
+    if settings.regions.is_some() {
+        ignored_flags::warn(&["--latency"], "to a study that gives the round trips");
+    } else if columns.iter().all(is_maelstrom) {
+        ignored_flags::warn(&["--latency"], "to Maelstrom nodes, whose config file sets the latency");
+    }
 }
 
 /// Splits lists such as `raft,crdt`. A stray parameter stays with the name before it, so that the error shows both.

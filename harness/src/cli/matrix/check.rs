@@ -9,6 +9,7 @@ use super::settings::SavedScope;
 use super::{Arguments, GALLERY_CSV_FILE, GALLERY_README_FILE};
 use crate::browse::index;
 use crate::capsule;
+use crate::cli::output::print_important;
 use crate::cli::progress_bar::with_bar;
 use crate::cli::replay::rerun;
 use crate::cli::{CliError, print_info, write_error, write_file};
@@ -50,8 +51,9 @@ pub(super) fn check(arguments: &Arguments, registry: &Registry, sample_size: usi
     differences.extend(saved_results.diff_gallery(scope, out_dir)?);
     differences.extend(diff_lessons(out_dir, registry)?);
     differences.extend(saved_results.diff_pages(arguments, scope)?);
+    crate::cli::output::emit_json("differences", &serde_json::json!({ "differences": differences }));
     for difference in &differences {
-        print_info(difference);
+        print_important(difference);
     }
     if differences.is_empty() {
         let (row_count, counterexample_count_text) = (
@@ -65,7 +67,7 @@ pub(super) fn check(arguments: &Arguments, registry: &Registry, sample_size: usi
         ));
         return Ok(0);
     }
-    print_info(&format!(
+    print_important(&format!(
         "{} is out of date. Regenerate it with `{}`",
         out_dir.display(),
         arguments.regenerate_command(scope)

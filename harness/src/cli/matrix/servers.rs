@@ -55,7 +55,8 @@ pub(super) fn measure(arguments: &Arguments, registry: &Registry) -> Result<u8, 
         new_rows = describe::merge_tables(&new_rows, &row);
     }
     if out_dir.join("matrix.md").is_file() {
-        check::render_pages(arguments, registry)?;
+        // The flags are about the servers, so the pages keep the scope of the saved matrix.
+        check::render_pages(&arguments.without_scope(), registry)?;
     }
     emit_json_rows("servers", &new_rows);
     print_info(describe::display_table(&new_rows).to_plain_text().trim_end());

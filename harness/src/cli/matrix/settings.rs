@@ -9,6 +9,7 @@ use serde::{Deserialize, Serialize};
 
 use super::check::read_text;
 use super::{Arguments, MAX_SEEDS};
+use crate::cli::ignored_flags;
 use crate::cli::{CliError, write_file};
 use crate::plan::LinkLatency;
 use crate::untrusted::shell_quote;
@@ -107,7 +108,7 @@ impl SavedScope {
             return Ok(arguments);
         }
 
-        Ok(match self {
+        let saved_arguments = match self {
             SavedScope::Settings(settings) => Arguments {
                 seeds: Some(settings.seeds),
                 quick: settings.quick,
@@ -124,7 +125,17 @@ impl SavedScope {
                 out: arguments.out,
                 ..parse_arguments(command)?
             },
-        })
+        };
+
+        // A flag with its default value does not count as a scope.
+        let context = "to a matrix that was saved with another value";
+        if saved_arguments.nodes != RunSize::default().nodes {
+            ignored_flags::warn(&["--nodes"], context);
+        }
+        if !saved_arguments.latency.is_default() {
+            ignored_flags::warn(&["--latency"], context);
+        }
+        Ok(saved_arguments)
     }
 }
 

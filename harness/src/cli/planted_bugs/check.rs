@@ -31,6 +31,7 @@ pub(super) fn check(arguments: &Arguments, registry: &Registry) -> Result<u8, Cl
             Some(format!("{system} ({workload}, {nemesis}): {}", difference?))
         })
         .collect();
+    crate::cli::output::emit_json("differences", &serde_json::json!({ "differences": differences }));
     for message in &differences {
         print_important(message);
     }

@@ -8,6 +8,7 @@ use netsplit_host::simulate::processes::require_engine;
 
 use crate::cli::CliError;
 use crate::cli::config::{PlanSource, seeds};
+use crate::cli::ignored_flags;
 use crate::cli::run::Batch;
 use crate::cluster::template::Template;
 use crate::maelstrom::options::{LatencyDistribution, Topology, WorkloadKind};
@@ -188,6 +189,7 @@ fn parse_isolation_level(text: &str) -> Result<String, String> {
 
 pub(in crate::cli) fn maelstrom(arguments: &Arguments, registry: &Registry) -> Result<u8, CliError> {
     let Command::Test(test_args) = &arguments.command;
+    test_args.warn_about_ignored_flags();
     require_engine().map_err(CliError::internal)?;
     let program = program::validate_executable(&test_args.bin).map_err(CliError::usage)?;
     let command = [vec![program.path], test_args.args.clone()].concat();
@@ -226,6 +228,27 @@ pub(in crate::cli) fn maelstrom(arguments: &Arguments, registry: &Registry) -> R
 }
 
 impl TestArguments {
+    fn warn_about_ignored_flags(&self) {
+        let has_transactions = matches!(self.workload, WorkloadKind::TxnListAppend | WorkloadKind::TxnRwRegister);
+        if !has_transactions {
+            ignored_flags::warn(&["--consistency-models", "--max-txn-length"], "to a workload without transactions");
+        }
+        if !has_transactions && self.workload != WorkloadKind::Kafka {
+            let context = "outside the transaction and `kafka` workloads";
+            ignored_flags::warn(&["--key-count", "--max-writes-per-key"], context);
+        }
+        if self.workload != WorkloadKind::Broadcast {
+            ignored_flags::warn(&["--topology"], "outside the `broadcast` workload");
+        }
+
+        if self.nemesis == netsplit_nemesis::NONE.name {
+            ignored_flags::warn(&["--nemesis-interval"], "without the random faults of `--nemesis`");
+        }
+        if !crate::cli::output::prints_info() {
+            ignored_flags::warn(&["--log-stderr"], "to quiet or JSON output; the run's log.txt has these lines");
+        }
+    }
+
     fn options(&self) -> Maelstrom {
         Maelstrom {
             workload: self.workload,

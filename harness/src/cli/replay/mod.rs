@@ -16,14 +16,15 @@ use netsplit_campaign::regressions::{self, RegressionStatus};
 use netsplit_core::config::{NO_REPLAY_REASON, PROGRAMS_FORMAT};
 use serde_json::json;
 
+use super::ignored_flags;
 use super::output::{self, print_info, warn};
 use super::{CliError, portability, run_path};
 use crate::capsule::transcript::Difference;
 use crate::capsule::{self, Capsule, CapsuleError, capsule_path, digest};
 use crate::cli::programs::{require_engine, require_installed};
 use crate::pipeline::Trial;
+use crate::plan::RedisKind;
 use crate::plan::case::Case;
-use crate::plan::{Plan, RedisKind};
 use crate::recording::Recording;
 use crate::registry::Registry;
 use crate::simulate::redis_server;
@@ -79,11 +80,17 @@ impl ProgramConsent {
     /// remembers that choice.
     pub(super) fn apply(&self, path: &Path, registry: &Registry) -> Result<(), CliError> {
         self.project.apply()?;
-        if self.run_programs
-            && let (_, Case { plan: Plan { cluster: Some(cluster), .. }, .. }) = read_capsule(path, registry)?
-        {
-            cluster.allow();
-            cluster.allow_persistently();
+        if !self.run_programs && !ignored_flags::is_given("--project") {
+            return Ok(());
+        }
+
+        match &read_capsule(path, registry)?.1.plan.cluster {
+            Some(cluster) if self.run_programs => {
+                cluster.allow();
+                cluster.allow_persistently();
+            }
+            Some(_) => {}
+            None => ignored_flags::warn(&["--run-programs", "--project"], "to a run of a simulated system"),
         }
         Ok(())
     }
