@@ -18,6 +18,8 @@ pub(crate) enum TransactionAnomaly {
     IncompatibleOrder([(u64, Value); 2]),
     /// `reader` saw a list that ends with `element`, although `writer` appended more elements after it.
     IntermediateRead { reader: u64, writer: u64, element: Value },
+    /// `writer` appended both `elements` in this order, but `reader` saw the second without the first before it.
+    AppendOrder { reader: u64, writer: u64, elements: [Value; 2] },
     /// `reader` saw an element twice in one list.
     Duplicate { reader: u64, element: Value },
     /// `reader` saw an element that no transaction appended.
@@ -40,6 +42,7 @@ impl TransactionAnomaly {
             Self::Internal { .. } => Kind::Internal,
             Self::IncompatibleOrder(_) => Kind::IncompatibleOrder,
             Self::IntermediateRead { .. } => Kind::G1b,
+            Self::AppendOrder { .. } => Kind::CyclicVersions,
             Self::Duplicate { .. } => Kind::DuplicateElements,
             Self::NeverAppended { .. } => Kind::GarbageRead,
             Self::AbortedRead { .. } => Kind::G1a,
@@ -57,6 +60,7 @@ impl TransactionAnomaly {
             | Self::Duplicate { reader, .. }
             | Self::NeverAppended { reader, .. } => vec![*reader],
             Self::IntermediateRead { reader, writer, .. }
+            | Self::AppendOrder { reader, writer, .. }
             | Self::AbortedRead { reader, writer, .. }
             | Self::FracturedRead { reader, writer, .. } => vec![*writer, *reader],
             Self::IncompatibleOrder([(culprit, _), (other, _)])
@@ -73,6 +77,9 @@ impl Anomaly for TransactionAnomaly {
             Self::Internal { .. } => ("Internal inconsistency", "contradicted itself within one transaction"),
             Self::IncompatibleOrder(_) => ("Inconsistent reads", "returned two conflicting versions of one list"),
             Self::IntermediateRead { .. } => ("Intermediate read (G1b)", "exposed an unfinished transaction"),
+            Self::AppendOrder { .. } => {
+                ("Lost or reordered append", "did not apply the appends of a transaction in order")
+            }
             Self::Duplicate { .. } => ("Duplicate", "applied one append twice"),
             Self::NeverAppended { .. } => ("Unexpected value", "returned a value that no client had written"),
             Self::AbortedRead { .. } => ("Aborted read (G1a)", "exposed a write of a failed transaction"),
@@ -105,6 +112,11 @@ impl Anomaly for TransactionAnomaly {
                  one transaction",
                 format_op(reader),
                 format_op(writer)
+            ),
+            Self::AppendOrder { reader, writer, elements: [first, second] } => format!(
+                "{} appended {first} and then {second} to {key}, but {} read {second} without {first} before it",
+                format_op(writer),
+                format_op(reader)
             ),
             Self::Duplicate { reader, element } => format!("{} read {element} twice from {key}", format_op(reader)),
             Self::NeverAppended { reader, element } => {

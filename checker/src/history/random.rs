@@ -26,6 +26,26 @@ impl SplitMix {
         z = (z ^ (z >> 27)).wrapping_mul(0x94d0_49bb_1331_11eb);
         (z ^ (z >> 31)) % bound
     }
+
+    /// Returns a random index of a collection with `length` items.
+    pub(crate) fn index(&mut self, length: usize) -> usize {
+        usize::try_from(self.below(length as u64)).unwrap()
+    }
+
+    /// Drops, repeats or alters one of `items`, or swaps two of them. Does nothing if there are no items.
+    pub(crate) fn damage<T: Clone>(&mut self, items: &mut Vec<T>, alter: impl FnOnce(&mut SplitMix, &mut T)) {
+        if items.is_empty() {
+            return;
+        }
+        let position = self.index(items.len());
+        let other_position = self.index(items.len());
+        match self.below(5) {
+            0 => drop(items.remove(position)),
+            1 => items.insert(other_position, items[position].clone()),
+            2 => items.swap(position, other_position),
+            _ => alter(self, &mut items[position]),
+        }
+    }
 }
 
 /// On average, one in this many reads returns a value that was never written.

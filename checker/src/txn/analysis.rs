@@ -65,13 +65,13 @@ impl Analysis {
     /// Returns the verdict for `model` according to its definition. The verdict is valid only if the model is proven to
     /// hold, regardless of the order of appends that were never read.
     pub fn strict_verdict(&self, model: Model) -> Verdict {
-        match self.decided.get(&model) {
-            // Prefer a named anomaly, because it is more informative.
-            Some(Verdict::Invalid(_)) if self.not.contains(&model) => {
-                return self.verdict_with_ambiguity(model, |_| false);
-            }
-            Some(direct_verdict) => return direct_verdict.clone(),
-            None => {}
+        // The definitions see one version for each transaction and key, so they miss anomalies among the appends of one
+        // transaction. A named anomaly is also more informative.
+        if self.not.contains(&model) {
+            return self.verdict_with_ambiguity(model, |_| false);
+        }
+        if let Some(direct_verdict) = self.decided.get(&model) {
+            return direct_verdict.clone();
         }
         if let (Verdict::Valid { .. }, Some(reason)) = (self.verdict(model), self.ambiguity_reason(model)) {
             return Verdict::Unknown(Cause::Undecided(format!(

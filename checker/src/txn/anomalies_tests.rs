@@ -38,6 +38,29 @@ fn assert_levels(txns: &str, violated: &[Model], satisfied: &[Model]) {
 }
 
 #[test]
+fn a_lost_or_reordered_append_within_a_transaction_violates_every_level() {
+    for txns in
+        ["ax1,ax2 rx2", "ax1,ax2 rx21", "ax1,ax2,ax3 rx13", "?ax1,ax2 rx2", "ax1,ax2 ax3 rx132", "ax1,ax2 ax3 rx13"]
+    {
+        let analysis = analyze_list_append(&concurrent(txns));
+        assert!(Model::ALL.iter().all(|level| analysis.strict_verdict(*level).is_invalid()), "{txns}");
+    }
+    let analysis = analyze_list_append(&concurrent("ax1,ax2 ax3 rx12"));
+    assert_eq!(analysis.strict_verdict(Model::StrictSerializable), Verdict::VALID);
+}
+
+#[test]
+fn a_value_that_was_written_twice_is_not_an_anomaly() {
+    let is_inconclusive = |verdict: &Verdict| matches!(verdict, Verdict::Unknown(_));
+    for txns in ["ax1,ax1 rx11", "ax1,ax2 ax1 rx1", "ax1 rx1,ax1"] {
+        assert!(is_inconclusive(&analyze_list_append(&concurrent(txns)).strict_verdict(Model::Serializable)), "{txns}");
+    }
+    for txns in ["wx=1,wx=1 rx=1", "rx=1,wx=1 wx=1", "wx=1 rx=1,wx=2 wx=1 rx=1,wx=3"] {
+        assert!(is_inconclusive(&register_levels(&concurrent(txns), true)[&Model::Serializable]), "{txns}");
+    }
+}
+
+#[test]
 fn g0_write_cycles() {
     let analysis = analyze_list_append(&concurrent("ax1,ay1 ax2,ay2 rx12,ry21"));
     assert!(Model::ALL.iter().all(|level| analysis.strict_verdict(*level).is_invalid()));

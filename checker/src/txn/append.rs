@@ -67,9 +67,10 @@ fn analyze_with_findings(history: &History, findings: &mut Vec<Finding>) -> Anal
     };
     analysis.vacuous = !txns.has_reads();
     let lists = Lists::new(&txns);
-    cases::check_internal_consistency(&txns, &mut analysis, findings);
+    cases::check_internal_consistency(&lists, &mut analysis, findings);
     for key in 0..lists.by_key.len() {
         cases::check_reads(&lists, key, &mut analysis, findings);
+        cases::check_append_order(&lists, key, &mut analysis, findings);
         cases::check_dirty_updates(&lists, key, &mut analysis, findings);
     }
     super::lost_update::find_lost_updates(&txns, &mut analysis, findings, |mop| {
@@ -113,6 +114,8 @@ fn analyze_dependencies(lists: &Lists<'_, '_>, analysis: &mut Analysis, findings
 pub(crate) struct Append<'h> {
     pub(crate) element: &'h Value,
     pub(crate) txn: u32,
+    /// The element that the same transaction appended to this list just before.
+    pub(crate) previous_element: Option<&'h Value>,
     /// Whether the same transaction later appended another element to this list.
     pub(crate) is_intermediate: bool,
     /// The element's position in the list, or `None` if it is not part of the known order.
@@ -145,6 +148,13 @@ impl<'h> List<'h> {
     pub(crate) fn find_append(&self, element: &Value) -> Option<&Append<'h>> {
         let index = self.appends.partition_point(|append| append.element < element);
         self.appends.get(index).filter(|append| append.element == element)
+    }
+
+    /// Returns the number of appends of `element` that may have taken effect.
+    pub(crate) fn append_count(&self, element: &Value, txns: &Txns) -> usize {
+        let start = self.appends.partition_point(|append| append.element < element);
+        let appends = self.appends[start..].iter().take_while(|append| append.element == element);
+        appends.filter(|append| txns.outcome(append.txn) != TxnOutcome::Aborted).count()
     }
 
     fn infer_order(&mut self, txns: &Txns) {
@@ -189,10 +199,19 @@ impl<'t, 'h> Lists<'t, 'h> {
             for mop in txns.mops(txn) {
                 let list = &mut by_key[mop.key as usize];
                 if mop.is_write {
+                    let mut previous_element = None;
                     if let Some(previous) = list.appends.last_mut().filter(|append| append.txn == txn) {
                         previous.is_intermediate = true;
+                        previous_element = Some(previous.element);
                     }
-                    list.appends.push(Append { element: mop.value, txn, is_intermediate: false, position: None });
+                    let element = mop.value;
+                    list.appends.push(Append {
+                        element,
+                        txn,
+                        previous_element,
+                        is_intermediate: false,
+                        position: None,
+                    });
                 } else {
                     list.reads.push((txn, read_elements(mop)));
                 }

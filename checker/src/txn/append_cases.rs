@@ -4,7 +4,7 @@
 use std::collections::{BTreeMap, BTreeSet};
 
 use super::analysis::Analysis;
-use super::append::{List, Lists};
+use super::append::{Append, List, Lists};
 use super::decode::{TxnOutcome, Txns};
 use super::model::Anomaly;
 use crate::Value;
@@ -37,7 +37,8 @@ impl ExpectedList<'_> {
 
 /// Finds transactions that contradict themselves. A read must be consistent with the transaction's own earlier reads
 /// and appends, and must not return an element that the transaction appends later.
-pub(crate) fn check_internal_consistency(txns: &Txns, analysis: &mut Analysis, findings: &mut Vec<Finding>) {
+pub(crate) fn check_internal_consistency(lists: &Lists, analysis: &mut Analysis, findings: &mut Vec<Finding>) {
+    let txns = lists.txns;
     for (txn, outcome) in txns.outcomes() {
         if outcome != TxnOutcome::Committed || txns.mops(txn).len() < 2 {
             continue;
@@ -50,7 +51,8 @@ pub(crate) fn check_internal_consistency(txns: &Txns, analysis: &mut Analysis, f
             let key = txns.keys[mop.key as usize];
             let expected_list = expected_lists.entry(mop.key).or_default();
             if mop.is_write {
-                if expected_list.read_elements.contains(mop.value) {
+                let is_only_append = || lists.by_key[mop.key as usize].append_count(mop.value, txns) == 1;
+                if expected_list.read_elements.contains(mop.value) && is_only_append() {
                     let anomaly = TransactionAnomaly::FutureRead { reader: index, element: mop.value.clone() };
                     analysis.add_finding(key, anomaly, findings);
                 }
@@ -108,7 +110,8 @@ fn check_intermediate_read(
     findings: &mut Vec<Finding>,
 ) {
     let Some(append) = read.last().and_then(|last| lists.by_key[key].find_append(last)) else { return };
-    if append.is_intermediate && append.txn != reader {
+    if append.is_intermediate && append.txn != reader && lists.by_key[key].append_count(append.element, lists.txns) < 2
+    {
         let anomaly = TransactionAnomaly::IntermediateRead {
             reader: lists.txns.history_index(reader),
             writer: lists.txns.history_index(append.txn),
@@ -130,7 +133,9 @@ impl ReadDefects {
     fn find(read: &[Value], list: &List, txns: &Txns) -> ReadDefects {
         let mut positions: Vec<(&Value, usize)> = read.iter().zip(0..).collect();
         positions.sort_unstable();
-        let duplicate_position = positions.windows(2).filter(|pair| pair[0].0 == pair[1].0).map(|pair| pair[1].1).min();
+        let repeats = positions.chunk_by(|a, b| a.0 == b.0).filter(|copies| copies.len() > 1);
+        let surplus_copies = repeats.filter_map(|copies| copies.get(list.append_count(copies[0].0, txns).max(1)));
+        let duplicate_position = surplus_copies.map(|(_, position)| *position).min();
         let first_position = |predicate: &dyn Fn(&Value) -> bool| read.iter().position(predicate);
         let garbage_position = first_position(&|element| list.find_append(element).is_none());
         let has_aborted_append = list.appends.iter().any(|append| txns.outcome(append.txn) == TxnOutcome::Aborted);
@@ -173,6 +178,33 @@ impl ReadDefects {
             };
             analysis.add_finding(key_name, anomaly, findings);
         }
+    }
+}
+
+/// Finds a read that has an element of a transaction, but not the transaction's previous element before it. The
+/// dependency graph cannot show this, because it has no edges within a transaction.
+pub(crate) fn check_append_order(lists: &Lists, key: usize, analysis: &mut Analysis, findings: &mut Vec<Finding>) {
+    let list = &lists.by_key[key];
+    let is_misplaced = |append: &&Append| {
+        let previous = append.previous_element.and_then(|element| list.find_append(element));
+        let (Some(previous), Some(position)) = (previous, append.position) else { return false };
+        previous.position.is_none_or(|previous_position| previous_position > position)
+    };
+    let Some(append) = list.appends.iter().find(is_misplaced) else { return };
+
+    // The list has no single order if its reads disagree, or if an element does not identify one append.
+    let has_one_order = list.reads.iter().all(|(_, read)| list.longest_read.starts_with(read));
+    let has_duplicates = list.appends.windows(2).any(|pair| pair[0].element == pair[1].element);
+    let reader = list.reads.iter().find(|(_, read)| read.contains(append.element));
+    if let (Some((reader, _)), Some(previous), true) =
+        (reader, append.previous_element, has_one_order && !has_duplicates)
+    {
+        let anomaly = TransactionAnomaly::AppendOrder {
+            reader: lists.txns.history_index(*reader),
+            writer: lists.txns.history_index(append.txn),
+            elements: [previous.clone(), append.element.clone()],
+        };
+        analysis.add_finding(lists.original_key(key), anomaly, findings);
     }
 }
 

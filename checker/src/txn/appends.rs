@@ -59,6 +59,8 @@ struct ListAccesses {
     writers: Vec<Option<u32>>,
     /// The appends that were never read, as `(element, transaction)`.
     unread_appends: Vec<(i64, u32)>,
+    /// The most recently indexed append, as `(transaction, position)`. The position is `None` if it was never read.
+    last_append: Option<(usize, Option<usize>)>,
     /// The reads, as `(number of elements read, transaction)`.
     readers: Vec<(u32, u32)>,
 }
@@ -122,11 +124,12 @@ impl CompactAppendHistory {
     /// list.
     ///
     /// The set is empty if the history is strictly serializable. Returns `None` if this check cannot decide, or if the
-    /// history has no reads.
+    /// history lacks reads or appends.
     pub fn anomalous_keys(self) -> Option<BTreeSet<i64>> {
         // Transactions may complete in a different order than they were invoked.
         let has_reads = self.steps.iter().any(|step| matches!(step.kind, StepKind::Read(_)));
-        let list_accesses = self.index_lists().filter(|_| has_reads)?;
+        let has_appends = self.steps.iter().any(|step| matches!(step.kind, StepKind::Append(_)));
+        let list_accesses = self.index_lists().filter(|_| has_reads && has_appends)?;
         let mut suspect_txns: Vec<usize> =
             (0..self.txns.len()).filter(|txn| !self.is_consistent(*txn, &list_accesses)).collect();
         let mut graph = GraphBuilder::new(self.txns.len());
@@ -150,8 +153,8 @@ impl CompactAppendHistory {
         Some(self.list_ids.iter().filter(|(_, list)| suspect_list_ids.contains(list)).map(|(key, _)| *key).collect())
     }
 
-    /// Finds the writers and readers of each list. Returns `None` if an element is duplicated, or was read but never
-    /// appended.
+    /// Finds the writers and readers of each list. Returns `None` if an element is duplicated, was read but never
+    /// appended, or does not follow the previous element of its transaction.
     fn index_lists(&self) -> Option<Vec<ListAccesses>> {
         let mut lists: Vec<ListAccesses> = self
             .lists
@@ -166,12 +169,7 @@ impl CompactAppendHistory {
             for step in self.steps_of(txn) {
                 let list = &mut lists[step.list_id as usize];
                 match step.kind {
-                    StepKind::Append(element) => match list.position_of(element) {
-                        Some(position) => {
-                            list.writers[position].replace(to_u32(txn)).is_none().then_some(())?;
-                        }
-                        None => list.unread_appends.push((element, to_u32(txn))),
-                    },
+                    StepKind::Append(element) => list.index_append(txn, element)?,
                     StepKind::Read(length) => list.readers.push((length, to_u32(txn))),
                 }
             }
@@ -219,6 +217,22 @@ impl CompactAppendHistory {
 }
 
 impl ListAccesses {
+    /// Records an append. Returns `None` if its element already has a writer, or if it was read at another position
+    /// than directly after the previous element of `txn`.
+    fn index_append(&mut self, txn: usize, element: i64) -> Option<()> {
+        let position = self.position_of(element);
+        let previous_append = self.last_append.replace((txn, position));
+        let Some(position) = position else {
+            self.unread_appends.push((element, to_u32(txn)));
+            return Some(());
+        };
+
+        let is_in_order = previous_append.is_none_or(|(previous_txn, previous_position)| {
+            previous_txn != txn || previous_position.is_some_and(|previous| previous + 1 == position)
+        });
+        (is_in_order && self.writers[position].replace(to_u32(txn)).is_none()).then_some(())
+    }
+
     fn position_of(&self, element: i64) -> Option<usize> {
         let index = self.positions.partition_point(|(other, _)| *other < element);
         self.positions.get(index).filter(|(other, _)| *other == element).map(|(_, position)| *position as usize)

@@ -2,9 +2,10 @@
 //! of transactions, and every order of snapshots and commits.
 //!
 //! A final read of every list reveals the complete version order, so the verdicts must then match exactly. With less
-//! information, the checkers must still never report a false violation. `NETSPLIT_RANDOM_HISTORIES` controls the number
-//! of histories.
+//! information, the checkers must still never report a false violation. Serializable histories are also checked after damage
+//! to one step or one result. `NETSPLIT_RANDOM_HISTORIES` controls the number of histories.
 
+use std::collections::BTreeMap;
 use std::sync::Arc;
 use std::time::Duration;
 
@@ -377,6 +378,112 @@ fn conclusive_register_verdicts_match_brute_force() {
     }
     println!("{decided_count} decided, {undecided_count} undecided");
     assert!(decided_count > 4 * undecided_count, "{decided_count} decided, {undecided_count} undecided");
+}
+
+/// Returns strictly serializable histories in which one step of a transaction, or one element of a result, was then
+/// dropped, repeated, swapped or altered.
+fn damaged_histories(data_type: DataType) -> impl Iterator<Item = (u64, Vec<Txn>)> {
+    (0..random::history_count() / 4).filter_map(move |seed| {
+        let mut txns = generate_txns(seed, data_type);
+        if !is_serializable(&txns, data_type, OrderConstraint::RealTime, &State::default(), 0) {
+            return None;
+        }
+
+        let mut rng = SplitMix(!seed);
+        let alter_value = |rng: &mut SplitMix, value: &mut i64| *value = 1 + rng.below(8).cast_signed();
+        let alter_mop = |rng: &mut SplitMix, mop: &mut Mop| match mop {
+            Mop::Read(_, values) if data_type == DataType::Lists && !values.is_empty() => {
+                rng.damage(values, alter_value);
+            }
+            Mop::Read(_, values) => *values = (0..rng.below(2)).map(|_| 1 + rng.below(8).cast_signed()).collect(),
+            Mop::Write(key, _) if rng.below(2) == 0 => *key = (*key + 1) % KEY_COUNT,
+            Mop::Write(_, value) => alter_value(rng, value),
+        };
+        // The last transaction reads everything, so its results have the most to lose.
+        if rng.below(2) == 0 {
+            let key = rng.index(KEY_COUNT);
+            alter_mop(&mut rng, &mut txns.last_mut()?.mops[key]);
+        } else {
+            let position = rng.index(txns.len());
+            rng.damage(&mut txns[position].mops, alter_mop);
+        }
+        Some((seed, txns))
+    })
+}
+
+fn has_duplicate_write(txns: &[Txn]) -> bool {
+    let writes: Vec<&Mop> = txns.iter().flat_map(|txn| &txn.mops).filter(|mop| matches!(mop, Mop::Write(..))).collect();
+    (0..writes.len()).any(|position| writes[..position].contains(&writes[position]))
+}
+
+/// Asserts that `levels` agrees with brute force, and that no level holds next to an anomaly that it forbids, or next
+/// to a violation of a level that it implies.
+fn assert_levels_are_sound(
+    seed: u64,
+    txns: &[Txn],
+    data_type: DataType,
+    levels: &BTreeMap<&str, Verdict>,
+    anomalies: &Analysis,
+) {
+    for (model, is_satisfied) in brute_force_results(txns, data_type) {
+        let verdict = &levels[model.name()];
+        let is_right = match verdict {
+            Verdict::Unknown(_) => has_duplicate_write(txns),
+            verdict => verdict.is_invalid() != is_satisfied,
+        };
+        assert!(is_right, "seed {seed}, {model}: {verdict:?}\n{txns:?}");
+    }
+    for model in Model::ALL.iter().filter(|model| matches!(levels[model.name()], Verdict::Valid { .. })) {
+        let forbidden = anomalies.anomalies.keys().find(|anomaly| model.forbids(**anomaly));
+        assert_eq!(forbidden, None, "seed {seed}: {model} holds\n{txns:?}");
+        let violated = model.implied_models().into_iter().find(|weaker| levels[weaker.name()].is_invalid());
+        assert_eq!(violated, None, "seed {seed}: {model} holds\n{txns:?}");
+    }
+}
+
+fn proven_levels(model: &str, history: &History) -> BTreeMap<&'static str, Verdict> {
+    crate::judge::judge(model, None, history, crate::models::Options::default()).unwrap().proven
+}
+
+#[test]
+fn damaged_lists_match_brute_force() {
+    for (seed, txns) in damaged_histories(DataType::Lists) {
+        let history = build_history(&txns, DataType::Lists);
+        let levels = proven_levels("list-append/serializable", &history);
+        assert_levels_are_sound(seed, &txns, DataType::Lists, &levels, &analyze_list_append(&history));
+    }
+}
+
+#[test]
+fn damaged_registers_match_brute_force() {
+    for (seed, txns) in damaged_histories(DataType::Registers) {
+        let history = build_history(&txns, DataType::Registers);
+        let analysis = analyze_rw_register(&history, Assumptions::implied_by(Model::ReadUncommitted));
+        let levels = proven_levels("rw-register/serializable", &history);
+        assert_levels_are_sound(seed, &txns, DataType::Registers, &levels, &analysis);
+
+        let is_satisfied =
+            is_serializable(&txns, DataType::Registers, OrderConstraint::SessionOrder, &State::default(), 0);
+        let verdict = &check_session_levels(&history)[&Model::Serializable];
+        assert!(
+            has_duplicate_write(&txns) || verdict.is_invalid() != is_satisfied,
+            "seed {seed}, sessions: {verdict:?}\n{txns:?}"
+        );
+    }
+}
+
+#[test]
+fn the_fast_path_passes_no_damaged_list_that_brute_force_rejects() {
+    use crate::formats::{self, DecompressionLimits, Format, Limits};
+
+    for (seed, txns) in damaged_histories(DataType::Lists) {
+        let mut text = Vec::new();
+        formats::write(Format::Edn, &build_history(&txns, DataType::Lists), &mut text).unwrap();
+        let appends = formats::read_plain_appends(&text[..], None, Limits::default(), DecompressionLimits::default());
+        let Some(keys) = appends.and_then(appends::CompactAppendHistory::anomalous_keys) else { continue };
+        let is_satisfied = is_serializable(&txns, DataType::Lists, OrderConstraint::RealTime, &State::default(), 0);
+        assert_eq!(keys.is_empty(), is_satisfied, "seed {seed}: {txns:?}");
+    }
 }
 
 /// Returns whether some commit order that starts with `order` satisfies the axiom of `level` (Biswas & Enea, OOPSLA

@@ -122,7 +122,6 @@ pub fn analyze(history: &History, assumptions: Assumptions) -> Analysis {
     let initial_values = writes.initial_values(&txns, assumptions.unwritten);
     check_internal_consistency(&txns, &mut analysis);
     writes.check_reads(&txns, &initial_values, &mut analysis);
-    super::lost_update::find_lost_updates(&txns, &mut analysis, &mut Vec::new(), |mop| mop.value);
     let duplicates = writes.duplicate_writes(&txns);
     let remaining_txns = match duplicates.first_key_value() {
         None => txns,
@@ -132,6 +131,7 @@ pub fn analyze(history: &History, assumptions: Assumptions) -> Analysis {
             txns.without_keys(&duplicates.into_keys().collect())
         }
     };
+    super::lost_update::find_lost_updates(&remaining_txns, &mut analysis, &mut Vec::new(), |mop| mop.value);
     let versions = Versions::infer(&remaining_txns, assumptions, &initial_values, &mut analysis);
     let mut graph = GraphBuilder::new(remaining_txns.by_id.len());
     add_dependency_edges(&remaining_txns, &writes, &versions, &mut graph);
@@ -191,6 +191,14 @@ impl<'h> Writes<'h> {
     pub(crate) fn writer(&self, key: u32, value: &Value) -> Option<(u32, bool)> {
         let (_, _, txn, is_overwritten) = self.entries[*self.first_index.get(&(key, value))?];
         Some((txn, is_overwritten))
+    }
+
+    /// Returns whether `value` may have been written to `key` twice.
+    fn has_second_writer(&self, txns: &Txns, key: u32, value: &Value) -> bool {
+        let next_entry = self.first_index.get(&(key, value)).and_then(|first| self.entries.get(first + 1));
+        next_entry.is_some_and(|(next_key, next_value, txn, _)| {
+            (*next_key, *next_value) == (key, value) && txns.outcome(*txn) != TxnOutcome::Aborted
+        })
     }
 
     /// Returns the keys whose writes are ambiguous to readers, each with an error message. A key is ambiguous if a
@@ -274,6 +282,8 @@ impl<'h> Writes<'h> {
                     analysis.add_anomaly(Anomaly::G1a, || {
                         key_evidence(key, summary(), vec![writer_index, reader_index], reader_index)
                     });
+                } else if self.has_second_writer(txns, mop.key, value) {
+                    // The read may have observed the other write.
                 } else if writer == txn {
                     let is_matching_write =
                         |earlier: &Mop| earlier.is_write && earlier.key == mop.key && earlier.value == value;
