@@ -3,6 +3,7 @@
 use super::columns::Column;
 use crate::Kind;
 use crate::excerpt::truncate_for_display;
+use crate::judge::Assumption;
 
 /// The guesses that were made while reading one file.
 #[derive(Debug, Default)]
@@ -13,7 +14,7 @@ pub(super) struct Guesses {
     first_fail: Option<u64>,
     /// The first line whose outcome was inferred to be `info`.
     first_info: Option<u64>,
-    /// The name of an update that returned a number.
+    /// The name of an update that returned its amount.
     unchecked_op: Option<String>,
 }
 
@@ -40,9 +41,14 @@ impl Guesses {
         *first_line = Some(first_line.map_or(line, |first_line| first_line.min(line)));
     }
 
-    /// Records that the update `op_name` returned a number, which may be the new value of a counter.
+    /// Records that the update `op_name` returned its amount, which may be the new value of a counter.
     pub(super) fn record_unchecked_result(&mut self, op_name: &str) {
         self.unchecked_op.get_or_insert_with(|| op_name.to_owned());
+    }
+
+    /// Records that an update returned a number other than its amount. The model then decides what all such numbers mean.
+    pub(super) fn record_counter_result(&mut self) {
+        self.unchecked_op = None;
     }
 
     /// Returns one line for each kind of guess, with the way to make it explicit.
@@ -52,10 +58,7 @@ impl Guesses {
             warnings.push(format!("assuming that `{name}` is the key; to confirm, name it `key`"));
         }
         if let Some(name) = &self.unchecked_op {
-            warnings.push(format!(
-                "assuming that the numbers that `{name}` returned are only acknowledgments, which are not checked; \
-                 record an amount as the invocation's `value`"
-            ));
+            warnings.push(Assumption::ResultsAreAcknowledgments(name.clone()).to_string());
         }
 
         let fail = self.first_fail.map(|line| format!("line {line} had no effect (`fail`)"));

@@ -15,6 +15,7 @@ mod awdit;
 mod clients;
 mod columns;
 mod completions;
+mod conditions;
 mod csv;
 mod cursor;
 mod dbcop;
@@ -35,6 +36,7 @@ mod json_scan;
 mod json_value;
 mod jsonl;
 mod logfmt;
+mod names;
 mod native;
 mod never_returned;
 mod order;
@@ -51,6 +53,7 @@ pub(crate) mod spreadsheet;
 mod steps;
 pub(crate) mod table;
 mod test_options;
+mod test_results;
 #[cfg(test)]
 mod tests;
 mod third_party;
@@ -71,6 +74,8 @@ pub(crate) use order::sort_by_clock;
 pub use plain::{read_plain, read_plain_appends, read_plain_appends_to, read_plain_sessions};
 #[doc(hidden)]
 pub use test_options::TestOptions;
+#[doc(hidden)]
+pub use test_results::TestResult;
 #[doc(hidden)]
 pub use unpack::DecompressionLimits;
 
@@ -195,6 +200,7 @@ impl Default for Limits {
 
 /// A parsed history, with metadata about the file that it came from.
 #[derive(Clone, Debug, PartialEq, Eq)]
+#[expect(clippy::struct_excessive_bools, reason = "each flag records an independent property of the file")]
 pub struct Imported {
     /// The parsed history.
     pub history: History,
@@ -212,12 +218,24 @@ pub struct Imported {
     pub warnings: Vec<String>,
     /// Whether the file is in a native format, and is therefore linted strictly.
     is_native: bool,
+    /// Whether names and results are still as the file has them.
+    is_literal: bool,
 }
 
 impl Imported {
     /// Checks that the history is well formed. Native formats are checked more strictly than third-party formats.
     pub fn lint(&self) -> lint::Report {
         if self.is_native { lint::lint_native(&self.history) } else { lint::lint_imported(&self.history) }
+    }
+
+    /// Interprets names and the results of conditional writes as in a third-party format. Call this for a history
+    /// that another tool recorded, because a native format is otherwise taken literally.
+    #[doc(hidden)]
+    pub fn interpret_as_third_party(&mut self) {
+        if std::mem::take(&mut self.is_literal) {
+            self.history.events.iter_mut().for_each(names::normalize_event);
+            self.warnings.extend(conditions::interpret_results(&mut self.history));
+        }
     }
 }
 
@@ -277,6 +295,7 @@ pub fn read_with_decompression_limits(
             error
         }
     })?;
+    let is_literal = is_native;
     if is_native {
         warnings.extend(clients::number_named_clients(&mut history.events));
         warnings.extend(versions::strip_versions(&mut history.events));
@@ -289,7 +308,16 @@ pub fn read_with_decompression_limits(
     }
     let has_real_time_order = context.has_real_time_order && !matches!(format, Format::Plume | Format::AwditTest);
     let ReadContext { first_final_index: final_from, sorted_by_time: by_time, .. } = context;
-    Ok(Imported { history, format, real_time: has_real_time_order, final_from, by_time, warnings, is_native })
+    Ok(Imported {
+        history,
+        format,
+        real_time: has_real_time_order,
+        final_from,
+        by_time,
+        warnings,
+        is_native,
+        is_literal,
+    })
 }
 
 /// Adds a hint about the lenient `ndjson` reader, because a hand-written file may have fields that the strict native

@@ -70,6 +70,21 @@ pub(super) fn key_existed(response: &Value) -> Option<bool> {
     }
 }
 
+/// Returns whether the condition of a conditional write held according to its response, or `None` if the response does
+/// not say.
+pub(super) fn condition_held(response: &Value) -> Option<bool> {
+    match response {
+        Value::Bool(held) => Some(*held),
+        Value::Int(count @ (0 | 1)) => Some(*count == 1),
+        Value::Text(text) => match tokenize(text).join(" ").as_str() {
+            "true" | "1" | "integer 1" | "update 1" | "insert 0 1" => Some(true),
+            "false" | "0" | "integer 0" | "update 0" | "insert 0 0" => Some(false),
+            _ => None,
+        },
+        _ => None,
+    }
+}
+
 fn tokenize(text: &str) -> Vec<String> {
     text.split(|c: char| !c.is_alphanumeric()).filter(|word| !word.is_empty()).map(str::to_lowercase).collect()
 }

@@ -5,6 +5,7 @@
 use super::columns::{self, Column, OutcomeColumn};
 use super::cursor::ReadContext;
 use super::fields::Fields;
+use super::names;
 use super::never_returned::is_end_of_time;
 use super::outcomes::ReportedOutcome;
 use super::responses::{self, ResponseKind};
@@ -13,6 +14,7 @@ use super::steps::StepRow;
 use super::third_party::Importer;
 use super::write_results;
 use crate::excerpt::{describe_value, truncate_for_display};
+use crate::judge::inference::is_counter_update;
 use crate::{Kind, Value};
 
 /// The cells of a CSV row or the fields of a JSON object.
@@ -33,7 +35,8 @@ pub(super) struct Row {
 }
 
 /// The operations that take no argument. Their value is the result that they returned.
-const READ_OPS: [&str; 10] = ["read", "get", "select", "fetch", "dequeue", "pop", "poll", "generate", "drain", "take"];
+const READ_OPS: [&str; 12] =
+    ["read", "get", "load", "new-id", "select", "fetch", "dequeue", "pop", "poll", "generate", "drain", "take"];
 
 impl Row {
     /// Returns the field that stores the value of `column`.
@@ -68,7 +71,13 @@ impl Row {
         importer: &mut Importer,
         context: &mut ReadContext,
     ) -> Result<(), String> {
-        self.flatten_nested_fields(context)?;
+        let is_nested = self.flatten_request(context)?;
+        if let Some(name) = self.fields.f.as_text().and_then(names::respell) {
+            self.fields.f = Value::Text(context.intern(&name));
+        }
+        if is_nested {
+            self.flatten_response(context);
+        }
         let never_returned = is_end_of_time(&self.end) || is_end_of_time(&self.duration);
         if never_returned {
             importer.first_never_returned.get_or_insert(line);
@@ -76,11 +85,6 @@ impl Row {
             self.duration = Value::Nil;
         }
         self.fill_in_times(importer, context)?;
-        if let Value::Text(f) = &self.fields.f
-            && f.bytes().any(|byte| byte.is_ascii_uppercase() || byte == b':')
-        {
-            self.fields.f = Value::Text(context.intern(&f.trim_start_matches(':').to_ascii_lowercase()));
-        }
         if !self.table_name.is_nil() {
             importer.has_table_names = true;
             let table_name = std::mem::take(&mut self.table_name);
@@ -189,11 +193,11 @@ impl Row {
         Ok(())
     }
 
-    /// Flattens nested request and response objects, as found in Porcupine's operations.
-    fn flatten_nested_fields(&mut self, context: &mut ReadContext) -> Result<(), String> {
-        let Value::Map(request) = &self.fields.value else { return Ok(()) };
+    /// Flattens a nested request object, as found in Porcupine's operations. Returns whether there was such an object.
+    fn flatten_request(&mut self, context: &mut ReadContext) -> Result<bool, String> {
+        let Value::Map(request) = &self.fields.value else { return Ok(false) };
         if !self.fields.f.is_nil() {
-            return Ok(());
+            return Ok(false);
         }
         let request = std::sync::Arc::clone(request);
         self.fields.value = Value::Nil;
@@ -209,7 +213,12 @@ impl Row {
             let actual = describe_value(&self.fields.f);
             return Err(format!("the request must name an operation, such as get, put or append, found {actual}"));
         }
-        let Value::Map(response) = &self.result else { return Ok(()) };
+        Ok(true)
+    }
+
+    /// Flattens the response to a nested request.
+    fn flatten_response(&mut self, context: &mut ReadContext) {
+        let Value::Map(response) = &self.result else { return };
         let response = std::sync::Arc::clone(response);
         self.result = Value::Nil;
         for (name, member) in response.iter().filter(|(_, member)| !member.is_nil()) {
@@ -220,10 +229,15 @@ impl Row {
                 _ => context.ignored_fields.record(name),
             }
         }
-        if !self.is_read() {
+
+        // One Go struct holds the responses to all operations, so a field that does not apply has its zero value.
+        let f = self.fields.f.as_text().unwrap_or_default();
+        let is_result = self.is_read()
+            || is_counter_update(f) && self.result.as_int().is_some()
+            || write_results::is_conditional_write(f) && response.len() == 1;
+        if !is_result {
             self.result = Value::Nil;
         }
-        Ok(())
     }
 
     pub(super) fn is_read(&self) -> bool {
@@ -257,9 +271,7 @@ impl Row {
         let is_read = self.is_read();
         let f = self.fields.f.as_text().unwrap_or_default();
         // In an event, a result that equals the amount looks like no result.
-        if self.result.as_int().is_some()
-            && (write_results::is_increment(f) || f == "add" && self.result == self.fields.value)
-        {
+        if is_counter_update(f) && self.result.as_int().is_some() && self.result == self.fields.value {
             importer.guesses.record_unchecked_result(f);
         }
         let is_status = importer.result_classifier.is_status(f, is_read, &self.fields.value, &self.result, line);
@@ -328,8 +340,12 @@ impl Row {
         if let Some(kind) = kind.filter(|kind| *kind != Kind::Invoke) {
             let completion_kind = self.take_outcome(importer, line, context)?.map_or(kind, ReportedOutcome::kind);
             self.fields.kind = Value::from(super::native::kind_name(completion_kind));
-            let is_delete = self.fields.f.as_text().is_some_and(write_results::is_delete);
-            if !self.result.is_nil() && (is_read || is_delete || self.fields.value.is_nil()) {
+            let f = self.fields.f.as_text().unwrap_or_default();
+            let has_checked_result = is_read
+                || write_results::is_delete(f)
+                || write_results::is_conditional_write(f)
+                || is_counter_update(f);
+            if !self.result.is_nil() && (has_checked_result || self.fields.value.is_nil()) {
                 self.fields.value = self.result;
             }
         }
@@ -350,10 +366,14 @@ impl Row {
         let kind = outcome.map_or(default_kind, ReportedOutcome::kind);
         let fields = self.fields;
         let mut kind_to_value = |kind: Kind| Value::Text(context.intern(super::native::kind_name(kind)));
+        // These operations can return a number that equals their argument, so a missing result must stay missing.
+        let returns_number =
+            fields.f.as_text().is_some_and(|f| is_counter_update(f) || matches!(f, "claim" | "create"));
         let (argument, response) = match (is_read, !result.is_nil()) {
             (true, true) => (Value::Nil, result),
             (true, false) => (Value::Nil, fields.value),
             (false, true) => (fields.value, result),
+            (false, false) if returns_number && fields.value.as_int().is_some() => (fields.value, Value::Nil),
             (false, false) => (fields.value.clone(), fields.value),
         };
         let completion = is_completed.then(|| Fields {

@@ -18,7 +18,7 @@ use super::outcomes::StatusCodeDetector;
 use super::result_words::{AmbiguousRead, ResultWords};
 use super::steps::{MergedTransaction, TransactionTable};
 use super::times::TimestampParser;
-use super::{clients, columns, completions, native, never_returned, write_results};
+use super::{clients, columns, completions, conditions, names, native, never_returned, write_results};
 use crate::excerpt::describe_value;
 use crate::{Actor, Event, History, Kind, Value};
 
@@ -247,6 +247,7 @@ impl Importer {
             self.warnings.push(format!("{} events have no `f`; assuming `txn`", self.missing_f_count));
         }
         self.warnings.extend(clients::number_named_clients(&mut self.events));
+        self.events.iter_mut().for_each(names::normalize_event);
         if let Some(line) = self.first_event_without_process.filter(|_| self.has_event_with_process) {
             return Err(FormatError { line, reason: "`process` is missing, but other operations have one".to_owned() });
         }
@@ -276,10 +277,12 @@ impl Importer {
             self.warnings.extend(super::skew::clock_skew_warning(&self.events));
         }
         self.warnings.extend(super::versions::strip_versions(&mut self.events));
-        self.warnings.extend(write_results::reconcile_values(&mut self.events, &mut self.guesses));
+        let mut history = History { events: self.events };
+        self.warnings.extend(conditions::interpret_results(&mut history));
+        self.warnings.extend(write_results::reconcile_values(&mut history.events, &mut self.guesses));
         self.warnings.extend(self.guesses.warnings());
-        self.warnings.extend(write_results::unify_quoted_numbers(&mut self.events));
-        Ok((History { events: self.events }, self.warnings))
+        self.warnings.extend(write_results::unify_quoted_numbers(&mut history.events));
+        Ok((history, self.warnings))
     }
 
     /// Appends the assembled transactions to the history. If the file has no timestamps, only the order within each

@@ -8,11 +8,25 @@ use std::sync::Arc;
 
 use super::guesses::Guesses;
 use super::responses::{self, ResponseKind};
+use crate::judge::inference::is_counter_update;
 use crate::{Actor, Event, Kind, Value};
 
 /// The operations whose value is their argument rather than their result.
-const OPS_WITH_ARGUMENT: [&str; 11] =
-    ["write", "cas", "add", "inc", "increment", "enqueue", "push", "put", "append", "set", "broadcast"];
+const OPS_WITH_ARGUMENT: [&str; 13] = [
+    "write",
+    "cas",
+    "add",
+    "inc",
+    "increment",
+    "dec",
+    "decrement",
+    "enqueue",
+    "push",
+    "put",
+    "append",
+    "set",
+    "broadcast",
+];
 
 /// Returns whether `op_name` is an operation that stores its argument.
 pub(super) fn is_write(op_name: &str) -> bool {
@@ -26,9 +40,9 @@ pub(super) fn is_unconditional_write(op_name: &str) -> bool {
     matches!(op_name, "write" | "put" | "set" | "store" | "update")
 }
 
-/// Returns whether `op_name` changes a counter, by 1 unless it has an argument.
-pub(super) fn is_increment(op_name: &str) -> bool {
-    matches!(op_name, "inc" | "increment" | "dec" | "decrement")
+/// Returns whether `op_name` writes to a register only if the register is in a certain state.
+pub(super) fn is_conditional_write(op_name: &str) -> bool {
+    matches!(op_name, "cas" | "claim" | "create")
 }
 
 /// Returns whether `op_name` deletes a key.
@@ -83,8 +97,8 @@ fn interpret_responses(events: &mut [Event]) -> Option<String> {
         let (argument, event) = (events[invoke_index].value.clone(), &mut events[position]);
         let response = &event.value;
         let mut is_indeterminate = match responses::classify(response) {
-            ResponseKind::Success => &*event.f == "cas" && *response == Value::Int(0),
-            ResponseKind::Error => !(&*event.f == "cas" && *response == Value::Bool(false)),
+            ResponseKind::Success => false,
+            ResponseKind::Error => true,
             // An append may return the whole string.
             ResponseKind::Unrecognized => common_ack.as_ref() != Some(response) && &*event.f != "append",
         } && (matches!(response, Value::Bool(_) | Value::Int(_))
@@ -152,15 +166,9 @@ pub(super) fn reconcile_values(events: &mut [Event], guesses: &mut Guesses) -> V
             if response.is_nil() && is_write_only_txn(argument) {
                 events[position].value = argument.clone();
             }
-        } else if &*event.f == "cas" && *response == Value::Bool(false) {
-            // The register did not hold the expected value, so the CAS had no effect.
-            (events[position].kind, events[position].value) = (Kind::Fail, argument.clone());
         } else if response.is_nil() || response == argument || response.as_refused().is_some() {
-        } else if is_increment(&event.f) && response.as_int().is_some() {
-            guesses.record_unchecked_result(&event.f);
-            if !argument.is_nil() {
-                events[position].value = argument.clone();
-            }
+        } else if is_counter_result(&event.f, argument, response) {
+            guesses.record_counter_result();
         } else if argument.is_nil() {
             first_backfilled = first_backfilled.or(Some(event.index));
             events[invoke_index].value = response.clone();
@@ -184,6 +192,14 @@ pub(super) fn reconcile_values(events: &mut [Event], guesses: &mut Guesses) -> V
         )
     });
     indeterminate_warning.into_iter().chain(backfill_warning).chain(ignored_response_warning).collect()
+}
+
+/// Returns whether `response` is a number, or a `[key number]` tuple, that an update of a counter returned. An `add`
+/// without an argument may instead return the element that it added to a set.
+fn is_counter_result(op_name: &str, argument: &Value, response: &Value) -> bool {
+    let is_number = matches!(response, Value::Int(_))
+        || matches!((argument.as_list(), response.as_list()), (Some([_, _]), Some([_, Value::Int(_)])));
+    is_number && is_counter_update(op_name) && (op_name != "add" || !argument.is_nil())
 }
 
 fn is_write_only_txn(steps: &Value) -> bool {

@@ -137,7 +137,7 @@ pub fn first_mismatched_completion(history: &History) -> Option<Finding> {
 }
 
 /// The names of the steps of transactions.
-const MICRO_OP_NAMES: [&str; 7] = ["r", "w", "append", "read", "write", "send", "poll"];
+pub(crate) const MICRO_OP_NAMES: [&str; 7] = ["r", "w", "append", "read", "write", "send", "poll"];
 
 /// Returns whether `response` has the same steps and keys as the request, if the request is a transaction or a
 /// `[key value]` tuple.

@@ -4,10 +4,13 @@ use std::collections::{BTreeMap, BTreeSet};
 use std::fmt;
 
 use super::inference::{self, is_read};
+use super::results::UpdateResults;
 use super::{Interpretation, absent, parse_initial_value, tuples, unwritten_value_policy};
 use crate::history::compact::{CompactHistory, NIL};
 use crate::history::{Events, OperationScratch, operation_spans};
-use crate::linearizable::Options;
+use crate::linearizable::rejections::is_rejection;
+use crate::linearizable::{self, Options};
+use crate::objects::kafka;
 use crate::txn::UnwrittenValuePolicy;
 use crate::txn::bank::Bank;
 use crate::txn::register_levels::assumed_initial_value;
@@ -43,6 +46,20 @@ pub enum Assumption {
     WordIsNil(Value),
     /// The value of an `add` is its amount and not its result.
     AddsItsValue,
+    /// The numbers that this update returned are not checked.
+    ResultsAreAcknowledgments(String),
+    /// The number that an update returns is the value of the counter.
+    ResultsAreCounterValues,
+    /// The values that updates returned are only checked against the bounds of a read.
+    ResultsAreReads,
+    /// A conditional write is rejected only if its condition does not hold.
+    RejectionShowsCondition,
+    /// The model does not check whether the conditions of rejected writes held.
+    RejectionsAreNotChecked,
+    /// The test ended by polling every log.
+    LogsArePolled,
+    /// This many acknowledged messages may still be waiting for a poll.
+    UnpolledMessages(usize),
     /// Counters start at 0.
     StartsAtZero,
     /// An `add` without an amount adds 1.
@@ -71,6 +88,7 @@ pub enum Assumption {
 }
 
 impl fmt::Display for Assumption {
+    #[expect(clippy::too_many_lines, reason = "one message for each assumption")]
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         f.write_str(match self {
             Assumption::Tuples(model) => {
@@ -122,6 +140,36 @@ impl fmt::Display for Assumption {
             }
             Assumption::AddsItsValue => {
                 "assuming that an increment's value is its amount; if it is the result, omit it"
+            }
+            Assumption::ResultsAreAcknowledgments(name) => {
+                return write!(
+                    f,
+                    "assuming that the numbers that `{name}` returned are only acknowledgments, which are not checked; \
+                     record an amount as the invocation's `value`"
+                );
+            }
+            Assumption::ResultsAreCounterValues => {
+                "assuming that updates return the counter's new or previous value; if not, omit their results"
+            }
+            Assumption::ResultsAreReads => {
+                "the results of updates are checked like reads; to require exact results, use --model counter-lin"
+            }
+            Assumption::RejectionShowsCondition => {
+                "assuming that a write is rejected only if its condition does not hold; if not, record it as `fail`"
+            }
+            Assumption::RejectionsAreNotChecked => {
+                "only linearizability checks why a write was rejected; to check that, use --model cas-register"
+            }
+            Assumption::LogsArePolled => {
+                "assuming that the test ended by polling every log; if not, record each consumer's `assign`"
+            }
+            Assumption::UnpolledMessages(count) => {
+                let messages = if *count == 1 { "message" } else { "messages" };
+                return write!(
+                    f,
+                    "{count} {messages} at the end of the logs could not be checked; to check all, end the test by \
+                     polling every log until it returns nothing"
+                );
             }
             Assumption::StartsAtZero => "assuming that counters start at 0; to choose, use --init",
             Assumption::AddsOne => "assuming that `add` without a value adds 1; if not, record the amount",
@@ -179,6 +227,52 @@ pub(super) fn about_model(interpretation: &Interpretation<'_>) -> Vec<Assumption
     assumptions
 }
 
+/// Returns the assumption about the results of updates that `verdict` may depend on.
+pub(super) fn about_results(interpretation: &Interpretation<'_>, verdict: &Verdict) -> Option<Assumption> {
+    let model = interpretation.model;
+    let history = interpretation.history();
+    let violations = if let Verdict::Invalid(violations) = verdict { &violations[..] } else { &[] };
+
+    if inference::is_register(model) && history.events.iter().any(is_rejection) {
+        if !linearizable::NAMES.contains(&model) {
+            return violations.is_empty().then_some(Assumption::RejectionsAreNotChecked);
+        }
+        let cited_indices: BTreeSet<&u64> = violations.iter().flat_map(|evidence| &evidence.operations).collect();
+        let is_cited_rejection = |operation: &Operation<'_>| {
+            operation.completion.is_some_and(is_rejection) && cited_indices.contains(&operation.index())
+        };
+        return history
+            .operations()
+            .ok()?
+            .iter()
+            .any(is_cited_rejection)
+            .then_some(Assumption::RejectionShowsCondition);
+    }
+
+    let results = UpdateResults::find(history);
+    if !interpretation.checks_results(&results) {
+        return results.op_name().map(|name| Assumption::ResultsAreAcknowledgments(name.to_owned()));
+    }
+    if violations.is_empty() {
+        return (model == "counter").then_some(Assumption::ResultsAreReads);
+    }
+    Some(Assumption::ResultsAreCounterValues)
+}
+
+/// Returns the assumption about the final polls of a log that `verdict` depends on.
+pub(super) fn about_polls(interpretation: &Interpretation<'_>, verdict: &Verdict) -> Option<Assumption> {
+    if !interpretation.model.starts_with("kafka") {
+        return None;
+    }
+    match (kafka::count_unpolled_messages(interpretation.history()), verdict) {
+        (Some(count @ 1..), Verdict::Valid { .. }) => Some(Assumption::UnpolledMessages(count)),
+        (None, Verdict::Invalid(violations)) => {
+            violations.iter().any(|evidence| evidence.anomaly == "unseen").then_some(Assumption::LogsArePolled)
+        }
+        _ => None,
+    }
+}
+
 /// Returns an assumption without which a valid history could be invalid.
 pub(super) fn behind_pass(interpretation: &Interpretation<'_>) -> Option<Assumption> {
     let has_no_total =
@@ -219,7 +313,10 @@ pub(super) fn behind_violations(
     if inference::is_counter(model) && operations.iter().any(has_no_amount) {
         assumptions.push(Assumption::AddsOne);
     }
-    if inference::is_counter(model) && has_distinct_amounts(&operations) {
+    if inference::is_counter(model)
+        && has_distinct_amounts(&operations)
+        && UpdateResults::find(history).op_name().is_none()
+    {
         assumptions.push(Assumption::AddsItsValue);
     }
     if (inference::is_register(model) || has_anomaly("never-written"))

@@ -10,6 +10,7 @@ use crate::hash::BuildWordHasher;
 use crate::history::compact::{Cell, CompactHistory, NIL};
 use crate::judge::Judgement;
 use crate::judge::assumptions::{compact_ignored_nil_reads, is_word, unwritten_first_value};
+use crate::judge::vacuity::has_value;
 use crate::linearizable::{Options, by_name};
 use crate::objects::final_set::FinalSet;
 use crate::objects::set_full::SetFull;
@@ -43,7 +44,9 @@ pub fn judge(model: &str, init: Option<&str>, history: &CompactHistory, options:
     }
 
     let verdict = catch_panic(|| checker.check_compact(history));
-    if needs_interpretation(model, init, history, &verdict) {
+    if verdict == Verdict::VALID && !history.has_successful_write()
+        || needs_interpretation(model, init, history, &verdict)
+    {
         return None;
     }
     Some(Judgement { verdict, levels: BTreeMap::new(), proven: BTreeMap::new() })
@@ -90,6 +93,15 @@ impl CompactHistory {
             Some(Kind::Ok) => !invoked_writes.contains(&(self.key(position), self.value(position))),
             _ => false,
         })
+    }
+
+    /// Returns whether a write certainly stored a value.
+    fn has_successful_write(&self) -> bool {
+        let read_id = self.cells.lookup_text("read");
+        let is_write =
+            |position: &usize| self.kind(*position) == Some(Kind::Ok) && Some(self.op_name_id(*position)) != read_id;
+        let mut results = (0..self.len()).filter(is_write).map(|position| self.cells.decode(self.value(position)));
+        results.any(|result| result.as_refused().is_none() && has_value(&result))
     }
 
     /// Returns whether the clients only used the `supported_ops` operations and invoked every read without an argument.

@@ -6,6 +6,7 @@ use std::collections::BTreeSet;
 use std::sync::Arc;
 
 use super::registry::EMPTY_START_MODELS;
+use super::results::UpdateResults;
 use super::tuples;
 #[doc(hidden)]
 pub use crate::compat::in_judge_fitting::*;
@@ -83,8 +84,18 @@ pub(super) fn is_counter(model: &str) -> bool {
     model_operations(model) == Some(COUNTER_OPS)
 }
 
+/// Returns whether `op_name` changes a counter.
+pub(crate) fn is_counter_update(op_name: &str) -> bool {
+    op_name != "read" && COUNTER_OPS.contains(&op_name)
+}
+
+/// Returns whether `op_name` is an alias of `cas`.
+pub(crate) fn is_cas(op_name: &str) -> bool {
+    op_name.starts_with("compare") && resolve_alias(&["cas"], op_name).is_some()
+}
+
 /// Returns whether `op_name` is `read` or one of its aliases.
-pub(super) fn is_read(op_name: &str) -> bool {
+pub(crate) fn is_read(op_name: &str) -> bool {
     matches!(op_name, "read" | "get" | "load")
 }
 
@@ -254,6 +265,8 @@ pub fn matching_models(history: &History) -> Vec<&'static str> {
         &["kv"]
     } else if profile.has_list_read && !profile.has_list_argument {
         &["set-full", "set", "set-lin", "causal-reverse", "bank"]
+    } else if profile.uses_only(COUNTER_OPS) && returns_counter_values(history, &profile) {
+        &["counter-lin", "counter"]
     } else if profile.has_int_read {
         &["register", "counter", "counter-lin"]
     } else {
@@ -316,8 +329,18 @@ pub fn fits(model: &str, history: &History) -> bool {
 
 /// Returns an operation of `history` that no model has, under that name or an alias.
 pub fn unrecognized_operation(history: &History) -> Option<&str> {
-    let is_known = |f: &str| all_models().any(|(_, names)| names.contains(&f) || resolve_alias(names, f).is_some());
-    HistoryProfile::from_history(history).op_names.into_iter().find(|f| !is_known(f))
+    HistoryProfile::from_history(history).op_names.into_iter().find(|f| !is_known_operation(f))
+}
+
+/// Returns whether any model has the operation `op_name`, under that name or an alias.
+pub(crate) fn is_known_operation(op_name: &str) -> bool {
+    all_models().any(|(_, names)| names.contains(&op_name) || resolve_alias(names, op_name).is_some())
+}
+
+/// Returns whether the updates return the value of a counter. An `add` alone may also return the size of a set.
+fn returns_counter_values(history: &History, profile: &HistoryProfile<'_>) -> bool {
+    let results = UpdateResults::find(history);
+    results.are_counter_values() && (profile.has_int_read || results.op_name() != Some("add"))
 }
 
 /// Returns whether a process acquired a lock that it already held.

@@ -3,8 +3,9 @@
 use std::borrow::Cow;
 
 use super::assumptions::{self, Assumption};
+use super::results::{self, Convention, UpdateResults};
 use super::unreadable::Unreadable;
-use super::{JudgeError, Judgement, absent, inference, parse_initial_value, tuples};
+use super::{JudgeError, Judgement, absent, inference, parse_initial_value, tuples, vacuity};
 use crate::linearizable::Options;
 use crate::{History, Kind, Value, Verdict};
 
@@ -34,6 +35,9 @@ impl<'a> Interpretation<'a> {
         let mut interpretation = Interpretation { model, init, history, is_split: false, assumptions: Vec::new() };
         interpretation.split_tuples(per_key_model.is_some());
         interpretation.convert_missing_keys();
+        if matches!(model, "mutex" | "owner-mutex" | "reentrant-mutex") {
+            results::convert_acquire_flags(&mut interpretation.history);
+        }
         interpretation
     }
 
@@ -101,19 +105,55 @@ impl<'a> Interpretation<'a> {
 
     /// Checks the history. See [`judge`](super::judge).
     pub fn judge(&self, options: Options) -> Result<Judgement, JudgeError> {
+        let results = UpdateResults::find(&self.history);
+        if !self.checks_results(&results) {
+            return self.check(&self.history, options);
+        }
+
+        let check_as = |convention| self.check(&results.mark(&self.history, convention), options);
+        let judgement = check_as(Convention::NewValue)?;
+        if matches!(judgement.verdict, Verdict::Valid { .. }) {
+            return Ok(judgement);
+        }
+        let other_judgement = check_as(Convention::PreviousValue)?;
+        Ok(if other_judgement.verdict.is_invalid() { judgement } else { other_judgement })
+    }
+
+    /// Returns whether the model compares the numbers that updates returned with the value of a counter.
+    pub(super) fn checks_results(&self, results: &UpdateResults<'_>) -> bool {
+        matches!(self.model, "counter" | "counter-lin") && results.are_counter_values()
+    }
+
+    fn check(&self, history: &History, options: Options) -> Result<Judgement, JudgeError> {
         let check = if self.is_split { super::check_each_key } else { super::check };
-        let Some(unreadable) = Unreadable::find(self.model, &self.history, self.is_split) else {
-            return check(self.model, self.init, &self.history, options);
+        let Some(unreadable) = Unreadable::find(self.model, history, self.is_split) else {
+            return check(self.model, self.init, history, options);
         };
-        let mut judgement = check(self.model, self.init, &unreadable.unaffected_part(&self.history), options)?;
+        let mut judgement = check(self.model, self.init, &unreadable.unaffected_part(history), options)?;
         unreadable.limit(&mut judgement);
         Ok(judgement)
+    }
+
+    /// Makes every pass among `verdicts` vacuous if no write is known to have taken effect.
+    ///
+    /// [`Interpretation::judge`] does not do this, because a shrunk run that no longer writes still passes.
+    pub fn require_writes<'v>(&self, verdicts: impl IntoIterator<Item = &'v mut Verdict>) {
+        let passes: Vec<_> = verdicts.into_iter().filter(|verdict| **verdict == Verdict::VALID).collect();
+        if passes.is_empty() {
+            return;
+        }
+        let Some(reason) = vacuity::missing_writes(self) else { return };
+        for verdict in passes {
+            *verdict = Verdict::vacuous(reason);
+        }
     }
 
     /// Returns the assumptions that `verdict` may depend on. `options` are those that produced the verdict.
     pub fn assumptions(&self, verdict: &Verdict, options: Options) -> Vec<Assumption> {
         let mut assumptions = self.assumptions.clone();
         assumptions.extend(assumptions::about_model(self));
+        assumptions.extend(assumptions::about_results(self, verdict));
+        assumptions.extend(assumptions::about_polls(self, verdict));
         match verdict {
             Verdict::Invalid(evidence) => assumptions.extend(assumptions::behind_violations(self, evidence, options)),
             Verdict::Valid { vacuous: None } => assumptions.extend(assumptions::behind_pass(self)),

@@ -11,8 +11,10 @@ mod deletes;
 pub mod inference;
 mod interpretation;
 mod registry;
+mod results;
 mod tuples;
 mod unreadable;
+mod vacuity;
 
 use std::borrow::Cow;
 use std::collections::BTreeMap;
@@ -409,5 +411,7 @@ fn session_judgement(mut levels: BTreeMap<Model, Verdict>, required_level: Model
     Some(Judgement { verdict: levels.remove(&required_level)?, levels: levels_by_name, proven: proven_levels })
 }
 
+#[cfg(test)]
+mod damage_tests;
 #[cfg(test)]
 mod tests;

@@ -6,7 +6,7 @@ use crate::objects::adya_g2::AdyaG2;
 use crate::objects::auction::Auction;
 use crate::objects::fencing::Fencing;
 use crate::objects::final_set::FinalSet;
-use crate::objects::kafka::Kafka;
+use crate::objects::kafka::{Kafka, RecordedKafka};
 use crate::objects::leader::Leader;
 use crate::objects::mailbox::Mailbox;
 use crate::objects::monotonic::Monotonic;
@@ -46,8 +46,8 @@ pub(crate) const EMPTY_START_MODELS: &[ModelEntry] = &[
     ("causal-reverse", &["write", "read"], || Box::new(CausalReverse)),
     ("comments", &["write", "read"], || Box::new(CausalReverse)),
     ("adya-g2", &["insert"], || Box::new(AdyaG2)),
-    ("kafka", LOG_OPS, || Box::new(Kafka { rebalanced: false })),
-    ("kafka(subscribe)", LOG_OPS, || Box::new(Kafka { rebalanced: true })),
+    ("kafka", LOG_OPS, || Box::new(RecordedKafka(Kafka { rebalanced: false }))),
+    ("kafka(subscribe)", LOG_OPS, || Box::new(RecordedKafka(Kafka { rebalanced: true }))),
     ("fencing", ANY_OPS, || Box::new(Fencing)),
     ("leader", &["act"], || Box::new(Leader)),
     ("mailbox", ANY_OPS, || Box::new(Mailbox)),

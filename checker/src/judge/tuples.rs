@@ -37,9 +37,7 @@ pub(super) fn counts_by_key(history: &History) -> bool {
     };
     let mut updates = invocations(history).filter(|event| !is_read(&event.f)).peekable();
     updates.peek().is_some()
-        && updates.all(|event| {
-            matches!(&*event.f, "add" | "inc" | "increment" | "dec" | "decrement") && is_keyed_number(event)
-        })
+        && updates.all(|event| inference::is_counter_update(&event.f) && is_keyed_number(event))
         && history.events.iter().any(|event| is_read(&event.f) && event.kind == Kind::Ok && is_keyed_number(event))
 }
 

@@ -2,6 +2,7 @@
 
 use std::collections::BTreeMap;
 
+use super::rejections::WithRejections;
 use super::{Engine, Linearizable};
 use crate::limits::Limits;
 use crate::models::counter::CounterSpec;
@@ -81,7 +82,7 @@ pub fn by_name(name: &str, init: Option<&str>, options: Options) -> Result<Box<d
             if let Some(nil_reads) = options.nil_reads {
                 specification.nil_reads = nil_reads;
             }
-            boxed_checker(specification, options)
+            Box::new(WithRejections(Linearizable::new(specification).limits(options.limits).engine(options.engine)))
         }
         "multi-register" => {
             let initial = parse_scalar_map(init).ok_or_else(invalid_initial_error)?;

@@ -86,7 +86,7 @@ pub(crate) fn explain_dead_end<S: Specification>(
     evidence_budget: &mut EvidenceBudget,
 ) -> Evidence {
     let culprit_index = calls[dead_end.culprit].index;
-    let remaining_calls = truncate_at::<S>(calls, calls[dead_end.culprit].ret);
+    let remaining_calls = truncate_at(specification, calls, calls[dead_end.culprit].ret);
     dead_end.culprit = remaining_calls
         .iter()
         .position(|call| call.index == culprit_index)
@@ -96,11 +96,19 @@ pub(crate) fn explain_dead_end<S: Specification>(
 }
 
 /// Truncates the history at the return time `cutoff_time`. Calls that were still open at that time become pending.
-fn truncate_at<S: Specification>(calls: &Calls<S::Model>, cutoff_time: u64) -> DecodedCalls<S::Model> {
+fn truncate_at<S: Specification>(
+    specification: &S,
+    calls: &Calls<S::Model>,
+    cutoff_time: u64,
+) -> DecodedCalls<S::Model> {
+    let to_pending = |call: Call<_, _>| {
+        let ret_value = call.ret_value.filter(|ret| specification.keeps_late_response(ret));
+        Call { ret: PENDING, ret_value, ..call }
+    };
     let invoked_calls = calls.iter().filter(|call| call.call <= cutoff_time).cloned();
     invoked_calls
-        .map(|call| if call.ret > cutoff_time { Call { ret: PENDING, ret_value: None, ..call } } else { call })
-        .filter(|call| !(call.is_pending() && S::Model::is_read(&call.op, None)))
+        .map(|call| if call.ret > cutoff_time { to_pending(call) } else { call })
+        .filter(|call| !(call.is_pending() && S::Model::is_read(&call.op, call.ret_value.as_ref())))
         .collect()
 }
 

@@ -31,6 +31,7 @@ mod random_stacks_tests;
 #[cfg(test)]
 mod random_tests;
 mod register_steps;
+pub(crate) mod rejections;
 mod segment_tree;
 mod split;
 mod uniform_counter;

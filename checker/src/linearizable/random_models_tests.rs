@@ -1,15 +1,16 @@
 //! Compares each model's engines with brute force on small random histories.
 //!
-//! Each history is generated from a legal order, and half of the histories then have one response replaced.
+//! Each history is generated from a legal order, and most of the histories are then damaged in one place.
 //! `NETSPLIT_RANDOM_HISTORIES` sets the total number of histories across all models.
 
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
 use std::time::Duration;
 
 use super::general::{self, SearchResult};
 #[cfg(feature = "porcupine")]
 use super::porcupine;
+use super::rejections::{RejectionSpec, Response};
 use super::{Decision, decide_without_search};
 use crate::Value;
 use crate::history::random::{self, SplitMix};
@@ -47,7 +48,7 @@ fn pick<T: Clone>(rng: &mut SplitMix, items: &[T]) -> T {
 
 impl<S: Specification> Generator<S> {
     /// Generates up to seven calls within a short time range. Each call takes effect at a random point in its interval
-    /// and gets a response that is legal there. Half of the histories then have one response replaced.
+    /// and gets a response that is legal there. Most of the histories are then damaged.
     fn generate_calls(&self, rng: &mut SplitMix) -> GeneratedCalls<S> {
         let time_range = 3 + rng.below(12);
         let mut timed_calls: TimedCalls<S> = (0..=rng.below(7))
@@ -73,20 +74,39 @@ impl<S: Specification> Generator<S> {
                 (call.ret, call.ret_value) = (PENDING, None);
             }
         }
-        let completed_indices: Vec<usize> =
-            (0..timed_calls.len()).filter(|&i| timed_calls[i].1.ret_value.is_some()).collect();
-        if rng.below(2) == 0 && !completed_indices.is_empty() {
-            let corrupted_call = &mut timed_calls[pick(rng, &completed_indices)].1;
-            let responses = (self.possible_responses)(rng, &corrupted_call.op);
-            corrupted_call.ret_value = Some(pick(rng, &responses));
-        }
         let mut calls: GeneratedCalls<S> = timed_calls.into_iter().map(|(_, call)| call).collect();
+        self.damage(rng, &mut calls);
         calls.retain(|call| !(call.is_pending() && S::Model::is_read(&call.op, None)));
         calls.sort_by_key(|call| call.call);
         for (index, call) in (0..).zip(&mut calls) {
             call.index = index;
         }
         calls
+    }
+
+    /// Replaces one response, or drops or repeats one call, or swaps what two calls did. Sometimes changes nothing.
+    fn damage(&self, rng: &mut SplitMix, calls: &mut GeneratedCalls<S>) {
+        let completed_indices: Vec<usize> = (0..calls.len()).filter(|&i| calls[i].ret_value.is_some()).collect();
+        if completed_indices.is_empty() {
+            return;
+        }
+        let position = pick(rng, &completed_indices);
+        let other_position = pick(rng, &completed_indices);
+        match rng.below(10) {
+            0..5 => {
+                let responses = (self.possible_responses)(rng, &calls[position].op);
+                calls[position].ret_value = Some(pick(rng, &responses));
+            }
+            5 => drop(calls.remove(position)),
+            6 => calls.push(calls[position].clone()),
+            7 => {
+                if let Ok([first, second]) = calls.get_disjoint_mut([position, other_position]) {
+                    std::mem::swap(&mut first.op, &mut second.op);
+                    std::mem::swap(&mut first.ret_value, &mut second.ret_value);
+                }
+            }
+            _ => {}
+        }
     }
 
     /// Compares all engines on `history_count` histories. Returns two `[invalid, valid]` pairs: the total counts, and
@@ -201,6 +221,30 @@ fn engines_agree_on_registers_with_claim_create_and_delete() {
         &Generator { specification: RegisterSpec::new(Value::Nil), generate_op: op, possible_responses: responses },
         false,
     );
+}
+
+#[test]
+fn engines_agree_on_registers_with_rejections() {
+    let op = |rng: &mut SplitMix, _: i64| {
+        let [old, new] = [(); 2].map(|()| Value::Int(random_int(rng, 3)));
+        match rng.below(5) {
+            0 => RegisterOp::Read,
+            1 => RegisterOp::Write(new),
+            2 => RegisterOp::Claim(new),
+            _ => RegisterOp::Cas(old, new),
+        }
+    };
+    let responses = |_: &mut SplitMix, op: &RegisterOp| match op {
+        RegisterOp::Read => {
+            let values = [Value::Nil].into_iter().chain((0..3).map(Value::Int));
+            values.map(|value| Response::Other(RegisterRet::Value(value))).collect()
+        }
+        RegisterOp::Write(_) => vec![Response::Other(RegisterRet::Done)],
+        _ => vec![Response::Other(RegisterRet::Done), Response::Rejected],
+    };
+    let specification =
+        RejectionSpec { register: RegisterSpec::new(Value::Nil), rejections: BTreeSet::new(), keys: BTreeSet::new() };
+    assert_engines_agree(&Generator { specification, generate_op: op, possible_responses: responses }, false);
 }
 
 #[test]
@@ -360,16 +404,22 @@ fn engines_agree_on_counters() {
         CounterOp::Read => (-8..=16).map(Some).collect(),
         CounterOp::Add(_) => vec![None],
     };
+    let responses_with_sums = |_: &mut SplitMix, op: &CounterOp| {
+        let acknowledgment = (*op != CounterOp::Read).then_some(None);
+        (-8..=16).map(Some).chain(acknowledgment).collect()
+    };
     let op_generators: [fn(&mut SplitMix, i64) -> CounterOp; 3] = [
         |rng, _| if rng.below(2) == 0 { CounterOp::Read } else { CounterOp::Add(1) },
         |rng, _| if rng.below(2) == 0 { CounterOp::Read } else { CounterOp::Add(-2) },
         |rng, call_id| if rng.below(2) == 0 { CounterOp::Read } else { CounterOp::Add(call_id % 3 - 1) },
     ];
     for (op, expect_near_linear) in op_generators.into_iter().zip([true, true, false]) {
-        assert_engines_agree(
-            &Generator { specification: CounterSpec { initial: 2 }, generate_op: op, possible_responses: responses },
-            expect_near_linear,
-        );
+        for possible_responses in [responses, responses_with_sums] {
+            assert_engines_agree(
+                &Generator { specification: CounterSpec { initial: 2 }, generate_op: op, possible_responses },
+                expect_near_linear,
+            );
+        }
     }
     assert_eq!(CounterSpec { initial: 2 }.initial(), Counter(2));
 }

@@ -11,10 +11,13 @@
 //! A read is a violation if it returned fewer additions than had been applied at its invocation, or more than had been
 //! invoked by its return.
 //!
+//! An addition that returned the new sum has a fixed position in the order. The other additions fill the remaining
+//! positions.
+//!
 //! With different amounts, the problem is NP-hard (subset sum) and is left to the general engine.
 
 use std::cmp::Reverse;
-use std::collections::BinaryHeap;
+use std::collections::{BTreeMap, BinaryHeap};
 
 use super::{Call, Decision};
 use crate::models::counter::CounterOp;
@@ -28,8 +31,6 @@ pub(crate) fn decide(initial: i64, calls: &[CounterCall]) -> Option<Decision> {
     if amounts().any(|other| other != 0 && i128::from(other) != amount) {
         return None;
     }
-    let observed_sum_and_amount =
-        |call: &CounterCall| Some((i128::from(call.ret_value??) - i128::from(initial), amount));
     let calls_invoked_by = |end_time: u64| (0..calls.len()).filter(move |&index| calls[index].call <= end_time);
     // At equal times, an invocation sorts before a return.
     let mut endpoints: Vec<(u64, bool, usize)> = Vec::with_capacity(2 * calls.len());
@@ -40,31 +41,55 @@ pub(crate) fn decide(initial: i64, calls: &[CounterCall]) -> Option<Decision> {
         }
     }
     endpoints.sort_unstable();
-    let mut is_applied = vec![false; calls.len()];
-    let mut open_adds: BinaryHeap<Reverse<(u64, usize)>> = BinaryHeap::new();
-    let mut applied_count = 0_i128;
+
+    let mut sweep = Sweep { is_applied: vec![false; calls.len()], ..Sweep::default() };
     for (_, is_return, index) in endpoints {
         let call = &calls[index];
-        match call.op {
-            CounterOp::Add(0) => {}
-            CounterOp::Add(_) if !is_return => open_adds.push(Reverse((call.ret, index))),
-            CounterOp::Add(_) => {
-                applied_count += i128::from(!std::mem::replace(&mut is_applied[index], true));
+        let is_add = !matches!(call.op, CounterOp::Read | CounterOp::Add(0));
+        let sum = call.ret_value.flatten().map(|sum| i128::from(sum) - i128::from(initial));
+        let is_legal = match (sum.map(|sum| sum / amount), is_add, is_return) {
+            _ if sum.is_some_and(|sum| sum % amount != 0) => false,
+            (Some(count), _, true) => sweep.apply_until(|sweep| sweep.applied_count >= count),
+            (Some(count), true, false) => {
+                count > sweep.applied_count && sweep.fixed_adds.insert(count, index).is_none()
             }
-            CounterOp::Read => {
-                let Some((sum, amount)) = observed_sum_and_amount(call) else { continue };
-                let required_count = sum / amount;
-                if sum % amount != 0 || required_count < 0 || (!is_return && required_count < applied_count) {
-                    return Some(Decision::violation("impossible-sum", calls_invoked_by(call.ret)));
-                }
-                while is_return && applied_count < required_count {
-                    let Some(Reverse((_, earliest_add))) = open_adds.pop() else {
-                        return Some(Decision::violation("impossible-sum", calls_invoked_by(call.ret)));
-                    };
-                    applied_count += i128::from(!std::mem::replace(&mut is_applied[earliest_add], true));
-                }
+            (Some(count), false, false) => count >= sweep.applied_count,
+            (None, true, true) => sweep.apply_until(|sweep| sweep.is_applied[index]),
+            (None, true, false) => {
+                sweep.open_adds.push(Reverse((call.ret, index)));
+                true
             }
+            (None, false, _) => true,
+        };
+        if !is_legal {
+            return Some(Decision::violation("impossible-sum", calls_invoked_by(call.ret)));
         }
     }
     Some(Decision::Linearizable)
+}
+
+/// The additions that have been invoked so far.
+#[derive(Default)]
+struct Sweep {
+    applied_count: i128,
+    is_applied: Vec<bool>,
+    /// The unapplied additions that returned a sum, by their position in the order, counted from 1.
+    fixed_adds: BTreeMap<i128, usize>,
+    /// The other unapplied additions, by their return time.
+    open_adds: BinaryHeap<Reverse<(u64, usize)>>,
+}
+
+impl Sweep {
+    /// Applies additions until `is_done`. Returns `false` if no addition can take the next position.
+    fn apply_until(&mut self, is_done: impl Fn(&Sweep) -> bool) -> bool {
+        while !is_done(self) {
+            self.applied_count += 1;
+            let fixed_add = self.fixed_adds.remove(&self.applied_count);
+            let Some(add) = fixed_add.or_else(|| self.open_adds.pop().map(|Reverse((_, add))| add)) else {
+                return false;
+            };
+            self.is_applied[add] = true;
+        }
+        true
+    }
 }

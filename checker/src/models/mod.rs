@@ -133,6 +133,13 @@ pub trait Specification: Send + Sync {
     /// Returns whether this response could have revealed a violation. A history with no such response is vacuous.
     fn tests(&self, op: &<Self::Model as Model>::Op, ret: Option<&<Self::Model as Model>::Ret>) -> bool;
 
+    /// Returns whether a counterexample must keep this response, even if it arrived after the violation, because it
+    /// limits the effect that the operation could have had before then.
+    #[doc(hidden)]
+    fn keeps_late_response(&self, _ret: &<Self::Model as Model>::Ret) -> bool {
+        false
+    }
+
     /// Returns a human-readable description of the operation, without its index.
     fn say(&self, op: &<Self::Model as Model>::Op, ret: Option<&<Self::Model as Model>::Ret>) -> String;
 

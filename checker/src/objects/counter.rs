@@ -2,7 +2,7 @@
 //!
 //! The lower bound is the sum of the increments acknowledged before the read was invoked. The upper bound is the sum of
 //! the increments that did not fail and were invoked before the read completed. For a negative amount, the two rules
-//! are swapped.
+//! are swapped. An update that returned the counter's new value is also a read, which must include the update.
 //!
 //! A read invoked after the quiet period (`settled_from`) must match an exact sum. That sum includes every acknowledged
 //! amount once, and every pending amount at most once.
@@ -12,7 +12,7 @@ use std::collections::{BTreeMap, BTreeSet};
 use crate::finding::data::{CounterAnomaly, Updates};
 use crate::finding::{Finding, append_findings};
 use crate::history::Operation;
-use crate::models::counter::CounterSpec;
+use crate::models::counter::{CounterSpec, as_new_value};
 use crate::verdict::CrossCheck;
 use crate::{Checker, Evidence, History, Linearizable, Outcome, Value, Verdict};
 
@@ -117,8 +117,9 @@ impl Counter {
             let (invoked_count, invoked_positive, invoked_negative) = invoked_sums.totals_before(read_end);
             let (acked_count, acked_positive, acked_negative) = acked_updates.totals_before(read.invoked_at);
             let initial = i128::from(self.initial);
-            let (lower_bound, upper_bound) =
-                (initial + acked_positive + invoked_negative, initial + acked_negative + invoked_positive);
+            let own_amount = i128::from(update_amount(read).unwrap_or(0));
+            let lower_bound = initial + acked_positive + invoked_negative + own_amount.max(0);
+            let upper_bound = initial + acked_negative + invoked_positive + own_amount.min(0);
             let read_value = i128::from(*read_value);
             let is_final_read = self.settled_from.is_some_and(|start_index| read.index() >= start_index);
             let lower_bound = if self.may_lag && !is_final_read { i128::MIN } else { lower_bound };
@@ -192,6 +193,7 @@ impl Counter {
         let affects_bound = |add: &&CounterUpdate<'_>| {
             add.operation.invoked_at < read_end
                 && (add.acknowledged_before(read.invoked_at)
+                    || add.operation.invoked_at == read.invoked_at
                     || anomaly_name == "inexact-final-read"
                     || (add.amount < 0) == is_too_low)
         };
@@ -222,9 +224,10 @@ impl Counter {
             };
             format!("#{} adds {} and {status}", add.operation.index(), add.amount)
         };
+        let other_adds = relevant_adds.iter().map(|add| add.operation.index()).filter(|add| *add != read.index());
         let evidence = Evidence {
             anomaly: anomaly_name.to_owned(),
-            operations: relevant_adds.iter().map(|add| add.operation.index()).chain([read.index()]).collect(),
+            operations: other_adds.chain([read.index()]).collect(),
             steps: std::iter::once(format!("the counter starts at {}", self.initial))
                 .chain(relevant_adds.iter().map(describe_add))
                 .collect(),
@@ -284,9 +287,13 @@ impl Checker for Counter {
                         decode_error = decode_error.or(Some(reason));
                     }
                 },
-                _ => adds.extend(
-                    update_amount(&operation).map(|amount| CounterUpdate { operation, amount: i128::from(amount) }),
-                ),
+                (_, outcome) => {
+                    let Some(amount) = update_amount(&operation) else { continue };
+                    adds.push(CounterUpdate { operation, amount: i128::from(amount) });
+                    if let Outcome::Ok(response) = outcome {
+                        reads.extend(as_new_value(response).map(|value| (operation, value)));
+                    }
+                }
             }
         }
         let mut violations = Vec::new();

@@ -16,6 +16,7 @@
 
 mod cycles;
 mod delivery;
+mod final_polls;
 mod offsets;
 mod orders;
 #[cfg(test)]
@@ -24,8 +25,9 @@ mod traffic;
 
 use std::collections::BTreeMap;
 
-use crate::{Cause, Checker, Evidence, History, Value, Verdict};
+use crate::{Cause, Checker, Evidence, History, Kind, Value, Verdict};
 
+use final_polls::FinalPolls;
 use offsets::OffsetIndex;
 use traffic::ParsedHistory;
 
@@ -68,6 +70,36 @@ impl Checker for Kafka {
     }
 
     fn check(&self, history: &History) -> Verdict {
+        self.check_logs(history, |_| FinalPolls::Assumed)
+    }
+}
+
+/// Like [`Kafka`], for a test that may have ended without polling every log. See [`final_polls`].
+pub(crate) struct RecordedKafka(pub(crate) Kafka);
+
+impl Checker for RecordedKafka {
+    fn name(&self) -> &'static str {
+        self.0.name()
+    }
+
+    fn check(&self, history: &History) -> Verdict {
+        self.0.check_logs(history, FinalPolls::find)
+    }
+}
+
+/// Returns the number of acknowledged messages that no poll returned, in the logs that no final poll exhausted. Returns
+/// `None` if the history does not show which logs were polled.
+pub(crate) fn count_unpolled_messages(history: &History) -> Option<usize> {
+    let traffic = ParsedHistory::from_history(history).ok()?;
+    let FinalPolls::Exhausted(keys) = FinalPolls::find(&traffic) else { return None };
+    let is_acknowledged = |sender: &u32| traffic.txns[*sender as usize].outcome == Kind::Ok;
+    let unpolled =
+        traffic.messages.iter().filter(|message| message.first_ok_poll.is_none() && !keys.contains(&message.key));
+    Some(unpolled.filter(|message| message.senders.iter().any(is_acknowledged)).count())
+}
+
+impl Kafka {
+    fn check_logs(self, history: &History, final_polls: fn(&ParsedHistory<'_>) -> FinalPolls) -> Verdict {
         let traffic = match ParsedHistory::from_history(history) {
             Ok(traffic) => traffic,
             Err(reason) => return Verdict::Unknown(Cause::Undecided(reason)),
@@ -75,7 +107,7 @@ impl Checker for Kafka {
         let (offsets, mut findings) = (OffsetIndex::from_traffic(&traffic), Findings::default());
         delivery::check_invalid_polls(&traffic, &mut findings);
         delivery::check_offsets(&traffic, &offsets, &mut findings);
-        delivery::check_missing_messages(&traffic, &offsets, &mut findings);
+        delivery::check_missing_messages(&traffic, &offsets, &final_polls(&traffic), &mut findings);
         orders::check_within_operations(&traffic, &offsets, &mut findings);
         orders::check_between_operations(&traffic, &offsets, self.rebalanced, &mut findings);
         cycles::check_cycles(&traffic, &mut findings);

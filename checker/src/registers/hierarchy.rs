@@ -11,6 +11,7 @@ use serde::{Deserialize, Serialize};
 
 #[doc(hidden)]
 pub use crate::compat::in_registers_hierarchy::*;
+use crate::linearizable::rejections::WithRejections;
 use crate::linearizable::{Limits, Linearizable};
 use crate::models::RegisterSpec;
 use crate::registers::convergence::Convergence;
@@ -53,7 +54,8 @@ impl ModelVerdicts {
             verdict: checker.check(history),
             follows_from: None,
         };
-        let linearizable = run_checker(&Linearizable::new(RegisterSpec::new(initial.clone())).limits(*limits));
+        let linearizable =
+            run_checker(&WithRejections(Linearizable::new(RegisterSpec::new(initial.clone())).limits(*limits)));
         let sessions = Guarantee::ALL.map(|guarantee| Session {
             initial: initial.clone(),
             limits: *limits,

@@ -61,6 +61,11 @@ impl CompactSessions {
         HistorySize { operations: self.txns.len() as u64, processes: self.session_count, keys: 1 }
     }
 
+    /// Returns whether any transaction wrote a value.
+    pub fn has_writes(&self) -> bool {
+        self.steps.iter().any(|step| step.is_write && step.value.is_some())
+    }
+
     /// Returns the same verdicts as [`levels_up_to`](super::levels_up_to) would for this history.
     pub fn levels_up_to(&self, strongest: Model) -> BTreeMap<Model, Verdict> {
         let invalid_txn_steps = match self.resolve_reads() {

@@ -110,3 +110,22 @@ fn an_unquoted_initial_value_names_a_missing_key() {
         assert!(check_output("register", Some("(nil)"), lost.as_bytes()).starts_with("invalid"));
     }
 }
+
+#[test]
+fn a_message_is_unseen_only_if_a_consumer_reached_the_end_of_its_log() {
+    let start = "assign [:x]; send [[:send :x 1]] -> [[:send :x [0 1]]]; poll [[:poll]] -> [[:poll {:x [[0 1]]}]]";
+    let sends = "send [[:send :x 2]] -> [[:send :x [1 2]]]; send [[:send :x 3]] -> [[:send :x [2 3]]]";
+    for (end, verdict, note) in [
+        ("assign [:x]", "valid", "2 messages"),
+        ("poll [[:poll]]", "valid", "2 messages"),
+        ("assign [:y]; poll [[:poll]] -> [[:poll {}]]", "valid", "2 messages"),
+        ("poll [[:poll]] -> [[:poll {:x [[1 2]]}]]", "valid", "1 message"),
+        ("poll [[:poll]] -> [[:poll {}]]; send [[:send :x 4]]", "valid", "3 messages"),
+        ("poll [[:poll]] -> [[:poll {}]]", "invalid: unseen", ""),
+        ("poll [[:poll]] -> [[:poll {:x []}]]", "invalid: unseen", ""),
+        ("poll [[:poll]] -> [[:poll {:x [[2 3]]}]]", "invalid: lost-write", ""),
+    ] {
+        assert_check_output("kafka", &sequential_history(&format!("{start}; {sends}; {end}")), verdict, note);
+    }
+    assert_check_output("kafka", &sequential_history(sends), "invalid: unseen", "polling every log");
+}

@@ -139,16 +139,3 @@ fn checks_maelstrom_broadcast_as_a_set() {
     assert_check_output("set-full", &history_with_read("[0]"), "valid", "");
     assert_check_output("set-full", &history_with_read("[]"), "invalid: lost", "");
 }
-
-#[test]
-fn the_result_of_an_increment_is_ignored_with_a_warning() {
-    for (amount, result, count, verdict) in
-        [("", 2, 2, "valid"), ("", 2, 3, "invalid"), ("1", 2, 2, "valid"), ("1", 1, 2, "valid")]
-    {
-        let table =
-            format!("start,end,op,value,result\n1,2,inc,{amount},1\n3,4,inc,{amount},{result}\n5,6,get,,{count}\n");
-        for model in ["counter", "counter-lin"] {
-            assert_check_output(model, &table, verdict, "the numbers that `inc` returned");
-        }
-    }
-}

@@ -4,6 +4,7 @@
 use crate::{Evidence, Kind};
 
 use super::Findings;
+use super::final_polls::FinalPolls;
 use super::offsets::{LogEntry, OffsetIndex, describe_entry, message_ids};
 use super::traffic::ParsedHistory;
 
@@ -77,7 +78,12 @@ pub(super) fn check_offsets(traffic: &ParsedHistory<'_>, offsets: &OffsetIndex, 
 }
 
 /// Reports messages that definitely took effect but that no successful poll returned.
-pub(super) fn check_missing_messages(traffic: &ParsedHistory<'_>, offsets: &OffsetIndex, findings: &mut Findings) {
+pub(super) fn check_missing_messages(
+    traffic: &ParsedHistory<'_>,
+    offsets: &OffsetIndex,
+    final_polls: &FinalPolls,
+    findings: &mut Findings,
+) {
     let highest_polled = highest_polled_entries(traffic, offsets);
     for message in message_ids(traffic) {
         let message_info = &traffic.messages[message as usize];
@@ -97,7 +103,7 @@ pub(super) fn check_missing_messages(traffic: &ParsedHistory<'_>, offsets: &Offs
                     lost_write_evidence(traffic, offsets, message, sender, later_entry)
                 });
             }
-            None if traffic.txns[sender as usize].outcome == Kind::Ok => {
+            None if traffic.txns[sender as usize].outcome == Kind::Ok && final_polls.exhausted(message_info.key) => {
                 findings.add("unseen", traffic.log_key(message), || unseen_evidence(traffic, message, sender));
             }
             None => {}

@@ -38,6 +38,8 @@ pub(super) struct Txn {
     /// The sends, in operation order. `polls` is ordered the same way.
     pub(super) sends: Vec<MessageRef>,
     pub(super) polls: Vec<MessageRef>,
+    /// Whether a poll has a result, which may be empty.
+    pub(super) has_poll_result: bool,
     /// The consumer's new set of keys, if this operation is an `assign` or `subscribe`.
     pub(super) assigned_keys: Option<BTreeSet<u32>>,
     /// The keys that were assigned to or revoked from the consumer during this operation.
@@ -108,6 +110,7 @@ impl<'h> ParsedHistory<'h> {
             completed_at: operation.completed_at,
             sends: Vec::new(),
             polls: Vec::new(),
+            has_poll_result: false,
             assigned_keys: None,
             rebalanced_keys: BTreeSet::new(),
         };
@@ -134,6 +137,7 @@ impl<'h> ParsedHistory<'h> {
             }
             [f] | [f, Value::Nil] if f.as_text()? == "poll" => {}
             [f, polled_by_key] if f.as_text()? == "poll" => {
+                txn.has_poll_result = true;
                 for (key, pairs) in polled_by_key.as_map()? {
                     let key = self.intern_key(key);
                     for entry in pairs.as_list()? {

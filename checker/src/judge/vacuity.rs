@@ -1,0 +1,79 @@
+//! Finds histories in which nothing was written. Reads of an object that never changed agree with every model, so such
+//! a history shows nothing about the system.
+
+use super::inference::{self, is_counter_update, returns_value};
+use super::{Interpretation, parse_initial_value};
+use crate::{Operation, Outcome, Value};
+
+/// The operations that store their argument.
+const VALUE_WRITES: [&str; 13] =
+    ["write", "cas", "claim", "create", "put", "append", "add", "enqueue", "push", "transfer", "swap", "bid", "submit"];
+
+/// The transaction steps that store their last item.
+const WRITE_STEPS: [&str; 5] = ["w", "write", "append", "insert", "send"];
+
+/// Returns the reason if the model has writes, but no write of a value is known to have taken effect.
+pub(super) fn missing_writes(interpretation: &Interpretation<'_>) -> Option<&'static str> {
+    let model = interpretation.model;
+    let workload = model.split(['/', '(']).next().unwrap_or(model);
+    let has_steps = matches!(workload, "list-append" | "rw-register" | "multi-register" | "long-fork" | "kafka");
+    let names = inference::model_operations(model).unwrap_or_default();
+    if !has_steps && !names.iter().any(|name| VALUE_WRITES.contains(name)) {
+        return None;
+    }
+
+    let is_counter = inference::is_counter(model);
+    let writes_value = |operation: &Operation<'_>| {
+        let argument = &operation.invocation.value;
+        if has_steps {
+            let completed_steps = operation.completion.map_or(&Value::Nil, |completion| &completion.value);
+            return [argument, completed_steps]
+                .into_iter()
+                .any(|steps| step_values(steps, &WRITE_STEPS).any(has_value));
+        }
+        if is_counter {
+            is_counter_update(operation.f())
+        } else {
+            VALUE_WRITES.contains(&operation.f()) && has_value(argument)
+        }
+    };
+    let operations = interpretation.history.operations().ok()?;
+    let mut writes = operations.iter().filter(|operation| writes_value(operation));
+    if writes.clone().any(|write| matches!(write.outcome(), Outcome::Ok(result) if result.as_refused().is_none())) {
+        return None;
+    }
+
+    // A write with an unknown outcome took effect if a read of a valid history returned something new.
+    let initial = parse_initial_value(interpretation.init).unwrap_or_default();
+    let initial = if is_counter && initial.is_nil() { Value::Int(0) } else { initial };
+    let is_new = |value: &Value| has_value(value) && *value != initial;
+    let observes_write = |operation: &Operation<'_>| match operation.outcome() {
+        Outcome::Ok(steps) if has_steps => step_values(steps, &["r", "read", "poll"]).any(is_new),
+        Outcome::Ok(result) if returns_value(operation.f()) || operation.f() == "drain" => is_new(result),
+        Outcome::Ok(result) => result.as_refused().is_some_and(is_new),
+        Outcome::Fail | Outcome::Info => false,
+    };
+    if writes.clone().any(|write| write.outcome() == Outcome::Info) && operations.iter().any(observes_write) {
+        return None;
+    }
+    Some(if writes.next().is_some() { "no write succeeded" } else { "no operation wrote a value" })
+}
+
+/// Returns whether `value` holds anything but nil and empty strings.
+pub(super) fn has_value(value: &Value) -> bool {
+    match value {
+        Value::Nil => false,
+        Value::Text(text) => !text.is_empty(),
+        Value::List(items) => items.iter().any(has_value),
+        Value::Map(entries) => entries.values().any(has_value),
+        Value::Bool(_) | Value::Int(_) | Value::Number(_) => true,
+    }
+}
+
+/// Returns the last item of each step that has one of `names`.
+fn step_values<'v>(steps: &'v Value, names: &'v [&str]) -> impl Iterator<Item = &'v Value> {
+    steps.as_list().unwrap_or_default().iter().filter_map(|step| match step.as_list()? {
+        [name, .., value] if names.contains(&name.as_text()?) => Some(value),
+        _ => None,
+    })
+}
