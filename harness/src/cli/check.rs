@@ -130,7 +130,11 @@ pub(super) fn check(arguments: &Arguments, registry: &Registry) -> Result<u8, Cl
         };
     };
     let history_path = history_source::resolve_history_file(input_path);
-    with_notes(&history_path, |notes| check_history(arguments, &history_path, registry, options, notes))
+    with_notes(&history_path, |notes| {
+        let exit_code = check_history(arguments, &history_path, registry, options, notes)?;
+        notes.warn_of(history_source::differing_test_result(&history_path, exit_code).filter(|_| !arguments.ladder));
+        Ok(exit_code)
+    })
 }
 
 /// The guesses and warnings about one history, each as one line.
@@ -242,7 +246,7 @@ fn check_inferred_models(
     let history = &imported_history.history;
     let test_options = model_choice::test_options(path, imported_history.format == Format::JepsenLog);
     let Some(Choice { models, init: logged_init, availability, notes: choice_notes }) =
-        model_choice::choose(path, history, &test_options)
+        model_choice::choose(path, imported_history, &test_options)
     else {
         return Err(no_model_error(path, history));
     };
@@ -337,6 +341,9 @@ fn check_imported(
     let options = Options { final_from: imported_history.final_from, ..options };
     let interpretation = Interpretation::new(model, init, &imported_history.history);
     let mut judgement = interpretation.judge(options).map_err(|error| model_usage_error(&error))?;
+    if !history_source::is_in_netsplit_run(path) {
+        interpretation.require_writes(judgement.proven.values_mut().chain([&mut judgement.verdict]));
+    }
     notes.warn_of(interpretation.assumptions(&judgement.verdict, options));
     drop(interpretation);
 
@@ -377,7 +384,7 @@ pub(super) fn read_history(
 ) -> Result<Imported, CliError> {
     let file_error =
         |error: &dyn std::fmt::Display| CliError::usage(format!("{}: {error}", history_source::display_path(path)));
-    let imported_history =
+    let mut imported_history =
         limits::read(history_source::open(path)?, format).map_err(|error| match error.conversion_script() {
             Some(script) => {
                 let base_error = file_error(&error.to_string().trim_end_matches(&script).trim_end());
@@ -385,6 +392,9 @@ pub(super) fn read_history(
             }
             None => file_error(&error),
         })?;
+    if !history_source::is_in_netsplit_run(path) {
+        imported_history.interpret_as_third_party();
+    }
     let lint_report = imported_history.lint();
     if let Some(model) = model {
         validate_format(path, &imported_history, model)?;
@@ -410,10 +420,10 @@ fn validate_format(path: &Path, imported_history: &Imported, model: &str) -> Res
         return Ok(());
     }
     Err(CliError::usage(format!(
-        "{}: the format `{}` has no timestamps, but `{model}` depends on real time; choose a level that does \
-         not, such as `rw-register/strong-session-serializable` or `rw-register(session)/causal`",
+        "{}: the history has no timestamps for its invocations, but `{model}` depends on real time; choose a level that does \
+         not, such as `{}`",
         history_source::display_path(path),
-        imported_history.format.name()
+        model_choice::without_real_time(model)
     )))
 }
 

@@ -91,6 +91,9 @@ fn try_check_sessions(
         return None;
     }
     let (sessions, assumption) = limits::read_plain_sessions(BufReader::new(File::open(path).ok()?), format)?;
+    if !sessions.has_writes() {
+        return None;
+    }
     let judgement = judge::check_plain_sessions(model, init, &sessions)?;
     notes.warn_of(assumption);
     Some((judgement, sessions.size()))

@@ -5,6 +5,8 @@ use std::fs::File;
 use std::io::{self, BufRead, BufReader, ErrorKind};
 use std::path::{Path, PathBuf};
 
+use netsplit_checker::formats::TestResult;
+
 use super::CliError;
 use crate::capsule::resolve_latest;
 
@@ -14,6 +16,9 @@ const HISTORY_FILES: [&str; 6] =
 
 /// The log of a Jepsen or Maelstrom run.
 const LOG_FILE: &str = "jepsen.log";
+
+/// The verdicts of a Jepsen or Maelstrom run.
+const RESULTS_FILE: &str = "results.edn";
 
 /// The path that means standard input.
 const STANDARD_INPUT: &str = "-";
@@ -28,11 +33,37 @@ pub(super) fn resolve_history_file(path: &Path) -> PathBuf {
 
 /// Returns the `jepsen.log` of the run directory that `history_path` is the history of.
 pub(super) fn log_of_run(history_path: &Path) -> Option<PathBuf> {
+    file_of_run(history_path, LOG_FILE)
+}
+
+/// Returns whether `history_path` is the history of a netsplit run.
+pub(super) fn is_in_netsplit_run(history_path: &Path) -> bool {
+    file_of_run(history_path, "capsule.json").is_some()
+}
+
+/// Returns a warning if the run's own checkers reached another verdict than the verdict of `exit_code`.
+pub(super) fn differing_test_result(history_path: &Path, exit_code: u8) -> Option<String> {
+    let results = File::open(file_of_run(history_path, RESULTS_FILE)?).ok()?;
+    let (verdict, its_exit_code) = match TestResult::read(BufReader::new(results))? {
+        TestResult::Valid => ("valid", 0),
+        TestResult::Invalid => ("invalid", 1),
+        _ => ("inconclusive", 2),
+    };
+    (its_exit_code != exit_code).then(|| {
+        format!(
+            "this verdict differs from {RESULTS_FILE}, where the run is {verdict}; compare the model with the checkers \
+             in that file"
+        )
+    })
+}
+
+/// Returns the file `file_name` of the run directory that `history_path` is the history of.
+fn file_of_run(history_path: &Path, file_name: &str) -> Option<PathBuf> {
     let name = history_path.file_name()?.to_str()?;
     if !HISTORY_FILES.contains(&name.trim_end_matches(".gz")) {
         return None;
     }
-    find_file(history_path.parent()?, LOG_FILE)
+    find_file(history_path.parent()?, file_name)
 }
 
 /// Returns the file `name` in `dir`, or else its compressed form.

@@ -6,7 +6,7 @@ use std::io::BufReader;
 use std::path::Path;
 
 use netsplit_checker::History;
-use netsplit_checker::formats::TestOptions;
+use netsplit_checker::formats::{Imported, TestOptions};
 use netsplit_checker::judge::{self, Interpretation, inference};
 use netsplit_checker::objects::availability::Availability;
 use netsplit_checker::objects::total_queue::TotalQueue;
@@ -66,7 +66,8 @@ pub(super) fn test_options(history_path: &Path, is_log: bool) -> TestOptions {
 }
 
 /// Returns `None` if no model clearly fits the history.
-pub(super) fn choose(path: &Path, history: &History, options: &TestOptions) -> Option<Choice> {
+pub(super) fn choose(path: &Path, imported_history: &Imported, options: &TestOptions) -> Option<Choice> {
+    let history = &imported_history.history;
     let logged_workload = options.values("workload").first().map(|name| ("the log", (*name).to_owned()));
     let workloads = logged_workload.into_iter().chain(workload_in_path(path).map(|name| ("the directory name", name)));
     let workloads: Vec<(&str, String)> = workloads.collect();
@@ -80,7 +81,7 @@ pub(super) fn choose(path: &Path, history: &History, options: &TestOptions) -> O
 
     let is_exactly_once = workloads.iter().any(|(_, workload)| workload.contains("exactly-once"));
     let mut choice = match model {
-        "list-append" | "rw-register" => Choice::for_transactions(model, &reason, options),
+        "list-append" | "rw-register" => Choice::for_transactions(model, &reason, options, imported_history.real_time),
         "total-queue" if !is_exactly_once && has_redelivery(history) => Choice::new(
             vec!["at-least-once-queue".to_owned()],
             "a value was delivered twice; to forbid that, use --model total-queue",
@@ -102,6 +103,14 @@ pub(super) fn level_hint(model: &str, options: &TestOptions) -> Option<String> {
     differs.then(|| format!("the log requests only {level}; to check that, use --model {model}/{level}"))
 }
 
+/// Returns the transactional `model` with the strongest level that its level implies and that ignores real time.
+pub(super) fn without_real_time(model: &str) -> String {
+    let (workload, level) = model.split_once('/').unwrap_or((model, ""));
+    let implied_levels = Level::from_name(level).unwrap_or(Level::StrictSerializable).implied_models();
+    let level = implied_levels.into_iter().find(|level| !level.respects_real_time());
+    format!("{workload}/{}", level.expect("every level implies read-uncommitted"))
+}
+
 impl Choice {
     fn new(models: Vec<String>, explanation: &str) -> Choice {
         let note = format!("using the model `{}` because {explanation}", models.join("` and `"));
@@ -112,10 +121,14 @@ impl Choice {
         Choice::new(vec![model.to_owned()], &format!("{reason}; use --model to choose another"))
     }
 
-    fn for_transactions(model: &str, reason: &str, options: &TestOptions) -> Choice {
+    fn for_transactions(model: &str, reason: &str, options: &TestOptions, has_real_time: bool) -> Choice {
         let names = requested_levels(options);
         let levels = strongest_levels(&names);
         let mut choice = match levels[..] {
+            [] if !has_real_time => Choice::with_reason(
+                &without_real_time(model),
+                &format!("{reason}, and the history has no real-time order"),
+            ),
             [] => {
                 let explanation =
                     format!("{reason}; its level is strict-serializable unless you use --model {model}/LEVEL");

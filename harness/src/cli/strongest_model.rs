@@ -41,6 +41,9 @@ pub(super) fn check(
             model_result.follows_from = None;
         }
     }
+    if !super::history_source::is_in_netsplit_run(path) {
+        interpretation.require_writes(model_results.rungs.iter_mut().map(|model_result| &mut model_result.verdict));
+    }
     notes.warn_of(interpretation.assumptions(&model_results.rungs[0].verdict, Options::default()));
 
     for model_result in &model_results.rungs {
@@ -87,6 +90,7 @@ fn explain_verdict(model_result: &ModelVerdict) -> String {
         }
     };
     match &model_result.follows_from {
+        Some(_) if matches!(model_result.verdict, Verdict::Valid { vacuous: Some(_) }) => reason,
         Some(implying_model) => {
             format!(
                 "because {implying_model} {}",

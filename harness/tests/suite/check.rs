@@ -449,3 +449,87 @@ fn strongest_model_search_does_not_skip_an_unreadable_operation() {
     let (code, output) = check_history(dir.path(), history.as_bytes(), &["--ladder"]);
     assert!(code == 2 && output.contains("#2"), "{output}");
 }
+
+#[test]
+fn a_history_in_which_nothing_was_written_is_inconclusive() {
+    let dir = tempfile::tempdir().expect("a temp directory");
+    let failed_write = WRITE_THEN_READ.replacen(":ok", ":fail", 1);
+    let timed_out_write = WRITE_THEN_READ.replacen(":ok", ":info", 1);
+    let read_only_txn = "{:process 0 :type :invoke :f :txn :value [[:r 1 nil]]}\n\
+                         {:process 0 :type :ok :f :txn :value [[:r 1 nil]]}\n";
+    for (history, args, expected_code) in [
+        (failed_write.replace("READ", "nil"), &["--model", "register"][..], 2),
+        (failed_write.replace("READ", "nil"), &["--model", "sequential"], 2),
+        (failed_write.replace("READ", "nil"), &["--ladder"], 2),
+        (failed_write.replace("READ", "0"), &["--init", "0"], 2),
+        (failed_write.replace("READ", "0").replace(":write", ":inc"), &["--model", "counter"], 2),
+        (failed_write.replace("READ", "[]").replace(":write", ":add"), &["--model", "set-lin"], 2),
+        (failed_write.replace("READ", "1"), &["--model", "register"], 1),
+        (timed_out_write.replace("READ", "nil"), &["--model", "register"], 2),
+        (timed_out_write.replace("READ", "1"), &["--model", "register"], 0),
+        (WRITE_THEN_READ.replace(":value 1", "").replace("READ", "nil"), &["--model", "register"], 2),
+        (read_only_txn.to_owned(), &["--model", "list-append"], 2),
+        (read_only_txn.to_owned(), &["--model", "rw-register"], 2),
+        ("r(1,0,1,1)\n".to_owned(), &["--model", "rw-register(session)/causal"], 2),
+    ] {
+        let (code, output) = check_history(dir.path(), history.as_bytes(), args);
+        assert!(code == expected_code && !output.contains("still holds"), "{args:?}: {output}\n{history}");
+    }
+}
+
+#[test]
+fn transactions_without_invocations_are_checked_without_real_time() {
+    let dir = tempfile::tempdir().expect("a temp directory");
+    for (model, write) in [("list-append", "append"), ("rw-register", "w")] {
+        let write_skew = format!(
+            "{{:type :ok :f :txn :value [[:r 1 nil] [:{write} 2 1]] :process 0}}\n\
+             {{:type :ok :f :txn :value [[:r 2 nil] [:{write} 1 1]] :process 1}}\n"
+        );
+        let expected_model = format!("{model}/strong-session-serializable");
+        for (args, expected_code) in [(&[][..], 1), (&["--model", model], 64)] {
+            let (code, output) = check_history(dir.path(), write_skew.as_bytes(), args);
+            assert!(code == expected_code && output.contains(&expected_model), "{output}");
+        }
+    }
+}
+
+#[test]
+fn a_verdict_that_differs_from_the_results_of_the_run_is_reported() {
+    let dir = tempfile::tempdir().expect("a temp directory");
+    for (read_value, recorded, differs) in [
+        ("1", "true", false),
+        ("1", "false", true),
+        ("1", ":unknown", true),
+        ("2", "true", true),
+        ("2", "false", false),
+    ] {
+        let results = format!("{{:stats {{:valid? true}}, :valid? {recorded}}}");
+        fs::write(dir.path().join("results.edn"), results).expect("the file is written");
+        let (code, output) = check_history(dir.path(), WRITE_THEN_READ.replace("READ", read_value).as_bytes(), &[]);
+        assert_eq!((code, output.contains("results.edn")), (i32::from(read_value != "1"), differs), "{output}");
+    }
+}
+
+#[test]
+fn names_and_rejections_are_interpreted_when_another_tool_writes_the_native_format() {
+    let dir = tempfile::tempdir().expect("a temp directory");
+    for (expected_value, expected_code) in [(4, 0), (3, 1)] {
+        let cas_argument = format!("[{expected_value},2]");
+        let operations = [("Put", "3", "3"), ("CAS", &cas_argument, "false"), ("Get", "null", "3")];
+        let events = operations.iter().flat_map(|(f, argument, result)| [("invoke", f, argument), ("ok", f, result)]);
+        let lines = events.enumerate().map(|(index, (kind, f, value))| {
+            format!(r#"{{"index":{index},"time":{index},"process":0,"type":"{kind}","f":"{f}","value":{value}}}"#)
+        });
+        let history = lines.collect::<Vec<_>>().join("\n");
+        let (code, output) = check_history(dir.path(), history.as_bytes(), &["--input-format", "jsonl"]);
+        assert_eq!(code, expected_code, "{output}");
+    }
+}
+
+#[test]
+fn increments_that_return_the_count_are_checked_for_linearizability_by_default() {
+    let dir = tempfile::tempdir().expect("a temp directory");
+    let table = "start,end,f,value,result\n1,4,inc,1,2\n2,5,inc,1,2\n6,7,read,,2\n";
+    let (code, output) = check_history(dir.path(), table.as_bytes(), &[]);
+    assert!(code == 1 && output.contains("violates counter-lin"), "{output}");
+}
