@@ -341,7 +341,7 @@ fn check_imported(
     let options = Options { final_from: imported_history.final_from, ..options };
     let interpretation = Interpretation::new(model, init, &imported_history.history);
     let mut judgement = interpretation.judge(options).map_err(|error| model_usage_error(&error))?;
-    if !history_source::is_in_netsplit_run(path) {
+    if netsplit_run::find_capsule(path).is_none() {
         interpretation.require_writes(judgement.proven.values_mut().chain([&mut judgement.verdict]));
     }
     notes.warn_of(interpretation.assumptions(&judgement.verdict, options));
@@ -392,7 +392,7 @@ pub(super) fn read_history(
             }
             None => file_error(&error),
         })?;
-    if !history_source::is_in_netsplit_run(path) {
+    if netsplit_run::find_capsule(path).is_none() {
         imported_history.interpret_as_third_party();
     }
     let lint_report = imported_history.lint();

@@ -36,11 +36,6 @@ pub(super) fn log_of_run(history_path: &Path) -> Option<PathBuf> {
     file_of_run(history_path, LOG_FILE)
 }
 
-/// Returns whether `history_path` is the history of a netsplit run.
-pub(super) fn is_in_netsplit_run(history_path: &Path) -> bool {
-    file_of_run(history_path, "capsule.json").is_some()
-}
-
 /// Returns a warning if the run's own checkers reached another verdict than the verdict of `exit_code`.
 pub(super) fn differing_test_result(history_path: &Path, exit_code: u8) -> Option<String> {
     let results = File::open(file_of_run(history_path, RESULTS_FILE)?).ok()?;

@@ -2,7 +2,7 @@
 //! checkers to use.
 
 use std::collections::BTreeMap;
-use std::path::Path;
+use std::path::{Path, PathBuf};
 
 use netsplit_checker::judge::Judgement;
 use netsplit_checker::linearizable::is_disagreement;
@@ -23,14 +23,15 @@ use crate::registry::Registry;
 /// The names under which a run stores its history. A user may have compressed the file.
 const HISTORY_FILES: [&str; 4] = ["history.jsonl", "history.csv", "history.jsonl.gz", "history.csv.gz"];
 
-/// Returns the test case that produced the history file, or `None` if the history is not part of a netsplit run.
-pub(super) fn find_case(history_path: &Path, registry: &Registry) -> Option<Case> {
-    if !HISTORY_FILES.contains(&history_path.file_name()?.to_str()?) {
-        return None;
-    }
+/// Returns the capsule of the run that recorded the history file, or `None` if the file is not part of a netsplit run.
+pub(super) fn find_capsule(history_path: &Path) -> Option<PathBuf> {
+    let is_history = HISTORY_FILES.contains(&history_path.file_name()?.to_str()?);
+    Some(history_path.with_file_name("capsule.json")).filter(|capsule| is_history && capsule.is_file())
+}
 
-    let capsule_path = history_path.with_file_name("capsule.json");
-    Capsule::read(&capsule_path, registry).ok().map(|(_, case)| case)
+/// Returns the test case that produced the history file.
+pub(super) fn find_case(history_path: &Path, registry: &Registry) -> Option<Case> {
+    Capsule::read(&find_capsule(history_path)?, registry).ok().map(|(_, case)| case)
 }
 
 /// Checks the history with the checkers of `case`, and returns the exit code of the most severe verdict.

@@ -41,7 +41,7 @@ pub(super) fn check(
             model_result.follows_from = None;
         }
     }
-    if !super::history_source::is_in_netsplit_run(path) {
+    if super::netsplit_run::find_capsule(path).is_none() {
         interpretation.require_writes(model_results.rungs.iter_mut().map(|model_result| &mut model_result.verdict));
     }
     notes.warn_of(interpretation.assumptions(&model_results.rungs[0].verdict, Options::default()));

@@ -74,17 +74,20 @@ fn the_default_comparison_equals_a_brute_force_count_and_shows_the_textbook_trad
     assert_eq!(column_values("downtime_ms").map(|ms| ms.parse::<u64>().unwrap() > 4500), [false, true, false, false]);
 
     let page = std::fs::read_to_string(out_dir.join("compare.html")).unwrap();
-    let commands: Vec<&str> = page.split(['<', '>']).filter(|text| text.starts_with("netsplit check ")).collect();
-    assert_eq!(commands.len(), 3, "{commands:?}");
-    for (command, anomaly) in commands.into_iter().zip(["below-lower-bound", "stale-read", "lost-update"]) {
+    let commands: Vec<&str> = page.split(['<', '>']).filter(|text| text.starts_with("netsplit explain ")).collect();
+    assert_eq!(commands.len(), 4, "{commands:?}");
+    for (command, anomaly) in commands.into_iter().zip(["Undercount", "Stale read", "Double claim", "Lost write"]) {
         assert!(run_printed_command(command, dir.path()).contains(anomaly), "{command}");
     }
-    for name in ["ping-pong-stale-read", "crdt-stale-read", "crdt-double-claim"] {
+    for (name, max_operations) in
+        [("ping-pong-stale-read", 4), ("crdt-stale-read", 4), ("crdt-double-claim", 4), ("crdt-lost", 6)]
+    {
         assert!(
             page.contains(&format!("href=\"{name}/report.html\"")) && out_dir.join(name).join("report.html").is_file()
         );
+        run_expecting_exit(1, netsplit().arg("replay").arg(out_dir.join(name)).current_dir(&dir));
         let history = std::fs::read_to_string(out_dir.join(name).with_extension("jsonl")).unwrap();
-        assert!(history.matches("\"invoke\"").count() <= 4, "the example is not shrunk: {history}");
+        assert!(history.matches("\"invoke\"").count() <= max_operations, "the example is not shrunk: {history}");
     }
 }
 

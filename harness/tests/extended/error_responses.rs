@@ -60,7 +60,7 @@ fn real_clients_parse_each_error_and_rejected_requests_have_no_effect() {
     command.args("--schedule faults.toml --duration 1s --seed 0 --no-shrink --out runs".split(' '));
     command.current_dir(&dir).env("XDG_CACHE_HOME", dir.path().join("cache")).env("XDG_STATE_HOME", dir.path());
     let output = run_expecting_exit(0, &mut command).combined_output();
-    assert!(output.contains("11 of 11 faults took effect"), "{output}");
+    assert!(output.contains("), 11 faults,"), "{output}");
     let log = fs::read_to_string(dir.path().join("runs/latest/log.txt")).unwrap();
     let mut rest = log.as_str();
     for text in EXPECTED_OUTPUT {

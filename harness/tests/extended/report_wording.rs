@@ -30,7 +30,7 @@ fn a_preset_and_its_parameters_have_the_same_known_cost_and_code() {
 #[test]
 fn a_lost_disk_is_not_a_known_cost_of_a_parameter() {
     let output = failure_output("redis:fsync=everysec --nemesis amnesia");
-    assert!(output.contains("does not claim to tolerate: amnesia"), "{output}");
+    assert!(output.contains("which the design does not guarantee under amnesia faults"), "{output}");
     assert!(!output.contains("known cost") && !output.contains(" Code "), "{output}");
 }
 

@@ -2,6 +2,7 @@
 
 use std::path::Path;
 
+use netsplit_checker::formats::{self, Format};
 use netsplit_compare::measure::example::dir_name;
 use netsplit_compare::measure::{Anomaly, AnomalyStatus, Example, Profile};
 use netsplit_compare::side_by_side::{ListedAnomaly, describe_example};
@@ -11,7 +12,7 @@ use serde_json::json;
 use super::jobs_error;
 use super::progress::with_progress;
 use crate::capsule;
-use crate::cli::{CliError, interrupt, output, write_error};
+use crate::cli::{CliError, interrupt, output, write_error, write_file};
 use crate::rerun_command::Launcher;
 use crate::untrusted::shell_quote;
 
@@ -44,7 +45,7 @@ pub(super) fn may_write(path: &Path, labels: &[&str]) -> bool {
     let has_prefix = |label: &&str| {
         path.file_name().is_some_and(|name| name.as_encoded_bytes().starts_with(dir_name(label, "").as_bytes()))
     };
-    labels.iter().any(has_prefix) && path.extension().is_none()
+    labels.iter().any(has_prefix) && path.extension().is_none_or(|extension| extension == "jsonl")
 }
 
 /// Writes the files of each anomaly. With `--format json`, this also prints each anomaly.
@@ -87,6 +88,13 @@ fn write_example(Example { trial, .. }: &Example, dir: &Path) -> Result<String, 
     trial.case.plan.cluster.iter().for_each(ProgramCluster::allow_persistently);
     let files = trial.files(dir, None, None);
     files.and_then(|files| capsule::write_run_dir(dir, &files)).map_err(|error| write_error(dir, &error))?;
+
+    // Released scripts pass this copy to `netsplit check`.
+    if trial.case.model().is_some() {
+        let mut history = Vec::new();
+        formats::write(Format::Jsonl, &trial.recording.history, &mut history).expect("writing to memory cannot fail");
+        write_file(&dir.with_extension("jsonl"), &String::from_utf8_lossy(&history))?;
+    }
 
     let launcher = Launcher::for_system(trial.case.system.name);
     Ok(launcher.command(&format!("explain {}", shell_quote(&dir.to_string_lossy()))))

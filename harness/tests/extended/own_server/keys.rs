@@ -11,11 +11,11 @@ fn reads_values_from_a_redirect_header_or_a_json_field_named_by_the_key() {
     links_project
         .replace_in_config("get =", "header = 'location'\nvalue = '/target/{value}'\nget =")
         .run(0)
-        .assert_output_contains("100.0% succeeded");
+        .assert_output_contains("100% succeeded");
     Project::with_store_server("json", "", "")
         .replace_in_config("get =", "value = '/{key}'\nget =")
         .run(0)
-        .assert_output_contains("100.0% succeeded");
+        .assert_output_contains("100% succeeded");
 }
 
 #[test]

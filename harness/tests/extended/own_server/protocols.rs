@@ -7,7 +7,7 @@ fn clients_discover_the_master_through_a_sentinel() {
     require_package("/usr/bin/redis-server", "redis-server");
     let config = include_str!("../../../programs/src/servers/redis-sentinel.toml");
     let run = Project::new(&format!("retry = 'never'\n{config}")).run(0);
-    assert_eq!(run.assert_output_contains("100.0% succeeded").nodes_of_events("ok", "add"), ["n1"]);
+    assert_eq!(run.assert_output_contains("100% succeeded").nodes_of_events("ok", "add"), ["n1"]);
     assert_eq!(run.nodes_of_events("ok", "read"), ["n1", "n2", "n3"]);
 }
 
@@ -16,7 +16,7 @@ fn clients_follow_moved_to_every_master_of_a_redis_cluster() {
     require_package("/usr/bin/redis-server", "redis-server");
     let config = include_str!("../../../programs/src/servers/redis-cluster.toml");
     let run = Project::new(&format!("retry = 'redirects'\n{config}")).run(0);
-    assert_eq!(run.assert_output_contains("100.0% succeeded").nodes_of_events("ok", "add"), ["n1", "n2", "n3"]);
+    assert_eq!(run.assert_output_contains("100% succeeded").nodes_of_events("ok", "add"), ["n1", "n2", "n3"]);
 }
 
 /// Shell commands that start migrating the slot of key `k2` from n1 to n2.
@@ -29,7 +29,7 @@ fn clients_follow_ask_redirects_while_a_slot_migrates() {
     require_package("/usr/bin/redis-server", "redis-server");
     let project = Project::new(include_str!("../../../programs/src/servers/redis-cluster.toml"));
     let run = project.replace_in_config("done &", START_SLOT_MIGRATION).replace_in_config("15s", "1s").run(0);
-    assert_eq!(run.assert_output_contains("100.0% succeeded").nodes_of_events("ok", "add"), ["n2", "n3"]);
+    assert_eq!(run.assert_output_contains("100% succeeded").nodes_of_events("ok", "add"), ["n2", "n3"]);
 }
 
 const LUA_SCRIPT_CONFIG: &str = r#"

@@ -79,7 +79,7 @@ fn redis_requests_use_the_password_and_the_database() {
         [set]
         add.redis = "ZADD s 0 {value}"
         read.redis = "ZRANK s {value}""#;
-    Project::new(config).run(0).assert_output_contains("100.0% succeeded");
+    Project::new(config).run(0).assert_output_contains("100% succeeded");
 }
 
 const POSTGRES_CONFIG: &str = r#"
