@@ -46,7 +46,7 @@ impl Guesses {
         self.unchecked_op.get_or_insert_with(|| op_name.to_owned());
     }
 
-    /// Records that an update returned a number other than its amount. The model then decides what all such numbers mean.
+    /// Records that an update returned a number other than its amount. The model then interprets all such numbers.
     pub(super) fn record_counter_result(&mut self) {
         self.unchecked_op = None;
     }

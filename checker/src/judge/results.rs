@@ -1,7 +1,7 @@
-//! Decides what the numbers that updates returned mean to a model.
+//! Interprets the numbers that updates returned.
 //!
-//! An increment may return the counter's new value, like Redis's `INCR`, or its previous value, like `fetch_add`. It may
-//! also return its amount, or a constant such as a row count, which is only an acknowledgment.
+//! An increment may return the counter's new value, like Redis's `INCR`, or its previous value, like `fetch_add`. It
+//! may also return its amount, or a constant such as a row count, which is only an acknowledgment.
 
 use std::borrow::Cow;
 use std::collections::BTreeSet;

@@ -84,7 +84,7 @@ impl<S: Specification> Generator<S> {
         calls
     }
 
-    /// Replaces one response, or drops or repeats one call, or swaps what two calls did. Sometimes changes nothing.
+    /// Replaces one response, or drops or repeats one call, or swaps two calls. Sometimes changes nothing.
     fn damage(&self, rng: &mut SplitMix, calls: &mut GeneratedCalls<S>) {
         let completed_indices: Vec<usize> = (0..calls.len()).filter(|&i| calls[i].ret_value.is_some()).collect();
         if completed_indices.is_empty() {

@@ -183,7 +183,7 @@ impl Specification for RejectionSpec {
         self.register.say(op, ret.and_then(Response::other))
     }
 
-    /// A pending write that nobody observed may still explain a rejection, unless it began after the last rejection.
+    /// An unobserved pending write may still explain a rejection, unless it began after the last rejection.
     fn needless(&self, calls: &Calls<RejectingRegister>) -> Vec<bool> {
         let rejections = calls.iter().filter(|call| call.ret_value == Some(Response::Rejected));
         let last_rejection = rejections.map(|call| call.ret).max();

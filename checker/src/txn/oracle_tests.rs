@@ -2,8 +2,8 @@
 //! of transactions, and every order of snapshots and commits.
 //!
 //! A final read of every list reveals the complete version order, so the verdicts must then match exactly. With less
-//! information, the checkers must still never report a false violation. Serializable histories are also checked after damage
-//! to one step or one result. `NETSPLIT_RANDOM_HISTORIES` controls the number of histories.
+//! information, the checkers must still never report a false violation. Serializable histories are also checked after
+//! damage to one step or one result. `NETSPLIT_RANDOM_HISTORIES` controls the number of histories.
 
 use std::collections::BTreeMap;
 use std::sync::Arc;

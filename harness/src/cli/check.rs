@@ -420,8 +420,8 @@ fn validate_format(path: &Path, imported_history: &Imported, model: &str) -> Res
         return Ok(());
     }
     Err(CliError::usage(format!(
-        "{}: the history has no timestamps for its invocations, but `{model}` depends on real time; choose a level that does \
-         not, such as `{}`",
+        "{}: the history has no timestamps for its invocations, but `{model}` depends on real time; choose a level \
+         that does not, such as `{}`",
         history_source::display_path(path),
         model_choice::without_real_time(model)
     )))

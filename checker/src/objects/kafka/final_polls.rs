@@ -12,13 +12,13 @@ use crate::Kind;
 pub(super) enum FinalPolls {
     /// The test is assumed to have ended by polling every log, as in Jepsen.
     Assumed,
-    /// A poll that began after the last send asked for these logs, and returned none of their messages.
+    /// A poll that began after the last send requested these logs, and returned none of their messages.
     Exhausted(BTreeSet<u32>),
 }
 
 impl FinalPolls {
-    /// A poll does not name its logs, so they are only known from the consumer's `assign` or `subscribe`. If no consumer
-    /// polled after such an operation, the final polls are assumed.
+    /// A poll does not name its logs, so they are only known from the consumer's `assign` or `subscribe`. If no
+    /// consumer polled after such an operation, the final polls are assumed.
     pub(super) fn find(traffic: &ParsedHistory<'_>) -> FinalPolls {
         let sends = traffic.txns.iter().filter(|txn| !txn.sends.is_empty() && txn.outcome == Kind::Ok);
         let last_send = sends.filter_map(|txn| txn.completed_at).max();
