@@ -6,8 +6,10 @@ use std::collections::BTreeMap;
 use std::path::Path;
 
 use netsplit_core::judge::assessment::{Assessment, CrossChecks};
+use netsplit_core::model;
 use netsplit_report::assessment_text;
 use netsplit_report::formatting::format_list;
+use netsplit_runtime::system::Level;
 use serde::{Deserialize, Serialize};
 
 use crate::directory::JOURNAL_FILE;
@@ -63,7 +65,7 @@ impl Assessments {
     /// Names the guarantees of `system` in a few words. A consistency model comes first.
     pub(crate) fn name_guarantees(&self, system: &str) -> String {
         let mut names = self.0.get(system).map(Assessment::guarantees).unwrap_or_default();
-        let is_model = |name: &str| netsplit_core::model::parse(name).is_ok();
+        let is_model = |name: &str| model::parse(name).is_ok();
         names.sort_by_key(|name| !is_model(name));
 
         let mut names: Vec<String> = names.into_iter().map(|name| sanitize(name, MAX_NAME_CHARS)).collect();
@@ -79,12 +81,13 @@ impl Assessments {
         outcome.systems().into_iter().filter_map(|system| Some((system, self.0.get(system)?)))
     }
 
-    /// Returns the lines that limit what a pass proves: the anomalies that failed no run, and the excluded faults.
+    /// Returns the lines that limit what a pass proves: the answers that the table lacks, and the excluded faults.
     pub(crate) fn limits(&self, outcome: &Outcome) -> Vec<String> {
         let mut lines = Vec::new();
         for (system, assessment) in self.of_systems(outcome) {
             let has_lost_writes = assessment.counts.as_ref().is_some_and(|counts| counts.lost_writes > 0);
-            if has_lost_writes || assessment_text::has_unreported_violation(assessment) {
+            let is_in_table = assessment.guarantees().contains(&model::name(Level::Linearizable));
+            if !is_in_table || has_lost_writes || assessment_text::has_unreported_violation(assessment) {
                 let answers = assessment_text::anomaly_answers(assessment).into_iter();
                 lines.extend(answers.map(|(question, answer)| format!("{system}: {question}: {answer}")));
             }

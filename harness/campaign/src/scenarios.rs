@@ -1,6 +1,7 @@
 //! Selects a campaign's scenarios: every compatible combination of system, workload and nemesis for which the system
 //! claims a guarantee.
 
+use netsplit_core::model;
 use netsplit_core::selection::Selection;
 use netsplit_runtime::system::{Level, System};
 
@@ -73,6 +74,13 @@ impl ScenarioSelection {
                     scenarios.left_out.push(error.to_string());
                     continue;
                 }
+                if let Some(level) = selection.model.filter(|level| !model::is_testable(*level, workload)) {
+                    if workloads.is_some() {
+                        let reason = default_mix::describe_untestable_model(registry, system, workload, level);
+                        scenarios.left_out.push(reason);
+                    }
+                    continue;
+                }
                 for nemesis in &nemeses {
                     let cell = Cell::new(&selection.system_with_nodes(), workload.name, nemesis);
                     scenarios.add(cell, is_included(nemesis) || self.beyond);
@@ -82,10 +90,10 @@ impl ScenarioSelection {
         Ok(scenarios)
     }
 
-    /// Returns whether `system` runs under `nemesis` without `--unclaimed-faults`. A system that the user names gets the
+    /// Returns whether `system` runs under `faults` without `--unclaimed-faults`. A system that the user names gets the
     /// faults of `netsplit run`. The default systems must all pass, so they get only the faults that they claim.
-    fn includes(&self, system: &System, nemesis: &str, registry: &Registry) -> bool {
-        let nemeses = registry.parse_nemesis_list(nemesis).unwrap_or_default();
+    fn includes(&self, system: &System, faults: &str, registry: &Registry) -> bool {
+        let nemeses = registry.parse_nemesis_list(faults).unwrap_or_default();
         if !self.systems.is_empty() || registry.own_systems().any(|own| own.name == system.name) {
             return default_mix::allows_nemeses(registry, system, &nemeses);
         }

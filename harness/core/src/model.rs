@@ -5,6 +5,10 @@
 //! a seed has the same history under every model.
 
 use netsplit_runtime::system::Level;
+use netsplit_workloads::aba::ABA;
+use netsplit_workloads::lifecycle::LIFECYCLE;
+use netsplit_workloads::retarget::RETARGET;
+use netsplit_workloads::{ConsistencyGuarantee, Workload};
 
 use crate::suggestions::did_you_mean;
 
@@ -14,6 +18,12 @@ const SEPARATOR: char = '@';
 /// The models that a user can choose.
 pub const MODELS: [Level; 6] =
     [Level::Linearizable, Level::Serializable, Level::Sequential, Level::Causal, Level::Timeline, Level::Eventual];
+
+/// The checkers that test a form of convergence if the model is eventual consistency.
+pub(crate) const CONVERGENCE_CHECKERS: [&str; 4] = ["auction", "counter", "monotonic", "set-full"];
+
+/// The workloads that store one value twice. The checker for causal consistency cannot tell which write a read saw.
+const WORKLOADS_WITH_REPEATED_VALUES: [&str; 3] = [ABA.name, LIFECYCLE.name, RETARGET.name];
 
 /// Returns the word that selects a model.
 pub fn word(level: Level) -> &'static str {
@@ -77,6 +87,21 @@ pub fn implies(level: Level, other: Level) -> bool {
         || level == Level::Linearizable
         || level != Level::Fifo && other == Level::Eventual
         || level == Level::Sequential && other == Level::Causal
+}
+
+/// Returns whether the checkers of `workload` test `level`, instead of something stronger or unrelated.
+pub fn is_testable(level: Level, workload: &Workload) -> bool {
+    let checkers = (workload.checkers)(ConsistencyGuarantee { level, settled_from: 0 });
+    let has_checker = |name: &str| checkers.iter().any(|checker| checker.name() == name);
+
+    match level {
+        // A linearizable system passes every checker, so every workload can refute this model.
+        Level::Linearizable | Level::Fifo => true,
+        Level::Serializable => has_checker("list-append"),
+        Level::Eventual => has_checker(word(level)) || CONVERGENCE_CHECKERS.into_iter().any(has_checker),
+        Level::Causal if WORKLOADS_WITH_REPEATED_VALUES.contains(&workload.name) => false,
+        Level::Causal | Level::Sequential | Level::Timeline => has_checker(word(level)),
+    }
 }
 
 /// Splits the system of a plan into its name and its model.

@@ -158,7 +158,7 @@ impl Variant {
         node_count: Option<usize>,
     ) -> Result<Variant, String> {
         /// The addresses of the base system and its design, the assignments and the number of nodes.
-        type Key = (usize, Option<usize>, String, Option<usize>);
+        type Key = (usize, Option<usize>, Vec<String>, Option<usize>);
         /// A registry hands out static references, so each variant is leaked once.
         static VARIANTS: Mutex<BTreeMap<Key, Variant>> = Mutex::new(BTreeMap::new());
 
@@ -166,7 +166,8 @@ impl Variant {
             return Variant::derive(base, design, Parameters::DEFAULTS, node_count);
         }
         let design_address = design.map(|design| std::ptr::from_ref(design).addr());
-        let key = (std::ptr::from_ref(base).addr(), design_address, assignments.join(":"), node_count);
+        let texts = assignments.iter().map(|assignment| (*assignment).to_owned()).collect();
+        let key = (std::ptr::from_ref(base).addr(), design_address, texts, node_count);
         let mut variants = VARIANTS.lock().expect("the mutex is not poisoned");
         if let Some(variant) = variants.get(&key) {
             return Ok(*variant);

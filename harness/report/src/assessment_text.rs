@@ -1,6 +1,7 @@
 //! Puts an [`Assessment`] into words, for the terminal, a report and a campaign's summary.
 
 use netsplit_core::judge::assessment::{Assessment, Basis, Check, Counts, CrossChecks};
+use netsplit_core::judge::guarantee::STRICT_SERIALIZABILITY;
 use netsplit_core::model;
 use netsplit_runtime::system::Level;
 
@@ -9,6 +10,10 @@ use crate::judge::Overall;
 
 /// The name of the crate that cross-checks linearizability.
 pub(crate) const PORCUPINE: &str = "porcupine-rs";
+
+/// The fault families that never cut off or restart a node.
+const MILD_FAULTS: [&str; 8] =
+    ["duplication", "interleave", "loss", "pause", "reordering", "skew", "slow", "slow-disk"];
 
 const ALLOWED: &str = ", which this design allows";
 
@@ -52,7 +57,17 @@ pub fn anomaly_answers(assessment: &Assessment) -> Vec<(&'static str, String)> {
 
 /// Lists the families of the planned faults.
 pub fn faults(assessment: &Assessment) -> String {
-    if assessment.faults.is_empty() { "none".to_owned() } else { list(&assessment.faults) }
+    if assessment.faults.is_empty() {
+        return "none".to_owned();
+    }
+
+    let omission = if has_only_mild_faults(assessment) { ", but no partitions or crashes" } else { "" };
+    format!("{}{omission}", list(&assessment.faults))
+}
+
+/// Returns whether there were faults, but none that cut off or restarted a node.
+pub fn has_only_mild_faults(assessment: &Assessment) -> bool {
+    !assessment.faults.is_empty() && assessment.faults.iter().all(|family| MILD_FAULTS.contains(&family.as_str()))
 }
 
 /// Returns whether a run violated linearizability without failing for that reason.
@@ -60,15 +75,20 @@ pub fn has_unreported_violation(assessment: &Assessment) -> bool {
     assessment.other_checks.iter().any(|check| is_linearizability(check) && check.violated > 0)
 }
 
-/// Returns whether no run tested the chosen model, because its workload cannot.
-pub fn misses_model(assessment: &Assessment, level: Level) -> bool {
-    !assessment.checks.is_empty() && !assessment.guarantees().contains(&model::name(level))
+/// Returns a warning for a pass under the model `linearizable`, if none of the checked `guarantees` implies that model.
+pub fn unconfirmed_model<'a>(
+    model: Option<Level>,
+    guarantees: impl IntoIterator<Item = &'a str>,
+) -> Option<&'static str> {
+    let confirms = |guarantee: &str| [model::name(Level::Linearizable), STRICT_SERIALIZABILITY].contains(&guarantee);
+    (model == Some(Level::Linearizable) && !guarantees.into_iter().any(confirms))
+        .then_some("this workload can refute linearizability, but only a workload such as `retarget` can confirm it")
 }
 
 /// Returns a sentence that names the faults under which the system guarantees nothing, if there are any.
 pub fn excluded_faults(assessment: &Assessment) -> Option<String> {
     let families = &assessment.excluded_faults;
-    (!families.is_empty()).then(|| format!("The guarantee does not cover {} faults.", list(families)))
+    (!families.is_empty()).then(|| format!("The design's own guarantee does not cover {} faults.", list(families)))
 }
 
 /// Returns the verdict and what it is about, such as `valid: the design kept its guarantee of linearizability`.
@@ -107,11 +127,14 @@ impl Clause<'_> {
 
     /// Returns the guarantees, followed by the reason why the design need not keep them.
     fn without_promise(&self) -> String {
-        let text = format!("{}, which the design does not guarantee", self.guarantees);
-        if self.basis != Basis::UncoveredFaults {
-            return text;
-        }
-        format!("{text} under {} faults", list(&self.assessment.uncovered_faults))
+        let reason = match self.basis {
+            Basis::RacyClients => "no store guarantees to clients that read and write back without a lock".to_owned(),
+            Basis::UncoveredFaults => {
+                format!("the design does not guarantee under {} faults", list(&self.assessment.uncovered_faults))
+            }
+            _ => "the design does not guarantee".to_owned(),
+        };
+        format!("{}, which {reason}", self.guarantees)
     }
 }
 
@@ -247,16 +270,13 @@ fn describe_lost_writes(assessment: &Assessment, counts: &Counts) -> String {
         return "unknown: no acknowledged write had a final read".to_owned();
     }
 
-    let runs = if assessment.runs == 1 {
-        String::new()
-    } else {
-        format!(" in {}", format_count(counts.runs_with_counted_writes, "run"))
+    let writes = format_count(counts.counted_writes, "write");
+    let count = match (counts.lost_writes, assessment.runs) {
+        (0, _) => return format!("none found among {writes}"),
+        (lost, 1) => lost.to_string(),
+        (lost, _) => format!("{lost} of {writes}"),
     };
-    match counts.lost_writes {
-        0 => format!("none found among {}{runs}", format_count(counts.counted_writes, "write")),
-        lost if assessment.allows_all_violations() => format!("{lost}{runs}{ALLOWED}"),
-        lost => format!("{lost}{runs}"),
-    }
+    format!("{count}{}", if assessment.allows_all_violations() { ALLOWED } else { "" })
 }
 
 fn workloads(assessment: &Assessment) -> &'static str {

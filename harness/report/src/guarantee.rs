@@ -1,5 +1,6 @@
 //! Describes the guarantee that a run was checked for, which appears on the report's `Expected` line.
 
+use netsplit_core::judge::claims::has_racy_clients;
 use netsplit_core::judge::guarantee::Guarantee;
 use netsplit_core::model;
 
@@ -37,6 +38,11 @@ pub(super) fn expected_line(context: &ReportContext<'_>) -> String {
     let guarantee = for_run(context);
     let Guarantee { name, definition: meaning, .. } = &guarantee;
     let system = context.case.system;
+    if has_racy_clients(context.case.workload) {
+        return format!(
+            "{meaning} ({name}). No store guarantees this here, because the clients read and write back without a lock."
+        );
+    }
     if context.exceeds_guarantee() {
         return format!(
             "{meaning} ({name}). This test asks for more than {} guarantees, which is {}.",

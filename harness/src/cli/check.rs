@@ -21,6 +21,7 @@ use super::output::{self, print_important, print_info, warn};
 use super::search_flags::SearchFlags;
 use super::{CliError, consistency_model, fast_path, history_source, limits, netsplit_run};
 use crate::judge::{overall_verdict, worst_exit_code};
+use crate::plan::case::Case;
 use crate::registry::Registry;
 use crate::suggestions::{closest_names, did_you_mean};
 use serde_json::json;
@@ -182,7 +183,9 @@ fn check_history(
     // A data type or an initial value replaces the checkers of the original run.
     let level = arguments.model.as_deref().and_then(|word| model::parse(word).ok());
     let has_data_type = arguments.model.is_some() && level.is_none() || init.is_some();
-    if !has_data_type && let Some(case) = netsplit_run::find_case(path, registry) {
+    let has_checkers =
+        |case: &Case| !has_data_type && level.is_none_or(|level| model::is_testable(level, case.workload));
+    if let Some(case) = netsplit_run::find_case(path, registry).filter(has_checkers) {
         let case = level.map_or_else(|| case.clone(), |level| case.with_model(level));
         let history = read_history(path, format, None, notes)?.history;
         return netsplit_run::check(path, &case, &history, search_flags(options), notes);

@@ -300,7 +300,9 @@ impl PlanSource {
     }
 
     fn config_for_seed(&self, seed: u64) -> Config {
-        let explicit_names = (self.workload.as_deref(), self.nemesis.as_deref());
+        let (_, model) = model::split(&self.config.system);
+        let suitable_workload = || default_mix::workload_for_model(&self.registry, self.system, seed, model?);
+        let explicit_names = (self.workload.as_deref().or_else(suitable_workload), self.nemesis.as_deref());
         let (workload, nemesis) = choose_workload_and_nemeses(&self.registry, self.system, seed, explicit_names);
         let (clients, rate) = default_mix::default_load(&self.registry, self.system, seed, &nemesis);
         let default_duration = || default_mix::default_duration(&self.registry, self.system, seed, &nemesis);

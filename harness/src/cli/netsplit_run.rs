@@ -11,6 +11,7 @@ use netsplit_checker::{Checker, History};
 use netsplit_core::judge::assessment::DISAGREEMENT;
 use netsplit_core::judge::guarantee::Guarantee;
 use netsplit_core::model;
+use netsplit_report::assessment_text;
 
 use super::CliError;
 use super::check::{Notes, history_size, report_verdict};
@@ -52,12 +53,12 @@ pub(super) fn check(
     let mut checks = case.deployment().history_checks(case, history, &BTreeMap::new());
     flags.apply(&mut checks.checkers, notes);
 
-    let mut guarantees = checks.checkers.iter().filter_map(|checker| Guarantee::for_checker(case, checker.name()));
-    let is_model_tested = guarantees.any(|guarantee| guarantee.level == Some(case.checked_level()));
     let exit_code = run_checkers(path, &checks.checkers, &checks.history)?;
 
-    if let Some(level) = case.model().filter(|_| !is_model_tested && exit_code == 0) {
-        notes.warn_of([format!("the workload `{}` cannot prove {}", case.workload.name, model::name(level))]);
+    let guarantees = checks.checkers.iter().filter_map(|checker| Guarantee::for_checker(case, checker.name()));
+    let names: Vec<String> = guarantees.map(|guarantee| guarantee.name).collect();
+    if exit_code == 0 {
+        notes.warn_of(assessment_text::unconfirmed_model(case.model(), names.iter().map(String::as_str)));
     }
     Ok(exit_code)
 }

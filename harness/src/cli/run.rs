@@ -29,9 +29,10 @@ use crate::capsule;
 use crate::cli::programs::require_engine;
 use crate::judge::Overall;
 use crate::judge::signature::Signature;
-use crate::plan::RedisKind;
 use crate::plan::case::Case;
+use crate::plan::{Config, RedisKind};
 use crate::registry::Registry;
+use crate::report::format_count;
 use crate::simulate::redis_server;
 
 const EXAMPLES: &str = "\
@@ -279,5 +280,10 @@ fn format_header(first_case: &Case, varies_by_seed: bool, seeds: &Range<u64>) ->
     } else {
         format!("seeds {}..{}", seeds.start, seeds.end)
     };
-    format!("{} · {scenario} · {seeds}", first_case.system.name)
+
+    // What a design guarantees can depend on its size.
+    let node_count = first_case.nodes.len();
+    let is_default_size = node_count == Config::default_nodes(&first_case.registry);
+    let size = if is_default_size { String::new() } else { format!(" on {}", format_count(node_count, "node")) };
+    format!("{}{size} · {scenario} · {seeds}", first_case.system.name)
 }

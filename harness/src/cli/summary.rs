@@ -7,9 +7,9 @@ use std::path::Path;
 use netsplit_checker::Evidence;
 use netsplit_core::config::NO_REPLAY_REASON;
 use netsplit_core::judge::assessment::Assessment;
-use netsplit_core::model;
 use netsplit_diagnosis::guesses;
 use netsplit_diagnosis::violation_time::ViolationTime;
+use netsplit_nemesis::NONE;
 use netsplit_report::{assessment_text, format_count};
 use serde_json::json;
 
@@ -134,7 +134,11 @@ impl Summary<'_> {
     fn print_assessment(&self, worst_run: &FinishedRun) {
         let assessment = self.assessment();
         let mut rows = assessment_text::rows(&assessment);
-        if assessment.runs > 1 {
+
+        // The header names the nemeses, which do not always tell what happened.
+        let nemeses = worst_run.case.nemesis.split(',').filter(|name| *name != NONE.name);
+        let is_obvious = nemeses.map(str::to_owned).collect::<BTreeSet<_>>() == assessment.faults;
+        if assessment.runs > 1 || !is_obvious || assessment_text::has_only_mild_faults(&assessment) {
             rows.push(("Faults".to_owned(), assessment_text::faults(&assessment)));
         }
         print_rows(&rows);
@@ -146,16 +150,15 @@ impl Summary<'_> {
             output::print_verdict(overall, &assessment_text::verdict(&assessment, overall));
         }
 
-        assessment_text::excluded_faults(&assessment).iter().for_each(|sentence| print_info(sentence));
-        match worst_run.case.model() {
-            Some(level) if assessment_text::misses_model(&assessment, level) => output::warn(&format!(
-                "warning: no run was checked for {}, because its workload cannot test that; choose another --workload",
-                model::name(level)
-            )),
-            _ if assessment_text::has_unreported_violation(&assessment) => {
-                print_info("To see why it is not linearizable, add `--model linearizable`.");
-            }
-            _ => {}
+        if let Some(sentence) = assessment_text::excluded_faults(&assessment) {
+            print_info(&sentence);
+        }
+        if assessment_text::has_unreported_violation(&assessment) {
+            print_info("To see why it is not linearizable, add `--model linearizable`.");
+        }
+        let warning = assessment_text::unconfirmed_model(worst_run.case.model(), assessment.guarantees());
+        if let Some(warning) = warning.filter(|_| overall == Overall::Valid) {
+            output::warn(&format!("warning: {warning}"));
         }
         print_info("");
     }

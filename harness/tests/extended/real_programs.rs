@@ -174,8 +174,7 @@ fn real_time_run_injects_faults_and_does_not_offer_replay() {
     let result = run_netsplit_in_dir(&arguments, dir.path());
     let output = result.combined_output();
     assert!(
-        output.contains("), 1 fault,")
-            && output.contains("replay  not available: a real-time run cannot be replayed"),
+        output.contains("), 1 fault,") && output.contains("replay  not available: a real-time run cannot be replayed"),
         "{output}"
     );
     let run_dir = dir.path().join("latest");

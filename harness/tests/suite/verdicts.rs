@@ -16,7 +16,7 @@ fn run_in(dir: &Path, exit_code: i32, arguments: &str) -> CommandOutput {
 /// Returns the first JSON document that a command prints.
 fn json_in(dir: &Path, exit_code: i32, arguments: &str) -> Value {
     let stdout = run_in(dir, exit_code, &format!("{arguments} --format json")).stdout;
-    serde_json::from_str(stdout.lines().next().unwrap()).unwrap()
+    serde_json::from_str(stdout.lines().next().expect("the command prints a line")).expect("the line is JSON")
 }
 
 #[test]
@@ -115,4 +115,31 @@ fn a_campaign_names_its_guarantee_and_takes_a_model_from_its_file() {
     assert_eq!(results["assessments"]["crdt@linearizable"]["checks"][0]["basis"], "not-guaranteed");
     let finding = results["findings"][0]["folder"].as_str().unwrap();
     run_in(dir.path(), 1, &format!("replay strict/{finding}"));
+}
+
+#[test]
+fn a_model_is_never_replaced_by_another_check() {
+    let dir = tempfile::tempdir().unwrap();
+    for arguments in ["quorum --model serializable", "crdt --workload counter --model causal"] {
+        let stderr = run_in(dir.path(), 64, &format!("run {arguments} {SMALL} --out .")).stderr;
+        assert!(stderr.contains("cannot test"), "{stderr}");
+    }
+    run_in(dir.path(), 64, "campaign --systems crdt --workloads set --model causal --out campaign");
+
+    let run = json_in(dir.path(), 0, &format!("run redis --model causal --seed 1 --nemesis none {SMALL} --out ."));
+    assert_eq!(run["guarantees"], json!(["causal consistency"]));
+}
+
+#[test]
+fn a_pass_names_an_unusual_size_and_the_faults_that_it_lacked() {
+    let dir = tempfile::tempdir().unwrap();
+    let stdout = run_in(dir.path(), 0, "run quorum:nodes=3 --nemesis clock-skew --duration 5s --rate 10").stdout;
+    assert!(stdout.starts_with("quorum on 3 nodes") && stdout.contains("no partitions or crashes"), "{stdout}");
+}
+
+#[test]
+fn racy_clients_are_not_blamed_on_the_store() {
+    let dir = tempfile::tempdir().unwrap();
+    let stdout = run_in(dir.path(), 1, &format!("run redis --workload set-rmw --nemesis none {SMALL}")).stdout;
+    assert!(stdout.contains("which no store guarantees") && !stdout.contains("redis guarantees"), "{stdout}");
 }

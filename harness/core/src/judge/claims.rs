@@ -1,6 +1,8 @@
 //! Separates what a system guarantees from what it is tested for.
 
 use netsplit_runtime::system::{Claim, System};
+use netsplit_workloads::Workload;
+use netsplit_workloads::set_rmw::SET_RMW;
 
 use crate::registry::Registry;
 use crate::variant::split_name;
@@ -25,6 +27,11 @@ const TRADE_OFFS: [&str; 12] = [
 /// Returns whether the variant with this name is tested for more than it guarantees, instead of having a bug.
 pub fn is_trade_off(name: &str) -> bool {
     TRADE_OFFS.contains(&split_name(name).0)
+}
+
+/// Returns whether the clients of `workload` lose each other's updates on any store.
+pub fn has_racy_clients(workload: &Workload) -> bool {
+    workload.name == SET_RMW.name
 }
 
 /// Returns the guarantees that a system really makes. A preset has those of its parameters.

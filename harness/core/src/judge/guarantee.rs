@@ -26,7 +26,9 @@ const ATOMICITY_DEFINITION: &str =
     "A transaction takes effect completely or not at all, and no reader sees only part of it";
 const ISOLATION: &str = "transaction isolation";
 const SERIALIZABILITY: &str = "serializability";
-const STRICT_SERIALIZABILITY: &str = "strict serializability";
+
+/// The name of linearizability for transactions.
+pub const STRICT_SERIALIZABILITY: &str = "strict serializability";
 
 /// The guarantees that do not depend on the system. Each entry has the checker's name, the guarantee's name and its
 /// definition.

@@ -8,6 +8,7 @@ use netsplit_runtime::node::rng::labeled_rng;
 use netsplit_workloads::{Script, Workload, WorkloadShape};
 
 use super::case::build_cluster;
+use super::default_mix::describe_untestable_model;
 use super::faults::FaultRequest;
 use super::latency::{required_timeout_scale, scale_for_timeout};
 use super::{BadConfig, Config, FORMAT, Latency, PROMPT_REPLICATION_FORMAT, Plan, limits, to_millis};
@@ -27,6 +28,10 @@ pub(super) fn generate_plan(seed: u64, config: &Config, registry: &Registry) -> 
 
     let variant = registry.variant(system_name, Some(config.nodes))?;
     let workload = registry.workload(&config.workload)?;
+    if let Some(level) = model.filter(|level| !model::is_testable(*level, workload)) {
+        return Err(BadConfig::Inconsistent(describe_untestable_model(registry, variant.system, workload, level)));
+    }
+
     let nodes = deployment::node_names(registry.cluster(), config.nodes);
     let cluster = build_cluster(variant.system, &nodes);
     let generator = Generator { seed, config, registry, variant, workload };

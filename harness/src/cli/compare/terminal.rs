@@ -50,7 +50,9 @@ pub(super) fn print_results(
 
 fn print_cross_checks(profiles: &[Profile]) {
     let mut total = CrossChecks::default();
-    profiles.iter().for_each(|profile| total.add(profile.cross_checks()));
+    for profile in profiles {
+        total.add(profile.cross_checks());
+    }
 
     if let Some(text) = describe_cross_checks(total, total.agreed + total.reached_bound) {
         print_wrapped("", &format!("Cross-check of linearizability: {text}."));

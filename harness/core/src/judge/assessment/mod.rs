@@ -67,6 +67,8 @@ pub enum Basis {
     UncoveredFaults,
     /// The design guarantees less.
     NotGuaranteed,
+    /// No design guarantees it, because the clients read and write back without a lock.
+    RacyClients,
 }
 
 /// The anomalies that clients saw. They are lower bounds, as defined in [`counts`](super::counts).

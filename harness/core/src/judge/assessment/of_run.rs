@@ -4,10 +4,9 @@
 use netsplit_checker::Verdict;
 use netsplit_checker::verdict::CrossCheck;
 use netsplit_runtime::system::{BASELINE_FAULTS, Claim, Level};
-use netsplit_workloads::set_rmw::SET_RMW;
 
 use super::{Assessment, Basis, Check, Counts, CrossChecks};
-use crate::judge::claims::intended_claims;
+use crate::judge::claims::{has_racy_clients, intended_claims};
 use crate::judge::counts::{aliases, freshness};
 use crate::judge::guarantee::Guarantee;
 use crate::judge::{CheckerResult, Overall, Results, SETUP_CHECKER, run_checkers};
@@ -18,9 +17,6 @@ use crate::recording::Recording;
 
 /// The checker whose pass proves linearizability. Other checkers can only refute it.
 const LINEARIZABILITY_CHECKER: &str = "linearizable";
-
-/// The checkers that test a form of convergence if the model is eventual consistency.
-const CONVERGENCE_CHECKERS: [&str; 4] = ["auction", "counter", "monotonic", "set-full"];
 
 impl Assessment {
     /// Assesses a run of `case`.
@@ -163,9 +159,8 @@ impl<'r> Run<'r> {
     fn basis(&self, level: Level) -> Basis {
         let promises = |claim: &Claim| model::implies(self.case.level_of(claim), level);
 
-        // The clients of this workload lose each other's updates on any store.
-        if self.case.workload.name == SET_RMW.name {
-            return Basis::NotGuaranteed;
+        if has_racy_clients(self.case.workload) {
+            return Basis::RacyClients;
         }
         match &self.covering_claim {
             Some(claim) if !promises(claim) => Basis::NotGuaranteed,
@@ -197,7 +192,7 @@ impl<'r> Run<'r> {
 
     /// Runs the checkers for a linearizable system, unless the workload's own operations are not atomic.
     fn check_for_linearizability(&self) -> Option<Recheck> {
-        (self.case.workload.name != SET_RMW.name).then(|| self.recheck(Level::Linearizable))
+        (!has_racy_clients(self.case.workload)).then(|| self.recheck(Level::Linearizable))
     }
 
     /// Returns whether the history is linearizable, or `None` if the workload cannot prove it and did not refute it.
@@ -248,7 +243,7 @@ impl<'r> Run<'r> {
 
 /// Returns the guarantee that a result is about. A checker that netsplit does not know gives the guarantee its name.
 fn guarantee_of(case: &Case, CheckerResult { checker, verdict }: &CheckerResult) -> Guarantee {
-    if case.checked_level() == Level::Eventual && CONVERGENCE_CHECKERS.contains(&checker.as_str()) {
+    if case.checked_level() == Level::Eventual && model::CONVERGENCE_CHECKERS.contains(&checker.as_str()) {
         return Guarantee::from_level(Level::Eventual);
     }
 

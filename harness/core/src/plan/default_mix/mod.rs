@@ -27,7 +27,7 @@ use crate::deployment;
 use crate::plan::Config;
 use crate::registry::Registry;
 use nemeses::{INITIAL_FAULTS, nemeses_for_visit, server_nemeses, tolerates_all, with_interleaving};
-pub use workloads::rotated_workloads;
+pub use workloads::{describe_untestable_model, rotated_workloads, workload_for_model};
 use workloads::{substitute_extended_workload, workload_rotation};
 
 /// Returns the workload name and the comma-separated nemesis names for `seed`. The values in `overrides` override the

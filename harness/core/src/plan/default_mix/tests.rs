@@ -23,7 +23,8 @@ fn default_faults_stay_within_each_systems_claims_apart_from_the_required_faults
             let case = Case::generate(seed, &config, &registry);
             let case = case.unwrap_or_else(|error| panic!("{}, seed {seed}: {error}", system.name));
 
-            let allowed: &[&str] = if system.name == "tables" { &["partition"] } else { &[] };
+            let allowed: &[&str] =
+                if ["tables", "tables-majority"].contains(&system.name) { &["partition"] } else { &[] };
             let unclaimed = case.unclaimed_families();
             assert!(unclaimed.is_empty() || unclaimed == allowed, "{}, seed {seed}: {unclaimed:?}", system.name);
         }

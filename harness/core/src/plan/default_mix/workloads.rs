@@ -5,6 +5,7 @@ use netsplit_workloads::counter::{COUNTER, COUNTER_RETARGET};
 use netsplit_workloads::lock::{LOCK, LOCK_DELETE};
 use netsplit_workloads::{Workload, set_rmw};
 
+use crate::model;
 use crate::registry::Registry;
 
 /// Returns the extended version of the workload `name` if it is due on this visit and the system supports it. Otherwise
@@ -59,4 +60,28 @@ pub fn rotated_workloads(registry: &Registry, system: &System) -> Vec<&'static W
         registry.check_supported(workload, system).is_ok() && !EXCLUDED_FROM_ROTATION.contains(&workload.name)
     };
     registry.workloads().iter().filter(is_included).copied().collect()
+}
+
+/// Returns the workload for `seed` if the usual rotation has workloads that cannot test `level`, and others that can.
+#[doc(hidden)]
+pub fn workload_for_model(registry: &Registry, system: &System, seed: u64, level: Level) -> Option<&'static str> {
+    let (suitable, unsuitable): (Vec<&Workload>, Vec<_>) =
+        rotated_workloads(registry, system).into_iter().partition(|workload| model::is_testable(level, workload));
+
+    let slot = usize::try_from(seed.checked_rem(suitable.len() as u64)?).ok()?;
+    (!unsuitable.is_empty()).then_some(suitable[slot].name)
+}
+
+/// Explains that `workload` cannot test `level`, and names the workloads of `system` that can.
+#[doc(hidden)]
+pub fn describe_untestable_model(registry: &Registry, system: &System, workload: &Workload, level: Level) -> String {
+    let suitable = rotated_workloads(registry, system).into_iter().filter(|other| model::is_testable(level, other));
+    let names: Vec<&str> = suitable.map(|other| other.name).collect();
+
+    let problem = format!("the workload `{}` cannot test {}", workload.name, model::name(level));
+    if names.is_empty() {
+        format!("{problem}, and neither can another workload of `{}`", system.name)
+    } else {
+        format!("{problem}; these workloads can: {}", names.join(", "))
+    }
 }
