@@ -127,7 +127,7 @@ impl Verdict {
 pub enum CrossCheck {
     /// Both reach the same verdict.
     Agrees,
-    /// porcupine-rs used up its steps, so the checker's verdict stands alone.
+    /// porcupine-rs used up its steps, so only the checker decides.
     ReachedBound,
     /// One of the two has a bug.
     Disagrees,

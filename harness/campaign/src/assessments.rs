@@ -1,4 +1,4 @@
-//! What the verdict of a campaign proves about each system.
+//! The scope of a campaign's verdict for each system.
 //!
 //! The released types for a reply, a run and the results cannot gain a field, so an assessment travels next to them.
 
@@ -81,15 +81,15 @@ impl Assessments {
         outcome.systems().into_iter().filter_map(|system| Some((system, self.0.get(system)?)))
     }
 
-    /// Returns the lines that limit what a pass proves: the answers that the table lacks, and the excluded faults.
+    /// Returns the limits of a pass: the anomaly counts that the table lacks, and the excluded faults.
     pub(crate) fn limits(&self, outcome: &Outcome) -> Vec<String> {
         let mut lines = Vec::new();
         for (system, assessment) in self.of_systems(outcome) {
             let has_lost_writes = assessment.counts.as_ref().is_some_and(|counts| counts.lost_writes > 0);
             let is_in_table = assessment.guarantees().contains(&model::name(Level::Linearizable));
             if !is_in_table || has_lost_writes || assessment_text::has_unreported_violation(assessment) {
-                let answers = assessment_text::anomaly_answers(assessment).into_iter();
-                lines.extend(answers.map(|(question, answer)| format!("{system}: {question}: {answer}")));
+                let rows = assessment_text::anomaly_rows(assessment).into_iter();
+                lines.extend(rows.map(|(label, result)| format!("{system}: {label}: {result}")));
             }
             lines.extend(assessment_text::excluded_faults(assessment).map(|sentence| format!("{system}: {sentence}")));
         }

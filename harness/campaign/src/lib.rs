@@ -20,7 +20,7 @@
 //! | [`regressions`] | Replays the stored runs of earlier bugs. |
 //! | [`known_issues`] | Lists the known issues, which do not fail a campaign until they expire. |
 //! | [`tally`], [`outcome`], `verdict` | Compute the totals, the verdict and the exit code. |
-//! | [`assessments`] | Adds up what the runs of each system have shown. |
+//! | [`assessments`] | Adds up the assessments of each system's runs. |
 //! | [`directory`], `lock`, `archives` | Manage and lock the output directory, and archive earlier campaigns. |
 //! | [`merge`] | Combines the results of several shards. |
 //! | [`changes`], `commits` | Compare the findings with those of an earlier campaign. |

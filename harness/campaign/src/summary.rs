@@ -69,7 +69,7 @@ pub fn guarantees_table(outcome: &Outcome, assessments: &Assessments) -> Table {
     table
 }
 
-/// Returns the lines that say what the verdict does not prove, and whether porcupine-rs agrees with it.
+/// Returns the limits of the verdict, and the result of the cross-check.
 pub fn assessment_lines(outcome: &Outcome, assessments: &Assessments) -> Vec<String> {
     let mut entries: Vec<Entry> = assessments.limits(outcome).into_iter().map(|line| ("note", line)).collect();
     entries.extend(assessments.describe_cross_checks().map(|text| ("checked", format!("linearizability: {text}"))));
@@ -244,7 +244,7 @@ pub(crate) fn render(outcome: &Outcome, triggers: &OtherTriggers, assessments: &
 fn write_assessments(outcome: &Outcome, assessments: &Assessments, text: &mut String) {
     for (index, (system, assessment)) in assessments.of_systems(outcome).enumerate() {
         if index == 0 {
-            text.push_str("\n## What the runs showed\n\n");
+            text.push_str("\n## Scope of the verdict\n\n");
         }
 
         writeln!(text, "- **{}**", escaped_for_markdown(system)).expect(WRITE_CANNOT_FAIL);

@@ -16,7 +16,7 @@
 //! | [`plan`] | Generates a plan from a seed, and parses fault schedule files. |
 //! | [`simulate`] | Executes a plan and records what happens. |
 //! | [`recording`] | Stores the history and the network traffic, and computes the digest. |
-//! | [`judge`] | Runs the checkers, and computes the verdict and what it proves. |
+//! | [`judge`] | Runs the checkers, and computes the verdict and its scope. |
 //! | [`shrink`] | Reduces a failing plan to a minimal example. |
 //! | [`deployment`] | Lets another crate replace the parts of these stages that depend on how the nodes run. |
 //! | [`capsule`], `output_dir` | Read and write the files of a run, and protect the user's other files. |

@@ -50,7 +50,7 @@ impl Trial {
         Signature::from_results(&self.case, &self.results)
     }
 
-    /// Returns what the verdict proves. This runs further checkers, including porcupine-rs.
+    /// Returns the scope of the verdict. This runs further checkers, including porcupine-rs.
     #[doc(hidden)]
     pub fn assess(&self) -> Assessment {
         Assessment::of_run(&self.case, &self.recording, &self.results)
@@ -126,7 +126,7 @@ pub struct ReportRenderer(pub fn(&ReportRequest<'_>) -> Reports);
 pub struct ReportRequest<'a> {
     /// The run to describe.
     pub trial: &'a Trial,
-    /// What the run's verdict proves.
+    /// The scope of the run's verdict.
     pub assessment: &'a Assessment,
     /// The directory in which the reports will be stored.
     pub directory: &'a Path,

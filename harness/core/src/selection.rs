@@ -1,4 +1,4 @@
-//! Reduces what a user asks to test to one form, so that requests which mean the same produce the same runs.
+//! Normalizes a user's choice of system, so that equivalent names produce the same runs.
 //!
 //! This applies only to new runs. A stored name keeps the meaning that it had when it was stored.
 
@@ -25,7 +25,7 @@ pub struct Selection {
 }
 
 impl Selection {
-    /// Resolves `name` for links with this `latency`. Without a `model`, a preset gets the model that it stands for.
+    /// Resolves `name` for links with this `latency`. Without a `model`, a preset gets its own model.
     pub fn new(
         registry: &Registry,
         name: &str,

@@ -284,7 +284,7 @@ impl Variant {
     }
 }
 
-/// Returns whether the parameters describe what `--nodes` can describe.
+/// Returns whether the parameters set only the number of nodes.
 fn sets_only_size(parameters: Parameters) -> bool {
     parameters.0.iter().all(|(name, _)| *name == NODES.name)
 }

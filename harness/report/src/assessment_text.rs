@@ -22,7 +22,7 @@ pub fn guarantees(assessment: &Assessment) -> String {
     format_list(&assessment.guarantees().into_iter().map(truncate).collect::<Vec<_>>())
 }
 
-/// Returns the label and the result of each guarantee, followed by the [`answers`]. A system without anomaly counts has
+/// Returns the label and the result of each guarantee, followed by the [`standard_rows`]. A system without anomaly counts has
 /// only the cross-check, because its verdict already names its guarantees.
 pub fn rows(assessment: &Assessment) -> Vec<(String, String)> {
     let mut rows: Vec<(String, String)> = Vec::new();
@@ -35,19 +35,19 @@ pub fn rows(assessment: &Assessment) -> Vec<(String, String)> {
         }
     }
 
-    rows.extend(answers(assessment).into_iter().map(|(question, answer)| (question.to_owned(), answer)));
+    rows.extend(standard_rows(assessment).into_iter().map(|(label, result)| (label.to_owned(), result)));
     rows
 }
 
-/// Says whether the runs were linearizable, whether they lost writes, and whether porcupine-rs agrees.
-pub fn answers(assessment: &Assessment) -> Vec<(&'static str, String)> {
-    let mut answers = anomaly_answers(assessment);
-    answers.extend(describe_cross_checks(assessment.porcupine, assessment.runs).map(|text| ("Cross-check", text)));
-    answers
+/// Reports whether the runs were linearizable, whether they lost writes, and whether porcupine-rs agrees.
+pub fn standard_rows(assessment: &Assessment) -> Vec<(&'static str, String)> {
+    let mut rows = anomaly_rows(assessment);
+    rows.extend(describe_cross_checks(assessment.porcupine, assessment.runs).map(|text| ("Cross-check", text)));
+    rows
 }
 
-/// Like [`answers`], but without the cross-check.
-pub fn anomaly_answers(assessment: &Assessment) -> Vec<(&'static str, String)> {
+/// Like [`standard_rows`], but without the cross-check.
+pub fn anomaly_rows(assessment: &Assessment) -> Vec<(&'static str, String)> {
     let Some(counts) = &assessment.counts else { return Vec::new() };
     vec![
         ("Linearizable", describe_linearizability(assessment, counts)),
@@ -91,7 +91,7 @@ pub fn excluded_faults(assessment: &Assessment) -> Option<String> {
     (!families.is_empty()).then(|| format!("The design's own guarantee does not cover {} faults.", list(families)))
 }
 
-/// Returns the verdict and what it is about, such as `valid: the design kept its guarantee of linearizability`.
+/// Returns the verdict and its guarantees, such as `valid: the design kept its guarantee of linearizability`.
 pub fn verdict(assessment: &Assessment, overall: Overall) -> String {
     let explanation = match overall {
         Overall::Valid => describe_by_basis(assessment, assessment.checks.iter(), describe_pass),
@@ -220,22 +220,22 @@ fn total(assessment: &Assessment, guarantee: &str) -> Total {
     })
 }
 
-/// Answers with yes or no. If there are several runs, it also says how many of them checked the guarantee.
+/// Returns yes or no. With several runs, it adds the number of runs that checked the guarantee.
 fn describe_result(total: &Total, run_count: u64) -> String {
-    let answer = match total {
+    let result = match total {
         Total { violated: 1.., .. } => "no",
         Total { kept: 1.., .. } => "yes",
         _ => return "inconclusive".to_owned(),
     };
     if run_count == 1 {
-        return answer.to_owned();
+        return result.to_owned();
     }
 
     let matching_runs = if total.violated > 0 { total.violated } else { total.kept };
     if matching_runs == total.runs() {
-        format!("{answer} in {}", format_count(matching_runs, "run"))
+        format!("{result} in {}", format_count(matching_runs, "run"))
     } else {
-        format!("{answer} in {matching_runs} of {}", format_count(total.runs(), "run"))
+        format!("{result} in {matching_runs} of {}", format_count(total.runs(), "run"))
     }
 }
 
@@ -283,7 +283,7 @@ fn workloads(assessment: &Assessment) -> &'static str {
     if assessment.runs == 1 { "this workload" } else { "the workloads of these runs" }
 }
 
-/// Says whether porcupine-rs confirmed the verdicts on linearizability. Returns `None` if it checked none.
+/// Reports whether porcupine-rs confirmed the verdicts on linearizability. Returns `None` if it checked none.
 pub fn describe_cross_checks(checks: CrossChecks, run_count: u64) -> Option<String> {
     let in_runs = |count| if run_count == 1 { String::new() } else { format!(" in {}", format_count(count, "run")) };
 

@@ -44,7 +44,7 @@ fn describe_flaw(context: &ReportContext<'_>, has_events: bool) -> Option<String
     let cause = mechanism::find_cause(context);
     let gives_up = context.case.system.gives_up;
     match (class, cause) {
-        // A buggy variant gives up what its bug breaks, which does not explain an allowed anomaly.
+        // A buggy variant gives up the guarantee that its bug breaks, which does not explain an allowed anomaly.
         _ if context.exceeds_guarantee() && context.case.applicable_claim().weakened => {}
         (Some(class @ AnomalyClass::TradeOff), _) if has_events && attribution.is_none() && !gives_up.is_empty() => {
             sentences.push(format!("This is {}, which gives up {gives_up}.", class.description()));

@@ -39,7 +39,7 @@ pub struct ReportContext<'a> {
     pub(crate) frequency_command: Option<&'a str>,
     /// The directory to which the report is written, if it is written to a file.
     pub(super) directory: Option<&'a Path>,
-    /// What the verdict proves, computed on first use.
+    /// The scope of the verdict, computed on first use.
     pub(super) assessment: OnceCell<Assessment>,
     /// The operations in invocation order. Empty if the history's invocations and completions cannot be paired.
     pub operations: Vec<Operation<'a>>,
@@ -102,7 +102,7 @@ impl<'a> ReportContext<'a> {
         }
     }
 
-    /// Returns what the verdict proves. The first call may run further checkers.
+    /// Returns the scope of the verdict. The first call may run further checkers.
     pub(super) fn assessment(&self) -> &Assessment {
         self.assessment.get_or_init(|| Assessment::of_run(self.case, self.recording, self.results))
     }

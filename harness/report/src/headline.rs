@@ -119,8 +119,8 @@ pub(super) fn verdict_reasons(context: &ReportContext<'_>) -> Vec<String> {
         reasons.insert(0, format!("The run is inconclusive: {reason}."));
     }
     if results.overall != Overall::Valid {
-        let answers = assessment_text::answers(context.assessment());
-        reasons.extend(answers.into_iter().map(|(question, answer)| format!("{question}: {answer}.")));
+        let rows = assessment_text::standard_rows(context.assessment());
+        reasons.extend(rows.into_iter().map(|(label, result)| format!("{label}: {result}.")));
     }
     reasons.extend(results.stuck.iter().take(50).map(describe_unrecovered_node));
     reasons.extend(

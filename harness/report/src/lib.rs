@@ -4,7 +4,7 @@
 //! | Module | Purpose |
 //! |---|---|
 //! | [`context`], [`headline`], [`summary`] | Provide the report's view of the run, the title and the summary. |
-//! | [`guarantee`], `assessment_text`, [`fault_text`] | Describe the checked guarantee, what the verdict proves, and the faults. |
+//! | [`guarantee`], `assessment_text`, [`fault_text`] | Describe the checked guarantee, the scope of the verdict, and the faults. |
 //! | [`document`], [`table`] | Represent report content independently of the output format. |
 //! | [`outline`] | Defines the order of chapters and sections. |
 //! | [`plan_command`] | Reconstructs the command that generates the run's plan. |

@@ -37,19 +37,19 @@ pub(crate) fn lines(context: &ReportContext<'_>) -> Vec<SummaryLine> {
     lines.into_iter().map(|(label, text)| (label, formatting::strip_url_hosts(&text))).collect()
 }
 
-/// Returns the lines that say what a pass does not prove.
+/// Returns the lines about the limits of a pass.
 fn assessment_lines(context: &ReportContext<'_>) -> Vec<SummaryLine> {
     let assessment = context.assessment();
-    let to_line = |(question, answer): (&'static str, String)| (question, format!("{}.", capitalize_answer(&answer)));
+    let to_line = |(label, result): (&'static str, String)| (label, format!("{}.", capitalize_result(&result)));
 
-    let mut lines: Vec<SummaryLine> = assessment_text::answers(assessment).into_iter().map(to_line).collect();
+    let mut lines: Vec<SummaryLine> = assessment_text::standard_rows(assessment).into_iter().map(to_line).collect();
     lines.extend(assessment_text::excluded_faults(assessment).map(|sentence| ("Limit", sentence)));
     lines
 }
 
-/// Capitalizes an answer, unless it starts with the name of the crate.
-fn capitalize_answer(answer: &str) -> String {
-    if answer.starts_with(assessment_text::PORCUPINE) { answer.to_owned() } else { formatting::capitalize(answer) }
+/// Capitalizes a result, unless it starts with the name of the crate.
+fn capitalize_result(result: &str) -> String {
+    if result.starts_with(assessment_text::PORCUPINE) { result.to_owned() } else { formatting::capitalize(result) }
 }
 
 /// Returns the summary lines for a report file. A file outlives changes to the source code, so it locates a bug by its

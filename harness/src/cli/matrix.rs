@@ -204,7 +204,7 @@ impl Arguments {
             || !self.latency.is_default()
     }
 
-    /// Returns the arguments without the flags that select what to measure. The output directory stays the same.
+    /// Returns the arguments without the flags that select the measurements. The output directory stays the same.
     fn without_scope(&self) -> Arguments {
         Arguments {
             seeds: None,

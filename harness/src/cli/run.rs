@@ -281,7 +281,7 @@ fn format_header(first_case: &Case, varies_by_seed: bool, seeds: &Range<u64>) ->
         format!("seeds {}..{}", seeds.start, seeds.end)
     };
 
-    // What a design guarantees can depend on its size.
+    // A design's guarantee can depend on its size.
     let node_count = first_case.nodes.len();
     let is_default_size = node_count == Config::default_nodes(&first_case.registry);
     let size = if is_default_size { String::new() } else { format!(" on {}", format_count(node_count, "node")) };

@@ -130,12 +130,12 @@ impl Summary<'_> {
         total
     }
 
-    /// Prints what the runs have shown, and then the verdict of the batch, which is that of `worst_run`.
+    /// Prints the assessment of the runs, and then the verdict of the batch, which is that of `worst_run`.
     fn print_assessment(&self, worst_run: &FinishedRun) {
         let assessment = self.assessment();
         let mut rows = assessment_text::rows(&assessment);
 
-        // The header names the nemeses, which do not always tell what happened.
+        // The header names the nemeses, and one nemesis can inject several kinds of faults.
         let nemeses = worst_run.case.nemesis.split(',').filter(|name| *name != NONE.name);
         let is_obvious = nemeses.map(str::to_owned).collect::<BTreeSet<_>>() == assessment.faults;
         if assessment.runs > 1 || !is_obvious || assessment_text::has_only_mild_faults(&assessment) {

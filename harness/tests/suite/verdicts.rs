@@ -1,4 +1,4 @@
-//! Tests that every command says what its verdict proves, and that `--model` chooses the guarantee.
+//! Tests that every command reports the scope of its verdict, and that `--model` chooses the guarantee.
 
 use std::fs;
 use std::path::Path;

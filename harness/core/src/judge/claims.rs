@@ -1,4 +1,4 @@
-//! Separates what a system guarantees from what it is tested for.
+//! Separates a system's guarantees from the claims that it is tested against.
 
 use netsplit_runtime::system::{Claim, System};
 use netsplit_workloads::Workload;
@@ -7,8 +7,8 @@ use netsplit_workloads::set_rmw::SET_RMW;
 use crate::registry::Registry;
 use crate::variant::split_name;
 
-/// The variants that people run on purpose. netsplit tests each against a stronger guarantee than it makes, to show
-/// what the configuration costs.
+/// The variants that are deployed on purpose. netsplit tests each against a stronger guarantee than it makes, to show
+/// the cost of the configuration.
 const TRADE_OFFS: [&str; 12] = [
     "quorum-lww",
     "quorum-no-write-back",

@@ -2,7 +2,7 @@
 //!
 //! A *source* looks at a run for one kind of problem, such as an inconsistent history or a node that did not recover.
 //! [`sources`] has those that apply to every run, and the table in [`precedence`] says which source hides which.
-//! [`assessment`] states what the verdict proves.
+//! [`assessment`] records the scope of the verdict.
 
 pub mod assessment;
 mod availability;

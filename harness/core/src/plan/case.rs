@@ -241,7 +241,7 @@ impl Case {
         self.level_of(self.applicable_claim())
     }
 
-    /// Returns what `claim` guarantees for the workload. The API of ping-pong lets a consumer lag behind its producers.
+    /// Returns the level of `claim` for the workload. The API of ping-pong lets a consumer lag behind its producers.
     pub(crate) fn level_of(&self, claim: &Claim) -> Level {
         if self.workload.name == PING.name { Level::Eventual } else { claim.level }
     }

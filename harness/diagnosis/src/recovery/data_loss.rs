@@ -24,7 +24,7 @@ pub fn relax_history<'h>(plan: &Plan, history: &'h History) -> Cow<'h, History> 
     }
 }
 
-/// Returns `max_data_loss`, unless the user asked for linearizability, which allows no loss.
+/// Returns `max_data_loss`, unless the user chose linearizability, which allows no loss.
 fn allowed_loss(plan: &Plan) -> Option<Duration> {
     plan.recovery_settings()?.max_data_loss.filter(|_| plan.model() != Some(Level::Linearizable))
 }

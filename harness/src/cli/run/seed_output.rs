@@ -116,7 +116,7 @@ fn format_activity(run: &FinishedRun) -> String {
     format!("{operation_count} operations ({percent}% succeeded{refusals}), {faults}")
 }
 
-/// Describes what the seed chose, and what real programs did.
+/// Describes the seed's settings, and the activity of real programs.
 fn describe_details(run: &FinishedRun) -> Vec<String> {
     let mut lines = Vec::new();
     lines.extend(run.notes.load_description.iter().cloned());
@@ -128,7 +128,7 @@ fn describe_details(run: &FinishedRun) -> Vec<String> {
     lines
 }
 
-/// Says why a run is not valid.
+/// Explains why a run is not valid.
 fn describe_failure(run: &FinishedRun) -> Vec<String> {
     let results = &run.results;
     let mut lines = Vec::new();

@@ -1,4 +1,4 @@
-//! States what a verdict proves: the guarantees that were checked, the faults, and the anomalies that were allowed.
+//! Records the scope of a verdict: the guarantees that were checked, the faults, and the anomalies that were allowed.
 //!
 //! An assessment never changes a verdict. The assessments of several runs of one system add up, so a single run, a range
 //! of seeds and a campaign are described in the same way.
@@ -12,7 +12,7 @@ use std::collections::BTreeSet;
 use netsplit_checker::verdict::CrossCheck;
 use serde::{Deserialize, Serialize};
 
-/// What one or more runs of a system have shown.
+/// The scope of the verdicts of one or more runs of a system.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(default)]
 #[non_exhaustive]
@@ -52,14 +52,14 @@ pub struct Check {
     pub undecided: u64,
 }
 
-/// How a checked guarantee relates to what the system promises.
+/// How a checked guarantee relates to the system's claims.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize)]
 #[serde(rename_all = "kebab-case")]
 #[non_exhaustive]
 pub enum Basis {
     /// The design guarantees it under the faults of the run.
     Guaranteed,
-    /// The config of a real program asks for it.
+    /// The config of a real program requires it.
     Configured,
     /// The design guarantees it, but the variant has a deliberate bug.
     DeliberateBug,

@@ -42,8 +42,8 @@ impl Assessment {
         if is_ping_pong_or_shortener(case.system) && results.was_checked() {
             assessment.counts = Some(count_anomalies(case, recording));
 
-            let is_answered = assessment.guarantees().contains(&model::name(Level::Linearizable));
-            if !is_answered && let Some(strict) = run.check_for_linearizability() {
+            let is_checked = assessment.guarantees().contains(&model::name(Level::Linearizable));
+            if !is_checked && let Some(strict) = run.check_for_linearizability() {
                 assessment.other_checks.extend(run.linearizability(&strict));
                 if case.checked_level() != Level::Linearizable {
                     cross_check = cross_check.max(self::cross_check(&strict.case, recording, &strict.verdicts));
@@ -115,7 +115,7 @@ impl Recheck {
     }
 }
 
-/// A run, and what its system promises.
+/// A run, and the claims of its system.
 struct Run<'r> {
     case: &'r Case,
     recording: &'r Recording,
@@ -155,7 +155,7 @@ impl<'r> Run<'r> {
         }
     }
 
-    /// Returns whether the system promises `level` in this run.
+    /// Returns whether the system guarantees `level` in this run.
     fn basis(&self, level: Level) -> Basis {
         let promises = |claim: &Claim| model::implies(self.case.level_of(claim), level);
 

@@ -36,7 +36,7 @@ fn checks(assessment: &Assessment) -> Vec<(&str, Basis, u64)> {
 }
 
 #[test]
-fn a_model_changes_the_verdict_but_neither_the_run_nor_the_answers() {
+fn a_model_changes_the_verdict_but_neither_the_run_nor_the_counts() {
     let own = ("eventual consistency", Basis::Guaranteed, 0);
     let strict = ("linearizability", Basis::NotGuaranteed, 1);
 

@@ -62,7 +62,7 @@ pub fn rotated_workloads(registry: &Registry, system: &System) -> Vec<&'static W
     registry.workloads().iter().filter(is_included).copied().collect()
 }
 
-/// Returns the workload for `seed` if the usual rotation has workloads that cannot test `level`, and others that can.
+/// Returns the workload for `seed` if the default rotation has workloads that cannot test `level`, and others that can.
 #[doc(hidden)]
 pub fn workload_for_model(registry: &Registry, system: &System, seed: u64, level: Level) -> Option<&'static str> {
     let (suitable, unsuitable): (Vec<&Workload>, Vec<_>) =
