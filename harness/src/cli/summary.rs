@@ -153,7 +153,7 @@ impl Summary<'_> {
         if let Some(sentence) = assessment_text::excluded_faults(&assessment) {
             print_info(&sentence);
         }
-        if assessment_text::has_unreported_violation(&assessment) {
+        if overall == Overall::Valid && assessment_text::has_unreported_violation(&assessment) {
             print_info("To see why it is not linearizable, add `--model linearizable`.");
         }
         let warning = assessment_text::unconfirmed_model(worst_run.case.model(), assessment.guarantees());

@@ -138,6 +138,14 @@ fn a_pass_names_an_unusual_size_and_the_faults_that_it_lacked() {
 }
 
 #[test]
+fn a_failure_does_not_suggest_the_model_that_was_given() {
+    let dir = tempfile::tempdir().unwrap();
+    let arguments = "run tables --workload counter --nemesis partition --seed 8 --duration 5s --model linearizable";
+    let stdout = run_in(dir.path(), 1, &format!("{arguments} --no-shrink")).stdout;
+    assert!(!stdout.contains("add `--model"), "{stdout}");
+}
+
+#[test]
 fn racy_clients_are_not_blamed_on_the_store() {
     let dir = tempfile::tempdir().unwrap();
     let stdout = run_in(dir.path(), 1, &format!("run redis --workload set-rmw --nemesis none {SMALL}")).stdout;
