@@ -22,6 +22,8 @@ const MAX_ACCESSES_TO_SHRINK: usize = 60;
 const MAX_SHRINK_STATES: u64 = 100_000;
 
 /// Histories with at most this many accesses go directly to the exhaustive search.
+const SHORT_HISTORY_THRESHOLD: usize = 60;
+/// Histories with more accesses are searched only if their causal order does not decide.
 const LONG_HISTORY_THRESHOLD: usize = 1_000;
 
 /// A checker for sequential consistency of registers. All keys are checked together.
@@ -204,16 +206,17 @@ impl Sequential {
 }
 
 impl Sequential {
+    /// Returns a pass if the history is linearizable, which implies sequential consistency and is fast to check.
+    fn pass_if_linearizable(&self, history: &History) -> Option<Verdict> {
+        let specification = RegisterSpec::new(self.initial.clone());
+        let quick_limits = Limits { time: self.limits.time / 8, ..self.limits };
+        let verdict = Linearizable::new(specification).limits(quick_limits).check(history);
+        matches!(verdict, Verdict::Valid { .. }).then_some(verdict)
+    }
+
     /// Checks a history that is too long for an exhaustive search. An error gives the reason that only a search can
     /// decide.
     fn check_long_history(&self, history: &History, budget: &Budget) -> Result<Verdict, Cause> {
-        // Linearizability implies sequential consistency, and can be checked for histories of any length.
-        let specification = RegisterSpec::new(self.initial.clone());
-        let quick_limits = Limits { time: self.limits.time / 8, ..self.limits };
-        let linearizable_verdict = Linearizable::new(specification).limits(quick_limits).check(history);
-        if matches!(linearizable_verdict, Verdict::Valid { .. }) {
-            return Ok(linearizable_verdict);
-        }
         let (accesses, source_writes) = match decode_with_sources(history, &self.initial, budget) {
             Ok(decoded) => decoded,
             Err(Verdict::Unknown(cause @ Cause::Undecided(_))) => return Err(cause),
@@ -257,6 +260,12 @@ impl Checker for Sequential {
             Ok(accesses) => accesses,
             Err(verdict) => return verdict,
         };
+        if accesses.len() > SHORT_HISTORY_THRESHOLD
+            && let Some(verdict) = self.pass_if_linearizable(history)
+        {
+            return verdict;
+        }
+
         let fast_result = (accesses.len() > LONG_HISTORY_THRESHOLD).then(|| self.check_long_history(history, &budget));
         let reason = match fast_result {
             Some(Ok(verdict)) => return verdict,
@@ -265,9 +274,9 @@ impl Checker for Sequential {
         };
         match Search::new(&accesses, &self.initial).run(&budget, &mut 0) {
             SearchResult::LimitReached(cause) => Verdict::Unknown(match reason {
-                Some(reason) => Cause::Undecided(format!(
-                    "{cause}; long histories can normally be checked without a search, but {reason}"
-                )),
+                Some(reason) => {
+                    Cause::Undecided(format!("{cause}; the faster method for long histories does not apply: {reason}"))
+                }
                 None => cause,
             }),
             SearchResult::OrderFound if accesses.iter().all(|access| access.observed_value().is_none()) => {
@@ -319,6 +328,21 @@ mod tests {
         assert_eq!(check(&format!("{many_writes}8 invoke read\n8 ok read {}", 2 * LONG_HISTORY_THRESHOLD)), "valid");
         let backward_reads = format!("{many_writes}8 invoke read\n8 ok read 8\n8 invoke read\n8 ok read 1");
         assert_eq!(check(&backward_reads), "WriteCORead");
+    }
+
+    #[test]
+    fn a_linearizable_history_of_medium_length_needs_no_search() {
+        let write_and_read = |value: usize| {
+            let (writer, reader) = (value % 7, 7 + value % 5);
+            format!(
+                "{writer} invoke write {value}\n{writer} ok write {value}\n{reader} invoke read\n{reader} ok read {value}\n"
+            )
+        };
+        let lines: String = (1..=100).map(write_and_read).collect();
+
+        let limited_checker =
+            Sequential { limits: Limits { states: 10, ..Limits::default() }, ..Sequential::default() };
+        assert_eq!(check_and_summarize(&limited_checker, &lines), "valid");
     }
 
     #[test]
