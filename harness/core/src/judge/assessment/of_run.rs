@@ -29,6 +29,11 @@ impl Assessment {
         for result in results.verdicts.iter().filter(|result| result.checker != SETUP_CHECKER) {
             push_check(&mut assessment.checks, run.deciding_check(result, own.as_ref()));
         }
+        // An application without rules has no checker. Its pass shows only that it kept running and responding.
+        if assessment.checks.is_empty() && results.overall == Overall::Valid {
+            let guarantee = "availability".to_owned();
+            assessment.checks.push(Check { guarantee, basis: Basis::Configured, kept: 1, violated: 0, undecided: 0 });
+        }
         if let Some(own) = &own {
             let basis = run.basis(own.case.checked_level());
             let checks = own.verdicts.iter().map(|result| run.check(&own.case, result, basis));

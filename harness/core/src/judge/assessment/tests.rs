@@ -112,3 +112,10 @@ fn porcupine_catches_a_wrong_checker() {
         assert_eq!((trial.results.overall, trial.assess().porcupine.disagreed), (Overall::Valid, disagreements));
     }
 }
+
+#[test]
+fn a_pass_without_a_checker_claims_only_availability() {
+    let mut trial = run("quorum", "retarget", "none");
+    trial.results.verdicts.clear();
+    assert_eq!(trial.assess().guarantees(), ["availability"]);
+}
