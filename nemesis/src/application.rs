@@ -11,7 +11,7 @@ use crate::{Fault, Nemesis, Phase, Schedule, Skew, Target};
 /// Resets connections while both ends keep running, as a load balancer or a proxy does when it restarts.
 pub const RESET: Nemesis = Nemesis {
     name: "reset",
-    about: "resets one or all of a node's connections to other nodes (real programs)",
+    about: "resets one or all of a node's connections to other hosts",
     families: &["connection"],
     schedule: |rng, cluster, phase| {
         brief_faults(rng, phase, |rng| Fault::Reset {
@@ -25,7 +25,7 @@ pub const RESET: Nemesis = Nemesis {
 /// Silently drops the packets of open connections, as a NAT gateway does when it forgets them.
 pub const BLACK_HOLE: Nemesis = Nemesis {
     name: "black-hole",
-    about: "silently drops the packets of one or all of a node's open connections (real programs)",
+    about: "silently drops the packets of one or all of a node's open connections",
     families: &["connection"],
     schedule: |rng, cluster, phase| {
         fault_per_episode(rng, phase, |rng| Fault::BlackHole {

@@ -2,8 +2,8 @@
 
 use crate::ProgramCluster;
 
-/// The plan format of new runs of real programs. Plans of simulated systems have format 4 or 5.
-pub const PROGRAMS_FORMAT: u32 = RETRY_FORMAT;
+/// The plan format of new runs.
+pub const PROGRAMS_FORMAT: u32 = KERNEL_FORMAT;
 
 /// The first plan format with the current clients and with a fixed path for the project directory.
 pub const MOUNTED_PROJECT_FORMAT: u32 = 5;
@@ -21,6 +21,10 @@ pub const CONTAINER_FORMAT: u32 = 8;
 /// The first plan format whose recovery checks retry the failed actions, and whose engine has no legacy behavior.
 #[doc(hidden)]
 pub const RETRY_FORMAT: u32 = 9;
+
+/// The first plan format whose simulated hosts have the TCP of Linux.
+#[doc(hidden)]
+pub const KERNEL_FORMAT: u32 = 10;
 
 /// The behavior of the clients in a plan.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]

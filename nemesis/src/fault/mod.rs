@@ -159,7 +159,7 @@ pub enum Fault {
         /// The index of the bit within the byte, from 0 to 7.
         bit: u8,
     },
-    /// Open TCP connections between real programs are reset, and both programs keep running. If no connection is open,
+    /// Open TCP connections between two hosts are reset, and both processes keep running. If no connection is open,
     /// the fault waits for a connection until the end of the step.
     Reset {
         /// The nodes at one end of the connections.
@@ -172,8 +172,8 @@ pub enum Fault {
         #[serde(default, skip_serializing_if = "Option::is_none")]
         connection: Option<u32>,
     },
-    /// Open TCP connections between real programs silently drop all packets, and are reset at the end of the step. New
-    /// connections work.
+    /// Open TCP connections between two hosts silently drop all packets, while new connections work. Simulated sockets stay
+    /// silent forever. The connections of real programs are reset at the end of the step.
     BlackHole {
         /// The nodes at one end of the connections.
         hosts: Vec<Target>,

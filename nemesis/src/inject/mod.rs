@@ -132,6 +132,9 @@ impl<M: Machines> Injector<M> {
         self.state.faults.remove(&step.id);
         self.update_affected_links_and_hosts(sim, &active_fault);
         self.restart_recovered_hosts(sim, &previously_down_hosts);
+        if active_fault.fault.class() == FaultClass::PowerOff {
+            active_fault.hosts.iter().for_each(|host| self.update_kernel(sim, host));
+        }
     }
 
     /// Records that the process on `host` exited on its own. The process stays down until [`Injector::restart_exited`]
@@ -151,6 +154,7 @@ impl<M: Machines> Injector<M> {
         if !previously_down_hosts.contains(host) {
             self.kill(sim, host, true);
         }
+        self.update_kernel(sim, host);
     }
 
     /// Restarts a process that exited on its own, unless an active fault keeps it down.
@@ -171,6 +175,7 @@ impl<M: Machines> Injector<M> {
             if !previously_down_hosts.contains(&host) {
                 self.kill(sim, &host, is_power_off);
             }
+            self.update_kernel(sim, &host);
             match step.fault {
                 Fault::PowerLoss { torn_permille, .. } => {
                     let lost_bytes = self.machines.lost_power(&host, torn_permille);
@@ -215,12 +220,27 @@ impl<M: Machines> Injector<M> {
         if let Some(process) = Process::on_host(host) {
             process.begin_crash();
         }
+        if let Some(kernel) = self.machines.link_conditions().kernel(host) {
+            kernel.kill_process();
+        }
         sim.crash(host);
         self.machines.crashed(host);
         if silently {
             for peer in &peers {
                 self.links.restore_delivery(sim, host, peer);
             }
+        }
+        self.update_kernel(sim, host);
+    }
+
+    /// Stops the kernel of `host` if the machine has no power, and otherwise keeps it running without the process.
+    fn update_kernel(&self, sim: &mut Sim<'_>, host: &str) {
+        let Some(kernel) = self.machines.link_conditions().kernel(host) else { return };
+        if self.state.is_powered_off(host) {
+            kernel.lose_power();
+            sim.crash(host);
+        } else if !sim.is_host_running(host) {
+            sim.bounce(host);
         }
     }
 
@@ -232,6 +252,9 @@ impl<M: Machines> Injector<M> {
                 && !self.state.is_paused(host)
             {
                 machine.pause_gate.resume();
+            }
+            if let Some(kernel) = self.machines.link_conditions().kernel(host) {
+                kernel.allow_process();
             }
             sim.bounce(host.as_str());
         }

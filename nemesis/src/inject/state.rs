@@ -59,6 +59,10 @@ impl FaultState {
             .collect()
     }
 
+    pub(super) fn is_powered_off(&self, host: &str) -> bool {
+        self.dead_hosts.contains(host) || self.faults_on(host).any(|fault| fault.fault.class() == FaultClass::PowerOff)
+    }
+
     pub(super) fn is_paused(&self, host: &str) -> bool {
         self.faults_on(host).any(|fault| fault.fault.class() == FaultClass::Pause)
     }

@@ -5,6 +5,7 @@
 mod detect;
 pub mod error;
 mod spawn_lock;
+pub mod tcp_timers;
 
 use std::net::Ipv4Addr;
 

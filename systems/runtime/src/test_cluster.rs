@@ -12,6 +12,7 @@ use turmoil::Sim;
 use crate::net::Net;
 use crate::net::conditions::LinkConditions;
 use crate::net::message_log::Recorder;
+use crate::net::tcp::boot;
 use crate::node::clock::Clock;
 use crate::node::disk::SimulatedDisk;
 use crate::node::monitor::InvariantMonitor;
@@ -57,7 +58,7 @@ impl Cluster {
             .simulation_duration(Duration::from_mins(10))
             .tcp_capacity(4096)
             .build();
-        let (links, monitor) = (LinkConditions::without_faults(1), InvariantMonitor::default());
+        let (links, monitor) = (LinkConditions::without_faults(1).with_kernels(), InvariantMonitor::default());
         let mut cluster = Cluster { sim, links, pause_gates: BTreeMap::new(), disks: BTreeMap::new() };
         let node_names: Vec<Arc<str>> = (1..=node_count).map(|n| format!("n{n}").into()).collect();
         for name in &node_names {
@@ -75,7 +76,11 @@ impl Cluster {
             cluster.pause_gates.insert(name.to_string(), gate.clone());
             cluster.disks.insert(name.to_string(), disk);
             let start = start.clone();
-            cluster.sim.host(name.as_ref(), move || gate.clone().run_gated(start(node.clone())));
+            let kernel = cluster.links.kernel(name);
+            cluster.sim.host(name.as_ref(), move || {
+                let process = gate.clone().run_gated(start(node.clone()));
+                boot(kernel.clone(), || process)
+            });
         }
         cluster
     }
@@ -97,6 +102,7 @@ impl Cluster {
         let client_future =
             client(Net::simulated(client_name.as_str().into(), Recorder::default(), self.links.clone()));
         let result_slot = result.clone();
+        let client_future = boot(self.links.kernel(&client_name), || client_future);
         self.sim.client(client_name, async move {
             *result_slot.borrow_mut() = Some(client_future.await);
             Ok::<_, NodeError>(())

@@ -1,7 +1,7 @@
 //! A node's pool of Redis connections. Each connection serves one request at a time, because WATCH applies to the whole
 //! connection. A connection is discarded after any failure, and commands are never retried.
 //!
-//! A connection that has lost a segment is permanently dead but reports no error. A command that was only delayed can
+//! TCP keeps retransmitting a command after its timeout. The command can therefore
 //! still arrive after newer writes, so a retried command could undo those writes. The `redis` crate's
 //! `ConnectionManager` and sentinel client are not used, because they depend on the real clock or real randomness.
 

@@ -261,7 +261,7 @@ impl Case {
     pub fn unclaimed_families(&self) -> Vec<&str> {
         let families = self.families();
         let uncovered_by = |claim: &Claim| -> Vec<&str> {
-            families.iter().copied().filter(|family| !claim.under.contains(family)).collect()
+            families.iter().copied().filter(|family| !claim.covers(family)).collect()
         };
         self.system.claims.iter().map(uncovered_by).min_by_key(Vec::len).unwrap_or(families.clone())
     }

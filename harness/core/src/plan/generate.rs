@@ -11,7 +11,7 @@ use super::case::build_cluster;
 use super::default_mix::describe_untestable_model;
 use super::faults::FaultRequest;
 use super::latency::{required_timeout_scale, scale_for_timeout};
-use super::{BadConfig, Config, FORMAT, Latency, PROMPT_REPLICATION_FORMAT, Plan, limits, to_millis};
+use super::{BadConfig, Config, Latency, Plan, limits, to_millis};
 use crate::config::PROGRAMS_FORMAT;
 use crate::deployment::{self, OuterPhases, Timing};
 use crate::model;
@@ -47,7 +47,7 @@ pub(super) fn generate_plan(seed: u64, config: &Config, registry: &Registry) -> 
     let faults = registry.deployment().generate_faults(request)?;
 
     let mut plan = Plan {
-        format: generator.format(),
+        format: PROGRAMS_FORMAT,
         seed,
         system: model::join(variant.system.name, model),
         workload: workload.name.into(),
@@ -151,14 +151,6 @@ impl Generator<'_> {
             link.ms = fixed_ms.unwrap_or(link.ms);
         }
         latencies
-    }
-
-    fn format(&self) -> u32 {
-        match self.registry.cluster() {
-            Some(_) => PROGRAMS_FORMAT,
-            None if self.variant.replicates_at_once() => PROMPT_REPLICATION_FORMAT,
-            None => FORMAT,
-        }
     }
 }
 

@@ -24,18 +24,17 @@ use netsplit_runtime::system::Level;
 use netsplit_workloads::{Op, Script};
 use serde::{Deserialize, Serialize};
 
-use crate::config::ProgramCluster;
 use crate::config::application::action_record::ACTIONS_WORKLOAD;
+use crate::config::{KERNEL_FORMAT, ProgramCluster};
 use crate::deployment::Settings;
 use crate::model;
 use crate::registry::{Registry, UnknownNameError, UnsupportedWorkloadError};
 pub use latency::LinkLatency;
 
-/// The format version of plans for most simulated systems. Plans for real programs have format 9, or a format from 4 to 8
-/// in older capsules.
+/// The oldest plan format. New plans have format 10.
 pub const FORMAT: u32 = 4;
 
-/// The format of new plans for the variants that replicate in batches in format 4.
+/// The first format in which the variants that replicate in batches in format 4 replicate at once.
 pub(crate) const PROMPT_REPLICATION_FORMAT: u32 = 5;
 
 /// The nemesis name of a plan with a hand-written schedule. The fault families of such a plan are derived from its
@@ -278,6 +277,13 @@ impl Plan {
     #[doc(hidden)]
     pub fn model(&self) -> Option<Level> {
         model::split(&self.system).1
+    }
+
+    /// Returns whether the hosts have the TCP of Linux, and the clients wait until the cluster is ready. Older plans use
+    /// turmoil's TCP, and real programs have a network of their own.
+    #[doc(hidden)]
+    pub fn has_kernels(&self) -> bool {
+        self.format >= KERNEL_FORMAT && self.cluster.is_none()
     }
 
     /// Returns an upper bound on the end time of the run. After the recovery time, each final read is attempted at most

@@ -7,6 +7,7 @@ use std::time::Duration;
 
 use netsplit_checker::{Kind, Outcome};
 use netsplit_runtime::net::Net;
+use netsplit_runtime::net::tcp::boot;
 use netsplit_runtime::node::process::Process;
 use netsplit_workloads::{Client, Op, PlannedOp, Workload, outcome};
 use tokio::task::spawn_local;
@@ -16,6 +17,7 @@ use turmoil::Sim;
 
 use super::RunState;
 use super::progress::ProgressTracker;
+use super::readiness::wait_until_ready;
 use super::shared_history::{ClientEvent, SharedHistory};
 use crate::config::application::action_record::is_refusal;
 use crate::plan::{CLIENTS, FINAL_READ_RETRY_MS, Plan};
@@ -28,12 +30,17 @@ pub const RETRY_DELAY: Duration = Duration::from_millis(FINAL_READ_RETRY_MS);
 pub(super) fn start(sim: &mut Sim<'_>, state: &RunState) {
     let net = state.hosts.net(CLIENTS);
     let state = state.clone();
+    let kernel = state.hosts.kernel(CLIENTS);
 
-    sim.client(CLIENTS, async move { Process::for_clients(net.clone()).run(run_clients(state, net)).await });
+    let process = async move { Process::for_clients(net.clone()).run(run_clients(state, net)).await };
+    sim.client(CLIENTS, boot(kernel, || process));
 }
 
 async fn run_clients(state: RunState, net: Net) -> turmoil::Result {
     let start_time = Instant::now();
+    if state.case.has_kernels() {
+        wait_until_ready(&state).await;
+    }
 
     let mut tasks = Vec::new();
     for index in 0..state.case.scripts.len() {

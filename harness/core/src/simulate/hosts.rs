@@ -4,10 +4,12 @@ use std::cell::Cell;
 use std::collections::BTreeMap;
 use std::sync::Arc;
 
-use netsplit_nemesis::inject::{Machine, Machines, ThreadControl};
+use netsplit_nemesis::Step;
+use netsplit_nemesis::inject::{Machine, Machines, ProgramFaultEvent, ThreadControl};
 use netsplit_runtime::net::Net;
 use netsplit_runtime::net::conditions::LinkConditions;
 use netsplit_runtime::net::message_log::Recorder;
+use netsplit_runtime::net::tcp::{Kernel, boot};
 use netsplit_runtime::node::clock::{Clock, START_TIME};
 use netsplit_runtime::node::disk::{DiskFault, SimulatedDisk};
 use netsplit_runtime::node::monitor::InvariantMonitor;
@@ -19,6 +21,7 @@ use netsplit_runtime::redis::host;
 use netsplit_runtime::system::parameters::Parameters;
 use turmoil::Sim;
 
+use super::connection_faults::ConnectionFaults;
 use super::supervisor::Supervisor;
 use crate::plan::PROMPT_REPLICATION_FORMAT;
 use crate::plan::case::Case;
@@ -35,6 +38,7 @@ pub struct Hosts {
     pub machines: BTreeMap<String, Machine>,
     redis: Redis,
     link_conditions: LinkConditions,
+    connection_faults: ConnectionFaults,
     timeout_scale: u32,
     parameters: Parameters,
     pub(super) recorder: Recorder,
@@ -71,10 +75,16 @@ impl Hosts {
             variant.parameters
         };
 
+        let mut link_conditions = LinkConditions::without_faults(case.seed);
+        if case.has_kernels() {
+            link_conditions = link_conditions.with_kernels();
+        }
+
         Hosts {
             machines,
             redis,
-            link_conditions: LinkConditions::without_faults(case.seed),
+            link_conditions,
+            connection_faults: ConnectionFaults::default(),
             timeout_scale: case.node_timeout_scale(),
             parameters,
             recorder: Recorder::default(),
@@ -108,7 +118,7 @@ impl Hosts {
         let system = case.system;
         let start_count = Cell::new(0_u64);
 
-        sim.host(name, move || {
+        self.add_host(sim, name, move || {
             // A restarted node must not repeat the random choices of its previous life.
             let incarnation = start_count.replace(start_count.get() + 1);
             let node = Node {
@@ -148,7 +158,21 @@ impl Hosts {
         let gate = self.machines[name].pause_gate.clone();
         let host = name.to_owned();
 
-        sim.host(name, move || supervisor.clone().supervise(host.clone(), gate.clone(), start()));
+        self.add_host(sim, name, move || supervisor.clone().supervise(host.clone(), gate.clone(), start()));
+    }
+
+    /// Registers a host that runs its kernel, and the process from `start` unless a fault keeps it down.
+    fn add_host<F>(&self, sim: &mut Sim<'_>, name: &str, start: impl Fn() -> F + 'static)
+    where
+        F: Future<Output = turmoil::Result> + 'static,
+    {
+        let kernel = self.kernel(name);
+        sim.host(name, move || boot(kernel.clone(), &start));
+    }
+
+    /// Returns the kernel of `host`, if the hosts of this run have kernels.
+    pub(super) fn kernel(&self, host: &str) -> Option<Kernel> {
+        self.link_conditions.kernel(host)
     }
 }
 
@@ -186,5 +210,17 @@ impl Machines for Hosts {
 
     fn flip_bit(&mut self, host: &str, at_permille: u16, bit: u8) -> bool {
         self.machines.get(host).is_some_and(|machine| machine.disk.flip_bit(at_permille, bit))
+    }
+
+    fn begin_program_fault(&mut self, step: &Step, hosts: &[String]) {
+        self.connection_faults.begin(step, hosts, self.machines.keys());
+    }
+
+    fn end_program_fault(&mut self, step_id: u32) {
+        self.connection_faults.end(step_id);
+    }
+
+    fn poll_program_faults(&mut self) -> Vec<ProgramFaultEvent> {
+        self.connection_faults.poll(&self.link_conditions)
     }
 }

@@ -66,6 +66,12 @@ pub(super) fn run_main_loop<D: Driver>(
         handle_exits(sim, state, &mut injector, driver);
         apply_due_faults(sim, &mut fault_queue, now_ms, &mut injector, &state.history);
 
+        // TCP can back off for two minutes. A lost request must not arrive in the middle of the final reads.
+        if (plan.length_ms..plan.length_ms + plan.tick_ms).contains(&now_ms) {
+            let hosts = state.case.cluster().hosts_with_clients();
+            hosts.iter().filter_map(|host| state.hosts.kernel(host)).for_each(|kernel| kernel.retransmit_now());
+        }
+
         // With `--core`, a minority stays down, so the final reads show whether a majority is enough.
         if now_ms >= plan.length_ms {
             for node in nodes_to_kill.by_ref() {

@@ -4,7 +4,8 @@
 //! |---|---|
 //! | `state` | Creates the simulation, and turns it into a recording |
 //! | [`hosts`] | The nodes, Redis and their simulated machines |
-//! | [`clients`] | The client tasks, which run scripts and then final reads |
+//! | [`clients`], `readiness` | The client tasks, which wait for the cluster, run scripts and then final reads |
+//! | `connection_faults` | Resets or silences single connections |
 //! | [`main_loop`], `fault_queue` | Steps the simulation, and starts and ends faults between steps |
 //! | [`shared_history`], [`progress`] | Record the history, and the nodes that failed their final reads |
 //! | [`dependencies`] | Gives the run's seed and clocks to code that does not know about netsplit |
@@ -14,6 +15,7 @@
 //! | [`direct`] | Injects faults into a plain turmoil simulation |
 
 pub mod clients;
+mod connection_faults;
 pub mod dependencies;
 pub mod direct;
 mod error;
@@ -22,6 +24,7 @@ pub mod hosts;
 pub mod main_loop;
 pub mod panics;
 pub mod progress;
+mod readiness;
 pub mod redis_kind;
 pub mod redis_server;
 pub mod shared_history;

@@ -5,8 +5,10 @@ use std::collections::{BTreeMap, BTreeSet};
 use std::net::{Ipv4Addr, SocketAddrV4};
 use std::time::Duration;
 
+use netsplit_platform::tcp_timers::CONNECT_TIMEOUT;
+
 use super::flow::{Flow, InFlightSegment, Segment, Side};
-use super::retransmission::{CONNECT_TIMEOUT, IDLE_CHECK_INTERVAL};
+use super::retransmission::IDLE_CHECK_INTERVAL;
 use super::tap::report;
 use super::{Hosts, Links, NetworkEvent, Packet, PacketKind, Tap, TappedContent, Way};
 use crate::{Error, Event, NodeId, Refusal};

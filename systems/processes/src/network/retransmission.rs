@@ -1,24 +1,13 @@
-//! Retransmits lost segments with exponential backoff until the connection times out. See RFC 6298 and RFC 9293. The
-//! timeouts are the Linux defaults.
+//! Retransmits lost segments with exponential backoff until the connection times out. See RFC 6298 and RFC 9293.
 
 use std::time::Duration;
+
+use netsplit_platform::tcp_timers::{ACK_TIMEOUT, HANDSHAKE_RTO, MIN_RTO, backoff};
 
 use super::carrier::{Carrier, ScheduledStep};
 use super::flow::{Segment, Side};
 use super::{Hosts, Links, NetworkEvent, Way};
 use crate::{Error, Refusal};
-
-/// The initial retransmission timeouts (RTO) for a connection request and for an established connection.
-const INITIAL_RTO: [Duration; 2] = [Duration::from_secs(1), Duration::from_millis(200)];
-
-/// The maximum retransmission timeout.
-const MAX_RTO: Duration = Duration::from_mins(2);
-
-/// The time after which a connection attempt fails. See `tcp_syn_retries` in `tcp(7)`.
-pub(super) const CONNECT_TIMEOUT: Duration = Duration::from_secs(127);
-/// The time after which an established connection fails if its data is not acknowledged. See `tcp_retries2` in
-/// `tcp(7)`.
-const DEFAULT_ACK_TIMEOUT: Duration = Duration::from_millis(924_600);
 
 /// The interval between checks of idle connections.
 pub(super) const IDLE_CHECK_INTERVAL: Duration = Duration::from_secs(1);
@@ -29,9 +18,9 @@ impl Carrier {
     pub(super) fn mark_lost(&mut self, now: Duration, side: Side, deadline: Option<Duration>) {
         let Some(flow) = self.flows.get_mut(&side) else { return };
         flow.in_flight.iter_mut().for_each(|in_flight| in_flight.arrives_at = None);
-        let rto = INITIAL_RTO[usize::from(flow.is_established)] * 2_u32.pow(flow.loss_count.min(10));
+        let first_rto = if flow.is_established { MIN_RTO } else { HANDSHAKE_RTO };
+        let retransmit_at = now + backoff(first_rto, flow.loss_count);
         flow.loss_count += 1;
-        let retransmit_at = now + rto.min(MAX_RTO);
         self.schedule_step(
             deadline.map_or(retransmit_at, |deadline| deadline.clamp(now, retransmit_at)),
             ScheduledStep::Retransmit(side),
@@ -59,7 +48,7 @@ impl Carrier {
             Side::Program(end) => hosts.timeouts(end).unacknowledged,
             _ => None,
         };
-        let deadline = unacknowledged_since + user_timeout.unwrap_or(DEFAULT_ACK_TIMEOUT);
+        let deadline = unacknowledged_since + user_timeout.unwrap_or(ACK_TIMEOUT);
         if now >= deadline {
             return self.time_out_connection(side, hosts);
         }
@@ -101,7 +90,7 @@ impl Carrier {
             flow.last_received_at = now;
         } else if flow.unacknowledged_since.is_none() {
             flow.unacknowledged_since = Some(sent_at);
-            self.schedule_step(now + INITIAL_RTO[1], ScheduledStep::Retransmit(side));
+            self.schedule_step(now + MIN_RTO, ScheduledStep::Retransmit(side));
         }
     }
 

@@ -16,14 +16,12 @@ use rand_chacha::ChaCha8Rng;
 use serde::{Deserialize, Serialize};
 
 use crate::net::packets::{LinkStates, Passage};
+use crate::net::tcp::Kernel;
 use crate::net::traffic::TrafficTracker;
 use crate::node::rng::labeled_rng;
 
 #[doc(hidden)]
 pub use crate::compat::conditions_aliases::*;
-
-/// The time that TCP waits before it retransmits a lost segment.
-pub(crate) const RETRANSMISSION_TIMEOUT: Duration = Duration::from_millis(200);
 
 /// The fault rates and bandwidth limit for one direction of a link. Rates are per thousand messages.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
@@ -107,6 +105,8 @@ pub struct LinkConditions {
     links: Arc<Mutex<Links>>,
     traffic: TrafficTracker,
     link_states: LinkStates,
+    /// The kernel of each host, or `None` if the hosts use turmoil's own TCP.
+    kernels: Option<Arc<Mutex<BTreeMap<String, Kernel>>>>,
 }
 
 /// The state of each link, keyed by sender and then by receiver.
@@ -126,7 +126,19 @@ impl LinkConditions {
     /// its own RNG, derived from `seed`.
     pub fn without_faults(seed: u64) -> LinkConditions {
         let (has_conditions, links, traffic, link_states) = Default::default();
-        LinkConditions { seed, has_conditions, links, traffic, link_states }
+        LinkConditions { seed, has_conditions, links, traffic, link_states, kernels: None }
+    }
+
+    /// Gives each host a [`Kernel`]. Every host must then be started with [`crate::net::tcp::boot`].
+    #[must_use]
+    pub fn with_kernels(self) -> LinkConditions {
+        LinkConditions { kernels: Some(Arc::default()), ..self }
+    }
+
+    /// Returns the kernel of `host`, if the hosts have kernels.
+    pub fn kernel(&self, host: &str) -> Option<Kernel> {
+        let mut kernels = self.kernels.as_ref()?.lock().expect("the mutex is not poisoned");
+        Some(kernels.entry(host.to_owned()).or_insert_with(|| Kernel::new(host)).clone())
     }
 
     /// Sets the link state and the additional latency for packets that real programs send from `from` to `to`. For

@@ -17,7 +17,8 @@
 //! | [`http`], [`http_client`], [`json`] | An HTTP server and client, a shareable client, and JSON helpers |
 //! | [`call`] | Errors that state whether a failed request took effect |
 //! | `frame` | A frame format that detects truncation and corruption |
-//! | `socket` | turmoil's sockets in a simulation, and tokio's sockets on a real machine |
+//! | [`tcp`] | The TCP of simulated hosts, over turmoil's network |
+//! | `socket` | Simulated sockets in a simulation, and tokio's sockets on a real machine |
 
 pub mod call;
 #[doc(hidden)]
@@ -43,6 +44,8 @@ pub mod spans;
 #[doc(hidden)]
 pub mod tap;
 #[doc(hidden)]
+pub mod tcp;
+#[doc(hidden)]
 pub mod traffic;
 
 use std::collections::BTreeMap;
@@ -53,17 +56,19 @@ use std::sync::Arc;
 use std::task::{Context, Poll, ready};
 use std::time::Duration;
 
+use netsplit_platform::tcp_timers::MIN_RTO;
 use tokio::io::{AsyncRead, AsyncWrite, ReadBuf};
 use tokio::time::Sleep;
 
 use crate::annotations::checks::CHECKS_HOST;
 use crate::net::call::CallError;
-use crate::net::conditions::{DeliveryOutcome, LinkConditions, RETRANSMISSION_TIMEOUT};
+use crate::net::conditions::{DeliveryOutcome, LinkConditions};
 use crate::net::message_log::{Connection, MessageEvent, Recorder};
 use crate::node::process;
 use crate::system::parameters::Parameters;
 use socket::{Acceptor, Socket};
 use tap::{ConnectTap, StreamTap};
+use tcp::Kernel;
 
 /// Maps each host and port to a real socket address.
 pub type AddressBook = BTreeMap<(Arc<str>, u16), SocketAddr>;
@@ -73,6 +78,8 @@ pub type AddressBook = BTreeMap<(Arc<str>, u16), SocketAddr>;
 pub struct Net {
     local_host: Arc<str>,
     backend: Backend,
+    /// The kernel that implements TCP, unless the host uses turmoil's TCP or a real one.
+    kernel: Option<Kernel>,
     /// The text that the node's HTTP server returns for `/`.
     index_page: Option<Arc<str>>,
     timeout_scale: u32,
@@ -93,7 +100,7 @@ impl Net {
     /// determines the faults.
     #[doc(hidden)]
     pub fn simulated(local_host: Arc<str>, recorder: Recorder, links: LinkConditions) -> Net {
-        Net::new(local_host, Backend::Simulated { recorder, links })
+        Net { kernel: links.kernel(&local_host), ..Net::new(local_host, Backend::Simulated { recorder, links }) }
     }
 
     /// Creates a handle to the real network for the host `local_host`. `address_book` must contain the address of each
@@ -107,6 +114,7 @@ impl Net {
         Net {
             local_host,
             backend,
+            kernel: None,
             index_page: None,
             timeout_scale: 1,
             http_port: crate::node::HTTP_PORT,
@@ -163,7 +171,7 @@ impl Net {
     /// Listens on `port`.
     pub async fn listen(&self, port: u16) -> io::Result<Listener> {
         let acceptor = match &self.backend {
-            Backend::Simulated { .. } => Acceptor::bind_simulated(port).await?,
+            Backend::Simulated { .. } => Acceptor::bind_simulated(self.kernel.as_ref(), port).await?,
             Backend::Real(address_book) => {
                 Acceptor::bind_real(lookup_address(address_book, &self.local_host, port)?).await?
             }
@@ -173,31 +181,30 @@ impl Net {
 
     /// Opens a connection to `port` on `host`. An error guarantees that no data was sent.
     pub async fn connect(&self, host: &Arc<str>, port: u16, timeout: Duration) -> Result<Stream, CallError> {
-        self.record_event(
-            &self.local_host,
-            host,
-            Connection { port: 0, is_initiator: true },
-            MessageEvent::Connect,
-            &[],
-        );
-        let connect_future = async {
-            match &self.backend {
-                Backend::Simulated { .. } => {
-                    let tap = ConnectTap::new(self, host, port);
-                    let result = Socket::connect_simulated(host, port).await;
-                    tap.finish(result.is_ok());
-                    result
-                }
-                Backend::Real(address_book) => Socket::connect_real(lookup_address(address_book, host, port)?).await,
-            }
-        };
-        match tokio::time::timeout(timeout, connect_future).await {
-            Ok(Ok((socket, port))) => {
-                Ok(Stream::new(socket, Connection { port, is_initiator: true }, host.clone(), self.clone()))
-            }
+        match tokio::time::timeout(timeout, self.open_stream(host, port)).await {
+            Ok(Ok(stream)) => Ok(stream),
             Ok(Err(error)) => Err(CallError::NotSent(format!("no connection to {host}: {}", error.kind()))),
             Err(_) => Err(CallError::NotSent(format!("no connection to {host} within {timeout:?}"))),
         }
+    }
+
+    /// Opens a connection, with only the timeout of TCP itself.
+    pub(crate) async fn open_stream(&self, host: &Arc<str>, port: u16) -> io::Result<Stream> {
+        let attempt = Connection { port: 0, is_initiator: true };
+        self.record_event(&self.local_host, host, attempt, MessageEvent::Connect, &[]);
+
+        let socket = match &self.backend {
+            Backend::Simulated { .. } => {
+                let tap = ConnectTap::new(self, host, port);
+                let result = Socket::connect_simulated(self.kernel.as_ref(), host, port).await;
+                tap.finish(result.is_ok());
+                result?
+            }
+            Backend::Real(address_book) => Socket::connect_real(lookup_address(address_book, host, port)?).await?,
+        };
+
+        let connection = Connection { port: socket.ports()?.local, is_initiator: true };
+        Ok(Stream::new(socket, connection, host.clone(), self.clone()))
     }
 
     fn sample_frame_outcome(&self, to: &str) -> DeliveryOutcome {
@@ -259,7 +266,7 @@ pub struct Listener {
 impl Listener {
     pub(crate) fn port(&self) -> io::Result<u16> {
         let address = match &self.acceptor {
-            Acceptor::Simulated(listener) => listener.local_addr()?,
+            Acceptor::Simulated { turmoil_listener, .. } => turmoil_listener.local_addr()?,
             Acceptor::Real(listener) => listener.local_addr()?,
         };
         Ok(address.port())
@@ -318,6 +325,13 @@ impl Stream {
         self.connection.port
     }
 
+    /// Makes the connection fail if the peer leaves data unacknowledged for `timeout`, as `TCP_USER_TIMEOUT` does. Without
+    /// this, TCP retransmits for 15 minutes, and waits up to two minutes between two attempts.
+    #[doc(hidden)]
+    pub fn set_user_timeout(&self, timeout: Duration) {
+        self.socket.set_user_timeout(timeout);
+    }
+
     /// Disables per-segment faults on the stream. The caller must instead choose an outcome for each frame.
     pub(crate) fn into_framed(mut self) -> Stream {
         self.is_framed = true;
@@ -343,7 +357,7 @@ impl Stream {
         loop {
             self.segment_state = match &mut self.segment_state {
                 SegmentState::Undecided if !self.is_framed && self.net.sample_retransmission(&self.peer) => {
-                    SegmentState::AwaitingRetransmission(Box::pin(tokio::time::sleep(RETRANSMISSION_TIMEOUT)))
+                    SegmentState::AwaitingRetransmission(Box::pin(tokio::time::sleep(MIN_RTO)))
                 }
                 SegmentState::Undecided => self.net.enqueue(&self.peer, size_bytes),
                 SegmentState::AwaitingRetransmission(sleep) => {

@@ -6,7 +6,7 @@ use std::sync::Arc;
 
 use super::Net;
 use super::packets::Passage;
-use super::socket::Socket;
+use super::socket::{Ports, Socket};
 
 /// A function that observes sockets.
 pub type SocketTap = fn(&SocketEvent<'_>);
@@ -114,8 +114,11 @@ pub(super) struct StreamTap {
 impl StreamTap {
     /// Returns the tap for a new stream, or `None` if there is no observer.
     pub(super) fn new(socket: &Socket, net: &Net, peer: &Arc<str>, is_server: bool) -> Option<Box<StreamTap>> {
-        let (Some(_), Socket::Simulated(stream)) = (TAP.get(), socket) else { return None };
-        let (local_port, remote) = (stream.local_addr().ok()?.port(), (peer.clone(), stream.peer_addr().ok()?.port()));
+        if TAP.get().is_none() || net.is_real() {
+            return None;
+        }
+        let Ports { local: local_port, remote: remote_port } = socket.ports().ok()?;
+        let remote = (peer.clone(), remote_port);
         let tap = StreamTap { net: net.clone(), local_port, remote, is_server, is_reading: true, is_writing: true };
         if is_server {
             tap.report(SocketAction::Accept);

@@ -98,6 +98,15 @@ pub struct Claim {
     pub weakened: bool,
 }
 
+impl Claim {
+    /// Returns whether the guarantee applies under `family`. A partition that outlasts TCP's patience ends connections, so
+    /// `partition` includes `connection`.
+    #[doc(hidden)]
+    pub fn covers(&self, family: &str) -> bool {
+        self.under.contains(&family) || family == "connection" && self.under.contains(&"partition")
+    }
+}
+
 /// A feature that a system supports for its clients.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
 pub enum Offer {
@@ -266,7 +275,7 @@ impl System {
     /// Returns the strongest claim that applies under all of these fault families, or `None` if no claim covers them
     /// all.
     pub fn claim_under(&self, families: &[&str]) -> Option<&'static Claim> {
-        self.claims.iter().find(|claim| families.iter().all(|family| claim.under.contains(family)))
+        self.claims.iter().find(|claim| families.iter().all(|family| claim.covers(family)))
     }
 }
 

@@ -134,7 +134,7 @@ impl<'r> Run<'r> {
     fn new(case: &'r Case, recording: &'r Recording, results: &'r Results) -> Run<'r> {
         let claims = intended_claims(&case.registry, case.system);
         let families = case.families();
-        let covering_claim = claims.iter().find(|claim| families.iter().all(|family| claim.under.contains(family)));
+        let covering_claim = claims.iter().find(|claim| families.iter().all(|family| claim.covers(family)));
         Run { case, recording, results, covering_claim: covering_claim.copied(), claims }
     }
 
@@ -145,11 +145,11 @@ impl<'r> Run<'r> {
 
         let node_kind = self.case.node_kind();
         let is_excluded = |family: &&str| {
-            let is_covered = self.claims.is_empty() || self.claims.iter().any(|claim| claim.under.contains(family));
+            let is_covered = self.claims.is_empty() || self.claims.iter().any(|claim| claim.covers(family));
             !is_covered && node_kind.unsupported_reason(family).is_none()
         };
         let uncovered_by = |claim: &Claim| -> Vec<&str> {
-            self.case.families().into_iter().filter(|family| !claim.under.contains(family)).collect()
+            self.case.families().into_iter().filter(|family| !claim.covers(family)).collect()
         };
 
         Assessment {

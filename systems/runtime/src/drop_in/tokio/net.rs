@@ -6,18 +6,15 @@ use std::net::{IpAddr, Ipv4Addr, SocketAddr, SocketAddrV4, SocketAddrV6};
 use std::pin::Pin;
 use std::sync::Arc;
 use std::task::{Context, Poll};
-use std::time::Duration;
 
 use ::tokio::io::{AsyncRead, AsyncWrite, ReadBuf};
 #[doc(no_inline)]
 pub use ::tokio::net::*;
+use netsplit_platform::tcp_timers::CONNECT_TIMEOUT;
 
 pub use super::udp::UdpSocket;
 use crate::drop_in::{current_context, simulated_net};
 use crate::net::{Listener, Stream};
-
-/// The time after which Linux gives up on a connection attempt.
-const CONNECT_TIMEOUT: Duration = Duration::from_secs(127);
 
 /// An address to bind or connect to, such as `"n2:80"`, `("n2", 80)` or a `SocketAddr`.
 pub trait ToSocketAddrs {
@@ -162,8 +159,7 @@ impl TcpStream {
             Ok(ip) => turmoil::reverse_lookup(ip).unwrap_or(host).into(),
             Err(_) => host.into(),
         };
-        let to_refused_error = |error| io::Error::new(io::ErrorKind::ConnectionRefused, error);
-        let stream = net.connect(&host, port, CONNECT_TIMEOUT).await.map_err(to_refused_error)?;
+        let stream = ::tokio::time::timeout(CONNECT_TIMEOUT, net.open_stream(&host, port)).await??;
         let local_address = SocketAddr::new(turmoil::lookup(&**net.host()), stream.port());
         Ok(TcpStream { stream, local_address, peer_address: (turmoil::lookup(&*host), port).into() })
     }

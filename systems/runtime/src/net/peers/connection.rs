@@ -11,7 +11,7 @@ use tokio::io::{AsyncReadExt, AsyncWriteExt, ReadHalf, WriteHalf};
 use tokio::sync::{mpsc, oneshot};
 use tokio::time::Instant;
 
-use super::{Body, Frame};
+use super::{Body, Frame, SILENCE_TIMEOUT};
 use crate::net::Stream;
 use crate::net::conditions::DeliveryOutcome;
 use crate::net::frame::{DecodeResult, HEADER_BYTES, decode_first, encode};
@@ -106,6 +106,7 @@ impl Connection {
 
 /// Splits a stream into a frame reader and an outbox, and spawns the task that writes the outbox's frames.
 pub(super) fn split_stream(stream: Stream) -> (FrameReader, Outbox) {
+    stream.set_user_timeout(SILENCE_TIMEOUT * stream.net.timeout_scale());
     let sample_outcome = stream.outcome_sampler();
     let (read_half, write_half) = tokio::io::split(stream.into_framed());
     let (sender, frames) = mpsc::unbounded_channel();

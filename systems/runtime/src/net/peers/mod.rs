@@ -3,6 +3,8 @@
 //! A link preserves order while its connection is open, unless a fault reorders frames. Frames may be lost or
 //! duplicated. Corrupted frames fail their checksum and are discarded. A peer that presents a different cookie is
 //! rejected.
+//!
+//! Either end gives up on a connection that leaves data unacknowledged, so a link recovers even if no caller waits.
 
 mod connection;
 
@@ -35,6 +37,9 @@ impl<T: Serialize + DeserializeOwned + Send + 'static> Message for T {}
 
 /// A request or reply as raw JSON. Erasing the type lets the link code be compiled once for all protocols.
 type Body = Box<RawValue>;
+
+/// The time after which a link gives up on a silent connection, at the default latency.
+const SILENCE_TIMEOUT: Duration = Duration::from_secs(1);
 
 /// The maximum number of characters of a body in a log line.
 const MAX_LOGGED_CHARS: usize = 200;
@@ -137,7 +142,7 @@ impl Links {
             Ok(Some(reply)) => Ok(reply),
             Ok(None) => Err(CallError::Lost(format!("the link to {peer} broke"))),
             Err(_) => {
-                // A connection that lost a segment stalls forever, so the next request must open a new connection.
+                // The connection may be silent or far into its backoff, so the next request opens a new one.
                 self.discard_connection(peer, &connection).await;
                 Err(CallError::Lost(format!("{peer} did not reply within {timeout:?}")))
             }

@@ -1,0 +1,27 @@
+//! TCP for simulated hosts, with the behavior of Linux (RFC 9293).
+//!
+//! turmoil's own TCP never retransmits, refuses connections across a partition, and hangs on a killed process. Each host
+//! therefore has a *kernel* that implements TCP, and sends its segments as turmoil datagrams. turmoil delays, holds and
+//! drops these datagrams like any others. The kernel keeps running while its process is paused or dead.
+//!
+//! There is no congestion control, because bandwidth is unlimited unless a fault limits it.
+//!
+//! | Module | Purpose |
+//! |---|---|
+//! | `segment` | The format of a segment |
+//! | `sender`, `receiver` | The two directions of one end of a connection |
+//! | `connection` | The state machine of one end, without I/O |
+//! | `table` | The connections, listeners and ports of a host |
+//! | `kernel` | The task that moves segments, and the effects of faults |
+//! | `sockets` | The handles that a process holds |
+
+mod connection;
+mod kernel;
+mod receiver;
+mod segment;
+mod sender;
+mod sockets;
+mod table;
+
+pub use kernel::{Kernel, OpenConnection, boot};
+pub(super) use sockets::{TcpListener, TcpStream};
