@@ -106,9 +106,8 @@ impl Family {
         }
     }
 
-    /// The families whose faults exist only for real programs that communicate over TCP.
-    pub const PROGRAM_ONLY: [Family; 9] = [
-        Family::Connection,
+    /// The families whose faults exist only for real programs.
+    pub const PROGRAM_ONLY: [Family; 8] = [
         Family::Stop,
         Family::KillChild,
         Family::Call,
@@ -122,6 +121,11 @@ impl Family {
     /// Returns whether `name` is the name of one of the [`Family::PROGRAM_ONLY`] families.
     pub fn is_program_only(name: &str) -> bool {
         Family::PROGRAM_ONLY.iter().any(|family| family.name() == name)
+    }
+
+    /// Returns whether a claim covers the family `name` because it covers other families, so that a list can omit it.
+    pub fn is_implied(name: &str) -> bool {
+        name == Family::Connection.name() || Family::is_program_only(name)
     }
 }
 

@@ -17,7 +17,7 @@
 //! | [`each_node`] | Isolates or powers off every node in turn. |
 //! | [`depose`] | Deposes one leader after another. |
 //! | [`interleave`] | Varies the thread schedule of real programs. |
-//! | [`program_faults`], [`application`] | Describe and generate the faults that only real programs can have. |
+//! | [`program_faults`], [`application`] | Describe and generate the faults of programs and of their connections. |
 //! | [`skew`], [`slow`], [`message_faults`], [`disk`] | Inject clock skew, latency, message faults and disk faults. |
 //! | [`uneven_disks`], [`idle_periods`] | Vary disk speeds and add idle periods. These conditions are not faults. |
 //! | [`durations`] | Stretches faults so that real servers have time to react. |

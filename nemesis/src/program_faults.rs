@@ -1,14 +1,14 @@
-//! The parameters, limits and descriptions of the faults that only real programs can have.
+//! The parameters, limits and descriptions of the faults that act on a program or on one of its connections.
 //!
 //! The injector does not apply these faults itself. It passes them to [`Machines`](crate::inject::Machines), whose
-//! implementation controls the programs.
+//! implementation controls the programs. Simulated nodes can have only the faults of connections.
 
 use serde::{Deserialize, Serialize};
 
 use crate::family::Family;
 use crate::{Cluster, Fault, Target};
 
-/// A pattern that matches every fault that only real programs can have.
+/// A pattern that matches every fault that acts on a program or on one of its connections.
 #[doc(hidden)]
 #[macro_export]
 macro_rules! program_fault {
@@ -106,6 +106,12 @@ impl Fault {
     /// Returns `true` if only real programs can have this fault.
     pub fn needs_programs(&self) -> bool {
         Family::PROGRAM_ONLY.contains(&self.typed_family())
+    }
+
+    /// Returns `true` if the fault acts on a program or on one of its connections, instead of a machine or a link.
+    #[doc(hidden)]
+    pub fn acts_on_program(&self) -> bool {
+        matches!(self, program_fault!())
     }
 
     /// Returns `true` if the fault can end a process on its targets, even if the targets are not down for the whole

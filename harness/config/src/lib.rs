@@ -61,8 +61,8 @@ pub use mounts::Mounts;
 use request::Request;
 use template::{NodeContext, PeerContext, Template};
 pub use version::{
-    CONTAINER_FORMAT, ClientVersion, EVIDENCE_FORMAT, KERNEL_FORMAT, MOUNTED_PROJECT_FORMAT, PORTABLE_FORMAT, PROGRAMS_FORMAT,
-    RETRY_FORMAT,
+    CONTAINER_FORMAT, ClientVersion, EVIDENCE_FORMAT, KERNEL_FORMAT, LATEST_FORMAT, MOUNTED_PROJECT_FORMAT,
+    PORTABLE_FORMAT, PROGRAMS_FORMAT, RETRY_FORMAT,
 };
 use words::Words;
 

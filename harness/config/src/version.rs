@@ -3,7 +3,11 @@
 use crate::ProgramCluster;
 
 /// The plan format of new runs.
-pub const PROGRAMS_FORMAT: u32 = KERNEL_FORMAT;
+#[doc(hidden)]
+pub const LATEST_FORMAT: u32 = KERNEL_FORMAT;
+
+/// The plan format of new runs of real programs.
+pub const PROGRAMS_FORMAT: u32 = LATEST_FORMAT;
 
 /// The first plan format with the current clients and with a fixed path for the project directory.
 pub const MOUNTED_PROJECT_FORMAT: u32 = 5;

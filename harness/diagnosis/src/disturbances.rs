@@ -118,7 +118,7 @@ impl Disturbances {
         });
         // A program fault ends its process at some time during the step.
         let exit_time = |disturbance: &Disturbance| match &disturbance.fault {
-            Some(fault) if fault.needs_programs() => disturbance.end.min(time),
+            Some(fault) if fault.acts_on_program() => disturbance.end.min(time),
             _ => disturbance.start,
         };
         exits.map(exit_time).max()

@@ -337,7 +337,7 @@ pub(super) fn describe_fault(context: &ReportContext<'_>, fault: &FaultWindow, n
         ("amnesia", _) => format!("{hosts} {verb} killed at {from} and restarted with an empty disk at {to}."),
         ("stop", _) => format!("{hosts} received a stop signal at {from} and restarted at {to}."),
         ("kill-child", _) => format!("A child process on {hosts} was killed at {from}."),
-        _ if step.fault.needs_programs() => {
+        _ if step.fault.acts_on_program() => {
             format!("Between {from} and {to}, netsplit injected a fault: {}.", fault.label)
         }
         ("pause", _) => format!("{hosts} {verb} paused between {from} and {to}."),

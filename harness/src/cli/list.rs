@@ -237,11 +237,9 @@ fn summarize_parameters(parameters: &[Parameter]) -> String {
 fn format_families(claim: &Claim) -> String {
     let join_names =
         |families: &mut dyn Iterator<Item = &&'static str>| families.copied().collect::<Vec<_>>().join(", ");
-    // The families that only real programs can have follow from the other families.
-    let faults = claim
-        .under
-        .iter()
-        .filter(|family| **family != "none" && !netsplit_nemesis::family::Family::is_program_only(family));
+    // The faults of programs and of their connections follow from the other families.
+    let faults =
+        claim.under.iter().filter(|family| **family != "none" && !netsplit_nemesis::family::Family::is_implied(family));
     if faults.clone().next().is_none() {
         return "without faults".into();
     }

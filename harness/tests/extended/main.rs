@@ -56,6 +56,7 @@ mod scripts;
 mod serve;
 mod shrink;
 mod slow_networks;
+mod sockets;
 mod study;
 mod successive_campaigns;
 mod traces;

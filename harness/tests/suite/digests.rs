@@ -5,7 +5,7 @@ use std::fmt::Write;
 use std::time::Duration;
 
 use netsplit::capsule::digest;
-use netsplit::plan::Config;
+use netsplit::plan::{Config, Plan};
 use netsplit::registry::{Registry, SYSTEMS};
 use netsplit::simulate;
 use netsplit_systems::node::monitor::states::{NodeState, StateChange};
@@ -16,10 +16,22 @@ use crate::generate_builtin_case;
 /// The recorded digests. Each line contains a system's name and a prefix of its digest.
 const EXPECTED_DIGESTS: &str = include_str!("digests.txt");
 
+/// The digests of the same plans in format 9, whose hosts use turmoil's TCP.
+const FORMAT_9_DIGESTS: &str = include_str!("digests_format_9.txt");
+
 /// Changes to a system, a workload, the faults or the clients are expected to change digests. If any other change
 /// affects a digest, runs have started to depend on something outside the plan.
 #[test]
 fn every_system_matches_its_recorded_digest() {
+    assert_digests(None, EXPECTED_DIGESTS);
+}
+
+#[test]
+fn plans_of_format_9_keep_their_digests() {
+    assert_digests(Some(9), FORMAT_9_DIGESTS);
+}
+
+fn assert_digests(format: Option<u32>, expected_digests: &str) {
     let registry = Registry::builtin();
     let mut actual_digests = String::new();
     for system in SYSTEMS {
@@ -31,7 +43,9 @@ fn every_system_matches_its_recorded_digest() {
             time_limit: Duration::from_secs(6),
             ..Config::default()
         };
-        let recording = simulate::run(&generate_builtin_case(7, &config)).expect("embedded Redis needs no setup");
+        let case = generate_builtin_case(7, &config);
+        let case = case.with_plan(Plan { format: format.unwrap_or(case.format), ..case.plan.clone() }).unwrap();
+        let recording = simulate::run(&case).expect("embedded Redis needs no setup");
         let has_stored_value = |state: &NodeState| matches!(state.says, StateChange::Holds(_, Some(_)));
         assert!(
             !system.offers.contains(&Offer::Links) || recording.states.iter().any(has_stored_value),
@@ -41,9 +55,9 @@ fn every_system_matches_its_recorded_digest() {
         writeln!(actual_digests, "{} {}", system.name, &digest::compute(&recording)[..16]).expect("a text takes all");
     }
     let mismatches: Vec<&str> =
-        actual_digests.lines().filter(|line| !EXPECTED_DIGESTS.lines().any(|expected| expected == *line)).collect();
+        actual_digests.lines().filter(|line| !expected_digests.lines().any(|expected| expected == *line)).collect();
     assert!(
-        mismatches.is_empty() && actual_digests.lines().count() == EXPECTED_DIGESTS.lines().count(),
+        mismatches.is_empty() && actual_digests.lines().count() == expected_digests.lines().count(),
         "{} differ: {mismatches:#?}\n{actual_digests}",
         mismatches.len()
     );

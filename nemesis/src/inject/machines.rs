@@ -97,7 +97,7 @@ pub trait Machines {
     /// Called when the bandwidth limit from one host to another is lifted. Queued messages are sent now, with `_delay`
     /// of extra latency.
     fn widened(&mut self, _from: &str, _to: &str, _delay: Duration) {}
-    /// Starts a fault that only real programs can have. `_hosts` are the resolved targets.
+    /// Starts a fault that acts on a program or on its connections. `_hosts` are the resolved targets.
     fn begin_program_fault(&mut self, _step: &Step, _hosts: &[String]) {}
     /// Ends a fault that [`Machines::begin_program_fault`] started.
     fn end_program_fault(&mut self, _step_id: u32) {}

@@ -112,7 +112,7 @@ impl<M: Machines> Injector<M> {
         let previously_down_hosts = self.state.down_hosts();
         let fault = ActiveFault::new(step, hosts, sim.elapsed(), self.machines.link_conditions());
         self.state.faults.insert(step.id, fault);
-        if step.fault.needs_programs() {
+        if step.fault.acts_on_program() {
             self.machines.begin_program_fault(step, &self.impacts.get(step.id).hosts);
             return self.poll_program_faults(sim);
         }
@@ -122,7 +122,7 @@ impl<M: Machines> Injector<M> {
 
     /// Heals `step`. Effects that another active fault also causes remain in place.
     pub fn heal(&mut self, sim: &mut Sim<'_>, step: &Step) {
-        if step.fault.needs_programs() {
+        if step.fault.acts_on_program() {
             self.end_program_fault(sim, step);
         }
         let previously_down_hosts = self.state.down_hosts();

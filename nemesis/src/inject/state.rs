@@ -173,7 +173,7 @@ impl ActiveFault {
             | Fault::FlipBit { .. }
             | program_fault!() => 0,
         };
-        let kills_immediately = step.fault.stops_processes() && !step.fault.needs_programs();
+        let kills_immediately = step.fault.stops_processes() && !step.fault.acts_on_program();
         let mut fault = ActiveFault {
             id: step.id,
             down_hosts: if kills_immediately { hosts.clone() } else { Vec::new() },

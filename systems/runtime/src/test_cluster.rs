@@ -77,12 +77,23 @@ impl Cluster {
             cluster.disks.insert(name.to_string(), disk);
             let start = start.clone();
             let kernel = cluster.links.kernel(name);
-            cluster.sim.host(name.as_ref(), move || {
-                let process = gate.clone().run_gated(start(node.clone()));
-                boot(kernel.clone(), || process)
-            });
+            cluster
+                .sim
+                .host(name.as_ref(), move || boot(kernel.clone(), || gate.clone().run_gated(start(node.clone()))));
         }
         cluster
+    }
+
+    /// Kills the process of `host`. Its kernel closes the connections and refuses new ones.
+    pub fn kill(&mut self, host: &str) {
+        self.links.kernel(host).expect("the hosts have kernels").kill_process();
+        self.sim.bounce(host);
+    }
+
+    /// Starts the process of `host` again, and kills it first if it is running.
+    pub fn restart(&mut self, host: &str) {
+        self.links.kernel(host).expect("the hosts have kernels").allow_process();
+        self.sim.bounce(host);
     }
 
     /// Runs `client` on a separate host and returns its result.

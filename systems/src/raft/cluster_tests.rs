@@ -111,8 +111,8 @@ fn redirects_are_counted_once_despite_duplicated_frames() {
 #[test]
 fn minority_rejects_writes_as_having_no_effect() {
     let mut cluster = start_cluster(3, SafetyRules::ALL);
-    cluster.sim.crash("n2");
-    cluster.sim.crash("n3");
+    cluster.kill("n2");
+    cluster.kill("n3");
     let response = cluster.run_client(|net| async move {
         let mut http = client_after_election(net).await;
         LinkClient::new(&mut http).claim(&node_id(1), "a", FIRST_URL).await
@@ -139,11 +139,11 @@ fn read_after_power_loss(rules: SafetyRules) -> Option<String> {
         if now_ms >= 1400 && !has_lost_power {
             has_lost_power = true;
             for name in ["n1", "n2", "n3"] {
-                cluster.sim.crash(name);
+                cluster.kill(name);
                 cluster.disks[name].lose_unsynced();
             }
             for name in ["n1", "n2", "n3"] {
-                cluster.sim.bounce(name);
+                cluster.restart(name);
             }
         }
     })

@@ -57,7 +57,7 @@ fn a_child_restarts_elsewhere_with_its_jobs_when_its_node_crashes() {
     };
     let (first_status, second_status) = cluster.run_client_with_hook(client_script, |cluster, now_ms| {
         if now_ms == FAULT_START_MS {
-            cluster.sim.crash(assigned_node());
+            cluster.kill(assigned_node());
         }
     });
     assert_eq!(first_status, second_status);

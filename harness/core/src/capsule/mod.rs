@@ -14,7 +14,7 @@ use netsplit_checker::formats::{self, Format};
 use serde::{Deserialize, Serialize};
 
 use self::provenance::{CapsuleFile, StoredCapsule};
-use crate::config::{self, PROGRAMS_FORMAT, ProgramDigests};
+use crate::config::{self, LATEST_FORMAT, ProgramDigests};
 use crate::deployment;
 use crate::judge::{Overall, Results};
 #[doc(inline)]
@@ -101,7 +101,7 @@ pub enum CapsuleError {
     NotOurs,
     /// The capsule uses a format that this version of netsplit does not support.
     #[error(
-        "the capsule uses format {format}, but this version of netsplit supports only formats {FORMAT} to {PROGRAMS_FORMAT}; \
+        "the capsule uses format {format}, but this version of netsplit supports only formats {FORMAT} to {LATEST_FORMAT}; \
          replay it with {}, or run the seed again with `netsplit run`",
         writer(version)
     )]
@@ -217,7 +217,7 @@ impl Capsule {
         if let Some(format) = header
             .plan
             .and_then(|plan| plan.format)
-            .filter(|format| !(u64::from(FORMAT)..=u64::from(PROGRAMS_FORMAT)).contains(format))
+            .filter(|format| !(u64::from(FORMAT)..=u64::from(LATEST_FORMAT)).contains(format))
         {
             let version = header.netsplit.map_or("(unknown version)".into(), |version| sanitize(&version, 32));
             return Err(CapsuleError::Format { format, version });

@@ -21,7 +21,7 @@ impl NodeKind for RustNodes {
     }
 
     fn unsupported_reason(&self, family: &str) -> Option<String> {
-        if Family::is_program_only(family) && family != Family::Connection.name() {
+        if Family::is_program_only(family) {
             return Some(format!("`{family}` faults only apply to real programs; choose another nemesis or fault"));
         }
         let is_interleave = INTERLEAVE.families.contains(&family);

@@ -260,9 +260,8 @@ impl Case {
     /// Returns the run's fault families that the best-matching claim does not cover.
     pub fn unclaimed_families(&self) -> Vec<&str> {
         let families = self.families();
-        let uncovered_by = |claim: &Claim| -> Vec<&str> {
-            families.iter().copied().filter(|family| !claim.covers(family)).collect()
-        };
+        let uncovered_by =
+            |claim: &Claim| -> Vec<&str> { families.iter().copied().filter(|family| !claim.covers(family)).collect() };
         self.system.claims.iter().map(uncovered_by).min_by_key(Vec::len).unwrap_or(families.clone())
     }
 

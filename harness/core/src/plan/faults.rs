@@ -4,7 +4,7 @@
 use std::collections::{BTreeMap, BTreeSet};
 use std::time::Duration;
 
-use netsplit_nemesis::application::{APPLICATION, CALLS, COMMAND, UPGRADE};
+use netsplit_nemesis::application::{APPLICATION, CALLS, COMMAND, RESET, UPGRADE};
 use netsplit_nemesis::family::Family;
 use netsplit_nemesis::leader::LEADER;
 use netsplit_nemesis::message_faults::{DUPLICATION, LOSS, REORDERING};
@@ -128,15 +128,15 @@ impl<'a> FaultRequest<'a> {
 /// `include_unclaimed` is set.
 fn generate_swarm(seed: u64, system: &System, include_unclaimed: bool, registry: &Registry) -> Vec<SwarmMember> {
     let mut rng = labeled_rng(seed, SWARM.name);
-    let allowed_families: BTreeSet<&str> = if include_unclaimed {
-        registry.nemeses().iter().flat_map(|nemesis| nemesis.families.iter().copied()).collect()
-    } else {
-        let claim = system.claims.choose(&mut rng);
-        claim.into_iter().flat_map(|claim| claim.under.iter().copied()).collect()
-    };
-    // Swarms have no nemeses for the families that only real programs can have.
-    let is_in_swarms = |family: &&str| *family != "none" && !Family::is_program_only(family);
-    let allowed_families: BTreeSet<&str> = allowed_families.into_iter().filter(is_in_swarms).collect();
+    let mut allowed_families: BTreeSet<&str> = BTreeSet::new();
+    if include_unclaimed {
+        allowed_families.extend(registry.nemeses().iter().flat_map(|nemesis| nemesis.families));
+    } else if let Some(claim) = system.claims.choose(&mut rng) {
+        allowed_families.extend(claim.under);
+        allowed_families.extend(RESET.families.iter().filter(|family| claim.covers(family)));
+    }
+    allowed_families.retain(|family| *family != "none" && is_mixed_by_default(registry, family));
+
     let mut members = swarm::generate_mix(&mut rng, &allowed_families, &registry.swarm_nemeses());
     let is_hidden_by_tcp = |member: &SwarmMember| HIDDEN_BY_TCP.iter().any(|nemesis| nemesis.name == member.nemesis);
     if system.redis.is_some()
@@ -147,6 +147,12 @@ fn generate_swarm(seed: u64, system: &System, include_unclaimed: bool, registry:
         members.push(SwarmMember { nemesis: LOSS.name.to_owned(), calm_permille: 1000 });
     }
     members
+}
+
+/// Returns whether default mixes and swarms have faults of `family`. The programs of a config get the faults of programs
+/// and connections from their own scenarios.
+pub(super) fn is_mixed_by_default(registry: &Registry, family: &str) -> bool {
+    if registry.cluster().is_some() { !Family::is_implied(family) } else { !Family::is_program_only(family) }
 }
 
 /// The nemeses whose effects TCP hides. Nodes talk to Redis over TCP, so a run with only these nemeses would test

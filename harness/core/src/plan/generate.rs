@@ -12,7 +12,7 @@ use super::default_mix::describe_untestable_model;
 use super::faults::FaultRequest;
 use super::latency::{required_timeout_scale, scale_for_timeout};
 use super::{BadConfig, Config, Latency, Plan, limits, to_millis};
-use crate::config::PROGRAMS_FORMAT;
+use crate::config::LATEST_FORMAT;
 use crate::deployment::{self, OuterPhases, Timing};
 use crate::model;
 use crate::registry::Registry;
@@ -47,7 +47,7 @@ pub(super) fn generate_plan(seed: u64, config: &Config, registry: &Registry) -> 
     let faults = registry.deployment().generate_faults(request)?;
 
     let mut plan = Plan {
-        format: PROGRAMS_FORMAT,
+        format: LATEST_FORMAT,
         seed,
         system: model::join(variant.system.name, model),
         workload: workload.name.into(),

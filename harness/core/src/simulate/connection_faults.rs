@@ -68,7 +68,8 @@ impl ConnectionFaults {
 
 impl WaitingFault {
     fn select_connections(&self, network: &LinkConditions) -> Vec<OpenConnection> {
-        let kernels = self.links.iter().filter_map(|(caller, server)| network.kernel(caller).zip(network.kernel(server)));
+        let kernels =
+            self.links.iter().filter_map(|(caller, server)| network.kernel(caller).zip(network.kernel(server)));
         let mut connections: Vec<_> = kernels.flat_map(|(caller, server)| caller.connections_to(&server)).collect();
         let Some(index) = self.index else { return connections };
 

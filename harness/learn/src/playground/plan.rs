@@ -46,6 +46,7 @@ fn without_steps(playground: &Playground, scenario: &Scenario, system: &System) 
     let plan = match &scenario.saved {
         Some(saved) => edit_saved_run(saved, &case),
         None => Plan {
+            format: scenario.format,
             setup: Vec::new(),
             scripts: vec![Vec::new()],
             finale: Vec::new(),

@@ -2,6 +2,7 @@
 
 use std::collections::BTreeSet;
 
+use netsplit_core::config::{LATEST_FORMAT, RETRY_FORMAT};
 use netsplit_runtime::node::REDIS_HOST;
 use netsplit_runtime::system::{Offer, System};
 use netsplit_workloads::Workload;
@@ -57,6 +58,8 @@ pub(super) struct Scenario {
     pub(super) solved_after: Option<usize>,
     /// The run that precedes the steps.
     pub(super) saved: Option<SavedRun>,
+    /// The format of the plans, which keeps the outcome of an address the same in later versions.
+    pub(super) format: u32,
 }
 
 #[derive(Clone)]
@@ -85,6 +88,7 @@ impl Scenario {
             challenge: challenge.filter(|_| saved.is_none()),
             solved_after: query.number("solved")?,
             saved,
+            format: parse_format(query)?,
         };
         scenario.validate(playground)?;
         Ok(scenario)
@@ -208,6 +212,7 @@ impl Scenario {
             ("system", self.challenge.is_none().then(|| self.systems[0].name.to_owned())),
             ("versus", self.systems.get(1).map(|system| system.name.to_owned())),
             ("nodes", (self.node_count != DEFAULT_NODES).then(|| self.node_count.to_string())),
+            ("format", (!self.steps.is_empty()).then(|| self.format.to_string())),
             ("steps", (!self.steps.is_empty()).then(|| join(self.steps.iter().map(ToString::to_string).collect()))),
         ];
         fields.into_iter().filter_map(|(name, value)| Some((name, value?))).collect()
@@ -233,6 +238,19 @@ impl SavedRun {
         let removed = text.split('~').skip(1).map(str::parse).collect::<Result<_, _>>();
         Ok(SavedRun { plan, removed: removed.map_err(|_| BadRequest::new("“saved” must look like all~2~5."))? })
     }
+}
+
+/// Reads the format of an address. Steps without a format were made for the last format before this field existed.
+fn parse_format(query: Query<'_>) -> Result<u32, BadRequest> {
+    if query.get("steps").is_none() {
+        return Ok(LATEST_FORMAT);
+    }
+
+    let format = query.number("format")?.unwrap_or(RETRY_FORMAT);
+    if !(RETRY_FORMAT..=LATEST_FORMAT).contains(&format) {
+        return Err(BadRequest::new(format_args!("“format” must be from {RETRY_FORMAT} to {LATEST_FORMAT}.")));
+    }
+    Ok(format)
 }
 
 fn find_challenge(name: &str) -> Result<&'static Challenge, BadRequest> {

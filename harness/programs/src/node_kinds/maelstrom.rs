@@ -9,6 +9,7 @@ use netsplit_core::deployment::{
     ClientRun, MIN_RECOVERY_TIME, MessageProtocol, NodeKind, RunSelection, Settings, Timing,
 };
 use netsplit_core::plan::case::Case;
+use netsplit_nemesis::family::Family;
 use netsplit_runtime::net::Net;
 use netsplit_runtime::node::rng::labeled_rng;
 use netsplit_workloads::{Client, ConsistencyGuarantee, Script, Workload, WorkloadShape};
@@ -70,7 +71,7 @@ impl NodeKind for MaelstromNodes<'_> {
     }
 
     fn unsupported_reason(&self, family: &str) -> Option<String> {
-        if netsplit_nemesis::family::Family::is_program_only(family) {
+        if Family::is_program_only(family) || family == Family::Connection.name() {
             return Some(format!("`{family}` faults do not apply to Maelstrom nodes; choose another nemesis or fault"));
         }
         self.as_programs().unsupported_reason(family)

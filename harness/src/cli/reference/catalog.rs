@@ -17,7 +17,7 @@ const PAGE: &str = "docs/catalog.md";
 
 /// Returns the fault families in `families` that apply to simulated systems and are not in `excluded`.
 fn faults_except(families: &[&'static str], excluded: &[&str]) -> Vec<&'static str> {
-    let faults = families.iter().copied().filter(|family| *family != "none" && !Family::is_program_only(family));
+    let faults = families.iter().copied().filter(|family| *family != "none" && !Family::is_implied(family));
     faults.filter(|family| !excluded.contains(family)).collect()
 }
 

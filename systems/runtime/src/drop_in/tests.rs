@@ -87,8 +87,8 @@ fn unmodified_service_runs_on_simulated_nodes() {
     let response = get_all_from_n2(&mut cluster);
     assert_eq!(response.body(), "HELLO 1, HELLO 1");
     assert!(!response.headers().contains_key("date"), "{response:?}");
-    cluster.sim.crash("n1");
-    cluster.sim.bounce("n1");
+    cluster.kill("n1");
+    cluster.restart("n1");
     assert_eq!(get_all_from_n2(&mut cluster).body(), "HELLO 2, HELLO 2");
 }
 

@@ -163,6 +163,11 @@ impl Net {
         matches!(self.backend, Backend::Real(_))
     }
 
+    /// Returns `true` if this handle uses turmoil's own TCP.
+    fn has_turmoil_tcp(&self) -> bool {
+        !self.is_real() && self.kernel.is_none()
+    }
+
     /// Returns the name of the local host.
     pub fn host(&self) -> &Arc<str> {
         &self.local_host
@@ -224,6 +229,9 @@ impl Net {
     /// Adds a segment to the queue of the link to `to`, and returns the segment's state.
     fn enqueue(&self, to: &str, size_bytes: usize) -> SegmentState {
         let Backend::Simulated { links, .. } = &self.backend else { return SegmentState::Ready };
+        if !links.is_throttled(&self.local_host, to) {
+            return SegmentState::Ready;
+        }
         match links.enqueue(&self.local_host, to, size_bytes, message_log::now()) {
             Some(departure_time) => self.check_queue(to, departure_time),
             None => SegmentState::Ready,

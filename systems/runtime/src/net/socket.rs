@@ -30,7 +30,10 @@ pub(super) enum Socket {
 /// A listening socket.
 pub(super) enum Acceptor {
     /// turmoil's listener also reserves the port.
-    Simulated { turmoil_listener: turmoil::net::TcpListener, listener: Option<tcp::TcpListener> },
+    Simulated {
+        turmoil_listener: turmoil::net::TcpListener,
+        listener: Option<tcp::TcpListener>,
+    },
     Real(tokio::net::TcpListener),
 }
 

@@ -121,7 +121,7 @@ fn targets_after_coordinator_crash(
         },
         move |cluster, now_ms| {
             if now_ms == start_ms + killed_after_ms {
-                cluster.sim.crash("n3");
+                cluster.kill("n3");
             }
         },
     )

@@ -218,9 +218,9 @@ fn an_isolated_primary_rejects_writes_but_not_reads_after_the_maximum_lag() {
 fn a_replica_counts_only_while_it_is_connected() {
     for (min_replicas_to_write, expected) in [(1, true), (2, false)] {
         let mut cluster = start_with_link(VariantConfig { min_replicas_to_write, ..STREAMING });
-        cluster.sim.crash("n3");
+        cluster.kill("n3");
         assert_eq!(can_claim(&mut cluster, 700, "n1", "second"), expected);
-        cluster.sim.bounce("n3");
+        cluster.restart("n3");
         assert!(can_claim(&mut cluster, 1000, "n1", "third"));
     }
 }
@@ -228,7 +228,7 @@ fn a_replica_counts_only_while_it_is_connected() {
 #[test]
 fn a_failover_starts_after_the_detection_time() {
     let mut cluster = start_with_link(VariantConfig { down_after: Some(Duration::from_secs(5)), ..STREAMING });
-    cluster.sim.crash("n1");
+    cluster.kill("n1");
     assert!(!can_claim(&mut cluster, 5500, "n2", "early"));
     assert!(can_claim(&mut cluster, 3000, "n2", "late"));
 }

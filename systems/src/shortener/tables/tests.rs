@@ -79,7 +79,7 @@ fn write_during_partition(config: VariantConfig) -> ([Result<WriteResult, CallEr
     }
     cluster.run_client(sleep_secs(2));
     // Restart `n1`, in case the operator has stopped its process.
-    cluster.sim.bounce("n1");
+    cluster.restart("n1");
     cluster.run_client(sleep_secs(2));
     let targets = cluster.run_client(|net| async move {
         let mut http_client = new_http_client(net);
@@ -110,16 +110,16 @@ fn the_majority_option_rejects_minority_writes() {
 fn a_starting_node_waits_for_the_last_node_to_go_down() {
     let mut cluster = start_cluster(DEFAULT_CONFIG);
     let sleep_secs = |sleep_secs| move |_| async move { tokio::time::sleep(Duration::from_secs(sleep_secs)).await };
-    cluster.sim.crash("n1");
+    cluster.kill("n1");
     cluster.run_client(sleep_secs(2));
     let claim = |net, alias: &'static str, node: &'static str| async move {
         LinkClient::new(&mut new_http_client(net)).claim(&node.into(), alias, "https://one").await
     };
     assert_eq!(cluster.run_client(|net| claim(net, "late", "n2")), Ok(WriteResult::Done));
     for node in ["n2", "n3"] {
-        cluster.sim.crash(node);
+        cluster.kill(node);
     }
-    cluster.sim.bounce("n1");
+    cluster.restart("n1");
     cluster.run_client(sleep_secs(3));
     let claim_result = cluster.run_client(|net| claim(net, "early", "n1"));
     assert!(
@@ -127,7 +127,7 @@ fn a_starting_node_waits_for_the_last_node_to_go_down() {
         "{claim_result:?}"
     );
     for node in ["n2", "n3"] {
-        cluster.sim.bounce(node);
+        cluster.restart(node);
     }
     cluster.run_client(sleep_secs(2));
     let target = cluster

@@ -58,7 +58,7 @@ pub fn choose_workload_and_nemeses(
         if is_server {
             server_nemeses(system, visit_index)
         } else {
-            nemeses_for_visit(system, required_faults(registry, system), visit_index, slot, has_many_workloads)
+            nemeses_for_visit(registry, system, visit_index, slot, has_many_workloads)
         }
     };
     let default_nemeses = || {

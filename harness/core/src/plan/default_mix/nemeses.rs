@@ -1,5 +1,6 @@
 //! Chooses the nemeses for each visit to a workload, among the nemeses that the system claims to tolerate.
 
+use netsplit_nemesis::application::{BLACK_HOLE, RESET};
 use netsplit_nemesis::crash::{CRASH, FAST_RESTART, STAGGERED_RESTART};
 use netsplit_nemesis::depose::DEPOSE;
 use netsplit_nemesis::disk::FAILED_SYNC;
@@ -18,22 +19,33 @@ use netsplit_nemesis::uneven_disks::{BUSY_DISKS, UNEVEN_DISKS};
 use netsplit_nemesis::{NONE, Nemesis};
 use netsplit_runtime::system::{Offer, System};
 
+use super::required_faults;
+use crate::plan::faults::is_mixed_by_default;
+use crate::registry::Registry;
+
 /// The faults for the first visits to a workload, in order:
 ///
 /// - Partitions and crashes, which most systems are expected to tolerate.
 /// - Slow disks, which expose nodes that do not wait for a sync.
 /// - Blackouts, which expose premature acknowledgments.
 /// - Faults in the middle of a write, which leave the write on only a few nodes.
-/// - Power loss and pauses, which expose nodes that assume no time has passed.
+/// - Power loss and pauses, which expose nodes that assume no time has passed. Connections also break or fall silent.
 ///
 /// The number of entries is odd, so that each entry runs with both fast and slow disks.
 pub(super) const INITIAL_FAULTS: &[&[Nemesis]] =
-    &[&[PARTITION, CRASH], &[UNEVEN_DISKS, SKEW], &[BLACKOUT], &[MID_WRITE], &[POWER_LOSS, PAUSE]];
+    &[&[PARTITION, CRASH], &[UNEVEN_DISKS, SKEW], &[BLACKOUT], &[MID_WRITE], &[POWER_LOSS, PAUSE, RESET, BLACK_HOLE]];
 
 /// The faults for the first visits in a system with a leader. Repeated leader changes replace the slow disks. `DEPOSE`
 /// and `BLACKOUT` appear twice because they expose election bugs.
-const INITIAL_LEADER_FAULTS: &[&[Nemesis]] =
-    &[&[PARTITION, CRASH], &[DEPOSE], &[BLACKOUT], &[MID_WRITE], &[DEPOSE, SKEW], &[POWER_LOSS, PAUSE], &[BLACKOUT]];
+const INITIAL_LEADER_FAULTS: &[&[Nemesis]] = &[
+    &[PARTITION, CRASH],
+    &[DEPOSE],
+    &[BLACKOUT],
+    &[MID_WRITE],
+    &[DEPOSE, SKEW],
+    &[POWER_LOSS, PAUSE, RESET, BLACK_HOLE],
+    &[BLACKOUT],
+];
 
 /// The targeted faults for later visits:
 ///
@@ -142,12 +154,13 @@ const SOURCES_FOR_MANY_WORKLOADS: [[FaultSource; 6]; 2] = [
 /// fast disks and complete more operations. A system with a leader gets slightly slower disks only together with power
 /// loss, because a leader that waits for its disk sends late heartbeats.
 pub(super) fn nemeses_for_visit(
+    registry: &Registry,
     system: &System,
-    required: &[Nemesis],
     prior_visits: u64,
     slot: usize,
     has_many_workloads: bool,
 ) -> String {
+    let required = required_faults(registry, system);
     let prior_visits = usize::try_from(prior_visits).unwrap_or(usize::MAX / 2);
     if let Some(index) = crash_only_index(system, required, prior_visits, slot) {
         return join_tolerated_nemeses(system, required, CRASH_ONLY_FAULTS[index % CRASH_ONLY_FAULTS.len()].iter());
@@ -183,7 +196,9 @@ pub(super) fn nemeses_for_visit(
     };
     // Nodes that communicate only with Redis exchange no messages that could be delayed, so pause the nodes instead.
     let pause_nemesis = (system.redis.is_some() && has_family(faults, "reordering")).then_some(&PAUSE);
-    join_tolerated_nemeses(system, required, faults.iter().chain(pause_nemesis).chain(disk_nemesis))
+    let faults =
+        faults.iter().filter(|nemesis| nemesis.families.iter().all(|family| is_mixed_by_default(registry, family)));
+    join_tolerated_nemeses(system, required, faults.chain(pause_nemesis).chain(disk_nemesis))
 }
 
 /// Adds the `interleave` nemesis on odd seeds, so that every other run of real programs varies the thread order.

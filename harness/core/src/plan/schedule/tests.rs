@@ -179,7 +179,7 @@ fn program_faults_round_trip() {
     ];
     let text = faults.map(|fault| format!("[[fault]]\nat = '1s'\nfor = '1s'\n{fault}\n")).concat();
     let schedule_file = read(&text, &test_cluster(), MAIN_PHASE_LENGTH).expect("the faults are valid");
-    assert!(schedule_file.schedule.iter().all(|step| step.fault.needs_programs()));
+    assert!(schedule_file.schedule.iter().all(|step| step.fault.acts_on_program()));
     assert_eq!(read(&write(&schedule_file), &test_cluster(), MAIN_PHASE_LENGTH), Ok(schedule_file));
 }
 

@@ -37,12 +37,20 @@ pub(super) struct Connection {
 struct PendingRequests {
     is_closed: AtomicBool,
     last_request_id: AtomicU64,
-    reply_senders: Mutex<BTreeMap<u64, oneshot::Sender<Body>>>,
+    reply_senders: Mutex<BTreeMap<u64, ReplySender>>,
+}
+
+/// The way to the caller of a request, and the time at which the request times out.
+#[derive(Debug)]
+struct ReplySender {
+    sender: oneshot::Sender<Body>,
+    deadline: Instant,
 }
 
 impl Connection {
     /// Takes ownership of a newly opened stream and sends the `hello_frame` frame.
     pub(super) fn open(stream: Stream, hello_frame: Frame) -> Connection {
+        stream.set_user_timeout(SILENCE_TIMEOUT * stream.net.timeout_scale());
         let spans = stream.shared_spans();
         let (mut reader, outbox) = split_stream(stream);
         let pending_requests = Arc::new(PendingRequests {
@@ -58,7 +66,7 @@ impl Connection {
                     pending_requests.reply_senders.lock().expect("the mutex is not poisoned").remove(&request_id);
                 if let Some(reply_sender) = reply_sender {
                     // The requester may have timed out, so a send error is ignored.
-                    let _send_result = reply_sender.send(reply);
+                    let _send_result = reply_sender.sender.send(reply);
                 }
             }
             // No more replies can arrive. Dropping the reply senders fails all pending requests immediately.
@@ -69,12 +77,13 @@ impl Connection {
     }
 
     /// Sends a request and waits for the reply. Returns `None` if the connection closes first.
-    pub(super) async fn request(&self, request: Body) -> Option<Body> {
+    pub(super) async fn request(&self, request: Body, deadline: Instant) -> Option<Body> {
         if !self.is_open() {
             return None;
         }
         let request_id = self.pending_requests.last_request_id.fetch_add(1, Ordering::Relaxed) + 1;
-        let (reply_sender, reply_receiver) = oneshot::channel();
+        let (sender, reply_receiver) = oneshot::channel();
+        let reply_sender = ReplySender { sender, deadline };
         self.pending_requests.reply_senders.lock().expect("the mutex is not poisoned").insert(request_id, reply_sender);
         self.spans.share("ask", request_id);
         self.send(Frame::Ask(request_id, request));
@@ -93,6 +102,12 @@ impl Connection {
         !self.pending_requests.is_closed.load(Ordering::Relaxed) && !self.outbox.is_closed()
     }
 
+    /// Returns `true` if a request has had no reply by its deadline.
+    pub(super) fn has_overdue_request(&self) -> bool {
+        let reply_senders = self.pending_requests.reply_senders.lock().expect("the mutex is not poisoned");
+        reply_senders.values().map(|sender| sender.deadline).min().is_some_and(|deadline| deadline <= Instant::now())
+    }
+
     /// Returns `true` if both handles refer to the same connection.
     pub(super) fn ptr_eq(&self, other: &Connection) -> bool {
         Arc::ptr_eq(&self.pending_requests, &other.pending_requests)
@@ -106,7 +121,6 @@ impl Connection {
 
 /// Splits a stream into a frame reader and an outbox, and spawns the task that writes the outbox's frames.
 pub(super) fn split_stream(stream: Stream) -> (FrameReader, Outbox) {
-    stream.set_user_timeout(SILENCE_TIMEOUT * stream.net.timeout_scale());
     let sample_outcome = stream.outcome_sampler();
     let (read_half, write_half) = tokio::io::split(stream.into_framed());
     let (sender, frames) = mpsc::unbounded_channel();

@@ -4,7 +4,8 @@
 //! duplicated. Corrupted frames fail their checksum and are discarded. A peer that presents a different cookie is
 //! rejected.
 //!
-//! Either end gives up on a connection that leaves data unacknowledged, so a link recovers even if no caller waits.
+//! A link replaces its connection when a request times out, even if the caller has stopped waiting, and when the peer does not
+//! acknowledge its data.
 
 mod connection;
 
@@ -137,7 +138,8 @@ impl Links {
         let connection =
             connect_result.map_err(|_| CallError::NotSent(format!("no link to {peer} within {timeout:?}")))??;
         let remaining_time = timeout.saturating_sub(start_time.elapsed());
-        let reply_result = tokio::time::timeout(remaining_time, connection.request(request)).await;
+        let reply_result =
+            tokio::time::timeout(remaining_time, connection.request(request, start_time + timeout)).await;
         match reply_result {
             Ok(Some(reply)) => Ok(reply),
             Ok(None) => Err(CallError::Lost(format!("the link to {peer} broke"))),
@@ -158,7 +160,10 @@ impl Links {
     async fn get_or_connect(&self, peer: &Arc<str>, timeout: Duration) -> Result<Connection, CallError> {
         let link = self.by_peer.lock().expect("the mutex is not poisoned").entry(peer.clone()).or_default().clone();
         let mut link = link.lock().await;
-        if let Some(connection) = link.as_ref().filter(|connection| connection.is_open()) {
+
+        // Plans with turmoil's TCP were recorded with links that ignore the requests of callers who have given up.
+        let is_overdue = |connection: &Connection| !self.net.has_turmoil_tcp() && connection.has_overdue_request();
+        if let Some(connection) = link.as_ref().filter(|connection| connection.is_open() && !is_overdue(connection)) {
             return Ok(connection.clone());
         }
         let stream = self.net.connect(peer, PEER_PORT, timeout).await?;

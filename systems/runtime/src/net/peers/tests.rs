@@ -1,6 +1,6 @@
 //! Tests for links between peers, including under network faults and process pauses.
 
-use std::sync::Arc;
+use std::sync::{Arc, Mutex};
 use std::time::Duration;
 
 use super::{Peers, serve};
@@ -8,6 +8,7 @@ use crate::net::Net;
 use crate::net::call::CallError;
 use crate::net::conditions::Conditions;
 use crate::net::http;
+use crate::net::tcp::OpenConnection;
 use crate::node::{Node, NodeFuture, spawn};
 use crate::test_cluster::Cluster;
 
@@ -106,4 +107,40 @@ fn paused_process_responds_after_it_resumes() {
     });
     assert_eq!(responses, ["Ok(2)"]);
     assert!(elapsed >= Duration::from_millis(1790) && elapsed < Duration::from_millis(1900), "{elapsed:?}");
+}
+
+/// Starts a node that calls `n2` ten times a second if it is `n1`, and always gives up before its own timeout.
+fn start_impatient_node(node: Node, replies: Arc<Mutex<Vec<bool>>>) -> NodeFuture {
+    Box::pin(async move {
+        let peers: Peers<u64, u64> = Peers::new(&node);
+        while &*node.id == "n1" {
+            let interval = tokio::time::sleep(Duration::from_millis(100));
+            let reply = tokio::time::timeout(TIMEOUT / 10, peers.request(&"n2".into(), 1, TIMEOUT)).await;
+            replies.lock().unwrap().push(matches!(reply, Ok(Ok(2))));
+            interval.await;
+        }
+        serve(&node, |_, number: u64| async move { number * 2 }).await
+    })
+}
+
+#[test]
+fn a_link_recovers_from_a_broken_connection_even_if_every_caller_gives_up_first() {
+    for fault in [OpenConnection::reset, OpenConnection::silence] {
+        let replies = Arc::new(Mutex::new(Vec::new()));
+        let node_replies = replies.clone();
+        let mut cluster = Cluster::start_node(2, move |node| start_impatient_node(node, node_replies.clone()));
+
+        cluster.run_client_with_hook(
+            |_| async { tokio::time::sleep(Duration::from_secs(3)).await },
+            |cluster, now_ms| {
+                if now_ms == 1005 {
+                    let [n1, n2] = ["n1", "n2"].map(|host| cluster.links.kernel(host).unwrap());
+                    n1.connections_to(&n2).iter().for_each(fault);
+                }
+            },
+        );
+
+        let replies = replies.lock().unwrap();
+        assert!(replies.contains(&false) && replies.ends_with(&[true; 5]), "{replies:?}");
+    }
 }

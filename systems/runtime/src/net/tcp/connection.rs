@@ -182,7 +182,7 @@ impl Connection {
             Kind::Data | Kind::Fin if self.is_orphan && self.receiver.has_new_bytes(header, payload) => self.abort(),
             Kind::Data | Kind::Fin => {
                 self.establish(now);
-                self.sender.acknowledge(now, header.ack);
+                self.sender.acknowledge(header.ack, now.saturating_sub(header.sent_at));
                 self.receiver.receive(now, header, payload);
 
                 if self.receiver.has_unread_bytes() || self.receiver.is_finished() {
@@ -211,8 +211,8 @@ impl Connection {
         }
     }
 
-    /// Passes every segment that is due at `now` to `send`, as a datagram.
-    pub(super) fn transmit(&mut self, now: Duration, mut send: impl FnMut(Vec<u8>)) {
+    /// Passes every segment that is due at `now` to `send`.
+    pub(super) fn transmit(&mut self, now: Duration, mut send: impl FnMut(&Header, &[u8])) {
         if self.give_up_at().is_some_and(|time| time <= now) {
             self.fail(ErrorKind::TimedOut);
         }
@@ -221,14 +221,14 @@ impl Connection {
             State::Handshake => self.transmit_handshake(now, send),
             State::Established => self.transmit_data(now, send),
             State::Resetting => {
-                send(Header { kind: Kind::Reset, ..self.header }.encode(&[]));
+                send(&Header { kind: Kind::Reset, ..self.header }, &[]);
                 self.state = State::Closed;
             }
             State::Closed => {}
         }
     }
 
-    fn transmit_handshake(&mut self, now: Duration, mut send: impl FnMut(Vec<u8>)) {
+    fn transmit_handshake(&mut self, now: Duration, mut send: impl FnMut(&Header, &[u8])) {
         match self.sender.retransmit_at {
             Some(time) if now < time => return,
             Some(_) => self.sender.retry_count += 1,
@@ -238,17 +238,17 @@ impl Connection {
         self.sender.retransmit_at = Some(now + backoff(HANDSHAKE_RTO, self.sender.retry_count));
 
         self.header.sent_at = now;
-        send(self.header.encode(&[]));
+        send(&self.header, &[]);
     }
 
-    fn transmit_data(&mut self, now: Duration, mut send: impl FnMut(Vec<u8>)) {
+    fn transmit_data(&mut self, now: Duration, mut send: impl FnMut(&Header, &[u8])) {
         let header = Header { kind: Kind::Data, ack: self.receiver.ack(), sent_at: now, ..self.header };
         while let Some(chunk) = self.sender.next_chunk(now) {
-            send(Header { kind: chunk.kind, sequence: chunk.sequence, ..header }.encode(chunk.payload));
+            send(&Header { kind: chunk.kind, sequence: chunk.sequence, ..header }, chunk.payload);
             self.receiver.ack_at = None;
         }
         if self.receiver.ack_at.take_if(|time| *time <= now).is_some() {
-            send(header.encode(&[]));
+            send(&header, &[]);
         }
 
         if self.sender.is_finished() && self.receiver.is_finished() {
@@ -263,7 +263,9 @@ impl Connection {
             State::Established if self.is_orphan && self.sender.is_finished() => {
                 return Some(self.last_received_at + FIN_TIMEOUT);
             }
-            State::Established => self.user_timeout.unwrap_or(if self.is_orphan { ORPHAN_TIMEOUT } else { ACK_TIMEOUT }),
+            State::Established => {
+                self.user_timeout.unwrap_or(if self.is_orphan { ORPHAN_TIMEOUT } else { ACK_TIMEOUT })
+            }
             State::Resetting | State::Closed => return None,
         };
         Some(self.sender.waiting_since? + timeout)

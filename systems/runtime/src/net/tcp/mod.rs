@@ -8,11 +8,11 @@
 //!
 //! | Module | Purpose |
 //! |---|---|
-//! | `segment` | The format of a segment |
+//! | `segment`, `wire` | The format of a segment, and its way through turmoil |
 //! | `sender`, `receiver` | The two directions of one end of a connection |
 //! | `connection` | The state machine of one end, without I/O |
 //! | `table` | The connections, listeners and ports of a host |
-//! | `kernel` | The task that moves segments, and the effects of faults |
+//! | `kernel` | The tasks that receive segments and fire timers, and the effects of faults |
 //! | `sockets` | The handles that a process holds |
 
 mod connection;
@@ -22,6 +22,10 @@ mod segment;
 mod sender;
 mod sockets;
 mod table;
+mod wire;
 
 pub use kernel::{Kernel, OpenConnection, boot};
 pub(super) use sockets::{TcpListener, TcpStream};
+
+#[cfg(test)]
+mod tests;

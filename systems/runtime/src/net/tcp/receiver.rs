@@ -11,8 +11,9 @@ use super::segment::{Ack, Header, Kind, MAX_PAYLOAD_BYTES};
 /// The size of the receive buffer. See `tcp_rmem` in `tcp(7)`.
 const BUFFER_BYTES: usize = 6 << 20;
 
-/// The time for which an acknowledgment waits for a response that can carry it.
-const ACK_DELAY: Duration = Duration::from_millis(40);
+/// An acknowledgment waits one or two of these periods for a segment that can carry it. The connections of a host thereby
+/// share their timer.
+const ACK_PERIOD_MS: u64 = 50;
 
 /// The bytes that have arrived and that the application has not read.
 #[derive(Debug, Default)]
@@ -24,7 +25,8 @@ pub(super) struct Receiver {
     early: BTreeMap<u64, Vec<u8>>,
     /// The sequence number of the peer's FIN, once it is known.
     fin: Option<u64>,
-    echoed_time: Duration,
+    /// The time that the last accepted segment took to arrive.
+    transit_time: Duration,
     /// The time at which an acknowledgment must be sent.
     pub(super) ack_at: Option<Duration>,
 }
@@ -46,7 +48,7 @@ impl Receiver {
             && payload.len() < MAX_PAYLOAD_BYTES
             && self.early.is_empty()
             && !self.is_full();
-        let ack_at = if is_routine { now + ACK_DELAY } else { now };
+        let ack_at = if is_routine { delayed_ack_time(now) } else { now };
         self.ack_at = Some(self.ack_at.map_or(ack_at, |time| time.min(ack_at)));
         if self.is_full() {
             return;
@@ -60,7 +62,7 @@ impl Receiver {
             return;
         }
 
-        self.echoed_time = header.sent_at;
+        self.transit_time = now.saturating_sub(header.sent_at);
         self.append(header.sequence, payload);
         while let Some(entry) = self.early.first_entry().filter(|entry| *entry.key() <= self.next) {
             let (sequence, payload) = entry.remove_entry();
@@ -107,7 +109,12 @@ impl Receiver {
             sequence: self.next + u64::from(self.is_finished()),
             has_gap: !self.early.is_empty(),
             is_full: self.is_full(),
-            echoed_time: self.echoed_time,
+            transit_time: self.transit_time,
         }
     }
+}
+
+fn delayed_ack_time(now: Duration) -> Duration {
+    let now_ms = now.as_secs() * 1000 + u64::from(now.subsec_millis());
+    Duration::from_millis((now_ms / ACK_PERIOD_MS + 2) * ACK_PERIOD_MS)
 }

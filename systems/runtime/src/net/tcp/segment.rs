@@ -2,7 +2,7 @@
 
 use std::time::Duration;
 
-use bytes::{Buf, BufMut};
+use bytes::Buf;
 
 /// The maximum payload of a segment.
 pub(super) const MAX_PAYLOAD_BYTES: usize = 32 << 10;
@@ -53,8 +53,8 @@ pub(super) struct Ack {
     pub(super) has_gap: bool,
     /// Whether the receive buffer is full, which replaces the window.
     pub(super) is_full: bool,
-    /// The send time of the last accepted segment (RFC 7323).
-    pub(super) echoed_time: Duration,
+    /// The time that the last accepted segment took to arrive, which replaces the echo of a timestamp (RFC 7323).
+    pub(super) transit_time: Duration,
 }
 
 impl Header {
@@ -69,23 +69,22 @@ impl Header {
         }
     }
 
-    /// Returns the datagram for this header and `payload`.
-    pub(super) fn encode(&self, payload: &[u8]) -> Vec<u8> {
-        let flags = u8::from(self.is_from_initiator) | u8::from(self.ack.has_gap) << 1 | u8::from(self.ack.is_full) << 2;
-        let to_micros = |time: Duration| u64::try_from(time.as_micros()).expect("a run is shorter than a millennium");
+    /// Replaces the contents of `datagram` with this header and `payload`.
+    pub(super) fn encode(&self, payload: &[u8], datagram: &mut Vec<u8>) {
+        let flags =
+            u8::from(self.is_from_initiator) | u8::from(self.ack.has_gap) << 1 | u8::from(self.ack.is_full) << 2;
+        let to_micros = |time: Duration| time.as_secs() * 1_000_000 + u64::from(time.subsec_micros());
 
-        let mut datagram = Vec::with_capacity(HEADER_BYTES + payload.len());
-        datagram.put_u8(self.kind as u8);
-        datagram.put_u8(flags);
-        datagram.put_u64(self.serial);
-        datagram.put_u16(self.source_port);
-        datagram.put_u16(self.destination_port);
-        datagram.put_u64(self.sequence);
-        datagram.put_u64(to_micros(self.sent_at));
-        datagram.put_u64(self.ack.sequence);
-        datagram.put_u64(to_micros(self.ack.echoed_time));
-        datagram.put_slice(payload);
-        datagram
+        datagram.clear();
+        datagram.extend_from_slice(&[self.kind as u8, flags]);
+        datagram.extend_from_slice(&self.serial.to_be_bytes());
+        datagram.extend_from_slice(&self.source_port.to_be_bytes());
+        datagram.extend_from_slice(&self.destination_port.to_be_bytes());
+        datagram.extend_from_slice(&self.sequence.to_be_bytes());
+        datagram.extend_from_slice(&to_micros(self.sent_at).to_be_bytes());
+        datagram.extend_from_slice(&self.ack.sequence.to_be_bytes());
+        datagram.extend_from_slice(&to_micros(self.ack.transit_time).to_be_bytes());
+        datagram.extend_from_slice(payload);
     }
 
     /// Splits a datagram into its header and its payload. Returns `None` if it is not a segment.
@@ -104,7 +103,7 @@ impl Header {
             sent_at: Duration::from_micros(fields.get_u64()),
             ack: Ack {
                 sequence: fields.get_u64(),
-                echoed_time: Duration::from_micros(fields.get_u64()),
+                transit_time: Duration::from_micros(fields.get_u64()),
                 has_gap: flags & 2 != 0,
                 is_full: flags & 4 != 0,
             },

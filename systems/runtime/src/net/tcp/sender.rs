@@ -66,8 +66,8 @@ impl Sender {
         self.fin.map_or(self.acknowledged + self.buffer.len() as u64, |fin| fin + 1)
     }
 
-    /// Handles the acknowledgment of an incoming segment.
-    pub(super) fn acknowledge(&mut self, now: Duration, ack: Ack) {
+    /// Handles the acknowledgment in a segment that took `transit_time` to arrive.
+    pub(super) fn acknowledge(&mut self, ack: Ack, transit_time: Duration) {
         if ack.sequence < self.acknowledged {
             return;
         }
@@ -77,7 +77,7 @@ impl Sender {
             self.buffer.advance(count.min(self.buffer.len()));
             self.acknowledged = ack.sequence;
             self.next = self.next.max(ack.sequence);
-            self.round_trip = (self.round_trip * 7 + now.saturating_sub(ack.echoed_time)) / 8;
+            self.round_trip = (self.round_trip * 7 + ack.transit_time + transit_time) / 8;
             self.stop_timer();
         }
 
@@ -113,7 +113,7 @@ impl Sender {
             self.next = self.acknowledged;
             self.retry_count += 1;
         }
-        self.retransmit_at.get_or_insert(now + backoff(self.round_trip + MIN_RTO, self.retry_count));
+        self.retransmit_at.get_or_insert_with(|| now + backoff(self.round_trip + MIN_RTO, self.retry_count));
 
         if has_timed_out || !self.is_peer_full {
             self.waiting_since.get_or_insert(now);

@@ -9,6 +9,7 @@ use std::time::Duration;
 
 use super::connection::{Connection, State};
 use super::segment::{Ack, Header, Kind};
+use super::wire::Wire;
 
 /// The local ports of outgoing connections (RFC 6335).
 const EPHEMERAL_PORTS: RangeInclusive<u16> = 49152..=65535;
@@ -41,7 +42,7 @@ pub(super) struct Table {
     used_ports: BTreeSet<u16>,
     last_port: u16,
     last_serial: u64,
-    /// The connections that may have something to send. They are sorted, so the order in which tokio drops the tasks of
+    /// The connections that the next [`Table::transmit_due`] must visit. They are sorted, so the order in which tokio drops the tasks of
     /// a crashed process has no effect.
     changed: BTreeSet<ConnectionId>,
     timers: BTreeSet<(Duration, ConnectionId)>,
@@ -88,7 +89,7 @@ impl Table {
         self.connections.get_mut(&id).map(Box::as_mut)
     }
 
-    /// Returns a connection, and includes it in the next [`Table::transmit`].
+    /// Returns a connection, and includes it in the next [`Table::transmit_due`].
     pub(super) fn change(&mut self, id: ConnectionId) -> Option<&mut Connection> {
         let connection = self.connections.get_mut(&id)?;
         self.changed.insert(id);
@@ -148,73 +149,81 @@ impl Table {
         *self = Table { last_port: self.last_port, last_serial: self.last_serial, ..Table::default() };
     }
 
-    /// Handles a segment from `peer`. Returns `false` if no socket takes it.
-    pub(super) fn receive(&mut self, now: Duration, peer: IpAddr, header: &Header, payload: &[u8]) -> bool {
+    /// Passes a datagram from `peer` to its socket, or else responds with a reset.
+    pub(super) fn receive(&mut self, now: Duration, peer: IpAddr, datagram: &[u8], wire: &mut Wire) {
+        let Some((header, payload)) = Header::decode(datagram) else { return };
         let id = ConnectionId { serial: header.serial, is_initiator: !header.is_from_initiator, peer };
-        let Some(connection) = self.connections.get_mut(&id) else { return self.receive_syn(peer, header) };
-        if connection.is_silenced {
-            return true;
-        }
-        if matches!(connection.state, State::Resetting | State::Closed) {
-            return false;
-        }
 
-        let was_handshake = connection.state == State::Handshake;
-        connection.receive(now, header, payload);
-        self.changed.insert(id);
-
-        if was_handshake && connection.state == State::Established && !id.is_initiator {
-            match self.listeners.get_mut(&header.destination_port) {
-                Some(listener) => {
-                    listener.queue.push_back(id);
-                    listener.wakers.drain(..).for_each(Waker::wake);
+        match self.connections.get_mut(&id) {
+            Some(connection) if connection.is_silenced => {}
+            Some(connection) if matches!(connection.state, State::Handshake | State::Established) => {
+                let is_incoming_handshake = connection.state == State::Handshake && !id.is_initiator;
+                connection.receive(now, &header, payload);
+                if is_incoming_handshake && connection.state == State::Established {
+                    self.queue_for_accept(id, header.destination_port);
                 }
-                None => connection.abort(),
+                self.transmit(now, id, wire);
             }
+            None if header.kind == Kind::Syn && self.listeners.contains_key(&header.destination_port) => {
+                // A full backlog drops the SYN.
+                if self.listeners[&header.destination_port].queue.len() < BACKLOG {
+                    self.insert(peer, header.response(Kind::SynAck));
+                }
+            }
+            _ => wire.reject(now, peer, &header),
         }
-        true
     }
 
-    /// Starts a connection if the segment is a SYN for a listener. A full backlog drops the SYN.
-    fn receive_syn(&mut self, peer: IpAddr, header: &Header) -> bool {
-        let Some(listener) = self.listeners.get(&header.destination_port).filter(|_| header.kind == Kind::Syn) else {
-            return false;
-        };
-        if listener.queue.len() < BACKLOG {
-            self.insert(peer, header.response(Kind::SynAck));
+    fn queue_for_accept(&mut self, id: ConnectionId, port: u16) {
+        if let Some(listener) = self.listeners.get_mut(&port) {
+            listener.queue.push_back(id);
+            listener.wakers.drain(..).for_each(Waker::wake);
+        } else if let Some(connection) = self.get(id) {
+            connection.abort();
         }
-        true
     }
 
-    /// Appends every segment that is due at `now` to `datagrams`, and removes the connections that have ended.
-    pub(super) fn transmit(&mut self, now: Duration, datagrams: &mut Vec<(ConnectionId, Vec<u8>)>) {
-        self.changed.extend(self.timers.iter().take_while(|(time, _)| *time <= now).map(|(_, id)| id));
-
+    /// Sends the segments of the connections that have changed or whose timers have expired.
+    pub(super) fn transmit_due(&mut self, now: Duration, wire: &mut Wire) {
         while let Some(id) = self.changed.pop_first() {
-            let connection = self.connections.get_mut(&id).expect("only this method removes a connection");
-            let is_silenced = connection.is_silenced;
-            connection.transmit(now, |datagram| datagrams.extend((!is_silenced).then_some((id, datagram))));
-
-            let timer = connection.next_timer();
-            let old_timer = std::mem::replace(&mut connection.timer, timer);
-            if timer != old_timer {
-                if let Some(time) = old_timer {
-                    self.timers.remove(&(time, id));
-                }
-                self.timers.extend(timer.map(|time| (time, id)));
-            }
-
-            if connection.is_finished() {
-                if id.is_initiator {
-                    self.used_ports.remove(&connection.header.source_port);
-                }
-                self.connections.remove(&id);
-            }
+            self.transmit(now, id, wire);
+        }
+        while let Some(&(_, id)) = self.timers.first().filter(|(time, _)| *time <= now) {
+            self.transmit(now, id, wire);
         }
     }
 
-    /// Returns the time of the earliest timer.
+    /// Sends the due segments of one connection and sets its timer, or removes the connection if it has ended.
+    pub(super) fn transmit(&mut self, now: Duration, id: ConnectionId, wire: &mut Wire) {
+        let Some(connection) = self.connections.get_mut(&id) else { return };
+
+        let is_silenced = connection.is_silenced;
+        let mut is_routable = true;
+        connection
+            .transmit(now, |header, payload| is_routable = is_silenced || wire.send(now, id.peer, header, payload));
+        if !is_routable {
+            connection.fail(ErrorKind::HostUnreachable);
+        }
+
+        let timer = connection.next_timer();
+        let old_timer = std::mem::replace(&mut connection.timer, timer);
+        if timer != old_timer {
+            if let Some(time) = old_timer {
+                self.timers.remove(&(time, id));
+            }
+            self.timers.extend(timer.map(|time| (time, id)));
+        }
+
+        if connection.is_finished() {
+            if id.is_initiator {
+                self.used_ports.remove(&connection.header.source_port);
+            }
+            self.connections.remove(&id);
+        }
+    }
+
+    /// Returns the next time at which [`Table::transmit_due`] has something to do.
     pub(super) fn next_timer(&self) -> Option<Duration> {
-        self.timers.first().map(|(time, _)| *time)
+        if self.changed.is_empty() { self.timers.first().map(|(time, _)| *time) } else { Some(Duration::ZERO) }
     }
 }
