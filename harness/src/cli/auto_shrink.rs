@@ -1,10 +1,11 @@
 //! Shrinks the first run with each kind of failure, within a budget, before `netsplit run` reports it.
 
-use std::path::{Path, PathBuf};
+use std::path::PathBuf;
 use std::time::{Duration, Instant};
 
 use serde_json::{Value, json};
 
+use super::run::Batch;
 use super::shrink_progress::with_progress;
 use super::{CliError, interrupt, write_error};
 use crate::capsule;
@@ -30,9 +31,7 @@ pub(super) struct ShrunkRun {
 /// omitted from the result, but its finding is still valid.
 pub(super) fn shrink_each_finding<'r>(
     runs: impl Iterator<Item = &'r Trial>,
-    redis_version: Option<&str>,
-    out_dir: &Path,
-    jobs: usize,
+    batch: &Batch<'_>,
 ) -> Result<Vec<ShrunkRun>, CliError> {
     let mut findings: Vec<(&Trial, Signature)> = Vec::new();
     for trial in runs.filter(|trial| !trial.case.is_nondeterministic()) {
@@ -44,15 +43,16 @@ pub(super) fn shrink_each_finding<'r>(
     }
     findings.sort_by_key(|(trial, _)| std::cmp::Reverse(trial.results.overall));
     let deadline = now() + REAL_PROGRAM_BUDGET;
+    let jobs = batch.parallelism();
     let mut shrunk_runs = Vec::new();
     for (trial, signature) in findings {
         let Some(shrink_result) = try_shrink(trial, &signature, jobs, deadline.saturating_duration_since(now())) else {
             continue;
         };
         let anomaly_suffix = if shrunk_runs.is_empty() { String::new() } else { format!("-{}", signature.anomaly) };
-        let dir = out_dir.join(format!("{}{anomaly_suffix}-shrunk", capsule::run_dir_name(&shrink_result.trial.case)));
+        let dir = batch.out_dir.join(format!("{}{anomaly_suffix}-shrunk", batch.dir_name(&shrink_result.trial.case)));
         // Leave `latest` pointing at the original run, because scripts read its files.
-        let files = shrink_result.trial.files(&dir, redis_version, None);
+        let files = shrink_result.trial.files(&dir, batch.redis_version.as_deref(), None);
         files.and_then(|files| capsule::write_run_dir(&dir, &files)).map_err(|error| write_error(&dir, &error))?;
         let original_size = Size::from_plan(&trial.case);
         shrunk_runs.push(ShrunkRun { original_size, shrunk: shrink_result, dir });

@@ -103,6 +103,8 @@ pub(super) struct PlanArguments {
 pub(super) struct PlanSource {
     config: Config,
     system: &'static System,
+    /// The system's name with every parameter that the user gave, even if it has its default value.
+    pub(super) given_name: &'static str,
     workload: Option<String>,
     nemesis: Option<String>,
     time_limit: Option<Duration>,
@@ -149,6 +151,7 @@ impl PlanArguments {
         let source = PlanSource {
             config,
             system,
+            given_name: name,
             workload: self.workload.clone(),
             nemesis: self.nemesis.clone(),
             time_limit: self.time_limit,
@@ -273,6 +276,7 @@ impl PlanSource {
             time_limit: Some(config.time_limit),
             config,
             system,
+            given_name: system.name,
             workload,
             nemesis,
             clients,

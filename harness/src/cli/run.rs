@@ -10,6 +10,7 @@ use std::ops::Range;
 use std::path::{Path, PathBuf};
 
 use netsplit_campaign::jobs::Jobs;
+use netsplit_core::capsule::run_dir_name_for;
 use netsplit_core::deployment::Server;
 use netsplit_core::judge::assessment::DISAGREEMENT;
 
@@ -25,7 +26,6 @@ use super::summary::Summary;
 use super::{
     CliError, EXIT_HARNESS_FAILURE, auto_shrink, cpu_count, interrupt, prepare_indexed_runs_dir, worst_exit_code,
 };
-use crate::capsule;
 use crate::cli::programs::require_engine;
 use crate::judge::Overall;
 use crate::judge::signature::Signature;
@@ -136,7 +136,7 @@ impl Batch<'_> {
     /// Runs, checks and saves every seed, prints the results, and returns the exit code.
     pub(super) fn run(&self) -> Result<u8, CliError> {
         let first_case = self.source.generate_case(self.seeds.start).map_err(CliError::usage)?;
-        prepare_indexed_runs_dir(self.out_dir, |name| self.may_write(name, &first_case))?;
+        prepare_indexed_runs_dir(self.out_dir, |name| self.may_write(name))?;
         interrupt::install_handlers("stopping after the current runs finish");
         self.print_header(&first_case);
 
@@ -146,8 +146,7 @@ impl Batch<'_> {
 
         let runs_to_shrink: &[FinishedRun] = if self.shrink_failures { &finished_runs } else { &[] };
         let trials = runs_to_shrink.iter().filter_map(|run| run.trial.as_ref());
-        let shrunk_runs =
-            auto_shrink::shrink_each_finding(trials, self.redis_version.as_deref(), self.out_dir, self.parallelism())?;
+        let shrunk_runs = auto_shrink::shrink_each_finding(trials, self)?;
 
         let summary = Summary {
             finished_runs: &finished_runs,
@@ -184,7 +183,7 @@ impl Batch<'_> {
         self.seeds.end - self.seeds.start
     }
 
-    fn parallelism(&self) -> usize {
+    pub(super) fn parallelism(&self) -> usize {
         self.jobs.map_or_else(cpu_count, usize::from)
     }
 
@@ -202,14 +201,19 @@ impl Batch<'_> {
         }
     }
 
+    /// Returns the name of a run's directory. It has the system as the user named it, so that a script can predict it.
+    pub(super) fn dir_name(&self, case: &Case) -> String {
+        run_dir_name_for(self.source.given_name, case)
+    }
+
     /// Returns whether `name` is the directory of one of the runs, or of its shrunk version.
-    fn may_write(&self, name: &str, first_case: &Case) -> bool {
-        let system_name = netsplit_core::variant::file_name(first_case.system_name());
+    fn may_write(&self, name: &str) -> bool {
+        let system_name = netsplit_core::variant::file_name(self.source.given_name);
         let Some(scenario) = name.strip_prefix(&system_name) else { return false };
         let seeds = scenario.split('-').filter_map(|part| part.parse().ok()).filter(|seed| self.seeds.contains(seed));
         let mut cases = seeds.filter_map(|seed| self.source.generate_case(seed).ok());
         cases.any(|case| {
-            let suffix = name.strip_prefix(&capsule::run_dir_name(&case));
+            let suffix = name.strip_prefix(&self.dir_name(&case));
             suffix.is_some_and(|suffix| suffix.is_empty() || suffix.starts_with('-') && suffix.ends_with("-shrunk"))
         })
     }

@@ -28,20 +28,24 @@ fn every_claimed_guarantee_holds() {
     let registry = Registry::builtin();
     let mut claims = Vec::new();
     for &system in registry.systems().iter().filter(|system| is_selected(system.name)) {
-        let families = claimed_families(&registry, system);
+        let families = claimed_nemeses(&registry, system);
         claims.extend(families.iter().enumerate().map(|(turn, family)| (system, *family, turn, families.len())));
     }
     assert!(claims.len() >= if selected_systems().is_some() { 1 } else { 50 }, "only {} claims", claims.len());
     check_in_parallel(&claims, |&(system, family, turn, turn_count)| check_claim(system, family, turn, turn_count));
 }
 
-/// Returns the fault families under which `system` claims a guarantee, except for those that it cannot observe.
-fn claimed_families(registry: &Registry, system: &System) -> Vec<&'static str> {
+/// Returns the nemeses of the families under which `system` claims a guarantee, except for those that it cannot observe.
+fn claimed_nemeses(registry: &Registry, system: &System) -> Vec<&'static str> {
     let (tcp_only_systems, hidden_families) = HIDDEN_BY_TCP;
     let is_hidden = |family: &str| tcp_only_systems.contains(&system.name) && hidden_families.contains(&family);
     let is_claimed = |family: &str| system.claim_under(&[family]).is_some_and(|claim| !claim.weakened);
     let families = registry.nemeses().iter().map(|nemesis| nemesis.name);
-    families.filter(|family| is_claimed(family) && !is_hidden(family)).collect()
+    let mut nemeses: Vec<_> = families.filter(|family| is_claimed(family) && !is_hidden(family)).collect();
+    if is_claimed("connection") {
+        nemeses.extend(["reset", "black-hole"]);
+    }
+    nemeses
 }
 
 #[test]

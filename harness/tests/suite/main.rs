@@ -30,6 +30,7 @@ mod manual_commands;
 mod manual_links;
 #[path = "../support/markdown.rs"]
 mod markdown;
+mod network;
 mod output;
 mod own_design;
 mod panics;

@@ -7,7 +7,10 @@ use std::rc::Rc;
 use std::sync::Arc;
 use std::time::Duration;
 
+use netsplit::plan::Config;
+use netsplit::plan::case::Case;
 use netsplit::prelude::*;
+use netsplit::registry::Registry;
 use tokio::io::{AsyncReadExt, AsyncWriteExt};
 use turmoil::net::{TcpListener, TcpStream};
 
@@ -64,6 +67,23 @@ const SINGLE_NODE_STORE: System = System {
     ..System::new("alone", |_| Box::pin(serve()))
 };
 const WORKLOAD: Workload = read_write(|_, request_timeout| Box::new(RegisterClient(request_timeout)));
+
+#[test]
+fn a_server_that_is_never_seen_to_listen_gets_requests_before_the_first_fault() {
+    let registry = Registry::builtin().with_system(&SINGLE_NODE_STORE).with_workloads(&[WORKLOAD]);
+    let config = Config {
+        system: SINGLE_NODE_STORE.name.into(),
+        workload: WORKLOAD.name.into(),
+        nemesis: "partition".into(),
+        nodes: 1,
+        time_limit: Duration::from_secs(10),
+        ..Config::default()
+    };
+    let case = Case::generate(0, &config, &registry).unwrap();
+
+    let history = netsplit::simulate::run(&case).unwrap().history;
+    assert!(history.events[0].time < Duration::from_millis(case.schedule[0].at_ms));
+}
 
 #[test]
 fn correct_single_server_under_partitions_is_valid_and_not_vacuous() {

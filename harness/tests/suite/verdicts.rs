@@ -62,6 +62,16 @@ fn names_that_mean_the_same_give_the_same_plan() {
 }
 
 #[test]
+fn the_directory_of_a_run_has_the_parameters_that_were_given() {
+    let dir = tempfile::tempdir().unwrap();
+    run_in(dir.path(), 1, &format!("run crdt:nodes=3 --nemesis none --model linearizable {SMALL} --out ."));
+
+    for name in ["crdt_nodes=3-retarget-none-0", "crdt_nodes=3-retarget-none-0-shrunk"] {
+        assert!(dir.path().join(name).is_dir(), "{name}");
+    }
+}
+
+#[test]
 fn check_treats_the_files_of_a_run_alike() {
     let dir = tempfile::tempdir().unwrap();
     run_in(dir.path(), 0, &format!("run crdt --nemesis none {SMALL} --out ."));

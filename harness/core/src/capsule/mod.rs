@@ -269,9 +269,15 @@ pub struct Reports {
 
 /// Returns the name of a run's output directory.
 pub fn run_dir_name(plan: &Plan) -> String {
+    run_dir_name_for(plan.system_name(), plan)
+}
+
+/// Like [`run_dir_name`], with another spelling of the plan's system.
+#[doc(hidden)]
+pub fn run_dir_name_for(system: &str, plan: &Plan) -> String {
     let to_safe_char = |c: char| if c.is_ascii_alphanumeric() { c } else { '-' };
     let nemesis: String = plan.nemesis.chars().take(MAX_NEMESIS_NAME_CHARS).map(to_safe_char).collect();
-    format!("{}-{}-{nemesis}-{}", crate::variant::file_name(plan.system_name()), plan.workload, plan.seed)
+    format!("{}-{}-{nemesis}-{}", crate::variant::file_name(system), plan.workload, plan.seed)
 }
 
 /// The names of the files that a run directory can have.

@@ -27,7 +27,7 @@ use crate::recording::log;
 pub const RETRY_DELAY: Duration = Duration::from_millis(FINAL_READ_RETRY_MS);
 
 /// Registers the client host, which runs one task for each script. The simulation ends when they have all finished.
-pub(super) fn start(sim: &mut Sim<'_>, state: &RunState) {
+pub fn start(sim: &mut Sim<'_>, state: &RunState) {
     let net = state.hosts.net(CLIENTS);
     let state = state.clone();
     let kernel = state.hosts.kernel(CLIENTS);

@@ -49,6 +49,11 @@ impl ProgramHosts {
         true
     }
 
+    /// Returns the programs, unless the connections belong to simulated kernels, as those from Rust nodes to a real Redis do.
+    fn connection_owner(&self) -> Option<&Programs> {
+        self.programs.as_ref().filter(|_| !self.state.case.has_kernels())
+    }
+
     /// Returns the programs and the node index of `host`, if the host runs a real program.
     fn find_program(&self, host: &str) -> Option<(&Programs, usize)> {
         let programs = self.programs.as_ref()?;
@@ -105,7 +110,7 @@ impl Machines for ProgramHosts {
     }
 
     fn reconnected(&mut self, a: &str, b: &str) {
-        if let Some(programs) = &self.programs {
+        if let Some(programs) = self.connection_owner() {
             programs.lose_connections(a, b);
         }
     }
@@ -117,14 +122,16 @@ impl Machines for ProgramHosts {
     }
 
     fn begin_program_fault(&mut self, step: &Step, hosts: &[String]) {
-        if let Some(programs) = &self.programs {
-            programs.begin_fault(step, hosts);
+        match self.connection_owner() {
+            Some(programs) => programs.begin_fault(step, hosts),
+            None => self.state.hosts.begin_program_fault(step, hosts),
         }
     }
 
     fn end_program_fault(&mut self, step_id: u32) {
-        if let Some(programs) = &self.programs {
-            programs.end_fault(step_id);
+        match self.connection_owner() {
+            Some(programs) => programs.end_fault(step_id),
+            None => self.state.hosts.end_program_fault(step_id),
         }
     }
 
@@ -133,6 +140,9 @@ impl Machines for ProgramHosts {
     }
 
     fn poll_program_faults(&mut self) -> Vec<ProgramFaultEvent> {
-        self.programs.as_ref().map(Programs::poll_faults).unwrap_or_default()
+        match self.connection_owner() {
+            Some(programs) => programs.poll_faults(),
+            None => self.state.hosts.poll_program_faults(),
+        }
     }
 }

@@ -120,6 +120,11 @@ impl Driver for ProgramRun<'_> {
         };
         hosts.start(sim);
 
+        if state.case.has_kernels() {
+            netsplit_core::simulate::clients::start(sim, state);
+            return hosts;
+        }
+
         let checks = CheckProgress::default();
         start_clients(sim, hosts.clone(), checks.clone());
         if self.purpose == Purpose::Test {

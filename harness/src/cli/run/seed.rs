@@ -56,7 +56,7 @@ impl Batch<'_> {
     /// Plans, runs, checks and saves one seed.
     pub(super) fn run_seed(&self, seed: u64) -> Result<FinishedRun, SeedError> {
         let case = self.source.generate_case(seed).map_err(|error| SeedError::Run(error.to_string()))?;
-        let dir = self.out_dir.join(capsule::run_dir_name(&case));
+        let dir = self.out_dir.join(self.dir_name(&case));
 
         let trial = Trial::run_with_log(case).map_err(|unfinished_run| handle_unfinished(&dir, unfinished_run))?;
         let assessment = trial.assess();

@@ -87,7 +87,10 @@ fn first_seeds_cover_all_workloads_and_overrides_win() {
     let nemeses_for =
         |seeds: std::ops::Range<usize>| choices[seeds].iter().map(|(_, nemesis)| &**nemesis).collect::<Vec<_>>();
     assert_eq!(nemeses_for(0..3), ["partition,crash", "uneven-disks,skew", "blackout"]);
-    assert_eq!(nemeses_for(3..6), ["mid-write,uneven-disks", "power-loss,pause", "partition,crash,uneven-disks"]);
+    assert_eq!(
+        nemeses_for(3..6),
+        ["mid-write,uneven-disks", "power-loss,pause,reset,black-hole", "partition,crash,uneven-disks"]
+    );
     let raft = &netsplit_systems::shortener::raft::RAFT;
     assert_eq!(
         [1, 2].map(|seed| choose_workload_and_nemeses(&registry, raft, seed, (None, None)).1),
