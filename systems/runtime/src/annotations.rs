@@ -192,6 +192,9 @@ pub struct Annotations {
     /// The guesses about the application on which the verdict depends.
     #[doc(hidden)]
     pub guesses: BTreeSet<guesses::Guess>,
+    /// The commands of a real Redis that the simulated Redis received and does not support.
+    #[doc(hidden)]
+    pub unsupported_redis_commands: BTreeSet<String>,
     /// The hashes from before secrets were masked, or `None` if the run has no secrets.
     #[doc(hidden)]
     pub unmasked_hashes: Option<UnmaskedHashes>,

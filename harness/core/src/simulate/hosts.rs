@@ -148,7 +148,8 @@ impl Hosts {
         self.start_process(sim, REDIS_HOST, move || {
             let net = net.clone();
             let hosts = hosts.clone();
-            Box::pin(async move { host::serve(net, hosts.redis.start(&hosts.monitor)?, fsync).await })
+            let clock = hosts.machines[REDIS_HOST].clock.clone();
+            Box::pin(async move { host::serve(net, hosts.redis.start(&hosts.monitor, clock)?, fsync).await })
         });
     }
 

@@ -1,5 +1,6 @@
 //! The simulated Redis server of a run.
 
+use netsplit_runtime::node::clock::Clock;
 use netsplit_runtime::node::disk::SimulatedDisk;
 use netsplit_runtime::node::monitor::InvariantMonitor;
 use netsplit_runtime::node::{NodeError, REDIS_HOST};
@@ -7,6 +8,7 @@ use netsplit_runtime::redis::EmbeddedRedis;
 use netsplit_runtime::redis::aof::TornTransactionPolicy;
 use netsplit_runtime::system::FsyncPolicy;
 
+use crate::config::KERNEL_FORMAT;
 use crate::plan::case::Case;
 
 /// A former name of [`SimulationError`](super::SimulationError), kept for compatibility.
@@ -18,6 +20,8 @@ pub(crate) struct Redis {
     pub(crate) disk: SimulatedDisk,
     /// How Redis handles a torn transaction in its append-only file.
     on_torn_transaction: TornTransactionPolicy,
+    /// Whether the plan was recorded with a Redis that had no expiry.
+    is_legacy: bool,
 }
 
 impl Redis {
@@ -28,12 +32,15 @@ impl Redis {
         Redis {
             disk: SimulatedDisk::with_sync_latency(case.sync_latency(REDIS_HOST)),
             on_torn_transaction: torn_transaction_policy,
+            is_legacy: case.format < KERNEL_FORMAT,
         }
     }
 
     /// Starts a Redis instance from the contents of the append-only file.
-    pub(crate) fn start(&self, monitor: &InvariantMonitor) -> Result<EmbeddedRedis, NodeError> {
-        Ok(EmbeddedRedis::load_with_policy(self.disk.disk(), self.on_torn_transaction)?
-            .with_monitor(monitor, &REDIS_HOST.into()))
+    pub(crate) fn start(&self, monitor: &InvariantMonitor, clock: Clock) -> Result<EmbeddedRedis, NodeError> {
+        let redis = EmbeddedRedis::load_with_policy(self.disk.disk(), self.on_torn_transaction)?
+            .with_clock(clock)
+            .with_monitor(monitor, &REDIS_HOST.into());
+        Ok(if self.is_legacy { redis.with_legacy_commands() } else { redis })
     }
 }

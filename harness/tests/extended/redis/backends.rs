@@ -1,5 +1,8 @@
 //! Provides a common interface to the embedded Redis and a real Redis, and normalizes their replies for comparison.
 
+use std::sync::LazyLock;
+use std::time::{Duration, UNIX_EPOCH};
+
 use super::server::{Conn, RedisServer};
 use bytes::{Bytes, BytesMut};
 use netsplit_systems::redis::{Engine, Session, encode_request};
@@ -7,6 +10,9 @@ use redis_protocol::resp2::decode::decode_bytes;
 use redis_protocol::resp2::types::BytesFrame;
 
 use super::generate::{KEYS, SESSION_COUNT};
+
+/// The time of the embedded Redis. It is close to the real time, because each server loads the other's deadlines.
+static NOW: LazyLock<Duration> = LazyLock::new(|| UNIX_EPOCH.elapsed().expect("the clock is past 1970"));
 
 /// Starts a real server. Panics with an installation hint if `redis-server` is missing.
 pub(crate) fn start_real_redis() -> RedisServer {
@@ -23,6 +29,8 @@ pub(crate) trait Redis {
 pub(crate) struct EmbeddedRedis {
     pub(crate) engine: Engine,
     pub(crate) log: Vec<u8>,
+    /// The time that has passed since [`NOW`].
+    pub(crate) elapsed: Duration,
     sessions: [Session; SESSION_COUNT],
 }
 
@@ -34,6 +42,7 @@ impl EmbeddedRedis {
 
 impl Redis for EmbeddedRedis {
     fn execute(&mut self, session: usize, request: &[Bytes]) -> Bytes {
+        self.log.extend_from_slice(&self.engine.set_time(*NOW + self.elapsed));
         let response = self.engine.execute(&mut self.sessions[session], request);
         self.log.extend_from_slice(&response.log);
         let mut encoded_reply = BytesMut::new();
@@ -70,6 +79,8 @@ impl Redis for RealRedis {
 pub(crate) enum NormalizedReply {
     Exact(Bytes),
     Sorted(String),
+    /// A deadline that was computed from the server's clock.
+    RelativeDeadline,
 }
 
 /// Normalizes the replies of one session. It tracks the queued commands so that the replies nested in an `EXEC` reply
@@ -82,6 +93,10 @@ pub(crate) struct ReplyNormalizer {
 impl ReplyNormalizer {
     pub(crate) fn normalize(&mut self, request: &[Bytes], reply: &Bytes) -> NormalizedReply {
         let command_name = request[0].to_ascii_lowercase();
+        // The generated Unix times start with a 9.
+        if command_name == b"pexpiretime" && matches!(reply[..], [b':', b'1'..=b'8', ..]) {
+            return NormalizedReply::RelativeDeadline;
+        }
         if reply == "+QUEUED\r\n" {
             self.queued_requests.push(request.to_vec());
         }
@@ -136,7 +151,7 @@ fn has_unordered_reply(request: &[Bytes]) -> bool {
 
 /// Reads every key with each read command, and returns the requests with their normalized replies.
 pub(crate) fn dump_all_keys(redis: &mut impl Redis) -> Vec<(Vec<Bytes>, NormalizedReply)> {
-    let read_commands = ["type", "get", "hgetall", "smembers", "lrange"];
+    let read_commands = ["type", "get", "hgetall", "smembers", "lrange", "pexpiretime"];
     let queries = KEYS.iter().flat_map(|key| read_commands.map(|name| (name, *key)));
     queries
         .map(|(name, key)| {

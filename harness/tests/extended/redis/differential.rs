@@ -1,11 +1,16 @@
 //! Differential tests that check that the embedded Redis and a real Redis return the same replies.
 
+use std::time::Duration;
+
 use bytes::Bytes;
 use proptest::test_runner::{Config, TestCaseError, TestRunner};
 use proptest::{prop_assert_eq, test_runner};
 
 use super::backends::{EmbeddedRedis, RealRedis, Redis, ReplyNormalizer, dump_all_keys, start_real_redis};
 use super::generate::{SESSION_COUNT, Step, steps_strategy};
+
+/// The duration of the step `sleep`.
+const SLEEP_TIME: Duration = Duration::from_millis(5);
 
 /// Returns a proptest runner that runs `PROPTEST_CASES` cases. A failing case is shrunk and printed, but not saved.
 pub(crate) fn proptest_runner() -> TestRunner {
@@ -16,6 +21,12 @@ fn compare_replies(steps: &[Step], real_redis: &mut RealRedis) -> Result<(), Tes
     let mut embedded_redis = EmbeddedRedis::default();
     let mut normalizers: [(ReplyNormalizer, ReplyNormalizer); SESSION_COUNT] = Default::default();
     for (index, Step { session, request }) in steps.iter().enumerate() {
+        if request[0] == "sleep" {
+            std::thread::sleep(SLEEP_TIME);
+            embedded_redis.elapsed += SLEEP_TIME;
+            continue;
+        }
+
         let (embedded_normalizer, real_normalizer) = &mut normalizers[*session];
         let embedded_reply = embedded_normalizer.normalize(request, &embedded_redis.execute(*session, request));
         let real_reply = real_normalizer.normalize(request, &real_redis.execute(*session, request));
@@ -81,6 +92,21 @@ fn matches_real_redis_on_handwritten_sequences() {
         &["0 set s x nx xx", "0 lpush l a", "0 set l x get", "0 set l x", "0 type l"],
         &["0 set s 9223372036854775807", "0 incr s", "0 decrby s -9223372036854775808"],
         &["0 hset h f 9223372036854775807", "0 hincrby h f 1", "0 hincrby n f x", "0 type n"],
+        &["0 auth x", "0 auth default x", "0 auth nobody x", "0 auth a b c", "0 client id x"],
+        &["0 hello 2 auth default x setname y", "0 client getname", "0 hello 2 auth nobody x", "0 hello 2 setname"],
+        &["0 ttl s", "0 pttl s", "0 expiretime s", "0 set s x", "0 ttl s", "0 pttl s", "0 expiretime s"],
+        &["0 set s x pxat 9000000000499", "0 expiretime s", "0 pexpireat s 9000000000500", "0 expiretime s"],
+        &["0 multi", "0 setex s 300 x", "0 ttl s", "0 getex s px 7400", "0 ttl s", "0 exec", "0 persist s"],
+        &["0 set s x nx px 1", "0 sleep", "1 set s y nx", "0 get s"],
+        &["0 psetex n 1 41", "0 sleep", "0 incr n", "0 ttl n"],
+        &["0 psetex s 1 x", "0 sleep", "0 set s y keepttl", "0 get s", "0 ttl s"],
+        &["0 rpush l x", "0 pexpire l 1", "0 sleep", "0 keys *", "0 rename l k", "0 persist l"],
+        &["0 rpush l x", "0 expire l 300", "0 lpop l", "0 rpush l y", "0 ttl l"],
+        &["0 set s x", "0 set s y exat 1 get", "0 get s", "0 set s x", "0 getex s pxat 1", "0 get s"],
+        &["0 psetex s 1 x", "0 sleep", "0 watch s", "1 get s", "0 multi", "0 exec"],
+        &["0 set s x", "0 watch s", "1 expire s 300", "0 multi", "0 exec"],
+        &["0 setex s 300 x", "0 watch s", "1 persist s", "0 multi", "0 exec"],
+        &["0 set s x", "0 watch s", "1 persist s", "1 expire s 300 xx", "1 getex s", "0 multi", "0 exec"],
     ];
     for sequence in sequences {
         let steps: Vec<Step> = sequence.iter().map(|line| parse_step(line)).collect();

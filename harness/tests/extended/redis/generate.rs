@@ -26,6 +26,8 @@ pub(crate) const KEYS: [&str; 6] = ["s", "n", "h", "t", "l", "k"];
 /// - `$v` is a value.
 /// - `$i` is a valid or malformed integer.
 /// - `$o` is an option of `SET`.
+/// - `$e` is `EX` or `PX`, and `$c` is a condition of `EXPIRE`.
+/// - `$d` is a lifetime, and `$a` is a Unix time. A valid time is so distant that no key expires during a test.
 const REQUEST_TEMPLATES: &[&str] = &[
     "ping",
     "ping $v",
@@ -49,6 +51,26 @@ const REQUEST_TEMPLATES: &[&str] = &[
     "set $s $v $o",
     "set $s $v $o $o",
     "set $s $v $o $o $o",
+    "setex $s $d $v",
+    "psetex $k $d $v",
+    "set $s $v $e $d",
+    "set $s $v $o $e $d $o",
+    "set $s $v $e $d $e $d",
+    "set $k $v exat $a",
+    "set $n $i pxat $a",
+    "getex $s",
+    "getex $s persist",
+    "getex $s $e $d",
+    "getex $s pxat $a",
+    "getex $s $o",
+    "expire $k $d",
+    "pexpire $k $d nx",
+    "expireat $k $a $c",
+    "pexpireat $k $a",
+    "pexpireat $k $a $c $c",
+    "pexpireat $k 1",
+    "persist $k",
+    "touch $k $k",
     "setnx $s $v",
     "getset $s $v",
     "getdel $s",
@@ -140,6 +162,8 @@ const INTEGERS: &[&str] = &[
     "",
     "x",
 ];
+const LIFETIMES: &[&str] = &["10000000", "20000000", "30000000", "0", "-1", "9223372036854775807", "x"];
+const UNIX_TIMES: &[&str] = &["9000000000000", "9000000000499", "9000000000500", "0", "x"];
 const SET_OPTIONS: &[&str] = &["nx", "XX", "get", "GET", "keepttl", "bad"];
 
 /// Returns a strategy for nonempty sequences of fewer than `max_len` steps.
@@ -169,6 +193,10 @@ fn word_strategy(word: &'static str) -> BoxedStrategy<Bytes> {
         "$f" => return one_of(&["f", "g", "7", "", "x"]),
         "$v" => return one_of(VALUES),
         "$i" => return one_of(INTEGERS),
+        "$e" => return one_of(&["ex", "PX"]),
+        "$c" => return one_of(&["nx", "xx", "GT", "lt", "bad"]),
+        "$d" => return one_of(LIFETIMES),
+        "$a" => return one_of(UNIX_TIMES),
         "$o" => return one_of(SET_OPTIONS),
         _ => match word.strip_prefix('$') {
             Some(key) => key,

@@ -6,11 +6,15 @@
 //!
 //! Before valkey-io/valkey#4342, Redis itself guarantees this only if the file is torn between two commands. See
 //! [`TornTransactionPolicy`].
+//!
+//! As in Redis, deadlines are logged as Unix times, and an expiry is logged as a `DEL`. No key expires during a replay,
+//! so each command sees the keys that it saw originally.
 
 use std::fmt;
 
 use bytes::{Bytes, BytesMut};
 
+use super::keyspace::{Keyspace, Value};
 use super::request::parse_request;
 use super::{Engine, Reply, Session, encode_request};
 #[doc(hidden)]
@@ -98,6 +102,26 @@ fn find_error(reply: &Reply) -> Option<&str> {
     }
 }
 
+/// Encodes a command that has just modified `keyspace`, in a form whose effect does not depend on the time.
+pub(super) fn encode_write(command: &[Bytes], keyspace: &Keyspace) -> Bytes {
+    let sets_value = match command[0].to_ascii_lowercase().as_slice() {
+        b"set" | b"setex" | b"psetex" => true,
+        b"expire" | b"pexpire" | b"expireat" | b"pexpireat" | b"getex" => false,
+        _ => return encode_record(command),
+    };
+
+    let key = command[1].clone();
+    let deadline = keyspace.deadline_ms(&key).map(|deadline_ms| Bytes::from(deadline_ms.to_string()));
+    match (keyspace.get(&key), deadline) {
+        (None, _) => encode_record(&["DEL".into(), key]),
+        (Some(Value::Text(value)), Some(deadline)) if sets_value => {
+            encode_record(&["SET".into(), key, value.clone(), "PXAT".into(), deadline])
+        }
+        (Some(_), Some(deadline)) => encode_record(&["PEXPIREAT".into(), key, deadline]),
+        (Some(_), None) => encode_record(command),
+    }
+}
+
 /// Encodes one write command as a log record.
 pub(super) fn encode_record(request: &[Bytes]) -> Bytes {
     let mut out = BytesMut::new();
@@ -105,16 +129,14 @@ pub(super) fn encode_record(request: &[Bytes]) -> Bytes {
     out.freeze()
 }
 
-/// Encodes a transaction's writes as a log record. The record is empty if there are no writes.
-pub(super) fn encode_transaction_record(writes: &[&Vec<Bytes>]) -> Bytes {
+/// Combines the records of a transaction's writes into one record. The record is empty if there are no writes.
+pub(super) fn encode_transaction_record(writes: &[u8]) -> Bytes {
     if writes.is_empty() {
         return Bytes::new();
     }
     let mut out = BytesMut::new();
     encode_request(&["MULTI"], &mut out);
-    for write in writes {
-        encode_request(write, &mut out);
-    }
+    out.extend_from_slice(writes);
     encode_request(&["EXEC"], &mut out);
     out.freeze()
 }

@@ -1,13 +1,11 @@
-//! The Redis commands that affect the connection, such as transactions, `WATCH` and handshakes.
+//! The Redis commands that affect the connection, such as transactions and `WATCH`.
 
 use bytes::Bytes;
 
+use super::handshake;
 use super::keyspace::Keyspace;
 use super::reply::{CommandError, CommandResult, Reply, parse_integer};
 use super::session::{Session, Transaction};
-
-/// The Redis version that this server reports.
-const VERSION: &str = "7.0.15";
 
 type Handler = fn(&Keyspace, &mut Session, &[Bytes]) -> CommandResult;
 
@@ -24,10 +22,12 @@ pub(super) struct ConnectionCommand {
 const UNBOUNDED: usize = usize::MAX;
 
 const COMMANDS: &[ConnectionCommand] = &[
-    queued_command("client", 1, UNBOUNDED, client),
+    queued_command("auth", 1, UNBOUNDED, handshake::auth),
+    queued_command("client", 1, UNBOUNDED, handshake::client),
     immediate_command("discard", 0, 0, discard),
     queued_command("echo", 1, 1, echo),
-    queued_command("hello", 0, UNBOUNDED, hello),
+    queued_command("hello", 0, UNBOUNDED, handshake::hello),
+    queued_command("info", 0, UNBOUNDED, handshake::info),
     immediate_command("multi", 0, 0, multi),
     queued_command("ping", 0, UNBOUNDED, ping),
     immediate_command("quit", 0, UNBOUNDED, quit),
@@ -127,75 +127,6 @@ fn quit(_: &Keyspace, session: &mut Session, _: &[Bytes]) -> CommandResult {
 }
 
 fn reset(_: &Keyspace, session: &mut Session, _: &[Bytes]) -> CommandResult {
-    *session = Session::default();
+    session.reset();
     Ok(Reply::Status("RESET".into()))
-}
-
-/// Implements `HELLO` for RESP2 only, without options. A client that requests more gets an error and falls back.
-fn hello(_: &Keyspace, _: &mut Session, args: &[Bytes]) -> CommandResult {
-    match args {
-        [] => {}
-        [version] => match parse_integer(version) {
-            None => {
-                let text = "ERR Protocol version is not an integer or out of range";
-                return Err(CommandError::new(text));
-            }
-            Some(2) => {}
-            Some(_) => return Err(CommandError::new("NOPROTO unsupported protocol version")),
-        },
-        _ => return Err(CommandError::SYNTAX),
-    }
-    let text = |text: &'static str| Reply::Bulk(Bytes::from_static(text.as_bytes()));
-    Ok(Reply::Array(vec![
-        text("server"),
-        text("redis"),
-        text("version"),
-        text(VERSION),
-        text("proto"),
-        Reply::Integer(2),
-        text("id"),
-        Reply::Integer(1),
-        text("mode"),
-        text("standalone"),
-        text("role"),
-        text("master"),
-        text("modules"),
-        Reply::Array(Vec::new()),
-    ]))
-}
-
-/// Validates a `CLIENT` subcommand, which Redis does before queuing the command. `SETINFO` is rejected because it was
-/// added in Redis 7.2. Client libraries send it when they connect and ignore the error.
-pub(super) fn check_subcommand(name: &str, args: &[Bytes]) -> Result<(), CommandError> {
-    if name != "client" {
-        return Ok(());
-    }
-    let subcommand = String::from_utf8_lossy(&args[0]).to_ascii_lowercase();
-    let expected_arg_count = match subcommand.as_str() {
-        "setname" => 2,
-        "getname" => 1,
-        _ => {
-            let raw_subcommand = String::from_utf8_lossy(&args[0][..args[0].len().min(128)]);
-            let message = format!("ERR unknown subcommand '{raw_subcommand}'. Try CLIENT HELP.");
-            return Err(CommandError(message.replace(['\r', '\n'], " ").into()));
-        }
-    };
-    if args.len() == expected_arg_count {
-        Ok(())
-    } else {
-        Err(CommandError::wrong_arity(&format!("client|{subcommand}")))
-    }
-}
-
-fn client(_: &Keyspace, session: &mut Session, args: &[Bytes]) -> CommandResult {
-    let [_, name] = args else {
-        let has_name = !session.name.is_empty();
-        return Ok(Reply::bulk_or_null(has_name.then(|| session.name.clone())));
-    };
-    if !name.iter().all(u8::is_ascii_graphic) {
-        let message = "ERR Client names cannot contain spaces, newlines or special characters.";
-        return Err(CommandError::new(message));
-    }
-    session.name = name.clone();
-    Ok(Reply::OK)
 }

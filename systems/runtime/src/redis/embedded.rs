@@ -5,12 +5,14 @@ use std::rc::Rc;
 use std::sync::Arc;
 
 use bytes::{Bytes, BytesMut};
+use tokio::sync::Notify;
 
 use super::aof::TornTransactionPolicy;
 use super::reply::Reply;
-use super::{Engine, Session, aof};
+use super::{Engine, Session, aof, unsupported};
 use crate::net::spans;
 use crate::node::NodeError;
+use crate::node::clock::Clock;
 use crate::node::disk::Disk;
 use crate::node::monitor::InvariantMonitor;
 use crate::node::monitor::states::StateLog;
@@ -23,6 +25,11 @@ const AOF_FILE_NAME: &str = "appendonly.aof";
 pub struct EmbeddedRedis {
     engine: Rc<RefCell<Engine>>,
     disk: Disk,
+    clock: Clock,
+    /// Notified after a command if any key has a deadline.
+    deadline_signal: Rc<Notify>,
+    /// Whether the restrictions of [`super::legacy`] apply.
+    is_legacy: bool,
     state_log: StateLog,
     /// What recovery did with an unfinished transaction, if the file had one.
     recovery_note: Option<String>,
@@ -44,10 +51,31 @@ impl EmbeddedRedis {
         let leaves_open = torn_policy == TornTransactionPolicy::LeftOpen;
         let recovery_note = describe_recovery(&log, replay_outcome.kept_bytes).filter(|_| leaves_open);
         let engine = Rc::new(RefCell::new(replay_outcome.engine));
-        Ok(EmbeddedRedis { engine, disk, state_log: StateLog::default(), recovery_note })
+        Ok(EmbeddedRedis {
+            engine,
+            disk,
+            clock: Clock::default(),
+            deadline_signal: Rc::default(),
+            is_legacy: false,
+            state_log: StateLog::default(),
+            recovery_note,
+        })
     }
 
-    /// Makes this server report the value of each key to `monitor` under the name `host`.
+    /// Makes keys expire by `clock`. The default is the simulated time without skew.
+    #[must_use]
+    pub fn with_clock(self, clock: Clock) -> EmbeddedRedis {
+        EmbeddedRedis { clock, ..self }
+    }
+
+    /// Makes this server behave as plans before format 10 expect. It has no expiry and reports no unsupported commands.
+    #[doc(hidden)]
+    #[must_use]
+    pub fn with_legacy_commands(self) -> EmbeddedRedis {
+        EmbeddedRedis { is_legacy: true, ..self }
+    }
+
+    /// Makes this server report the value of each key, and each unsupported command, to `monitor` under the name `host`.
     #[must_use]
     pub fn with_monitor(self, monitor: &InvariantMonitor, host: &Arc<str>) -> EmbeddedRedis {
         let state_log = StateLog::new(host, monitor);
@@ -60,6 +88,11 @@ impl EmbeddedRedis {
         EmbeddedRedis { state_log, ..self }
     }
 
+    /// Creates the session for a connection that was accepted after `index` other connections.
+    pub(super) fn new_session(&self, index: usize) -> Session {
+        if self.is_legacy { Session::legacy() } else { Session::with_index(index) }
+    }
+
     /// Executes one command for a session and appends the encoded reply to `replies`. After an error, the command's
     /// effects may be in memory but not in the log.
     pub(super) fn execute(
@@ -68,17 +101,49 @@ impl EmbeddedRedis {
         command: &[Bytes],
         replies: &mut BytesMut,
     ) -> Result<(), NodeError> {
+        self.expire_keys()?;
+
         let output = self.engine.borrow_mut().execute(session, command);
         tracing::debug!("executes {}", describe_command(command, &output.reply));
 
-        if !output.log.is_empty() {
-            for (key, value) in self.engine.borrow().describe_keys_in_log(&output.log) {
-                self.state_log.record_value(&key, value);
-            }
-            self.disk.append(AOF_FILE_NAME, &output.log)?;
+        // An unsupported option of a queued command causes an error only at `EXEC`.
+        let may_be_unsupported = matches!(output.reply, Reply::Error(_)) || output.reply == Reply::QUEUED;
+        if may_be_unsupported
+            && !self.is_legacy
+            && let Some(name) = unsupported::name_of(command)
+        {
+            self.state_log.report_unsupported_redis_command(name);
         }
-        output.reply.encode(replies);
+        if self.engine.borrow().has_deadlines() {
+            self.deadline_signal.notify_waiters();
+        }
+
+        self.append_to_log(&output.log)?;
+        session.encode_reply(&command[0], &output.reply, replies);
         Ok(())
+    }
+
+    /// Waits until at least one key has a deadline.
+    pub(super) async fn wait_for_expiring_key(&self) {
+        while !self.engine.borrow().has_deadlines() {
+            self.deadline_signal.notified().await;
+        }
+    }
+
+    /// Reads the clock, and deletes the keys that have expired.
+    pub(super) fn expire_keys(&self) -> Result<(), NodeError> {
+        let log = self.engine.borrow_mut().set_time(self.clock.now());
+        self.append_to_log(&log)
+    }
+
+    fn append_to_log(&self, log: &[u8]) -> Result<(), NodeError> {
+        if log.is_empty() {
+            return Ok(());
+        }
+        for (key, value) in self.engine.borrow().describe_keys_in_log(log) {
+            self.state_log.record_value(&key, value);
+        }
+        Ok(self.disk.append(AOF_FILE_NAME, log)?)
     }
 
     /// Makes all commands executed so far durable.

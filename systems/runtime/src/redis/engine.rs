@@ -1,13 +1,15 @@
 //! Executes Redis commands one at a time, so every command and every transaction is atomic.
 
+use std::time::Duration;
+
 use bytes::Bytes;
 
-use super::aof;
 use super::commands::{self, Command};
 use super::connection::{self, ConnectionCommand};
 use super::keyspace::{Keyspace, Value};
 use super::reply::{CommandError, Reply};
 use super::session::Session;
+use super::{aof, handshake, legacy};
 
 /// The Redis state machine, which owns the server's data.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
@@ -48,41 +50,27 @@ impl ResolvedCommand {
 }
 
 /// Looks up a command and validates its argument count, so that it can be queued or run.
-fn resolve_command(command: &[Bytes]) -> Result<ResolvedCommand, CommandError> {
+fn resolve_command(session: &Session, command: &[Bytes]) -> Result<ResolvedCommand, CommandError> {
     let (name, args) = command.split_first().expect("a request has a command name");
+    if session.is_legacy {
+        legacy::check_name(name, args)?;
+    }
+
     let lowercase_name = String::from_utf8_lossy(name).to_ascii_lowercase();
     let resolved = match lowercase_name.as_str() {
         "exec" => ResolvedCommand::Exec,
         lowercase_name => match (commands::find(lowercase_name), connection::find(lowercase_name)) {
             (Some(command), _) => ResolvedCommand::Data(command),
             (_, Some(command)) => ResolvedCommand::Connection(command),
-            _ => return Err(unknown_command_error(name, args)),
+            _ => return Err(CommandError::unknown_command(name, args)),
         },
     };
     let (min_args, max_args) = resolved.arg_count_range();
     if (min_args..=max_args).contains(&args.len()) {
-        connection::check_subcommand(&lowercase_name, args).map(|()| resolved)
+        handshake::check_subcommand(&lowercase_name, args).map(|()| resolved)
     } else {
         Err(CommandError::wrong_arity(&lowercase_name))
     }
-}
-
-/// Builds the error for an unknown command. Like Redis, it quotes about 128 bytes of the arguments.
-fn unknown_command_error(name: &[u8], args: &[Bytes]) -> CommandError {
-    let mut quoted_args = Vec::new();
-    for arg in args {
-        if quoted_args.len() >= 128 {
-            break;
-        }
-        let remaining_bytes = 128 - quoted_args.len();
-        quoted_args.push(b'\'');
-        quoted_args.extend_from_slice(&arg[..arg.len().min(remaining_bytes)]);
-        quoted_args.extend_from_slice(b"' ");
-    }
-    let name = String::from_utf8_lossy(&name[..name.len().min(128)]);
-    let quoted_args = String::from_utf8_lossy(&quoted_args);
-    let message = format!("ERR unknown command '{name}', with args beginning with: {quoted_args}");
-    CommandError(message.replace(['\r', '\n'], " ").into())
 }
 
 /// Handles a command that failed validation. The error makes an open transaction fail at `EXEC`, and a malformed `EXEC`
@@ -113,13 +101,26 @@ impl Engine {
         self.keyspace.keys().filter_map(|key| Some((key, self.keyspace.get(key)?)))
     }
 
+    /// Returns whether any key will expire.
+    pub(super) fn has_deadlines(&self) -> bool {
+        self.keyspace.has_deadlines()
+    }
+
+    /// Sets the Unix time for later commands, and deletes the keys that have expired. Returns the bytes to append to the
+    /// log. The time starts at zero, and may move backward.
+    #[must_use]
+    pub fn set_time(&mut self, now: Duration) -> Bytes {
+        let expired_keys = self.keyspace.set_time(i64::try_from(now.as_millis()).unwrap_or(i64::MAX));
+        expired_keys.into_iter().flat_map(|key| aof::encode_record(&["DEL".into(), key])).collect()
+    }
+
     /// Executes one command, whose first element is the command name.
     ///
     /// # Panics
     ///
     /// Panics if `command` is empty. [`super::take_request`] never returns an empty command.
     pub fn execute(&mut self, session: &mut Session, command: &[Bytes]) -> CommandOutput {
-        let resolved = match resolve_command(command) {
+        let resolved = match resolve_command(session, command) {
             Ok(resolved) => resolved,
             Err(error) => return reply_without_log(reject_command(session, command, error)),
         };
@@ -129,23 +130,29 @@ impl Engine {
                 transaction.queued_commands.push(command.to_vec());
                 reply_without_log(Reply::QUEUED)
             }
-            _ => {
-                let (reply, did_write) = self.run(session, resolved, &command[1..]);
-                let log = if did_write { aof::encode_record(command) } else { Bytes::new() };
-                CommandOutput { reply, log }
-            }
+            _ => self.run(session, resolved, command),
         }
     }
 
-    /// Runs a command. Returns its reply and whether it modified the data.
-    fn run(&mut self, session: &mut Session, resolved: ResolvedCommand, args: &[Bytes]) -> (Reply, bool) {
+    /// Runs a command that has passed validation.
+    fn run(&mut self, session: &mut Session, resolved: ResolvedCommand, command: &[Bytes]) -> CommandOutput {
+        let args = &command[1..];
+        if session.is_legacy
+            && let Err(error) = legacy::check_options(&command[0], args)
+        {
+            return reply_without_log(error.into());
+        }
+
         let changes_before = self.keyspace.change_count();
         let result = match resolved {
             ResolvedCommand::Data(command) => (command.handler)(&mut self.keyspace, args),
             ResolvedCommand::Connection(command) => (command.handler)(&self.keyspace, session, args),
             ResolvedCommand::Exec => Err(CommandError::new("ERR EXEC without MULTI")),
         };
-        (result.unwrap_or_else(Reply::from), self.keyspace.change_count() != changes_before)
+
+        let did_write = self.keyspace.change_count() != changes_before;
+        let log = if did_write { aof::encode_write(command, &self.keyspace) } else { Bytes::new() };
+        CommandOutput { reply: result.unwrap_or_else(Reply::from), log }
     }
 
     fn exec(&mut self, session: &mut Session) -> CommandOutput {
@@ -164,13 +171,12 @@ impl Engine {
         let mut writes = Vec::new();
         let mut replies = Vec::new();
         for command in &transaction.queued_commands {
-            let resolved = resolve_command(command).expect("the command was validated when it was queued");
-            let (reply, did_write) = self.run(session, resolved, &command[1..]);
-            replies.push(reply);
-            if did_write {
-                writes.push(command);
-            }
+            let resolved = resolve_command(session, command).expect("the command was validated when it was queued");
+            let output = self.run(session, resolved, command);
+            replies.push(output.reply);
+            writes.extend_from_slice(&output.log);
         }
+        session.executed_commands = transaction.queued_commands;
         CommandOutput { reply: Reply::Array(replies), log: aof::encode_transaction_record(&writes) }
     }
 }

@@ -11,10 +11,13 @@ use tokio::io::{AsyncReadExt, AsyncWriteExt};
 use tokio::sync::Notify;
 use tracing::Instrument;
 
-use super::{EmbeddedRedis, Session, take_request};
+use super::{AppendFsync, EmbeddedRedis, Session, take_request};
 use crate::net::{Net, Stream};
 use crate::node::{NodeError, REDIS_PORT, spawn};
 use crate::system::FsyncPolicy;
+
+/// The interval at which an idle server deletes expired keys (`hz 10`).
+const EXPIRY_INTERVAL: Duration = Duration::from_millis(100);
 
 /// Signals that the Redis process must exit because of a disk error.
 #[derive(Default)]
@@ -44,42 +47,67 @@ impl Shutdown {
 pub async fn serve(net: Net, redis: EmbeddedRedis, fsync: FsyncPolicy) -> Result<(), NodeError> {
     let listener = net.listen(REDIS_PORT).await?;
     let shutdown = Rc::new(Shutdown::default());
-    if fsync == FsyncPolicy::EverySecond {
-        let (redis, shutdown) = (redis.clone(), shutdown.clone());
-        spawn(async move {
-            loop {
-                tokio::time::sleep(Duration::from_secs(1)).await;
-                if let Err(error) = redis.sync().await {
-                    return shutdown.trigger(error);
-                }
-            }
-        });
-    }
+
+    let fsync = AppendFsync::of_host(fsync, net.parameters);
+    spawn(sync_in_background(redis.clone(), fsync, shutdown.clone()));
+    spawn(expire_in_background(redis.clone(), shutdown.clone()));
+
+    let mut connection_count = 0;
     loop {
         let stream = tokio::select! {
             biased;
             () = shutdown.signal.notified() => return Err(shutdown.error.take().expect("the error was stored before the host stopped")),
             stream = listener.accept() => stream?,
         };
+        let session = redis.new_session(connection_count);
+        connection_count += 1;
+
         let (redis, shutdown) = (redis.clone(), shutdown.clone());
         spawn(async move {
-            if let Err(error) = serve_connection(stream, redis, fsync, &shutdown).await {
+            if let Err(error) = serve_connection(stream, session, redis, fsync, &shutdown).await {
                 tracing::debug!("connection closed: {error}");
             }
         });
     }
 }
 
-/// Serves one connection. With [`FsyncPolicy::Always`], every reply waits until the data that it reflects is durable.
+/// Syncs the log periodically, unless every reply waits for a sync.
+async fn sync_in_background(redis: EmbeddedRedis, fsync: AppendFsync, shutdown: Rc<Shutdown>) {
+    let Some(interval) = fsync.background_interval() else { return };
+    loop {
+        tokio::time::sleep(interval).await;
+
+        // With `no`, the kernel writes the file, so Redis does not see an error.
+        if let Err(error) = redis.sync().await
+            && fsync != AppendFsync::No
+        {
+            return shutdown.trigger(error);
+        }
+    }
+}
+
+/// Deletes expired keys while no commands arrive, so that setting the clock back does not restore them.
+async fn expire_in_background(redis: EmbeddedRedis, shutdown: Rc<Shutdown>) {
+    loop {
+        redis.wait_for_expiring_key().await;
+        tokio::time::sleep(EXPIRY_INTERVAL).await;
+
+        if let Err(error) = redis.expire_keys() {
+            return shutdown.trigger(error);
+        }
+    }
+}
+
+/// Serves one connection. With [`AppendFsync::Always`], every reply waits until the data that it reflects is durable.
 /// This includes reads, because a client must never see a write that a power loss can undo.
 async fn serve_connection(
     mut stream: Stream,
+    mut session: Session,
     redis: EmbeddedRedis,
-    fsync: FsyncPolicy,
+    fsync: AppendFsync,
     shutdown: &Shutdown,
 ) -> io::Result<()> {
     let spans = stream.shared_spans();
-    let mut session = Session::default();
     let mut read_buffer = BytesMut::with_capacity(1024);
     loop {
         let span = spans.request();
@@ -98,7 +126,7 @@ async fn serve_connection(
         }
         if !replies.is_empty() {
             // Trade-off in `redis-everysec`.
-            if fsync != FsyncPolicy::EverySecond
+            if fsync == AppendFsync::Always
                 && let Err(error) = redis.sync().instrument(span).await
             {
                 shutdown.trigger(error);

@@ -1,9 +1,10 @@
-//! The Redis keyspace: the keys, their values, and a version per key for `WATCH`.
+//! The Redis keyspace: the keys, their values and deadlines, and a version per key for `WATCH`.
 
 use std::collections::{BTreeMap, BTreeSet, VecDeque};
 
 use bytes::Bytes;
 
+use super::deadlines::Deadlines;
 use super::reply::CommandError;
 
 /// A Redis string, which can hold arbitrary bytes.
@@ -72,6 +73,9 @@ impl_value_type!(Set, Set::is_empty);
 #[derive(Clone, Debug, Default)]
 pub(super) struct Keyspace {
     entries: BTreeMap<Bytes, Value>,
+    deadlines: Deadlines,
+    /// The current Unix time. No deadline is earlier, so commands never see an expired key.
+    now_ms: i64,
     /// The version of every key that was ever modified. Deleted keys are included, because `WATCH` must detect a
     /// delete.
     versions: BTreeMap<Bytes, u64>,
@@ -81,7 +85,7 @@ pub(super) struct Keyspace {
 /// Compares only the data. Versions are ignored, because replaying the log produces different versions.
 impl PartialEq for Keyspace {
     fn eq(&self, other: &Keyspace) -> bool {
-        self.entries == other.entries
+        self.entries == other.entries && self.deadlines == other.deadlines
     }
 }
 
@@ -137,7 +141,9 @@ impl Keyspace {
             }
         };
         let result = edit(&mut value);
-        if !value.should_delete_key() {
+        if value.should_delete_key() {
+            self.deadlines.remove(key);
+        } else {
             self.entries.insert(key.clone(), value.into_value());
         }
         let (result, did_change) = result?;
@@ -147,14 +153,20 @@ impl Keyspace {
         Ok(result)
     }
 
-    /// Sets `key`, replacing any existing value of any type.
+    /// Sets `key`, replacing any existing value of any type, and removes its deadline.
     pub(super) fn put(&mut self, key: &Bytes, value: Value) {
+        self.deadlines.remove(key);
+        self.put_keeping_deadline(key, value);
+    }
+
+    pub(super) fn put_keeping_deadline(&mut self, key: &Bytes, value: Value) {
         self.entries.insert(key.clone(), value);
         self.bump_version(key);
     }
 
     /// Removes `key` and returns its value.
     pub(super) fn remove(&mut self, key: &Bytes) -> Option<Value> {
+        self.deadlines.remove(key);
         let removed_value = self.entries.remove(key);
         if removed_value.is_some() {
             self.bump_version(key);
@@ -162,13 +174,67 @@ impl Keyspace {
         removed_value
     }
 
+    /// Moves the value and the deadline of `key`, if it exists, to `new_key`.
+    pub(super) fn rename(&mut self, key: &Bytes, new_key: &Bytes) {
+        let deadline_ms = self.deadlines.get(key);
+        let Some(value) = self.remove(key) else { return };
+
+        self.put(new_key, value);
+        if let Some(deadline_ms) = deadline_ms {
+            self.deadlines.insert(new_key, deadline_ms);
+        }
+    }
+
     /// Removes every key. This counts as a modification even if there are no keys, because Redis also logs such a
     /// `FLUSHALL`.
     pub(super) fn clear(&mut self) {
         self.change_count += 1;
+        self.deadlines = Deadlines::default();
         for key in std::mem::take(&mut self.entries).into_keys() {
             self.bump_version(&key);
         }
+    }
+
+    pub(super) fn now_ms(&self) -> i64 {
+        self.now_ms
+    }
+
+    /// Sets the current time. Removes and returns the keys that have expired.
+    pub(super) fn set_time(&mut self, now_ms: i64) -> Vec<Bytes> {
+        self.now_ms = now_ms;
+
+        let expired_keys = self.deadlines.expired_keys(now_ms);
+        for key in &expired_keys {
+            self.remove(key);
+        }
+        expired_keys
+    }
+
+    pub(super) fn has_deadlines(&self) -> bool {
+        !self.deadlines.is_empty()
+    }
+
+    pub(super) fn deadline_ms(&self, key: &Bytes) -> Option<i64> {
+        self.deadlines.get(key)
+    }
+
+    /// Sets the deadline of an existing key. Removes the key unless the deadline is in the future.
+    pub(super) fn expire_at(&mut self, key: &Bytes, deadline_ms: i64) {
+        if deadline_ms > self.now_ms {
+            self.deadlines.insert(key, deadline_ms);
+            self.bump_version(key);
+        } else {
+            self.remove(key);
+        }
+    }
+
+    /// Removes the deadline of `key`, and returns whether the key had a deadline.
+    pub(super) fn persist(&mut self, key: &Bytes) -> bool {
+        let had_deadline = self.deadlines.remove(key).is_some();
+        if had_deadline {
+            self.bump_version(key);
+        }
+        had_deadline
     }
 
     fn bump_version(&mut self, key: &Bytes) {

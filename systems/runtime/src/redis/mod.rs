@@ -3,24 +3,30 @@
 //! | Module | Purpose |
 //! |---|---|
 //! | `request`, `reply` | Parse commands, and encode replies and errors (RESP2). |
+//! | `resp3` | Encodes replies in RESP3. |
 //! | `keyspace` | Stores the data and the versions that `WATCH` compares. |
+//! | `deadlines` | Stores the times at which keys expire. |
 //! | `commands` | Implements the data commands, with one file per data type. |
 //! | `glob` | Matches the patterns of `KEYS`. |
-//! | `connection` | Implements the commands for transactions, watching and handshakes. |
+//! | `connection` | Implements the commands for transactions and watching. |
+//! | `handshake` | Implements the commands that client libraries send when they connect. |
+//! | `unsupported` | Recognizes the commands of a real Redis that this server lacks. |
+//! | `legacy` | Rejects the commands that older plans expect to fail. |
 //! | `session` | Tracks a connection's queued commands and watched keys. |
 //! | `engine` | Executes one command for one session. |
 //! | `display` | Formats stored values as text. |
 //! | `embedded` | Combines the engine with a log on the host's disk. |
 //! | `host` | Accepts connections from the simulated network. |
+//! | `fsync` | Decides when the log reaches the disk. |
 //! | [`aof`] | Writes and loads the append-only file. |
 //!
 //! The engine uses no sockets, disks, clocks or random numbers. The host parses requests, executes each request and
 //! appends [`CommandOutput::log`] to its log file. It then syncs the file if its policy requires that, and finally
 //! sends [`CommandOutput::reply`].
 //!
-//! The server rejects unsupported features: expiry (`EX`, `PX` and `TTL`, which need a clock), random members, scripts,
-//! blocking commands, publish/subscribe and RESP3. Hashes, sets and `KEYS` are returned in byte order. Redis uses an
-//! arbitrary order, so clients must not rely on it.
+//! Before each request, the host passes the time of its wall clock to [`Engine::set_time`], which deletes expired keys.
+//!
+//! Hashes, sets and `KEYS` are returned in byte order. Redis uses an arbitrary order, so clients must not rely on it.
 //!
 //! ```
 //! use bytes::{Bytes, BytesMut};
@@ -52,20 +58,29 @@ pub mod aof;
 mod commands;
 #[expect(clippy::unnecessary_wraps, reason = "all commands in the table share one signature")]
 mod connection;
+mod deadlines;
 mod display;
 mod embedded;
 mod engine;
+mod fsync;
 mod glob;
+#[expect(clippy::unnecessary_wraps, reason = "all commands in the table share one signature")]
+mod handshake;
 pub mod host;
 mod keyspace;
+mod legacy;
 mod reply;
 mod request;
+mod resp3;
 mod session;
+mod unsupported;
 
 #[doc(hidden)]
 pub use crate::compat::in_redis::*;
 pub use embedded::EmbeddedRedis;
 pub use engine::{CommandOutput, Engine};
+#[doc(hidden)]
+pub use fsync::AppendFsync;
 pub use reply::Reply;
 pub use request::{ProtocolError, encode_request, take_request};
 pub use session::Session;

@@ -89,11 +89,38 @@ impl CommandError {
     pub(super) const DECREMENT_OVERFLOW: CommandError = CommandError::new("ERR decrement would overflow");
     pub(super) const SYNTAX: CommandError = CommandError::new("ERR syntax error");
     pub(super) const NO_SUCH_KEY: CommandError = CommandError::new("ERR no such key");
-    pub(super) const EXPIRY_UNSUPPORTED: CommandError =
-        CommandError::new("ERR the embedded Redis has no clock and so no expiry");
+    pub(super) const NO_PROTOCOL: CommandError = CommandError::new("NOPROTO unsupported protocol version");
 
     pub(super) const fn new(text: &'static str) -> CommandError {
         CommandError(Cow::Borrowed(text))
+    }
+
+    /// Creates an error that may quote the client. A line break would end the reply, so it becomes a space.
+    pub(super) fn from_text(text: &str) -> CommandError {
+        CommandError(text.replace(['\r', '\n'], " ").into())
+    }
+
+    /// Builds the error for an unknown command. Like Redis, it quotes about 128 bytes of the arguments.
+    pub(super) fn unknown_command(name: &[u8], args: &[Bytes]) -> CommandError {
+        let mut quoted_args = Vec::new();
+        for arg in args {
+            if quoted_args.len() >= 128 {
+                break;
+            }
+            let remaining_bytes = 128 - quoted_args.len();
+            quoted_args.push(b'\'');
+            quoted_args.extend_from_slice(&arg[..arg.len().min(remaining_bytes)]);
+            quoted_args.extend_from_slice(b"' ");
+        }
+        let name = String::from_utf8_lossy(&name[..name.len().min(128)]);
+        let quoted_args = String::from_utf8_lossy(&quoted_args);
+        let message = format!("ERR unknown command '{name}', with args beginning with: {quoted_args}");
+        CommandError::from_text(&message)
+    }
+
+    pub(super) fn unknown_client_subcommand(subcommand: &[u8]) -> CommandError {
+        let subcommand = String::from_utf8_lossy(&subcommand[..subcommand.len().min(128)]);
+        CommandError::from_text(&format!("ERR unknown subcommand '{subcommand}'. Try CLIENT HELP."))
     }
 
     pub(super) fn wrong_arity(name: &str) -> CommandError {

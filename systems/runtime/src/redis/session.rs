@@ -1,14 +1,22 @@
 //! The server's per-connection state: the open transaction and the watched keys.
 
-use bytes::Bytes;
+use bytes::{Bytes, BytesMut};
 
 use super::keyspace::Keyspace;
+use super::{Reply, resp3};
 
 /// The state of one client connection. Create a session for each connection and drop it when the connection closes.
 /// Dropping a session discards any open transaction, as in Redis.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct Session {
+    /// The number of connections that the server accepted before this connection.
+    pub(super) index: usize,
+    /// Whether the restrictions of [`super::legacy`] apply.
+    pub(super) is_legacy: bool,
+    pub(super) uses_resp3: bool,
     pub(super) transaction: Option<Transaction>,
+    /// The commands that the last `EXEC` ran, which determine the types in its RESP3 reply.
+    pub(super) executed_commands: Vec<Vec<Bytes>>,
     /// The name that the client set with `CLIENT SETNAME`, or an empty string.
     pub(super) name: Bytes,
     pub(super) is_closing: bool,
@@ -24,6 +32,28 @@ pub(super) struct Transaction {
 }
 
 impl Session {
+    pub(super) fn with_index(index: usize) -> Session {
+        Session { index, ..Session::default() }
+    }
+
+    pub(super) fn legacy() -> Session {
+        Session { is_legacy: true, ..Session::default() }
+    }
+
+    /// Returns the connection to its initial state.
+    pub(super) fn reset(&mut self) {
+        *self = Session { index: self.index, is_legacy: self.is_legacy, ..Session::default() };
+    }
+
+    /// Appends the reply to the command `name` to `out`, in the protocol that the client has selected.
+    pub(super) fn encode_reply(&self, name: &[u8], reply: &Reply, out: &mut BytesMut) {
+        if !self.uses_resp3 {
+            return reply.encode(out);
+        }
+        let transaction = if name.eq_ignore_ascii_case(b"exec") { &self.executed_commands[..] } else { &[] };
+        resp3::encode(name, transaction, reply, out);
+    }
+
     /// Returns `true` if the client sent `QUIT`, so the host should close the connection after the last reply.
     pub fn is_closing(&self) -> bool {
         self.is_closing

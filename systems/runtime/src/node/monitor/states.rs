@@ -164,6 +164,11 @@ impl StateLog {
         self.monitor.lock_state().annotations.storage.decisions.push(decision);
     }
 
+    /// Reports that the simulated Redis lacks a command. Unlike a state, this makes the run inconclusive.
+    pub(crate) fn report_unsupported_redis_command(&self, name: String) {
+        self.monitor.lock_state().annotations.unsupported_redis_commands.insert(name);
+    }
+
     /// Reports a new entry of the replicated log. See [`LogEntry`] for the arguments.
     pub fn report_log_entry(&self, index: u64, term: u64, write: Option<(&str, &str)>, appends: Vec<(String, String)>) {
         let write = write.map(|(key, value)| (key.to_owned(), value.to_owned()));

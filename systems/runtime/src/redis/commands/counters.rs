@@ -30,6 +30,6 @@ fn increment(keyspace: &mut Keyspace, key: &Bytes, delta: i64) -> CommandResult 
         None => 0,
     };
     let new_value = old_value.checked_add(delta).ok_or(CommandError::OVERFLOW)?;
-    keyspace.put(key, Value::Text(new_value.to_string().into()));
+    keyspace.put_keeping_deadline(key, Value::Text(new_value.to_string().into()));
     Ok(Reply::Integer(new_value))
 }

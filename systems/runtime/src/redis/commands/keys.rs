@@ -28,10 +28,8 @@ pub(super) fn rename(keyspace: &mut Keyspace, args: &[Bytes]) -> CommandResult {
     if !keyspace.contains(&args[0]) {
         return Err(CommandError::NO_SUCH_KEY);
     }
-    if args[0] != args[1]
-        && let Some(value) = keyspace.remove(&args[0])
-    {
-        keyspace.put(&args[1], value);
+    if args[0] != args[1] {
+        keyspace.rename(&args[0], &args[1]);
     }
     Ok(Reply::OK)
 }

@@ -5,16 +5,20 @@
 //! `engine` modules.
 
 mod counters;
+mod expiry;
 mod hashes;
 mod keys;
 mod lists;
 mod sets;
+mod string_options;
 mod strings;
 
 use bytes::Bytes;
 
 use super::keyspace::Keyspace;
 use super::reply::CommandResult;
+use expiry::TimeFormat::{Ex, ExAt, Px, PxAt};
+pub(super) use string_options::sets_deadline;
 
 /// The implementation of a data command. The arguments exclude the command name.
 pub(super) type Handler = fn(&mut Keyspace, &[Bytes]) -> CommandResult;
@@ -46,10 +50,14 @@ const COMMANDS: &[Command] = &[
     data_command("decrby", 2, 2, counters::decrby),
     data_command("del", 1, UNBOUNDED, keys::del),
     data_command("exists", 1, UNBOUNDED, keys::exists),
+    data_command("expire", 2, UNBOUNDED, |keyspace, args| expiry::expire(keyspace, args, Ex, "expire")),
+    data_command("expireat", 2, UNBOUNDED, |keyspace, args| expiry::expire(keyspace, args, ExAt, "expireat")),
+    data_command("expiretime", 1, 1, |keyspace, args| expiry::ttl(keyspace, args, ExAt)),
     data_command("flushall", 0, UNBOUNDED, keys::flush),
     data_command("flushdb", 0, UNBOUNDED, keys::flush),
     data_command("get", 1, 1, strings::get),
     data_command("getdel", 1, 1, strings::getdel),
+    data_command("getex", 1, UNBOUNDED, strings::getex),
     data_command("getset", 2, 2, strings::getset),
     data_command("hdel", 2, UNBOUNDED, hashes::hdel),
     data_command("hexists", 2, 2, hashes::hexists),
@@ -73,17 +81,27 @@ const COMMANDS: &[Command] = &[
     data_command("mget", 1, UNBOUNDED, strings::mget),
     data_command("mset", 2, UNBOUNDED, strings::mset),
     data_command("msetnx", 2, UNBOUNDED, strings::msetnx),
+    data_command("persist", 1, 1, expiry::persist),
+    data_command("pexpire", 2, UNBOUNDED, |keyspace, args| expiry::expire(keyspace, args, Px, "pexpire")),
+    data_command("pexpireat", 2, UNBOUNDED, |keyspace, args| expiry::expire(keyspace, args, PxAt, "pexpireat")),
+    data_command("pexpiretime", 1, 1, |keyspace, args| expiry::ttl(keyspace, args, PxAt)),
+    data_command("psetex", 3, 3, |keyspace, args| strings::setex(keyspace, args, Px, "psetex")),
+    data_command("pttl", 1, 1, |keyspace, args| expiry::ttl(keyspace, args, Px)),
     data_command("rename", 2, 2, keys::rename),
     data_command("rpop", 1, UNBOUNDED, lists::rpop),
     data_command("rpush", 2, UNBOUNDED, lists::rpush),
     data_command("sadd", 2, UNBOUNDED, sets::sadd),
     data_command("scard", 1, 1, sets::scard),
     data_command("set", 2, UNBOUNDED, strings::set),
+    data_command("setex", 3, 3, |keyspace, args| strings::setex(keyspace, args, Ex, "setex")),
     data_command("setnx", 2, 2, strings::setnx),
     data_command("sismember", 2, 2, sets::sismember),
     data_command("smembers", 1, 1, sets::smembers),
     data_command("srem", 2, UNBOUNDED, sets::srem),
     data_command("strlen", 1, 1, strings::strlen),
+    data_command("time", 0, 0, expiry::time),
+    data_command("touch", 1, UNBOUNDED, keys::exists),
+    data_command("ttl", 1, 1, |keyspace, args| expiry::ttl(keyspace, args, Ex)),
     data_command("type", 1, 1, keys::key_type),
     data_command("unlink", 1, UNBOUNDED, keys::del),
 ];

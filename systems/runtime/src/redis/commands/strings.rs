@@ -2,6 +2,8 @@
 
 use bytes::{Bytes, BytesMut};
 
+use super::expiry::TimeFormat;
+use super::string_options::{Lifetime, StringOptions};
 use crate::redis::keyspace::{Keyspace, Text, Value};
 use crate::redis::reply::{CommandError, CommandResult, Reply};
 
@@ -21,45 +23,51 @@ pub(super) fn getdel(keyspace: &mut Keyspace, args: &[Bytes]) -> CommandResult {
     Ok(old_value)
 }
 
-#[derive(Default)]
-struct SetOptions {
-    only_if_missing: bool,
-    only_if_present: bool,
-    return_old_value: bool,
-}
+pub(super) fn getex(keyspace: &mut Keyspace, args: &[Bytes]) -> CommandResult {
+    let options = StringOptions::parse("getex", &args[1..])?;
+    let Some(value) = keyspace.read::<Text>(&args[0])?.cloned() else { return Ok(Reply::Null) };
 
-impl SetOptions {
-    fn parse(args: &[Bytes]) -> Result<SetOptions, CommandError> {
-        let mut options = SetOptions::default();
-        let mut has_expiry = false;
-        let mut has_keepttl = false;
-        let mut args = args.iter();
-        while let Some(arg) = args.next() {
-            match arg.to_ascii_lowercase().as_slice() {
-                b"nx" if !options.only_if_present => options.only_if_missing = true,
-                b"xx" if !options.only_if_missing => options.only_if_present = true,
-                b"get" => options.return_old_value = true,
-                b"keepttl" if !has_expiry => has_keepttl = true,
-                b"ex" | b"px" | b"exat" | b"pxat" if !has_expiry && !has_keepttl => {
-                    args.next().ok_or(CommandError::SYNTAX)?;
-                    has_expiry = true;
-                }
-                _ => return Err(CommandError::SYNTAX),
-            }
+    match options.lifetime {
+        Some(Lifetime::Limited(format, time)) => {
+            let deadline_ms = format.parse_positive(keyspace, time, "getex")?;
+            keyspace.expire_at(&args[0], deadline_ms);
         }
-        if has_expiry { Err(CommandError::EXPIRY_UNSUPPORTED) } else { Ok(options) }
+        Some(Lifetime::Unlimited) => {
+            keyspace.persist(&args[0]);
+        }
+        Some(Lifetime::Keep) | None => {}
     }
+    Ok(Reply::Bulk(value))
 }
 
 pub(super) fn set(keyspace: &mut Keyspace, args: &[Bytes]) -> CommandResult {
-    let options = SetOptions::parse(&args[2..])?;
+    let options = StringOptions::parse("set", &args[2..])?;
+    let deadline_ms = match options.lifetime {
+        Some(Lifetime::Limited(format, time)) => Some(format.parse_positive(keyspace, time, "set")?),
+        _ => None,
+    };
+
     let old_value = options.return_old_value.then(|| get(keyspace, args)).transpose()?;
     let key_exists = keyspace.contains(&args[0]);
     if (options.only_if_missing && key_exists) || (options.only_if_present && !key_exists) {
         return Ok(old_value.unwrap_or(Reply::Null));
     }
-    keyspace.put(&args[0], Value::Text(args[1].clone()));
+
+    keyspace.put_keeping_deadline(&args[0], Value::Text(args[1].clone()));
+    if let Some(deadline_ms) = deadline_ms {
+        keyspace.expire_at(&args[0], deadline_ms);
+    } else if options.lifetime != Some(Lifetime::Keep) {
+        keyspace.persist(&args[0]);
+    }
     Ok(old_value.unwrap_or(Reply::OK))
+}
+
+/// Implements `SETEX` and `PSETEX`.
+pub(super) fn setex(keyspace: &mut Keyspace, args: &[Bytes], format: TimeFormat, name: &str) -> CommandResult {
+    let deadline_ms = format.parse_positive(keyspace, &args[1], name)?;
+    keyspace.put(&args[0], Value::Text(args[2].clone()));
+    keyspace.expire_at(&args[0], deadline_ms);
+    Ok(Reply::OK)
 }
 
 pub(super) fn setnx(keyspace: &mut Keyspace, args: &[Bytes]) -> CommandResult {
