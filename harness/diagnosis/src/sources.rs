@@ -66,7 +66,8 @@ impl Sources for ProgramSources<'_> {
             Source::ServerErrors => server_errors(self),
             Source::IdleFaults => idle_faults(self),
             Source::FailingActions => failing_actions(self),
-            Source::StuckNodes
+            Source::UnsupportedCommands
+            | Source::StuckNodes
             | Source::EarlyEnd
             | Source::Invariants
             | Source::Unanswered

@@ -135,8 +135,8 @@ pub struct Results {
 }
 
 impl Results {
-    /// Returns `false` if the checkers were skipped because the test is misconfigured. [`Results::vacuous`] contains
-    /// the reason.
+    /// Returns `false` if the checkers were skipped because the test is misconfigured or needs a feature that the
+    /// simulation lacks.
     #[doc(hidden)]
     pub fn was_checked(&self) -> bool {
         !self.verdicts.iter().any(|result| result.checker == SETUP_CHECKER)

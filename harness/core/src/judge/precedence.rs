@@ -10,12 +10,14 @@ use crate::recording::StuckNode;
 use Source::{
     ConfigMistake, Consistency, CrashLoops, Crashes, DeadActions, EarlyEnd, FailingActions, FatalProtocolError,
     IdleFaults, Invariants, LowSuccessRate, Monotonic, OversizedResponse, ProtocolErrors, Recovery, RuleMistake, Rules,
-    ServerErrors, SilentNodes, StoppedServices, StuckNodes, Timeouts, Unanswered,
+    ServerErrors, SilentNodes, StoppedServices, StuckNodes, Timeouts, Unanswered, UnsupportedCommands,
 };
 
 /// A source of findings.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
 pub enum Source {
+    /// The simulated Redis lacks a command that the system sent.
+    UnsupportedCommands,
     /// A node broke its message protocol in a way that ended the run.
     FatalProtocolError,
     /// A node broke its message protocol.
@@ -94,8 +96,12 @@ const MISTAKES: &[Source] = &[RuleMistake, OversizedResponse, ConfigMistake];
 const UNUSABLE: &[Source] = &[RuleMistake, OversizedResponse, ConfigMistake, SilentNodes];
 const ABORTED: &[Source] = &[FatalProtocolError, RuleMistake, EarlyEnd];
 
+/// The sources that hide every later source, because any finding could be an artifact of the simulation.
+const UNFAITHFUL: &[Source] = &[UnsupportedCommands];
+
 /// The sources, in the order in which the results list their findings.
 const TABLE: &[Row] = &[
+    Row(UnsupportedCommands, &[]),
     Row(FatalProtocolError, &[]),
     Row(ProtocolErrors, &[&[FatalProtocolError]]),
     Row(RuleMistake, &[]),
@@ -140,7 +146,9 @@ pub(super) fn judge(sources: &dyn Sources) -> Judgment {
 fn collect(find: impl Fn(&Row) -> Vec<Finding>) -> Vec<(Source, Finding)> {
     let mut findings: Vec<(Source, Finding)> = Vec::new();
     for row @ Row(source, hidden_by) in TABLE {
-        if !findings.iter().any(|(earlier, _)| hidden_by.iter().any(|group| group.contains(earlier))) {
+        let hides =
+            |earlier: &Source| UNFAITHFUL.contains(earlier) || hidden_by.iter().any(|group| group.contains(earlier));
+        if !findings.iter().any(|(earlier, _)| hides(earlier)) {
             findings.extend(find(row).into_iter().map(|finding| (*source, finding)));
         }
     }

@@ -4,7 +4,7 @@ use netsplit_checker::{Cause, Evidence, Verdict};
 
 use super::availability::MainPhase;
 use super::precedence::{Finding, Source, Sources};
-use super::{CheckerResult, Effect, invariants, run_checkers, unanswered};
+use super::{CheckerResult, Effect, SETUP_CHECKER, invariants, run_checkers, unanswered};
 use crate::plan::case::Case;
 use crate::recording::{EarlyEnd, EarlyTermination, Recording};
 
@@ -28,6 +28,7 @@ impl Sources for CommonSources<'_> {
     fn find(&self, source: Source) -> Vec<Finding> {
         let CommonSources { case, recording, main_phase, .. } = self;
         match source {
+            Source::UnsupportedCommands => self.unsupported_commands(),
             Source::StuckNodes => recording.stuck.iter().cloned().map(Finding::Stuck).collect(),
             Source::Consistency => results(self.checker_results.clone()),
             Source::EarlyEnd => self.early_end(),
@@ -48,6 +49,23 @@ impl<'r> CommonSources<'r> {
         let checker_results = run_checkers(case, &recording.history, &recording.contents.annotations.errors);
         let main_phase = MainPhase::new(case, &recording.history);
         CommonSources { case, recording, checker_results, main_phase, fault_effects }
+    }
+
+    /// Such a run is undecided instead of vacuous, because a Rust test ignores a vacuous run if another seed passes.
+    fn unsupported_commands(&self) -> Vec<Finding> {
+        let commands = &self.recording.contents.annotations.unsupported_redis_commands;
+        if commands.is_empty() {
+            return Vec::new();
+        }
+
+        let names: Vec<String> = commands.iter().map(|name| format!("`{name}`")).collect();
+        let reason = format!(
+            "the simulated Redis does not support {}, so the run is inconclusive. Use other commands, or use a real \
+             Redis with `--redis server` or in real-program mode",
+            names.join(", ")
+        );
+        let verdict = Verdict::Unknown(Cause::Undecided(reason));
+        results([CheckerResult { checker: SETUP_CHECKER.into(), verdict }])
     }
 
     fn early_end(&self) -> Vec<Finding> {
