@@ -8,6 +8,7 @@ use std::sync::Mutex;
 use std::time::Duration;
 
 use netsplit_runtime::catalog::Catalog;
+use netsplit_runtime::redis::AppendFsync;
 use netsplit_runtime::system::System;
 use netsplit_runtime::system::parameters::{
     self, BATCHED_REPLICATION, Consequences, Design, Domain, NODES, Parameter, Parameters, REGIONS, TIMEOUT, Value,
@@ -244,6 +245,12 @@ impl Variant {
     /// Returns the region of the central host, if the name gives it.
     pub fn region(&self) -> Option<&'static str> {
         self.parameters.word(&parameters::REGION)
+    }
+
+    /// Returns the `appendfsync` setting of the Redis host, if the system has such a host.
+    #[doc(hidden)]
+    pub fn appendfsync(&self) -> Option<AppendFsync> {
+        self.system.redis.map(|policy| AppendFsync::of_host(policy, self.parameters))
     }
 
     /// Returns whether the variant replicates in batches in format 4, and at once in later formats.

@@ -19,7 +19,6 @@ use super::CliError;
 use super::ignored_flags;
 use super::output::{self, print_info};
 use crate::registry::Registry;
-use crate::serve::redis;
 
 /// Arguments of `list`.
 #[derive(clap::Args)]
@@ -198,8 +197,8 @@ fn print_system(system: &System, registry: &Registry) {
     }
     print_property("gives up", system.gives_up);
     print_property("supports", &system.offers.iter().map(|offer| offer.description()).collect::<Vec<_>>().join(", "));
-    if let Some(fsync) = system.redis {
-        print_property("storage", &format!("Redis, appendfsync {}", redis::appendfsync_value(fsync)));
+    if let Some(fsync) = registry.variant(system.name, None).ok().and_then(|variant| variant.appendfsync()) {
+        print_property("storage", &format!("Redis, appendfsync {}", fsync.as_str()));
     }
     print_property("source", system.source);
     if let Some(server) = built_in_servers().iter().find(|server| server.name == system.name) {

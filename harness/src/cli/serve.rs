@@ -68,7 +68,8 @@ pub(super) fn serve(arguments: &Arguments, registry: &Registry) -> Result<u8, Cl
     ignored_flags::warn_about_missing_json();
 
     let arguments = &Arguments { nodes, ..arguments.clone() };
-    let system = registry.variant(&arguments.system, Some(nodes.into())).map_err(CliError::usage)?.system;
+    let variant = registry.variant(&arguments.system, Some(nodes.into())).map_err(CliError::usage)?;
+    let system = variant.system;
     let redis_addr = match (&arguments.redis, system.redis) {
         (Some(_), None) => {
             return Err(CliError::usage(format!("system `{}` does not use Redis; remove --redis", system.name)));
@@ -83,7 +84,7 @@ pub(super) fn serve(arguments: &Arguments, registry: &Registry) -> Result<u8, Cl
         std::fs::create_dir_all(data_dir).map_err(|error| CliError::usage(create_dir_error_message(error)))?;
     }
     match &arguments.node {
-        None => cluster::run(arguments, system, redis_addr),
+        None => cluster::run(arguments, &variant, redis_addr),
         Some(_) if system.redis.is_some() && redis_addr.is_none() => Err(CliError::usage(format!(
             "all nodes of `{}` must use the same Redis server; specify it with --redis redis://HOST:PORT",
             system.name

@@ -9,6 +9,7 @@ use std::time::Duration;
 
 #[doc(hidden)]
 pub use crate::compat::in_serve_redis::*;
+use netsplit_runtime::redis::AppendFsync;
 use netsplit_systems::system::FsyncPolicy;
 use redis::{Client, ConnectionAddr, IntoConnectionInfo, RedisResult};
 
@@ -58,6 +59,11 @@ pub fn resolve_url(url: &str) -> Result<SocketAddr, RedisSetupError> {
 /// Checks that the Redis server responds. Returns a warning if the server reports persistence settings that are weaker
 /// than `required_fsync`.
 pub fn probe(address: SocketAddr, required_fsync: FsyncPolicy) -> Result<Option<String>, RedisSetupError> {
+    probe_for(address, required_fsync.into())
+}
+
+/// Like [`probe`], for any value of `appendfsync`.
+pub(crate) fn probe_for(address: SocketAddr, required_fsync: AppendFsync) -> Result<Option<String>, RedisSetupError> {
     let url = format!("redis://{address}");
     let query_config = || -> RedisResult<Option<BTreeMap<String, String>>> {
         let mut connection = Client::open(url.as_str())?.get_connection_with_timeout(PROBE_TIMEOUT)?;
@@ -70,19 +76,19 @@ pub fn probe(address: SocketAddr, required_fsync: FsyncPolicy) -> Result<Option<
         query_config().map_err(|error| RedisSetupError::Silent { url: url.clone(), reason: error.to_string() })?;
     let Some(settings) = response else { return Ok(None) };
     let has_setting = |name: &str, value: &str| settings.get(name).is_some_and(|actual| actual == value);
-    let is_durable = match required_fsync {
-        FsyncPolicy::Always | FsyncPolicy::AlwaysLeavingOpen => {
-            has_setting("appendonly", "yes") && has_setting("appendfsync", "always")
-        }
-        FsyncPolicy::EverySecond => has_setting("appendonly", "yes") && !has_setting("appendfsync", "no"),
+    let syncs_often_enough = match required_fsync {
+        AppendFsync::No => true,
+        AppendFsync::EverySecond => !has_setting("appendfsync", "no"),
+        _ => has_setting("appendfsync", "always"),
     };
+    let is_durable = has_setting("appendonly", "yes") && syncs_often_enough;
     let get_setting = |name: &str| settings.get(name).cloned().unwrap_or_default();
     let format_warning = || {
         let (appendonly, fsync) = (get_setting("appendonly"), get_setting("appendfsync"));
         format!(
             "the server uses appendonly {appendonly} and appendfsync {fsync}, so a crash may lose acknowledged writes; this \
              system expects appendonly yes and appendfsync {}",
-            appendfsync_value(required_fsync)
+            required_fsync.as_str()
         )
     };
     Ok((!is_durable).then(format_warning))
@@ -90,10 +96,15 @@ pub fn probe(address: SocketAddr, required_fsync: FsyncPolicy) -> Result<Option<
 
 /// Returns the command-line arguments for a private `redis-server` that stores its files in `dir`.
 pub fn server_args(port: u16, dir: &Path, fsync: FsyncPolicy) -> Vec<OsString> {
+    server_args_for(port, dir, fsync.into())
+}
+
+/// Like [`server_args`], for any value of `appendfsync`.
+pub(crate) fn server_args_for(port: u16, dir: &Path, fsync: AppendFsync) -> Vec<OsString> {
     let port = port.to_string();
     let mut arguments: Vec<OsString> =
         ["--port", &port, "--bind", "127.0.0.1", "--daemonize", "no"].map(Into::into).into();
-    arguments.extend(["--appendonly", "yes", "--appendfsync", appendfsync_value(fsync), "--save", ""].map(Into::into));
+    arguments.extend(["--appendonly", "yes", "--appendfsync", fsync.as_str(), "--save", ""].map(Into::into));
     arguments.extend(["--loglevel", "warning", "--dir"].map(Into::into));
     arguments.push(dir.into());
     arguments
@@ -101,10 +112,7 @@ pub fn server_args(port: u16, dir: &Path, fsync: FsyncPolicy) -> Vec<OsString> {
 
 /// Returns the value of Redis's `appendfsync` setting for `fsync`.
 pub fn appendfsync_value(fsync: FsyncPolicy) -> &'static str {
-    match fsync {
-        FsyncPolicy::Always | FsyncPolicy::AlwaysLeavingOpen => "always",
-        FsyncPolicy::EverySecond => "everysec",
-    }
+    AppendFsync::from(fsync).as_str()
 }
 
 #[cfg(test)]

@@ -5,10 +5,12 @@ use std::rc::Rc;
 use std::time::Duration;
 
 use netsplit_core::config::node_program::NodeProgram;
-use netsplit_core::config::{Mounts, ProgramsNotAllowedError};
+use netsplit_core::config::{KERNEL_FORMAT, Mounts, ProgramsNotAllowedError};
 use netsplit_core::plan::RedisKind;
 use netsplit_core::plan::case::Case;
+use netsplit_runtime::node::clock::START_TIME;
 use netsplit_runtime::node::{REDIS_HOST, REDIS_PORT};
+use netsplit_runtime::redis::AppendFsync;
 use netsplit_runtime::system::FsyncPolicy;
 
 use super::maelstrom::MaelstromNodes;
@@ -40,7 +42,8 @@ impl InstalledPrograms {
     /// Returns the programs of the hosts and of the clients, or `None` if `case` has no real programs.
     pub fn for_case(case: &Case) -> Result<Option<InstalledPrograms>, ProgramsNotAllowedError> {
         let Some(cluster) = &case.plan.cluster else {
-            return Ok(if case.redis == RedisKind::Server { case.system.redis.map(redis_server) } else { None });
+            let policy = case.system.redis.filter(|_| case.redis == RedisKind::Server);
+            return Ok(policy.map(|policy| redis_server(case, policy)));
         };
 
         match &cluster.maelstrom {
@@ -51,11 +54,14 @@ impl InstalledPrograms {
 }
 
 /// Returns the real Redis server behind Rust nodes.
-fn redis_server(fsync: FsyncPolicy) -> InstalledPrograms {
-    let appendfsync = if fsync == FsyncPolicy::EverySecond { "everysec" } else { "always" };
+fn redis_server(case: &Case, policy: FsyncPolicy) -> InstalledPrograms {
+    let is_legacy = case.format < KERNEL_FORMAT;
+    let databases = if is_legacy { "1" } else { "16" };
+    let appendfsync = AppendFsync::of_host(policy, case.variant().parameters).as_str();
     let port = REDIS_PORT.to_string();
     let command = [
-        &["redis-server", "--port", &port, "--protected-mode", "no", "--databases", "1", "--loglevel", "warning"][..],
+        &["redis-server", "--port", &port, "--protected-mode", "no", "--databases", databases, "--loglevel", "warning"]
+            [..],
         &["--save", "", "--appendonly", "yes", "--appendfsync", appendfsync, "--auto-aof-rewrite-percentage", "0"],
     ];
     let command = command.concat().into_iter().map(str::to_owned).collect();
@@ -64,7 +70,8 @@ fn redis_server(fsync: FsyncPolicy) -> InstalledPrograms {
         client_commands: Vec::new(),
         port: REDIS_PORT,
         real_time_ports: None,
-        initial_clock_time: None,
+        // The nodes compute the deadlines of `EXPIREAT` from their own clocks.
+        initial_clock_time: (!is_legacy).then_some(START_TIME),
         protocol: None,
         command_search_path: None,
         mounts: Mounts::default(),

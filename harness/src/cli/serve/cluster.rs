@@ -12,8 +12,10 @@ use std::time::Duration;
 
 use futures::StreamExt;
 use futures::stream::FuturesUnordered;
+use netsplit_core::variant::Variant;
+use netsplit_runtime::redis::AppendFsync;
 use netsplit_systems::node::REDIS_HOST;
-use netsplit_systems::system::{FsyncPolicy, System};
+use netsplit_systems::system::System;
 use tempfile::TempDir;
 use tokio::io::{AsyncBufReadExt, BufReader};
 use tokio::net::TcpStream;
@@ -37,6 +39,8 @@ const SHUTDOWN_TIMEOUT: Duration = Duration::from_secs(5);
 struct LocalCluster<'a> {
     arguments: &'a Arguments,
     system: &'a System,
+    /// The setting of the Redis server, if the system uses Redis.
+    fsync: Option<AppendFsync>,
     layout: Layout,
     data_dir: PathBuf,
     /// The temporary data directory, if `--data` was omitted. It is deleted on exit.
@@ -56,7 +60,11 @@ struct ChildProcess {
 }
 
 /// Runs the cluster until a stop signal arrives. `external_redis` is the address from `--redis`, if any.
-pub(super) fn run(arguments: &Arguments, system: &System, external_redis: Option<SocketAddr>) -> Result<u8, CliError> {
+pub(super) fn run(
+    arguments: &Arguments,
+    variant: &Variant,
+    external_redis: Option<SocketAddr>,
+) -> Result<u8, CliError> {
     let layout = allocate_ports(arguments)?;
     let temp_dir = match &arguments.data {
         Some(_) => None,
@@ -66,7 +74,8 @@ pub(super) fn run(arguments: &Arguments, system: &System, external_redis: Option
         (Some(path), _) => std::path::absolute(path).map_err(CliError::internal)?,
         (None, dir) => dir.as_ref().map(|dir| dir.path().to_owned()).unwrap_or_default(),
     };
-    let mut cluster = LocalCluster { arguments, system, layout, data_dir, temp_dir };
+    let mut cluster =
+        LocalCluster { arguments, system: variant.system, fsync: variant.appendfsync(), layout, data_dir, temp_dir };
     let runtime = tokio::runtime::Builder::new_current_thread().enable_all().build().map_err(CliError::internal)?;
     let result = runtime.block_on(async {
         let mut children = Vec::new();
@@ -108,7 +117,7 @@ impl LocalCluster<'_> {
         external_redis: Option<SocketAddr>,
         children: &mut Vec<ChildProcess>,
     ) -> Result<(), CliError> {
-        if let Some(fsync) = self.system.redis {
+        if let Some(fsync) = self.fsync {
             let address = match external_redis {
                 Some(address) => check_external_redis(address, fsync)?,
                 None => self.start_redis(fsync, children).await?,
@@ -142,7 +151,7 @@ impl LocalCluster<'_> {
     }
 
     /// Starts a private Redis server and returns its address.
-    async fn start_redis(&self, fsync: FsyncPolicy, children: &mut Vec<ChildProcess>) -> Result<SocketAddr, CliError> {
+    async fn start_redis(&self, fsync: AppendFsync, children: &mut Vec<ChildProcess>) -> Result<SocketAddr, CliError> {
         redis_server::installed_version().map_err(|error| {
             let system = self.system.name;
             CliError::internal(format!(
@@ -152,7 +161,7 @@ impl LocalCluster<'_> {
         let dir = host_data_dir(&self.data_dir, self.system, REDIS_HOST);
         std::fs::create_dir_all(&dir).map_err(|error| CliError::internal(format!("{}: {error}", dir.display())))?;
         let port = free_port().map_err(CliError::internal)?;
-        let server_args = redis::server_args(port, &dir, fsync);
+        let server_args = redis::server_args_for(port, &dir, fsync);
         let mut command = Command::new(std::env::current_exe().map_err(CliError::internal)?);
         command.args([GUARD_COMMAND, "redis-server"]).args(&server_args).stdout(Stdio::piped());
         let args = server_args.iter().map(|arg| arg.to_string_lossy().into_owned());
@@ -164,7 +173,7 @@ impl LocalCluster<'_> {
         let pid = BufReader::new(stdout).lines().next_line().await.map_err(CliError::internal)?;
         guard.pid = pid.and_then(|pid| pid.parse().ok()).unwrap_or(guard.pid);
         let address = SocketAddr::from(([127, 0, 0, 1], port));
-        wait_until_ready(guard, async || redis::probe(address, fsync).is_ok()).await?;
+        wait_until_ready(guard, async || redis::probe_for(address, fsync).is_ok()).await?;
         Ok(address)
     }
 
@@ -179,10 +188,10 @@ impl LocalCluster<'_> {
         for ChildProcess { name, pid, .. } in children.iter().filter(|process| process.name.as_ref() != REDIS_HOST) {
             print_info(&format!("  {name:<6} http://{}  process {pid}", layout.client_addr(name)));
         }
-        if let (Some(address), Some(fsync)) = (layout.redis(), system.redis) {
+        if let (Some(address), Some(fsync)) = (layout.redis(), self.fsync) {
             let redis_details = if is_private_redis {
                 let pid = children.iter().find(|child| child.name.as_ref() == REDIS_HOST).map_or(0, |child| child.pid);
-                format!("process {pid}, appendfsync {}", redis::appendfsync_value(fsync))
+                format!("process {pid}, appendfsync {}", fsync.as_str())
             } else {
                 "external (netsplit does not start, stop or flush it)".to_owned()
             };
@@ -204,8 +213,8 @@ impl LocalCluster<'_> {
 }
 
 /// Checks that an external Redis server responds, and prints a warning if its configuration is insufficient.
-fn check_external_redis(address: SocketAddr, fsync: FsyncPolicy) -> Result<SocketAddr, CliError> {
-    if let Some(warning) = redis::probe(address, fsync).map_err(CliError::usage)? {
+fn check_external_redis(address: SocketAddr, fsync: AppendFsync) -> Result<SocketAddr, CliError> {
+    if let Some(warning) = redis::probe_for(address, fsync).map_err(CliError::usage)? {
         warn(&format!("redis://{address}: {warning}"));
     }
     Ok(address)

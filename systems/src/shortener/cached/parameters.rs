@@ -6,7 +6,8 @@ use netsplit_runtime::system::parameters::{Consequences, Design, Domain, Paramet
 
 use super::broadcast::REDIS_CACHE;
 use super::owner::REDIS_RING;
-use crate::shortener::redis::parameters::{FSYNC, WITHOUT_POWER_LOSS, syncs_every_second};
+use crate::redis::AppendFsync;
+use crate::shortener::redis::parameters::{FSYNC, WITHOUT_POWER_LOSS};
 use crate::system::description::SystemDescription;
 use crate::system::{Claim, FsyncPolicy, Level, System};
 
@@ -52,7 +53,7 @@ pub(super) fn ttl(parameters: Parameters) -> Duration {
 }
 
 fn derive(mut system: System, parameters: Parameters) -> Consequences {
-    if syncs_every_second(parameters) {
+    if AppendFsync::from_parameters(parameters) != AppendFsync::Always {
         system.redis = Some(FsyncPolicy::EverySecond);
         system.claims = &[Claim { level: Level::Timeline, under: WITHOUT_POWER_LOSS, weakened: false }];
     }

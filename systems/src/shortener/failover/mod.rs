@@ -47,6 +47,7 @@ use super::api;
 use crate::net::http;
 use crate::net::peers::{self, Peers};
 use crate::node::{Node, NodeFuture, spawn};
+use crate::redis::AppendFsync;
 use crate::system::description::{FailureMode, LOST_WRITE_ANOMALIES, SystemDescription};
 use crate::system::{BASELINE_FAULTS, Claim, Level, Offer, System};
 use frontend::Frontend;
@@ -181,6 +182,7 @@ struct VariantConfig {
     min_replicas_max_lag: Duration,
     /// The time after which a silent primary is down, or `None` for a default that grows on slow links.
     down_after: Option<Duration>,
+    fsync: AppendFsync,
     replication: Replication,
 }
 
@@ -203,6 +205,16 @@ struct Reign {
     primary: Arc<str>,
     /// Whether this primary won a conflict between two primaries. Such a primary cannot be contested again.
     settled: bool,
+    /// The number of times that the primary has started in this epoch, if a restart can shorten its log. Like a new
+    /// replication ID in Redis, a new incarnation makes the replicas compare their logs with the primary's log again.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    incarnation: Option<u64>,
+}
+
+impl Reign {
+    fn supersedes(&self, other: &Reign) -> bool {
+        (self.epoch, self.incarnation) > (other.epoch, other.incarnation)
+    }
 }
 
 /// A request from one node to another.
@@ -257,6 +269,7 @@ fn start(node: Node, variant: VariantConfig) -> NodeFuture {
         let peers: Peers<Request, Reply> = Peers::new(&node);
         let sentinel = Sentinel::new(&node, server.clone(), peers.clone());
         server.start_replication(&peers);
+        server.start_background_sync();
         sentinel.start_monitoring();
         let (server_node, server_and_sentinel) = (node.clone(), (server.clone(), sentinel));
         spawn(async move {

@@ -8,7 +8,9 @@ use netsplit_runtime::system::parameters::{
 
 use super::sentinel::MAX_FAILOVER_DELAY;
 use super::{CLAIMS, REDIS_FAILOVER, REDIS_WAIT, Replication, VariantConfig};
-use crate::system::description::SystemDescription;
+use crate::redis::AppendFsync;
+use crate::shortener::redis::parameters::FSYNC;
+use crate::system::description::{FailureMode, LOST_WRITE_ANOMALIES, SystemDescription};
 use crate::system::{Claim, Level, Offer, System};
 
 const WAIT: Parameter = Parameter {
@@ -53,11 +55,11 @@ const REPLICATION: Parameter = Parameter {
     name: BATCHED_REPLICATION.0,
     about: "`stream` sends each write at once, as Redis does. `batch` first waits for the previous acknowledgment.",
     domain: Domain::Choice(&["stream", "batch"]),
-    default: "stream if one of the five preceding parameters is changed, or is named in a comparison; otherwise batch",
+    default: "stream if one of the six preceding parameters is changed, or is named in a comparison; otherwise batch",
 };
 
 /// The parameters that describe a Redis deployment, and therefore select Redis's kind of replication.
-const REDIS_SETTINGS: [Parameter; 5] = [WAIT, READS, MIN_REPLICAS_TO_WRITE, MIN_REPLICAS_MAX_LAG, DOWN_AFTER];
+const REDIS_SETTINGS: [Parameter; 6] = [WAIT, READS, MIN_REPLICAS_TO_WRITE, MIN_REPLICAS_MAX_LAG, DOWN_AFTER, FSYNC];
 
 pub(super) const WAIT_FOR_MAJORITY: Parameters = Parameters(&[(WAIT.name, Value::Majority), BATCHED_REPLICATION]);
 
@@ -86,9 +88,26 @@ const WITH_REPLICA_READS: System = System {
     ..REDIS_FAILOVER
 };
 
+/// Source: the Redis documentation, "Safety of replication when master has persistence turned off".
+const UNSYNCED_WRITES: FailureMode = FailureMode {
+    anomalies: LOST_WRITE_ANOMALIES,
+    steps: &[
+        "The primary acknowledges a write before the write is on disk.",
+        "[if power-loss] The primary loses power, and the unsynced part of its log is lost.",
+        "The primary restarts without the write, before the sentinels promote a replica.",
+        "The replicas copy the primary's log, so they lose the write too.",
+    ],
+    remedy: "Sync the log before responding (appendfsync always). A failover can still lose writes.",
+    variant: Some(REDIS_FAILOVER.name),
+    cost: "One fsync per batch of commands, which delays every response.",
+};
+
+const UNSYNCED_FAILURES: &[FailureMode] = &[REDIS_FAILOVER.story.failures[0], UNSYNCED_WRITES];
+const UNSYNCED_WAITING_FAILURES: &[FailureMode] = &[REDIS_WAIT.story.failures[0], UNSYNCED_WRITES];
+
 pub(crate) const DESIGN: Design = Design {
     system: REDIS_FAILOVER.name,
-    parameters: &[WAIT, READS, MIN_REPLICAS_TO_WRITE, MIN_REPLICAS_MAX_LAG, DOWN_AFTER, REPLICATION, REGION],
+    parameters: &[WAIT, READS, MIN_REPLICAS_TO_WRITE, MIN_REPLICAS_MAX_LAG, DOWN_AFTER, FSYNC, REPLICATION, REGION],
     presets: &[("redis-wait", WAIT_FOR_MAJORITY)],
     described_defaults,
     has_initial_leader: true,
@@ -115,14 +134,20 @@ fn derive(parameters: Parameters, node_count: usize) -> Result<Consequences, &'s
     if limits_lag && config.replication == Replication::Batch {
         return Err("`min-replicas-to-write` needs streaming replication; remove `replication=batch`");
     }
+    if config.syncs_in_background() && config.replication == Replication::Batch {
+        return Err("`fsync=everysec` and `fsync=no` need streaming replication; remove `replication=batch`");
+    }
 
-    let system = if config.reads_from_replicas {
+    let mut system = if config.reads_from_replicas {
         WITH_REPLICA_READS
     } else {
         let texts = if config.replicas_to_wait_for > 0 { WAITING } else { REDIS_FAILOVER };
         // The catalog entries also make the false claim that a failover is safe.
         System { claims: &CLAIMS[..1], start: REDIS_FAILOVER.start, ..texts }
     };
+    if config.syncs_in_background() {
+        describe_unsynced_writes(&mut system, config);
+    }
 
     // A failover is complete once a replica has been promoted and the old primary has stopped accepting writes.
     let promotion_time = config.down_after.map_or(Duration::ZERO, |down_after| down_after + MAX_FAILOVER_DELAY);
@@ -130,7 +155,22 @@ fn derive(parameters: Parameters, node_count: usize) -> Result<Consequences, &'s
     Ok(Consequences { election_time: promotion_time.max(rejection_time), ..Consequences::new(system) })
 }
 
+/// Adds the effect of a power loss to the description. The claims already exclude that fault.
+fn describe_unsynced_writes(system: &mut System, config: VariantConfig) {
+    system.gives_up = if config.reads_from_replicas {
+        "fresh reads, and durability: a failover or a power loss can lose acknowledged writes"
+    } else {
+        "durability: a failover or a power loss can lose acknowledged writes"
+    };
+    system.story.failures = if config.replicas_to_wait_for > 0 { UNSYNCED_WAITING_FAILURES } else { UNSYNCED_FAILURES };
+}
+
 impl VariantConfig {
+    /// Returns whether a node acknowledges and replicates entries that a power loss can erase.
+    pub(super) fn syncs_in_background(self) -> bool {
+        self.fsync != AppendFsync::Always
+    }
+
     /// Returns the settings for a cluster of `node_count` nodes.
     pub(super) fn new(parameters: Parameters, node_count: usize) -> VariantConfig {
         let streams = parameters.word(&REPLICATION).map_or(has_redis_setting(parameters), |word| word == "stream");
@@ -141,6 +181,7 @@ impl VariantConfig {
             min_replicas_to_write: parameters.count(&MIN_REPLICAS_TO_WRITE, node_count).unwrap_or(0),
             min_replicas_max_lag: parameters.duration(&MIN_REPLICAS_MAX_LAG).unwrap_or(DEFAULT_MAX_LAG),
             down_after: parameters.duration(&DOWN_AFTER),
+            fsync: AppendFsync::from_parameters(parameters),
             replication: if streams { Replication::Stream } else { Replication::Batch },
         }
     }

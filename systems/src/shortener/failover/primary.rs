@@ -22,11 +22,11 @@ pub(super) const RETRY_DELAY: Duration = Duration::from_millis(100);
 
 impl Server {
     /// Executes an operation if this node is the primary. Every reply, even for a read, waits until the state that it
-    /// observed is durable.
+    /// observed is as durable as `fsync` requires.
     pub(super) async fn execute(&self, operation: &Operation) -> Reply {
         let (result, epoch, has_written) = {
             let mut state = self.state();
-            let Reign { epoch, primary, .. } = state.persistent_state.reign.clone();
+            let Reign { epoch, primary, incarnation, .. } = state.persistent_state.reign.clone();
             if primary != self.node_id {
                 return Reply::NotPrimary(primary);
             }
@@ -34,7 +34,7 @@ impl Server {
                 return Reply::NoReplicas;
             }
             let previous_log_end = state.store.log_end();
-            let result = state.store.execute(operation, epoch);
+            let result = state.store.execute(operation, epoch, incarnation);
             (result, epoch, state.store.log_end() != previous_log_end)
         };
         let sync_result = match result {

@@ -32,25 +32,24 @@ impl Server {
 
     fn apply_segment(&self, segment: LogSegment) -> Result<(), DiskError> {
         let mut state = self.state();
-        let epoch = segment.reign.epoch;
         if segment.reign != state.persistent_state.reign || segment.reign.primary == self.node_id {
             return Ok(());
         }
         let log_end = state.store.log_end();
         match segment.onto {
             Some(base_position) if base_position == log_end => {
-                state.matched_epoch = Some(epoch);
+                state.has_matched_primary = true;
                 state.store.append(segment.entries)
             }
-            // Replace the log at most once per epoch. A duplicated or reordered full copy must not undo later entries.
-            None if state.matched_epoch != Some(epoch) => {
+            // Replace the log at most once per reign. A duplicated or reordered full copy must not undo later entries.
+            None if !state.has_matched_primary => {
                 tracing::info!(
                     "discards its log of {} commands and copies the log of {} ({} commands)",
                     log_end.offset,
                     segment.reign.primary,
                     segment.entries.len()
                 );
-                state.matched_epoch = Some(epoch);
+                state.has_matched_primary = true;
                 state.store.replace_log(segment.entries)
             }
             _ => Ok(()),

@@ -164,7 +164,7 @@ impl Sentinel {
             sleep(delay).await;
         }
         let Some(primary) = self.find_node_with_longest_log(failed_primary).await else { return };
-        let leadership = Reign { epoch, primary, settled: failed_primary.is_none() };
+        let leadership = Reign { epoch, primary, settled: failed_primary.is_none(), incarnation: None };
         tracing::info!("wins the election for epoch {epoch} and promotes {}", leadership.primary);
         if leadership.primary == self.server.node_id {
             return self.server.follow_primary(leadership);

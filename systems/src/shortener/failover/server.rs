@@ -6,7 +6,7 @@ use std::sync::{Arc, Mutex, MutexGuard};
 
 use serde::{Deserialize, Serialize};
 use tokio::sync::Notify;
-use tokio::time::Instant;
+use tokio::time::{Instant, sleep};
 
 use super::store::{LogPosition, Store};
 use super::{Reign, Reply, VariantConfig};
@@ -15,7 +15,7 @@ use crate::node::disk::DiskError;
 use crate::node::journal::Journal;
 use crate::node::monitor::InvariantMonitor;
 use crate::node::monitor::states::StateLog;
-use crate::node::{Node, NodeError};
+use crate::node::{Node, NodeError, spawn};
 
 /// A node's Redis server. Clones share the same state.
 #[derive(Clone)]
@@ -40,8 +40,8 @@ pub(super) struct ServerState {
     pub(super) replica_log_ends: BTreeMap<Arc<str>, LogPosition>,
     /// The time of the last acknowledgment from each replica that is connected to this primary's stream.
     pub(super) replica_ack_times: BTreeMap<Arc<str>, Instant>,
-    /// The epoch in which this node's log is known to be a prefix of the primary's log.
-    pub(super) matched_epoch: Option<u64>,
+    /// Whether this node's log is known to be a prefix of the current primary's log.
+    pub(super) has_matched_primary: bool,
     /// A competing primary with a higher epoch. This node, also a primary, does not step down until their logs have
     /// been compared.
     competing_primary: Option<Reign>,
@@ -73,14 +73,22 @@ impl Server {
     pub(super) async fn load(node: &Node, variant: VariantConfig) -> Result<Server, NodeError> {
         let (persistent_journal, saved_states) = Journal::open(&node.disk, "sentinel")?;
         let first_node = node.all_nodes().swap_remove(0);
-        let initial_state = Memory { reign: Reign { epoch: 0, primary: first_node, settled: false }, voted: 0 };
+        let initial_state =
+            Memory { reign: Reign { epoch: 0, primary: first_node, settled: false, incarnation: None }, voted: 0 };
+
+        let mut persistent_state = saved_states.into_iter().next_back().unwrap_or(initial_state);
+        if variant.syncs_in_background() && persistent_state.reign.primary == node.id {
+            *persistent_state.reign.incarnation.get_or_insert(0) += 1;
+            persistent_journal.rewrite([&persistent_state])?;
+        }
+
         let state = ServerState {
             store: Store::load(&node.disk).await?.with_state_log(StateLog::new(&node.id, &node.board)),
-            persistent_state: saved_states.into_iter().next_back().unwrap_or(initial_state),
+            persistent_state,
             persistent_journal,
             replica_log_ends: BTreeMap::new(),
             replica_ack_times: BTreeMap::new(),
-            matched_epoch: None,
+            has_matched_primary: false,
             competing_primary: None,
         };
         let server = Server {
@@ -116,13 +124,29 @@ impl Server {
         Reply::At(self.leadership(), self.log_end())
     }
 
-    /// Syncs the current log to disk and returns the position up to which it is durable.
+    /// Starts a task that syncs the log periodically, unless every reply waits for a sync.
+    pub(super) fn start_background_sync(&self) {
+        let Some(interval) = self.variant.fsync.background_interval() else { return };
+        let journal = self.state().store.journal();
+        spawn(async move {
+            loop {
+                sleep(interval).await;
+                if let Err(error) = journal.sync().await {
+                    tracing::error!("could not sync the log: {error}");
+                }
+            }
+        });
+    }
+
+    /// Syncs the current log to disk if `fsync` requires that, and returns the position up to which it counts as durable.
     pub(super) async fn sync_log(&self) -> Result<LogPosition, DiskError> {
         let (journal, log_end) = {
             let state = self.state();
             (state.store.journal(), state.store.log_end())
         };
-        journal.sync().await?;
+        if !self.variant.syncs_in_background() {
+            journal.sync().await?;
+        }
         self.state().store.mark_durable(log_end);
         self.state_changed.notify_waiters();
         Ok(log_end)
@@ -171,11 +195,11 @@ impl Server {
         }
     }
 
-    /// Follows the given primary if its epoch is higher than the current epoch.
+    /// Follows the given primary if it has a higher epoch or has restarted.
     pub(super) fn follow_primary(&self, leadership: Reign) {
         {
             let mut state = self.state();
-            if leadership.epoch <= state.persistent_state.reign.epoch {
+            if !leadership.supersedes(&state.persistent_state.reign) {
                 return;
             }
             tracing::info!("recognizes {} as the primary for epoch {}", leadership.primary, leadership.epoch);
@@ -184,6 +208,7 @@ impl Server {
             state.persist();
             state.replica_log_ends.clear();
             state.replica_ack_times.clear();
+            state.has_matched_primary = false;
             state.competing_primary = None;
         }
         self.publish_role();

@@ -2,6 +2,9 @@
 //!
 //! Each entry carries the epoch of the primary that wrote it. An epoch has one primary, and that primary replicates
 //! only durable entries. Two logs with the same epoch at the same offset are therefore identical up to that offset.
+//!
+//! With `fsync=everysec` or `no`, an entry counts as durable once it is written, so a power loss can erase replicated
+//! entries. Each entry then also carries the primary's incarnation, which distinguishes it from an erased entry.
 
 use bytes::BytesMut;
 use serde::{Deserialize, Serialize};
@@ -16,15 +19,19 @@ use crate::redis::{Engine, Session, take_request};
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub(super) struct Entry {
     epoch: u64,
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    incarnation: Option<u64>,
     /// The commands, in the format of Redis's append-only file.
     record: String,
 }
 
-/// The end of a log: the number of entries and the epoch of the last entry.
+/// The end of a log: the number of entries, and the epoch and incarnation of the last entry.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize)]
 pub(super) struct LogPosition {
     pub(super) offset: usize,
     pub(super) epoch: u64,
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    incarnation: Option<u64>,
 }
 
 /// A Redis engine and its write log.
@@ -32,7 +39,7 @@ pub(super) struct Store {
     engine: Engine,
     log: Vec<Entry>,
     journal: Journal<Entry>,
-    /// The number of entries that are known to be on disk.
+    /// The number of entries that count as durable.
     durable_len: usize,
     state_log: StateLog,
 }
@@ -64,7 +71,11 @@ impl Store {
 
     fn position_at(&self, offset: usize) -> LogPosition {
         let last_entry = self.log[..offset].last();
-        LogPosition { offset, epoch: last_entry.map_or(0, |entry| entry.epoch) }
+        LogPosition {
+            offset,
+            epoch: last_entry.map_or(0, |entry| entry.epoch),
+            incarnation: last_entry.and_then(|entry| entry.incarnation),
+        }
     }
 
     /// Returns whether a log that ends at `position` is a prefix of this log.
@@ -74,11 +85,16 @@ impl Store {
 
     /// Executes an operation as the primary of `epoch`. Its writes count as durable only after [`Store::mark_durable`]
     /// is called.
-    pub(super) fn execute(&mut self, operation: &Operation, epoch: u64) -> Result<Outcome, DiskError> {
+    pub(super) fn execute(
+        &mut self,
+        operation: &Operation,
+        epoch: u64,
+        incarnation: Option<u64>,
+    ) -> Result<Outcome, DiskError> {
         let (outcome, record) = operation.execute(&mut self.engine);
         if !record.is_empty() {
             let record = String::from_utf8(record).expect("codes and urls are text");
-            self.push_entry(Entry { epoch, record })?;
+            self.push_entry(Entry { epoch, incarnation, record })?;
         }
         Ok(outcome)
     }
@@ -144,7 +160,7 @@ impl Store {
         self.journal.clone()
     }
 
-    /// Records that all entries up to `position` are on disk.
+    /// Records that all entries up to `position` count as durable.
     pub(super) fn mark_durable(&mut self, position: LogPosition) {
         if self.has_prefix(position) {
             self.durable_len = self.durable_len.max(position.offset);

@@ -15,7 +15,7 @@ use super::{LogSegment, PEER_TIMEOUT, Reign, Reply, Request};
 use crate::net::call::CallError;
 use crate::net::peers::Peers;
 
-/// How often an idle primary measures the lag of a replica, if `min-replicas-to-write` needs it.
+/// How often an idle primary contacts a replica, if it must measure the lag or notice that the replica lost entries.
 const HEARTBEAT_INTERVAL: Duration = Duration::from_millis(250);
 
 /// The reason that a stream ended.
@@ -59,7 +59,8 @@ impl ReplicaStream {
 
     /// Sends everything after `sent_end`, including future writes, until the stream fails.
     async fn stream_from(&self, mut sent_end: LogPosition, reign: &Reign) -> StreamEnd {
-        let needs_heartbeats = self.server.variant.min_replicas_to_write > 0;
+        let needs_heartbeats =
+            self.server.variant.min_replicas_to_write > 0 || self.server.variant.syncs_in_background();
         let mut heartbeat_at = Instant::now();
         let mut in_flight = FuturesOrdered::new();
         self.record_ack(sent_end, reign);

@@ -12,6 +12,7 @@ use super::{Replication, VariantConfig, start};
 use crate::net::Net;
 use crate::net::http::Client;
 use crate::node::disk::SimulatedDisk;
+use crate::redis::AppendFsync;
 use crate::shortener::client::LinkClient;
 use crate::shortener::{WriteResult, short_code};
 use crate::test_cluster::Cluster;
@@ -23,6 +24,7 @@ const FAILOVER: VariantConfig = VariantConfig {
     min_replicas_to_write: 0,
     min_replicas_max_lag: Duration::from_secs(10),
     down_after: None,
+    fsync: AppendFsync::Always,
     replication: Replication::Batch,
 };
 
@@ -38,14 +40,14 @@ fn load_store(disk: &SimulatedDisk) -> Store {
 fn write_links(store: &mut Store, epoch: u64, codes: &[&str]) {
     for code in codes {
         let operation = Operation::Claim { alias: (*code).to_owned(), url: "https://example.com".into() };
-        assert_eq!(store.execute(&operation, epoch).unwrap(), Outcome::Answered(WriteResult::Done));
+        assert_eq!(store.execute(&operation, epoch, None).unwrap(), Outcome::Answered(WriteResult::Done));
     }
     store.journal().sync().now_or_never().expect("the simulated disk completes immediately").unwrap();
     store.mark_durable(store.log_end());
 }
 
 fn link_exists(store: &mut Store, code: &str) -> bool {
-    store.execute(&Operation::Follow { code: code.into() }, 9).unwrap() != Outcome::Leads(None)
+    store.execute(&Operation::Follow { code: code.into() }, 9, None).unwrap() != Outcome::Leads(None)
 }
 
 #[test]
@@ -54,7 +56,7 @@ fn only_synced_entries_are_replicated_and_survive_power_loss() {
     let mut store = load_store(&disk);
     write_links(&mut store, 1, &["a", "b"]);
     let durable_end = store.log_end();
-    store.execute(&Operation::Delete { code: "a".into() }, 1).unwrap();
+    store.execute(&Operation::Delete { code: "a".into() }, 1, None).unwrap();
     assert_eq!(store.durable_end(), durable_end);
     disk.lose_unsynced();
     let mut reloaded_store = load_store(&disk);
@@ -231,6 +233,47 @@ fn a_failover_starts_after_the_detection_time() {
     cluster.kill("n1");
     assert!(!can_claim(&mut cluster, 5500, "n2", "early"));
     assert!(can_claim(&mut cluster, 3000, "n2", "late"));
+}
+
+fn power_cycle(cluster: &mut Cluster, node: &str) {
+    cluster.kill(node);
+    cluster.disks[node].lose_unsynced();
+    cluster.restart(node);
+}
+
+#[test]
+fn a_power_loss_of_the_primary_erases_unsynced_writes_from_the_replicas_too() {
+    for (fsync, delay_ms, survives) in [
+        (AppendFsync::Always, 0, true),
+        (AppendFsync::EverySecond, 0, false),
+        (AppendFsync::EverySecond, 1000, true),
+        (AppendFsync::No, 28_000, false),
+        (AppendFsync::No, 30_000, true),
+    ] {
+        let mut cluster = start_with_link(VariantConfig { fsync, reads_from_replicas: true, ..STREAMING });
+        assert_eq!(finds(&mut cluster, delay_ms, "n1", "first"), Some(true));
+        power_cycle(&mut cluster, "n1");
+        assert_eq!(finds(&mut cluster, 1000, "n3", "first"), Some(survives), "{fsync:?} after {delay_ms} ms");
+    }
+}
+
+#[test]
+fn a_replica_notices_that_a_restarted_primary_has_reused_an_offset() {
+    let mut cluster = start_with_link(VariantConfig { fsync: AppendFsync::No, reads_from_replicas: true, ..STREAMING });
+    isolate(&mut cluster, "n3");
+    power_cycle(&mut cluster, "n1");
+    assert!(can_claim(&mut cluster, 100, "n1", "second"));
+
+    cluster.sim.repair("n1", "n3");
+    assert_eq!(finds(&mut cluster, 4000, "n3", "second"), Some(true));
+    assert_eq!(finds(&mut cluster, 0, "n3", "first"), Some(false));
+}
+
+#[test]
+fn an_idle_primary_restores_the_entries_that_a_replica_has_lost() {
+    let mut cluster = start_with_link(VariantConfig { fsync: AppendFsync::No, reads_from_replicas: true, ..STREAMING });
+    power_cycle(&mut cluster, "n3");
+    assert_eq!(finds(&mut cluster, 2000, "n3", "first"), Some(true));
 }
 
 /// Returns the latency of the slower of two overlapping writes that wait for a replica with a round trip of 120 ms.

@@ -1,17 +1,14 @@
 //! The parameters of the designs that have one Redis server, and the guarantee that follows from them.
 
-use netsplit_runtime::system::parameters::{Consequences, Design, Domain, Parameter, Parameters, REGION, Value};
+use netsplit_runtime::system::parameters::{Consequences, Design, Parameter, Parameters, REGION, Value};
 
 use super::REDIS;
 use super::buggy::REDIS_EVERYSEC;
+use crate::redis::AppendFsync;
+use crate::system::description::{FailureMode, SystemDescription};
 use crate::system::{Claim, FsyncPolicy, Level, System, baseline_faults_without};
 
-pub(crate) const FSYNC: Parameter = Parameter {
-    name: "fsync",
-    about: "When Redis syncs its append-only file. With `everysec`, a power loss erases up to a second of writes.",
-    domain: Domain::Choice(&["always", "everysec"]),
-    default: "always",
-};
+pub(crate) const FSYNC: Parameter = AppendFsync::PARAMETER;
 
 /// The faults that a server tolerates if it responds before it syncs.
 pub(crate) const WITHOUT_POWER_LOSS: &[&str] = &baseline_faults_without("power-loss");
@@ -22,7 +19,7 @@ pub(crate) const DESIGN: Design = Design {
     presets: &[(REDIS_EVERYSEC.name, Parameters(&[(FSYNC.name, Value::Word("everysec"))]))],
     described_defaults: |_| Parameters::DEFAULTS,
     has_initial_leader: false,
-    derive: &|parameters, _| Ok(Consequences::new(if syncs_every_second(parameters) { EVERY_SECOND } else { REDIS })),
+    derive: &|parameters, _| Ok(Consequences::new(derive(parameters))),
 };
 
 const EVERY_SECOND: System = System {
@@ -31,6 +28,28 @@ const EVERY_SECOND: System = System {
     ..REDIS_EVERYSEC
 };
 
-pub(crate) fn syncs_every_second(parameters: Parameters) -> bool {
-    parameters.word(&FSYNC) == Some("everysec")
+const WITHOUT_SYNC: System = System {
+    story: SystemDescription {
+        mechanism: "Every node sends all reads and writes to a single Redis server, which executes one command at a \
+                    time. Redis responds from memory and never syncs its append-only file. The kernel writes the file \
+                    to disk every 30 seconds.",
+        failures: &[FailureMode {
+            steps: &[
+                "Redis executes a write in memory and acknowledges it immediately.",
+                "The write is in the append-only file, but the kernel has not written it to disk yet.",
+                "[if power-loss] The Redis host loses power, and the unsynced part of the file is lost.",
+                "Redis restarts from the file, without the acknowledged write.",
+            ],
+            ..REDIS_EVERYSEC.story.failures[0]
+        }],
+    },
+    ..EVERY_SECOND
+};
+
+fn derive(parameters: Parameters) -> System {
+    match AppendFsync::from_parameters(parameters) {
+        AppendFsync::Always => REDIS,
+        AppendFsync::EverySecond => EVERY_SECOND,
+        _ => WITHOUT_SYNC,
+    }
 }
