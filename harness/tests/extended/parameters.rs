@@ -34,6 +34,9 @@ fn a_variant_keeps_the_guarantee_that_follows_from_its_parameters() {
         ("quorum:r=local:w=each:regions=3-2", "partition,crash", Level::Eventual),
         ("quorum:r=local:w=local:regions=2-2-1", "partition,crash", Level::Eventual),
         ("raft:reads=lease", "partition,pause,crash", Level::Linearizable),
+        ("redis:fsync=no", "partition,crash", Level::Linearizable),
+        ("redis-cache:fsync=no", "partition,crash", Level::Timeline),
+        ("redis-failover:fsync=no", "none", Level::Linearizable),
         ("redis-failover:reads=replica", "none", Level::Timeline),
         ("redis-failover:wait=2:min-replicas-to-write=all:min-replicas-max-lag=1s", "none", Level::Linearizable),
     ] {

@@ -37,6 +37,7 @@ mod ping_pong;
 mod platforms;
 #[path = "../support/program.rs"]
 mod program;
+mod redis;
 mod released;
 mod replay_debugging;
 mod request_logs;
