@@ -21,9 +21,9 @@
 //!
 //! | Module | Replaced items |
 //! |---|---|
-//! | [`tokio`] | `spawn`, `spawn_local`, `JoinSet`, TCP and UDP sockets, `lookup_host`, and reads, overwrites and appends in `fs` |
-//! | [`axum`] | `serve`, for a `Router` |
-//! | [`reqwest`] | The whole crate. Only plain HTTP requests are supported, including JSON bodies. |
+//! | [`tokio`] | `spawn`, `spawn_local`, `JoinSet`, TCP and UDP sockets, `lookup_host`, and the files and directories of `fs` |
+//! | [`axum`] | `serve` |
+//! | [`reqwest`] | The whole crate. Only plain HTTP/1.1 is supported. |
 //! | [`grpc`] | The sockets of `tonic` |
 //!
 //! Hosts are named `n1`, `n2` and so on, and addresses use these names: `n2:8080`. See [`Node`] for sources of

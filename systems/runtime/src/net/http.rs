@@ -2,7 +2,7 @@
 //! request may have taken effect.
 
 use std::collections::BTreeMap;
-use std::io;
+use std::convert::Infallible;
 use std::sync::Arc;
 use std::time::Duration;
 
@@ -10,7 +10,6 @@ use axum::Router;
 use axum::routing::get;
 use bytes::{Bytes, BytesMut};
 use futures::TryFutureExt;
-use futures::future::LocalBoxFuture;
 use http_body_util::{BodyExt, Full};
 use hyper::body::{Body, Incoming};
 use hyper::client::conn::http1::SendRequest;
@@ -22,7 +21,7 @@ use tracing::Instrument;
 
 use crate::net::call::CallError;
 use crate::net::spans::SharedSpans;
-use crate::net::{Listener, Net, Stream};
+use crate::net::{Net, Stream};
 use crate::node::{HTTP_PORT, NodeError, spawn};
 
 /// Serves `router` on [`HTTP_PORT`] until the host is stopped.
@@ -32,39 +31,38 @@ pub async fn serve(net: &Net, router: Router) -> Result<(), NodeError> {
         Some(page) => router.merge(Router::new().route("/", get(async move || page.to_string()))),
         None => router,
     };
-    Ok(serve_on(&listener, router, net.is_real(), spawn).await?)
-}
 
-/// Serves `router` on every connection that `listener` accepts, using `spawn` to start a task per connection.
-/// `send_date_header` enables the `Date` header, which must be off in a simulation because it reads the real clock.
-pub(crate) async fn serve_on(
-    listener: &Listener,
-    router: Router,
-    send_date_header: bool,
-    spawn: impl Fn(LocalBoxFuture<'static, ()>),
-) -> io::Result<()> {
+    // The `Date` header reads the real clock.
+    let send_date_header = net.is_real();
     loop {
         let stream = listener.accept().await?;
-        let router = TowerToHyperService::new(router.clone());
-        let shared_spans = stream.shared_spans();
-        let peer = stream.peer().clone();
-        let service = service_fn(move |request: Request<Incoming>| {
-            let request_span = shared_spans.request();
-            request_span.in_scope(|| tracing::debug!("receives {} {} from {peer}", request.method(), request.uri()));
-            let response = router.call(request);
-            response
-                .inspect_ok(|response| tracing::debug!("responds with {}", response.status()))
-                .instrument(request_span)
-        });
+        let service = traced_service(&stream, router.clone());
 
-        spawn(Box::pin(async move {
+        spawn(async move {
             let mut server = hyper::server::conn::http1::Builder::new();
             server.auto_date_header(send_date_header);
             if let Err(error) = server.serve_connection(TokioIo::new(stream), service).await {
                 tracing::debug!("connection closed: {error}");
             }
-        }));
+        });
     }
+}
+
+/// Returns a service that passes each request on `stream` to `router`, in the span of the request's sender.
+pub(crate) fn traced_service(
+    stream: &Stream,
+    router: Router,
+) -> impl Service<Request<Incoming>, Response = axum::response::Response, Error = Infallible> + use<> {
+    let router = TowerToHyperService::new(router);
+    let shared_spans = stream.shared_spans();
+    let peer = stream.peer().clone();
+
+    service_fn(move |request: Request<Incoming>| {
+        let request_span = shared_spans.request();
+        request_span.in_scope(|| tracing::debug!("receives {} {} from {peer}", request.method(), request.uri()));
+        let response = router.call(request);
+        response.inspect_ok(|response| tracing::debug!("responds with {}", response.status())).instrument(request_span)
+    })
 }
 
 /// An HTTP client that keeps one connection per node and reconnects after any failure.
@@ -82,9 +80,9 @@ pub struct Client {
 
 /// A client's open connection to one node.
 #[derive(Debug)]
-struct Connection {
-    sender: SendRequest<Full<Bytes>>,
-    spans: SharedSpans,
+pub(crate) struct Connection {
+    pub(crate) sender: SendRequest<Full<Bytes>>,
+    pub(crate) spans: SharedSpans,
 }
 
 impl Client {
@@ -173,7 +171,7 @@ impl Client {
     }
 }
 
-async fn handshake(stream: Stream) -> hyper::Result<Connection> {
+pub(crate) async fn handshake(stream: Stream) -> hyper::Result<Connection> {
     let spans = stream.shared_spans();
     let (sender, connection) = hyper::client::conn::http1::handshake(TokioIo::new(stream)).await?;
     spawn(async move {

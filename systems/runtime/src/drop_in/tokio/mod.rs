@@ -7,6 +7,7 @@ pub use super::spawn;
 
 pub mod fs;
 pub mod net;
+pub(super) mod tcp;
 mod udp;
 
 /// Tasks that run on the current simulated node.

@@ -3,9 +3,13 @@
 //! This module does not use turmoil's file system, because faults must distinguish a process crash from a power loss. A
 //! crash preserves the page cache, and a power loss does not.
 
+mod file;
+pub(crate) mod file_system;
 mod simulated;
+mod tree;
 mod write_log;
 
+use std::io;
 use std::sync::Arc;
 
 use futures::future::BoxFuture;
@@ -33,6 +37,13 @@ pub enum DiskError {
     Other(String),
 }
 
+impl DiskError {
+    pub(crate) fn into_io(self) -> io::Error {
+        let kind = if self == DiskError::Full { io::ErrorKind::StorageFull } else { io::ErrorKind::Other };
+        io::Error::new(kind, self)
+    }
+}
+
 /// The storage backend of a [`Disk`]: either a simulated disk or a directory on a real disk.
 #[doc(hidden)]
 pub trait StorageBackend: Send + Sync + std::fmt::Debug {
@@ -48,6 +59,10 @@ pub trait StorageBackend: Send + Sync + std::fmt::Debug {
     /// Atomically and durably replaces the contents of a file. After a power loss, the file has either the old or the
     /// new contents.
     fn replace(&self, name: &str, bytes: &[u8]) -> Result<(), DiskError>;
+    /// Returns this backend if it is a simulated disk.
+    fn as_simulated(&self) -> Option<&SimulatedDisk> {
+        None
+    }
 }
 
 /// The disk of one host. Clones refer to the same disk.
@@ -59,6 +74,11 @@ impl Disk {
     #[doc(hidden)]
     pub fn new(backend: Arc<dyn StorageBackend>) -> Disk {
         Disk(backend)
+    }
+
+    /// Returns the directories and files of a simulated disk.
+    pub(crate) fn file_system(&self) -> Option<file_system::FileSystem> {
+        self.0.as_simulated().cloned().map(file_system::FileSystem)
     }
 
     /// Appends to a file, creating it if it does not exist. The data is not durable until [`Disk::sync`] completes.

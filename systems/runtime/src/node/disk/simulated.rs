@@ -1,13 +1,14 @@
-//! A simulated disk that tracks which appended bytes would survive a power loss.
+//! A simulated disk that tracks which changes would survive a power loss.
 
-use std::collections::BTreeMap;
 use std::sync::{Arc, Mutex, MutexGuard};
 use std::time::Duration;
 
 use futures::FutureExt;
 use futures::future::BoxFuture;
 
-use super::write_log::{PendingWrite, WriteLog};
+use super::file::{SharedFile, Version};
+use super::tree::Tree;
+use super::write_log::WriteLog;
 use super::{Disk, DiskError, StorageBackend};
 use crate::annotations::storage::DiskWrite;
 
@@ -35,8 +36,8 @@ pub struct DiskFault {
 pub struct SimulatedDisk(Arc<Mutex<DiskState>>);
 
 #[derive(Debug, Default)]
-struct DiskState {
-    files: BTreeMap<String, File>,
+pub(super) struct DiskState {
+    pub(super) tree: Tree,
     /// The duration of a sync when no fault is active.
     sync_latency: Duration,
     fault: DiskFault,
@@ -44,21 +45,15 @@ struct DiskState {
     active_syncs: u32,
     /// The number of operations that a fault has affected.
     faulted_op_count: u64,
-    write_log: WriteLog,
+    pub(super) write_log: WriteLog,
 }
 
-#[derive(Debug, Default)]
-struct File {
-    bytes: Vec<u8>,
-    synced_bytes: usize,
-    pending_writes: Vec<PendingWrite>,
-}
-
-impl File {
-    fn truncate(&mut self, length_bytes: usize) {
-        self.bytes.truncate(length_bytes);
-        self.pending_writes.retain(|write| write.end_offset <= length_bytes);
-    }
+/// The changes that a sync covers, and the time that it takes.
+#[derive(Default)]
+pub(super) struct PendingSync {
+    latency: Duration,
+    file_version: Version,
+    tree_version: usize,
 }
 
 impl SimulatedDisk {
@@ -78,29 +73,29 @@ impl SimulatedDisk {
     pub fn lose_unsynced(&self) -> usize {
         let mut state = self.lock_state();
         let torn_permille = usize::from(state.fault.torn_permille);
-        let mut lost_bytes = 0;
-        for file in state.files.values_mut() {
-            let unsynced_bytes = file.bytes.len() - file.synced_bytes;
-            let surviving_bytes = file.synced_bytes + unsynced_bytes * torn_permille / 1000;
-            lost_bytes += file.bytes.len() - surviving_bytes;
-            file.truncate(surviving_bytes);
-            file.synced_bytes = surviving_bytes;
+        let lost_bytes = state.tree.files().map(|(_, file)| file.lock().lose_unsynced(torn_permille)).sum();
+
+        // Undoing a change can bring back a file that has unsynced data of its own.
+        state.tree.lose_uncommitted(torn_permille);
+        for (_, file) in state.tree.files() {
+            file.lock().lose_unsynced(torn_permille);
         }
         lost_bytes
     }
 
     /// Deletes all files. Returns the number of bytes lost.
     pub fn wipe(&self) -> usize {
-        std::mem::take(&mut self.lock_state().files).values().map(|file| file.bytes.len()).sum()
+        std::mem::take(&mut self.lock_state().tree).size_bytes()
     }
 
     /// Flips one bit in the byte that is `at_permille` thousandths of the way through all stored data. Returns `false`
     /// if the disk is empty.
     pub fn flip_bit(&self, at_permille: u16, bit: u8) -> bool {
-        let mut state = self.lock_state();
-        let total_bytes: usize = state.files.values().map(|file| file.bytes.len()).sum();
+        let state = self.lock_state();
+        let total_bytes = state.tree.size_bytes();
         let mut offset = total_bytes * usize::from(at_permille.min(999)) / 1000;
-        for file in state.files.values_mut() {
+        for (_, file) in state.tree.files() {
+            let mut file = file.lock();
             if let Some(byte) = file.bytes.get_mut(offset) {
                 *byte ^= 1 << (bit % 8);
                 return true;
@@ -113,7 +108,7 @@ impl SimulatedDisk {
     /// Returns the name and the contents of each file, including data that has not been synced.
     #[doc(hidden)]
     pub fn files(&self) -> Vec<(String, Vec<u8>)> {
-        self.lock_state().files.iter().map(|(name, file)| (name.clone(), file.bytes.clone())).collect()
+        self.lock_state().tree.files().map(|(name, file)| (name.clone(), file.lock().bytes.clone())).collect()
     }
 
     /// Removes and returns the record of all writes. Returns `None` if there were too many to record.
@@ -149,40 +144,66 @@ impl SimulatedDisk {
         self.lock_state().fault
     }
 
-    fn lock_state(&self) -> MutexGuard<'_, DiskState> {
+    /// Starts a sync of `file` and of all directories. Pass the output to [`DiskState::end_sync`].
+    pub(super) fn begin_sync<'a>(&'a self, file: Option<&SharedFile>) -> impl Future<Output = PendingSync> + use<'a> {
+        let sync = self.lock_state().plan_sync(file);
+        let guard = SyncGuard::begin(self);
+        async move {
+            let _guard = guard;
+            if !sync.latency.is_zero() {
+                tokio::time::sleep(sync.latency).await;
+            }
+            sync
+        }
+    }
+
+    pub(super) fn lock_state(&self) -> MutexGuard<'_, DiskState> {
         self.0.lock().expect("the mutex is not poisoned")
     }
 }
 
 impl DiskState {
-    /// Starts a sync, and returns its duration and the file length that it covers. A sync takes no time if there is no
-    /// unsynced data.
-    fn begin_sync(&mut self, name: &str) -> (Duration, usize) {
-        let Some(file) = self.files.get(name) else { return (Duration::ZERO, 0) };
-        let appended_bytes = file.bytes.len();
-        if file.synced_bytes == appended_bytes {
-            return (Duration::ZERO, appended_bytes);
+    pub(super) fn check_space(&mut self) -> Result<(), DiskError> {
+        if self.fault.full {
+            self.faulted_op_count += 1;
+            return Err(DiskError::Full);
         }
-        self.faulted_op_count += u64::from(!self.fault.sync_delay.is_zero());
-        (self.sync_latency + self.fault.sync_delay, appended_bytes)
+        Ok(())
     }
 
-    fn end_sync(&mut self, name: &str, appended_bytes: usize) -> Result<(), DiskError> {
+    /// A sync takes no time if everything that it covers is already durable.
+    fn plan_sync(&mut self, file: Option<&SharedFile>) -> PendingSync {
+        let mut latency = Duration::ZERO;
+        if self.tree.is_dirty() || file.is_some_and(|file| file.lock().is_dirty()) {
+            self.faulted_op_count += u64::from(!self.fault.sync_delay.is_zero());
+            latency = self.sync_latency + self.fault.sync_delay;
+        }
+
+        let file_version = file.map(|file| file.lock().version()).unwrap_or_default();
+        PendingSync { latency, file_version, tree_version: self.tree.version() }
+    }
+
+    pub(super) fn end_sync(&mut self, file: Option<&SharedFile>, sync: &PendingSync) -> Result<(), DiskError> {
         let DiskFault { sync_fails, sync_lies, .. } = self.fault;
         self.faulted_op_count += u64::from(sync_fails || sync_lies);
         if sync_fails {
             return Err(DiskError::SyncFailed);
         }
-        if let Some(file) = self.files.get_mut(name)
-            && !sync_lies
-        {
-            // The file may have been truncated or replaced during the sync. Both operations make the file durable
-            // themselves.
-            file.synced_bytes = file.synced_bytes.max(appended_bytes.min(file.bytes.len()));
-            let synced_count = file.pending_writes.partition_point(|write| write.end_offset <= file.synced_bytes);
-            self.write_log.mark_synced(file.pending_writes.drain(..synced_count));
+        if sync_lies {
+            return Ok(());
+        }
+
+        self.tree.commit_through(sync.tree_version);
+        if let Some(file) = file {
+            file.lock().mark_synced(sync.file_version, &mut self.write_log);
         }
         Ok(())
+    }
+
+    pub(super) fn truncate_durably(&mut self, file: &SharedFile, length_bytes: usize) -> Result<(), DiskError> {
+        file.lock().truncate(length_bytes);
+        let file_version = file.lock().version();
+        self.end_sync(Some(file), &PendingSync { file_version, ..PendingSync::default() })
     }
 }
 
@@ -205,39 +226,34 @@ impl Drop for SyncGuard<'_> {
 impl StorageBackend for SimulatedDisk {
     fn append(&self, name: &str, bytes: &[u8]) -> Result<(), DiskError> {
         let state = &mut *self.lock_state();
-        if state.fault.full {
-            state.faulted_op_count += 1;
-            return Err(DiskError::Full);
-        }
-        let file = state.files.entry(name.to_owned()).or_default();
-        file.bytes.extend_from_slice(bytes);
-        file.pending_writes.extend(state.write_log.record(bytes, file.bytes.len()));
+        state.check_space()?;
+        let file = state.tree.file(name).unwrap_or_else(|| state.tree.create_durably(name));
+        file.lock().append(bytes, &mut state.write_log);
         Ok(())
     }
 
     fn sync<'a>(&'a self, name: &'a str) -> BoxFuture<'a, Result<(), DiskError>> {
-        let (latency, appended_bytes) = self.lock_state().begin_sync(name);
-        let guard = SyncGuard::begin(self);
+        let file = self.lock_state().tree.file(name);
+        let sync = self.begin_sync(file.as_ref());
         async move {
-            let _guard = guard;
-            if !latency.is_zero() {
-                tokio::time::sleep(latency).await;
-            }
-            self.lock_state().end_sync(name, appended_bytes)
+            let sync = sync.await;
+
+            // The file may have been replaced during the sync.
+            let mut state = self.lock_state();
+            let file = state.tree.file(name);
+            state.end_sync(file.as_ref(), &sync)
         }
         .boxed()
     }
 
     fn read(&self, name: &str) -> Result<Vec<u8>, DiskError> {
-        Ok(self.lock_state().files.get(name).map(|file| file.bytes.clone()).unwrap_or_default())
+        Ok(self.lock_state().tree.file(name).map(|file| file.lock().bytes.clone()).unwrap_or_default())
     }
 
     fn truncate(&self, name: &str, length_bytes: usize) -> Result<(), DiskError> {
         let mut state = self.lock_state();
-        let Some(file) = state.files.get_mut(name) else { return Ok(()) };
-        file.truncate(length_bytes);
-        file.synced_bytes = file.synced_bytes.min(length_bytes);
-        state.end_sync(name, length_bytes)
+        let Some(file) = state.tree.file(name) else { return Ok(()) };
+        state.truncate_durably(&file, length_bytes)
     }
 
     fn replace(&self, name: &str, bytes: &[u8]) -> Result<(), DiskError> {
@@ -250,11 +266,17 @@ impl StorageBackend for SimulatedDisk {
         if sync_fails {
             return Err(DiskError::SyncFailed);
         }
-        let file = File { bytes: bytes.to_vec(), synced_bytes: bytes.len(), pending_writes: Vec::new() };
-        state.files.insert(name.to_owned(), file);
-        let write = state.write_log.record(bytes, bytes.len());
-        state.write_log.mark_synced(write);
+
+        let file = state.tree.create_durably(name);
+        let mut file = file.lock();
+        file.append(bytes, &mut state.write_log);
+        let version = file.version();
+        file.mark_synced(version, &mut state.write_log);
         Ok(())
+    }
+
+    fn as_simulated(&self) -> Option<&SimulatedDisk> {
+        Some(self)
     }
 }
 

@@ -1,0 +1,175 @@
+//! An open file and its cursor.
+
+use std::io::{self, ErrorKind, SeekFrom};
+use std::path::Path;
+use std::pin::Pin;
+use std::sync::{Arc, Mutex, MutexGuard};
+use std::task::{Context, Poll};
+
+use ::tokio::io::{AsyncRead, AsyncSeek, AsyncWrite, ReadBuf};
+
+use super::storage::Storage;
+use super::{Metadata, OpenOptions};
+use crate::node::disk::file_system::Inode;
+
+/// An open file or directory.
+#[derive(Debug)]
+pub struct File {
+    storage: Arc<Storage>,
+    options: OpenOptions,
+    cursor: Arc<Mutex<Cursor>>,
+}
+
+#[derive(Debug)]
+struct Cursor {
+    offset: usize,
+    /// The offset for reads while the file is a log: every write appends, truncation syncs, and access is not checked.
+    /// Files start as logs in legacy plans and under `netsplit serve`. A seek turns a log into an ordinary file.
+    log_read_offset: Option<usize>,
+}
+
+impl File {
+    pub(super) fn new(storage: Storage, options: &OpenOptions) -> File {
+        let cursor = Cursor { offset: 0, log_read_offset: None };
+        File { storage: Arc::new(storage), options: options.clone(), cursor: Arc::new(Mutex::new(cursor)) }
+    }
+
+    pub(super) fn into_log(self) -> File {
+        self.lock_cursor().log_read_offset = Some(0);
+        self
+    }
+
+    /// Opens a file for reading, or a directory for syncing.
+    pub async fn open(path: impl AsRef<Path>) -> io::Result<File> {
+        OpenOptions::new().read(true).open(path).await
+    }
+
+    /// Creates a file for writing, or truncates it if it exists.
+    pub async fn create(path: impl AsRef<Path>) -> io::Result<File> {
+        OpenOptions::new().write(true).create(true).truncate(true).open(path).await
+    }
+
+    /// Creates a file for reading and writing. Fails if it exists.
+    pub async fn create_new(path: impl AsRef<Path>) -> io::Result<File> {
+        OpenOptions::new().read(true).write(true).create_new(true).open(path).await
+    }
+
+    /// Equivalent to [`OpenOptions::new`].
+    pub fn options() -> OpenOptions {
+        OpenOptions::new()
+    }
+
+    /// Makes all previous writes to the file, and all previous changes to directories, durable.
+    pub async fn sync_all(&self) -> io::Result<()> {
+        self.storage.sync().await
+    }
+
+    /// Equivalent to [`File::sync_all`].
+    pub async fn sync_data(&self) -> io::Result<()> {
+        self.sync_all().await
+    }
+
+    /// Truncates the file to `size_bytes`, or extends it with zeros. The cursor does not move.
+    pub async fn set_len(&self, size_bytes: u64) -> io::Result<()> {
+        let size_bytes = usize::try_from(size_bytes).map_err(io::Error::other)?;
+        if self.lock_cursor().log_read_offset.is_some() {
+            return self.storage.truncate_durably(size_bytes);
+        }
+        if !self.options.is_writable() {
+            return Err(ErrorKind::InvalidInput.into());
+        }
+        self.storage.inode()?.set_len(size_bytes)
+    }
+
+    /// Returns the file's type and size.
+    pub async fn metadata(&self) -> io::Result<Metadata> {
+        self.storage.metadata()
+    }
+
+    /// Returns a handle that shares this file and its cursor.
+    pub async fn try_clone(&self) -> io::Result<File> {
+        Ok(File { storage: self.storage.clone(), options: self.options.clone(), cursor: self.cursor.clone() })
+    }
+
+    pub(super) fn contents(&self) -> io::Result<Vec<u8>> {
+        self.storage.read(<[u8]>::to_vec)
+    }
+
+    pub(super) fn write_at_cursor(&self, bytes: &[u8]) -> io::Result<()> {
+        let mut cursor = self.lock_cursor();
+        if cursor.log_read_offset.is_some() {
+            self.storage.append(bytes)?;
+            cursor.offset = self.storage.inode().map_or(cursor.offset + bytes.len(), Inode::size_bytes);
+            return Ok(());
+        }
+        if !self.options.is_writable() {
+            return Err(io::Error::other("the file is not open for writing"));
+        }
+        if bytes.is_empty() {
+            return Ok(());
+        }
+
+        let inode = self.storage.inode()?;
+        let offset = if self.options.append { inode.size_bytes() } else { cursor.offset };
+        inode.write_at(offset, bytes)?;
+        cursor.offset = offset + bytes.len();
+        Ok(())
+    }
+
+    fn lock_cursor(&self) -> MutexGuard<'_, Cursor> {
+        self.cursor.lock().expect("the mutex is not poisoned")
+    }
+}
+
+impl AsyncRead for File {
+    fn poll_read(self: Pin<&mut Self>, _cx: &mut Context<'_>, buffer: &mut ReadBuf<'_>) -> Poll<io::Result<()>> {
+        let mut cursor = self.lock_cursor();
+        if !self.options.read && cursor.log_read_offset.is_none() {
+            return Poll::Ready(Err(io::Error::other("the file is not open for reading")));
+        }
+
+        let offset = cursor.log_read_offset.unwrap_or(cursor.offset);
+        let end = self.storage.read(|bytes| {
+            let unread_bytes = bytes.get(offset..).unwrap_or_default();
+            let count = unread_bytes.len().min(buffer.remaining());
+            buffer.put_slice(&unread_bytes[..count]);
+            offset + count
+        })?;
+
+        *cursor = Cursor { offset: end, log_read_offset: cursor.log_read_offset.and(Some(end)) };
+        Poll::Ready(Ok(()))
+    }
+}
+
+impl AsyncWrite for File {
+    fn poll_write(self: Pin<&mut Self>, _cx: &mut Context<'_>, buffer: &[u8]) -> Poll<io::Result<usize>> {
+        Poll::Ready(self.write_at_cursor(buffer).map(|()| buffer.len()))
+    }
+
+    fn poll_flush(self: Pin<&mut Self>, _cx: &mut Context<'_>) -> Poll<io::Result<()>> {
+        Poll::Ready(Ok(()))
+    }
+
+    fn poll_shutdown(self: Pin<&mut Self>, _cx: &mut Context<'_>) -> Poll<io::Result<()>> {
+        Poll::Ready(Ok(()))
+    }
+}
+
+impl AsyncSeek for File {
+    fn start_seek(self: Pin<&mut Self>, position: SeekFrom) -> io::Result<()> {
+        let mut cursor = self.lock_cursor();
+        let offset = match position {
+            SeekFrom::Start(offset) => Some(offset),
+            SeekFrom::End(distance) => self.storage.metadata()?.len().checked_add_signed(distance),
+            SeekFrom::Current(distance) => (cursor.offset as u64).checked_add_signed(distance),
+        };
+
+        let offset = offset.and_then(|offset| usize::try_from(offset).ok()).ok_or(ErrorKind::InvalidInput)?;
+        *cursor = Cursor { offset, log_read_offset: None };
+        Ok(())
+    }
+
+    fn poll_complete(self: Pin<&mut Self>, _cx: &mut Context<'_>) -> Poll<io::Result<u64>> {
+        Poll::Ready(Ok(self.lock_cursor().offset as u64))
+    }
+}

@@ -1,0 +1,132 @@
+//! A drop-in replacement for the files and directories of `tokio::fs`, backed by the disk of a simulated node. There are
+//! no links, permissions or timestamps.
+//!
+//! A crash loses nothing. A power loss can undo the writes since a file's last sync, and the changes to directories
+//! since the last sync of any file or directory.
+
+#![expect(clippy::unused_async, reason = "the functions that these replace are async, so callers await them")]
+
+mod file;
+mod metadata;
+mod open_options;
+mod read_dir;
+mod storage;
+#[cfg(test)]
+mod tests;
+
+use std::io::{self, ErrorKind};
+use std::path::Path;
+
+use crate::drop_in::current_context;
+use crate::node::disk::Disk;
+use crate::node::disk::file_system::FileSystem;
+pub use file::File;
+pub use metadata::{FileType, Metadata};
+pub use open_options::OpenOptions;
+pub use read_dir::{DirEntry, ReadDir, read_dir};
+
+/// The disk of the current node.
+struct Volume {
+    disk: Disk,
+    is_legacy: bool,
+}
+
+/// Starts a call. Other tasks run first, as they can while tokio hands the call to a thread.
+async fn current_volume() -> io::Result<Volume> {
+    let context = current_context()?;
+    let disk = context.disk.ok_or_else(|| io::Error::new(ErrorKind::Unsupported, "a client has no disk"))?;
+
+    let is_legacy = context.net.is_legacy();
+    if !is_legacy {
+        ::tokio::task::yield_now().await;
+    }
+    Ok(Volume { disk, is_legacy })
+}
+
+async fn current_file_system() -> io::Result<FileSystem> {
+    current_volume().await?.disk.file_system().ok_or_else(storage::append_only_error)
+}
+
+/// Reads an entire file.
+pub async fn read(path: impl AsRef<Path>) -> io::Result<Vec<u8>> {
+    File::open(path).await?.contents()
+}
+
+/// Reads an entire file as a UTF-8 string.
+pub async fn read_to_string(path: impl AsRef<Path>) -> io::Result<String> {
+    String::from_utf8(read(path).await?).map_err(|error| io::Error::new(ErrorKind::InvalidData, error))
+}
+
+/// Truncates a file and then writes to it, without a sync.
+pub async fn write(path: impl AsRef<Path>, bytes: impl AsRef<[u8]>) -> io::Result<()> {
+    File::create(path).await?.write_at_cursor(bytes.as_ref())
+}
+
+/// Copies a file without a sync, and returns its size in bytes.
+pub async fn copy(from: impl AsRef<Path>, to: impl AsRef<Path>) -> io::Result<u64> {
+    let source = File::open(from).await?;
+    if source.metadata().await?.is_dir() {
+        return Err(ErrorKind::InvalidInput.into());
+    }
+
+    let target = File::create(to).await?;
+    let bytes = source.contents()?;
+    target.write_at_cursor(&bytes)?;
+    Ok(bytes.len() as u64)
+}
+
+/// Atomically renames a file or directory, and replaces `to`. This syncs neither the data nor the new name.
+pub async fn rename(from: impl AsRef<Path>, to: impl AsRef<Path>) -> io::Result<()> {
+    current_file_system().await?.rename(from.as_ref(), to.as_ref())
+}
+
+/// Removes the name of a file. An open [`File`] keeps working.
+pub async fn remove_file(path: impl AsRef<Path>) -> io::Result<()> {
+    current_file_system().await?.remove_file(path.as_ref())
+}
+
+/// Creates a directory whose parent exists.
+pub async fn create_dir(path: impl AsRef<Path>) -> io::Result<()> {
+    current_file_system().await?.create_dir(path.as_ref())
+}
+
+/// Creates a directory and its missing parents. Does nothing without a simulated disk.
+pub async fn create_dir_all(path: impl AsRef<Path>) -> io::Result<()> {
+    let Ok(volume) = current_volume().await else { return Ok(()) };
+    let Some(file_system) = volume.disk.file_system() else { return Ok(()) };
+
+    file_system.create_dir_all(path.as_ref())?;
+    if volume.is_legacy {
+        file_system.commit();
+    }
+    Ok(())
+}
+
+/// Removes an empty directory.
+pub async fn remove_dir(path: impl AsRef<Path>) -> io::Result<()> {
+    current_file_system().await?.remove_dir(path.as_ref())
+}
+
+/// Removes a directory and its contents.
+pub async fn remove_dir_all(path: impl AsRef<Path>) -> io::Result<()> {
+    current_file_system().await?.remove_dir_all(path.as_ref())
+}
+
+/// Returns the type and size of a file or directory.
+pub async fn metadata(path: impl AsRef<Path>) -> io::Result<Metadata> {
+    File::open(path).await?.metadata().await
+}
+
+/// Equivalent to [`metadata()`], because there are no links.
+pub async fn symlink_metadata(path: impl AsRef<Path>) -> io::Result<Metadata> {
+    metadata(path).await
+}
+
+/// Returns whether a file or directory exists.
+pub async fn try_exists(path: impl AsRef<Path>) -> io::Result<bool> {
+    match metadata(path).await {
+        Ok(_) => Ok(true),
+        Err(error) if error.kind() == ErrorKind::NotFound => Ok(false),
+        Err(error) => Err(error),
+    }
+}

@@ -1,0 +1,143 @@
+//! Opens files, following `open(2)`.
+
+use std::io::{self, ErrorKind};
+use std::path::Path;
+use std::time::Duration;
+
+use super::storage::{Storage, append_only_error};
+use super::{File, Volume, current_volume};
+use crate::node::disk::file_system::FileSystem;
+
+/// The time that truncating takes. Without it, no crash could leave a file empty while it is being rewritten.
+const TRUNCATION_LATENCY: Duration = Duration::from_millis(1);
+
+/// Options that control how a file is opened.
+#[derive(Clone, Debug, Default)]
+#[expect(clippy::struct_excessive_bools, reason = "mirrors `std::fs::OpenOptions`")]
+pub struct OpenOptions {
+    pub(super) read: bool,
+    write: bool,
+    pub(super) append: bool,
+    create: bool,
+    create_new: bool,
+    truncate: bool,
+}
+
+impl OpenOptions {
+    /// Creates a set of options with every flag turned off.
+    pub fn new() -> OpenOptions {
+        OpenOptions::default()
+    }
+
+    /// Sets whether the file is opened for reading.
+    pub fn read(&mut self, read: bool) -> &mut OpenOptions {
+        self.read = read;
+        self
+    }
+
+    /// Sets whether the file is opened for writing.
+    pub fn write(&mut self, write: bool) -> &mut OpenOptions {
+        self.write = write;
+        self
+    }
+
+    /// Sets whether the file is opened in append mode.
+    pub fn append(&mut self, append: bool) -> &mut OpenOptions {
+        self.append = append;
+        self
+    }
+
+    /// Sets whether the file is created if it does not exist.
+    pub fn create(&mut self, create: bool) -> &mut OpenOptions {
+        self.create = create;
+        self
+    }
+
+    /// Sets whether the file is created, and must not exist yet.
+    pub fn create_new(&mut self, create_new: bool) -> &mut OpenOptions {
+        self.create_new = create_new;
+        self
+    }
+
+    /// Sets whether the file is truncated when it is opened.
+    pub fn truncate(&mut self, truncate: bool) -> &mut OpenOptions {
+        self.truncate = truncate;
+        self
+    }
+
+    /// Does nothing, because there are no permissions.
+    pub fn mode(&mut self, _mode: u32) -> &mut OpenOptions {
+        self
+    }
+
+    /// Opens the file.
+    pub async fn open(&self, path: impl AsRef<Path>) -> io::Result<File> {
+        let path = path.as_ref().to_owned();
+        let Volume { disk, is_legacy } = current_volume().await?;
+
+        match disk.file_system() {
+            Some(file_system) if is_legacy && !self.create_new => self.open_legacy(&file_system, &path),
+            Some(file_system) => self.open_simulated(&file_system, &path).await,
+            None if self.create_new => Err(append_only_error()),
+            None => self.open_log(Storage::AppendOnly { disk, name: path.display().to_string() }),
+        }
+    }
+
+    pub(super) fn is_writable(&self) -> bool {
+        self.write || self.append
+    }
+
+    fn is_valid(&self) -> bool {
+        if !self.is_writable() {
+            return self.read && !(self.create || self.create_new || self.truncate);
+        }
+        self.create_new || !(self.append && self.truncate)
+    }
+
+    async fn open_simulated(&self, file_system: &FileSystem, path: &Path) -> io::Result<File> {
+        if !self.is_valid() {
+            return Err(ErrorKind::InvalidInput.into());
+        }
+
+        let may_create = self.create || self.create_new;
+        let inode = match file_system.open(path) {
+            Ok(_) if self.create_new => return Err(ErrorKind::AlreadyExists.into()),
+            Ok(inode) if inode.is_dir() && self.is_writable() => return Err(ErrorKind::IsADirectory.into()),
+            Err(error) if error.kind() == ErrorKind::NotFound && may_create => file_system.create_file(path)?,
+            result => result?,
+        };
+
+        if self.truncate && inode.size_bytes() > 0 {
+            inode.set_len(0)?;
+            ::tokio::time::sleep(TRUNCATION_LATENCY).await;
+        }
+        Ok(File::new(Storage::Simulated { inode, name: path.display().to_string() }, self))
+    }
+
+    fn open_legacy(&self, file_system: &FileSystem, path: &Path) -> io::Result<File> {
+        let name = path.display().to_string();
+        match file_system.open(path) {
+            Err(error) if error.kind() == ErrorKind::NotFound && self.create => {
+                let inode = file_system.create_file_durably(path)?;
+                Ok(File::new(Storage::Simulated { inode, name }, self).into_log())
+            }
+            result => self.open_log(Storage::Simulated { inode: result?, name }),
+        }
+    }
+
+    /// Opens a file as a log, unless the caller means to overwrite it. An empty log counts as missing.
+    fn open_log(&self, storage: Storage) -> io::Result<File> {
+        if self.truncate {
+            storage.truncate_durably(0)?;
+        }
+
+        let metadata = storage.metadata()?;
+        let is_empty = metadata.is_file() && metadata.size_bytes == 0;
+        if is_empty && !self.create {
+            return Err(ErrorKind::NotFound.into());
+        }
+
+        let file = File::new(storage, self);
+        Ok(if self.write && !self.append && !is_empty { file } else { file.into_log() })
+    }
+}

@@ -1,0 +1,145 @@
+//! Tests what a crash and a power loss do to files. The example crate `tokio-libraries` compares the calls with tokio's.
+
+use std::collections::BTreeSet;
+use std::io::{self, ErrorKind, SeekFrom};
+use std::time::Duration;
+
+use tokio::io::{AsyncSeekExt, AsyncWriteExt};
+
+use crate::drop_in::tokio::fs::{self, File};
+use crate::drop_in::within;
+use crate::net::Net;
+use crate::net::conditions::LinkConditions;
+use crate::net::message_log::Recorder;
+use crate::node::Node;
+use crate::node::disk::{DiskFault, SimulatedDisk};
+use crate::test_cluster::standalone_node;
+
+fn node_with_kernel(disk: &SimulatedDisk) -> Node {
+    let links = LinkConditions::without_faults(1).with_kernels();
+    Node { net: Net::simulated("n1".into(), Recorder::default(), links), ..standalone_node("n1", disk) }
+}
+
+/// The contents that the file `state` can have after a fault.
+#[derive(Default)]
+struct Outcomes {
+    during_update: BTreeSet<String>,
+    after_update: BTreeSet<String>,
+}
+
+/// A crash loses as little as a power loss that keeps everything.
+const CRASH: &[u16] = &[1000];
+const POWER_LOSS: &[u16] = &[0, 400, 700, 1000];
+
+/// Interrupts `update` at each point where it waits, and after its end.
+async fn outcomes(torn_permilles: &[u16], update: impl AsyncFn() -> io::Result<()>) -> Outcomes {
+    let mut outcomes = Outcomes::default();
+    for &torn_permille in torn_permilles {
+        for poll_count in 1.. {
+            let disk = SimulatedDisk::with_sync_latency(Duration::from_millis(1));
+            disk.disk().replace("state", b"old").unwrap();
+
+            let mut update = Box::pin(within(node_with_kernel(&disk), async { update().await.unwrap() }));
+            let mut is_finished = false;
+            for _ in 0..poll_count {
+                is_finished = futures::poll!(&mut update).is_ready();
+                tokio::time::sleep(Duration::from_millis(2)).await;
+            }
+
+            disk.set_fault(DiskFault { torn_permille, ..DiskFault::default() });
+            disk.lose_unsynced();
+            let contents = String::from_utf8(disk.disk().read("state").unwrap()).unwrap();
+            if is_finished {
+                outcomes.after_update.insert(contents);
+                break;
+            }
+            outcomes.during_update.insert(contents);
+        }
+    }
+    outcomes
+}
+
+async fn replace_with_synced_file() -> io::Result<()> {
+    let mut file = File::create("state.tmp").await?;
+    file.write_all(b"new").await?;
+    file.sync_all().await?;
+    fs::rename("state.tmp", "state").await
+}
+
+async fn replace_durably() -> io::Result<()> {
+    replace_with_synced_file().await?;
+    File::open(".").await?.sync_all().await
+}
+
+#[tokio::test(start_paused = true)]
+async fn a_replacement_with_both_syncs_is_atomic_and_durable() {
+    let outcomes = outcomes(POWER_LOSS, replace_durably).await;
+    assert_eq!(Vec::from_iter(outcomes.during_update), ["new", "old"]);
+    assert_eq!(Vec::from_iter(outcomes.after_update), ["new"]);
+}
+
+#[tokio::test(start_paused = true)]
+async fn only_a_power_loss_can_undo_an_unsynced_rename() {
+    assert_eq!(Vec::from_iter(outcomes(CRASH, replace_with_synced_file).await.after_update), ["new"]);
+    assert_eq!(Vec::from_iter(outcomes(POWER_LOSS, replace_with_synced_file).await.after_update), ["new", "old"]);
+}
+
+#[tokio::test(start_paused = true)]
+async fn a_rename_does_not_sync_the_data() {
+    let update = async || {
+        fs::write("state.tmp", "new").await?;
+        fs::rename("state.tmp", "state").await?;
+        File::open(".").await?.sync_all().await
+    };
+    assert_eq!(Vec::from_iter(outcomes(POWER_LOSS, update).await.after_update), ["", "n", "ne", "new"]);
+}
+
+#[tokio::test(start_paused = true)]
+async fn a_crash_can_empty_a_file_that_is_rewritten_in_place() {
+    let update = async || fs::write("state", "new").await;
+    assert_eq!(Vec::from_iter(outcomes(CRASH, update).await.during_update), ["", "old"]);
+}
+
+#[tokio::test(start_paused = true)]
+async fn a_power_loss_undoes_only_unsynced_overwrites_and_removals() {
+    let update = async || {
+        let mut file = File::options().write(true).open("state").await?;
+        file.write_all(b"O").await?;
+        file.sync_data().await?;
+        file.seek(SeekFrom::End(-1)).await?;
+        file.write_all(b"DER").await?;
+        fs::remove_file("state").await
+    };
+    assert_eq!(Vec::from_iter(outcomes(&[0], update).await.after_update), ["Old"]);
+}
+
+#[tokio::test]
+async fn a_failed_or_lying_sync_commits_no_rename() {
+    for sync_fails in [true, false] {
+        let disk = SimulatedDisk::default();
+        disk.disk().replace("a", b"data").unwrap();
+        disk.set_fault(DiskFault { sync_fails, sync_lies: !sync_fails, ..DiskFault::default() });
+
+        let rename = async {
+            fs::rename("a", "b").await?;
+            File::open(".").await?.sync_all().await
+        };
+        assert_eq!(within(node_with_kernel(&disk), rename).await.is_err(), sync_fails);
+        disk.lose_unsynced();
+        assert_eq!(disk.files(), [("a".to_owned(), b"data".to_vec())]);
+    }
+}
+
+#[tokio::test]
+async fn a_legacy_plan_treats_an_empty_file_as_missing_and_supports_rename() {
+    let disk = SimulatedDisk::default();
+    let service = async {
+        fs::write("state", "").await?;
+        assert_eq!(fs::read("state").await.unwrap_err().kind(), ErrorKind::NotFound);
+        replace_durably().await
+    };
+
+    within(standalone_node("n1", &disk), service).await.unwrap();
+    disk.lose_unsynced();
+    assert_eq!(disk.files(), [("state".to_owned(), b"new".to_vec())]);
+}
