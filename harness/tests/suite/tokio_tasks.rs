@@ -199,6 +199,7 @@ fn the_failure_of_a_real_socket_names_the_simulated_ones() {
 
     let evidence = trial.results.evidence_of(&trial.signatures()[0]).unwrap();
     assert!(evidence.steps.concat().contains("`drop_in`"), "{evidence:?}");
+    assert!(evidence.steps.concat().contains("real-program mode"), "{evidence:?}");
 }
 
 /// Calls `body` in a process with this `RUST_LOG`, and passes its standard error to `check`.

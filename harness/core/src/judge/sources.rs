@@ -90,7 +90,15 @@ pub(super) fn early_end_verdict(early_end: &EarlyTermination) -> Verdict {
     let mut steps = vec![format!("The panic occurred at {}. The backtrace is in log.txt.", early_end.location)];
     // tokio's own advice would connect the node to the real network.
     if early_end.message.contains("Call `enable_io`") {
-        steps.push("The code opened a real socket. Use the sockets of netsplit's module `drop_in` instead.".to_owned());
+        steps.push(
+            "The code opened a real socket, or used `tokio::signal`. Use the sockets of netsplit's module `drop_in`."
+                .to_owned(),
+        );
+        steps.push(
+            "If a dependency opened the socket, such as a database driver or a connection pool, the service belongs in \
+             real-program mode: run `netsplit init`, and see tutorial-server.md in the manual."
+                .to_owned(),
+        );
     }
     Verdict::Invalid(vec![Evidence {
         anomaly: "panic".into(),

@@ -23,6 +23,8 @@ pub struct TestFailure {
     pub(super) shrink_info: Option<(Size, bool)>,
     /// A troubleshooting hint, if the test setup may be wrong.
     pub(super) hint: Option<&'static str>,
+    /// The lines that say why nodes exited.
+    pub(super) exits: Vec<String>,
     /// The error message, if shrinking failed.
     pub(super) shrink_error: Option<String>,
     /// The regression test's message, if a regression test found the failure.
@@ -61,6 +63,7 @@ impl TestFailure {
             }
         }
         self.trial.results.stuck.iter().try_for_each(|stuck| writeln!(f, "  {stuck}"))?;
+        self.exits.iter().try_for_each(|line| writeln!(f, "{line}"))?;
         if let Some((original_size, is_minimal)) = &self.shrink_info {
             let size_change = Size::from_plan(case).describe_change_from(original_size);
             let size_change = size_change.as_deref().unwrap_or("no fault or operation was removed");

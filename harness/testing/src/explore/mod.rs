@@ -8,9 +8,10 @@
 //! | `NETSPLIT_REPLAY` | Replays this capsule instead of running any seed, and fails if the trace differs. |
 //!
 //! Before running any seed, the test replays the crate's regression tests for the same system and workload (see
-//! [`regressions`]). They are stored in `netsplit-regressions/`. To add one, run `netsplit replay FOUND --keep
-//! netsplit-regressions/NAME.json`.
+//! [`regressions`]). They are stored in `netsplit-regressions/`. To add one, pass `replay FOUND --keep
+//! netsplit-regressions/NAME.json` to the crate's own command line.
 
+mod exits;
 mod failure;
 
 use std::fmt;
@@ -299,6 +300,7 @@ impl Exploration {
     fn shrink_and_save(&self, trial: Trial, signature: Option<Signature>) -> TestFailure {
         let Some(signature) = signature else { return self.save_failure(trial, None, None) };
         let hint = misconfiguration_hint(&trial.recording.history);
+        let original_exits = exits::describe(&trial.recording.exits);
         let (budget, max_work) =
             search_limits(&trial.case, self.shrink_budget, Duration::from_secs(30), work::DEFAULT_WORK_LIMIT);
         let options = Options { jobs: core_count(), budget, stop: &|| false, progress: &|_, _| () };
@@ -310,7 +312,10 @@ impl Exploration {
                 TestFailure { shrink_error: Some(error.to_string()), ..self.save_failure(trial, Some(signature), None) }
             }
         };
-        TestFailure { hint, ..failure }
+
+        // A shrunk run can end before a slow startup fails.
+        let exits = if failure.exits.is_empty() { original_exits } else { failure.exits.clone() };
+        TestFailure { hint, exits, ..failure }
     }
 
     fn save_failure(
@@ -335,6 +340,7 @@ impl Exploration {
             anomaly: trial.results.overall.as_str().into(),
         });
         TestFailure {
+            exits: exits::describe(&trial.recording.exits),
             trial,
             signature,
             folder: dir,
@@ -403,7 +409,9 @@ impl ExplorationResult {
             Overall::Valid => self.valid += 1,
             Overall::Vacuous => {
                 let reason = format!("seed {}: {}", trial.case.seed, trial.results.vacuous.unwrap_or_default());
-                self.empty.get_or_insert(reason);
+                let mut lines = vec![reason];
+                lines.extend(exits::describe(&trial.recording.exits));
+                self.empty.get_or_insert(lines.join("\n"));
             }
             Overall::Unknown | Overall::Liveness | Overall::Invalid => {
                 let signature = trial.signatures().into_iter().next();
