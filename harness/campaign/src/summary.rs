@@ -328,7 +328,7 @@ pub fn debug_command(finding: &Finding, dir: &Path, outcome: &Outcome) -> Option
 pub fn bisect_command(finding: &Finding, dir: &Path, outcome: &Outcome) -> Option<String> {
     let diff = outcome.since.as_ref().filter(|diff| diff.commit.is_some() && diff.commit != outcome.commit)?;
     let is_new = diff.new.iter().any(|change| change.finding == finding.title());
-    is_new.then(|| Launcher::for_system(&finding.signature.system).command(&format!("bisect {}", dir.display())))
+    is_new.then(|| Launcher::for_system(&finding.signature.system).bisect_command(dir))
 }
 
 /// Formats a finding as the body of an issue: its frequency, its evidence and the commands that reproduce it.

@@ -11,6 +11,7 @@ use super::regressions::RegressionStatus;
 use super::summary;
 use crate::judge::worst_exit_code;
 use crate::report::format_count;
+use crate::rerun_command::Launcher;
 
 /// Returns the value of the `verdict` field in `results.json` for an exit code.
 fn verdict_for_exit_code(exit_code: u8) -> &'static str {
@@ -64,10 +65,8 @@ fn internal_errors(outcome: &Outcome) -> Vec<Reason> {
             "{mismatch_count} of {rerun_count} repeated runs were not deterministic (first: {}, seed {})",
             first_mismatch.cell, first_mismatch.seed
         );
-        reasons.push((
-            70,
-            format!("{message}; run `netsplit check-determinism` on that scenario to see the first difference"),
-        ));
+        let command = Launcher::current().command("check-determinism");
+        reasons.push((70, format!("{message}; run `{command}` on that scenario to see the first difference")));
     }
     for entry in &outcome.unfinished {
         let first_run = &entry.first;

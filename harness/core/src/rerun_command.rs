@@ -6,6 +6,7 @@
 use std::path::Path;
 
 use crate::registry::Registry;
+use crate::untrusted::shell_quote;
 
 /// The program or test to invoke in order to reproduce a run.
 #[derive(Clone, Debug, PartialEq, Eq)]
@@ -75,11 +76,10 @@ impl Launcher {
 
     /// Returns the command that replays a capsule.
     pub fn replay_command(&self, capsule_path: &Path) -> String {
+        let path = path_argument(capsule_path);
         match self {
-            Launcher::Program(program) => format!("{program} replay {}", capsule_path.display()),
-            Launcher::Test(name) => {
-                format!("NETSPLIT_REPLAY={} cargo test {name}", capsule_path.display()).trim_end().to_owned()
-            }
+            Launcher::Program(program) => format!("{program} replay {path}"),
+            Launcher::Test(name) => format!("NETSPLIT_REPLAY={path} cargo test {name}").trim_end().to_owned(),
         }
     }
 
@@ -90,16 +90,53 @@ impl Launcher {
     }
 
     /// Returns the command line for the arguments `args`. A test does not accept arguments, so its command uses
-    /// `netsplit` instead.
+    /// the command line of its crate, or else `netsplit`.
     pub fn command(&self, args: &str) -> String {
         match self {
             Launcher::Program(program) => format!("{program} {args}"),
-            Launcher::Test(_) => format!("{NETSPLIT_COMMAND} {args}"),
+            Launcher::Test(_) => {
+                let program = std::env::var_os("CARGO_MANIFEST_DIR").and_then(|dir| crate_command(Path::new(&dir)));
+                format!("{} {args}", program.as_deref().unwrap_or(NETSPLIT_COMMAND))
+            }
+        }
+    }
+
+    /// Returns the command that bisects the failure in `dir`. A program that Cargo runs contains the system under test, so
+    /// it must be rebuilt at each commit.
+    #[doc(hidden)]
+    pub fn bisect_command(&self, dir: &Path) -> String {
+        let command = self.command(&format!("bisect {}", path_argument(dir)));
+        let Launcher::Program(program) = self else { return command };
+
+        match program.strip_prefix("cargo run").and_then(|flags| flags.strip_suffix(" --")) {
+            Some(flags) => format!("{command} --build 'cargo build{flags}'"),
+            None => command,
         }
     }
 }
 
 const NETSPLIT_COMMAND: &str = "netsplit";
+
+/// Formats a path, in quotes if a shell would split it.
+pub(crate) fn path_argument(path: &Path) -> String {
+    let text = path.display().to_string();
+    if text.contains(' ') { shell_quote(&text) } else { text }
+}
+
+/// Returns the command that starts the command line of the crate in `directory`, if it is where `netsplit new` puts it.
+fn crate_command(directory: &Path) -> Option<String> {
+    let read = |path: &str| std::fs::read_to_string(directory.join(path)).ok();
+    let manifest = read("Cargo.toml")?;
+    if directory.join("examples/netsplit.rs").is_file() {
+        let features = features_flag(&manifest, NETSPLIT_COMMAND).unwrap_or_default();
+        return Some(format!("cargo run{features} --example {NETSPLIT_COMMAND} --"));
+    }
+
+    let manifest = manifest.parse::<toml::Table>().ok()?;
+    let name = manifest.get("package")?.get("name")?.as_str()?;
+    let has_own_command_line = name != NETSPLIT_COMMAND && read("src/main.rs")?.contains("netsplit::main(");
+    has_own_command_line.then(|| format!("cargo run --bin {name} --"))
+}
 
 /// Returns the manifest of the crate that `cargo run` started, or an empty string if Cargo did not start this process.
 fn read_cargo_manifest() -> String {
@@ -152,6 +189,32 @@ mod tests {
         assert_eq!(features_flag(manifest, "netsplit").as_deref(), Some(" --features cli,tls"));
         assert_eq!(features_flag(manifest, "plain"), None);
         assert_eq!(features_flag("", "netsplit"), None);
+    }
+
+    #[test]
+    fn a_test_uses_the_command_line_of_its_crate() {
+        let dir = tempfile::tempdir().unwrap();
+        let add_file = |path: &str, text: &str| {
+            let path = dir.path().join(path);
+            std::fs::create_dir_all(path.parent().unwrap()).unwrap();
+            std::fs::write(path, text).unwrap();
+            crate_command(dir.path())
+        };
+
+        add_file("Cargo.toml", "package.name = 'mine'\n[[example]]\nname = 'netsplit'\nrequired-features = ['cli']");
+        assert_eq!(add_file("src/main.rs", "serve()"), None);
+        assert_eq!(add_file("src/main.rs", "netsplit::main(&registry)").unwrap(), "cargo run --bin mine --");
+        assert_eq!(add_file("examples/netsplit.rs", "").unwrap(), "cargo run --features cli --example netsplit --");
+    }
+
+    #[test]
+    fn bisecting_rebuilds_only_a_program_that_cargo_runs() {
+        let command_for = |program: &str| Launcher::Program(program.into()).bisect_command(Path::new("my run"));
+        assert_eq!(command_for("netsplit"), "netsplit bisect 'my run'");
+        assert_eq!(
+            command_for("cargo run --bin a --"),
+            "cargo run --bin a -- bisect 'my run' --build 'cargo build --bin a'"
+        );
     }
 
     #[test]

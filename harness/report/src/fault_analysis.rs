@@ -11,6 +11,7 @@ use super::table::captioned::CaptionedTable;
 use crate::judge::Overall;
 use crate::judge::experiment::{Change, Experiment};
 use crate::judge::signature::Signature;
+use crate::rerun_command::Launcher;
 
 /// Maximum number of faults that the `Trigger` line describes.
 const MAX_FAULTS: usize = 4;
@@ -81,7 +82,10 @@ fn describe_trigger_faults(context: &ReportContext<'_>, faults: &[FaultWindow]) 
         0 if context.case.is_nondeterministic() => {
             format!("{fault_summary} It is unknown {open_question}, because this run cannot be replayed.")
         }
-        0 => format!("{fault_summary} It is not yet known {open_question}. Run `netsplit shrink` to find out."),
+        0 => {
+            let command = Launcher::for_system(context.case.system.name).command("shrink");
+            format!("{fault_summary} It is not yet known {open_question}. Run `{command}` to find out.")
+        }
         run_count => format!(
             "{fault_summary} The violation still occurred in {} with one fault removed.{untested_note}",
             formatting::format_count(run_count, "run")

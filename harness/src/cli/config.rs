@@ -19,6 +19,7 @@ pub(super) use crate::plan::seeds::parse as seeds;
 use crate::plan::{BadConfig, Config, LinkLatency, MANUAL_NEMESIS, Plan, RedisKind};
 use crate::registry::Registry;
 use crate::report::format_count;
+use crate::rerun_command::Launcher;
 use crate::{date, untrusted};
 
 /// The maximum size of a fault schedule file.
@@ -340,6 +341,7 @@ impl PlanSource {
         // Omit `--unclaimed-faults`, which applies only to the swarm nemesis.
         let flags = Config { beyond: false, ..self.config_for_seed(case.seed) }.non_default_flags(&self.registry);
         let (system, workload) = (case.system_flags(case.system.name), case.workload.name);
-        format!("netsplit run {system} --schedule FILE --workload {workload}{flags} --seed {}", case.seed)
+        let args = format!("run {system} --schedule FILE --workload {workload}{flags} --seed {}", case.seed);
+        Launcher::current().command(&args)
     }
 }

@@ -59,7 +59,8 @@ pub(super) fn load_trial(path: &Path, registry: &Registry) -> Result<Trial, CliE
     };
     let (recording, mut results) = if path.is_dir() { load_run_dir(path, replay)? } else { replay()? };
     if !path.is_dir() && results.digest != capsule.digest && capsule.bug.is_none() {
-        warn("warning: this run differs from its capsule; use `netsplit replay` to see the first difference");
+        let command = Launcher::current().command("replay");
+        warn(&format!("warning: this run differs from its capsule; use `{command}` to see the first difference"));
     }
     if let Some(signature) = netsplit_campaign::regressions::recorded_signature(&capsule_path, &capsule) {
         results.put_first(&signature);

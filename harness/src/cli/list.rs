@@ -19,6 +19,7 @@ use super::CliError;
 use super::ignored_flags;
 use super::output::{self, print_info};
 use crate::registry::Registry;
+use crate::rerun_command::Launcher;
 use crate::serve::redis;
 
 /// Arguments of `list`.
@@ -59,7 +60,8 @@ pub(super) fn list(arguments: &Arguments, registry: &Registry) -> Result<u8, Cli
     };
     output::emit_json("list", &to_json(registry));
     if is_selected(Category::Systems) {
-        print_info("Simulated systems (use `netsplit list systems NAME` for details):");
+        let command = Launcher::current().command("list systems NAME");
+        print_info(&format!("Simulated systems (use `{command}` for details):"));
         for system in registry.systems() {
             print_row(system.name, &summarize(system));
         }

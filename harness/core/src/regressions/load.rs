@@ -10,6 +10,7 @@ use crate::deployment;
 use crate::plan::Plan;
 use crate::plan::case::Case;
 use crate::registry::Registry;
+use crate::rerun_command::Launcher;
 
 /// The reason why a regression test cannot start.
 #[derive(Clone, Debug, thiserror::Error)]
@@ -41,7 +42,8 @@ pub fn load(file: &Path, registry: &Registry) -> Result<(Capsule, Case), LoadErr
     let (capsule, stored_case) = Capsule::read(file, registry).map_err(|error| {
         LoadError::Unusable(match error {
             CapsuleError::Format { .. } => {
-                format!("{error}; then shrink the new run and save it over this file with `netsplit replay --keep`")
+                let command = Launcher::current().command("replay --keep");
+                format!("{error}; then shrink the new run and save it over this file with `{command}`")
             }
             _ => format!("{error}; delete the file, or record it again with this version of netsplit"),
         })

@@ -10,7 +10,7 @@ use crate::judge::Overall;
 use crate::judge::signature::Signature;
 use crate::pipeline::Trial;
 use crate::plan::case::Case;
-use crate::rerun_command::Launcher;
+use crate::rerun_command::{Launcher, path_argument};
 use crate::simulate::SimulationError;
 
 /// The result of running a regression test's plan and its variations.
@@ -189,7 +189,8 @@ impl ReplayResult {
     /// Explains the result for the capsule in `file` and suggests an action. Returns an empty string if the test passed
     /// with an unchanged trace.
     pub fn explain(&self, file: &Path) -> String {
-        let (file, (old_verdict, new_verdict)) = (file.display(), self.old_and_new_verdict);
+        let file = path_argument(file);
+        let (old_verdict, new_verdict) = self.old_and_new_verdict;
         let commit_note =
             self.commit.as_ref().map(|commit| format!(" (recorded at commit {commit})")).unwrap_or_default();
         if let Some(defect) = &self.defect {
@@ -206,9 +207,10 @@ impl ReplayResult {
             }
             (None, RegressionStatus::Unreached) => format!(
                 "none of {} runs reached the conditions that triggered the bug{commit_note}: {}. If this change is intended, \
-                 save the test again with `netsplit replay {file} --keep {file}`",
+                 save the test again with `{}`",
                 self.runs,
-                self.unmet_conditions.join("; ")
+                self.unmet_conditions.join("; "),
+                Launcher::current().command(&format!("replay {file} --keep {file}"))
             ),
             (None, RegressionStatus::Differs) => {
                 let verdict_note = if old_verdict == new_verdict {
