@@ -8,8 +8,6 @@ use std::panic::{AssertUnwindSafe, catch_unwind};
 use std::sync::Once;
 use std::task::{Poll, Waker};
 
-use netsplit_runtime::drop_in::axum::is_expected_panic;
-
 use crate::recording::{EarlyEnd, EarlyTermination};
 
 thread_local! {
@@ -68,10 +66,6 @@ fn install_hook() {
                 return previous_hook(info);
             }
             let message = info.payload_as_str().unwrap_or("no message").to_owned();
-            if is_expected_panic(&message) {
-                return;
-            }
-
             let location = info.location().map(ToString::to_string).unwrap_or_default();
             // The location is stored with the run, so it must be the same on every platform.
             let location = location.replace(std::path::MAIN_SEPARATOR, "/");

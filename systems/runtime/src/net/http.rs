@@ -32,24 +32,25 @@ pub async fn serve(net: &Net, router: Router) -> Result<(), NodeError> {
         None => router,
     };
 
-    // The `Date` header reads the real clock.
-    let send_date_header = net.is_real();
     loop {
-        let stream = listener.accept().await?;
-        let service = traced_service(&stream, router.clone());
+        spawn(serve_connection(listener.accept().await?, router.clone()));
+    }
+}
 
-        spawn(async move {
-            let mut server = hyper::server::conn::http1::Builder::new();
-            server.auto_date_header(send_date_header);
-            if let Err(error) = server.serve_connection(TokioIo::new(stream), service).await {
-                tracing::debug!("connection closed: {error}");
-            }
-        });
+/// Serves the requests of one connection.
+pub(crate) async fn serve_connection(stream: Stream, router: Router) {
+    let service = traced_service(&stream, router);
+    let mut server = hyper::server::conn::http1::Builder::new();
+    // The `Date` header reads the real clock.
+    server.auto_date_header(stream.net.is_real());
+
+    if let Err(error) = server.serve_connection(TokioIo::new(stream), service).with_upgrades().await {
+        tracing::debug!("connection closed: {error}");
     }
 }
 
 /// Returns a service that passes each request on `stream` to `router`, in the span of the request's sender.
-pub(crate) fn traced_service(
+fn traced_service(
     stream: &Stream,
     router: Router,
 ) -> impl Service<Request<Incoming>, Response = axum::response::Response, Error = Infallible> + use<> {

@@ -71,13 +71,6 @@ impl HttpClient {
     }
 }
 
-impl Net {
-    /// Returns `true` in a plan before format 10. There, the drop-in modules behave as they did when it was recorded.
-    pub(crate) fn is_legacy(&self) -> bool {
-        self.has_turmoil_tcp()
-    }
-}
-
 #[cfg(test)]
 mod tests {
     use axum::Router;

@@ -163,8 +163,9 @@ impl Net {
         matches!(self.backend, Backend::Real(_))
     }
 
-    /// Returns `true` if this handle uses turmoil's own TCP.
-    fn has_turmoil_tcp(&self) -> bool {
+    /// Returns `true` in a plan before format 10, where sockets, links and the drop-in modules behave as they did when
+    /// the plan was recorded.
+    pub(crate) fn is_legacy(&self) -> bool {
         !self.is_real() && self.kernel.is_none()
     }
 

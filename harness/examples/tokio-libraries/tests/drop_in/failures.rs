@@ -9,7 +9,7 @@ use netsplit_testing::prelude::*;
 
 use axum::extract::Path;
 use tokio::io::AsyncWriteExt;
-use tokio::net::{TcpListener, TcpStream};
+use tokio::net::TcpListener;
 
 struct Caller(Duration);
 
@@ -74,8 +74,6 @@ async fn serve(syncs_file: bool) -> Result<(), NodeError> {
     );
 
     let listener = TcpListener::bind("0.0.0.0:80").await?;
-    // A crash must be able to drop a write half.
-    let _halves = TcpStream::connect("localhost:80").await?.into_split();
     Ok(axum::serve(listener, router).with_graceful_shutdown(async { tokio::signal::ctrl_c().await.unwrap() }).await?)
 }
 

@@ -64,8 +64,8 @@ fn requests_and_errors_match_reqwest() {
 }
 
 #[test]
-fn graceful_shutdown_matches_axum() {
-    assert_same(real::http::shutdown(), simulated::http::shutdown());
+fn a_single_handler_matches_axum() {
+    assert_same(real::http::single_handler(), simulated::http::single_handler());
 }
 
 #[test]

@@ -1,43 +1,38 @@
 //! A drop-in replacement for `axum` that serves requests on a simulated node.
 
 mod make_router;
-mod server;
-mod shutdown;
 
-use std::future::{Future, IntoFuture, Pending};
+use std::future::{Future, IntoFuture};
 use std::io;
 use std::net::SocketAddr;
 
 #[doc(no_inline)]
 pub use ::axum::*;
+use futures::future::LocalBoxFuture;
 
+use super::spawn;
 use super::tokio::net::TcpListener;
+use crate::net::http::serve_connection;
 use make_router::MakeRouter;
-use shutdown::ServeFuture;
-#[doc(hidden)]
-pub use shutdown::is_expected_panic;
 
 /// Creates a server for the connections that `listener` accepts. `service` is a `Router`, a `MethodRouter`, or the result
 /// of `into_make_service` or `into_make_service_with_connect_info`.
 pub fn serve(listener: TcpListener, service: impl MakeRouter) -> Serve {
-    Serve { listener, service: Box::new(service), signal: None }
+    Serve { listener, service: Box::new(service) }
 }
 
 /// An HTTP server that starts when it is awaited.
 #[must_use = "the server does not start until it is awaited"]
-pub struct Serve<F = Pending<()>> {
+pub struct Serve {
     listener: TcpListener,
     service: Box<dyn MakeRouter>,
-    signal: Option<F>,
 }
 
-impl<F> Serve<F> {
-    /// Makes the server finish its current requests and return when `signal` completes.
-    ///
-    /// A simulated node receives no signals of the operating system, so a future that uses `tokio::signal` never completes.
-    pub fn with_graceful_shutdown<G: Future<Output = ()>>(self, signal: G) -> Serve<G> {
-        let signal = (!self.listener.is_legacy).then_some(signal);
-        Serve { listener: self.listener, service: self.service, signal }
+impl Serve {
+    /// Only logs a warning. A simulated node never receives signals and stops only by crashing.
+    pub fn with_graceful_shutdown(self, _signal: impl Future<Output = ()>) -> Serve {
+        tracing::warn!("`with_graceful_shutdown` has no effect in a simulation");
+        self
     }
 
     /// Returns the address of the listener.
@@ -46,11 +41,16 @@ impl<F> Serve<F> {
     }
 }
 
-impl<F: Future<Output = ()>> IntoFuture for Serve<F> {
+impl IntoFuture for Serve {
     type Output = io::Result<()>;
-    type IntoFuture = ServeFuture<F>;
+    type IntoFuture = LocalBoxFuture<'static, io::Result<()>>;
 
-    fn into_future(self) -> ServeFuture<F> {
-        ServeFuture::new(self.signal, |stop| Box::pin(server::run(self.listener, self.service, stop)))
+    fn into_future(mut self) -> Self::IntoFuture {
+        Box::pin(async move {
+            loop {
+                let (stream, peer) = self.listener.accept_stream().await?;
+                spawn(serve_connection(stream, self.service.make_router(peer)));
+            }
+        })
     }
 }

@@ -161,8 +161,8 @@ impl Links {
         let link = self.by_peer.lock().expect("the mutex is not poisoned").entry(peer.clone()).or_default().clone();
         let mut link = link.lock().await;
 
-        // Plans with turmoil's TCP were recorded with links that ignore the requests of callers who have given up.
-        let is_overdue = |connection: &Connection| !self.net.has_turmoil_tcp() && connection.has_overdue_request();
+        // Legacy plans were recorded with links that ignore the requests of callers who have given up.
+        let is_overdue = |connection: &Connection| !self.net.is_legacy() && connection.has_overdue_request();
         if let Some(connection) = link.as_ref().filter(|connection| connection.is_open() && !is_overdue(connection)) {
             return Ok(connection.clone());
         }

@@ -1,7 +1,6 @@
 //! Sends reqwest's requests to axum's servers, on loopback.
 
 use std::net::SocketAddr;
-use std::sync::Arc;
 use std::time::Duration;
 
 use super::{axum, reqwest, tokio};
@@ -144,23 +143,14 @@ pub async fn requests() -> Vec<String> {
     lines
 }
 
-/// The handler starts the shutdown, and responds afterward.
-pub async fn shutdown() -> Vec<String> {
-    let signal = Arc::new(tokio::sync::Notify::new());
-    let trigger = signal.clone();
-    let handler = get(move || async move {
-        trigger.notify_one();
-        tokio::time::sleep(Duration::from_millis(20)).await;
-        Json("finished")
-    });
-
+/// Serves a single handler instead of a router.
+pub async fn single_handler() -> Vec<String> {
     let (listener, host) = listen().await;
-    let server = axum::serve(listener, handler.into_make_service());
-    let server = server.with_graceful_shutdown(async move { signal.notified().await });
-    let client = builder().build().unwrap();
-    let (result, response) =
-        tokio::join!(require_send(server.into_future()), require_send(describe(client.get(format!("http://{host}")))));
-    vec![format!("{result:?}"), response.replace(&host, "HOST")]
+    let server = axum::serve(listener, get(|| async { Json("finished") }).into_make_service());
+    tokio::spawn(server.into_future());
+
+    let response = require_send(describe(builder().build().unwrap().get(format!("http://{host}")))).await;
+    vec![response.replace(&host, "HOST")]
 }
 
 fn require_send<F: Send>(future: F) -> F {

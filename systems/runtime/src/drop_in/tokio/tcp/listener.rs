@@ -12,7 +12,7 @@ use crate::net::{Listener, Stream};
 pub struct TcpListener {
     listener: Listener,
     address: SocketAddr,
-    pub(in crate::drop_in) is_legacy: bool,
+    is_legacy: bool,
 }
 
 impl fmt::Debug for TcpListener {
