@@ -56,9 +56,14 @@ fn unlocked_read_modify_write_loses_most_updates_without_faults() {
 
 #[test]
 fn per_side_locks_do_not_stop_one_side_from_overwriting_the_other() {
+    // On the minority side, each round of an add waits for the timeout of a replica before a hint replaces it.
+    const ADD_INTERVAL_MS: u64 = 1000;
+    let planned_adds = (PARTITION_END_MS - PARTITION_START_MS) / ADD_INTERVAL_MS;
+
     for seed in SEEDS {
         let sides = [MINORITY_SIDE.0, MAJORITY_SIDE.0];
-        let scripts = (0..2).map(|side| add_script(seed, sides[side], side, (200, RUN_DURATION_MS))).collect();
+        let scripts =
+            (0..2).map(|side| add_script(seed, sides[side], side, (ADD_INTERVAL_MS, RUN_DURATION_MS))).collect();
         let stats = WriteStats::from_history(&run_scripts("quorum-sloppy-lww", "set-rmw", seed, scripts, true));
         let is_during_partition = |add: &&AcknowledgedWrite| {
             add.start_ms >= u128::from(PARTITION_START_MS) && add.end_ms + 500 < u128::from(PARTITION_END_MS)
@@ -74,7 +79,7 @@ fn per_side_locks_do_not_stop_one_side_from_overwriting_the_other() {
             "seed {seed}: {lost_count} of {acknowledged_count} lost; during the partition survived and gone on each side {minority_counts:?} {majority_counts:?}"
         );
         let is_side_overwritten = |losing_counts: (usize, usize), winning_counts: (usize, usize)| {
-            losing_counts.0 == 0 && losing_counts.1 > 40 && winning_counts.1 == 0
+            losing_counts.0 == 0 && losing_counts.1 as u64 * 10 >= planned_adds * 9 && winning_counts.1 == 0
         };
         assert!(
             is_side_overwritten(minority_counts, majority_counts)

@@ -13,7 +13,7 @@ use crate::failing_run::find_failing_run;
 
 #[test]
 fn slow_disks_are_blamed_only_after_a_run_with_normal_disks() {
-    let (trial, signature) = find_failing_run("mailbox-resend", "mail", "uneven-disks");
+    let (trial, signature) = find_failing_run("quorum-no-write-back", "retarget", "uneven-disks");
     let trigger_line = |Trial { case, recording, results }: &Trial| {
         let lines = Report { case, recording, results, replay: "", frequency: None }.summary();
         lines.into_iter().find(|(name, _)| *name == "Trigger").expect("an invalid run has a trigger").1
@@ -22,7 +22,7 @@ fn slow_disks_are_blamed_only_after_a_run_with_normal_disks() {
     let options = Options { jobs: 2, budget: Duration::from_hours(1), stop: &|| false, progress: &|_, _| () };
     let shrunk_trial = shrink(trial, &signature, &options).expect("the run needs no external program").trial;
     assert!(
-        trigger_line(&shrunk_trial).ends_with("With normal disks, no violation occurs."),
+        trigger_line(&shrunk_trial).ends_with("With normal disks, no read is stale."),
         "{}",
         trigger_line(&shrunk_trial)
     );

@@ -11,7 +11,7 @@ use crate::plan::Plan;
 const MAX_WAIT_MS: u64 = 5000;
 
 /// Waits until the nodes and Redis listen for clients and, in a system with a leader, until a node leads.
-pub(super) async fn wait_until_ready(RunState { case, hosts, .. }: &RunState) {
+pub(super) async fn wait_until_ready(RunState { case, hosts, history, .. }: &RunState) {
     let start_time = Instant::now();
     let wait_until = async |is_ready: &dyn Fn() -> bool, limit_ms: u64| {
         let deadline = start_time + Duration::from_millis(limit_ms.min(max_wait_ms(case)));
@@ -19,14 +19,15 @@ pub(super) async fn wait_until_ready(RunState { case, hosts, .. }: &RunState) {
             sleep(Duration::from_millis(case.tick_ms)).await;
         }
     };
-    let first_fault_ms = case.schedule.iter().map(|step| step.at_ms).min().unwrap_or(u64::MAX);
 
     // A node that uses only UDP or turmoil's own sockets never listens, and must still get requests before the first fault.
+    let first_fault_ms = case.schedule.iter().map(|step| step.at_ms).min().unwrap_or(u64::MAX);
     let is_listening = |host: &String| hosts.kernel(host).is_some_and(|kernel| kernel.serves_clients());
     wait_until(&|| hosts.machines.keys().all(is_listening), first_fault_ms / 2).await;
 
+    // A fault can prevent the election. Its actual start counts, so that pinning a triggered fault does not change the run.
     if case.system.leads {
-        wait_until(&|| hosts.monitor.leader().is_some(), first_fault_ms).await;
+        wait_until(&|| hosts.monitor.leader().is_some() || !history.active_faults().is_empty(), u64::MAX).await;
     }
 }
 

@@ -109,7 +109,7 @@ fn every_gallery_run_is_described_completely_and_accurately() {
 fn reads_that_disagree_are_described_with_both_concurrent_writes() {
     for (title, observed_line) in [
         check_seeded_run("quorum-tied", "crowd", "swarm", 6820),
-        check_seeded_run("tables-local-lock", "register", "power-loss,skew", 26),
+        check_seeded_run("tables-local-lock", "register", "power-loss,skew", 31),
     ] {
         assert!(title.starts_with("Inconsistent reads: "), "{title}");
         assert!(observed_line.starts_with("Two concurrent writes set link "), "{observed_line}");

@@ -22,7 +22,7 @@ pub(super) mod account_oracle;
 /// The system, the workload, the nemesis and a seed that fails.
 const SCENARIOS: [(&str, &str, &str, u64); 7] = [
     ("quorum-no-fsync", "retarget", "power-loss", 1),
-    ("tables-early-start", "register", "crash", 6),
+    ("tables-early-start", "register", "crash", 11),
     ("redis-failover", "set", "partition", 0),
     ("redis-everysec", "set", "power-loss", 1),
     ("crdt-no-fsync", "set", "power-loss", 1),

@@ -43,8 +43,9 @@ pub(super) struct Observation {
 /// Serves one connection, and closes it at the end of the client's data.
 pub(super) async fn serve(mut stream: impl AsyncRead + AsyncWrite + Unpin) -> io::Result<()> {
     let mut buffer = vec![0; 1 << 16];
-    while stream.read(&mut buffer).await? > 0 {
-        match buffer[0] {
+    while let count @ 1.. = stream.read(&mut buffer).await? {
+        // A retransmission can join an ignored request to the next request.
+        match buffer[count - 1] {
             byte if byte == Request::Echo as u8 => stream.write_all(&[byte]).await?,
             byte if byte == Request::Close as u8 => break,
             byte if byte == Request::StopReading as u8 => std::future::pending().await,

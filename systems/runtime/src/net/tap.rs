@@ -45,7 +45,9 @@ pub enum SocketAction<'a> {
     Refused,
     /// The connection attempt timed out or was canceled.
     Abandoned,
-    /// The socket has accepted a connection.
+    /// The client has received the SYN-ACK, and can write before the server accepts the connection.
+    Established,
+    /// One of turmoil's own sockets has accepted a connection, which completes its handshake.
     Accept,
     /// The application has written these bytes.
     Write(&'a [u8]),
@@ -120,8 +122,10 @@ impl StreamTap {
         let Ports { local: local_port, remote: remote_port } = socket.ports().ok()?;
         let remote = (peer.clone(), remote_port);
         let tap = StreamTap { net: net.clone(), local_port, remote, is_server, is_reading: true, is_writing: true };
-        if is_server {
-            tap.report(SocketAction::Accept);
+        match socket {
+            Socket::Simulated(_) if !is_server => tap.report(SocketAction::Established),
+            Socket::Turmoil(_) if is_server => tap.report(SocketAction::Accept),
+            _ => {}
         }
         Some(Box::new(tap))
     }

@@ -92,7 +92,40 @@ pub(crate) fn data_loss(operations: &[Operation<'_>], loss: &Range<Duration>, se
 
 #[cfg(test)]
 mod tests {
+    use netsplit_checker::{Actor, Event, History, Kind};
+
     use super::*;
+
+    #[test]
+    fn a_link_that_is_not_found_is_neither_served_nor_readable() {
+        let event = |ms, kind, f: &str, value| Event {
+            index: ms,
+            time: Duration::from_millis(ms),
+            process: Actor::Process(0),
+            node: None,
+            kind,
+            f: f.into(),
+            key: "k".into(),
+            value,
+            error: None,
+        };
+        let setup = [Op::on("k", "create", &["old"])];
+
+        for (response, is_found) in [(Value::Nil, false), ("old".into(), true)] {
+            let events = vec![
+                event(0, Kind::Invoke, "write", "new".into()),
+                event(1, Kind::Ok, "write", "new".into()),
+                event(60, Kind::Invoke, "read", Value::Nil),
+                event(61, Kind::Ok, "read", response),
+            ];
+            let history = History { events };
+            let operations = history.operations().unwrap();
+            let fault_until = |ms| Duration::from_millis(10)..Duration::from_millis(ms);
+
+            assert_eq!(served(&operations, &fault_until(100), &setup).reads, Ratio { hits: is_found.into(), all: 1 });
+            assert_eq!(data_loss(&operations, &fault_until(50), &setup).is_unreadable, !is_found);
+        }
+    }
 
     #[test]
     fn a_loss_that_includes_the_first_writes_is_only_a_lower_limit() {

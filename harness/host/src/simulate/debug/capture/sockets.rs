@@ -86,9 +86,16 @@ impl SimulatedSockets {
                 self.attempts.entry(attempt_key()).or_default().push_back(time);
                 Vec::new()
             }
+            SocketAction::Established => {
+                let start_time = self.attempts.get_mut(&attempt_key()).and_then(VecDeque::pop_front).unwrap_or(time);
+                vec![
+                    TappedPacket { time: start_time, copy_count: 1, ..sent(TappedContent::Segment(syn)) },
+                    received(TappedContent::Segment(syn_ack)),
+                    sent(TappedContent::Ack(syn_ack)),
+                ]
+            }
             SocketAction::Accept => {
                 let start_time = self.attempts.get_mut(&attempt_key()).and_then(VecDeque::pop_front).unwrap_or(time);
-                // The simulated handshake completes as soon as the SYN has been accepted.
                 vec![
                     TappedPacket { time: start_time, ..received(TappedContent::Segment(syn)) },
                     TappedPacket { copy_count: 1, ..sent(TappedContent::Segment(syn_ack)) },
