@@ -1,5 +1,7 @@
 //! Runs one probe of TCP sockets in the simulator and on Linux, and compares both with the table of behaviors.
 
+#![expect(clippy::unwrap_used, reason = "a failed step fails the test")]
+
 #[cfg(target_os = "linux")]
 mod linux;
 mod probe;

@@ -1,5 +1,7 @@
 //! Tests what the clients of a whole run see of the simulated TCP. `extended/sockets` compares single calls with Linux.
 
+#![expect(clippy::unwrap_used, reason = "a failed step fails the test")]
+
 use std::fs;
 
 use crate::program::{netsplit, run_expecting_exit};
