@@ -44,7 +44,9 @@ fn assert_digests(format: Option<u32>, expected_digests: &str) {
             ..Config::default()
         };
         let case = generate_builtin_case(7, &config);
-        let case = case.with_plan(Plan { format: format.unwrap_or(case.format), ..case.plan.clone() }).unwrap();
+        let case = case
+            .with_plan(Plan { format: format.unwrap_or(case.format), ..case.plan.clone() })
+            .expect("the plan is valid");
         let recording = simulate::run(&case).expect("embedded Redis needs no setup");
         let has_stored_value = |state: &NodeState| matches!(state.says, StateChange::Holds(_, Some(_)));
         assert!(

@@ -9,6 +9,8 @@ use http_body_util::Full;
 use hyper::Request;
 use netsplit_runtime::system::parameters::{Parameters, Value};
 
+use super::durable::Record;
+use super::snapshot::SNAPSHOT_INTERVAL;
 use super::{SafetyRule, SafetyRules, node};
 use crate::net::Net;
 use crate::net::conditions::Conditions;
@@ -16,8 +18,10 @@ use crate::net::http::Client;
 use crate::node::Node;
 use crate::node::clock::Clock;
 use crate::node::disk::SimulatedDisk;
+use crate::node::journal::Journal;
 use crate::shortener::WriteResult;
 use crate::shortener::client::LinkClient;
+use crate::shortener::state_machine::Proposal;
 use crate::test_cluster::{Cluster, standalone_node};
 
 const FIRST_URL: &str = "https://example.com/1";
@@ -203,4 +207,36 @@ fn lease_read_after_failover(jump_ms: i64) -> Option<String> {
 fn a_deposed_leader_serves_a_stale_read_only_if_its_clock_falls_behind() {
     assert_eq!(lease_read_after_failover(0), None);
     assert_eq!(lease_read_after_failover(-5000).as_deref(), Some(FIRST_URL));
+}
+
+#[test]
+fn a_snapshot_shortens_the_journal_and_brings_a_follower_up_to_date() {
+    let mut cluster = start_cluster(3, SafetyRules::without(SafetyRule::ReadFromLeader));
+    cluster.kill("n3");
+    cluster.run_client(|net| async move {
+        let mut http = client_after_election(net).await;
+        assert_eq!(LinkClient::new(&mut http).claim(&node_id(1), "a", FIRST_URL).await, Ok(WriteResult::Done));
+
+        let clients = (0..100).map(|_| async {
+            let mut http = http.clone_without_connections();
+            for _ in 0..=SNAPSHOT_INTERVAL / 100 {
+                LinkClient::new(&mut http).claim(&node_id(1), "b", SECOND_URL).await.unwrap();
+            }
+        });
+        futures::future::join_all(clients).await;
+    });
+
+    for name in ["n1", "n2", "n3"] {
+        cluster.restart(name);
+    }
+    cluster.run_client(|net| async move {
+        let mut http = client_after_election(net).await;
+        for number in 1..=3 {
+            assert_eq!(LinkClient::new(&mut http).follow(&node_id(number), "a").await, Ok(Some(FIRST_URL.into())));
+        }
+    });
+    for disk in cluster.disks.values() {
+        let (_, records) = Journal::<Record<Proposal>>::open(&disk.disk(), "raft").unwrap();
+        assert!(records.len() < 200, "{}", records.len());
+    }
 }

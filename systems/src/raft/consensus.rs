@@ -20,6 +20,7 @@ use super::durable::{Ballot, PersistentState, Record};
 use super::log::{Entry, Log, LogPosition};
 use super::parameters::ReadKind;
 use super::replication::LeaderState;
+use super::snapshot::Snapshot;
 use crate::node::majority;
 
 /// The minimum election timeout. The actual timeout is random and less than twice as long.
@@ -55,6 +56,8 @@ pub(super) enum Request<C> {
     Vote { term: u64, last: LogPosition, trial: bool },
     /// The leader of `term` sends the entries that follow `previous`, and its commit index.
     Append { term: u64, round: u64, previous: LogPosition, entries: Vec<Arc<Entry<C>>>, commit: u64 },
+    /// The leader of `term` sends its snapshot, because it has compacted entries that the follower lacks.
+    InstallSnapshot { term: u64, round: u64, snapshot: Arc<Snapshot> },
 }
 
 /// The response to a [`Request`]. `term` is the responder's current term.
@@ -135,8 +138,8 @@ impl<C> Raft<C> {
             peers,
             ballot: recovered_state.ballot,
             durable_index: recovered_state.log.last_position().index,
+            commit_index: recovered_state.log.compacted_index(),
             log: recovered_state.log,
-            commit_index: 0,
             role: Role::Follower,
             leader: None,
             now: Duration::ZERO,
@@ -205,6 +208,7 @@ impl<C> Raft<C> {
             Request::Append { term, round, previous, entries, commit } => {
                 self.handle_append_request(from, term, round, previous, entries, commit)
             }
+            Request::InstallSnapshot { term, round, snapshot } => self.handle_snapshot(from, term, round, snapshot),
         }
     }
 

@@ -6,6 +6,7 @@ use std::sync::Arc;
 use serde::{Deserialize, Serialize};
 
 use super::log::{Entry, Log};
+use super::snapshot::Snapshot;
 
 /// A node's current term and its vote in that term.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
@@ -25,6 +26,8 @@ pub(super) enum Record<C> {
     Ballot(Ballot),
     /// The entry at this index. It replaces any existing entry at the index and removes all later entries.
     Entry(u64, Arc<Entry<C>>),
+    /// A snapshot that replaces the whole log.
+    Snapshot(Arc<Snapshot>),
 }
 
 /// The state that results from replaying all journal records.
@@ -49,6 +52,7 @@ impl<C> Extend<Record<C>> for PersistentState<C> {
                 Record::Incarnation(incarnation) => self.last_incarnation = incarnation,
                 Record::Ballot(ballot) => self.ballot = ballot,
                 Record::Entry(index, entry) => self.log.truncate_and_append(index, entry),
+                Record::Snapshot(snapshot) => self.log = snapshot.into(),
             }
         }
     }

@@ -5,6 +5,8 @@ use std::sync::Arc;
 
 use serde::{Deserialize, Serialize};
 
+use super::snapshot::Snapshot;
+
 /// The term and index of a log entry. Positions compare by term first, so the log with the greater last position is
 /// more up to date (section 5.4.1).
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize)]
@@ -20,43 +22,88 @@ pub(super) struct Entry<C> {
     pub(super) command: Option<C>,
 }
 
-/// The log entries. Indexes start at 1.
+/// A snapshot and the entries after it. Indexes start at 1.
 #[derive(Debug)]
-pub(super) struct Log<C>(Vec<Arc<Entry<C>>>);
+pub(super) struct Log<C> {
+    snapshot: Arc<Snapshot>,
+    entries: Vec<Arc<Entry<C>>>,
+}
 
 impl<C> Default for Log<C> {
     fn default() -> Log<C> {
-        Log(Vec::new())
+        Arc::new(Snapshot::default()).into()
+    }
+}
+
+impl<C> From<Arc<Snapshot>> for Log<C> {
+    fn from(snapshot: Arc<Snapshot>) -> Log<C> {
+        Log { snapshot, entries: Vec::new() }
     }
 }
 
 impl<C> Log<C> {
+    pub(super) fn snapshot(&self) -> &Arc<Snapshot> {
+        &self.snapshot
+    }
+
+    /// Returns the index of the last entry that the snapshot has replaced, or 0.
+    pub(super) fn compacted_index(&self) -> u64 {
+        self.snapshot.last_position().index
+    }
+
     /// Returns the position of the last entry, or term 0 and index 0 if the log is empty.
     pub(super) fn last_position(&self) -> LogPosition {
-        LogPosition { term: self.0.last().map_or(0, |entry| entry.term), index: self.0.len() as u64 }
+        let index = self.compacted_index() + self.entries.len() as u64;
+        self.entries.last().map_or(self.snapshot.last_position(), |entry| LogPosition { term: entry.term, index })
     }
 
-    /// Returns the term of the entry at `index`, or `None` if there is no such entry. Index 0 has term 0.
+    /// Returns the term of the entry at `index`, or `None` if the log ends earlier. Index 0 has term 0.
     pub(super) fn term_at(&self, index: u64) -> Option<u64> {
-        if index == 0 { Some(0) } else { self.get(index).map(|entry| entry.term) }
+        if index == 0 {
+            return Some(0);
+        }
+        self.get(index).map(|entry| entry.term).or_else(|| self.snapshot.term_at(index))
     }
 
-    /// Returns the entry at `index`, if any.
+    /// Returns the entry at `index`, unless it is compacted or does not exist.
     pub(super) fn get(&self, index: u64) -> Option<&Arc<Entry<C>>> {
-        self.0.get(index_to_offset(index)?)
+        self.entries.get(self.offset_of(index)?)
     }
 
-    /// Returns up to `limit` entries, starting at `index`.
+    /// Returns the entries after the snapshot, with their indexes.
+    pub(super) fn entries(&self) -> impl Iterator<Item = (u64, &Arc<Entry<C>>)> {
+        (self.compacted_index() + 1..).zip(&self.entries)
+    }
+
+    /// Returns up to `limit` entries, starting at `index`, which must not be compacted.
     pub(super) fn entries_from(&self, index: u64, limit: usize) -> Vec<Arc<Entry<C>>> {
-        let start_offset = index_to_offset(index).unwrap_or(0);
-        self.0.iter().skip(start_offset).take(limit).cloned().collect()
+        let start_offset = self.offset_of(index).expect("the entry is after the snapshot");
+        self.entries.iter().skip(start_offset).take(limit).cloned().collect()
     }
 
-    /// Writes an entry at `index`, removing any entries at or after that index. `index` must be at most one past the
-    /// end.
+    /// Writes an entry at `index`, removing any entries at or after that index. `index` must be after the snapshot, and
+    /// at most one past the end.
     pub(super) fn truncate_and_append(&mut self, index: u64, entry: Arc<Entry<C>>) {
-        self.0.truncate(index_to_offset(index).expect("entries begin at 1"));
-        self.0.push(entry);
+        self.entries.truncate(self.offset_of(index).expect("the entry is after the snapshot"));
+        self.entries.push(entry);
+    }
+
+    /// Replaces the entries up to `last_index` with a snapshot of `state`.
+    pub(super) fn compact(&mut self, last_index: u64, state: String) {
+        let count = self.offset_of(last_index + 1).expect("a snapshot is never older than the previous snapshot");
+
+        let mut term_ends = self.snapshot.term_ends.clone();
+        for (index, entry) in self.entries().take(count) {
+            term_ends.pop_if(|end| end.term == entry.term);
+            term_ends.push(LogPosition { term: entry.term, index });
+        }
+
+        self.entries.drain(..count);
+        self.snapshot = Arc::new(Snapshot { term_ends, state });
+    }
+
+    fn offset_of(&self, index: u64) -> Option<usize> {
+        usize::try_from(index.checked_sub(self.compacted_index() + 1)?).ok()
     }
 
     /// Returns the index from which the leader should retry when this log does not match at `mismatch_index`. The hint
@@ -69,10 +116,6 @@ impl<C> Log<C> {
         }
         index
     }
-}
-
-fn index_to_offset(index: u64) -> Option<usize> {
-    usize::try_from(index.checked_sub(1)?).ok()
 }
 
 #[cfg(test)]

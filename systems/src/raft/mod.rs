@@ -5,6 +5,7 @@
 //! | `log` | The log | Section 5.3 of the paper |
 //! | `election` | Leader election | Sections 5.2, 5.4.1 |
 //! | `replication` | Log replication and reads | Sections 5.3, 5.4.2, 8 |
+//! | `snapshot` | Log compaction | Section 7 |
 //! | `lease` | Reads without a round trip | Dissertation, section 6.4.1 |
 //! | `consensus` | One node's state machine, without I/O | Figure 2 |
 //! | `durable` | The state that survives a crash | Figure 2 |
@@ -16,7 +17,7 @@
 //! | [`buggy`] | Buggy variants | |
 //!
 //! Source: Diego Ongaro and John Ousterhout, "In Search of an Understandable Consensus Algorithm", USENIX ATC 2014.
-//! Snapshots and membership changes are not implemented.
+//! Membership changes are not implemented.
 
 pub mod buggy;
 #[cfg(test)]
@@ -34,6 +35,7 @@ mod rule_tests;
 #[cfg(test)]
 mod safety_tests;
 mod service;
+mod snapshot;
 mod spans;
 
 use axum::Router;

@@ -18,6 +18,7 @@ use super::durable::{PersistentState, Record};
 use super::log::Entry;
 use super::parameters::{self, ReadKind};
 use super::service::{RaftLinks, Service};
+use super::snapshot::SNAPSHOT_INTERVAL;
 use super::spans::ProposalSpans;
 use super::{SafetyRule, SafetyRules};
 use crate::annotations::Role;
@@ -135,8 +136,8 @@ pub(super) fn start_serving(node: Node, rules: SafetyRules, build_router: fn(Raf
         }
         node.board.check_log(&node.id, raft.term(), raft.log.last_position().index, |index| raft.log.term_at(index));
         let state_log = StateLog::new(&node.id, &node.board);
-        for (index, entry) in (1..).zip(raft.log.entries_from(1, usize::MAX)) {
-            report_entry(&state_log, index, &entry);
+        for (index, entry) in raft.log.entries() {
+            report_entry(&state_log, index, entry);
         }
         let replica = Replica {
             raft: Raft { rules, ..raft },
@@ -150,6 +151,7 @@ pub(super) fn start_serving(node: Node, rules: SafetyRules, build_router: fn(Raf
             reported_role: None,
             incarnation,
             applied_index: 0,
+            takes_snapshots: !node.net.is_legacy(),
             state_machine,
             pending_requests: PendingRequests::default(),
             speculative_state: None,
@@ -222,6 +224,8 @@ struct Replica {
     incarnation: u64,
     /// The highest log index that has been applied to the state machine.
     applied_index: u64,
+    /// This is `false` in the plans that were recorded without log compaction.
+    takes_snapshots: bool,
     state_machine: Arc<Mutex<StateMachine>>,
     pending_requests: PendingRequests,
     /// The state with all commands in the leader's log applied, including uncommitted commands. Only
@@ -254,6 +258,7 @@ impl Replica {
             self.persist_then_send().await?;
             self.publish_leadership(previous_leader_term);
             self.apply_committed();
+            self.compact_if_due()?;
         }
     }
 
@@ -378,6 +383,11 @@ impl Replica {
     /// Applies newly committed entries, and replies to the commands and reads that were waiting for them.
     fn apply_committed(&mut self) {
         let mut state_machine = self.state_machine.lock().expect("the mutex is not poisoned");
+        if self.applied_index < self.raft.log.compacted_index() {
+            state_machine.restore(&self.raft.log.snapshot().state, &self.state_log);
+            self.applied_index = self.raft.log.compacted_index();
+        }
+
         while self.applied_index < self.raft.commit_index
             && let Some(entry) = self.raft.log.get(self.applied_index + 1)
         {
@@ -403,6 +413,20 @@ impl Replica {
                 let _send_result = reply_sender.send(Reply::Outcome(query(&state_machine)));
             }
         }
+    }
+
+    /// Takes a snapshot and rewrites the journal, if enough entries have been applied since the last snapshot.
+    fn compact_if_due(&mut self) -> Result<(), DiskError> {
+        // A buggy variant can lose entries that it has applied.
+        let due_indexes = self.raft.log.compacted_index() + SNAPSHOT_INTERVAL..=self.raft.log.last_position().index;
+        if !self.takes_snapshots || !due_indexes.contains(&self.applied_index) {
+            return Ok(());
+        }
+
+        let state = self.state_machine.lock().expect("the mutex is not poisoned").to_snapshot();
+        let mut records = self.raft.compact(self.applied_index, state);
+        records.push(Record::Incarnation(self.incarnation));
+        self.journal.rewrite(&records)
     }
 
     /// Reports changes in leadership. `previous_leader_term` is the term in which this node was the leader before the

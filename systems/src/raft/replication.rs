@@ -170,6 +170,18 @@ impl<C> Raft<C> {
             {
                 continue;
             }
+            follower.sent_round = leadership.round;
+            follower.sent_commit_index = self.commit_index;
+            follower.last_sent_at = self.now;
+
+            if has_new_entries && follower.next_index <= self.log.compacted_index() {
+                follower.next_index = self.log.compacted_index() + 1;
+                let snapshot = self.log.snapshot().clone();
+                let request = Request::InstallSnapshot { term: self.ballot.term, round: leadership.round, snapshot };
+                self.effects.requests.push((peer.clone(), request));
+                continue;
+            }
+
             let entries = if has_new_entries {
                 self.log.entries_from(follower.next_index, MAX_ENTRIES_PER_MESSAGE)
             } else {
@@ -179,9 +191,6 @@ impl<C> Raft<C> {
             let previous_term =
                 self.log.term_at(previous_index).expect("a follower is never sent what the leader does not have");
             follower.next_index += entries.len() as u64;
-            follower.sent_round = leadership.round;
-            follower.sent_commit_index = self.commit_index;
-            follower.last_sent_at = self.now;
             let append_request = Request::Append {
                 term: self.ballot.term,
                 round: leadership.round,
@@ -222,9 +231,14 @@ impl<C> Raft<C> {
         for (index, entry) in (previous_position.index + 1..).zip(entries) {
             // A reordered message can contain fewer entries than the log already has. Only a conflicting entry may
             // truncate the log.
-            if self.log.term_at(index) != Some(entry.term) {
-                self.record_entry(index, entry);
+            if self.log.term_at(index) == Some(entry.term) {
+                continue;
             }
+            // A committed entry conflicts only if a bug or a lost disk has broken Raft's safety.
+            if index <= self.log.compacted_index() {
+                return Reply::Missing { term, round, hint: index - 1 };
+            }
+            self.record_entry(index, entry);
         }
         // Entries beyond the matched prefix may come from another leader, so they must not be committed.
         self.commit_index = self.commit_index.max(leader_commit_index.min(match_index));

@@ -26,6 +26,7 @@ enum Event {
     Propose(usize),
     Read(usize),
     Crash(usize),
+    Compact(usize),
 }
 
 fn event_strategy() -> impl Strategy<Value = Event> {
@@ -37,6 +38,7 @@ fn event_strategy() -> impl Strategy<Value = Event> {
         10 => any::<usize>().prop_map(Event::Propose),
         3 => any::<usize>().prop_map(Event::Read),
         2 => any::<usize>().prop_map(Event::Crash),
+        3 => any::<usize>().prop_map(Event::Compact),
     ]
 }
 
@@ -146,6 +148,13 @@ impl TestCluster {
                 }
                 self.flush_and_check(node);
             }
+            Event::Compact(selector) => {
+                let node = selector % self.nodes.len();
+                let raft = &mut self.nodes[node];
+                let mut entries = whole_log(raft);
+                entries.retain(|index, _| *index <= raft.commit_index);
+                self.disks[node] = raft.compact(raft.commit_index, serde_json::to_string(&entries).unwrap());
+            }
             Event::Crash(selector) => {
                 let node = selector % self.nodes.len();
                 if self.wipe_disk_on_crash {
@@ -188,17 +197,18 @@ impl TestCluster {
 
     fn check_safety(&mut self, node_index: usize) {
         let node = &self.nodes[node_index];
+        let log = whole_log(node);
         if node.is_leader() {
             let leader = *self.leader_by_term.entry(node.term()).or_insert(node_index);
             assert_eq!(leader, node_index, "election safety: two leaders in term {}", node.term());
             if self.leader_by_term.last_key_value() == Some((&node.term(), &node_index)) {
                 for (index, entry) in &self.committed_entries {
-                    assert_eq!(node.log.get(*index), Some(entry), "leader completeness: index {index}");
+                    assert_eq!(log.get(index), Some(entry), "leader completeness: index {index}");
                 }
             }
         }
         for index in 1..=node.commit_index {
-            let entry = node.log.get(index).expect("a committed entry is in the log");
+            let entry = log.get(&index).expect("a committed entry is in the log");
             let first_committed_entry = self.committed_entries.entry(index).or_insert_with(|| entry.clone());
             assert_eq!(first_committed_entry, entry, "state machine safety: index {index} is committed twice");
         }
@@ -219,11 +229,24 @@ impl TestCluster {
             let common_len = left.log.last_position().index.min(right.log.last_position().index);
             let last_matching_index =
                 (1..=common_len).rev().find(|index| left.log.term_at(*index) == right.log.term_at(*index));
+            let [left_log, right_log] = [left, right].map(whole_log);
             for index in 1..=last_matching_index.unwrap_or(0) {
-                assert_eq!(left.log.get(index), right.log.get(index), "log matching: index {index}");
+                assert_eq!(left_log[&index], right_log[&index], "log matching: index {index}");
             }
         }
     }
+}
+
+/// Returns all entries by index. In these tests, the state of a snapshot consists of the entries that it replaces.
+fn whole_log(node: &Raft<u64>) -> BTreeMap<u64, Arc<Entry<u64>>> {
+    let mut entries = BTreeMap::new();
+    if node.log.compacted_index() > 0 {
+        entries = serde_json::from_str(&node.log.snapshot().state).unwrap();
+    }
+    entries.extend(node.log.entries().map(|(index, entry)| (index, entry.clone())));
+
+    assert!(entries.iter().all(|(index, entry)| node.log.term_at(*index) == Some(entry.term)));
+    entries
 }
 
 fn run_and_check_safety(node_count: usize, events: &[Event], wipe_disk_on_crash: bool) -> TestCluster {

@@ -1,9 +1,9 @@
 //! A node's pool of Redis connections. Each connection serves one request at a time, because WATCH applies to the whole
 //! connection. A connection is discarded after any failure, and commands are never retried.
 //!
-//! TCP keeps retransmitting a command after its timeout. The command can therefore
-//! still arrive after newer writes, so a retried command could undo those writes. The `redis` crate's
-//! `ConnectionManager` and sentinel client are not used, because they depend on the real clock or real randomness.
+//! TCP keeps retransmitting a command after its timeout. The command can therefore still arrive after newer writes, so a
+//! retried command could undo those writes. The `redis` crate's `ConnectionManager` and sentinel client are not used,
+//! because they depend on the real clock or real randomness.
 
 use std::sync::{Arc, Mutex};
 use std::time::Duration;

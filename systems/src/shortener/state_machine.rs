@@ -129,7 +129,7 @@ pub(crate) struct Proposal {
 }
 
 /// The complete state of the link shortener.
-#[derive(Clone, Debug, Default)]
+#[derive(Clone, Debug, Default, Serialize, Deserialize)]
 pub(crate) struct StateMachine {
     links: BTreeMap<String, Link>,
     /// The values that transactions have appended to each link.
@@ -139,19 +139,20 @@ pub(crate) struct StateMachine {
     /// old lock holder can arrive after a deletion.
     fencing_tokens: BTreeMap<String, u64>,
     last_token: u64,
-    sessions: BTreeMap<(Arc<str>, u64), Session>,
+    /// The sessions, by node and incarnation.
+    sessions: BTreeMap<Arc<str>, BTreeMap<u64, Session>>,
     /// Disables duplicate detection, so that a command executes once per occurrence in the log. Only a buggy variant
     /// sets this flag.
     skips_deduplication: bool,
 }
 
-#[derive(Clone, Debug, Default)]
+#[derive(Clone, Debug, Default, Serialize, Deserialize)]
 struct Link {
     url: String,
     redirects: u64,
 }
 
-#[derive(Clone, Debug, Default)]
+#[derive(Clone, Debug, Default, Serialize, Deserialize)]
 struct Session {
     settled_below: u64,
     outcomes_by_number: BTreeMap<u64, Outcome>,
@@ -168,7 +169,7 @@ impl StateMachine {
         if self.skips_deduplication {
             return self.execute(&proposal.command);
         }
-        let session = self.sessions.entry(proposal.session.clone()).or_default();
+        let session = self.session_of(proposal);
         session.settled_below = session.settled_below.max(proposal.settled);
         session.outcomes_by_number = session.outcomes_by_number.split_off(&session.settled_below);
         if proposal.number < session.settled_below {
@@ -178,9 +179,29 @@ impl StateMachine {
             return outcome.clone();
         }
         let outcome = self.execute(&proposal.command);
-        let session = self.sessions.entry(proposal.session.clone()).or_default();
+        let session = self.session_of(proposal);
         session.outcomes_by_number.insert(proposal.number, outcome.clone());
         outcome
+    }
+
+    fn session_of(&mut self, proposal: &Proposal) -> &mut Session {
+        let (node, incarnation) = &proposal.session;
+        self.sessions.entry(node.clone()).or_default().entry(*incarnation).or_default()
+    }
+
+    /// Encodes the whole state for [`StateMachine::restore`].
+    pub(crate) fn to_snapshot(&self) -> String {
+        serde_json::to_string(self).expect("the state is plain data")
+    }
+
+    /// Replaces the state with a snapshot, and publishes the result to `state_log`.
+    pub(crate) fn restore(&mut self, snapshot: &str, state_log: &StateLog) {
+        let new_state = serde_json::from_str(snapshot).expect("checksums protect a snapshot");
+        let old_state = std::mem::replace(self, new_state);
+
+        let deleted_codes = old_state.links.keys().filter(|code| !self.links.contains_key(*code));
+        self.publish(deleted_codes.map(String::as_str), state_log);
+        self.publish_all(state_log);
     }
 
     /// Returns the target of a link without counting a redirect.
@@ -209,7 +230,8 @@ impl StateMachine {
 
     /// Returns the name of each session and the number of its latest known command.
     pub(crate) fn latest_commands(&self) -> impl Iterator<Item = (String, (u64, u64))> {
-        self.sessions.iter().map(|((node, incarnation), session)| {
+        let sessions = self.sessions.iter().flat_map(|(node, sessions)| std::iter::repeat(node).zip(sessions));
+        sessions.map(|(node, (incarnation, session))| {
             let latest_number = session.outcomes_by_number.last_key_value().map_or(0, |(number, _)| *number);
             (format!("{node}/{incarnation}"), (latest_number.max(session.settled_below.saturating_sub(1)), 0))
         })

@@ -163,9 +163,10 @@ impl Net {
         matches!(self.backend, Backend::Real(_))
     }
 
-    /// Returns `true` in a plan before format 10, where sockets, links and the drop-in modules behave as they did when
+    /// Returns `true` in a plan before format 10, where sockets, nodes and the drop-in modules behave as they did when
     /// the plan was recorded.
-    pub(crate) fn is_legacy(&self) -> bool {
+    #[doc(hidden)]
+    pub fn is_legacy(&self) -> bool {
         !self.is_real() && self.kernel.is_none()
     }
 

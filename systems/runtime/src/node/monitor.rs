@@ -42,6 +42,8 @@ struct State {
     committed_entries: replicated_log::CommittedEntries,
     acknowledged_items: guarantees::AcknowledgedState,
     published_changes: Vec<states::NodeState>,
+    /// Whether the run has had too many changes to keep them.
+    has_discarded_changes: bool,
     annotations: crate::annotations::Annotations,
 }
 

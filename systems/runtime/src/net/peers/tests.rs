@@ -112,14 +112,17 @@ fn paused_process_responds_after_it_resumes() {
 /// Starts a node that calls `n2` ten times a second if it is `n1`, and always gives up before its own timeout.
 fn start_impatient_node(node: Node, replies: Arc<Mutex<Vec<bool>>>) -> NodeFuture {
     Box::pin(async move {
+        if &*node.id != "n1" {
+            return serve(&node, |_, number: u64| async move { number * 2 }).await;
+        }
+
         let peers: Peers<u64, u64> = Peers::new(&node);
-        while &*node.id == "n1" {
+        loop {
             let interval = tokio::time::sleep(Duration::from_millis(100));
             let reply = tokio::time::timeout(TIMEOUT / 10, peers.request(&"n2".into(), 1, TIMEOUT)).await;
             replies.lock().unwrap().push(matches!(reply, Ok(Ok(2))));
             interval.await;
         }
-        serve(&node, |_, number: u64| async move { number * 2 }).await
     })
 }
 

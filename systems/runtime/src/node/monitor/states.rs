@@ -4,7 +4,7 @@
 use std::sync::Arc;
 use std::time::Duration;
 
-use super::InvariantMonitor;
+use super::{InvariantMonitor, State};
 use crate::annotations::storage::{Decision, LogEntry, QuorumRead, Rejection, StoredValue};
 use crate::annotations::{
     Annotations, PlacementChange, PlacementEvent, ProtocolEvent, ProtocolStep, QuorumSizes, Role,
@@ -13,6 +13,10 @@ use crate::annotations::{
 pub use crate::compat::in_node_monitor_states::*;
 use crate::net::message_log;
 use crate::net::spans::log_step;
+
+/// The limit on the recorded changes of a run. A node reports all of its values again after each restart, so the changes of
+/// a long run grow faster than its history. A run that reaches the limit keeps none, because a part would mislead reports.
+const MAX_CHANGES: usize = 1_000_000;
 
 /// A change in the state that a node reports.
 #[derive(Clone, Debug, PartialEq, Eq)]
@@ -36,6 +40,25 @@ pub enum StateChange {
     Holds(String, Option<String>),
 }
 
+impl State {
+    /// Records a change and returns its index, unless the run has too many changes.
+    fn publish(&mut self, change: NodeState) -> Option<usize> {
+        if self.published_changes.len() >= MAX_CHANGES {
+            self.has_discarded_changes = true;
+            self.published_changes = Vec::new();
+            self.annotations.versions.clear();
+            self.annotations.storage.values.clear();
+            self.annotations.storage.log_entries = Vec::new();
+        }
+        if self.has_discarded_changes {
+            return None;
+        }
+
+        self.published_changes.push(change);
+        Some(self.published_changes.len() - 1)
+    }
+}
+
 impl InvariantMonitor {
     /// Records the role of `node` as text, such as `follower, term 3`.
     pub fn record_role(&self, node: &Arc<str>, role: impl Into<String>) {
@@ -44,21 +67,24 @@ impl InvariantMonitor {
 
     /// Records a description of the value that `node` stores under `key`, or `None` if the key was removed.
     pub fn record_value(&self, node: &Arc<str>, key: impl Into<String>, value: Option<String>) {
-        let key = key.into();
+        self.publish_value(node, key.into(), value);
+    }
+
+    fn publish_value(&self, node: &Arc<str>, key: String, value: Option<String>) -> Option<usize> {
         match &value {
             Some(value) => log_step(format_args!("now stores {key} = {}", value.escape_debug())),
             None => log_step(format_args!("no longer stores {key}")),
         }
-        self.record_change(node, StateChange::Holds(key, value));
+        self.record_change(node, StateChange::Holds(key, value))
     }
 
     /// Records that the process of `node` stopped or is starting, which clears its leadership and its in-memory state.
     /// The simulated clock may be unavailable to the caller, so the change uses the time of the last recorded state.
     pub fn record_process_reset(&self, node: &Arc<str>) {
         self.record_follower(node);
-        let states = &mut self.lock_state().published_changes;
-        let time = states.last().map_or(Duration::ZERO, |last_state| last_state.at);
-        states.push(NodeState { at: time, node: node.clone(), says: StateChange::Nothing });
+        let mut state = self.lock_state();
+        let time = state.published_changes.last().map_or(Duration::ZERO, |last_state| last_state.at);
+        state.publish(NodeState { at: time, node: node.clone(), says: StateChange::Nothing });
     }
 
     /// Removes and returns all recorded state changes, in order.
@@ -104,9 +130,9 @@ impl InvariantMonitor {
         self.lock_state().annotations.protocol_events.push(event);
     }
 
-    fn record_change(&self, node: &Arc<str>, change: StateChange) {
+    fn record_change(&self, node: &Arc<str>, change: StateChange) -> Option<usize> {
         let time = message_log::now();
-        self.lock_state().published_changes.push(NodeState { at: time, node: node.clone(), says: change });
+        self.lock_state().publish(NodeState { at: time, node: node.clone(), says: change })
     }
 }
 
@@ -131,23 +157,19 @@ impl StateLog {
 
     /// Reports a stored value together with its version number, if it has a version.
     pub fn record_versioned_value(&self, key: &str, value: String, version: Option<u64>) {
-        if let Some(version) = version {
-            let state = &mut *self.monitor.lock_state();
-            state.annotations.versions.insert(state.published_changes.len(), version);
-        }
-        self.record_value(key, Some(value));
+        let index = self.monitor.publish_value(&self.node, key.to_owned(), Some(value));
+        self.monitor.lock_state().annotations.versions.extend(index.zip(version));
     }
 
     /// Reports a stored value both as text and as an annotation, or `None` if the key was removed.
     pub fn report_value(&self, key: &str, value: Option<StoredValue>) {
         let text = value.as_ref().map(StoredValue::to_string);
-        if let Some(value) = value {
+        let index = self.monitor.publish_value(&self.node, key.to_owned(), text);
+        if let Some((index, value)) = index.zip(value) {
             let state = &mut *self.monitor.lock_state();
-            let index = state.published_changes.len();
             state.annotations.versions.extend(value.version.as_ref().map(|version| (index, version.number())));
             state.annotations.storage.values.insert(index, value);
         }
-        self.record_value(key, text);
     }
 
     /// Reports that the node received the value `offered`, and preferred its own value.
@@ -171,6 +193,10 @@ impl StateLog {
 
     /// Reports a new entry of the replicated log. See [`LogEntry`] for the arguments.
     pub fn report_log_entry(&self, index: u64, term: u64, write: Option<(&str, &str)>, appends: Vec<(String, String)>) {
+        if self.monitor.lock_state().has_discarded_changes {
+            return;
+        }
+
         let write = write.map(|(key, value)| (key.to_owned(), value.to_owned()));
         let entry = LogEntry { at: message_log::now(), node: self.node.clone(), index, term, write, appends };
         self.monitor.lock_state().annotations.storage.log_entries.push(entry);
@@ -186,5 +212,27 @@ impl StateLog {
     /// See [`InvariantMonitor::report_role`].
     pub fn report_role(&self, role: Role) {
         self.monitor.report_role(&self.node, role);
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn a_run_keeps_all_of_its_changes_or_none() {
+        for (change_count, is_kept) in [(MAX_CHANGES, true), (MAX_CHANGES + 2, false)] {
+            let monitor = InvariantMonitor::default();
+            let log = StateLog::new(&"n1".into(), &monitor);
+            log.report_log_entry(1, 1, None, Vec::new());
+            for _ in 1..change_count {
+                log.record_value("", None);
+            }
+            log.report_value("key", Some(StoredValue::new("value")));
+
+            let storage = monitor.take_annotations().storage;
+            assert_eq!([storage.values.len(), storage.log_entries.len()], [usize::from(is_kept); 2]);
+            assert_eq!(monitor.take_states().len(), if is_kept { change_count } else { 0 });
+        }
     }
 }
