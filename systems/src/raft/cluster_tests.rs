@@ -217,9 +217,9 @@ fn a_snapshot_shortens_the_journal_and_brings_a_follower_up_to_date() {
         let mut http = client_after_election(net).await;
         assert_eq!(LinkClient::new(&mut http).claim(&node_id(1), "a", FIRST_URL).await, Ok(WriteResult::Done));
 
-        let clients = (0..100).map(|_| async {
+        let clients = (0..25).map(|_| async {
             let mut http = http.clone_without_connections();
-            for _ in 0..=SNAPSHOT_INTERVAL / 100 {
+            for _ in 0..=SNAPSHOT_INTERVAL / 25 {
                 LinkClient::new(&mut http).claim(&node_id(1), "b", SECOND_URL).await.unwrap();
             }
         });

@@ -51,6 +51,8 @@ pub(super) struct Sentinel {
     last_reply_times: Arc<Mutex<BTreeMap<Arc<str>, Instant>>>,
     /// The time until which this sentinel leaves the failover to the candidate that it voted for.
     defer_until: Arc<Mutex<Instant>>,
+    /// Whether the plan was recorded with sentinels that also wait for silent peers.
+    is_legacy: bool,
 }
 
 impl Sentinel {
@@ -58,7 +60,15 @@ impl Sentinel {
         let last_reply_times = node.peers.iter().map(|peer| (peer.clone(), Instant::now())).collect();
         let last_reply_times = Arc::new(Mutex::new(last_reply_times));
         let defer_until = Arc::new(Mutex::new(Instant::now()));
-        Sentinel { server, peers, peer_ids: node.peers.clone(), rng: node.rng.clone(), last_reply_times, defer_until }
+        Sentinel {
+            server,
+            peers,
+            peer_ids: node.peers.clone(),
+            rng: node.rng.clone(),
+            last_reply_times,
+            defer_until,
+            is_legacy: node.net.is_legacy(),
+        }
     }
 
     /// Starts the background tasks that ping peers and monitor the primary.
@@ -101,12 +111,17 @@ impl Sentinel {
 
     /// Returns whether `leadership` is current and this sentinel considers its primary down.
     pub(super) fn considers_down(&self, leadership: &Reign) -> bool {
-        let last_reply_time =
-            self.last_reply_times.lock().expect("the mutex is not poisoned").get(&leadership.primary).copied();
+        *leadership == self.server.leadership() && self.is_silent_for(&leadership.primary, self.down_after())
+    }
+
+    fn down_after(&self) -> Duration {
         let default = DEFAULT_DOWN_AFTER * self.peers.timeout_scale();
-        let down_after = self.server.variant.down_after.map_or(default, |down_after| down_after + PING_DELAY);
-        *leadership == self.server.leadership()
-            && last_reply_time.is_some_and(|last_reply_time| last_reply_time.elapsed() > down_after)
+        self.server.variant.down_after.map_or(default, |down_after| down_after + PING_DELAY)
+    }
+
+    fn is_silent_for(&self, peer: &str, duration: Duration) -> bool {
+        let last_reply_times = self.last_reply_times.lock().expect("the mutex is not poisoned");
+        last_reply_times.get(peer).is_some_and(|time| time.elapsed() > duration)
     }
 
     /// Grants a vote to the first candidate that requests it in an epoch.
@@ -139,15 +154,19 @@ impl Sentinel {
         }
     }
 
-    /// Returns all peers except the failed primary, because a request to it would only time out.
-    fn peers_except(&self, failed_primary: Option<&Arc<str>>) -> impl Iterator<Item = &Arc<str>> {
-        self.peer_ids.iter().filter(move |peer| Some(*peer) != failed_primary)
+    /// Returns the peers that a failover contacts. A request to the failed primary, or to a peer that has missed a ping,
+    /// would only time out. Redis Sentinel does not wait for such nodes either.
+    fn responsive_peers(&self, failed_primary: Option<&Arc<str>>) -> Vec<&Arc<str>> {
+        let ping_period = PING_INTERVAL + PEER_TIMEOUT * self.peers.timeout_scale();
+        let is_responsive = |peer: &str| self.is_legacy || !self.is_silent_for(peer, ping_period);
+        self.peer_ids.iter().filter(|peer| Some(*peer) != failed_primary && is_responsive(peer)).collect()
     }
 
     /// Sends a yes-or-no request to the peers and returns whether a majority agrees. This sentinel counts as a yes.
     async fn majority_agrees(&self, request: Request, failed_primary: Option<&Arc<str>>) -> bool {
         let requests = self
-            .peers_except(failed_primary)
+            .responsive_peers(failed_primary)
+            .into_iter()
             .map(|peer| self.peers.request(peer, request.clone(), PEER_TIMEOUT * self.peers.timeout_scale()));
         let is_agreement = |reply: &Result<Reply, _>| matches!(reply, Ok(Reply::Agreed(true)));
         1 + join_all(requests).await.iter().filter(|reply| is_agreement(reply)).count() >= self.server.majority_size
@@ -185,12 +204,10 @@ impl Sentinel {
 
     /// Returns the responding node with the highest log offset. Ties go to the node whose name sorts first.
     async fn find_node_with_longest_log(&self, failed_primary: Option<&Arc<str>>) -> Option<Arc<str>> {
-        let log_ends = join_all(self.peers_except(failed_primary).map(|peer| self.ping(peer))).await;
-        let mut candidates: Vec<(&Arc<str>, LogPosition)> = self
-            .peers_except(failed_primary)
-            .zip(log_ends)
-            .filter_map(|(peer, log_end)| Some((peer, log_end?)))
-            .collect();
+        let peers = self.responsive_peers(failed_primary);
+        let log_ends = join_all(peers.iter().map(|peer| self.ping(peer))).await;
+        let mut candidates: Vec<(&Arc<str>, LogPosition)> =
+            peers.into_iter().zip(log_ends).filter_map(|(peer, log_end)| Some((peer, log_end?))).collect();
         candidates.push((&self.server.node_id, self.server.log_end()));
         let best_candidate =
             candidates.into_iter().min_by_key(|(node, log_end)| (std::cmp::Reverse(log_end.offset), *node));
