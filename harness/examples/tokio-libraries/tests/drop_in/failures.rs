@@ -9,7 +9,7 @@ use netsplit_testing::prelude::*;
 
 use axum::extract::Path;
 use tokio::io::AsyncWriteExt;
-use tokio::net::TcpListener;
+use tokio::net::{TcpListener, TcpStream};
 
 struct Caller(Duration);
 
@@ -45,22 +45,33 @@ fn explore(name: &'static str, nemesis: &str, start: fn(Node) -> NodeFuture) -> 
         .explore()
 }
 
-async fn replace(key: &str, value: &str, syncs_file: bool) -> std::io::Result<()> {
+#[derive(Clone, Copy, PartialEq)]
+enum Method {
+    RenameSynced,
+    RenameUnsynced,
+    Rewrite,
+}
+
+async fn replace(key: &str, value: &str, method: Method) -> std::io::Result<()> {
+    if method == Method::Rewrite {
+        return tokio::fs::write(key, value).await;
+    }
+
     let mut file = tokio::fs::File::create("new").await?;
     file.write_all(value.as_bytes()).await?;
-    if syncs_file {
+    if method == Method::RenameSynced {
         file.sync_all().await?;
     }
     tokio::fs::rename("new", key).await
 }
 
 /// Serves registers from files.
-async fn serve(syncs_file: bool) -> Result<(), NodeError> {
+async fn serve(method: Method) -> Result<(), NodeError> {
     let lock = Arc::new(tokio::sync::Mutex::new(()));
     let handle = async move |Path(key): Path<String>, value: String| {
         let _guard = lock.lock().await;
         if !value.is_empty() {
-            replace(&key, &value, syncs_file).await.unwrap();
+            replace(&key, &value, method).await.unwrap();
         }
         tokio::fs::File::open(".").await.unwrap().sync_all().await.unwrap();
         tokio::fs::read_to_string(key).await.unwrap_or_default()
@@ -74,19 +85,27 @@ async fn serve(syncs_file: bool) -> Result<(), NodeError> {
     );
 
     let listener = TcpListener::bind("0.0.0.0:80").await?;
+    // A crash must be able to drop a write half.
+    let _halves = TcpStream::connect("localhost:80").await?.into_split();
     Ok(axum::serve(listener, router).with_graceful_shutdown(async { tokio::signal::ctrl_c().await.unwrap() }).await?)
 }
 
 #[test]
 fn a_store_that_renames_synced_files_passes() {
-    let result = explore("synced", "crash+power-loss", |_| Box::pin(serve(true)));
+    let result = explore("synced", "crash+power-loss", |_| Box::pin(serve(Method::RenameSynced)));
     assert_eq!(result.found.map(|failure| failure.to_string()), None);
     assert!(result.valid > 0, "{:?}", result.empty);
 }
 
 #[test]
 fn a_store_that_renames_unsynced_files_fails_under_power_loss() {
-    let result = explore("unsynced", "power-loss", |_| Box::pin(serve(false)));
+    let result = explore("unsynced", "power-loss", |_| Box::pin(serve(Method::RenameUnsynced)));
+    assert_eq!(result.found.unwrap().signature.checker, "linearizable");
+}
+
+#[test]
+fn a_store_that_rewrites_files_in_place_fails_under_crashes() {
+    let result = explore("in-place", "crash", |_| Box::pin(serve(Method::Rewrite)));
     assert_eq!(result.found.unwrap().signature.checker, "linearizable");
 }
 

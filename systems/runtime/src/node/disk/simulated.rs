@@ -157,6 +157,13 @@ impl SimulatedDisk {
         }
     }
 
+    /// Takes as long as a sync, and triggers the faults that wait for a sync, but makes nothing durable.
+    pub(super) async fn stay_busy(&self) {
+        let latency = self.lock_state().sync_latency;
+        let _guard = SyncGuard::begin(self);
+        tokio::time::sleep(latency).await;
+    }
+
     pub(super) fn lock_state(&self) -> MutexGuard<'_, DiskState> {
         self.0.lock().expect("the mutex is not poisoned")
     }

@@ -2,14 +2,10 @@
 
 use std::io::{self, ErrorKind};
 use std::path::Path;
-use std::time::Duration;
 
 use super::storage::{Storage, append_only_error};
 use super::{File, Volume, current_volume};
 use crate::node::disk::file_system::FileSystem;
-
-/// The time that truncating takes. Without it, no crash could leave a file empty while it is being rewritten.
-const TRUNCATION_LATENCY: Duration = Duration::from_millis(1);
 
 /// Options that control how a file is opened.
 #[derive(Clone, Debug, Default)]
@@ -108,8 +104,7 @@ impl OpenOptions {
         };
 
         if self.truncate && inode.size_bytes() > 0 {
-            inode.set_len(0)?;
-            ::tokio::time::sleep(TRUNCATION_LATENCY).await;
+            inode.clear().await?;
         }
         Ok(File::new(Storage::Simulated { inode, name: path.display().to_string() }, self))
     }
