@@ -48,7 +48,7 @@ async fn use_path(call: u8, path: &Path, other: &Path) -> io::Result<String> {
         7 => fs::remove_dir(path).await.map(show),
         8 => fs::remove_dir_all(path).await.map(show),
         9 => fs::try_exists(path).await.map(show),
-        10 => fs::metadata(path).await.map(|metadata| show(metadata.is_file().then(|| metadata.len()))),
+        10 => fs::metadata(path).await.map(|metadata| show(metadata.is_file().then_some(metadata.len()))),
         _ => list(path).await,
     }
 }
