@@ -71,8 +71,12 @@ fn check_values(mentioned_ops: &[Operation<'_>], text: &str) {
         mentioned_ops.iter().flat_map(|operation| [Some(operation.invocation), operation.completion]).flatten();
     let recorded_events: Vec<String> = events.map(|event| format!("{} {}", event.key, event.value)).collect();
     for quoted_value in text.split('"').skip(1).step_by(2).map(|value| format!("\"{value}\"")) {
+        let is_word_of = |event: &str| {
+            text.contains(&format!("the word {quoted_value}"))
+                && event.split([' ', '"']).any(|word| word == quoted_value.trim_matches('"'))
+        };
         assert!(
-            recorded_events.iter().any(|event| event.contains(&quoted_value)),
+            recorded_events.iter().any(|event| event.contains(&quoted_value) || is_word_of(event)),
             "{quoted_value} was not recorded: {text}"
         );
     }
