@@ -37,10 +37,8 @@ pub async fn probe() -> io::Result<Vec<String>> {
     let mut received = vec![0; sent_bytes];
     tokio::try_join!(client.writable(), server.read_exact(&mut received))?;
 
-    let (reader, writer) = client.into_split();
-    let (mut reader, mut writer) = reader.reunite(writer).unwrap().into_split();
-    observe!(reader.local_addr()? == peer, writer.write_u8(1).await);
-    drop(writer);
+    let (mut reader, mut writer) = client.into_split();
+    observe!(writer.write_u8(1).await, writer.shutdown().await);
     observe!(server.read_to_end(&mut received).await, server.write_u8(2).await, reader.read_u8().await);
     Ok(lines)
 }

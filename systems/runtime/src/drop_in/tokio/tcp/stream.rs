@@ -12,7 +12,7 @@ use ::tokio::io::{Interest, ReadBuf, Ready};
 use bytes::BufMut;
 use netsplit_platform::tcp_timers::CONNECT_TIMEOUT;
 
-use super::halves::{self, OwnedReadHalf, OwnedWriteHalf, ReadHalf, WriteHalf};
+use super::halves::{OwnedReadHalf, OwnedWriteHalf, ReadHalf, WriteHalf};
 use super::readiness::PeekableStream;
 use crate::drop_in::current_context;
 use crate::drop_in::tokio::net::{ToSocketAddrs, parse_host_and_port};
@@ -37,7 +37,6 @@ pub struct TcpStream {
     peer_address: SocketAddr,
     nodelay: AtomicBool,
     ttl: AtomicU32,
-    pub(super) is_legacy: bool,
 }
 
 impl TcpStream {
@@ -51,10 +50,10 @@ impl TcpStream {
             local_address.set_ip(peer_address.ip());
         }
         let stream = Mutex::new(PeekableStream::new(stream));
-        TcpStream { stream, local_address, peer_address, nodelay: false.into(), ttl: DEFAULT_TTL.into(), is_legacy }
+        TcpStream { stream, local_address, peer_address, nodelay: false.into(), ttl: DEFAULT_TTL.into() }
     }
 
-    pub(super) fn lock(&self) -> MutexGuard<'_, PeekableStream> {
+    fn lock(&self) -> MutexGuard<'_, PeekableStream> {
         self.stream.lock().expect("the mutex is not poisoned")
     }
 
@@ -179,7 +178,7 @@ impl TcpStream {
 
     /// Splits the stream into a read half and a write half that separate tasks can own.
     pub fn into_split(self) -> (OwnedReadHalf, OwnedWriteHalf) {
-        halves::split_owned(self)
+        ::tokio::io::split(self)
     }
 }
 
@@ -192,7 +191,7 @@ macro_rules! impl_async_read {
         }
     )*};
 }
-impl_async_read!(TcpStream, ReadHalf<'_>, OwnedReadHalf);
+impl_async_read!(TcpStream, ReadHalf<'_>);
 
 macro_rules! impl_async_write {
     ($($writer:ty),*) => {$(
@@ -211,4 +210,4 @@ macro_rules! impl_async_write {
         }
     )*};
 }
-impl_async_write!(TcpStream, WriteHalf<'_>, OwnedWriteHalf);
+impl_async_write!(TcpStream, WriteHalf<'_>);
