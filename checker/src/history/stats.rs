@@ -150,26 +150,55 @@ impl Stats {
     /// Computes the statistics of `history`. Each entry of `windows` is a fault's start time and heal time. Fails if
     /// the events cannot be paired.
     pub fn from_history(history: &History, windows: &[(Duration, Duration)]) -> Result<Stats, PairingError> {
-        let operations = history.operations()?;
+        let mut operations = history.operations()?;
+        operations.sort_by_key(|operation| operation.invocation.time);
         let all_ops = || operations.iter();
-        let summarize_window = |&(from, to): &(Duration, Duration)| {
-            let overlapping_ops = || all_ops().filter(|operation| overlaps(operation, (from, to)));
-            Window {
-                from,
-                to,
-                overall: summarize(overlapping_ops()),
-                per_node: summarize_by(overlapping_ops(), node_name),
+
+        let mut is_outside = vec![true; operations.len()];
+        let mut summaries = BTreeMap::new();
+        for_each_window(&operations, windows, |(from, to), indices| {
+            for &index in indices {
+                is_outside[index] = false;
             }
-        };
+            let overlapping_ops = || indices.iter().map(|&index| &operations[index]);
+            let overall = summarize(overlapping_ops());
+            let per_node = summarize_by(overlapping_ops(), node_name);
+            summaries.insert((from, to), Window { from, to, overall, per_node });
+        });
+
         Ok(Stats {
             overall: summarize(all_ops()),
             per_f: summarize_by(all_ops(), |operation| Some(operation.f())),
             per_node: summarize_by(all_ops(), node_name),
-            windows: windows.iter().map(summarize_window).collect(),
+            windows: windows.iter().map(|window| summaries[window].clone()).collect(),
             outside: summarize(
-                all_ops().filter(|operation| !windows.iter().any(|&time_range| overlaps(operation, time_range))),
+                all_ops().zip(is_outside).filter_map(|(operation, outside)| outside.then_some(operation)),
             ),
         })
+    }
+}
+
+/// Calls `visit` with each window and the indices of the operations that overlap it, in one sweep through the time.
+/// `operations` must be sorted by the time of their invocations.
+fn for_each_window(
+    operations: &[Operation<'_>],
+    windows: &[(Duration, Duration)],
+    mut visit: impl FnMut((Duration, Duration), &[usize]),
+) {
+    let mut sorted_windows = windows.to_vec();
+    sorted_windows.sort_unstable();
+
+    let count_invoked_by = |time| operations.partition_point(|operation| operation.invocation.time <= time);
+    let mut in_flight = Vec::new();
+    let mut invoked_count = 0;
+    for (from, to) in sorted_windows {
+        in_flight.extend(invoked_count..count_invoked_by(from));
+        invoked_count = count_invoked_by(from);
+        in_flight.retain(|&index| overlaps(&operations[index], (from, from)));
+
+        let candidates = in_flight.iter().copied().chain(invoked_count..count_invoked_by(to));
+        let overlapping: Vec<usize> = candidates.filter(|&index| overlaps(&operations[index], (from, to))).collect();
+        visit((from, to), &overlapping);
     }
 }
 
@@ -243,6 +272,21 @@ mod tests {
         assert_eq!((window.overall.ok, window.overall.fail, window.overall.info), (0, 1, 1));
         assert_eq!(window.per_node["n1"].fail, 1);
         assert_eq!((stats.outside.ok, stats.outside.fail, stats.outside.info), (2, 0, 1));
+    }
+
+    #[test]
+    fn the_sweep_agrees_with_a_scan_for_every_pair_of_windows() {
+        let history = parse_history(SAMPLE_HISTORY);
+        let operations = history.operations().unwrap();
+        let windows: Vec<_> = (0..10).flat_map(|from| (from..10).map(move |to| (ms(from), ms(to)))).collect();
+        for pair in windows.iter().flat_map(|first| windows.iter().map(|second| [*first, *second])) {
+            let stats = Stats::from_history(&history, &pair).unwrap();
+            for (window, range) in stats.windows.iter().zip(pair) {
+                assert_eq!(window.overall, summarize(operations.iter().filter(|op| overlaps(op, range))), "{pair:?}");
+            }
+            let outside = operations.iter().filter(|op| !overlaps(op, pair[0]) && !overlaps(op, pair[1]));
+            assert_eq!(stats.outside, summarize(outside), "{pair:?}");
+        }
     }
 
     #[test]

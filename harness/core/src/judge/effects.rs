@@ -4,7 +4,7 @@
 use std::collections::BTreeMap;
 use std::time::Duration;
 
-use netsplit_checker::{Actor, Event, History, Kind};
+use netsplit_checker::{Actor, History, Kind};
 use netsplit_nemesis::class::FaultClass;
 use netsplit_nemesis::inject::FaultImpact;
 use netsplit_nemesis::{CLIENTS, Step};
@@ -43,6 +43,7 @@ impl Effect {
 /// Measures the effect of each step in the schedule, using the message log, the history and the simulation's counters.
 pub(crate) fn measure_effects(plan: &Plan, recording: &Recording) -> Vec<Effect> {
     let no_impact = FaultImpact::default();
+    let times_by_node = operation_times(&recording.history);
     plan.schedule
         .iter()
         .map(|step| {
@@ -52,6 +53,7 @@ pub(crate) fn measure_effects(plan: &Plan, recording: &Recording) -> Vec<Effect>
             let active_intervals_ms = step.active_intervals(plan.length_ms);
             let context = StepContext {
                 recording,
+                times_by_node: &times_by_node,
                 nodes: &plan.nodes,
                 runs_programs: plan.cluster.is_some(),
                 step,
@@ -66,9 +68,27 @@ pub(crate) fn measure_effects(plan: &Plan, recording: &Recording) -> Vec<Effect>
         .collect()
 }
 
+/// The times of the operations that one node received, in ascending order.
+#[derive(Default)]
+struct OperationTimes {
+    invocations: Vec<Duration>,
+    completions: Vec<Duration>,
+}
+
+fn operation_times(history: &History) -> BTreeMap<Option<&str>, OperationTimes> {
+    let mut times_by_node: BTreeMap<_, OperationTimes> = BTreeMap::new();
+    for event in history.events.iter().filter(|event| matches!(event.process, Actor::Process(_))) {
+        let times = times_by_node.entry(event.node.as_deref()).or_default();
+        let list = if event.kind == Kind::Invoke { &mut times.invocations } else { &mut times.completions };
+        list.push(event.time);
+    }
+    times_by_node
+}
+
 /// A schedule step, with all the data needed to measure its effect.
 struct StepContext<'r> {
     recording: &'r Recording,
+    times_by_node: &'r BTreeMap<Option<&'r str>, OperationTimes>,
     nodes: &'r [String],
     /// Whether the nodes are real programs.
     runs_programs: bool,
@@ -144,10 +164,9 @@ impl StepContext<'_> {
     /// Counts the operations that clients invoked while the fault was active, on nodes that match `node_filter`.
     fn count_invocations(&self, node_filter: impl Fn(&str) -> bool) -> u64 {
         let (from, to) = (Duration::from_millis(self.window_ms.0), Duration::from_millis(self.window_ms.1));
-        let events = self.recording.history.events.iter().filter(|event| (from..to).contains(&event.time));
-        let invocations =
-            events.filter(|event| matches!(event.process, Actor::Process(_)) && event.kind == Kind::Invoke);
-        invocations.filter(|event| event.node.as_ref().is_some_and(|node| node_filter(node))).count() as u64
+        let nodes = self.times_by_node.iter().filter(|(node, _)| node.is_some_and(&node_filter));
+        let count_before = |times: &OperationTimes, time| times.invocations.partition_point(|&other| other < time);
+        nodes.map(|(_, times)| (count_before(times, to) - count_before(times, from)) as u64).sum()
     }
 
     /// Counts the messages and connection attempts that were sent while the fault was active and that match both
@@ -186,23 +205,18 @@ impl StepContext<'_> {
     }
 
     fn count_invoked_before(&self, time: Duration) -> u64 {
-        self.target_events().take_while(|event| event.time < time).filter(|event| event.kind == Kind::Invoke).count()
-            as u64
+        self.target_times().map(|times| times.invocations.partition_point(|&other| other < time) as u64).sum()
     }
 
     fn count_completed_before(&self, time: Duration) -> u64 {
-        self.target_events().take_while(|event| event.time < time).filter(|event| event.kind != Kind::Invoke).count()
-            as u64
+        self.target_times().map(|times| times.completions.partition_point(|&other| other < time) as u64).sum()
     }
 
-    /// Returns the client events on the target hosts. If Redis is a target, all events are included, because every
-    /// operation uses Redis.
-    fn target_events(&self) -> impl Iterator<Item = &Event> {
-        let history: &History = &self.recording.history;
+    /// Returns the times of the operations on each target host. If Redis is a target, all hosts are included, because
+    /// every operation uses Redis.
+    fn target_times(&self) -> impl Iterator<Item = &OperationTimes> {
         let targets_redis = self.is_target(REDIS_HOST);
-        history.events.iter().filter(move |event| {
-            matches!(event.process, Actor::Process(_))
-                && (targets_redis || event.node.as_ref().is_some_and(|node| self.is_target(node)))
-        })
+        let is_affected = move |node: Option<&str>| targets_redis || node.is_some_and(|node| self.is_target(node));
+        self.times_by_node.iter().filter(move |(node, _)| is_affected(**node)).map(|(_, times)| times)
     }
 }
