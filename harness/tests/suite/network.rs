@@ -1,4 +1,4 @@
-//! Tests what the clients of a whole run see of the simulated TCP. `extended/sockets` compares single calls with Linux.
+//! Tests the simulated TCP as the clients of a whole run see it. `extended/sockets` compares single calls with Linux.
 
 #![expect(clippy::unwrap_used, reason = "a failed step fails the test")]
 

@@ -136,7 +136,7 @@ pub(super) fn start_serving(node: Node, rules: SafetyRules, build_router: fn(Raf
         }
         node.board.check_log(&node.id, raft.term(), raft.log.last_position().index, |index| raft.log.term_at(index));
         let state_log = StateLog::new(&node.id, &node.board);
-        for (index, entry) in raft.log.entries() {
+        for (index, entry) in state_log.while_recording(raft.log.entries()) {
             report_entry(&state_log, index, entry);
         }
         let replica = Replica {

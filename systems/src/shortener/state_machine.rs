@@ -216,7 +216,7 @@ impl StateMachine {
 
     /// Publishes the state of these links to `state_log`: either a target with its redirect count, or a history.
     pub(crate) fn publish<'c>(&self, codes: impl IntoIterator<Item = &'c str>, state_log: &StateLog) {
-        for code in codes {
+        for code in state_log.while_recording(codes) {
             let link_description = self.links.get(code).map(|link| describe_link(&link.url, link.redirects));
             let history_description = self.histories.get(code).map(|history| StoredValue::new(format!("{history:?}")));
             state_log.report_value(code, link_description.or(history_description));

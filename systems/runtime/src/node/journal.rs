@@ -12,6 +12,7 @@ use serde::de::DeserializeOwned;
 #[doc(hidden)]
 pub use crate::compat::in_node_journal::*;
 use crate::net::frame::{DecodeResult, decode_first, encode};
+use crate::node::disk::replay_cache::Replayed;
 use crate::node::disk::{Disk, DiskError};
 
 /// An append-only journal of records of type `T`.
@@ -47,14 +48,32 @@ pub enum JournalError {
 impl<T: Serialize + DeserializeOwned> Journal<T> {
     /// Opens a journal and reads all its records.
     pub fn open(disk: &Disk, name: &'static str) -> Result<(Journal<T>, Vec<T>), JournalError> {
-        let (records, valid_bytes, stop_reason) = decode_records(&disk.read(name)?);
-        if matches!(stop_reason, DecodeResult::CorruptBody(_) | DecodeResult::CorruptHeader) {
-            return Err(JournalError::Damaged { name, at_bytes: valid_bytes });
-        }
-        // Truncating removes a torn tail and also syncs the file. Records that a crashed process never synced must be
-        // durable before the node acts on them.
+        let (records, valid_bytes) = decode_undamaged(name, &disk.read(name)?, 0)?;
+        Ok((Journal::repair(disk, name, valid_bytes)?, records))
+    }
+
+    /// Opens a journal and builds a state from its records. `apply` may get the records in several batches, across
+    /// restarts, so that the simulator need not decode a large journal again at every restart.
+    #[doc(hidden)]
+    pub fn recover<S: Clone + Default + Send + 'static>(
+        disk: &Disk,
+        name: &'static str,
+        apply: fn(&mut S, Vec<T>),
+    ) -> Result<(Journal<T>, S), JournalError> {
+        let bytes = disk.read(name)?;
+        let replayed = disk.replay(name, &bytes, |Replayed { mut state, length_bytes }| {
+            let (records, length_bytes) = decode_undamaged(name, &bytes, length_bytes)?;
+            apply(&mut state, records);
+            Ok::<_, JournalError>(Replayed { state, length_bytes })
+        })?;
+        Ok((Journal::repair(disk, name, replayed.length_bytes)?, replayed.state))
+    }
+
+    /// Removes a torn tail, which also syncs the file. Records that a crashed process never synced must be durable before
+    /// the node acts on them.
+    fn repair(disk: &Disk, name: &'static str, valid_bytes: usize) -> Result<Journal<T>, DiskError> {
         disk.truncate(name, valid_bytes)?;
-        Ok((Journal { disk: disk.clone(), name, record_type: PhantomData }, records))
+        Ok(Journal { disk: disk.clone(), name, record_type: PhantomData })
     }
 
     /// A deliberately buggy [`Journal::open`] that does not truncate a torn tail. It treats any unreadable record as
@@ -97,6 +116,20 @@ impl<T: Serialize + DeserializeOwned> Journal<T> {
         let bytes: Vec<u8> = records.into_iter().flat_map(encode).collect();
         self.disk.replace(self.name, &bytes)
     }
+}
+
+/// Decodes the complete records from the offset `start`. Returns them with the offset of their end.
+fn decode_undamaged<T: DeserializeOwned>(
+    name: &'static str,
+    bytes: &[u8],
+    start: usize,
+) -> Result<(Vec<T>, usize), JournalError> {
+    let (records, valid_bytes, stop_reason) = decode_records(&bytes[start..]);
+    let end = start + valid_bytes;
+    if matches!(stop_reason, DecodeResult::CorruptBody(_) | DecodeResult::CorruptHeader) {
+        return Err(JournalError::Damaged { name, at_bytes: end });
+    }
+    Ok((records, end))
 }
 
 /// Decodes the valid records at the start of `bytes`. Returns the records, their total size in bytes, and the reason

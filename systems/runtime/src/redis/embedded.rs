@@ -14,6 +14,7 @@ use crate::net::spans;
 use crate::node::NodeError;
 use crate::node::clock::Clock;
 use crate::node::disk::Disk;
+use crate::node::disk::replay_cache::Replayed;
 use crate::node::monitor::InvariantMonitor;
 use crate::node::monitor::states::StateLog;
 
@@ -45,12 +46,14 @@ impl EmbeddedRedis {
     /// Like [`EmbeddedRedis::load`], but `torn_policy` selects how to handle a transaction that a power loss tore.
     pub fn load_with_policy(disk: Disk, torn_policy: TornTransactionPolicy) -> Result<EmbeddedRedis, NodeError> {
         let log = disk.read(AOF_FILE_NAME)?;
-        let replay_outcome = aof::replay_with_policy(&log, torn_policy)?;
-        disk.truncate(AOF_FILE_NAME, replay_outcome.kept_bytes)?;
-
         let leaves_open = torn_policy == TornTransactionPolicy::LeftOpen;
-        let recovery_note = describe_recovery(&log, replay_outcome.kept_bytes).filter(|_| leaves_open);
-        let engine = Rc::new(RefCell::new(replay_outcome.engine));
+        let resume = |earlier| aof::resume_replay(earlier, &log, torn_policy);
+        let replayed =
+            if leaves_open { resume(Replayed::default())? } else { disk.replay(AOF_FILE_NAME, &log, resume)? };
+        disk.truncate(AOF_FILE_NAME, replayed.length_bytes)?;
+
+        let recovery_note = if leaves_open { describe_recovery(&log, replayed.length_bytes) } else { None };
+        let engine = Rc::new(RefCell::new(replayed.state));
         Ok(EmbeddedRedis {
             engine,
             disk,
@@ -79,7 +82,7 @@ impl EmbeddedRedis {
     #[must_use]
     pub fn with_monitor(self, monitor: &InvariantMonitor, host: &Arc<str>) -> EmbeddedRedis {
         let state_log = StateLog::new(host, monitor);
-        for (key, value) in self.engine.borrow().describe_all_keys() {
+        for (key, value) in state_log.while_recording(self.engine.borrow().describe_all_keys()) {
             state_log.record_value(&key, value);
         }
         if let Some(note) = &self.recovery_note {

@@ -16,6 +16,7 @@ use rand::{Rng, SeedableRng};
 use rand_chacha::ChaCha8Rng;
 use serde::{Deserialize, Serialize};
 
+use super::activity::PeerVersion;
 use super::replica::Chunk;
 use super::store::Store;
 use super::version::VersionVector;
@@ -76,7 +77,7 @@ struct Puller {
     store: Store,
     session: u32,
     /// The version vector that the peer has received, if the previous pull succeeded.
-    sent_version: Option<VersionVector>,
+    sent_version: Option<PeerVersion>,
 }
 
 impl Puller {
@@ -96,12 +97,12 @@ impl Puller {
         let timeout = PULL_TIMEOUT * self.peers.timeout_scale();
         let mut full = self.sent_version.is_none();
         let mut sent_version = self.sent_version.take().unwrap_or_default();
-        let mut seen = self.store.version_newer_than(&sent_version);
+        let mut seen = self.store.version_newer_than(&mut sent_version);
         let (mut last_code, mut first_chunk_version) = (None, None);
         loop {
             let request = Pull { seen: seen.clone(), full, session: self.session, after: last_code.clone() };
             let Some(chunk) = self.peers.request(&self.peer, request, timeout).await? else {
-                seen.merge(&sent_version);
+                seen.merge(&sent_version.vector);
                 full = true;
                 continue;
             };
@@ -114,7 +115,7 @@ impl Puller {
                 break;
             }
         }
-        sent_version.merge(&seen);
+        sent_version.vector.merge(&seen);
         self.sent_version = Some(sent_version);
         self.store.mark_seen(first_chunk_version.unwrap_or_default()).await?;
         Ok(())
@@ -123,11 +124,11 @@ impl Puller {
 
 /// The session and the version vector of each peer that pulls from this node.
 #[derive(Default)]
-struct PeerVersions(BTreeMap<Arc<str>, (u32, VersionVector)>);
+struct PeerVersions(BTreeMap<Arc<str>, (u32, PeerVersion)>);
 
 impl PeerVersions {
     /// Returns the requester's entire version vector, or `None` if the request builds on an unknown vector.
-    fn update(&mut self, peer: Arc<str>, request: &Pull) -> Option<&VersionVector> {
+    fn update(&mut self, peer: Arc<str>, request: &Pull) -> Option<&mut PeerVersion> {
         let is_known = self.0.get(&peer).is_some_and(|(session, _)| *session == request.session);
         if !is_known {
             if !request.full {
@@ -136,8 +137,8 @@ impl PeerVersions {
             // A restarted peer may have lost changes, so its old vector must not be used.
             self.0.remove(&peer);
         }
-        let (_, version) = self.0.entry(peer).or_insert((request.session, VersionVector::default()));
-        version.merge(&request.seen);
+        let (_, version) = self.0.entry(peer).or_insert((request.session, PeerVersion::default()));
+        version.vector.merge(&request.seen);
         Some(version)
     }
 }
@@ -162,7 +163,7 @@ mod tests {
             let mut seen = VersionVector::default();
             seen.observe(Dot { at: Timestamp(1), by: Actor::new(node, 1) });
             let request = Pull { seen, full, session, after: None };
-            let entries = versions.update("n1".into(), &request).map(|version| version.iter().count());
+            let entries = versions.update("n1".into(), &request).map(|version| version.vector.iter().count());
             assert_eq!(entries, expected_entries, "{request:?}");
         }
     }

@@ -3,11 +3,11 @@
 
 use proptest::prelude::*;
 
+use super::activity::PeerVersion;
 use super::clock::Timestamp;
 use super::link::Link;
 use super::replica::Replica;
-use super::version::{Actor, Dot};
-use crate::node::clock::Clock;
+use super::version::{Actor, Dot, VersionVector};
 
 /// An operation on one replica of a link.
 #[derive(Clone, Copy, Debug)]
@@ -83,7 +83,9 @@ proptest! {
     fn the_difference_of_version_vectors_agrees_with_lookups(steps in steps_strategy()) {
         let replicas = apply_steps(&steps);
         let (a, b) = (replicas[0].version_vector(), replicas[1].version_vector());
-        let difference = a.newer_than(b);
+        let mut replica = Replica::default();
+        replica.mark_seen(a);
+        let difference = replica.version_newer_than(&mut peer_version(b));
         let expected = a.iter().filter(|(actor, timestamp)| *timestamp > b.latest_timestamp(actor));
         prop_assert!(difference.iter().eq(expected));
     }
@@ -120,10 +122,11 @@ proptest! {
     fn a_replica_includes_all_peer_state_after_a_pull(
         changes in prop::collection::vec((0..2_usize, 0..60_u16), 1..120),
     ) {
-        let mut replicas: Vec<Replica> = (0..2).map(|replica| Replica::new(actor(replica), Clock::default())).collect();
-        for (replica, code) in changes {
+        let mut replicas = [Replica::default(), Replica::default()];
+        for (timestamp, (replica, code)) in (1..).zip(changes) {
+            let dot = Dot { at: Timestamp(timestamp), by: actor(replica) };
             let (replica, code) = (&mut replicas[replica], format!("{code}").repeat(100));
-            let (mut link, dot) = (replica.link(&code), replica.next_dot());
+            let mut link = replica.link(&code);
             link.replace_targets(dot.clone(), &code.repeat(10));
             replica.apply_local_change(&code, link, dot);
             let (pullers, sources) = replicas.split_at_mut(1);
@@ -131,18 +134,24 @@ proptest! {
             for (code, link) in sources[0].links() {
                 prop_assert_eq!(&join(&pullers[0].link(code), link), &pullers[0].link(code));
             }
-            let missing_links = pullers[0].chunk_newer_than(pullers[0].version_vector(), None).links;
+            let missing_links = pullers[0].chunk_newer_than(&mut peer_version(pullers[0].version_vector()), None).links;
             prop_assert!(missing_links.is_empty());
         }
     }
 }
 
+fn peer_version(vector: &VersionVector) -> PeerVersion {
+    let mut version = PeerVersion::default();
+    version.vector.merge(vector);
+    version
+}
+
 /// Pulls every chunk that `destination` is missing from `source`, in the same way as gossip.
 fn pull(destination: &mut Replica, source: &Replica) {
-    let destination_version = destination.version_vector().clone();
+    let mut destination_version = peer_version(destination.version_vector());
     let mut last_code = None;
     loop {
-        let chunk = source.chunk_newer_than(&destination_version, last_code.as_deref());
+        let chunk = source.chunk_newer_than(&mut destination_version, last_code.as_deref());
         last_code = chunk.links.last().map(|(code, _)| code.clone());
         for (code, remote_link) in chunk.links {
             let merged_link = join(&destination.link(&code), &remote_link);

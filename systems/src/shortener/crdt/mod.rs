@@ -18,6 +18,7 @@
 //! This module does not use the `crdts` crate. That crate keeps deferred operations in hash maps with struct keys,
 //! which cannot be serialized as JSON and have a nondeterministic order.
 
+mod activity;
 pub mod buggy;
 mod catalog;
 mod clock;

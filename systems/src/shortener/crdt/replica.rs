@@ -11,29 +11,27 @@ use std::sync::Arc;
 use serde::{Deserialize, Serialize};
 use smol_str::SmolStr;
 
-use super::clock::{HybridClock, Timestamp};
+use super::activity::{ActivityLog, PeerVersion};
+use super::clock::Timestamp;
 use super::link::Link;
 use super::version::{Actor, Dot, VersionVector};
-use crate::node::clock::Clock;
 
 /// The maximum size of the links in one message, in bytes. A single link can exceed this limit.
 const MAX_CHUNK_BYTES: usize = 16 << 10;
 
 /// A map from codes to links.
-type LinksByCode = BTreeMap<String, Arc<Link>>;
+type LinksByCode = BTreeMap<SmolStr, Arc<Link>>;
 
 /// A node's in-memory replica of all links.
-#[derive(Debug)]
+#[derive(Clone, Debug, Default)]
 pub(super) struct Replica {
-    local_actor: Actor,
-    clock: HybridClock,
     links: LinksByCode,
     /// The changes that `links` is known to include. `links` may also include later changes.
     version_vector: VersionVector,
     /// An index that maps each actor to its latest change to each link, as a map from timestamp to link code.
     latest_changes: BTreeMap<Actor, BTreeMap<Timestamp, SmolStr>>,
-    /// The time of each actor's last change in `latest_changes`, so that a pull can skip the actors that have stopped.
-    newest_changes: BTreeMap<Actor, Timestamp>,
+    /// Covers both `version_vector` and `latest_changes`.
+    activity: ActivityLog,
 }
 
 /// A batch of links that a peer is missing, sorted by code.
@@ -47,18 +45,6 @@ pub(super) struct Chunk {
 }
 
 impl Replica {
-    pub(super) fn new(local_actor: Actor, wall_clock: Clock) -> Replica {
-        let clock = HybridClock::new(wall_clock);
-        Replica {
-            local_actor,
-            clock,
-            links: LinksByCode::new(),
-            version_vector: VersionVector::default(),
-            latest_changes: BTreeMap::new(),
-            newest_changes: BTreeMap::new(),
-        }
-    }
-
     pub(super) fn version_vector(&self) -> &VersionVector {
         &self.version_vector
     }
@@ -72,13 +58,15 @@ impl Replica {
         self.links.get(code).map(|link| Link::clone(link)).unwrap_or_default()
     }
 
-    /// Returns the ID for this node's next change.
-    pub(super) fn next_dot(&mut self) -> Dot {
-        Dot { at: self.clock.tick(), by: self.local_actor.clone() }
+    /// Returns the time of the latest change to any link.
+    pub(super) fn latest_timestamp(&self) -> Timestamp {
+        let latest_by_actor = self.latest_changes.values().filter_map(|changes| changes.keys().next_back());
+        latest_by_actor.max().copied().unwrap_or_default()
     }
 
     /// Stores a local change to a link.
     pub(super) fn apply_local_change(&mut self, code: &str, updated_link: Link, dot: Dot) {
+        self.activity.observe(&dot.by, dot.at);
         self.version_vector.observe(dot);
         self.store_link(code, updated_link);
     }
@@ -93,31 +81,47 @@ impl Replica {
             }
         }
         for (actor, timestamp) in new_version.different_from(old_version) {
-            self.clock.observe(timestamp);
-            let newest = self.newest_changes.entry(actor.clone()).or_default();
-            *newest = timestamp.max(*newest);
+            self.activity.observe(actor, timestamp);
             self.latest_changes.entry(actor.clone()).or_default().insert(timestamp, code.into());
         }
-        self.links.insert(code.to_owned(), Arc::new(link));
+        self.links.insert(code.into(), Arc::new(link));
     }
 
     /// Records that this replica includes every change that `version_vector` covers.
     pub(super) fn mark_seen(&mut self, version_vector: &VersionVector) {
         self.version_vector.merge(version_vector);
+        for (actor, timestamp) in version_vector.iter() {
+            self.activity.observe(actor, timestamp);
+        }
+    }
+
+    /// Returns the entries of this replica's version vector that `peer_version` does not cover.
+    pub(super) fn version_newer_than(&self, peer_version: &mut PeerVersion) -> VersionVector {
+        if peer_version.vector.is_empty() {
+            return self.version_vector.clone();
+        }
+
+        let mut newer_entries = VersionVector::default();
+        for (actor, covered_until) in self.activity.ahead_of(peer_version) {
+            let latest = self.version_vector.latest_timestamp(actor);
+            if latest > covered_until {
+                newer_entries.observe(Dot { at: latest, by: actor.clone() });
+            }
+        }
+        newer_entries
     }
 
     /// Returns the links with changes that `peer_version` does not cover. The chunk starts after the code `after_code`
     /// and holds as many links as fit in one message.
-    pub(super) fn chunk_newer_than(&self, peer_version: &VersionVector, after_code: Option<&str>) -> Chunk {
+    pub(super) fn chunk_newer_than(&self, peer_version: &mut PeerVersion, after_code: Option<&str>) -> Chunk {
         let mut codes = BTreeSet::new();
-        for (actor, &latest, covered_until) in peer_version.join(&self.newest_changes) {
-            if latest > covered_until {
-                let unseen_changes =
-                    self.latest_changes[actor].range((Bound::Excluded(covered_until), Bound::Unbounded));
+        for (actor, covered_until) in self.activity.ahead_of(peer_version) {
+            if let Some(changes) = self.latest_changes.get(actor) {
+                let unseen_changes = changes.range((Bound::Excluded(covered_until), Bound::Unbounded));
                 codes.extend(unseen_changes.map(|(_, code)| code.as_str()).filter(|code| Some(*code) > after_code));
             }
         }
-        let mut chunk = Chunk { seen: self.version_vector.newer_than(peer_version), ..Chunk::default() };
+        let mut chunk = Chunk { seen: self.version_newer_than(peer_version), ..Chunk::default() };
         let mut size_bytes = 0;
         for code in codes {
             let link = self.links[code].clone();

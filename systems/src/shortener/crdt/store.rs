@@ -6,6 +6,8 @@ use std::sync::{Arc, Mutex, MutexGuard};
 
 use serde::{Deserialize, Serialize};
 
+use super::activity::PeerVersion;
+use super::clock::HybridClock;
 use super::link::Link;
 use super::replica::{Chunk, Replica};
 use super::variant::{MergeStrategy, VariantConfig};
@@ -30,6 +32,36 @@ enum Record {
     Seen(VersionVector),
 }
 
+/// The result of replaying the journal.
+#[derive(Clone, Default)]
+struct Recovered {
+    replica: Replica,
+    record_count: usize,
+}
+
+impl Recovered {
+    fn apply(&mut self, records: Vec<Record>) {
+        self.record_count += records.len();
+
+        let mut links = BTreeMap::new();
+        let mut version_vector = VersionVector::default();
+        for record in records {
+            match record {
+                Record::Link(code, link) => _ = links.insert(code, link),
+                Record::Change(code, link, dot) => {
+                    links.insert(code, link);
+                    version_vector.observe(dot);
+                }
+                Record::Seen(entries) => version_vector.merge(&entries),
+            }
+        }
+        for (code, link) in links {
+            self.replica.store_link(&code, link);
+        }
+        self.replica.mark_seen(&version_vector);
+    }
+}
+
 /// A node's durable replica. Clones share the same state.
 #[derive(Clone, Debug)]
 pub(super) struct Store {
@@ -43,6 +75,8 @@ pub(super) struct Store {
 
 #[derive(Debug)]
 struct StoreState {
+    local_actor: Actor,
+    clock: HybridClock,
     replica: Replica,
     record_count: usize,
     /// Set after a failed sync. The journal's durability is then unknown until the journal is rewritten.
@@ -58,30 +92,17 @@ impl Store {
         // reused.
         incarnation_journal.rewrite([&incarnation])?;
         node.board.begin_incarnation(&node.id, "lives", incarnation);
-        let (journal, records) = Journal::open(&node.disk, "links")?;
-        let mut replica = Replica::new(Actor::new(&node.id, incarnation), node.clock.clone());
-        let record_count = records.len();
-        let mut links = BTreeMap::new();
-        let mut version_vector = VersionVector::default();
-        for record in records {
-            match record {
-                Record::Link(code, link) => _ = links.insert(code, link),
-                Record::Change(code, link, dot) => {
-                    links.insert(code, link);
-                    version_vector.observe(dot);
-                }
-                Record::Seen(entries) => version_vector.merge(&entries),
-            }
-        }
-        for (code, link) in links {
-            replica.store_link(&code, link);
-        }
-        replica.mark_seen(&version_vector);
+
+        let (journal, Recovered { replica, record_count }) = Journal::recover(&node.disk, "links", Recovered::apply)?;
+        let mut clock = HybridClock::new(node.clock.clone());
+        clock.observe(replica.latest_timestamp());
+
         let state_log = StateLog::new(&node.id, &node.board);
-        for (code, link) in replica.links() {
+        for (code, link) in state_log.while_recording(replica.links()) {
             state_log.report_value(code, link.describe());
         }
-        let state = StoreState { replica, record_count, sync_failed: false };
+        let local_actor = Actor::new(&node.id, incarnation);
+        let state = StoreState { local_actor, clock, replica, record_count, sync_failed: false };
         let spans = node.net.shared_spans("crdt");
         Ok(Store { state: Arc::new(Mutex::new(state)), journal, config, state_log, spans })
     }
@@ -92,12 +113,12 @@ impl Store {
     }
 
     /// Returns the entries of this replica's version vector that `other` does not cover.
-    pub(super) fn version_newer_than(&self, other: &VersionVector) -> VersionVector {
-        self.state().replica.version_vector().newer_than(other)
+    pub(super) fn version_newer_than(&self, other: &mut PeerVersion) -> VersionVector {
+        self.state().replica.version_newer_than(other)
     }
 
     /// Returns the next chunk of links that a peer with the version vector `peer_version` is missing.
-    pub(super) fn chunk_newer_than(&self, peer_version: &VersionVector, after_code: Option<&str>) -> Chunk {
+    pub(super) fn chunk_newer_than(&self, peer_version: &mut PeerVersion, after_code: Option<&str>) -> Chunk {
         self.state().replica.chunk_newer_than(peer_version, after_code)
     }
 
@@ -109,7 +130,8 @@ impl Store {
     ) -> Result<T, Unavailable> {
         let result = {
             let mut state = self.state();
-            let (mut link, dot) = (state.replica.link(code), state.replica.next_dot());
+            let mut link = state.replica.link(code);
+            let dot = Dot { at: state.clock.tick(), by: state.local_actor.clone() };
             let result = match apply_change(&mut link, dot.clone()) {
                 Ok(result) => result,
                 Err(result) => return Ok(result),
@@ -131,7 +153,7 @@ impl Store {
         let mut state = self.state();
         for (code, remote_link) in links {
             let unknown_link = Link::default();
-            let local_link = state.replica.links().get(&code).map_or(&unknown_link, Arc::as_ref);
+            let local_link = state.replica.links().get(code.as_str()).map_or(&unknown_link, Arc::as_ref);
             let merged_link = match self.config.merge_strategy {
                 // Several peers usually send the same changes.
                 MergeStrategy::Merge if local_link.includes(&remote_link) => continue,
@@ -147,6 +169,7 @@ impl Store {
                 self.log_merged_changes(&code, local_link, &merged_link);
                 self.append(&mut state, &Record::Link(code.clone(), merged_link.clone()))?;
                 self.state_log.report_value(&code, merged_link.describe());
+                merged_link.version_vector().iter().for_each(|(_, timestamp)| state.clock.observe(timestamp));
                 state.replica.store_link(&code, merged_link);
             }
         }
@@ -220,7 +243,7 @@ impl Store {
     /// Compacts the journal to one record per link, plus the version vector.
     fn compact_journal(&self, state: &mut StoreState) -> Result<(), DiskError> {
         let link_records =
-            state.replica.links().iter().map(|(code, link)| Record::Link(code.clone(), Link::clone(link)));
+            state.replica.links().iter().map(|(code, link)| Record::Link(code.to_string(), Link::clone(link)));
         let records: Vec<Record> = link_records.chain([Record::Seen(state.replica.version_vector().clone())]).collect();
         self.journal.rewrite(&records)?;
         state.record_count = records.len();

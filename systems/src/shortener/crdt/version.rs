@@ -1,7 +1,6 @@
 //! Change IDs (dots), which record who made a change and when, and version vectors, which record the changes that a
 //! replica has seen.
 
-use std::cmp::Ordering;
 use std::collections::BTreeMap;
 use std::fmt;
 
@@ -12,36 +11,41 @@ use super::clock::Timestamp;
 
 /// One incarnation of a node. A crashed incarnation may have shared changes that never reached its disk, so the next
 /// incarnation must use a different name.
-#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
-pub(super) struct Actor(SmolStr);
+#[derive(Clone, Debug, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize)]
+#[serde(from = "SmolStr", into = "SmolStr")]
+pub(super) struct Actor {
+    /// The first bytes of the name. They decide most comparisons, which are far slower for strings.
+    prefix: u64,
+    name: SmolStr,
+}
 
 impl Actor {
     /// Creates an actor with a name such as `n1#2`.
     pub(super) fn new(node: &str, incarnation: u64) -> Actor {
-        Actor(format!("{node}#{incarnation}").into())
+        SmolStr::from(format!("{node}#{incarnation}")).into()
     }
 
     pub(super) fn node(&self) -> &str {
-        self.0.rsplit_once('#').map_or(&self.0, |(node, _)| node)
+        self.name.rsplit_once('#').map_or(&self.name, |(node, _)| node)
+    }
+}
+
+impl From<SmolStr> for Actor {
+    fn from(name: SmolStr) -> Actor {
+        let first_bytes = std::array::from_fn(|index| name.as_bytes().get(index).copied().unwrap_or(0));
+        Actor { prefix: u64::from_be_bytes(first_bytes), name }
+    }
+}
+
+impl From<Actor> for SmolStr {
+    fn from(actor: Actor) -> SmolStr {
+        actor.name
     }
 }
 
 impl fmt::Display for Actor {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        f.write_str(&self.0)
-    }
-}
-
-impl Ord for Actor {
-    /// Compares the names. They are so short that a loop is faster than the call to `memcmp` that strings make.
-    fn cmp(&self, other: &Actor) -> Ordering {
-        self.0.bytes().cmp(other.0.bytes())
-    }
-}
-
-impl PartialOrd for Actor {
-    fn partial_cmp(&self, other: &Actor) -> Option<Ordering> {
-        Some(self.cmp(other))
+        f.write_str(&self.name)
     }
 }
 
@@ -77,48 +81,22 @@ impl VersionVector {
 
     /// Merges `other`, so that this vector covers every change that either vector covered.
     pub(super) fn merge(&mut self, other: &VersionVector) {
+        if self.is_empty() {
+            self.clone_from(other);
+            return;
+        }
         for (actor, timestamp) in other.iter() {
             self.observe(Dot { at: timestamp, by: actor.clone() });
         }
     }
 
-    /// Returns the entries that `other` does not cover.
-    pub(super) fn newer_than(&self, other: &VersionVector) -> VersionVector {
-        let mut newer_entries = BTreeMap::new();
-        for (actor, &timestamp, covered_until) in other.join(&self.0) {
-            if timestamp > covered_until {
-                newer_entries.insert(actor.clone(), timestamp);
-            }
-        }
-        VersionVector(newer_entries)
-    }
-
     /// Returns the entries for which `other` has a different timestamp.
     pub(super) fn different_from(&self, other: &VersionVector) -> impl Iterator<Item = (&Actor, Timestamp)> {
-        other.join(&self.0).filter(|(_, own, other)| *own != other).map(|(actor, &own, _)| (actor, own))
+        self.iter().filter(|(actor, timestamp)| *timestamp != other.latest_timestamp(actor))
     }
 
-    /// Returns each entry of `by_actor` with the latest timestamp of its actor. Both maps are sorted, so a single pass
-    /// replaces a lookup for each actor.
-    pub(super) fn join<'a, T>(
-        &self,
-        by_actor: &'a BTreeMap<Actor, T>,
-    ) -> impl Iterator<Item = (&'a Actor, &'a T, Timestamp)> {
-        let mut entries = self.0.iter();
-        let mut next_entry = entries.next();
-        by_actor.iter().map(move |(actor, value)| {
-            while let Some((known_actor, &timestamp)) = next_entry {
-                let order = known_actor.cmp(actor);
-                if order.is_gt() {
-                    break;
-                }
-                next_entry = entries.next();
-                if order.is_eq() {
-                    return (actor, value, timestamp);
-                }
-            }
-            (actor, value, Timestamp::default())
-        })
+    pub(super) fn is_empty(&self) -> bool {
+        self.0.is_empty()
     }
 
     pub(super) fn iter(&self) -> impl Iterator<Item = (&Actor, Timestamp)> {
@@ -127,6 +105,6 @@ impl VersionVector {
 
     /// Returns whether this vector covers every change that `other` covers.
     pub(super) fn includes(&self, other: &VersionVector) -> bool {
-        self.join(&other.0).all(|(_, &timestamp, covered_until)| timestamp <= covered_until)
+        other.iter().all(|(actor, timestamp)| timestamp <= self.latest_timestamp(actor))
     }
 }

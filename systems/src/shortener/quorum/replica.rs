@@ -64,7 +64,7 @@ impl Replica {
 
     /// Returns this replica, configured to publish its contents to `state_log`.
     pub(super) fn with_state_log(self, state_log: StateLog, version_source: VersionSource) -> Replica {
-        for (code, value) in self.lock_links().iter() {
+        for (code, value) in state_log.while_recording(self.lock_links().iter()) {
             state_log.report_value(code, Some(value.describe(version_source)));
         }
         Replica { state_log, version_source, ..self }

@@ -1,4 +1,4 @@
-//! Tests what a test reports about a service that uses the drop-in modules.
+//! Tests the failure reports of a service that uses the drop-in modules.
 
 use std::sync::{Arc, LazyLock};
 use std::time::Duration;

@@ -97,7 +97,7 @@ impl Kernel {
         let wire = state.wire.as_mut().expect("the host has booted");
         let result = send(&mut state.table, wire.now(), wire);
 
-        // Most timers are canceled, so the task is not told when a timer moves back.
+        // Most timers are canceled, so the task is not woken when a timer moves back.
         if state.next_timer().is_some_and(|time| state.wake_at.is_none_or(|wake_at| time < wake_at)) {
             self.0.alarm.notify_one();
         }

@@ -5,6 +5,7 @@
 
 mod file;
 pub(crate) mod file_system;
+pub(crate) mod replay_cache;
 mod simulated;
 mod tree;
 mod write_log;

@@ -1,5 +1,6 @@
 //! A simulated disk that tracks which changes would survive a power loss.
 
+use std::collections::BTreeMap;
 use std::sync::{Arc, Mutex, MutexGuard};
 use std::time::Duration;
 
@@ -7,6 +8,7 @@ use futures::FutureExt;
 use futures::future::BoxFuture;
 
 use super::file::{SharedFile, Version};
+use super::replay_cache::CachedReplay;
 use super::tree::Tree;
 use super::write_log::WriteLog;
 use super::{Disk, DiskError, StorageBackend};
@@ -46,6 +48,7 @@ pub(super) struct DiskState {
     /// The number of operations that a fault has affected.
     faulted_op_count: u64,
     pub(super) write_log: WriteLog,
+    pub(super) cached_replays: BTreeMap<&'static str, CachedReplay>,
 }
 
 /// The changes that a sync covers, and the time that it takes.

@@ -150,6 +150,11 @@ impl StateLog {
         StateLog { node: node.clone(), monitor: monitor.clone() }
     }
 
+    /// Yields `values` until the run stops recording states, which spares a restarted node from describing all its data.
+    pub fn while_recording<I: IntoIterator>(&self, values: I) -> impl Iterator<Item = I::Item> {
+        values.into_iter().take_while(|_| !self.monitor.lock_state().has_discarded_changes)
+    }
+
     /// See [`InvariantMonitor::record_value`].
     pub fn record_value(&self, key: &str, value: Option<String>) {
         self.monitor.record_value(&self.node, key, value);

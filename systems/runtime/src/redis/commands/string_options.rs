@@ -5,7 +5,7 @@ use bytes::Bytes;
 use super::expiry::TimeFormat;
 use crate::redis::reply::CommandError;
 
-/// What a command does with the deadline of its key.
+/// The effect of a command on the deadline of its key.
 #[derive(Clone, Copy, PartialEq, Eq)]
 pub(super) enum Lifetime<'a> {
     /// `KEEPTTL`.

@@ -1,4 +1,4 @@
-//! Tests what a crash and a power loss do to files. The example crate `tokio-libraries` compares the calls with tokio's.
+//! Tests the effects of crashes and power loss on files. The example crate `tokio-libraries` compares the calls with tokio's.
 
 use std::collections::BTreeSet;
 use std::io::{self, ErrorKind, SeekFrom};
