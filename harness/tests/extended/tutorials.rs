@@ -113,6 +113,24 @@ fn run_tutorial_requiring(programs: &[&str], page: &str) {
     run_tutorial(page);
 }
 
+/// The README cannot run as a tutorial, because its other commands include the test suite and a long campaign.
+#[test]
+fn the_experiment_in_the_readme_prints_the_quoted_output() {
+    let blocks = Page::read(&repo_root().join("README.md")).blocks;
+    let output_index = blocks.iter().position(|block| block.directive == "output").expect("the README quotes a run");
+
+    let result = Shell::new().run(&blocks[output_index - 1].code);
+    let output = result.combined_output();
+
+    assert_eq!(result.code, 1, "{output}");
+    assert_eq!(find_missing_output(&output, &blocks[output_index].code), None, "{output}");
+}
+
+#[test]
+fn the_commands_about_reports_work() {
+    run_tutorial("reading-a-report.md");
+}
+
 #[test]
 fn the_first_run_tutorial_works() {
     run_tutorial("tutorial-first-run.md");
