@@ -2,6 +2,27 @@
 //!
 //! Each variant implements [`Links`]. The [`api`] module serves a variant over HTTP, and [`client`] is the matching
 //! HTTP client.
+//!
+//! | Module | Design |
+//! |---|---|
+//! | `redis` | Stateless nodes in front of one Redis server |
+//! | `quorum` | Reads and writes on a majority, without a leader |
+//! | `crdt` | Local reads and writes, which the replicas merge later |
+//! | `crate::raft` | A replicated log with an elected leader |
+//! | `cached` | Caches in front of one Redis server |
+//! | `failover` | A Redis primary with asynchronous replicas and sentinels |
+//! | `tables` | Tables on every node, like Erlang's Mnesia |
+//! | `atomic_commit` | Shards with two-phase or three-phase commit |
+//!
+//! The designs share these modules:
+//!
+//! | Module | Purpose |
+//! |---|---|
+//! | `api`, `headers` | The HTTP API, and the parsing of its headers |
+//! | `commands`, `state_machine` | Turn each request into a command, and apply commands in order |
+//! | `session` | Detects duplicate commands |
+//! | `transaction` | Evaluates transactions over links |
+//! | `redis_pool` | A node's Redis connections |
 
 pub mod api;
 pub mod atomic_commit;
