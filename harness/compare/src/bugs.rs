@@ -1,5 +1,5 @@
 //! The list of buggy variants. Each variant is a system with one deliberate bug, paired with its correct
-//! implementation. To add a bug, add one line to the list.
+//! implementation. A new variant also needs entries in other files, which `harness/CONTRIBUTING.md` lists.
 
 use std::time::Duration;
 
