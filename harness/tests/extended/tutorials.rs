@@ -10,6 +10,7 @@
 //! | `<!-- not run: REASON -->` | The block is skipped. |
 //! | `<!-- file: NAME -->` | The block is saved as this file. |
 //! | `<!-- edit: NAME -->` | The block is a diff without headers, and is applied to this file. |
+//! | `<!-- excerpt: PATH -->` | The block is skipped. `suite/manual_links.rs` compares it with this source file. |
 //! | `<!-- output -->` | The previous command must have printed the text of the block. `...` marks omitted text. |
 
 #![cfg(unix)]
@@ -93,7 +94,7 @@ fn run_tutorial(page: &str) {
                 executed_count += 1;
                 assert_eq!(result.code, expected_exit_code, "{location}: wrong exit code\n{}\n{output}", block.code);
             }
-            ("" | "not run", _) => {}
+            ("" | "not run" | "excerpt", _) => {}
             _ => panic!("{location}: unknown directive `{}`", block.directive),
         }
     }

@@ -97,6 +97,24 @@ fn every_page_that_a_source_file_mentions_exists() {
     assert!(broken_references.is_empty(), "references to missing pages or anchors:\n{}", broken_references.join("\n"));
 }
 
+/// A code block after `<!-- excerpt: PATH -->` quotes that file. The path is relative to the repository root.
+#[test]
+fn every_excerpt_matches_its_source_file() {
+    let normalize = |text: &str| text.split_whitespace().collect::<Vec<_>>().join(" ");
+    let mut checked_count = 0;
+    for page in handwritten_pages() {
+        for block in Page::read(&page).blocks {
+            let Some(path) = block.directive.strip_prefix("excerpt: ") else { continue };
+            let location = format!("{}:{}", relative_path(&page), block.line);
+            let source = fs::read_to_string(repo_root().join(path)).expect(&location);
+
+            assert!(normalize(&source).contains(&normalize(&block.code)), "{location}: this code is not in {path}");
+            checked_count += 1;
+        }
+    }
+    assert!(checked_count > 0, "found no excerpts");
+}
+
 #[test]
 fn links_anchors_and_references_are_recognized() {
     assert_eq!(
