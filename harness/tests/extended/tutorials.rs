@@ -120,7 +120,8 @@ fn the_experiment_in_the_readme_prints_the_quoted_output() {
     let blocks = Page::read(&repo_root().join("README.md")).blocks;
     let output_index = blocks.iter().position(|block| block.directive == "output").expect("the README quotes a run");
 
-    let result = Shell::new().run(&blocks[output_index - 1].code);
+    let command = blocks[output_index - 1].code.replace("cargo run --", "netsplit");
+    let result = Shell::new().run(&command);
     let output = result.combined_output();
 
     assert_eq!(result.code, 1, "{output}");
