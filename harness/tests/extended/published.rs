@@ -7,6 +7,22 @@
 //! Both sides write at the same rate: n1 and n2 have two clients, and the other side has three slower clients. The
 //! delay before a replica is promoted therefore puts the log of the old primary (n1) ahead. The same happened in the
 //! published run, in which the node with the highest offset won the election.
+//!
+//! These tests and `riak.rs` check the last column of this table, not the percentages.
+//!
+//! | Published experiment | Writes lost | Example system | Writes lost in netsplit |
+//! |---|--:|---|---|
+//! | Redis Sentinel 2.6.13 | 56% | `redis-failover` | On the old primary's side |
+//! | Redis with `WAIT` | 45% | `redis-wait-longest` | On the majority side |
+//! | PostgreSQL, single node | 0% | `redis` | None |
+//! | `MongoDB`, majority writes | 0.02% | `quorum`, `raft` | None |
+//! | Riak, CRDT set | 0% | `crdt` | None |
+//! | Riak, last-write-wins, no faults | 72% | `quorum-lww` with `set-rmw` | More than half |
+//! | Riak, last-write-wins, locks and quorums | 91% | `quorum-sloppy-lww` with `set-rmw` | All on one side |
+//!
+//! ```sh
+//! cargo test --profile extended --test extended -- published riak --nocapture
+//! ```
 
 use std::collections::BTreeMap;
 use std::time::Duration;
