@@ -10,6 +10,7 @@
 //! | `<!-- not run: REASON -->` | The block is skipped. |
 //! | `<!-- file: NAME -->` | The block is saved as this file. |
 //! | `<!-- edit: NAME -->` | The block is a diff without headers, and is applied to this file. |
+//! | `<!-- excerpt: PATH -->` | The block is skipped. `suite/manual_links.rs` compares it with this source file. |
 //! | `<!-- output -->` | The previous command must have printed the text of the block. `...` marks omitted text. |
 
 #![cfg(unix)]
@@ -93,7 +94,7 @@ fn run_tutorial(page: &str) {
                 executed_count += 1;
                 assert_eq!(result.code, expected_exit_code, "{location}: wrong exit code\n{}\n{output}", block.code);
             }
-            ("" | "not run", _) => {}
+            ("" | "not run" | "excerpt", _) => {}
             _ => panic!("{location}: unknown directive `{}`", block.directive),
         }
     }
@@ -111,6 +112,25 @@ fn run_tutorial_requiring(programs: &[&str], page: &str) {
         assert!(is_installed(program), "{page} needs `{program}`; install it with `.ci/install`");
     }
     run_tutorial(page);
+}
+
+/// The README cannot run as a tutorial, because its other commands include the test suite and a long campaign.
+#[test]
+fn the_experiment_in_the_readme_prints_the_quoted_output() {
+    let blocks = Page::read(&repo_root().join("README.md")).blocks;
+    let output_index = blocks.iter().position(|block| block.directive == "output").expect("the README quotes a run");
+
+    let command = blocks[output_index - 1].code.replace("cargo run --", "netsplit");
+    let result = Shell::new().run(&command);
+    let output = result.combined_output();
+
+    assert_eq!(result.code, 1, "{output}");
+    assert_eq!(find_missing_output(&output, &blocks[output_index].code), None, "{output}");
+}
+
+#[test]
+fn the_commands_about_reports_work() {
+    run_tutorial("reading-a-report.md");
 }
 
 #[test]
