@@ -12,7 +12,7 @@ use serde::de::DeserializeOwned;
 #[doc(hidden)]
 pub use crate::compat::in_node_journal::*;
 use crate::net::frame::{DecodeResult, decode_first, encode};
-use crate::node::disk::replay_cache::Replayed;
+use crate::node::disk::replay_cache::ReplayedPrefix;
 use crate::node::disk::{Disk, DiskError};
 
 /// An append-only journal of records of type `T`.
@@ -61,10 +61,10 @@ impl<T: Serialize + DeserializeOwned> Journal<T> {
         apply: fn(&mut S, Vec<T>),
     ) -> Result<(Journal<T>, S), JournalError> {
         let bytes = disk.read(name)?;
-        let replayed = disk.replay(name, &bytes, |Replayed { mut state, length_bytes }| {
+        let replayed = disk.replay(name, &bytes, |ReplayedPrefix { mut state, length_bytes }| {
             let (records, length_bytes) = decode_undamaged(name, &bytes, length_bytes)?;
             apply(&mut state, records);
-            Ok::<_, JournalError>(Replayed { state, length_bytes })
+            Ok::<_, JournalError>(ReplayedPrefix { state, length_bytes })
         })?;
         Ok((Journal::repair(disk, name, replayed.length_bytes)?, replayed.state))
     }

@@ -19,7 +19,7 @@ use super::request::parse_request;
 use super::{Engine, Reply, Session, encode_request};
 #[doc(hidden)]
 pub use crate::compat::in_redis_aof::*;
-use crate::node::disk::replay_cache::Replayed;
+use crate::node::disk::replay_cache::ReplayedPrefix;
 
 /// The result of replaying a log.
 #[derive(Clone, Debug, PartialEq, Eq)]
@@ -67,18 +67,19 @@ pub fn replay(log: &[u8]) -> Result<ReplayOutcome, CorruptLogError> {
 
 /// Like [`replay`], but `torn_policy` selects how a torn transaction is handled.
 pub fn replay_with_policy(log: &[u8], torn_policy: TornTransactionPolicy) -> Result<ReplayOutcome, CorruptLogError> {
-    let Replayed { state: engine, length_bytes: kept_bytes } = resume_replay(Replayed::default(), log, torn_policy)?;
+    let ReplayedPrefix { state: engine, length_bytes: kept_bytes } =
+        resume_replay(ReplayedPrefix::default(), log, torn_policy)?;
     Ok(ReplayOutcome { engine, kept_bytes })
 }
 
 /// Continues a replay that has stopped outside of a transaction.
 pub(super) fn resume_replay(
-    earlier: Replayed<Engine>,
+    earlier: ReplayedPrefix<Engine>,
     log: &[u8],
     torn_policy: TornTransactionPolicy,
-) -> Result<Replayed<Engine>, CorruptLogError> {
+) -> Result<ReplayedPrefix<Engine>, CorruptLogError> {
     let leaves_transaction_open = torn_policy == TornTransactionPolicy::LeftOpen;
-    let Replayed { state: mut engine, length_bytes: mut kept_bytes } = earlier;
+    let ReplayedPrefix { state: mut engine, length_bytes: mut kept_bytes } = earlier;
     let mut session = Session::default();
     let mut offset = kept_bytes;
     loop {
@@ -88,7 +89,7 @@ pub(super) fn resume_replay(
             let is_torn_mid_command = offset < log.len();
             // Deliberate bug in `redis-torn-multi`.
             let kept_bytes = if leaves_transaction_open && is_torn_mid_command { offset } else { kept_bytes };
-            return Ok(Replayed { state: engine, length_bytes: kept_bytes });
+            return Ok(ReplayedPrefix { state: engine, length_bytes: kept_bytes });
         };
         let reply = engine.execute(&mut session, &request).reply;
         // Redis logs an error reply and continues. An error is expected only after a transaction was left open, when

@@ -14,7 +14,7 @@ use crate::net::spans;
 use crate::node::NodeError;
 use crate::node::clock::Clock;
 use crate::node::disk::Disk;
-use crate::node::disk::replay_cache::Replayed;
+use crate::node::disk::replay_cache::ReplayedPrefix;
 use crate::node::monitor::InvariantMonitor;
 use crate::node::monitor::states::StateLog;
 
@@ -49,7 +49,7 @@ impl EmbeddedRedis {
         let leaves_open = torn_policy == TornTransactionPolicy::LeftOpen;
         let resume = |earlier| aof::resume_replay(earlier, &log, torn_policy);
         let replayed =
-            if leaves_open { resume(Replayed::default())? } else { disk.replay(AOF_FILE_NAME, &log, resume)? };
+            if leaves_open { resume(ReplayedPrefix::default())? } else { disk.replay(AOF_FILE_NAME, &log, resume)? };
         disk.truncate(AOF_FILE_NAME, replayed.length_bytes)?;
 
         let recovery_note = if leaves_open { describe_recovery(&log, replayed.length_bytes) } else { None };

@@ -12,7 +12,7 @@ const MIN_CACHED_BYTES: usize = 256 << 10;
 
 /// The state that the first `length_bytes` of a log produce.
 #[derive(Clone, Debug, Default)]
-pub(crate) struct Replayed<S> {
+pub(crate) struct ReplayedPrefix<S> {
     pub(crate) state: S,
     pub(crate) length_bytes: usize,
 }
@@ -31,10 +31,10 @@ impl Disk {
         &self,
         name: &'static str,
         log: &[u8],
-        resume: impl FnOnce(Replayed<S>) -> Result<Replayed<S>, E>,
-    ) -> Result<Replayed<S>, E> {
+        resume: impl FnOnce(ReplayedPrefix<S>) -> Result<ReplayedPrefix<S>, E>,
+    ) -> Result<ReplayedPrefix<S>, E> {
         let Some(disk) = self.0.as_simulated().filter(|_| log.len() >= MIN_CACHED_BYTES) else {
-            return resume(Replayed::default());
+            return resume(ReplayedPrefix::default());
         };
 
         let cached = disk.lock_state().cached_replays.remove(name);
@@ -42,7 +42,7 @@ impl Disk {
             Some((prefix, Ok(state))) if log.starts_with(&prefix) => (prefix, *state),
             _ => Default::default(),
         };
-        let replayed = resume(Replayed { state, length_bytes: prefix.len() })?;
+        let replayed = resume(ReplayedPrefix { state, length_bytes: prefix.len() })?;
 
         prefix.extend_from_slice(&log[prefix.len()..replayed.length_bytes]);
         let state = Box::new(replayed.state.clone());
@@ -60,9 +60,9 @@ mod tests {
     fn count_replayed_bytes(disk: &Disk, log: &[u8]) -> usize {
         let sum = |bytes: &[u8]| bytes.iter().copied().map(u64::from).sum::<u64>();
         let mut count = 0;
-        let replayed = disk.replay("log", log, |done: Replayed<u64>| {
+        let replayed = disk.replay("log", log, |done: ReplayedPrefix<u64>| {
             count = log.len() - done.length_bytes;
-            Ok::<_, ()>(Replayed { state: done.state + sum(&log[done.length_bytes..]), length_bytes: log.len() })
+            Ok::<_, ()>(ReplayedPrefix { state: done.state + sum(&log[done.length_bytes..]), length_bytes: log.len() })
         });
         assert_eq!(replayed.unwrap().state, sum(log));
         count
