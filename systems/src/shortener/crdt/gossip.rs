@@ -4,7 +4,8 @@
 //! size. Source: Demers et al., "Epidemic Algorithms for Replicated Database Maintenance" (PODC 1987).
 //!
 //! A version vector gains an entry at every restart, so messages carry only the entries that the receiver lacks. The
-//! peer keeps its copy of the requester's vector in memory. After a failed pull, the requester sends all entries again.
+//! peer keeps its copy of the requester's vector in memory. After a failed pull, the peer may have restarted. The
+//! requester then sends a small vector again, and a large vector only if the peer asks for it.
 
 use std::cell::RefCell;
 use std::collections::BTreeMap;
@@ -29,6 +30,9 @@ const FANOUT: u32 = 8;
 
 /// The timeout for a peer's reply.
 const PULL_TIMEOUT: Duration = Duration::from_millis(400);
+
+/// The number of entries up to which resending a version vector costs less than a round trip.
+const MAX_RESENT_ENTRIES: usize = 128;
 
 /// A request for the next chunk of links that have changes the requester has not seen.
 #[derive(Debug, Serialize, Deserialize)]
@@ -76,7 +80,7 @@ struct Puller {
     peer: Arc<str>,
     store: Store,
     session: u32,
-    /// The version vector that the peer has received, if the previous pull succeeded.
+    /// The version vector that the peer is assumed to have.
     sent_version: Option<PeerVersion>,
 }
 
@@ -94,10 +98,19 @@ impl Puller {
 
     /// Fetches and merges all changes that the peer has and this node is missing.
     async fn pull(&mut self) -> Result<(), NodeError> {
-        let timeout = PULL_TIMEOUT * self.peers.timeout_scale();
-        let mut full = self.sent_version.is_none();
+        let full = self.sent_version.is_none();
         let mut sent_version = self.sent_version.take().unwrap_or_default();
-        let mut seen = self.store.version_newer_than(&mut sent_version);
+        let result = self.pull_chunks(&mut sent_version, full).await;
+        if result.is_ok() || sent_version.vector.len() > MAX_RESENT_ENTRIES {
+            self.sent_version = Some(sent_version);
+        }
+        Ok(self.store.mark_seen(result?).await?)
+    }
+
+    /// Merges the chunks of one pull, and returns the version vector that they cover.
+    async fn pull_chunks(&self, sent_version: &mut PeerVersion, mut full: bool) -> Result<VersionVector, NodeError> {
+        let timeout = PULL_TIMEOUT * self.peers.timeout_scale();
+        let mut seen = self.store.version_newer_than(sent_version);
         let (mut last_code, mut first_chunk_version) = (None, None);
         loop {
             let request = Pull { seen: seen.clone(), full, session: self.session, after: last_code.clone() };
@@ -116,9 +129,7 @@ impl Puller {
             }
         }
         sent_version.vector.merge(&seen);
-        self.sent_version = Some(sent_version);
-        self.store.mark_seen(first_chunk_version.unwrap_or_default()).await?;
-        Ok(())
+        Ok(first_chunk_version.unwrap_or_default())
     }
 }
 

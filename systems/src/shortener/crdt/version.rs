@@ -95,6 +95,10 @@ impl VersionVector {
         self.iter().filter(|(actor, timestamp)| *timestamp != other.latest_timestamp(actor))
     }
 
+    pub(super) fn len(&self) -> usize {
+        self.0.len()
+    }
+
     pub(super) fn is_empty(&self) -> bool {
         self.0.is_empty()
     }
