@@ -30,14 +30,14 @@ case ${1:-} in
     __BUILD__
     ;;
   regressions)
-    exec netsplit campaign --config netsplit.toml --name regressions --nemeses none --seeds 0 --shard 1/1 \
+    exec netsplit campaign netsplit.toml --name regressions --nemeses none --seed 0 --shard 1/1 \
       --ignore-sometimes --out "$out/regressions"
     ;;
   shard)
     first=$(($4 * 100000))
     end=$((first + ${NETSPLIT_SEED_COUNT:-100000}))
     # The merge reports the findings, so a shard fails only if it does not finish.
-    env -u GITHUB_ACTIONS -u GITHUB_STEP_SUMMARY netsplit campaign --config netsplit.toml --name nightly \
+    env -u GITHUB_ACTIONS -u GITHUB_STEP_SUMMARY netsplit campaign netsplit.toml --name nightly \
       --seeds "$first..$end" --budget "${NETSPLIT_BUDGET:-30m}" --shard "$2/$3" --out "$out/shards/$2" ||
       [ -f "$out/shards/$2/results.json" ]
     ;;

@@ -1,5 +1,5 @@
 //! The `netsplit` command line for this crate's system. For example:
-//! `cargo run --features cli --example netsplit -- run --seed 0..20`.
+//! `cargo run --features cli --example netsplit -- run --seeds 0..20`.
 
 use std::process::ExitCode;
 

@@ -9,6 +9,7 @@ use std::time::SystemTime;
 
 use super::CampaignError;
 use super::directory::{self, OTHER_ENTRIES, RESULTS_FILE, SPEC_FILE};
+use super::runs_table::RUNS_FILE;
 
 /// The subdirectory that contains the archived campaigns.
 const ARCHIVE_DIR: &str = "earlier";
@@ -30,7 +31,7 @@ pub(super) fn archive(dir: &Path) -> Result<(), CampaignError> {
         None => next_archive_dir(dir),
     };
     let result = fs::create_dir_all(&destination).and_then(|()| {
-        let mut names = OTHER_ENTRIES.iter().chain(&[RESULTS_FILE, SPEC_FILE]);
+        let mut names = OTHER_ENTRIES.iter().chain(&[RUNS_FILE, RESULTS_FILE, SPEC_FILE]);
         names.try_for_each(|name| rename_if_exists(&dir.join(name), &destination.join(name)))
     });
     result.map_err(|error| CampaignError::Files(destination, error))

@@ -43,7 +43,7 @@ impl Cell {
 /// Formats the cell as, for example, `raft/register/swarm`.
 impl fmt::Display for Cell {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        write!(f, "{}/{}/{}", self.system, self.workload, self.nemesis)
+        write!(f, "{}/{}/{}", self.system, self.workload, self.nemesis.replace(',', "+"))
     }
 }
 

@@ -412,3 +412,16 @@ impl crate::run::Campaign {
         self.run_with_baseline(baseline, jobs, on_event)
     }
 }
+
+#[doc(hidden)]
+impl crate::exercises::Stage {
+    pub fn run_in_real_time(
+        &'static self,
+        registry: &crate::registry::Registry,
+        seed_count: u64,
+        dir: &std::path::Path,
+        jobs: &crate::jobs::Jobs<'_>,
+    ) -> Result<(crate::exercises::StageResult, Option<crate::pipeline::Trial>), crate::CampaignError> {
+        self.run_seeds_in_real_time(registry, 0..seed_count, dir, jobs)
+    }
+}

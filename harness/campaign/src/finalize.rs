@@ -17,6 +17,7 @@ use super::pool::Pool;
 use super::protocol::{Reply, Request, ShrinkRequest, ShrinkSummary};
 use super::regressions::{Regression, RegressionStatus};
 use super::run::Event;
+use super::runs_table::{RUNS_FILE, RunsTable};
 use super::spec::Spec;
 use super::worker::WorkerError;
 use super::{CampaignError, coverage, github, junit, page, summary, triggers};
@@ -170,6 +171,7 @@ fn write_summaries(
         write_atomic(&issues_dir, &format!("{number:03}.md"), &format!("# {}\n\n{}", issue.title, issue.body))?;
     }
     write_atomic(dir, directory::TRIGGERS_FILE, &untrusted::pretty_json(triggers))?;
+    RunsTable::from_journal(dir)?.write(dir).map_err(|error| CampaignError::Files(dir.join(RUNS_FILE), error))?;
     let occurrences = Occurrences::read(&dir.join(JOURNAL_FILE))?;
     write_atomic(dir, "junit.xml", &junit::render_with_occurrences(outcome, &occurrences))?;
     write_atomic(dir, SUMMARY_FILE, &summary::render(outcome, triggers, assessments))

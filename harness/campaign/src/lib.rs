@@ -67,6 +67,8 @@ pub mod pool;
 pub mod protocol;
 pub mod record;
 pub mod run;
+#[doc(hidden)]
+pub mod runs_table;
 pub mod scenarios;
 mod seed_load;
 pub mod serve;

@@ -4,7 +4,7 @@
 //! ```toml
 //! name = "nightly"
 //! systems = ["raft", "quorum"]
-//! nemeses = ["partition,crash", "swarm"]
+//! nemeses = ["partition+crash", "swarm"]
 //! seeds = "0..200"
 //! budget = "30m"
 //! ```
@@ -37,19 +37,19 @@ pub struct CampaignOptions {
     #[arg(long)]
     pub name: Option<String>,
     /// Config file that describes your own server, such as netsplit.toml
-    #[arg(long = "config", alias = "cluster", value_name = "FILE", conflicts_with = "systems")]
+    #[arg(long = "config", alias = "cluster", value_name = "FILE", conflicts_with = "systems", hide = true)]
     #[serde(rename = "config", alias = "cluster")]
     pub cluster: Option<PathBuf>,
     /// Systems to test, separated by commas [default: every example system that has no deliberate bug]
-    #[arg(long, value_delimiter = ',')]
+    #[arg(long, alias = "system", value_delimiter = ',', hide = true)]
     pub systems: Vec<String>,
     /// Workloads to run, separated by commas [default: the workloads that each system supports]
-    #[arg(long, value_delimiter = ',')]
+    #[arg(long, alias = "workload", value_name = "NAMES", value_delimiter = ',')]
     pub workloads: Vec<String>,
-    /// Faults to inject, such as `partition+crash,swarm`. Each comma-separated entry is tested separately. Use `+` to
-    /// inject several faults in the same run [default: `swarm` (a random mix of faults), plus a few specific faults
+    /// Faults to inject: `+` joins the faults of one run, and a comma separates runs. An example is
+    /// `partition+crash,swarm` [default: `swarm` (a random mix of faults), plus a few specific faults
     /// that depend on the system; for an application, `application`]
-    #[arg(long, value_delimiter = ',')]
+    #[arg(long, aliases = ["nemesis", "faults"], value_name = "FAULTS", value_delimiter = ',')]
     pub nemeses: Vec<String>,
     /// Also inject faults that the system does not claim to tolerate
     #[arg(long = "unclaimed-faults", alias = "beyond")]
@@ -57,23 +57,23 @@ pub struct CampaignOptions {
     pub beyond: bool,
     /// Seeds to run for each scenario. For example, `0..50` runs seeds 0 through 49. An open-ended range such as `17..`
     /// requires --budget [default: 0..8]
-    #[arg(long, value_parser = parse_seeds)]
+    #[arg(long, value_name = "RANGE", value_parser = parse_seeds)]
     #[serde(deserialize_with = "deserialize_seeds")]
     pub seeds: Option<Seeds>,
-    /// Wall-clock time limit for the whole campaign, such as `30m`. If any run fails, the last quarter of this time is
+    /// Wall-clock time limit, such as `30m`. If any run fails, the last quarter of this time is
     /// reserved for shrinking the failing runs to minimal examples
-    #[arg(long, value_parser = real_duration::parse)]
+    #[arg(long, value_name = "TIME", value_parser = real_duration::parse)]
     #[serde(deserialize_with = "deserialize_duration")]
     pub budget: Option<Duration>,
-    /// Number of nodes [default: 5, or the number in the config file]
-    #[arg(long)]
+    /// Number of nodes [default: 5; a config file has its own number]
+    #[arg(long, value_name = "N")]
     pub nodes: Option<usize>,
     /// Number of clients [default: 10; for an application, the default depends on the seed]
     #[arg(long)]
     pub clients: Option<usize>,
-    /// How long clients send requests in each run, in simulated time [default: 15s; for an application, the default
+    /// Simulated length of each run [default: 15s; for an application, the default
     /// depends on the seed]
-    #[arg(long = "duration", alias = "time-limit", value_name = "DURATION", value_parser = real_duration::parse)]
+    #[arg(long = "duration", alias = "time-limit", value_name = "TIME", value_parser = real_duration::parse)]
     #[serde(rename = "duration", alias = "time-limit", deserialize_with = "deserialize_duration")]
     pub time_limit: Option<Duration>,
     /// Total operations per simulated second, across all clients [default: 70; for an application, the default depends

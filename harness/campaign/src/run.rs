@@ -14,7 +14,7 @@ use super::known_issues::KnownIssue;
 use super::lock::lock_dir;
 use super::outcome::{KnownBugs, MissingParts, Outcome};
 use super::pool::Pool;
-use super::record::RunRecord;
+use super::record::{RunOutcome, RunRecord};
 use super::regressions::{self, Regression, RegressionStatus};
 use super::spec::Spec;
 use crate::capsule;
@@ -63,7 +63,7 @@ pub struct RunOptions {
     pub baseline: Option<PathBuf>,
     /// Whether the campaign may pass although a `sometimes` condition was never true.
     pub ignore_sometimes: bool,
-    /// Whether to skip the runs after the first run that has a finding or does not finish. They count as missing.
+    /// Whether to skip the runs after the first run that has a new finding or does not finish. They count as missing.
     pub stop_at_first_failure: bool,
 }
 
@@ -146,7 +146,7 @@ impl Campaign {
             .map(|regressions| run_regression_tests(regressions, spec, &clock, jobs, on_event))
             .transpose()?;
         let interruption_reason =
-            execute_runs(spec, open_journal, &dir.join(JOURNAL_FILE), options, &clock, jobs, on_event)?;
+            execute_runs(self, open_journal, &dir.join(JOURNAL_FILE), options, &clock, jobs, on_event)?;
         let known_bugs = KnownBugs { regressions: regressions.unwrap_or_default(), accepted: self.accepted.clone() };
         let finalizer = Finalizer {
             spec,
@@ -220,10 +220,17 @@ fn skip_if_unrelated(spec: &Spec, file: &Path, regression: Regression) -> Regres
     }
 }
 
+/// Returns whether a run did not finish, or has a finding whose signature no known issue has.
+fn is_new_failure(record: &RunRecord, known_issues: &[KnownIssue]) -> bool {
+    let RunOutcome::Judged(summary) = &record.ended else { return true };
+    let mut signatures = summary.found.iter().map(|finding| finding.signature(&record.cell.system).to_string());
+    !record.canary && signatures.any(|signature| known_issues.iter().all(|issue| issue.signature != signature))
+}
+
 /// Executes the remaining runs in parallel and writes them to the journal in order. Returns a progress message if the
 /// campaign was interrupted.
 fn execute_runs(
-    spec: &Spec,
+    Campaign { spec, accepted: known_issues, .. }: &Campaign,
     OpenJournal { mut journal, mut completed_runs, next_run }: OpenJournal,
     journal_path: &Path,
     options: &RunOptions,
@@ -256,8 +263,7 @@ fn execute_runs(
                     let record = entry.record;
                     completed_runs += 1;
                     has_findings.fetch_or(record.has_finding(), Ordering::Relaxed);
-                    let has_failed = record.has_finding() || record.ended.failure_kind().is_some();
-                    is_stopped = options.stop_at_first_failure && has_failed;
+                    is_stopped = options.stop_at_first_failure && is_new_failure(&record, known_issues);
                     on_event(Event::Ran(&record));
                 }
             }

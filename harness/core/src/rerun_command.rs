@@ -69,7 +69,7 @@ impl Launcher {
     /// Returns the command that runs the arguments `args` with the given seeds.
     pub fn run_command(&self, args: &str, seeds: &str) -> String {
         match self {
-            Launcher::Program(program) => format!("{program} {args} --seed {seeds}"),
+            Launcher::Program(program) => format!("{program} {args} {}", crate::plan::seeds::flag(seeds)),
             Launcher::Test(name) => format!("NETSPLIT_SEED={seeds} cargo test {name}").trim_end().to_owned(),
         }
     }

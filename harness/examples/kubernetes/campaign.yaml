@@ -27,7 +27,7 @@ spec:
           command: ["sh", "-c"]
           args:
             - |
-              netsplit campaign --config netsplit.toml --name nightly --seeds 0..2000 --resume \
+              netsplit campaign netsplit.toml --name nightly --seeds 0..2000 --resume \
                 --out "/results/$JOB_COMPLETION_INDEX" &
               # Kubernetes sends SIGTERM only to this shell.
               trap 'kill -TERM $!; wait $!; exit 130' TERM

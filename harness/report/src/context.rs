@@ -254,7 +254,7 @@ impl<'a> ReportContext<'a> {
             "{} · {} · {} · seed {}",
             plan.system_name(),
             plan.workload,
-            formatting::truncate(&plan.nemesis),
+            formatting::truncate(&plan.nemesis.replace(',', "+")),
             plan.seed
         )
     }

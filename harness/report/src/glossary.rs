@@ -168,7 +168,8 @@ fn describe_fallacy(fallacy: &Fallacy, registry: &Registry) -> (String, String) 
     // Suggest only registered fault families, because an unregistered family cannot be run.
     let registered_families =
         fallacy.refuted_by.iter().filter(|families| registry.parse_nemesis_list(families).is_ok());
-    let suggestions: Vec<String> = registered_families.map(|families| format!("--nemesis {families}")).collect();
+    let suggestions: Vec<String> =
+        registered_families.map(|families| format!("--nemesis {}", families.replace(',', "+"))).collect();
     let suggestions = match (fallacy.refuted_by.is_empty(), suggestions.is_empty()) {
         (true, _) => String::new(),
         (false, true) => " No available fault tests this.".to_owned(),

@@ -30,12 +30,12 @@ pub(super) fn reconstruct_command(case: &Case, system: &str, seeds: &str) -> Opt
     let command_match = if config.is_some() { CommandMatch::Exact } else { CommandMatch::Approximate };
     let run_size = config.as_ref().map(|config| (config.time_limit, config.rate, config.clients));
     let node_kind = case.node_kind();
-    let selection = RunSelection { load_params: run_size, nemesis: &nemeses.join(","), seeds };
+    let selection = RunSelection { load_params: run_size, nemesis: &nemeses.join("+"), seeds };
     if let Some(command_line) = node_kind.message_protocol().and_then(|protocol| protocol.command_line(&selection)) {
         return Some((command_match, command_line));
     }
     let base_command =
-        format!("run {} --workload {} --nemesis {}", case.system_flags(system), case.workload.name, nemeses.join(","));
+        format!("run {} --workload {} --nemesis {}", case.system_flags(system), case.workload.name, nemeses.join("+"));
     let launcher = Launcher::for_system(system);
     let flags = config.map(|config| config.non_default_flags(&case.registry)).unwrap_or_default();
     Some((command_match, launcher.run_command(&format!("{base_command}{flags}"), seeds)))

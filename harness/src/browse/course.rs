@@ -21,7 +21,7 @@ const EXERCISES: [Exercise; 4] = [
     },
     Exercise {
         question: "A link shortener caches each link on only one node, its owner. Consistent hashing selects the owner. If the owner crashes, can a client get a stale read?",
-        command: "netsplit run redis-ring --workload register --nemesis crash --seed 0..6",
+        command: "netsplit run redis-ring --workload register --nemesis crash --seeds 0..6",
         answer: "No stale read occurs in these six runs. The other nodes read from Redis, which has the latest value. Only writes wait for the owner to restart. A stale read requires a running owner that misses an update. For example, a write reaches Redis, but the response to the owner is lost.",
     },
     Exercise {

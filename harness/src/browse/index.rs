@@ -34,7 +34,7 @@ pub(super) const COLUMNS: &[Column<Run>] = &[
     Column {
         name: "nemesis",
         about: "The fault families that were injected.",
-        text: |run| run.nemesis.clone(),
+        text: |run| run.nemesis.replace(',', "+"),
         key: None,
     },
     Column {

@@ -2,7 +2,6 @@
 //! events, message contents and program output.
 
 use std::io::{Read, Write};
-use std::ops::Range;
 use std::path::Path;
 use std::process::{Child, Command, Stdio};
 use std::time::Instant;
@@ -12,11 +11,12 @@ use netsplit_core::config::{NO_REPLAY_REASON, ProgramCluster};
 use netsplit_core::recording::content_digest::render_contents;
 use serde_json::json;
 
-use super::config::{PlanArguments, seeds};
+use super::arguments::{JobsArgument, SeedArguments};
+use super::config::PlanArguments;
 use super::output::{self, print_info};
 use super::perturbed_host::PerturbedHost;
 use super::progress_bar::progress_bar;
-use super::{CliError, cpu_count, interrupt};
+use super::{CliError, interrupt};
 use crate::capsule::transcript::{Difference, render_transcript};
 use crate::cli::programs::run_pinned_to_cpu;
 use crate::pipeline::Trial;
@@ -33,33 +33,35 @@ const MAX_PLAN_BYTES: u64 = 64 << 20;
 /// Arguments of `check-determinism`.
 #[derive(clap::Args)]
 #[command(after_help = "Examples:
-  netsplit check-determinism raft --seed 0..20
+  netsplit check-determinism raft --seeds 0..20
   netsplit check-determinism ./netsplit.toml")]
 pub(super) struct Arguments {
     #[command(flatten)]
     plan: PlanArguments,
-    /// A seed, or a range of seeds. For example, `0..50` runs seeds 0 through 49
-    #[arg(long, alias = "seeds", default_value = "0", value_parser = seeds)]
-    seed: Range<u64>,
+    #[command(flatten)]
+    seeds: SeedArguments,
+    #[command(flatten)]
+    jobs: JobsArgument,
 }
 
 /// Returns exit code 0 if every seed is deterministic. A difference is an internal error, caused either by netsplit or
 /// by a system that has its own source of randomness.
 pub(super) fn check_determinism(arguments: &Arguments, registry: &Registry) -> Result<u8, CliError> {
     interrupt::install_handlers("stopping after the current runs finish");
+    let seeds = arguments.seeds.for_tests();
     let source = arguments.plan.plan_source(registry)?;
-    let first_case = source.generate_case(arguments.seed.start).map_err(CliError::usage)?;
+    let first_case = source.generate_case(seeds.start).map_err(CliError::usage)?;
     if first_case.is_nondeterministic() {
         return Err(CliError::usage(NO_REPLAY_REASON));
     }
-    source.warn_about_ignored_flags(&first_case, arguments.seed.clone());
+    source.warn_about_ignored_flags(&first_case, seeds.clone());
 
-    let seed_count = arguments.seed.end - arguments.seed.start;
+    let seed_count = seeds.end - seeds.start;
     let bar = progress_bar(seed_count);
     let (mut passed_count, mut failure) = (0, None);
-    let jobs = Jobs { at_a_time: cpu_count(), stop: &interrupt::stop_requested, progress: &|_, _| () };
+    let jobs = Jobs { at_a_time: arguments.jobs.count(), stop: &interrupt::stop_requested, progress: &|_, _| () };
     jobs.for_each_ordered(
-        arguments.seed.clone(),
+        seeds.clone(),
         |seed| {
             let case = source.generate_case(seed).map_err(CliError::usage)?;
             run_twice(&case)
@@ -93,7 +95,7 @@ pub(super) fn check_determinism(arguments: &Arguments, registry: &Registry) -> R
     match failure {
         Some(failure) => Err(failure),
         None if passed_count < seed_count => {
-            Err(interrupt::skipped_seeds_error(&(arguments.seed.start + passed_count..arguments.seed.end)))
+            Err(interrupt::skipped_seeds_error(&(seeds.start + passed_count..seeds.end)))
         }
         None => Ok(0),
     }

@@ -13,10 +13,9 @@ use std::time::Duration;
 use netsplit_checker::History;
 use netsplit_checker::formats::{self, Format};
 
+use super::arguments::{JobsArgument, OpenArgument, SeedArguments, SystemArguments, with_default};
 use super::planted_bugs::emit_json_rows;
-use super::{
-    CliError, cpu_count, interrupt, output, prepare_output_dir, prepare_runs_dir, print_info, write_error, write_file,
-};
+use super::{CliError, interrupt, output, prepare_output_dir, prepare_runs_dir, print_info, write_error, write_file};
 use crate::pipeline::Trial;
 use crate::plan::LinkLatency;
 use crate::registry::Registry;
@@ -44,7 +43,7 @@ Examples:
       Find the designs that meet your requirements in your regions.
   netsplit compare raft redis-failover ./netsplit.toml
       Compare two example systems with your own server.
-  netsplit compare --nemeses power-loss --seeds 10 redis redis-everysec
+  netsplit compare redis redis-everysec --nemeses power-loss --seeds 0..10
       Compare two systems under power loss, with 10 seeds.
 
 The exit code is 0 even if the table shows violations. It is 1 if every design
@@ -67,11 +66,11 @@ const DEFAULT_REAL_PROGRAM_DURATION: Duration = Duration::from_secs(30);
 /// Arguments of `compare`.
 #[derive(clap::Args)]
 #[command(after_help = EXAMPLES)]
+#[command(mut_arg("names", with_default("ping-pong redis quorum raft crdt; a study has its own systems")))]
+#[command(mut_arg("seeds", with_default("seed 0, and further seeds where they can change the answer")))]
 pub(super) struct Arguments {
-    /// Systems to compare. Each is a name from `netsplit list systems`, which can have parameters as in
-    /// `quorum:r=1:w=3`, or the path to a config file [default: the study's systems, or ping-pong redis quorum raft crdt]
-    #[arg(value_name = "SYSTEM")]
-    systems: Vec<String>,
+    #[command(flatten)]
+    systems: SystemArguments,
     /// A TOML file with systems, regions, round trips, a workload and requirements. Other flags override its keys
     #[arg(long, value_name = "FILE")]
     study: Option<PathBuf>,
@@ -81,31 +80,29 @@ pub(super) struct Arguments {
     /// Also print all figures and a command for each anomaly, and measure staleness over time, convergence and messages
     #[arg(long)]
     detailed: bool,
-    /// Comma-separated list of faults to inject. Each entry is tested separately. Use `+` to combine faults in the same
-    /// run, as in `partition+crash` [default: partition,crash]
-    #[arg(long, alias = "nemesis", value_name = "NAMES", value_delimiter = ',')]
+    /// Faults to inject: `+` joins the faults of one run, and a comma separates runs [default: partition,crash]
+    #[arg(long, aliases = ["nemesis", "faults"], value_name = "FAULTS", value_delimiter = ',')]
     nemeses: Vec<String>,
-    /// Number of times to repeat every measurement, with new requests, link latencies and faults [default: once,
-    /// and more often where that can change the answer]
-    #[arg(long, value_name = "N", value_parser = clap::value_parser!(u64).range(1..=MAX_SEEDS))]
-    seeds: Option<u64>,
-    /// Length of each run, in simulated time. The faults that measure availability and downtime last half as long,
+    #[command(flatten)]
+    seeds: SeedArguments,
+    /// Simulated length of each run. The faults that measure availability and downtime last half as long,
     /// but at least 4s
-    /// [default: 10s, or 30s when testing real programs]
+    /// [default: 10s; 30s when testing real programs]
     #[arg(long, alias = "time-limit", value_name = "TIME", value_parser = humantime::parse_duration)]
     duration: Option<Duration>,
-    /// Number of nodes [default: 5, or the number in the config file]
+    /// Number of nodes [default: 5; a config file has its own number]
     #[arg(long, value_name = "N")]
     nodes: Option<usize>,
     /// One-way network latency: a fixed value such as `20ms`, or a range such as `5ms..15ms`
     #[arg(long, value_name = "TIME", default_value_t)]
     latency: LinkLatency,
-    /// Number of parallel runs [default: the number of CPU cores]
-    #[arg(long, value_name = "N", value_parser = clap::value_parser!(u16).range(1..=1024))]
-    jobs: Option<u16>,
-    /// Output directory for the page, the CSV file, the reports and the histories
-    #[arg(long, value_name = "DIR", default_value = "results/compare")]
+    #[command(flatten)]
+    jobs: JobsArgument,
+    /// Output directory. It gets the page, the CSV files, the reports and the histories
+    #[arg(short, long, alias = "output", value_name = "DIR", default_value = "results/compare")]
     out: PathBuf,
+    #[command(flatten)]
+    open: OpenArgument,
 }
 
 impl Arguments {
@@ -127,7 +124,7 @@ impl Arguments {
 
         Ok(Settings {
             nemeses: names.into_iter().map(canonical_name).collect::<Result<_, CliError>>()?,
-            seeds: self.seeds.or(study.seeds).unwrap_or(1),
+            seeds: self.seeds.for_measurements().map(|seeds| seeds.end - seeds.start).or(study.seeds).unwrap_or(1),
             duration: self.duration.unwrap_or(default_duration),
             nodes: self.nodes.or(study.nodes),
             latency: study.regions.as_ref().map_or(self.latency, Regions::equivalent_latency),
@@ -150,17 +147,18 @@ impl Arguments {
             self.baseline.as_ref().map(|path| path_flag("--baseline", path)),
             self.detailed.then(|| "--detailed".to_owned()),
             (!self.nemeses.is_empty()).then(|| format!("--nemeses {}", shell_quote(&self.nemeses.join(",")))),
-            self.seeds.map(|seeds| format!("--seeds {seeds}")),
+            self.seeds.for_measurements().map(|seeds| format!("--seeds {seeds:?}")),
             duration.map(|duration| format!("--duration {duration}")),
             self.nodes.map(|nodes| format!("--nodes {nodes}")),
             (!self.latency.is_default()).then(|| format!("--latency {}", self.latency)),
         ];
-        let args = self.systems.iter().map(|name| shell_quote(name)).chain(flags.into_iter().flatten());
+        let args = self.systems.lists().into_iter().map(|name| shell_quote(&name)).chain(flags.into_iter().flatten());
         Launcher::current().command(&std::iter::once("compare".to_owned()).chain(args).collect::<Vec<_>>().join(" "))
     }
 }
 
 pub(super) fn compare(arguments: &Arguments, registry: &Registry) -> Result<u8, CliError> {
+    arguments.seeds.validate(MAX_SEEDS)?;
     let comparison = Comparison::plan(arguments, registry)?;
 
     // The histories go to a staging directory, so an interrupted comparison leaves the previous results whole.
@@ -169,7 +167,7 @@ pub(super) fn compare(arguments: &Arguments, registry: &Registry) -> Result<u8, 
     interrupt::install_handlers("stopping after the current runs");
     let staging_dir = tempfile::tempdir_in(out_dir).map_err(|error| write_error(out_dir, &error))?;
 
-    let jobs = arguments.jobs.map_or_else(cpu_count, usize::from);
+    let jobs = arguments.jobs.count();
     let profiles = comparison.measure(jobs, staging_dir.path())?;
     let shrunk_anomalies = examples::shrink_all(&profiles, jobs)?;
     output::print_progress("");
@@ -180,6 +178,7 @@ pub(super) fn compare(arguments: &Arguments, registry: &Registry) -> Result<u8, 
     let outcome = comparison.evaluate(profiles, anomalies);
     comparison.write_files(&outcome)?;
     comparison.print(&outcome);
+    arguments.open.show_file(&out_dir.join(PAGE_FILE));
     Ok(outcome.exit_code())
 }
 
@@ -214,7 +213,8 @@ impl<'a> Comparison<'a> {
             None => None,
         };
 
-        let experiments = columns.iter().map(|column| column.plan(&settings)).collect::<Result<_, _>>()?;
+        let first_seed = arguments.seeds.for_measurements().map_or(0, |seeds| seeds.start);
+        let experiments = columns.iter().map(|column| column.plan(first_seed, &settings)).collect::<Result<_, _>>()?;
         Ok(Comparison { arguments, study, settings, baseline, experiments })
     }
 
@@ -261,7 +261,7 @@ impl<'a> Comparison<'a> {
 
     /// Returns the kinds of runs whose repetition could change the answer. A number of seeds from the user is final.
     fn open_sources(&self, profile: &Profile) -> BTreeSet<Source> {
-        if self.arguments.seeds.is_some() || self.study.seeds.is_some() {
+        if self.arguments.seeds.for_measurements().is_some() || self.study.seeds.is_some() {
             return BTreeSet::new();
         }
         study::open_sources(&Scorecard::new(profile), &self.study.requirements)

@@ -1,6 +1,7 @@
 //! The command-line flags that select plans, shared by every command that generates plans.
 
 mod ignored;
+mod inline_faults;
 
 use std::path::{Path, PathBuf};
 use std::time::Duration;
@@ -14,8 +15,7 @@ use super::CliError;
 use super::programs::{self, with_measured_startup, with_observed_timeouts};
 use crate::plan::case::Case;
 use crate::plan::default_mix::{self, choose_workload_and_nemeses};
-use crate::plan::schedule::{self, ScheduleFile};
-pub(super) use crate::plan::seeds::parse as seeds;
+use crate::plan::schedule::{self, ScheduleError, ScheduleFile};
 use crate::plan::{BadConfig, Config, LinkLatency, MANUAL_NEMESIS, Plan, RedisKind};
 use crate::registry::Registry;
 use crate::report::format_count;
@@ -28,8 +28,8 @@ const MAX_SCHEDULE_BYTES: u64 = 4 << 20;
 /// The flag that replaces a system's own guarantee.
 #[derive(clap::Args)]
 pub(super) struct ModelArgument {
-    /// Check for this consistency model: linearizable, serializable, sequential, causal, timeline or eventual [default:
-    /// the system's own guarantee]
+    /// Check for a consistency model, such as `linearizable`. The others are serializable, sequential, causal, timeline and
+    /// eventual [default: the system's own guarantee]
     #[arg(id = "model", long, value_name = "MODEL", value_parser = model::parse)]
     pub(super) level: Option<Level>,
 }
@@ -38,22 +38,23 @@ pub(super) struct ModelArgument {
 #[derive(clap::Args)]
 #[command(next_help_heading = "Test options")]
 pub(super) struct PlanArguments {
-    /// A system from `netsplit list systems`, or the path to a config file [default: the first system in that list]
+    /// A system from `netsplit list`, with optional parameters as in `quorum:r=1`, or the path to a config file [default:
+    /// the first system in the output of `netsplit list systems`]
     #[arg(value_name = "SYSTEM|FILE", help_heading = None, conflicts_with_all = ["system", "cluster"])]
     target: Option<String>,
     /// The system to test, as an alternative to the positional argument
-    #[arg(long, value_name = "NAME", hide = true)]
+    #[arg(long, alias = "systems", value_name = "NAME", hide = true)]
     system: Option<String>,
     /// Test your own server, as described by a config file such as netsplit.toml
-    #[arg(long = "config", alias = "cluster", value_name = "FILE", conflicts_with_all = ["system", "redis"])]
+    #[arg(long = "config", alias = "cluster", value_name = "FILE", conflicts_with_all = ["system", "redis"], hide = true)]
     cluster: Option<PathBuf>,
-    /// The operations that clients perform (see `netsplit list workloads`) [default: one of the system's supported
+    /// The operations that clients perform. See `netsplit list workloads` [default: one of the system's supported
     /// workloads, depending on the seed]
     #[arg(long, value_name = "NAME")]
     workload: Option<String>,
-    /// The faults to inject, such as `partition+crash` (see `netsplit list nemeses`) [default: partitions, crashes and
+    /// Random faults, such as `partition+crash` or `none`. See `netsplit list faults` [default: partitions, crashes and
     /// other faults that the system claims to tolerate, depending on the seed]
-    #[arg(long, alias = "faults", value_name = "FAULTS")]
+    #[arg(long, aliases = ["faults", "nemeses"], value_name = "FAULTS")]
     nemesis: Option<String>,
     #[command(flatten)]
     model: ModelArgument,
@@ -62,7 +63,11 @@ pub(super) struct PlanArguments {
     /// Use `netsplit plan` to generate a file that you can edit.
     #[arg(long, value_name = "FILE", conflicts_with = "nemesis")]
     schedule: Option<PathBuf>,
-    /// Number of nodes [default: 5, or the number in the config file]
+    /// One timed fault, such as `isolate=n1,at=2s,for=3s`. It has the keys of a schedule file, and it replaces the random
+    /// faults. Repeat the option for several faults
+    #[arg(long, value_name = "KEYS", value_parser = inline_faults::parse, conflicts_with_all = ["nemesis", "schedule"])]
+    fault: Vec<String>,
+    /// Number of nodes [default: 5; a config file has its own number]
     ///
     /// For a service of a Compose file, set `override.NAME.replicas` in the config file instead.
     #[arg(long, value_name = "N")]
@@ -70,14 +75,14 @@ pub(super) struct PlanArguments {
     /// Number of clients [default: 10; for real programs, the default depends on the seed]
     #[arg(long, value_name = "N")]
     clients: Option<usize>,
-    /// How long the workload runs, in simulated time [default: 30s; for an application, the default depends on the
+    /// Simulated length of each run [default: 30s; for an application, the default depends on the
     /// seed]
     #[arg(long = "duration", alias = "time-limit", value_name = "TIME", value_parser = humantime::parse_duration)]
     time_limit: Option<Duration>,
     /// Total operations per simulated second [default: 70; for real programs, the default depends on the seed]
     #[arg(long, value_name = "N")]
     rate: Option<u32>,
-    /// One-way network latency, such as `20ms`. If you give a range, each network link gets a random latency in that
+    /// One-way network latency. Use a value such as `20ms`. If you give a range, each network link gets a random latency in that
     /// range
     #[arg(long, value_name = "TIME", default_value_t)]
     latency: LinkLatency,
@@ -161,7 +166,7 @@ impl PlanArguments {
             manual_schedule: None,
             registry,
         };
-        source.with_schedule(self.schedule.as_deref())
+        source.with_schedule(self.schedule.as_deref())?.with_inline_faults(&self.fault)
     }
 
     /// Adds the flags for real programs, and what a probe observes, to the registry's config. Rust nodes have no config.
@@ -183,7 +188,7 @@ impl PlanArguments {
         let registry = registry.with_cluster(&cluster);
 
         // Only generated faults depend on the programs' timeouts.
-        if self.schedule.is_none() && self.nemesis.as_deref() != Some(NONE.name) {
+        if self.schedule.is_none() && self.fault.is_empty() && self.nemesis.as_deref() != Some(NONE.name) {
             Ok(with_observed_timeouts(registry))
         } else {
             Ok(with_measured_startup(registry))
@@ -260,13 +265,6 @@ fn parse_date(text: &str) -> Result<String, String> {
     date::parse_date(text).map(|_| text.to_owned())
 }
 
-/// Reads a schedule file and validates it against the hosts and the duration of `case`.
-fn read_schedule(path: &Path, case: &Case) -> Result<ScheduleFile, CliError> {
-    let file_error = |reason: &dyn std::fmt::Display| CliError::usage(format!("{}: {reason}", path.display()));
-    let text = untrusted::read_text(path, MAX_SCHEDULE_BYTES).map_err(|error| file_error(&error))?;
-    schedule::read(&text, &case.cluster(), Duration::from_millis(case.length_ms)).map_err(|error| file_error(&error))
-}
-
 impl PlanSource {
     /// Creates a source that uses `config` for every seed. Names in `config` are looked up in `registry`.
     pub(super) fn from_config(config: Config, registry: &Registry) -> Result<PlanSource, CliError> {
@@ -290,11 +288,35 @@ impl PlanSource {
     /// Replaces the random faults with the schedule in the file at `path`, if a path is given.
     pub(super) fn with_schedule(self, path: Option<&Path>) -> Result<PlanSource, CliError> {
         let Some(path) = path else { return Ok(self) };
+        let origin = path.display().to_string();
+        let text = untrusted::read_text(path, MAX_SCHEDULE_BYTES)
+            .map_err(|error| CliError::usage(format!("{origin}: {error}")))?;
+        self.with_schedule_text(&text, &origin, |error| error.to_string())
+    }
+
+    /// Replaces the random faults with the values of `--fault`, if there are any.
+    fn with_inline_faults(self, faults: &[String]) -> Result<PlanSource, CliError> {
+        if faults.is_empty() {
+            return Ok(self);
+        }
+        let describe = |error: ScheduleError| format!("`{}`: {}", faults[error.line - 1], error.reason);
+        self.with_schedule_text(&inline_faults::to_schedule(faults), "--fault", describe)
+    }
+
+    /// Validates a schedule against the hosts and the duration of the runs. Each error starts with `origin`.
+    fn with_schedule_text(
+        self,
+        text: &str,
+        origin: &str,
+        describe: impl Fn(ScheduleError) -> String,
+    ) -> Result<PlanSource, CliError> {
+        let invalid = |reason: String| CliError::usage(format!("{origin}: {reason}"));
         let source = PlanSource { nemesis: Some(NONE.name.into()), ..self };
-        let manual_schedule = read_schedule(path, &source.generate_case(0).map_err(CliError::usage)?)?;
-        let source = PlanSource { manual_schedule: Some(manual_schedule), ..source };
-        let file_error = |error| CliError::usage(format!("{}: {error}", path.display()));
-        source.generate_case(0).map(|_| ()).map_err(file_error)?;
+        let case = source.generate_case(0).map_err(CliError::usage)?;
+        let schedule = schedule::read(text, &case.cluster(), Duration::from_millis(case.length_ms));
+
+        let source = PlanSource { manual_schedule: Some(schedule.map_err(describe).map_err(invalid)?), ..source };
+        source.generate_case(0).map_err(|error| invalid(error.to_string()))?;
         Ok(source)
     }
 

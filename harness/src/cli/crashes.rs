@@ -3,7 +3,7 @@
 use netsplit_core::recording::Recording;
 use netsplit_diagnosis::records::crashes::{MAX_FRAMES, describe, gdb_command};
 
-use super::output::print_important;
+use super::output::{print_important, print_important_verbatim};
 use crate::capsule::LOG_FILE;
 use crate::judge::Overall;
 use crate::pipeline::Trial;
@@ -35,7 +35,7 @@ pub(super) fn print_crashes(recording: &Recording) {
             has_temporary_core = true;
             continue;
         }
-        print_important(&format!("core     {}", gdb_command(core)));
+        print_important_verbatim(&format!("core     {}", gdb_command(core)));
         if core.is_truncated {
             print_important("         The core dump is incomplete, because the process exceeds the size limit.");
         }

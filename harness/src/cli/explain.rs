@@ -7,6 +7,7 @@ use std::time::Duration;
 use console::Term;
 use netsplit_checker::formats::{self, Format};
 
+use super::arguments::OpenArgument;
 use super::ignored_flags;
 use super::output::{self, is_json, print, warn};
 use super::replay::ProgramConsent;
@@ -35,6 +36,8 @@ pub(super) struct Arguments {
     width: Option<u16>,
     #[command(flatten)]
     consent: ProgramConsent,
+    #[command(flatten)]
+    open: OpenArgument,
 }
 
 /// Prints the report and returns the exit code of the run's verdict.
@@ -44,7 +47,15 @@ pub(super) fn explain(arguments: &Arguments, registry: &Registry) -> Result<u8, 
     if is_json() {
         ignored_flags::warn(&["--width"], "to JSON output");
     }
-    print_report(path, arguments.width, registry)
+    let exit_code = print_report(path, arguments.width, registry)?;
+
+    let page = capsule_path(path).with_file_name("report.html");
+    if page.is_file() {
+        arguments.open.show_file(&page);
+    } else {
+        ignored_flags::warn(&["--open"], "to a run without report.html; `netsplit view --open` generates the page");
+    }
+    Ok(exit_code)
 }
 
 /// Loads the run of a run directory or a capsule, with its recorded finding first.
@@ -133,6 +144,6 @@ fn read_saved_run(dir: &Path) -> Result<(Recording, Results), CliError> {
 /// Returns the report's width and color settings. Color is used only on a terminal, and respects
 /// <https://no-color.org>.
 fn terminal_options(width: Option<u16>) -> TerminalOptions {
-    let width = width.map(usize::from).or_else(output::terminal_width).unwrap_or(100);
+    let width = width.map(usize::from).or_else(output::terminal_width).unwrap_or(output::DEFAULT_COLUMNS);
     TerminalOptions { width, is_coloured: Term::stdout().is_term() && console::colors_enabled() }
 }

@@ -14,13 +14,17 @@ pub(super) const COMMAND_GROUPS: [(&str, &[&str]); 6] = [
     ("Set up", &["init", "new", "doctor", "schema", "completions", "man"]),
 ];
 
-/// The text at the end of `netsplit --help`.
+/// The commands that `netsplit -h` describes.
+const MAIN_COMMANDS: [&str; 11] =
+    ["compare", "run", "campaign", "check", "list", "explain", "view", "replay", "shrink", "playground", "init"];
+
+/// The text at the end of the help.
 pub(super) const EXAMPLES_AND_EXIT_CODES: &str = "\
 Examples:
   netsplit compare                  Compare the example systems
-  netsplit run raft --seed 0..20    Test the Raft example with 20 seeds
+  netsplit run raft --seeds 0..20   Test the Raft example with 20 seeds
   netsplit run ./netsplit.toml      Test your own server
-  netsplit help run                 Show the options of a command
+  netsplit run -h                   Show the options of a command
 
 Exit codes:
   0    valid
@@ -33,20 +37,41 @@ Exit codes:
 
 /// Replaces the flat command list in the help of the root `command` with the grouped list.
 pub(super) fn with_groups(command: Command) -> Command {
-    let (header_style, literal_style) = (*command.get_styles().get_header(), *command.get_styles().get_literal());
-    let width = COMMAND_GROUPS.iter().flat_map(|(_, names)| *names).map(|name| name.len()).max().unwrap_or_default();
-    let mut command_list = String::new();
-    for (heading, names) in COMMAND_GROUPS {
-        write!(command_list, "\n{header_style}{heading}:{header_style:#}\n").expect("writing to a string cannot fail");
-        for name in names {
-            let about = command.find_subcommand(name).and_then(Command::get_about).expect("commands have a summary");
-            writeln!(command_list, "  {literal_style}{name:<width$}{literal_style:#}  {about}")
+    let style = *command.get_styles().get_header();
+    let list = list_commands(&command, &COMMAND_GROUPS);
+    with_body(command, &format!("{list}\n{style}Options:{style:#}\n{{options}}"))
+}
+
+/// Like [`with_groups`], but describes only the main commands.
+pub(super) fn with_main_commands(command: Command) -> Command {
+    let all_names = COMMAND_GROUPS.iter().flat_map(|(_, names)| *names).copied();
+    let other_names: Vec<&str> = all_names.filter(|name| !MAIN_COMMANDS.contains(name)).collect();
+    let list = list_commands(&command, &[("Commands", &MAIN_COMMANDS)]);
+    with_body(
+        command,
+        &format!("{list}\n`netsplit --help` also describes these commands:\n  {}", other_names.join(", ")),
+    )
+}
+
+fn with_body(command: Command, body: &str) -> Command {
+    command.help_template(format!("{{about-with-newline}}\n{{usage-heading}} {{usage}}\n{body}{{after-help}}"))
+}
+
+fn list_commands(root: &Command, groups: &[(&str, &[&str])]) -> String {
+    let header_style = *root.get_styles().get_header();
+    let literal_style = *root.get_styles().get_literal();
+    let width = groups.iter().flat_map(|(_, names)| *names).map(|name| name.len()).max().unwrap_or_default();
+
+    let mut list = String::new();
+    for (heading, names) in groups {
+        write!(list, "\n{header_style}{heading}:{header_style:#}\n").expect("writing to a string cannot fail");
+        for name in *names {
+            let about = root.find_subcommand(name).and_then(Command::get_about).expect("commands have a summary");
+            writeln!(list, "  {literal_style}{name:<width$}{literal_style:#}  {about}")
                 .expect("writing to a string cannot fail");
         }
     }
-    command.help_template(format!(
-        "{{about-with-newline}}\n{{usage-heading}} {{usage}}\n{command_list}\n{header_style}Options:{header_style:#}\n{{options}}{{after-help}}"
-    ))
+    list
 }
 
 #[cfg(test)]

@@ -1,4 +1,4 @@
-//! Handles Ctrl-C and SIGTERM.
+//! Handles Ctrl-C, SIGTERM and a closed pipe.
 //!
 //! The first Ctrl-C requests a graceful stop, and the second exits immediately. SIGTERM only ever requests a graceful
 //! stop, because a CI system may send it after an interrupt, and follows it with SIGKILL a few seconds later.
@@ -14,6 +14,11 @@ use super::{CliError, warn};
 
 /// The exit code after an interrupt. By shell convention, it is 128 plus the signal number.
 pub(super) const EXIT_INTERRUPTED: u8 = 130;
+
+/// The exit code of a command that a closed pipe has cut short, as after SIGPIPE.
+pub(super) const EXIT_CLOSED_PIPE: u8 = 141;
+
+static IS_PIPE_CLOSED: AtomicBool = AtomicBool::new(false);
 
 static STOP_REQUESTED: AtomicBool = AtomicBool::new(false);
 
@@ -38,7 +43,7 @@ pub(super) fn install_handlers(message: &'static str) {
     }
 }
 
-/// Installs a handler that calls `handler` on each SIGTERM.
+/// Installs a handler that calls `handler` on each SIGTERM. Its thread also watches standard output.
 #[cfg(unix)]
 fn on_sigterm(handler: impl Fn() + Send + 'static) -> io::Result<()> {
     let runtime = tokio::runtime::Builder::new_current_thread().enable_io().build()?;
@@ -46,6 +51,7 @@ fn on_sigterm(handler: impl Fn() + Send + 'static) -> io::Result<()> {
         let _runtime_guard = runtime.enter();
         signal(SignalKind::terminate())?
     };
+    runtime.spawn(watch_stdout());
     std::thread::spawn(move || {
         runtime.block_on(async {
             while sigterm.recv().await.is_some() {
@@ -56,20 +62,46 @@ fn on_sigterm(handler: impl Fn() + Send + 'static) -> io::Result<()> {
     Ok(())
 }
 
+/// Waits until the reader of a pipe exits. A campaign may print nothing for minutes, so no write would reveal that.
+#[cfg(unix)]
+async fn watch_stdout() {
+    use std::os::fd::AsFd;
+
+    use tokio::io::Interest;
+    use tokio::net::unix::pipe::Sender;
+
+    // The checked constructor would make the pipe nonblocking. Registration fails for a regular file.
+    if !io::IsTerminal::is_terminal(&io::stdout())
+        && let Ok(stdout) = io::stdout().as_fd().try_clone_to_owned().and_then(Sender::from_owned_fd_unchecked)
+        && stdout.ready(Interest::ERROR).await.is_ok()
+    {
+        stop_for_closed_pipe();
+    }
+}
+
+pub(super) fn stop_for_closed_pipe() {
+    IS_PIPE_CLOSED.store(true, Ordering::SeqCst);
+}
+
+/// Returns `true` if only a closed pipe has requested a stop. Ctrl-C also ends the reader of a pipe.
+pub(super) fn is_pipe_closed() -> bool {
+    IS_PIPE_CLOSED.load(Ordering::SeqCst) && !STOP_REQUESTED.load(Ordering::SeqCst)
+}
+
 #[cfg(not(unix))]
 fn on_sigterm(_act: impl Fn() + Send + 'static) -> io::Result<()> {
     Ok(())
 }
 
-/// Returns `true` if Ctrl-C or SIGTERM has been received.
+/// Returns `true` if Ctrl-C or SIGTERM has been received, or if the output has no reader.
 pub(super) fn stop_requested() -> bool {
-    STOP_REQUESTED.load(Ordering::SeqCst)
+    STOP_REQUESTED.load(Ordering::SeqCst) || is_pipe_closed()
 }
 
 /// Returns the error for an interrupted batch that skipped the seeds in `skipped_seeds`.
 pub(super) fn skipped_seeds_error(skipped_seeds: &Range<u64>) -> CliError {
     let Range { start, end } = skipped_seeds;
-    let message = format!("interrupted: seeds {start}..{end} were skipped; use --seed {start}..{end} to run them");
+    let message = format!("interrupted: seeds {start}..{end} were skipped; use --seeds {start}..{end} to run them");
     CliError { exit_code: EXIT_INTERRUPTED, message }
 }
 

@@ -1,5 +1,7 @@
 //! `netsplit list`: lists the available systems, workloads, nemeses and models.
 
+mod overview;
+
 use std::iter;
 
 use clap::ValueEnum;
@@ -13,26 +15,29 @@ use netsplit_runtime::system::parameters::Parameter;
 use netsplit_systems::system::{BASELINE_FAULTS, Claim, System};
 use netsplit_workloads::Workload;
 use serde_json::json;
-use textwrap::{Options, WordSplitter, fill};
 
-use super::CliError;
 use super::ignored_flags;
 use super::output::{self, print_info};
+use super::{CliError, wrap};
 use crate::registry::Registry;
 use crate::rerun_command::Launcher;
 
 /// Arguments of `list`.
 #[derive(clap::Args)]
 #[command(after_help = "Examples:
-  netsplit list nemeses
-  netsplit list systems raft crdt")]
+  netsplit list faults
+  netsplit list raft crdt")]
 pub(super) struct Arguments {
-    /// The category to list [default: all categories]
+    /// One of `systems`, `workloads`, `faults`, `models` and `all`, or the name of a system [default: the main systems and
+    /// faults]
     #[arg(value_name = "CATEGORY")]
-    what: Option<Category>,
-    /// Systems to describe in detail, including their guarantees and trade-offs. Requires the `systems` category
+    what: Option<String>,
+    /// Systems to describe in detail, including their guarantees and parameters
     #[arg(value_name = "SYSTEM")]
     systems: Vec<String>,
+    /// The same as the category `all`
+    #[arg(long, short, hide = true, conflicts_with = "what")]
+    all: bool,
 }
 
 #[derive(Clone, Copy, PartialEq, Eq, ValueEnum)]
@@ -42,24 +47,42 @@ enum Category {
     #[value(alias = "faults")]
     Nemeses,
     Models,
+    All,
 }
 
 pub(super) fn list(arguments: &Arguments, registry: &Registry) -> Result<u8, CliError> {
-    let is_selected = |category| arguments.what.is_none_or(|selected| selected == category);
     if output::is_json() {
         ignored_flags::warn(&["CATEGORY", "SYSTEM"], "to JSON output, which lists everything");
     }
-    if !arguments.systems.is_empty() {
-        return print_system_details(arguments, registry);
+
+    match arguments.what.as_deref().map(|word| Category::from_str(word, false).map_err(|_| word)) {
+        None if arguments.all => print_category(Category::All, registry),
+        None => overview::print(registry),
+        Some(Ok(category)) if arguments.systems.is_empty() => print_category(category, registry),
+        Some(Ok(Category::Systems)) => print_system_details(&arguments.systems, registry)?,
+        Some(Ok(_)) => {
+            return Err(CliError::usage("details are available only for systems; use `netsplit list SYSTEM`"));
+        }
+        Some(Err(name)) => {
+            let names = [&[name.to_owned()], &arguments.systems[..]].concat();
+            let categories = "the categories are systems, workloads, faults, models and all";
+            print_system_details(&names, registry)
+                .map_err(|error| CliError::usage(format!("{}; {categories}", error.message)))?;
+        }
     }
+    output::emit_json("list", &to_json(registry));
+    Ok(0)
+}
+
+fn print_category(selected: Category, registry: &Registry) {
+    let is_selected = |category| selected == category || selected == Category::All;
     let print_separator = || {
-        if arguments.what.is_none() {
+        if selected == Category::All {
             print_info("");
         }
     };
-    output::emit_json("list", &to_json(registry));
     if is_selected(Category::Systems) {
-        let command = Launcher::current().command("list systems NAME");
+        let command = Launcher::current().command("list NAME");
         print_info(&format!("Simulated systems (use `{command}` for details):"));
         for system in registry.systems() {
             print_row(system.name, &summarize(system));
@@ -96,14 +119,16 @@ pub(super) fn list(arguments: &Arguments, registry: &Registry) -> Result<u8, Cli
     }
     if is_selected(Category::Nemeses) {
         print_separator();
-        print_info("Nemeses (the faults to inject; combine them with `+`, as in `partition+crash`):");
+        print_info("Faults for `--nemesis` (combine them with `+`, as in `partition+crash`):");
         for nemesis in registry.nemeses() {
             print_row(nemesis.name, nemesis.about);
         }
     }
     if is_selected(Category::Models) {
         print_separator();
-        print_info("Models for `netsplit check --model`:");
+        print_info("Consistency models for `--model`:");
+        print_row("", "linearizable, serializable, sequential, causal, timeline, eventual");
+        print_info("Data types for `netsplit check --model`:");
         print_row("", &judge::model_names().collect::<Vec<_>>().join(", "));
         print_row(
             "MODEL/LEVEL",
@@ -112,16 +137,11 @@ pub(super) fn list(arguments: &Arguments, registry: &Registry) -> Result<u8, Cli
         );
         print_row("independent-MODEL", "checks each key separately; values must be [key value] pairs");
     }
-    Ok(0)
 }
 
-/// Prints the details of each system named on the command line.
-fn print_system_details(arguments: &Arguments, registry: &Registry) -> Result<u8, CliError> {
-    if arguments.what != Some(Category::Systems) {
-        return Err(CliError::usage("details are available only for systems; use `netsplit list systems NAME`"));
-    }
-    let systems: Vec<&System> = arguments
-        .systems
+/// Prints the details of each named system.
+fn print_system_details(names: &[String], registry: &Registry) -> Result<(), CliError> {
+    let systems: Vec<&System> = names
         .iter()
         .map(|name| match registry.builtin_servers().iter().find(|server| server.name == name) {
             Some(server) => Ok(server.cluster().system()),
@@ -129,7 +149,6 @@ fn print_system_details(arguments: &Arguments, registry: &Registry) -> Result<u8
         })
         .collect::<Result<_, _>>()
         .map_err(CliError::usage)?;
-    output::emit_json("list", &to_json(registry));
     for system in systems {
         print_system(system, registry);
         if registry.system(system.name).is_ok() {
@@ -140,7 +159,7 @@ fn print_system_details(arguments: &Arguments, registry: &Registry) -> Result<u8
     let standard_faults =
         BASELINE_FAULTS.iter().filter(|family| **family != "none").copied().collect::<Vec<_>>().join(", ");
     print_wrapped("  The standard faults are: ", &standard_faults);
-    Ok(0)
+    Ok(())
 }
 
 /// Builds the JSON output. It always includes every category, regardless of the arguments.
@@ -276,17 +295,19 @@ const NAME_WIDTH: usize = 24;
 
 /// Prints a name and its description in two columns.
 fn print_row(name: &str, description: &str) {
-    if name.len() > NAME_WIDTH {
+    print_columns(name, NAME_WIDTH, description);
+}
+
+fn print_columns(name: &str, name_width: usize, description: &str) {
+    if name.len() > name_width {
         print_info(&format!("  {name}"));
-        return print_row("", description);
+        return print_columns("", name_width, description);
     }
-    print_wrapped(&format!("  {name:<NAME_WIDTH$} "), description);
+    print_wrapped(&format!("  {name:<name_width$} "), description);
 }
 
 /// Prints `prefix` followed by `text`, wrapped with a hanging indent.
 fn print_wrapped(prefix: &str, text: &str) {
-    let indent = " ".repeat(prefix.len());
-    let width = output::terminal_width().unwrap_or(110).clamp(60, 110);
-    let wrap_options = Options::new(width).initial_indent(prefix).subsequent_indent(&indent).break_words(false);
-    print_info(&fill(text, wrap_options.word_splitter(WordSplitter::NoHyphenation)));
+    let columns = output::terminal_width().unwrap_or(output::DEFAULT_COLUMNS).clamp(60, 110);
+    output::print_verbatim(&wrap::with_indent(&format!("{prefix}{text}"), columns, prefix.len()));
 }

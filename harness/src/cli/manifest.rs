@@ -16,7 +16,7 @@ use serde::Deserialize;
 
 use super::CliError;
 use super::check::{check_file, model_usage_error};
-use super::output::{self, print_info};
+use super::output::{self, print_info, print_verbatim};
 use crate::untrusted;
 use serde_json::json;
 
@@ -98,7 +98,7 @@ pub(super) fn check(manifest_path: &Path, options: Options) -> Result<u8, CliErr
         };
         outcome_counts[outcome as usize] += 1;
         let (model, file) = (row.model.escape_debug().to_string(), row.file.escape_debug());
-        print_info(&format!("{label:<14} {model:<28} {description:<34} {file}"));
+        print_verbatim(&format!("{label:<14} {model:<28} {description:<34} {file}"));
         output::emit_json("row", &json!({ "file": row.file, "model": row.model, "ended": label, "told": description }));
     }
     let [agree_count, disagree_count, unscored_count, unsupported_count] = outcome_counts;

@@ -4,15 +4,15 @@ mod check;
 mod servers;
 mod settings;
 
+use std::ops::Range;
 use std::path::{Path, PathBuf};
 use std::time::Duration;
 
 use clap::Args;
-use netsplit_campaign::SweepError;
 use netsplit_campaign::cell::RunSize;
 use netsplit_campaign::jobs::JobsError;
 use netsplit_core::config::ProgramCluster;
-use netsplit_core::output_dir;
+use netsplit_core::output_dir::{self, Claim};
 use netsplit_learn::lessons;
 use netsplit_learn::matrix::design_table::Designs;
 use netsplit_learn::matrix::row::MatrixRow;
@@ -21,9 +21,13 @@ use netsplit_learn::servers::describe as of_servers;
 use netsplit_report::table::Table;
 use settings::{SavedScope, Settings};
 
+use super::arguments::{JobsArgument, OpenArgument, SeedArguments, SystemArguments, with_default};
+use super::config::config_path;
 use super::ignored_flags;
+use super::output::print_verbatim;
 use super::progress_bar::with_bar;
-use super::{CliError, cpu_count, interrupt, prepare_output_dir, print_info, write_error, write_file};
+use super::saved_results;
+use super::{CliError, interrupt, prepare_output_dir, print_info, write_error, write_file};
 use crate::browse::index;
 use crate::plan::LinkLatency;
 use crate::registry::Registry;
@@ -32,9 +36,9 @@ const EXAMPLES: &str = "\
 For a short comparison of a few systems, use `netsplit compare`.
 
 Examples:
-  netsplit matrix --quick --systems redis,raft,quorum
+  netsplit matrix redis raft quorum --quick
       Compare three systems with short runs and four types of faults.
-  netsplit matrix --quick --config netsplit.toml
+  netsplit matrix ./netsplit.toml --quick
       Add your own server to the comparison.
   netsplit matrix
       Run every system under every type of fault. This is slow.
@@ -58,26 +62,29 @@ const GALLERY_CSV_FILE: &str = "gallery/gallery.csv";
 /// The gallery's index as Markdown.
 const GALLERY_README_FILE: &str = "gallery/README.md";
 
+/// The files that hold the figures of a matrix.
+const TABLE_FILES: [&str; 6] =
+    ["matrix.csv", "matrix.md", "matrix.html", settings::FILE, messages::CSV_FILE, GALLERY_CSV_FILE];
+
 /// Arguments of `matrix`.
 #[derive(Clone, Args)]
 #[command(after_help = EXAMPLES)]
+#[command(mut_arg("names", with_default("all example systems")))]
+#[command(mut_arg("seeds", with_default("0..10; 0..6 with --quick; up to 0..50 with --servers")))]
 #[expect(clippy::struct_excessive_bools, reason = "each field is an independent flag")]
 pub(super) struct Arguments {
-    /// Number of seeds for each combination of system, workload and faults [default: 10; 6 with --quick; up to 50 with
-    /// --servers]
-    #[arg(long, value_parser = clap::value_parser!(u64).range(1..=MAX_SEEDS))]
-    seeds: Option<u64>,
+    #[command(flatten)]
+    seeds: SeedArguments,
     /// Use shorter runs, inject only four types of faults, and spend less time shrinking failures
     #[arg(long)]
     quick: bool,
-    /// Systems to compare, separated by commas [default: all]
-    #[arg(long, value_delimiter = ',')]
-    systems: Vec<String>,
-    /// Faults to inject, separated by commas [default: all]
-    #[arg(long, value_delimiter = ',')]
+    #[command(flatten)]
+    systems: SystemArguments,
+    /// Faults to inject: `+` joins the faults of one run, and a comma separates runs [default: all]
+    #[arg(long, aliases = ["nemesis", "faults"], value_name = "FAULTS", value_delimiter = ',')]
     nemeses: Vec<String>,
     /// Add your own server to the comparison. FILE is the server's config file
-    #[arg(long = "config", alias = "cluster", value_name = "FILE")]
+    #[arg(long = "config", alias = "cluster", value_name = "FILE", hide = true)]
     cluster: Option<PathBuf>,
     /// Number of nodes
     #[arg(long, default_value_t = RunSize::default().nodes)]
@@ -85,9 +92,8 @@ pub(super) struct Arguments {
     /// One-way network latency: a fixed value such as `20ms`, or a range such as `5ms..15ms`
     #[arg(long, value_name = "TIME", default_value_t)]
     latency: LinkLatency,
-    /// Number of parallel runs [default: the number of CPU cores]
-    #[arg(long, value_parser = clap::value_parser!(u16).range(1..=1024))]
-    jobs: Option<u16>,
+    #[command(flatten)]
+    jobs: JobsArgument,
     /// Verify the saved results without changing them. netsplit measures a sample of the table's rows again, and
     /// replays every example failure in the gallery directory. ROWS is the size of the sample (6 by default)
     #[arg(long, value_name = "ROWS", num_args = 0..=1, default_missing_value = "6")]
@@ -114,14 +120,17 @@ pub(super) struct Arguments {
     /// for the bug, shrinking the failing run, and testing a safer configuration of the server
     #[arg(long, value_name = "TIME", default_value = "5m", value_parser = crate::real_duration::parse, requires = "servers")]
     budget: Duration,
-    /// Output directory [default: results, or results/quick with --quick]
-    #[arg(long)]
+    /// Output directory [default: results; results/quick with --quick; results/partial if results has a matrix with
+    /// other options]
+    #[arg(short, long, alias = "output", value_name = "DIR")]
     out: Option<PathBuf>,
+    #[command(flatten)]
+    open: OpenArgument,
 }
 
 impl Arguments {
     fn scope(&self, registry: &Registry) -> Result<Scope, CliError> {
-        let systems = self.systems.iter().map(|name| registry.system(name.trim()));
+        let systems = self.systems.names().into_iter().map(|name| registry.system(&name));
         let systems: Vec<_> = systems.collect::<Result<_, _>>().map_err(CliError::usage)?;
         let nemeses: Vec<String> = match self.nemeses.as_slice() {
             [] if self.quick => QUICK_NEMESES.split(',').map(str::to_owned).collect(),
@@ -145,10 +154,39 @@ impl Arguments {
                 .map_or_else(|| registry.clone(), |custom_system| registry.clone().with_system(custom_system)),
             systems: custom_system.into_iter().chain(systems).collect(),
             nemeses,
-            seeds: self.seeds.unwrap_or(if self.quick { 6 } else { 10 }),
+            seeds: self.seeds().end - self.seeds().start,
             size: RunSize { nodes: self.nodes, latency: self.latency, rate, ..default_size },
             cluster,
         })
+    }
+
+    fn seeds(&self) -> Range<u64> {
+        self.seeds.for_measurements().unwrap_or(if self.quick { 0..6 } else { 0..10 })
+    }
+
+    /// Moves the path of a config file from the list of systems to its own field.
+    fn with_config_apart(&self) -> Result<Arguments, CliError> {
+        let mut names = self.systems.names();
+        let mut paths: Vec<PathBuf> =
+            names.iter().filter_map(|name| config_path(name)).chain(self.cluster.clone()).collect();
+        if paths.len() > 1 {
+            return Err(CliError::usage("a matrix takes one config file; `netsplit compare` takes several"));
+        }
+
+        names.retain(|name| config_path(name).is_none());
+        Ok(Arguments { systems: names.into(), cluster: paths.pop(), ..self.clone() })
+    }
+
+    /// Returns whether the command measures a new matrix, instead of working on the saved one.
+    fn measures_all(&self) -> bool {
+        !(self.lessons || self.servers || self.messages || self.render_only) && self.only.is_empty()
+    }
+
+    /// Returns whether the flags select other runs than those of the matrix in the output directory.
+    fn differs_from_saved_matrix(&self, scope: &Scope) -> bool {
+        let is_same = |saved: SavedScope| saved.is_generated_by(&self.regenerate_command(scope));
+        let has_matrix = self.out_dir().join("matrix.csv").is_file();
+        self.has_explicit_scope() && has_matrix && !SavedScope::read(self.out_dir()).is_ok_and(is_same)
     }
 
     /// Returns the output directory. `--quick` has a separate default, so that it does not overwrite a full comparison.
@@ -160,7 +198,7 @@ impl Arguments {
     fn output_names(&self) -> Vec<&'static str> {
         let mut names = Vec::new();
         let out_dir = self.out_dir();
-        let measures_all = !(self.lessons || self.servers || self.messages || self.render_only) && self.only.is_empty();
+        let measures_all = self.measures_all();
         let writes_gallery = !(self.lessons || self.servers || self.messages);
         let has_lessons = out_dir.join(lessons::LESSONS_DIR).is_dir();
         if self.lessons || measures_all && !self.quick || writes_gallery && !measures_all && has_lessons {
@@ -191,14 +229,14 @@ impl Arguments {
     }
 
     fn parallelism(&self) -> usize {
-        self.jobs.map_or_else(cpu_count, usize::from)
+        self.jobs.count()
     }
 
     /// Returns whether any flag selects what to measure.
     fn has_explicit_scope(&self) -> bool {
         self.quick
-            || self.seeds.is_some()
-            || !(self.systems.is_empty() && self.nemeses.is_empty())
+            || self.seeds.for_measurements().is_some()
+            || !(self.systems.names().is_empty() && self.nemeses.is_empty())
             || self.cluster.is_some()
             || self.nodes != RunSize::default().nodes
             || !self.latency.is_default()
@@ -207,9 +245,9 @@ impl Arguments {
     /// Returns the arguments without the flags that select the measurements. The output directory stays the same.
     fn without_scope(&self) -> Arguments {
         Arguments {
-            seeds: None,
+            seeds: SeedArguments::default(),
             quick: false,
-            systems: Vec::new(),
+            systems: SystemArguments::default(),
             nemeses: Vec::new(),
             cluster: None,
             nodes: RunSize::default().nodes,
@@ -222,11 +260,17 @@ impl Arguments {
     /// Warns about the flags that the selected mode does not read.
     fn warn_about_ignored_flags(&self) {
         if self.lessons {
-            ignored_flags::warn_except(&["--lessons", "--out"], "with `--lessons`");
+            ignored_flags::warn_except(&["--lessons", "--out", "--open"], "with `--lessons`");
         } else if self.servers {
-            ignored_flags::warn_except(&["--servers", "--only", "--seeds", "--budget", "--out"], "with `--servers`");
+            ignored_flags::warn_except(
+                &["--servers", "--only", "--seeds", "--seed", "--budget", "--out"],
+                "with `--servers`",
+            );
         } else if self.render_only {
-            ignored_flags::warn(&["--systems", "--nemeses"], "with `--render-only`, which shows every saved row");
+            ignored_flags::warn(
+                &["SYSTEM", "--systems", "--nemeses"],
+                "with `--render-only`, which shows every saved row",
+            );
         } else if self.messages {
             ignored_flags::warn(&["--nemeses"], "with `--messages`, which measures without faults");
         }
@@ -240,13 +284,36 @@ impl Arguments {
 
 pub(super) fn matrix(arguments: &Arguments, registry: &Registry) -> Result<u8, CliError> {
     interrupt::install_handlers("stopping after the current runs; no table will be written");
+    arguments.seeds.validate(MAX_SEEDS)?;
     arguments.warn_about_ignored_flags();
-    if let Some(sample_size) = arguments.check {
-        return check::check(arguments, registry, sample_size.into());
+    let mut arguments = arguments.with_config_apart()?;
+
+    let exit_code = if let Some(sample_size) = arguments.check {
+        check::check(&arguments, registry, sample_size.into())?
+    } else if arguments.measures_all() {
+        let scope = arguments.scope(registry)?;
+        if arguments.out.is_none() && !arguments.quick && arguments.differs_from_saved_matrix(&scope) {
+            arguments.out = Some(saved_results::partial_results_dir());
+        }
+        measure_all(&arguments, &scope, registry)?
+    } else {
+        update_saved_matrix(&arguments, registry)?
+    };
+
+    if !arguments.servers {
+        arguments.open.show_file(&arguments.out_dir().join(if arguments.lessons {
+            index::FILE
+        } else {
+            "matrix.html"
+        }));
     }
+    Ok(exit_code)
+}
+
+fn update_saved_matrix(arguments: &Arguments, registry: &Registry) -> Result<u8, CliError> {
     output_dir::require_replaceable(arguments.out_dir(), &arguments.output_names()).map_err(CliError::usage)?;
     if arguments.render_only {
-        let arguments = Arguments { systems: Vec::new(), nemeses: Vec::new(), ..arguments.clone() };
+        let arguments = Arguments { systems: SystemArguments::default(), nemeses: Vec::new(), ..arguments.clone() };
         return check::regenerate(&arguments, registry);
     }
     if arguments.servers {
@@ -258,39 +325,53 @@ pub(super) fn matrix(arguments: &Arguments, registry: &Registry) -> Result<u8, C
     if arguments.messages {
         return measure_messages(arguments, registry);
     }
-    if arguments.lessons {
-        prepare_output_dir(arguments.out_dir(), &[index::FILE])?;
-        write_lessons(arguments.out_dir(), registry)?;
-        write_index(arguments.out_dir())?;
-        return Ok(0);
+
+    prepare_output_dir(arguments.out_dir(), &[index::FILE])?;
+    write_lessons(arguments.out_dir(), registry)?;
+    write_index(arguments.out_dir())?;
+    Ok(0)
+}
+
+/// Makes room for a new matrix. The tables and the examples of a matrix with other options are kept.
+fn claim_gallery(arguments: &Arguments, scope: &Scope) -> Result<Claim, CliError> {
+    let out_dir = arguments.out_dir();
+    if arguments.differs_from_saved_matrix(scope) {
+        saved_results::keep_tables(out_dir, "matrix", &TABLE_FILES)?;
     }
-    let scope = arguments.scope(registry)?;
-    let (out_dir, max_candidates) =
-        (arguments.out_dir(), if arguments.quick { MAX_SHRINK_CANDIDATES.1 } else { MAX_SHRINK_CANDIDATES.0 });
-    prepare_output_dir(out_dir, &[index::FILE])?;
-    let (aggregates, gallery_table) =
-        with_bar(arguments.parallelism(), |jobs, _| -> Result<_, JobsError<SweepError>> {
-            let aggregates = scope.measure(&scope.cells(), jobs)?;
-            let examples = gallery::find_counterexamples(&scope, &aggregates, !arguments.quick, jobs)?;
-            let sizes = gallery::write_gallery(
-                &scope,
-                &examples,
-                max_candidates,
-                &out_dir.join(counterexamples::GALLERY_DIR),
-                jobs,
-            )?;
-            Ok((aggregates, counterexamples::data_table(&examples.into_iter().zip(sizes).collect::<Vec<_>>())))
-        })?;
+
+    let claim = Claim::new(out_dir, &[counterexamples::GALLERY_DIR]).map_err(|error| write_error(out_dir, &error))?;
+    if !arguments.has_explicit_scope() {
+        claim.clear().map_err(|error| write_error(out_dir, &error))?;
+    }
+    Ok(claim)
+}
+
+fn measure_all(arguments: &Arguments, scope: &Scope, registry: &Registry) -> Result<u8, CliError> {
+    let out_dir = arguments.out_dir();
+    let first_seed = arguments.seeds().start;
+    let max_candidates = if arguments.quick { MAX_SHRINK_CANDIDATES.1 } else { MAX_SHRINK_CANDIDATES.0 };
+    prepare_output_dir(out_dir, &arguments.output_names())?;
+
+    let (aggregates, gallery_table) = with_bar(arguments.parallelism(), |jobs, bar| -> Result<_, CliError> {
+        let aggregates = scope.measure_from(first_seed, &scope.cells(), jobs)?;
+        let examples = gallery::find_examples(scope, first_seed, &aggregates, !arguments.quick, jobs)?;
+
+        let _claim = bar.suspend(|| claim_gallery(arguments, scope))?;
+        let gallery_dir = out_dir.join(counterexamples::GALLERY_DIR);
+        let sizes = gallery::write_examples(scope, first_seed, &examples, max_candidates, &gallery_dir, jobs)?;
+        Ok((aggregates, counterexamples::data_table(&examples.into_iter().zip(sizes).collect::<Vec<_>>())))
+    })?;
+
     let rows: Vec<MatrixRow> = aggregates.iter().map(MatrixRow::from).collect();
     let csv_table = stored::to_table(&rows);
     write_file(&out_dir.join("matrix.csv"), &csv_table.csv())?;
-    Settings::new(arguments, &scope).write(out_dir)?;
+    Settings::new(arguments, scope).write(out_dir)?;
     if !arguments.quick {
         let message_counts =
-            with_bar(arguments.parallelism(), |jobs, _| messages::measure(&scope, &messages::CLUSTER_SIZES, jobs))?;
+            with_bar(arguments.parallelism(), |jobs, _| messages::measure(scope, &messages::CLUSTER_SIZES, jobs))?;
         write_file(&out_dir.join(messages::CSV_FILE), &message_counts.csv())?;
     }
-    write_pages(arguments, &csv_table, &arguments.regenerate_command(&scope), &scope)?;
+    write_pages(arguments, &csv_table, &arguments.regenerate_command(scope), scope)?;
     write_file(&out_dir.join(GALLERY_CSV_FILE), &gallery_table.csv())?;
     write_file(&out_dir.join(GALLERY_README_FILE), &counterexamples::render_markdown(&gallery_table, &scope.registry))?;
     if !arguments.quick {
@@ -307,9 +388,17 @@ fn measure_messages(arguments: &Arguments, registry: &Registry) -> Result<u8, Cl
     let scope = saved_scope.apply_to(arguments)?.scope(registry)?;
     let message_counts =
         with_bar(arguments.parallelism(), |jobs, _| messages::measure(&scope, &messages::CLUSTER_SIZES, jobs))?;
-    write_file(&out_dir.join(messages::CSV_FILE), &message_counts.csv())?;
-    write_pages(arguments, &check::read_table(out_dir, "matrix.csv")?, &saved_scope.command(), &scope)?;
-    print_info(message_counts.to_plain_text().trim_end());
+
+    let mut table = message_counts.clone();
+    if arguments.has_explicit_scope() {
+        let is_measured = |row: &Vec<String>| message_counts.rows.iter().any(|new_row| new_row[0] == row[0]);
+        let saved_rows = read_message_counts(out_dir)?.rows.into_iter();
+        table.rows.extend(saved_rows.filter(|row| row.len() == message_counts.head.len() && !is_measured(row)));
+    }
+    write_file(&out_dir.join(messages::CSV_FILE), &table.csv())?;
+
+    check::render_pages(&arguments.without_scope(), registry)?;
+    print_verbatim(message_counts.to_plain_text().trim_end());
     Ok(0)
 }
 
@@ -338,7 +427,8 @@ fn generate_pages(
 ) -> Result<Vec<(&'static str, String)>, CliError> {
     let out_dir = arguments.out_dir();
     let rows = stored::parse_rows(csv_table);
-    let designs = with_bar(arguments.parallelism(), |jobs, _| Designs::for_rows(&rows, scope, jobs));
+    let designs =
+        with_bar(arguments.parallelism(), |jobs, _| Designs::measure_from(arguments.seeds().start, &rows, scope, jobs));
     let designs = designs.map_err(|error| match error {
         JobsError::Stopped { done, all } => interrupt::nothing_written_error(done, all),
         JobsError::Failed(error) => CliError::internal(error),
@@ -373,7 +463,7 @@ fn write_index(out_dir: &Path) -> Result<(), CliError> {
 
 fn print_summary(rows: &[MatrixRow], out_dir: &Path) {
     super::planted_bugs::emit_json_rows("matrix", &stored::to_table(rows));
-    describe::short_table(rows).to_plain_text().lines().for_each(print_info);
+    describe::short_table(rows).to_plain_text().lines().for_each(print_verbatim);
     print_info("");
     if rows.iter().any(|row| !row.has_claim()) {
         print_info("Parentheses mark faults that the system does not claim to tolerate.");

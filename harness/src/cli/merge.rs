@@ -3,9 +3,10 @@
 
 use std::path::PathBuf;
 
+use super::arguments::JobsArgument;
 use super::campaign::outputs::{self, ReportingOptions};
 use super::campaign::regression_tests;
-use super::{CliError, cpu_count, interrupt};
+use super::{CliError, interrupt};
 use netsplit_campaign::jobs::Jobs;
 use netsplit_campaign::merge;
 
@@ -29,15 +30,14 @@ pub(super) struct Arguments {
     #[arg(required = true, value_name = "DIR")]
     shards: Vec<PathBuf>,
     /// Output directory for the merged results
-    #[arg(long, value_name = "DIR", default_value = "results/campaigns/merged")]
+    #[arg(short, long, alias = "output", value_name = "DIR", default_value = "results/campaigns/merged")]
     out: PathBuf,
     /// File that lists known issues. A failure that matches a known issue does not fail the campaign [default:
     /// netsplit-accepted.toml, if it exists]
     #[arg(long, value_name = "FILE")]
     accepted: Option<PathBuf>,
-    /// Number of findings to shrink in parallel [default: the number of CPU cores]
-    #[arg(long, value_parser = clap::value_parser!(u16).range(1..=1024))]
-    jobs: Option<u16>,
+    #[command(flatten)]
+    jobs: JobsArgument,
     #[command(flatten)]
     telling: ReportingOptions,
 }
@@ -46,11 +46,7 @@ pub(super) fn merge(arguments: &Arguments) -> Result<u8, CliError> {
     let out_dir = &arguments.out;
     let baseline = arguments.telling.resolve_baseline()?;
     interrupt::install_handlers("stopping and saving partial results");
-    let jobs = Jobs {
-        at_a_time: arguments.jobs.map_or_else(cpu_count, usize::from),
-        stop: &interrupt::stop_requested,
-        progress: &|_, _| (),
-    };
+    let jobs = Jobs { at_a_time: arguments.jobs.count(), stop: &interrupt::stop_requested, progress: &|_, _| () };
     let outcome = merge::merge(
         &arguments.shards,
         out_dir,

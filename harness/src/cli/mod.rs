@@ -1,5 +1,6 @@
 //! The command line: its commands and their terminal output. `docs/verdicts.md` describes the exit codes.
 
+mod arguments;
 mod auto_shrink;
 mod bench;
 mod bisect;
@@ -42,15 +43,19 @@ mod reference;
 mod replay;
 mod run;
 mod run_path;
+mod saved_results;
 mod search_flags;
 mod serve;
 mod shell;
+mod short_help;
 mod shrink;
 mod shrink_progress;
+mod spellings;
 mod strongest_model;
 mod summary;
 mod usage;
 mod view;
+mod wrap;
 
 use std::path::Path;
 use std::process::ExitCode;
@@ -265,6 +270,7 @@ fn run_command(registry: &Registry) -> ExitCode {
     };
     arguments.output.apply();
     notice::set_listener(output::warn);
+    spellings::print_notes(&matches);
     ignored_flags::record(&command, &matches);
     ignored_flags::warn_about_verbosity(matches.subcommand_name().unwrap_or_default());
 
@@ -303,6 +309,9 @@ fn run_command(registry: &Registry) -> ExitCode {
         Ok(exit_code) => {
             ignored_flags::warn_about_missing_json();
             ExitCode::from(exit_code)
+        }
+        Err(cli_error) if cli_error.exit_code == interrupt::EXIT_INTERRUPTED && interrupt::is_pipe_closed() => {
+            ExitCode::from(interrupt::EXIT_CLOSED_PIPE)
         }
         Err(cli_error) => {
             warn(&cli_error.message);

@@ -5,6 +5,7 @@ use std::path::{Path, PathBuf};
 use netsplit_campaign::exercises::Exercise;
 
 use super::dependency::{Dependency, SOURCE_FLAG};
+use super::output::print_verbatim;
 use super::{CliError, print_info};
 use crate::registry::Registry;
 
@@ -137,7 +138,7 @@ fn create_design(name: &str, arguments: &Arguments) -> Result<u8, CliError> {
     let dependency = create_crate(name, arguments, DESIGN_FILES)?;
     print_info(&format!("created {name}: a link shortener with a primary and backups, in src/replica.rs"));
     print_info(&format!("uses    netsplit from {dependency}"));
-    print_info(&format!("compare cd {name} && cargo run -- compare"));
+    print_verbatim(&format!("compare cd {name} && cargo run -- compare"));
     Ok(0)
 }
 
@@ -145,8 +146,8 @@ fn create_register(name: &str, arguments: &Arguments) -> Result<u8, CliError> {
     let dependency = create_crate(name, arguments, REGISTER_FILES)?;
     print_info(&format!("created {name}: a replicated register with a deliberate bug, and a test that finds the bug"));
     print_info(&format!("uses    netsplit from {dependency}"));
-    print_info(&format!("test    cd {name} && cargo test -- --nocapture"));
-    print_info(&format!("explore cd {name} && cargo run --features cli --example netsplit -- run --seed 0..20"));
+    print_verbatim(&format!("test    cd {name} && cargo test -- --nocapture"));
+    print_verbatim(&format!("explore cd {name} && cargo run --features cli --example netsplit -- run --seeds 0..20"));
     Ok(0)
 }
 
@@ -198,7 +199,7 @@ fn create_exercise(exercise: Exercise, name: &str) -> Result<u8, CliError> {
         write_file(&dir.join(path), text)?;
     }
     print_info(&format!("created {name}: read its README.md, and write your code in stages.py"));
-    print_info(&format!("check   cd {} && netsplit grade", crate::untrusted::shell_quote(name)));
+    print_verbatim(&format!("check   cd {} && netsplit grade", crate::untrusted::shell_quote(name)));
     Ok(0)
 }
 

@@ -19,9 +19,8 @@ use std::sync::atomic::{AtomicBool, Ordering};
 use console::{Style, Term};
 use netsplit_checker::escape;
 use serde::Serialize;
-use textwrap::{Options, WordSplitter, wrap};
 
-use super::CliError;
+use super::{CliError, interrupt, wrap};
 use crate::judge::Overall;
 use crate::report::verdict_style;
 use crate::untrusted::{escape_for_terminal, truncate_and_escape};
@@ -71,8 +70,11 @@ fn output_mode() -> OutputMode {
 
 /// Returns the width of the terminal, or `None` if standard output is not a terminal.
 pub(super) fn terminal_width() -> Option<usize> {
-    let terminal = Term::stdout();
-    terminal.size_checked().filter(|_| terminal.is_term()).map(|(_, columns)| columns.into())
+    width_of(&Term::stdout())
+}
+
+fn width_of(stream: &Term) -> Option<usize> {
+    stream.is_term().then(|| stream.size_checked().map_or(DEFAULT_COLUMNS, |(_, columns)| columns.into()))
 }
 
 /// Returns `true` if `--verbose` is set.
@@ -100,7 +102,36 @@ pub(super) fn print_info(line: &str) {
 /// Prints a line even with `--quiet`, but not in JSON mode. The line is sanitized, because it may quote untrusted text.
 pub(super) fn print_important(line: &str) {
     if !is_json() {
+        print(&fit_to(&Term::stdout(), sanitize(line)));
+    }
+}
+
+/// Like [`print_info`], for a command, a log line or a table, which wrapping would damage.
+pub(super) fn print_verbatim(line: &str) {
+    if !output_mode().is_quiet {
+        print_important_verbatim(line);
+    }
+}
+
+/// Like [`print_verbatim`], but also prints with `--quiet`.
+pub(super) fn print_important_verbatim(line: &str) {
+    if !is_json() {
         print(&sanitize(line));
+    }
+}
+
+/// Prints the title of a report, in the color of its verdict.
+pub(super) fn print_title(overall: Overall, title: &str) {
+    if !is_json() {
+        print(&colorize(&verdict_style(overall).bold(), &fit_to(&Term::stdout(), sanitize(title))));
+    }
+}
+
+/// Wraps text if `stream` is a terminal. Otherwise, lines are left intact so that scripts can search them.
+fn fit_to(stream: &Term, text: String) -> String {
+    match width_of(stream) {
+        Some(columns) => wrap::aligned(&text, columns),
+        None => text,
     }
 }
 
@@ -145,10 +176,7 @@ const EVIDENCE_INDENT: &str = "      ";
 /// Wraps text at word boundaries to the terminal width. If `columns` is `None`, lines are left intact so that scripts
 /// can search them.
 fn wrap_to_width(text: &str, columns: Option<usize>, indent: &str) -> String {
-    let Some(columns) = columns else { return text.to_owned() };
-    let options = Options::new(columns).subsequent_indent(indent).word_splitter(WordSplitter::NoHyphenation);
-    let options = options.break_words(false);
-    text.lines().flat_map(|line| wrap(line, &options)).collect::<Vec<_>>().join("\n")
+    columns.map_or_else(|| text.to_owned(), |columns| wrap::with_indent(text, columns, indent.len()))
 }
 
 /// Prints a label followed by text, wrapped with a hanging indent. For example: `why       Crash n1, …`.
@@ -156,10 +184,8 @@ pub(super) fn print_labeled(label: &str, text: &str) {
     if is_json() {
         return;
     }
-    let options = Options::new(terminal_width().unwrap_or(DEFAULT_COLUMNS))
-        .subsequent_indent("          ")
-        .word_splitter(WordSplitter::NoHyphenation);
-    for (index, line) in wrap(&truncate_and_escape(&format!("{label:<9} {text}")), options).iter().enumerate() {
+    let line = truncate_and_escape(&format!("{label:<9} {text}")).replace('\n', "\n          ");
+    for (index, line) in wrap::with_indent(&line, terminal_width().unwrap_or(DEFAULT_COLUMNS), 10).lines().enumerate() {
         let label = if index == 0 { label } else { "" };
         let (label, rest) = line.split_at_checked(label.len()).unwrap_or(("", line));
         print(&format!("{}{rest}", colorize(&Style::new().bold(), label)));
@@ -201,9 +227,9 @@ pub(super) fn print_workflow_command(command: &str) {
 
 fn write_line(line: &str) {
     match writeln!(std::io::stdout().lock(), "{line}") {
-        // A broken pipe (as with `| head`) ends the output, but is not an error for the command.
-        Err(error) if error.kind() != ErrorKind::BrokenPipe => drop(STDOUT_ERROR.set(error.to_string())),
-        _ => {}
+        Err(error) if error.kind() == ErrorKind::BrokenPipe => interrupt::stop_for_closed_pipe(),
+        Err(error) => drop(STDOUT_ERROR.set(error.to_string())),
+        Ok(()) => {}
     }
 }
 
@@ -220,14 +246,19 @@ pub(super) fn check_stdout(exit_code: u8) -> Result<u8, CliError> {
 
 /// Prints a warning or an error to standard error, in every output mode.
 pub(super) fn warn(line: &str) {
+    write_to_stderr(format!("netsplit: {}", truncate_and_escape(line)));
+}
+
+fn write_to_stderr(line: String) {
+    let text = fit_to(&Term::stderr(), line);
     // If standard error is closed, there is nowhere to report the failure.
-    let _write_result = writeln!(std::io::stderr().lock(), "netsplit: {}", truncate_and_escape(line));
+    let _write_result = writeln!(std::io::stderr().lock(), "{}", escape::disable_ci_commands(&text));
 }
 
 /// Prints a progress line to standard error, so that standard output holds only results.
 pub(super) fn print_progress(line: &str) {
     if prints_info() {
-        let _write_result = writeln!(std::io::stderr().lock(), "{}", truncate_and_escape(line));
+        write_to_stderr(truncate_and_escape(line));
     }
 }
 

@@ -3,13 +3,16 @@
 mod check;
 
 use std::collections::BTreeMap;
+use std::ops::Range;
 use std::path::{Path, PathBuf};
 
 use indicatif::ProgressBar;
 
-use super::output::{self, print_info};
+use super::arguments::{JobsArgument, SeedArguments, SystemArguments, with_default};
+use super::output::{self, print_info, print_verbatim};
 use super::progress_bar::with_bar;
-use super::{CliError, cpu_count, interrupt, prepare_output_dir, write_file};
+use super::saved_results;
+use super::{CliError, interrupt, prepare_output_dir, write_file};
 use crate::registry::Registry;
 use netsplit_campaign::SweepError;
 use netsplit_campaign::jobs::{Jobs, JobsError};
@@ -26,7 +29,7 @@ const EXAMPLES: &str = "Examples:
     netsplit planted-bugs
 
   Regenerate only the table rows for one variant:
-    netsplit planted-bugs --bugs redis-everysec
+    netsplit planted-bugs redis-everysec --out results
 
   Verify that results/zoo.csv is up to date:
     netsplit planted-bugs --check
@@ -47,34 +50,52 @@ const CSV_FILE: &str = "zoo.csv";
 
 const PAGE_FILE: &str = "zoo.md";
 
+const MAX_SEEDS: u64 = 1_000_000;
+
 /// Arguments of `planted-bugs`.
-#[derive(clap::Args)]
+#[derive(Clone, clap::Args)]
 #[command(after_help = EXAMPLES)]
+#[command(mut_arg("names", |names| names.help("Buggy variants to run [default: all]")))]
+#[command(mut_arg("systems", |systems| systems.alias("bugs")))]
+#[command(mut_arg("seeds", with_default("0..500; 0..12 with --quick")))]
 pub(super) struct Arguments {
-    /// Number of seeds to run for each buggy variant, starting at seed 0 [default: 500, or 12 with --quick]
-    #[arg(long, value_parser = clap::value_parser!(u64).range(1..=1_000_000))]
-    seeds: Option<u64>,
+    #[command(flatten)]
+    seeds: SeedArguments,
     /// Run fewer seeds and skip shrinking
     #[arg(long)]
     quick: bool,
-    /// Buggy variants to run, separated by commas. The saved results for the other variants are kept [default: all]
-    #[arg(long, value_delimiter = ',')]
-    bugs: Vec<String>,
-    /// Number of parallel runs [default: the number of CPU cores]
-    #[arg(long, value_parser = clap::value_parser!(u16).range(1..=1024))]
-    jobs: Option<u16>,
+    #[command(flatten)]
+    bugs: SystemArguments,
+    #[command(flatten)]
+    jobs: JobsArgument,
     /// Verify the saved results without writing any files. For each bug, the first seed that fails and the anomaly that
     /// is reported must match the entry in zoo.csv
-    #[arg(long, conflicts_with_all = ["seeds", "quick"])]
+    #[arg(long, conflicts_with_all = ["seeds", "seed", "quick"])]
     check: bool,
-    /// Output directory for zoo.md and zoo.csv [default: results, or results/quick with --quick]
-    #[arg(long, value_name = "DIR")]
+    /// Output directory for zoo.md and zoo.csv [default: results; results/quick with --quick; results/partial if a
+    /// partial experiment would replace saved rows]
+    #[arg(short, long, alias = "output", value_name = "DIR")]
     out: Option<PathBuf>,
 }
 
 impl Arguments {
-    fn seed_count(&self) -> u64 {
-        self.seeds.unwrap_or(if self.quick { 12 } else { 500 })
+    fn seeds(&self) -> Range<u64> {
+        self.seeds.for_measurements().unwrap_or(if self.quick { 0..12 } else { 0..500 })
+    }
+
+    /// Moves an experiment with selected variants or seeds to its own directory, if it would replace reference results.
+    fn sparing_saved_rows(&self, bugs: &[Bug]) -> Arguments {
+        let is_partial = !self.bugs.names().is_empty() || self.seeds.for_measurements().is_some();
+        let has_row = |table: Table| table.rows().any(|row| bugs.iter().any(|bug| describe::is_row_for(row, bug)));
+        if is_partial && !self.quick && self.out.is_none() && has_row(self.read_saved_table()) {
+            return Arguments { out: Some(saved_results::partial_results_dir()), ..self.clone() };
+        }
+        self.clone()
+    }
+
+    fn read_saved_table(&self) -> Table {
+        let text = std::fs::read_to_string(self.out_dir().join(CSV_FILE)).ok();
+        text.and_then(|text| Table::from_csv(&text).ok()).unwrap_or_else(describe::empty_table)
     }
 
     fn out_dir(&self) -> &Path {
@@ -82,25 +103,26 @@ impl Arguments {
     }
 
     fn parallelism(&self) -> usize {
-        self.jobs.map_or_else(cpu_count, usize::from)
+        self.jobs.count()
     }
 }
 
 /// Tests the buggy variants one at a time. Each row is saved as soon as it is complete, because a full run takes an
 /// hour or more and may be interrupted.
 pub(super) fn planted_bugs(arguments: &Arguments, registry: &Registry) -> Result<u8, CliError> {
-    let selected_bugs = select_bugs(&arguments.bugs)?;
+    arguments.seeds.validate(MAX_SEEDS)?;
+    let selected_bugs = select_bugs(&arguments.bugs.names())?;
     interrupt::install_handlers("stopping after the current runs; completed rows are saved");
     if arguments.check {
         return check::check(arguments, registry);
     }
+
+    let arguments = &arguments.sparing_saved_rows(&selected_bugs);
     prepare_output_dir(arguments.out_dir(), &[CSV_FILE, PAGE_FILE])?;
     let (available_bugs, unavailable_bugs): (Vec<Bug>, Vec<Bug>) =
         selected_bugs.into_iter().partition(|bug| bug.check_registered(registry).is_ok());
     let skip_reasons: Vec<String> = unavailable_bugs.iter().filter_map(|bug| skip_reason(bug, registry)).collect();
-    let saved_table =
-        std::fs::read_to_string(arguments.out_dir().join(CSV_FILE)).ok().and_then(|text| Table::from_csv(&text).ok());
-    let saved_table = saved_table.unwrap_or_else(describe::empty_table);
+    let saved_table = arguments.read_saved_table();
     let (mut signature_cache, mut new_rows) = (SignaturesByCell::new(), describe::empty_table());
     with_bar(arguments.parallelism(), |jobs, bar| {
         for bug in &available_bugs {
@@ -146,7 +168,7 @@ fn test_bug(
     jobs: &Jobs<'_>,
     bar: &ProgressBar,
 ) -> Result<Vec<String>, JobsError<SweepError>> {
-    let bug_result = planted_bugs::test_bug(*bug, arguments.seed_count(), signature_cache, registry, jobs)?;
+    let bug_result = planted_bugs::test_seeds(*bug, arguments.seeds(), signature_cache, registry, jobs)?;
     bar.suspend(|| print_info(&describe::progress_line(&bug_result)));
     let counterexample = if arguments.quick {
         None
@@ -181,7 +203,7 @@ pub(super) fn emit_json_rows(kind: &str, table: &Table) {
 fn print_summary(new_rows: &Table, skip_reasons: &[String], out_dir: &Path) {
     emit_json_rows("zoo", new_rows);
     print_info("");
-    print_info(describe::display_table(new_rows).to_plain_text().trim_end());
+    print_verbatim(describe::display_table(new_rows).to_plain_text().trim_end());
     print_info("");
     for line in describe::summary_lines(new_rows) {
         print_info(&line);

@@ -4,6 +4,7 @@ use std::path::PathBuf;
 
 use netsplit_learn::playground::Playground;
 
+use super::arguments::OpenArgument;
 use super::{CliError, print_info, run_path, view};
 use crate::browse;
 use crate::capsule::capsule_path;
@@ -17,6 +18,8 @@ pub(super) struct Arguments {
     /// The local port to listen on. Use 0 to pick a free port
     #[arg(long, default_value_t = 7228)]
     port: u16,
+    #[command(flatten)]
+    open: OpenArgument,
 }
 
 /// Serves the playground until the process is interrupted.
@@ -33,6 +36,7 @@ pub(super) fn playground(arguments: &Arguments, registry: &Registry) -> Result<u
         print_info(&format!(
             "The playground is at http://{address}{path} (local connections only). Press Ctrl-C to stop."
         ));
+        arguments.open.show(format!("http://{address}{path}"));
         browse::playground::serve(listener, playground).await
     })
 }

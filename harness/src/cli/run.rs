@@ -9,22 +9,27 @@ use std::collections::BTreeSet;
 use std::ops::Range;
 use std::path::{Path, PathBuf};
 
+use netsplit_campaign::cell::Cell;
 use netsplit_campaign::jobs::Jobs;
+use netsplit_campaign::record::RunOutcome;
+use netsplit_campaign::runs_table::{RUNS_FILE, RunsTable};
 use netsplit_core::capsule::run_dir_name_for;
 use netsplit_core::deployment::Server;
-use netsplit_core::judge::assessment::DISAGREEMENT;
+use netsplit_core::judge::assessment::{Assessment, DISAGREEMENT};
 
 use self::coverage::{report_coverage, report_goals, report_scenarios};
 pub(super) use self::seed::FinishedRun;
 use self::seed::SeedError;
 use self::seed_output::{Layout, format_scenario, print_node_logs, print_run};
-use super::config::{PlanArguments, PlanSource, seeds};
-use super::output::{is_verbose, print_info, warn};
+use super::arguments::{FailFastArgument, JobsArgument, OpenArgument, SeedArguments, with_default};
+use super::config::{PlanArguments, PlanSource};
+use super::output::{is_verbose, print_info, print_verbatim, warn};
 use super::programs::require_server_installed;
 use super::progress_bar::progress_bar;
+use super::saved_results::is_failure;
 use super::summary::Summary;
 use super::{
-    CliError, EXIT_HARNESS_FAILURE, auto_shrink, cpu_count, interrupt, prepare_indexed_runs_dir, worst_exit_code,
+    CliError, EXIT_HARNESS_FAILURE, auto_shrink, interrupt, prepare_indexed_runs_dir, worst_exit_code, write_error,
 };
 use crate::cli::programs::require_engine;
 use crate::judge::Overall;
@@ -41,7 +46,7 @@ Examples:
     netsplit run
 
   Test Raft with 20 seeds, each with a different mix of faults:
-    netsplit run raft --nemesis swarm --seed 0..20
+    netsplit run raft --nemesis swarm --seeds 0..20
 
   Show why a CRDT is not linearizable:
     netsplit run crdt --model linearizable
@@ -49,22 +54,27 @@ Examples:
   Show that Redis loses acknowledged writes in a power loss:
     netsplit run redis-everysec --workload set --nemesis power-loss
 
+  Read from one replica, and isolate n1 from 4 s to 7 s:
+    netsplit run quorum:r=1 --fault isolate=n1,at=4s,for=3s
+
   Test your own server:
-    netsplit run ./netsplit.toml --nemesis partition+crash";
+    netsplit run ./netsplit.toml --nemesis partition+crash
+
+Each run writes its report (report.html and report.md), its operations (history.csv and history.jsonl), results.json, \
+log.txt and a replay file, capsule.json. A range of seeds also writes runs.csv, with one row per run.";
 
 /// Arguments of `run`.
 #[derive(clap::Args)]
-#[command(after_help = EXAMPLES)]
+#[command(after_help = EXAMPLES, mut_arg("seed", with_default("0")))]
 pub(super) struct Arguments {
     #[command(flatten)]
     plan: PlanArguments,
-    /// A seed, or a range of seeds. For example, `0..50` runs seeds 0 through 49
-    #[arg(help_heading = "Run options", long, alias = "seeds", default_value = "0", value_parser = seeds)]
-    seed: Range<u64>,
-    /// Number of parallel runs [default: the number of CPU cores]
-    #[arg(help_heading = "Run options", long, value_name = "N")]
-    #[arg(value_parser = clap::value_parser!(u16).range(1..=1024))]
-    jobs: Option<u16>,
+    #[command(flatten, next_help_heading = "Run options")]
+    seeds: SeedArguments,
+    #[command(flatten)]
+    fail_fast: FailFastArgument,
+    #[command(flatten)]
+    jobs: JobsArgument,
     /// Require the selected faults to affect every possible target (such as each host or network link) in at least one
     /// run. If a target is missed, exit with code 2 (inconclusive)
     #[arg(help_heading = "Run options", long = "require-coverage", alias = "require")]
@@ -73,28 +83,40 @@ pub(super) struct Arguments {
     #[arg(help_heading = "Run options", long)]
     no_shrink: bool,
     /// Output directory. Each run gets its own subdirectory
-    #[arg(help_heading = "Run options", long, value_name = "DIR", default_value = "results/runs")]
+    #[arg(
+        help_heading = "Run options",
+        short,
+        long,
+        alias = "output",
+        value_name = "DIR",
+        default_value = "results/runs"
+    )]
     out: PathBuf,
+    #[command(flatten)]
+    open: OpenArgument,
 }
 
 pub(super) fn run(arguments: &Arguments, registry: &Registry) -> Result<u8, CliError> {
     let source = arguments.plan.plan_source(registry)?;
+    let seeds = arguments.seeds.for_tests();
 
     // A configuration error affects every seed, so report it before any run starts.
-    let first_case = source.generate_case(arguments.seed.start).map_err(CliError::usage)?;
+    let first_case = source.generate_case(seeds.start).map_err(CliError::usage)?;
     require_server_installed(&first_case.registry)?;
 
     let batch = Batch {
         source,
-        seeds: arguments.seed.clone(),
+        seeds: seeds.clone(),
         jobs: arguments.jobs,
+        fail_fast: arguments.fail_fast.is_set,
+        open: arguments.open,
         require_coverage: arguments.require,
         redis_version: real_redis_version(&first_case)?,
         out_dir: &arguments.out,
         print_log: false,
         shrink_failures: !arguments.no_shrink,
     };
-    batch.source.warn_about_ignored_flags(&first_case, arguments.seed.clone());
+    batch.source.warn_about_ignored_flags(&first_case, seeds);
     batch.run()
 }
 
@@ -113,13 +135,16 @@ fn real_redis_version(case: &Case) -> Result<Option<String>, CliError> {
 }
 
 /// A batch of runs over a range of seeds.
+#[expect(clippy::struct_excessive_bools, reason = "each field is an independent flag")]
 pub(super) struct Batch<'a> {
     /// Generates the plan for each seed.
     pub(super) source: PlanSource,
     /// The seeds to run.
     pub(super) seeds: Range<u64>,
-    /// The number of parallel runs. Defaults to the number of CPU cores.
-    pub(super) jobs: Option<u16>,
+    pub(super) jobs: JobsArgument,
+    /// Whether to start no further run after a failure.
+    pub(super) fail_fast: bool,
+    pub(super) open: OpenArgument,
     /// Whether the batch is inconclusive unless its faults affect every possible target.
     pub(super) require_coverage: bool,
     /// The version of the real Redis server, if the runs use one.
@@ -140,7 +165,7 @@ impl Batch<'_> {
         interrupt::install_handlers("stopping after the current runs finish");
         self.print_header(&first_case);
 
-        let (finished_runs, error_count) = self.run_seeds();
+        let SeedResults { finished_runs, error_count, table } = self.run_seeds();
         // Seeds start in order, and every started seed is completed, so the skipped seeds are the end of the range.
         let skipped_seeds = self.seeds.start + (finished_runs.len() + error_count) as u64..self.seeds.end;
 
@@ -156,7 +181,11 @@ impl Batch<'_> {
             shrunk_runs: &shrunk_runs,
         };
         summary.print();
+        self.write_table(table)?;
         super::update_index(self.out_dir)?;
+        if let Some(dir) = summary.shown_dir() {
+            self.open.show_file(&dir.join("report.html"));
+        }
 
         report_scenarios(&finished_runs);
         let misses_coverage = report_coverage(&finished_runs, self.require_coverage);
@@ -179,12 +208,20 @@ impl Batch<'_> {
         Ok(worst_exit_code(verdicts.into_iter().map(Overall::exit_code)))
     }
 
+    fn write_table(&self, table: RunsTable) -> Result<(), CliError> {
+        let path = self.out_dir.join(RUNS_FILE);
+        if self.seed_count() > 1 && table.write(self.out_dir).map_err(|error| write_error(&path, &error))? {
+            print_verbatim(&format!("table   {}", path.display()));
+        }
+        Ok(())
+    }
+
     fn seed_count(&self) -> u64 {
         self.seeds.end - self.seeds.start
     }
 
     pub(super) fn parallelism(&self) -> usize {
-        self.jobs.map_or_else(cpu_count, usize::from)
+        self.jobs.count()
     }
 
     fn varies_by_seed(&self) -> bool {
@@ -193,6 +230,9 @@ impl Batch<'_> {
 
     fn print_header(&self, first_case: &Case) {
         print_info(&format_header(first_case, self.varies_by_seed(), &self.seeds));
+        if let Some(version) = &self.redis_version {
+            print_info(&format!("The data is in a real Redis server (redis-server {version})."));
+        }
 
         let timeouts = first_case.node_kind().server().map(Server::timeouts).unwrap_or_default();
         if is_verbose() && !timeouts.is_empty() {
@@ -218,12 +258,12 @@ impl Batch<'_> {
         })
     }
 
-    /// Runs the seeds in parallel, and prints them in order. Returns the finished runs and the number of other seeds
-    /// that were attempted.
-    fn run_seeds(&self) -> (Vec<FinishedRun>, usize) {
+    /// Runs the seeds in parallel, and prints them in order.
+    fn run_seeds(&self) -> SeedResults {
         let bar = progress_bar(self.seed_count());
         let mut finished_runs = Vec::new();
         let mut seen_signatures = BTreeSet::new();
+        let mut table = RunsTable::default();
         let mut error_count = 0;
         let mut fatal_errors = BTreeSet::new();
 
@@ -238,8 +278,10 @@ impl Batch<'_> {
                     seen_signatures.extend(signatures);
 
                     bar.suspend(|| self.print_seed(&run));
+                    table.add(&cell_of(&run.case), seed, &run.outcome, &run.assessment);
+                    let should_stop = self.fail_fast && is_failure(run.results.overall);
                     finished_runs.push(run);
-                    return true;
+                    return !should_stop;
                 }
                 Err(SeedError::Run(message)) => (message, true),
                 Err(SeedError::Fatal(message)) => (message, false),
@@ -251,15 +293,18 @@ impl Batch<'_> {
             if should_continue || fatal_errors.insert(message.clone()) {
                 bar.suspend(|| warn(&format!("seed {seed}: {message}")));
             }
+            if let Ok(case) = self.source.generate_case(seed) {
+                table.add(&cell_of(&case), seed, &RunOutcome::NotRun { why: message }, &Assessment::default());
+            }
             error_count += 1;
-            should_continue
+            should_continue && !self.fail_fast
         };
 
         let jobs = Jobs { at_a_time: self.parallelism(), stop: &interrupt::stop_requested, progress: &|_, _| () };
         jobs.for_each_ordered(self.seeds.clone(), |seed| self.run_seed(seed), handle_result);
 
         bar.finish_and_clear();
-        (finished_runs, error_count)
+        SeedResults { finished_runs, error_count, table }
     }
 
     fn print_seed(&self, run: &FinishedRun) {
@@ -273,6 +318,18 @@ impl Batch<'_> {
             print_node_logs(run);
         }
     }
+}
+
+/// The results of the seeds that were started.
+struct SeedResults {
+    finished_runs: Vec<FinishedRun>,
+    /// The number of seeds that could not run.
+    error_count: usize,
+    table: RunsTable,
+}
+
+fn cell_of(case: &Case) -> Cell {
+    Cell::new(case.system.name, case.workload.name, &case.nemesis)
 }
 
 /// Formats the header line, such as `redis · register · partition+crash · seed 0`.

@@ -3,12 +3,13 @@
 use std::path::{Path, PathBuf};
 use std::time::Duration;
 
+use super::arguments::{JobsArgument, OpenArgument};
 use super::auto_shrink::{ShrunkRun, now, shrink_with_progress};
-use super::output::{self, print_info};
+use super::output::{self, print_info, print_verbatim};
 use super::replay::{ProgramConsent, engine_mismatch_message, require_replayable, rerun, verify_replay};
 use super::shrink_progress::with_progress;
 use super::summary::print_summary;
-use super::{CliError, cpu_count, interrupt, run_path};
+use super::{CliError, interrupt, run_path};
 use crate::capsule;
 use crate::real_duration;
 use crate::registry::Registry;
@@ -32,12 +33,13 @@ pub(super) struct Arguments {
     /// 300s for real programs, and a deterministic work limit for simulated systems]
     #[arg(long, value_name = "TIME", value_parser = parse_budget)]
     budget: Option<Duration>,
-    /// Number of parallel runs [default: the number of CPU cores]
-    #[arg(long, value_name = "N", value_parser = clap::value_parser!(u16).range(1..=1024))]
-    jobs: Option<u16>,
+    #[command(flatten)]
+    jobs: JobsArgument,
     /// Output directory [default: the directory that contains the original run]
-    #[arg(long, value_name = "DIR")]
+    #[arg(short, long, alias = "output", value_name = "DIR")]
     out: Option<PathBuf>,
+    #[command(flatten)]
+    open: OpenArgument,
     #[command(flatten)]
     consent: ProgramConsent,
 }
@@ -81,8 +83,7 @@ pub(super) fn shrink(arguments: &Arguments, registry: &Registry) -> Result<u8, C
     let original_size = Size::from_plan(&trial.case);
     let (budget, max_work) =
         search_limits(&trial.case, arguments.budget, REAL_PROGRAM_BUDGET, work::THOROUGH_WORK_LIMIT);
-    let limits =
-        (arguments.jobs.map_or_else(cpu_count, usize::from), budget.saturating_sub(started_at.elapsed()), max_work);
+    let limits = (arguments.jobs.count(), budget.saturating_sub(started_at.elapsed()), max_work);
     let shrink_result = shrink_with_progress(trial, &signature, limits).map_err(CliError::internal)?;
     let dir = out_dir.join(format!("{}-shrunk", capsule::run_dir_name(&shrink_result.trial.case)));
     shrink_result
@@ -91,6 +92,7 @@ pub(super) fn shrink(arguments: &Arguments, registry: &Registry) -> Result<u8, C
         .map_err(|error| super::write_error(&dir, &error))?;
     super::update_index(out_dir)?;
     print_result(&original_size, &shrink_result, &dir, budget);
+    arguments.open.show_file(&dir.join("report.html"));
     let shrunk_run = ShrunkRun { original_size, shrunk: shrink_result, dir };
     output::emit_json("shrink", &shrunk_run.to_json());
     let ShrunkRun { shrunk: shrink_result, .. } = shrunk_run;
@@ -121,8 +123,8 @@ fn print_result(original_size: &Size, shrink_result: &ShrinkResult, dir: &Path, 
     print_info("The shrunk run was replayed twice with identical results.");
     print_info("");
     print_summary(trial, trial.results.evidence_of(signature));
-    print_info(&format!("report  {}", dir.join("report.html").display()));
-    print_info(&format!("replay  {}", Launcher::current().replay_command(&dir.join("capsule.json"))));
+    print_verbatim(&format!("report  {}", dir.join("report.html").display()));
+    print_verbatim(&format!("replay  {}", Launcher::current().replay_command(&dir.join("capsule.json"))));
     super::summary::print_debug_command(trial, dir);
 }
 

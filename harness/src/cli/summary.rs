@@ -14,7 +14,7 @@ use netsplit_report::{assessment_text, format_count};
 use serde_json::json;
 
 use super::auto_shrink::ShrunkRun;
-use super::output::{self, print_important, print_info};
+use super::output::{self, print_important, print_info, print_verbatim};
 use super::run::FinishedRun;
 use super::{print_evidence, print_steps, run_path};
 use crate::capsule;
@@ -30,7 +30,7 @@ pub(super) struct Summary<'a> {
     pub(super) finished_runs: &'a [FinishedRun],
     /// The number of seeds that could not run.
     pub(super) error_count: usize,
-    /// The seeds that were skipped because of an interrupt.
+    /// The seeds that were skipped because of an interrupt or `--fail-fast`.
     pub(super) skipped_seeds: &'a Range<u64>,
     /// The number of runs that were requested.
     pub(super) requested_runs: u64,
@@ -39,12 +39,21 @@ pub(super) struct Summary<'a> {
 }
 
 impl Summary<'_> {
+    /// Returns the first run with the most severe verdict.
+    fn worst_run(&self) -> Option<&FinishedRun> {
+        // `max_by_key` returns the last maximum.
+        self.finished_runs.iter().rev().max_by_key(|run| run.results.overall)
+    }
+
+    /// Returns the directory of the run whose report the summary links to.
+    pub(super) fn shown_dir(&self) -> Option<&Path> {
+        Some(self.shrunk_runs.first().map_or(&self.worst_run()?.dir, |failure| &failure.dir))
+    }
+
     /// Prints the summary.
     pub(super) fn print(&self) {
         self.print_counts();
-        // Show the first run with the most severe verdict. `max_by_key` returns the last maximum, so iterate in
-        // reverse.
-        let Some(worst_run) = self.finished_runs.iter().rev().max_by_key(|run| run.results.overall) else { return };
+        let Some((worst_run, dir)) = self.worst_run().zip(self.shown_dir()) else { return };
         self.print_assessment(worst_run);
         for CheckerResult { checker, verdict } in &worst_run.results.verdicts {
             if let netsplit_checker::Verdict::Unknown(cause) = verdict {
@@ -52,20 +61,22 @@ impl Summary<'_> {
             }
         }
         let (leading_failures, other_failures) = self.shrunk_runs.split_at(self.shrunk_runs.len().min(1));
-        let dir = leading_failures.first().map_or(&worst_run.dir, |primary_failure| &primary_failure.dir);
         if let Some(primary_failure) = leading_failures.first() {
             print_failure(primary_failure);
         } else if let Some(trial) = &worst_run.trial {
-            print_important(&format!("seed {}:", worst_run.case.seed));
+            print_important(&format!("seed {}:\n", worst_run.case.seed));
             print_summary(trial, trial.results.evidence().next().map(|(_, evidence)| evidence));
         }
         let shown_trial = leading_failures.first().map(|failure| &failure.shrunk.trial).or(worst_run.trial.as_ref());
         self.print_other_guesses(shown_trial);
+        if shown_trial.is_some() {
+            print_info("");
+        }
         if let Some(hint) = worst_run.hint {
             print_info(&format!("hint    {hint}"));
         }
-        print_info(&format!("report  {}", dir.join("report.html").display()));
-        print_info(&format!("replay  {}", replay_command(&worst_run.case, dir)));
+        print_verbatim(&format!("report  {}", dir.join("report.html").display()));
+        print_verbatim(&format!("replay  {}", replay_command(&worst_run.case, dir)));
         if let Some(trial) = shown_trial {
             print_debug_command(trial, dir);
         }
@@ -73,12 +84,15 @@ impl Summary<'_> {
             let original_run =
                 self.finished_runs.iter().find(|run| run.case.seed == primary_failure.shrunk.trial.case.seed);
             if let Some(original_run) = original_run {
-                print_info(&format!("full    {} (before shrinking)", original_run.dir.join("report.html").display()));
+                print_verbatim(&format!(
+                    "full    {} (before shrinking)",
+                    original_run.dir.join("report.html").display()
+                ));
             }
         }
         for other_failure in other_failures {
             let (signature, report_path) = (&other_failure.shrunk.signature, other_failure.dir.join("report.html"));
-            print_info(&format!("also    {signature}: {}", report_path.display()));
+            print_verbatim(&format!("also    {signature}: {}", report_path.display()));
         }
         if worst_run.results.evidence().next().is_some() {
             print_next_steps(worst_run, leading_failures.first());
@@ -181,14 +195,14 @@ fn print_failure(ShrunkRun { original_size: size_before, shrunk, .. }: &ShrunkRu
         .describe_change_from(size_before)
         .map(|size_change| format!(", shrunk {size_change}"))
         .unwrap_or_default();
-    print_important(&format!("{}{size_change}:", shrunk.signature));
+    print_important(&format!("{}{size_change}:\n", shrunk.signature));
     print_summary(&shrunk.trial, shrunk.trial.results.evidence_of(&shrunk.signature));
 }
 
 /// Prints the top of the report. The checker's raw evidence follows only with `--verbose`.
 pub(super) fn print_summary(Trial { case, recording, results }: &Trial, evidence: Option<&Evidence>) {
     let report = Report { case, recording, results, replay: "", frequency: None };
-    print_important(&report.heading());
+    output::print_title(results.overall, &report.heading());
     report.summary().iter().for_each(|(label, line)| output::print_labeled(label, line));
     match evidence {
         Some(evidence) if output::is_verbose() => print_evidence(evidence),
@@ -205,7 +219,7 @@ pub(super) fn print_debug_command(Trial { case, recording, results }: &Trial, di
     let flags = ViolationTime::replay_flags(case, recording, results);
     if let Some(command) = flags.and_then(|flags| Launcher::current().debug_command(&dir.join("capsule.json"), &flags))
     {
-        print_info(&format!("debug   {command}"));
+        print_verbatim(&format!("debug   {command}"));
     }
 }
 
@@ -224,7 +238,7 @@ fn print_next_steps(worst_run: &FinishedRun, shrunk_run: Option<&ShrunkRun>) {
     let dir = shrunk_run.map_or(&worst_run.dir, |shrunk_run| &shrunk_run.dir);
     let run_arg = if is_latest { String::new() } else { format!(" {}", dir.display()) };
     let launcher = Launcher::current();
-    print_info(&format!(
+    print_verbatim(&format!(
         "next    {}  # print the report in the terminal",
         launcher.command(&format!("explain{run_arg}"))
     ));
@@ -234,6 +248,6 @@ fn print_next_steps(worst_run: &FinishedRun, shrunk_run: Option<&ShrunkRun>) {
         None => "reduce the run to a minimal example",
     };
     if !worst_run.case.is_nondeterministic() {
-        print_info(&format!("        {}   # {shrink_hint}", launcher.command(&format!("shrink{run_arg}"))));
+        print_verbatim(&format!("        {}   # {shrink_hint}", launcher.command(&format!("shrink{run_arg}"))));
     }
 }

@@ -3,19 +3,18 @@
 
 use std::process::ExitCode;
 
-use clap::Command;
+use clap::builder::StyledStr;
 use clap::error::{ContextKind, ErrorKind};
-use console::strip_ansi_codes;
-use textwrap::{Options, WordSplitter, fill};
+use clap::{Arg, Command};
 
-use super::EXIT_USAGE;
 use super::output::{DEFAULT_COLUMNS, print, terminal_width, warn};
+use super::{EXIT_USAGE, help, short_help, wrap};
 
 /// Handles a clap parse result that is not a command: prints the requested help or a usage error, and returns the exit
 /// code.
 pub(super) fn report_parse_error(error: &clap::Error, command: &Command) -> ExitCode {
     if !error.use_stderr() {
-        let help = error.render();
+        let help = find_short_page(command).unwrap_or_else(|| error.render());
         let help = if console::colors_enabled() { help.ansi().to_string() } else { help.to_string() };
         print(&wrap_help(&help, terminal_width().unwrap_or(DEFAULT_COLUMNS)));
         return ExitCode::SUCCESS;
@@ -29,28 +28,18 @@ pub(super) fn report_parse_error(error: &clap::Error, command: &Command) -> Exit
     ExitCode::from(EXIT_USAGE)
 }
 
-/// The minimum width of the description column in the help.
-const MIN_DESCRIPTION_WIDTH: usize = 30;
+/// Returns the short help page, if the arguments ask for it.
+fn find_short_page(command: &Command) -> Option<StyledStr> {
+    if std::env::args_os().find(|arg| arg == "-h" || arg == "--help")? != "-h" {
+        return None;
+    }
+    let short_command = short_help::shorten(help::with_main_commands(command.clone()));
+    short_command.try_get_matches().err().map(|error| error.render())
+}
 
 /// Wraps help text to the terminal width. clap writes each description on a single line, however long it is.
 fn wrap_help(help: &str, columns: usize) -> String {
-    let columns = columns.clamp(2 * MIN_DESCRIPTION_WIDTH, 110);
-    let line = |line: &str| {
-        let indent = " ".repeat(hanging_indent(&strip_ansi_codes(line), columns));
-        let options = Options::new(columns).subsequent_indent(&indent);
-        fill(line, options.break_words(false).word_splitter(WordSplitter::NoHyphenation))
-    };
-    help.trim_end().lines().map(line).collect::<Vec<_>>().join("\n")
-}
-
-/// Returns the indent for a help line's continuation lines. This is the start of the description column if enough width
-/// remains, or else the line's own indent plus four.
-fn hanging_indent(line: &str, columns: usize) -> usize {
-    let line_indent = line.len() - line.trim_start().len();
-    let Some(gap_offset) = line[line_indent..].find("  ") else { return line_indent };
-    let rest = &line[line_indent + gap_offset..];
-    let description_column = line_indent + gap_offset + rest.len() - rest.trim_start().len();
-    if description_column + MIN_DESCRIPTION_WIDTH <= columns { description_column } else { line_indent + 4 }
+    wrap::aligned(help.trim_end(), columns.clamp(2 * wrap::MIN_COLUMN_WIDTH, 110))
 }
 
 /// Formats the one-line error for the arguments that `command` rejected.
@@ -94,17 +83,34 @@ fn unknown_argument_message(input: &str, commands: [&Command; 2]) -> String {
             "unexpected argument `{parameter}`; a colon precedes each parameter, as in `SYSTEM:{parameter}`"
         );
     }
+    if !input.starts_with('-') && commands[0].get_name() == "run" {
+        return format!(
+            "unexpected argument `{}`; `run` takes one system, but `campaign` and `compare` take several",
+            input.escape_debug()
+        );
+    }
     if !input.starts_with('-') {
         return format!("unexpected argument `{}`", input.escape_debug());
     }
-    let options = commands.into_iter().flat_map(Command::get_arguments);
-    let spellings = options.filter_map(|option| Some((option, option.get_long()?))).flat_map(|(option, name)| {
+    let options = || commands.into_iter().flat_map(Command::get_arguments);
+    if let Some(flag) = options().find_map(|option| with_value(option, input.trim_start_matches('-'))) {
+        return format!("unknown option `{}` (did you mean `{flag}`?)", input.escape_debug());
+    }
+
+    let spellings = options().filter_map(|option| Some((option, option.get_long()?))).flat_map(|(option, name)| {
         let aliases = option.get_all_aliases().unwrap_or_default();
         aliases.into_iter().chain([name]).map(move |spelling| (spelling, name))
     });
     let suggestion =
         closest_name(input.trim_start_matches('-'), spellings).map(|name| format!(" (did you mean `--{name}`?)"));
     format!("unknown option `{}`{}", input.escape_debug(), suggestion.unwrap_or_default())
+}
+
+/// Returns a flag such as `--format json`, if `value` is one of the values of `option`.
+fn with_value(option: &Arg, value: &str) -> Option<String> {
+    let name = option.get_long()?;
+    let is_value = option.get_possible_values().iter().any(|known| known.get_name() == value && !known.is_hide_set());
+    is_value.then(|| format!("--{name} {value}"))
 }
 
 /// Returns the name that `input` abbreviates or misspells, given pairs of an accepted spelling and its preferred name.
@@ -166,7 +172,11 @@ mod tests {
             ("run --verbos", "unknown option `--verbos` (did you mean `--verbose`?); see `netsplit run --help`"),
             ("run --dur=5s", "unknown option `--dur` (did you mean `--duration`?); see `netsplit run --help`"),
             ("run --iterations 5", "unknown option `--iterations`; see `netsplit run --help`"),
-            ("run raft crdt", "unexpected argument `crdt`; see `netsplit run --help`"),
+            (
+                "run raft crdt",
+                "unexpected argument `crdt`; `run` takes one system, but `campaign` and `compare` take several; see `netsplit run --help`",
+            ),
+            ("run --json", "unknown option `--json` (did you mean `--format json`?); see `netsplit run --help`"),
             ("report --wide", "unknown option `--wide`; see `netsplit report --help`"),
             ("rnu", "unknown command `rnu` (did you mean `run`?); see `netsplit --help`"),
             ("compile", "unknown command `compile`; see `netsplit --help`"),
@@ -180,7 +190,7 @@ mod tests {
         ] {
             assert_eq!(error_message(args), expected);
         }
-        let message = error_message("list system");
-        assert!(message.contains("systems, workloads") && !message.contains('\n'), "{message}");
+        let message = error_message("completions bas");
+        assert!(message.contains("bash, elvish") && !message.contains('\n'), "{message}");
     }
 }

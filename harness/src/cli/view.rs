@@ -7,6 +7,7 @@ use std::path::PathBuf;
 use serde_json::json;
 use tokio::net::TcpListener;
 
+use super::arguments::OpenArgument;
 use super::{CliError, print_info};
 use crate::browse::serve;
 
@@ -19,6 +20,8 @@ pub(super) struct Arguments {
     /// The local port to listen on. Use 0 to pick a free port
     #[arg(long, default_value_t = 7227)]
     port: u16,
+    #[command(flatten)]
+    open: OpenArgument,
 }
 
 /// Serves the directory until the process is interrupted.
@@ -37,6 +40,7 @@ pub(super) fn view(arguments: &Arguments) -> Result<u8, CliError> {
             "Serving {} at http://{address}/ (local connections only). Press Ctrl-C to stop.",
             dir.display()
         ));
+        arguments.open.show(format!("http://{address}/"));
         serve::serve(listener, dir.clone()).await
     })
 }

@@ -20,7 +20,7 @@ fn old_and_new_spellings_give_the_same_plan() {
 fn a_positional_path_is_a_config_file() {
     let print_plan = |target: &str| run_netsplit(0, &format!("plan {target} --nemesis none --date 2027-03-01"));
     let expected_plan = print_plan("--cluster examples/python-store/netsplit.toml");
-    assert!(expected_plan.contains("netsplit run --config "), "{expected_plan}");
+    assert!(expected_plan.contains("netsplit.toml --date 2027-03-01 --schedule FILE"), "{expected_plan}");
     assert_eq!(print_plan("--config examples/python-store/netsplit.toml"), expected_plan);
     assert_eq!(print_plan("examples/python-store/netsplit.toml"), expected_plan);
     assert_eq!(print_plan("examples/python-store/").lines().next(), expected_plan.lines().next());

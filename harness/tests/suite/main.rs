@@ -19,6 +19,7 @@ mod digests;
 mod direct;
 mod explain;
 mod gossip_cost;
+mod grammar;
 mod hostile_capsule;
 mod hostile_directory;
 mod http_api;
@@ -42,6 +43,7 @@ mod redis;
 mod released;
 mod replay_debugging;
 mod request_logs;
+mod saved_results;
 mod schedule;
 #[path = "../support/schema.rs"]
 mod schema;

@@ -1,5 +1,6 @@
 //! Tests a stage in real-time mode. A campaign repeats its runs to shrink and report them, which this mode cannot do.
 
+use std::ops::Range;
 use std::path::{Path, PathBuf};
 
 use netsplit_core::config::drills::RACES;
@@ -31,15 +32,15 @@ fn has_passed(Trial { case, results, .. }: &Trial) -> bool {
 
 impl Stage {
     /// Runs the scenarios until a run fails. Writes that run to `dir` and returns it, because it cannot be replayed.
-    pub fn run_in_real_time(
+    pub fn run_seeds_in_real_time(
         &'static self,
         registry: &Registry,
-        seeds: u64,
+        seeds: Range<u64>,
         dir: &Path,
         jobs: &Jobs<'_>,
     ) -> Result<(StageResult, Option<Trial>), CampaignError> {
-        let spec = self.campaign(registry, seeds, 0)?;
-        let cases = (0..seeds)
+        let spec = self.campaign(registry, seeds.end - seeds.start, 0)?;
+        let cases = seeds
             .flat_map(|seed| spec.cells.iter().map(move |cell| (cell, seed)))
             .map(|(cell, seed)| spec.run_params(cell, seed).generate_case(registry))
             .collect::<Result<Vec<_>, _>>()

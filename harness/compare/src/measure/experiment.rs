@@ -79,6 +79,15 @@ pub struct Experiment {
 impl Experiment {
     /// Lists all runs. Invalid settings are reported here, before any run starts.
     pub fn plan(compared_system: ComparedSystem, settings: &Settings) -> Result<Experiment, BadConfig> {
+        Experiment::plan_from(0, compared_system, settings)
+    }
+
+    /// Like [`Experiment::plan`], but the seeds start at `first_seed`.
+    pub fn plan_from(
+        first_seed: u64,
+        compared_system: ComparedSystem,
+        settings: &Settings,
+    ) -> Result<Experiment, BadConfig> {
         let compared_system = compared_system.with_timeout_scale(settings.timeout_scale());
         let workloads = choose_workloads(&compared_system, settings)?;
         let settings = &settings.for_variant(&compared_system.registry.variant(compared_system.system.name, None)?);
@@ -91,14 +100,15 @@ impl Experiment {
 
         let mut experiment =
             Experiment { compared_system, settings: settings.clone(), sample, placement, workloads, runs: Vec::new() };
-        experiment.runs = (0..settings.seeds).flat_map(|seed| experiment.runs_of_seed(seed)).collect();
-        experiment.validate(1)?;
+        let runs = (first_seed..first_seed + settings.seeds).flat_map(|seed| experiment.runs_of_seed(seed));
+        experiment.runs = runs.map(|run| Run { has_first_seed: run.seed == first_seed, ..run }).collect();
+        experiment.validate(first_seed + 1)?;
         Ok(experiment)
     }
 
-    /// Generates the plans of the first `seed_count` seeds. They are not kept, because many seeds would fill the memory.
-    pub(crate) fn validate(&self, seed_count: u64) -> Result<(), BadConfig> {
-        let mut runs = self.runs.iter().take_while(|run| run.seed < seed_count);
+    /// Generates the plans of the seeds below `end_seed`. They are not kept, because many seeds would fill the memory.
+    pub(crate) fn validate(&self, end_seed: u64) -> Result<(), BadConfig> {
+        let mut runs = self.runs.iter().take_while(|run| run.seed < end_seed);
         runs.try_for_each(|run| run.plan(&self.compared_system, &self.settings).map(drop))
     }
 

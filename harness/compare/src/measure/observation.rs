@@ -181,7 +181,10 @@ impl Observation {
         let CompletedRun { run, trial, settings, clients, .. } = *completed_run;
         Observation {
             run: run.clone(),
-            timeline: Timeline::new(trial, if run.seed == 0 || run.short_fault.is_some() { operations } else { &[] }),
+            timeline: Timeline::new(
+                trial,
+                if run.has_first_seed || run.short_fault.is_some() { operations } else { &[] },
+            ),
             verdict: None,
             inconclusive_reason: None,
             claim: None,

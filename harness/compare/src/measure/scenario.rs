@@ -154,6 +154,8 @@ pub struct Run {
     pub(crate) workload: String,
     /// The repetition of the experiment that the run belongs to.
     pub(crate) seed: u64,
+    /// Whether the run belongs to the first repetition, which the charts show.
+    pub(crate) has_first_seed: bool,
     /// The seed of the run's plan.
     pub(crate) plan_seed: u64,
     /// The length of the failure, if the run only repeats a failover and therefore ends early.
@@ -163,7 +165,7 @@ pub struct Run {
 impl Run {
     /// Creates a run of repetition `seed`, whose plan is generated from `plan_seed`.
     pub fn new(scenario: Scenario, workload: &str, seed: u64, plan_seed: u64) -> Run {
-        Run { scenario, workload: workload.to_owned(), seed, plan_seed, short_fault: None }
+        Run { scenario, workload: workload.to_owned(), seed, has_first_seed: seed == 0, plan_seed, short_fault: None }
     }
 
     /// Returns the length of the run's long fault.

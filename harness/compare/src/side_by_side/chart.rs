@@ -67,7 +67,7 @@ fn render_group(title: &str, profiles: &[Profile], is_selected: &dyn Fn(&Scenari
     let mut plots: Vec<(&str, &Observation)> = Vec::new();
     for profile in profiles {
         let runs = profile.observations.iter().filter(|Observation { run, .. }| {
-            (run.seed == 0 || run.short_fault.is_some()) && is_selected(&run.scenario)
+            (run.has_first_seed || run.short_fault.is_some()) && is_selected(&run.scenario)
         });
         let worst_run = runs.rev().max_by_key(|observation| {
             let Observation { run, timeline, pause, .. } = observation;

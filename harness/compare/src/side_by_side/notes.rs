@@ -146,8 +146,9 @@ fn describe_bug(profile: &Profile) -> Option<String> {
     let description = format!("{} {flaw}: {}.", profile.label(), bug.description);
     Some(match BUGS.iter().find(|bug| bug.system == name) {
         Some(bug) if profile.observed() != Observed::Refuted => format!(
-            "{description} These runs did not show its effect. Try `netsplit run {name} --workload {} --nemesis {} --seed 0..50`.",
-            bug.workload, bug.nemesis
+            "{description} These runs did not show its effect. Try `netsplit run {name} --workload {} --nemesis {} --seeds 0..50`.",
+            bug.workload,
+            bug.nemesis.replace(',', "+")
         ),
         _ => description,
     })

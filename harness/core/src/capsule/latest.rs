@@ -1,7 +1,8 @@
 //! `latest`, the name of the most recent run in an output directory.
 //!
 //! It is a symbolic link where possible. Windows requires a privilege to create links and some file systems have none,
-//! so there it is a file that contains the run's name. Readers accept both forms on every platform.
+//! so there it is a file that contains the run's name. Readers accept both forms on every platform. A CI artifact or a
+//! zip file turns the link into a copy of the run, which the next run replaces.
 
 use std::ffi::OsStr;
 use std::path::{Component, Path, PathBuf};
@@ -11,7 +12,7 @@ use std::{fs, io};
 use crate::output_dir::{self, Conflict};
 use crate::untrusted;
 
-const LATEST_NAME: &str = "latest";
+pub(crate) const LATEST_NAME: &str = "latest";
 
 /// The maximum length of a file name on common file systems.
 const MAX_NAME_BYTES: u64 = 255;
@@ -21,20 +22,35 @@ pub fn update_latest_link(dir: &Path) -> io::Result<()> {
     // On Windows, concurrent renames to one name can fail.
     static RENAME_LOCK: Mutex<()> = Mutex::new(());
 
+    let _guard = RENAME_LOCK.lock().unwrap_or_else(PoisonError::into_inner);
     require_replaceable_latest(output_dir::parent_dir(dir))?;
+    remove_copy(&dir.with_file_name(LATEST_NAME))?;
+
     let name = dir.file_name().expect("a run's directory has a name");
     // The temporary name is specific to the run because other processes may use the same output directory.
     let temp_path = dir.with_file_name(format!(".latest-{}.unfinished", name.display()));
     let _ignored = fs::remove_file(&temp_path);
     symlink(name, &temp_path).or_else(|_| fs::write(&temp_path, name.as_encoded_bytes()))?;
-    let _guard = RENAME_LOCK.lock().unwrap_or_else(PoisonError::into_inner);
     fs::rename(&temp_path, dir.with_file_name(LATEST_NAME))
 }
 
-/// Fails if `out_dir` has an entry `latest` that does not name a run.
+/// Removes `latest` if it is a directory. Hidden files of other programs are moved aside.
+fn remove_copy(latest: &Path) -> io::Result<()> {
+    if !latest.symlink_metadata().is_ok_and(|metadata| metadata.is_dir()) {
+        return Ok(());
+    }
+    output_dir::claim_and_clear(latest)?;
+    if latest.exists() { fs::rename(latest, output_dir::temp_path(latest)) } else { Ok(()) }
+}
+
+/// Fails if `out_dir` has an entry `latest` that is neither the name of a run nor a copy of a run.
 pub fn require_replaceable_latest(out_dir: &Path) -> io::Result<()> {
     let path = out_dir.join(LATEST_NAME);
     let Ok(metadata) = path.symlink_metadata() else { return Ok(()) };
+    if metadata.is_dir() && (path.join("capsule.json").is_file() || path.join(super::LOG_FILE).is_file()) {
+        return output_dir::require_replaceable(out_dir, &[LATEST_NAME]);
+    }
+
     let run_dir = match fs::read_link(&path) {
         Ok(target) if target.parent() == Some(Path::new("")) => Some(out_dir.join(target)),
         Ok(_) => None,

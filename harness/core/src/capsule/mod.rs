@@ -27,6 +27,7 @@ pub use crate::recording::{digest, transcript};
 use crate::registry::Registry;
 use crate::untrusted::{self, sanitize};
 pub use bug::{Bug, RequiredOperation};
+pub(crate) use latest::LATEST_NAME;
 #[doc(hidden)]
 pub use latest::require_replaceable_latest;
 pub use latest::{resolve_latest, update_latest_link};

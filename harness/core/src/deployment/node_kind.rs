@@ -36,10 +36,16 @@ pub fn format_system_flags(cluster: Option<&ProgramCluster>, system: &str) -> St
     let Some(ProgramCluster { file, date: start_date, real_time: uses_real_time, .. }) = cluster else {
         return format!("{system}{model_flag}");
     };
-    let system_flag = file.as_ref().map_or_else(|| system.to_owned(), |file| format!("--config {}", shell_quote(file)));
+    let system_flag = file.as_ref().map_or_else(|| system.to_owned(), |file| config_argument(file));
     let date_flag = start_date.as_ref().map(|date_flag| format!(" --date {date_flag}"));
     let real_time_flag = uses_real_time.then(|| " --real-time".to_owned());
     [Some(system_flag), Some(model_flag), date_flag, real_time_flag].into_iter().flatten().collect()
+}
+
+/// Formats the path of a config file so that no command mistakes it for a system or a flag.
+fn config_argument(file: &str) -> String {
+    let is_clear = file.contains(std::path::is_separator) && !file.starts_with('-');
+    if is_clear { shell_quote(file) } else { shell_quote(&format!("./{file}")) }
 }
 
 /// The facts about one kind of node from which a plan is built.

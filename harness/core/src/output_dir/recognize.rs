@@ -63,6 +63,7 @@ const OUTPUTS: &[&[(&str, &str)]] = &[
         ("staleness.csv", "system,from_ms,"),
         ("*-*.jsonl", HISTORY),
     ],
+    &[("runs.csv", "system,workload,nemesis,seed,verdict,guarantees,")],
     &[("runs.csv", "system,seed,"), ("@-*-@.jsonl", HISTORY)],
     &[
         ("matrix.csv", "system,nemesis,workloads,"),

@@ -7,6 +7,7 @@ use std::path::{Path, PathBuf};
 
 use super::manifest::{MANIFEST_FILE, Manifest, REPLAY_MANIFEST_FILE};
 use super::{Conflict, recognize};
+use crate::capsule::{LATEST_NAME, require_replaceable_latest};
 
 /// The files in one entry that no manifest vouches for.
 #[derive(Default)]
@@ -38,7 +39,7 @@ impl Survey {
     fn visit(&mut self, path: &Path, manifests: &[&Manifest], is_hidden: bool) -> io::Result<()> {
         let Ok(metadata) = path.symlink_metadata() else { return Ok(()) };
         if !metadata.is_dir() {
-            if !manifests.iter().any(|manifest| manifest.vouches_for(path)) {
+            if !manifests.iter().any(|manifest| manifest.vouches_for(path)) && !is_index_of_runs(path) {
                 let files = if is_hidden { &mut self.hidden_files } else { &mut self.visible_files };
                 files.insert(path.to_owned());
             }
@@ -55,6 +56,14 @@ impl Survey {
         }
         Ok(())
     }
+}
+
+/// Returns whether `file` is the index page or the link that a command such as `shrink` keeps next to its runs.
+fn is_index_of_runs(file: &Path) -> bool {
+    if file.ends_with(LATEST_NAME) {
+        return require_replaceable_latest(super::parent_dir(file)).is_ok();
+    }
+    file.ends_with("index.html") && recognize::file_identifies_itself(file)
 }
 
 /// Returns the files at or below `path` that no manifest below `path` lists, except for `ignored_files`.

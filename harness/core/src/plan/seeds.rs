@@ -18,6 +18,12 @@ pub fn parse(text: &str) -> Result<Range<u64>, String> {
     if range.is_empty() { Err(format!("the seed range `{text}` is empty (the end is exclusive)")) } else { Ok(range) }
 }
 
+/// Formats a seed as `--seed 7`, and a range as `--seeds 0..50`.
+#[doc(hidden)]
+pub fn flag(seeds: &str) -> String {
+    if seeds.contains("..") { format!("--seeds {seeds}") } else { format!("--seed {seeds}") }
+}
+
 /// Converts an inclusive range such as `0-3`, `0..=3` or `0:3` to the supported syntax (`0..4`).
 fn suggest_range(text: &str) -> Option<String> {
     let (from, to) = ["..=", "-", ":"].into_iter().find_map(|separator| text.split_once(separator))?;

@@ -1,6 +1,7 @@
 //! Hidden aliases that keep the names of earlier releases compiling. New code should not use these names.
 
 mod aggregates;
+mod from_seed_zero;
 
 /// Old names of items in `crate::matrix`.
 pub(crate) mod in_comparison {
@@ -66,6 +67,7 @@ pub(crate) mod in_comparison_stored {
 
 /// Old names of items in `crate::planted_bugs`.
 pub(crate) mod in_planted_bugs {
+    pub use super::from_seed_zero::test_bug;
     pub use crate::planted_bugs::MedianExampleSize as Medians;
     pub use crate::planted_bugs::{
         ExampleSize as Witness, MAX_CANDIDATES as MOST_CANDIDATES, MAX_MEDIAN_FAULTS as MOST_FAULTS,
@@ -214,6 +216,7 @@ impl crate::speed::SpeedStats {
 
 /// Old names of items in `crate::matrix::gallery`.
 pub(crate) mod in_comparison_gallery {
+    pub use super::from_seed_zero::{find_counterexamples, write_gallery};
     pub use crate::matrix::gallery::{find_counterexamples as find, write_gallery as write};
 }
 

@@ -98,9 +98,11 @@ impl Counterexample {
     }
 
     /// Returns the command that repeats the batch of runs in which the counterexample was found.
-    pub fn command(&self, scope: &Scope) -> String {
+    pub(crate) fn command_from(&self, first_seed: u64, scope: &Scope) -> String {
         let cell = Cell::new(&self.signature.system, &self.workload, &self.nemesis);
-        scope.run_params(&cell, 0).rerun_command_for_seeds(&format!("0..{}", self.frequency.runs))
+        scope
+            .run_params(&cell, 0)
+            .rerun_command_for_seeds(&format!("{first_seed}..{}", first_seed + self.frequency.runs))
     }
 
     /// Shrinks the counterexample's run, trying at most `max_candidates` candidate plans.

@@ -199,7 +199,12 @@ pub struct Designs {
 
 impl Designs {
     /// Runs the scenarios of `netsplit compare` that have no random faults, for each design in `rows`.
-    pub fn for_rows(rows: &[MatrixRow], scope: &Scope, jobs: &Jobs<'_>) -> Result<Designs, JobsError<MeasureError>> {
+    pub fn measure_from(
+        first_seed: u64,
+        rows: &[MatrixRow],
+        scope: &Scope,
+        jobs: &Jobs<'_>,
+    ) -> Result<Designs, JobsError<MeasureError>> {
         let RunSize { nodes, latency, .. } = scope.size;
         let settings = Settings { seeds: scope.seeds, nodes: Some(nodes), latency, ..Settings::default() };
         // All links are equal in these runs, so further seeds would repeat the result.
@@ -219,7 +224,8 @@ impl Designs {
             let is_simulated = !compared_system.is_real();
             let measure = |settings: &Settings, is_wanted: fn(&Scenario) -> bool| {
                 let settings = Settings { nodes: settings.nodes.filter(|_| is_simulated), ..settings.clone() };
-                let experiment = Experiment::plan(compared_system.clone(), &settings).map_err(MeasureError::from)?;
+                let experiment = Experiment::plan_from(first_seed, compared_system.clone(), &settings)
+                    .map_err(MeasureError::from)?;
                 experiment.filter(|scenario| is_simulated && is_wanted(scenario)).run(jobs, &|_, _| Ok(()))
             };
             columns.push(SystemResults {

@@ -17,8 +17,9 @@ use netsplit_campaign::jobs::{Jobs, JobsError};
 ///
 /// If `include_buggy_variants` is `true`, also runs the buggy variants with their own workloads, and adds those that
 /// produce an anomaly that is not yet covered.
-pub fn find_counterexamples(
+pub fn find_examples(
     scope: &Scope,
+    first_seed: u64,
     aggregates: &[Aggregate],
     include_buggy_variants: bool,
     jobs: &Jobs<'_>,
@@ -26,32 +27,34 @@ pub fn find_counterexamples(
     let mut examples = counterexamples::from_aggregates(aggregates, scope.seeds);
     let bugs = if include_buggy_variants { counterexamples::uncovered_bugs(scope, &examples) } else { Vec::new() };
     for bug in bugs {
-        let runs = scope.run(&bug.cells()[..1], jobs, Trial::signatures)?;
+        let runs = scope.run_from(first_seed, &bug.cells()[..1], jobs, Trial::signatures)?;
         let runs: Vec<_> = runs.into_iter().map(|(_, signatures)| signatures).collect();
         let is_new = |candidate: &Counterexample| {
             !examples.iter().any(|existing: &Counterexample| existing.signature.anomaly == candidate.signature.anomaly)
         };
-        examples.extend(counterexamples::from_bug_runs(&bug, &runs).filter(is_new));
+        if let Some(example) = counterexamples::from_bug_runs(&bug, &runs).filter(is_new) {
+            examples.push(Counterexample { seed: first_seed + example.seed, ..example });
+        }
     }
     Ok(examples)
 }
 
-/// Shrinks each counterexample, trying at most `max_candidates` candidates, and writes it under `dir`. Deletes the
-/// previous gallery, and fails if `dir` has other files. Returns the size of each shrunk run.
-pub fn write_gallery(
+/// Shrinks each counterexample, trying at most `max_candidates` candidates, and writes it under `dir`. Returns the
+/// size of each shrunk run.
+pub fn write_examples(
     scope: &Scope,
+    first_seed: u64,
     counterexamples: &[Counterexample],
     max_candidates: usize,
     dir: &Path,
     jobs: &Jobs<'_>,
 ) -> Result<Vec<Size>, JobsError<SweepError>> {
-    let _claim = netsplit_core::output_dir::claim_and_clear(dir).map_err(SweepError::write_error(dir))?;
     std::fs::create_dir_all(dir).map_err(SweepError::write_error(dir))?;
     let sizes = jobs.try_map(counterexamples, |example| {
         let shrunk_trial = example.shrink(scope, max_candidates, jobs.stop)?.trial;
         let trial = with_experiments(shrunk_trial, &example.signature)?;
         let dir = dir.join(example.dir_name());
-        let files = trial.files_with_frequency(&dir, example.frequency, &example.command(scope));
+        let files = trial.files_with_frequency(&dir, example.frequency, &example.command_from(first_seed, scope));
         files.and_then(|files| capsule::write_run_dir(&dir, &files)).map_err(SweepError::write_error(&dir))?;
         Ok(Size::from_plan(&trial.case))
     })?;

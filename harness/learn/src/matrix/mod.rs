@@ -68,7 +68,7 @@ pub struct Scope {
     pub systems: Vec<&'static System>,
     /// The names of the nemeses.
     pub nemeses: Vec<String>,
-    /// The number of seeds per workload, starting at seed 0.
+    /// The number of seeds per workload.
     pub seeds: u64,
     /// The size of each run.
     pub size: RunSize,
@@ -114,27 +114,36 @@ impl Scope {
     }
 
     /// Runs each cell with each seed and applies `extract` to every run. The results are ordered by cell, then by seed.
-    pub fn run<T: Send>(
+    pub(crate) fn run_from<T: Send>(
         &self,
+        first_seed: u64,
         cells: &[Cell],
         jobs: &Jobs<'_>,
         extract: impl Fn(&Trial) -> T + Sync,
     ) -> Result<Vec<(RunParams, T)>, JobsError<SweepError>> {
-        let runs = self.runs(cells);
+        let runs = self.runs(first_seed, cells);
         let results = jobs.try_map(&runs, |params| Ok(extract(&params.run(&self.registry)?)))?;
         Ok(runs.into_iter().zip(results).collect())
     }
 
-    fn runs(&self, cells: &[Cell]) -> Vec<RunParams> {
-        cells.iter().flat_map(|cell| (0..self.seeds).map(|seed| self.run_params(cell, seed))).collect()
+    fn runs(&self, first_seed: u64, cells: &[Cell]) -> Vec<RunParams> {
+        cells
+            .iter()
+            .flat_map(|cell| (first_seed..first_seed + self.seeds).map(|seed| self.run_params(cell, seed)))
+            .collect()
     }
 
     /// Runs the cells and combines the measurements for each system and nemesis.
-    pub fn measure(&self, cells: &[Cell], jobs: &Jobs<'_>) -> Result<Vec<Aggregate>, JobsError<SweepError>> {
+    pub fn measure_from(
+        &self,
+        first_seed: u64,
+        cells: &[Cell],
+        jobs: &Jobs<'_>,
+    ) -> Result<Vec<Aggregate>, JobsError<SweepError>> {
         let systems = self.systems.iter().map(|system| self.compared_system(system));
         let shorteners: Vec<ComparedSystem> = systems.filter(is_shortener).collect();
 
-        let runs = self.runs(cells);
+        let runs = self.runs(first_seed, cells);
         let measurements = jobs.try_map(&runs, |params| -> Result<_, SweepError> {
             let RunParams { cell, seed, .. } = params;
             let trial = params.run(&self.registry)?;

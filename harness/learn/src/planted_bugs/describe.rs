@@ -237,7 +237,7 @@ This table shows how reliably netsplit detects bugs. Each row tests a buggy vari
 deliberate bug, or a [trade-off](../harness/docs/catalog.md#trade-offs) against a stronger guarantee than it makes.
 The correct implementation runs with the same seeds and must pass every run.
 
-`netsplit planted-bugs` generates this page. Add `--bugs NAME` to regenerate only the rows of one variant.
+`netsplit planted-bugs` generates this page. Add `NAME --out results` to regenerate only the rows of one variant.
 ";
 
 /// Explains how each column is measured.

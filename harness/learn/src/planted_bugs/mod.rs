@@ -13,6 +13,7 @@ pub mod describe;
 
 use std::collections::BTreeMap;
 use std::collections::btree_map::Entry;
+use std::ops::Range;
 
 #[doc(hidden)]
 pub use crate::compat::in_planted_bugs::*;
@@ -26,26 +27,31 @@ use netsplit_campaign::statistics::{TimeToDetection, time_to_detection};
 use netsplit_campaign::{SweepError, counterexamples};
 pub use netsplit_compare::bugs;
 
-/// The signatures found in each cell's runs, indexed by seed. Several bugs may share the cell of one correct
+/// The signatures found in each cell's runs, in the order of their seeds. Several bugs may share the cell of one correct
 /// implementation.
 pub type SignaturesByCell = BTreeMap<Cell, Vec<Vec<Signature>>>;
 
-/// Runs the buggy variant and its correct implementation with `seed_count` seeds each. Cells that are already in `runs`
+/// Runs the buggy variant and its correct implementation with the same `seeds`. Cells that are already in `runs`
 /// are not run again.
-pub fn test_bug(
+pub fn test_seeds(
     bug: Bug,
-    seed_count: u64,
+    seeds: Range<u64>,
     runs: &mut SignaturesByCell,
     registry: &Registry,
     jobs: &Jobs<'_>,
 ) -> Result<BugResult, JobsError<SweepError>> {
     for cell in bug.cells() {
         if let Entry::Vacant(vacant_entry) = runs.entry(cell) {
-            let seed_runs: Vec<RunParams> = (0..seed_count).map(|seed| run_params(vacant_entry.key(), seed)).collect();
+            let seed_runs: Vec<RunParams> = seeds.clone().map(|seed| run_params(vacant_entry.key(), seed)).collect();
             vacant_entry.insert(jobs.try_map(&seed_runs, |params| Ok(params.run(registry)?.signatures()))?);
         }
     }
-    Ok(BugResult::from_runs(bug, runs))
+
+    let mut result = BugResult::from_runs(bug, runs);
+    for (seed, _) in result.first.iter_mut().chain(&mut result.alarms.1) {
+        *seed += seeds.start;
+    }
+    Ok(result)
 }
 
 /// The name of [`BugResult`] in version 0.1.0.

@@ -276,7 +276,12 @@ impl ServerRow<'_> {
             "" => format!("0..{}", self.row.text("judged")),
             seed => seed.to_owned(),
         };
-        format!("netsplit run {} --seed {seeds} --date {}", self.server.name, self.row.text("date"))
+        format!(
+            "netsplit run {} {} --date {}",
+            self.server.name,
+            netsplit_core::plan::seeds::flag(&seeds),
+            self.row.text("date")
+        )
     }
 }
 
@@ -296,7 +301,7 @@ mod tests {
             "| PostgreSQL 12.3 (postgres) | Committed transactions have no serial order. | 3 |",
             "## PostgreSQL 12.3 (postgres)\n\n**Committed transactions have no serial order.** Seed 3 reproduces this anomaly \
              (G2-item).\n\n```sh\nnetsplit run postgres --seed 3 ",
-            "## PostgreSQL 18.6 (postgres)\n\n**Not reproduced:** no anomaly in 5 seeds.\n\n```sh\nnetsplit run postgres --seed 0..5 ",
+            "## PostgreSQL 18.6 (postgres)\n\n**Not reproduced:** no anomaly in 5 seeds.\n\n```sh\nnetsplit run postgres --seeds 0..5 ",
         ] {
             assert!(page.contains(expected), "{page}");
         }

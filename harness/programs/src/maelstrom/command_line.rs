@@ -54,7 +54,7 @@ pub(crate) fn build_command_line(
         interval_ms == defaults.nemesis_interval_ms,
     );
     push_flag("nemesis", nemesis.to_owned(), nemesis == "none");
-    push_flag("seed", seeds.to_owned(), false);
+    push_flag(if seeds.contains("..") { "seeds" } else { "seed" }, seeds.to_owned(), false);
     if !arguments.is_empty() {
         write!(command_line, " -- {}", arguments.join(" ")).expect("writing to a String cannot fail");
     }

@@ -3,7 +3,9 @@
 pub(super) mod outputs;
 mod progress;
 pub(super) mod regression_tests;
+mod targets;
 
+use std::ops::Range;
 use std::path::PathBuf;
 
 use netsplit_campaign::jobs::Jobs;
@@ -14,9 +16,10 @@ use netsplit_campaign::spec::Spec;
 use netsplit_campaign::{CampaignError, directory};
 use netsplit_runtime::system::Level;
 
+use super::arguments::{FailFastArgument, JobsArgument};
 use super::config::{ModelArgument, resolve_registry};
 use super::ignored_flags;
-use super::{CliError, cpu_count, interrupt, print_info};
+use super::{CliError, interrupt, print_info};
 use crate::registry::Registry;
 use crate::report::format_count;
 use crate::suggestions::find_line_with_string;
@@ -29,10 +32,10 @@ Examples:
     netsplit campaign
 
   Test your own server:
-    netsplit campaign --config netsplit.toml
+    netsplit campaign ./netsplit.toml
 
   Choose the systems, faults and seeds:
-    netsplit campaign --systems raft,quorum --nemeses crash,swarm --seeds 0..200
+    netsplit campaign raft quorum --nemeses crash,swarm --seeds 0..200
 
   Run as many seeds as possible in 30 minutes, starting at seed 5000:
     netsplit campaign --seeds 5000.. --budget 30m
@@ -77,25 +80,30 @@ If several exit codes apply, netsplit uses the most severe code. From most to le
 #[derive(clap::Args)]
 #[command(after_help = EXAMPLES)]
 pub(super) struct Arguments {
-    /// TOML file that contains the campaign's options. Command-line flags override the settings in the file
-    #[arg(value_name = "FILE")]
-    file: Option<PathBuf>,
+    /// Systems from `netsplit list`, the path to a config file, or a TOML file with the campaign's options. Flags override
+    /// the options in the file [default: every example system that has no deliberate bug]
+    #[arg(value_name = "SYSTEM|FILE")]
+    targets: Vec<PathBuf>,
     #[command(flatten)]
     options: CampaignOptions,
+    /// Run only this seed
+    #[arg(long, value_name = "N", value_parser = crate::plan::seeds::parse, conflicts_with = "seeds")]
+    seed: Option<Range<u64>>,
     #[command(flatten)]
     model: ModelArgument,
-    /// Run only one shard (part) of the campaign. For example, 3/8 runs the third of eight shards. Use `netsplit merge`
+    /// Run only one part of the campaign, such as `3/8`. That is the third of eight shards. Use `netsplit merge`
     /// to combine the results
     #[arg(help_heading = "Execution", long)]
     shard: Option<Shard>,
     /// Continue an interrupted campaign. The code and the other options must be the same as in the original command
     #[arg(help_heading = "Execution", long)]
     resume: bool,
-    /// Number of parallel runs [default: the number of CPU cores]
-    #[arg(help_heading = "Execution", long, value_parser = clap::value_parser!(u16).range(1..=1024))]
-    jobs: Option<u16>,
+    #[command(flatten, next_help_heading = "Execution")]
+    jobs: JobsArgument,
+    #[command(flatten)]
+    fail_fast: FailFastArgument,
     /// Output directory [default: results/campaigns/NAME-SEED]
-    #[arg(help_heading = "Results", long, value_name = "DIR")]
+    #[arg(help_heading = "Results", short, long, alias = "output", value_name = "DIR")]
     out: Option<PathBuf>,
     #[command(flatten)]
     telling: outputs::ReportingOptions,
@@ -110,16 +118,16 @@ pub(super) struct Arguments {
 
 pub(super) fn campaign(arguments: &Arguments, registry: &Registry) -> Result<u8, CliError> {
     let (options, model) = campaign_options(arguments, registry)?;
-    let parallelism = arguments.jobs.map_or_else(cpu_count, usize::from);
+    let parallelism = arguments.jobs.count();
     let regressions_dir = regression_tests::resolve_dir(options.regressions.as_deref())?;
     let known_issues = regression_tests::read_known_issues(options.accepted.as_deref())?;
     if arguments.renew {
-        ignored_flags::warn_except(&["--renew", "--regressions", "--jobs", "FILE"], "with `--renew`");
+        ignored_flags::warn_except(&["--renew", "--regressions", "--jobs", "SYSTEM|FILE"], "with `--renew`");
         return regression_tests::renew(regressions_dir.as_deref(), registry, parallelism);
     }
     if options.cluster.is_none() && std::path::Path::new("netsplit.toml").is_file() {
         super::output::warn(
-            "note: this campaign does not use netsplit.toml; to test your own programs, add --config netsplit.toml",
+            "note: this campaign does not use netsplit.toml; to test your own programs, pass that file as an argument",
         );
     }
     let registry = resolve_registry(options.cluster.as_deref(), single_system(&options.systems), registry)?;
@@ -152,6 +160,7 @@ pub(super) fn campaign(arguments: &Arguments, registry: &Registry) -> Result<u8,
     let mut run_options = netsplit_campaign::run::RunOptions::default();
     run_options.baseline = baseline.as_ref().map(|baseline| baseline.dir.clone());
     run_options.ignore_sometimes = arguments.ignore_sometimes;
+    run_options.stop_at_first_failure = arguments.fail_fast.is_set;
     let mut progress = None;
     let outcome = campaign.run_with_options(&run_options, &jobs, &mut |event| match event {
         Event::Begins(completed_runs) => {
@@ -187,29 +196,25 @@ const MAX_CAMPAIGN_FILE_BYTES: u64 = 64 << 10;
 
 /// Merges the command-line flags with the campaign file. The flags take precedence.
 fn campaign_options(arguments: &Arguments, registry: &Registry) -> Result<(CampaignOptions, Option<Level>), CliError> {
-    let cli_options = arguments.options.clone();
-    let Some(path) = &arguments.file else { return Ok((cli_options, arguments.model.level)) };
+    let mut cli_options = arguments.options.clone();
+    cli_options.seeds = cli_options.seeds.or(arguments.seed.clone().map(Into::into));
+    let Some(path) = &targets::apply(&arguments.targets, &mut cli_options, registry)? else {
+        return Ok((cli_options, arguments.model.level));
+    };
+
     let file_error = |error: &dyn std::fmt::Display| CliError::usage(format!("{}: {error}", path.display()));
     let text = untrusted::read_text(path, MAX_CAMPAIGN_FILE_BYTES).map_err(|error| file_error(&error))?;
-    let (mut file_options, file_model) = CampaignOptions::parse_with_model(&text).map_err(|error| {
-        if is_config_file(&text) {
-            file_error(&format_args!("this is a config file. Use `netsplit campaign --config {}`", path.display()))
-        } else {
-            file_error(&error)
-        }
-    })?;
+    let (mut file_options, file_model) =
+        CampaignOptions::parse_with_model(&text).map_err(|error| file_error(&error))?;
+    if cli_options.seeds.is_none() {
+        super::spellings::print_campaign_file_note(&text);
+    }
+
     let stem = path.file_stem().map(|stem| stem.to_string_lossy().into_owned());
     file_options.name = file_options.name.or(stem);
     let options = cli_options.or(file_options);
     check_names(&options, &text, registry).map_err(|error| file_error(&error))?;
     Ok((options, arguments.model.level.or(file_model)))
-}
-
-/// Returns whether `text` describes programs to test, instead of the options of a campaign.
-fn is_config_file(text: &str) -> bool {
-    let has_program_key =
-        |table: toml::Table| ["command", "compose", "services"].iter().any(|key| table.contains_key(*key));
-    text.parse().is_ok_and(has_program_key)
 }
 
 /// Reports an unknown nemesis, system or workload with its line in the campaign file `text`.

@@ -6,8 +6,9 @@ use std::path::{Path, PathBuf};
 
 use tempfile::TempDir;
 
+use crate::cli::arguments::OpenArgument;
 use crate::cli::ignored_flags;
-use crate::cli::output::{self, print_important, print_info};
+use crate::cli::output::{self, print_important, print_important_verbatim, print_info, print_verbatim};
 use crate::cli::{CliError, write_error};
 use crate::report::format_count;
 use crate::rerun_command::Launcher;
@@ -18,6 +19,7 @@ use netsplit_campaign::regressions::RegressionStatus;
 use netsplit_campaign::run::Event;
 use netsplit_campaign::triggers::OtherTriggers;
 use netsplit_campaign::{CampaignError, github, summary};
+use netsplit_report::table::Table;
 
 /// Options for reporting a campaign, in addition to its output directory and the terminal.
 #[derive(Clone, Debug, clap::Args)]
@@ -37,6 +39,8 @@ pub(in crate::cli) struct ReportingOptions {
     /// Maximum number of findings to report as GitHub issues
     #[arg(long = "max-issues", alias = "most-issues", value_name = "N", default_value_t = 5)]
     most_issues: usize,
+    #[command(flatten)]
+    open: OpenArgument,
 }
 
 /// An earlier campaign that the current campaign is compared with.
@@ -110,7 +114,7 @@ pub(in crate::cli) fn report_outcome(
         }
         print_info("");
     }
-    print_info(summary::guarantees_table(outcome, &assessments).to_plain_text().trim_end());
+    print_verbatim(without_zero_columns(summary::guarantees_table(outcome, &assessments)).to_plain_text().trim_end());
     print_info("");
     for line in summary::summary_lines(outcome).into_iter().chain(summary::assessment_lines(outcome, &assessments)) {
         print_info(&line);
@@ -130,15 +134,15 @@ pub(in crate::cli) fn report_outcome(
             print_important(&format!("         {summary}"));
         }
         for finding_dir in finding.folder.iter().map(|name| dir.join(name)) {
-            print_important(&format!(
+            print_important_verbatim(&format!(
                 "         {}",
                 Launcher::current().replay_command(&finding_dir.join("capsule.json"))
             ));
             if let Some(debug_command) = summary::debug_command(finding, &finding_dir, outcome) {
-                print_important(&format!("         {debug_command}"));
+                print_important_verbatim(&format!("         {debug_command}"));
             }
             if let Some(bisect_command) = summary::bisect_command(finding, &finding_dir, outcome) {
-                print_important(&format!("         {bisect_command}"));
+                print_important_verbatim(&format!("         {bisect_command}"));
             }
         }
     }
@@ -150,10 +154,10 @@ pub(in crate::cli) fn report_outcome(
             format_count(unfinished_group.runs, "run"),
             unfinished_group.why
         ));
-        print_important(&format!("         {}", unfinished_group.command));
+        print_important_verbatim(&format!("         {}", unfinished_group.command));
     }
-    print_info(&format!("summary  {}", dir.join("summary.md").display()));
-    print_info(&format!("page     {}", dir.join(netsplit_campaign::directory::PAGE_FILE).display()));
+    print_verbatim(&format!("summary  {}", dir.join("summary.md").display()));
+    print_verbatim(&format!("page     {}", dir.join(netsplit_campaign::directory::PAGE_FILE).display()));
     let print_verdict = if outcome.exit_code == 0 { print_info } else { print_important };
     print_verdict(&format!("verdict  {}", outcome.describe()));
     for reason in &outcome.reasons {
@@ -162,6 +166,7 @@ pub(in crate::cli) fn report_outcome(
     for warning in outcome.warnings() {
         print_important(&format!("warning  {warning}"));
     }
+    options.open.show_file(&dir.join(netsplit_campaign::directory::PAGE_FILE));
     publish_summary(dir)?;
     if std::env::var_os("GITHUB_ACTIONS").is_some() {
         for line in github::annotations(outcome) {
@@ -174,6 +179,21 @@ pub(in crate::cli) fn report_outcome(
         ignored_flags::warn(&["--max-issues"], "without `--issues`");
     }
     Ok(outcome.exit_code)
+}
+
+/// Omits the rare verdicts that no run had, so that the table fits in a terminal.
+fn without_zero_columns(mut table: Table) -> Table {
+    /// The system, and the numbers of all, valid and invalid runs.
+    const FIXED_COLUMNS: usize = 4;
+
+    for column in (FIXED_COLUMNS..table.head.len()).rev() {
+        if table.rows.iter().all(|row| row[column] == "0") {
+            for row in table.rows.iter_mut().chain([&mut table.head]) {
+                row.remove(column);
+            }
+        }
+    }
+    table
 }
 
 fn sync_issues(outcome: &Outcome, triggers: &OtherTriggers, options: &ReportingOptions) -> Result<(), CliError> {
@@ -196,7 +216,7 @@ fn sync_issues(outcome: &Outcome, triggers: &OtherTriggers, options: &ReportingO
     }
     for issue in github::issues_with_triggers(outcome, triggers, options.most_issues) {
         if options.dry_run {
-            print_important(&format!("\nissue    {}\n\n{}", issue.title, issue.body));
+            print_important_verbatim(&format!("\nissue    {}\n\n{}", issue.title, issue.body));
             continue;
         }
         let was_opened = issue.open_if_absent().map_err(|error| issue_update_error(&error))?;

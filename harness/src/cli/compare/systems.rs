@@ -32,9 +32,9 @@ pub(super) struct Column {
 }
 
 impl Column {
-    pub(super) fn plan(&self, settings: &Settings) -> Result<Experiment, CliError> {
+    pub(super) fn plan(&self, first_seed: u64, settings: &Settings) -> Result<Experiment, CliError> {
         let settings = Settings { nodes: self.nodes.or(settings.nodes), ..settings.clone() };
-        Experiment::plan(self.system.clone(), &settings)
+        Experiment::plan_from(first_seed, self.system.clone(), &settings)
             .map_err(|error| CliError::usage(format!("{}{}: {error}", self.location, self.system.label)))
     }
 }
@@ -52,8 +52,9 @@ struct Source<'a> {
 pub(super) fn resolve(arguments: &Arguments, study: &Study, registry: &Registry) -> Result<Vec<Column>, CliError> {
     let plain = |name: &str| Source { name: name.to_owned(), dir: Path::new(""), location: String::new() };
     let defaults = if arguments.study.is_some() { &DEFAULT_STUDY_SYSTEMS[..] } else { &DEFAULT_SYSTEMS };
-    let sources: Vec<Source<'_>> = if !arguments.systems.is_empty() {
-        arguments.systems.iter().map(|name| plain(name)).collect()
+    let given = arguments.systems.lists();
+    let sources: Vec<Source<'_>> = if !given.is_empty() {
+        given.iter().map(|name| plain(name)).collect()
     } else if let Some(path) = arguments.study.as_deref().filter(|_| !study.systems.is_empty()) {
         let dir = path.parent().unwrap_or(Path::new(""));
         let location = |line| format!("{}: line {line}: ", path.display());

@@ -6,7 +6,8 @@ use netsplit_compare::study;
 use netsplit_core::judge::assessment::CrossChecks;
 use netsplit_report::assessment_text::describe_cross_checks;
 
-use crate::cli::{print_important, print_info};
+use crate::cli::output::{print_important_verbatim, terminal_width};
+use crate::cli::{print_important, print_info, wrap};
 
 /// The width of the table and of the text around it.
 const COLUMNS: usize = 80;
@@ -70,7 +71,7 @@ fn print_details(profiles: &[Profile], settings: &Settings, anomalies: &[ListedA
     }
     for ListedAnomaly { description, command, .. } in anomalies {
         print_important(&format!("  {description}"));
-        print_important(&format!("    {command}"));
+        print_important_verbatim(&format!("    {command}"));
     }
     print_info("");
 }
@@ -78,7 +79,7 @@ fn print_details(profiles: &[Profile], settings: &Settings, anomalies: &[ListedA
 fn print_section(title: &str, table: &Summary) {
     print_wrapped("", title);
     print_info("");
-    table.to_terminal_text().lines().for_each(print_important);
+    table.to_terminal_text().lines().for_each(print_important_verbatim);
     print_info("");
 }
 
@@ -89,14 +90,6 @@ fn print_paragraphs(paragraphs: &[String]) {
 }
 
 fn print_wrapped(indent: &str, text: &str) {
-    wrap(indent, text).lines().for_each(print_important);
-}
-
-fn wrap(indent: &str, text: &str) -> String {
-    let hanging_indent = format!("{indent}  ");
-    let options = textwrap::Options::new(COLUMNS).initial_indent(indent).subsequent_indent(&hanging_indent);
-    // A no-break space keeps a number of seconds next to its unit.
-    let text = text.replace(" s ", "\u{a0}s ");
-    textwrap::fill(&text, options.break_words(false).word_splitter(textwrap::WordSplitter::NoHyphenation))
-        .replace('\u{a0}', " ")
+    let columns = terminal_width().map_or(COLUMNS, |width| width.min(COLUMNS));
+    wrap::with_indent(&format!("{indent}{text}"), columns, indent.len() + 2).lines().for_each(print_important);
 }

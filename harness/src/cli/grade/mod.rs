@@ -13,6 +13,7 @@ use netsplit_core::config::find_installed_program;
 use netsplit_core::output_dir;
 use serde_json::json;
 
+use super::arguments::{JobsArgument, SeedArguments, with_default};
 use super::config::resolve_registry;
 use super::{CliError, cpu_count, explain, interrupt, output, prepare_output_dir, print_info, write_error, write_file};
 use crate::cli::programs::is_engine_unavailable;
@@ -32,8 +33,11 @@ const JUNIT_FILE: &str = "junit.xml";
 
 const MAX_CONFIG_BYTES: u64 = 1 << 20;
 
+const MAX_SEEDS: u64 = 1000;
+
 /// Arguments of `grade`.
 #[derive(clap::Args)]
+#[command(mut_arg("seeds", with_default("0..1")))]
 pub(super) struct Arguments {
     /// Your server's config file, which must set `api`
     #[arg(value_name = "FILE", default_value = "netsplit.toml")]
@@ -41,24 +45,23 @@ pub(super) struct Arguments {
     /// Check only these stages, separated by commas [default: all]
     #[arg(long = "stage", value_name = "NAMES", value_delimiter = ',')]
     stages: Vec<String>,
-    /// Number of seeds for each scenario of a stage
-    #[arg(long, default_value_t = 1, value_parser = clap::value_parser!(u64).range(1..=1000))]
-    seeds: u64,
+    #[command(flatten)]
+    seeds: SeedArguments,
     /// Report the first failure without shrinking it, which is faster
     #[arg(long)]
     no_shrink: bool,
     /// Run on the real clock, with fewer checks [default: only where the engine is unavailable]
     #[arg(long)]
     real_time: bool,
-    /// Number of parallel runs [default: the number of CPU cores, or fewer in real time]
-    #[arg(long, value_parser = clap::value_parser!(u16).range(1..=1024))]
-    jobs: Option<u16>,
+    #[command(flatten)]
+    jobs: JobsArgument,
     /// Output directory, which gets junit.xml and one campaign for each stage
-    #[arg(long, value_name = "DIR", default_value = "results/grade")]
+    #[arg(short, long, alias = "output", value_name = "DIR", default_value = "results/grade")]
     out: PathBuf,
 }
 
 pub(super) fn grade(arguments: &Arguments, registry: &Registry) -> Result<u8, CliError> {
+    arguments.seeds.validate(MAX_SEEDS)?;
     let path = &arguments.config;
     let file_error = |reason: &dyn std::fmt::Display| CliError::usage(format!("{}: {reason}", path.display()));
     let student_registry = resolve_registry(Some(path), None, registry)?;
@@ -156,14 +159,16 @@ fn run_stage(
     let is_real_time = registry.cluster().is_some_and(|cluster| cluster.real_time);
     // In real time, a run that has to wait for a core makes correct servers time out.
     let default_jobs = if is_real_time { (cpu_count() / 2).clamp(1, MAX_REAL_TIME_JOBS) } else { cpu_count() };
-    let at_a_time = arguments.jobs.map_or(default_jobs, usize::from);
+    let at_a_time = arguments.jobs.count_or(default_jobs);
     let jobs = Jobs { at_a_time, stop: &interrupt::stop_requested, progress: &|_, _| () };
+    let seeds = arguments.seeds.for_measurements().unwrap_or(0..1);
     if is_real_time {
-        return Ok(stage.run_in_real_time(&registry, arguments.seeds, &folder, &jobs)?);
+        return Ok(stage.run_seeds_in_real_time(&registry, seeds, &folder, &jobs)?);
     }
 
     let candidates = if is_explained && !arguments.no_shrink { SHRINK_CANDIDATES } else { 0 };
-    let spec = stage.campaign(&registry, arguments.seeds, candidates)?;
+    let mut spec = stage.campaign(&registry, seeds.end - seeds.start, candidates)?;
+    spec.first_seed = seeds.start;
     let campaign = Campaign { spec, folder, regressions: None, accepted: Vec::new(), resume: false };
     let mut options = RunOptions::default();
     options.stop_at_first_failure = true;

@@ -27,8 +27,8 @@ use netsplit_report::table::{Row, Table};
 /// The saved comparison files.
 struct SavedResults {
     matrix_table: Table,
-    /// The command that generated the files.
-    command: String,
+    saved_scope: SavedScope,
+    first_seed: u64,
     gallery_table: Table,
 }
 
@@ -40,7 +40,8 @@ pub(super) fn check(arguments: &Arguments, registry: &Registry, sample_size: usi
     let scope = &arguments.scope(registry)?;
     let saved_results = SavedResults {
         matrix_table: read_table(out_dir, "matrix.csv")?,
-        command: saved_scope.command(),
+        saved_scope,
+        first_seed: arguments.seeds().start,
         gallery_table: read_table(out_dir, GALLERY_CSV_FILE)?,
     };
     let mut differences = saved_results.diff_scope(scope, &arguments.regenerate_command(scope));
@@ -81,7 +82,7 @@ pub(super) fn measure_again(arguments: &Arguments, registry: &Registry) -> Resul
     let saved_scope = SavedScope::read(out_dir)?;
     let saved_arguments = saved_scope.apply_to(arguments)?;
     let scope = saved_arguments.scope(registry)?;
-    if saved_scope.command() != saved_arguments.regenerate_command(&scope) {
+    if !saved_scope.is_generated_by(&saved_arguments.regenerate_command(&scope)) {
         return Err(CliError::usage("`--only` needs the settings of the saved matrix; remove the options that differ"));
     }
     let mut rows = stored::parse_rows(&read_table(out_dir, "matrix.csv")?);
@@ -90,7 +91,8 @@ pub(super) fn measure_again(arguments: &Arguments, registry: &Registry) -> Resul
     }
     let mut cells = scope.cells();
     cells.retain(|cell| arguments.only.contains(&cell.system));
-    let new_rows = with_bar(arguments.parallelism(), |jobs, _| scope.measure(&cells, jobs))?;
+    let new_rows =
+        with_bar(arguments.parallelism(), |jobs, _| scope.measure_from(saved_arguments.seeds().start, &cells, jobs))?;
     for row in &mut rows {
         if let Some(new_row) = new_rows.iter().find(|new| new.system == row.system && new.nemesis == row.nemesis) {
             *row = MatrixRow::from(new_row);
@@ -106,10 +108,11 @@ pub(super) fn regenerate(arguments: &Arguments, registry: &Registry) -> Result<u
     let out_dir = arguments.out_dir();
     let gallery_table = read_table(out_dir, GALLERY_CSV_FILE)?;
     let scope = render_pages(arguments, registry)?;
+    let first_seed = SavedScope::read(out_dir)?.apply_to(arguments)?.seeds().start;
     for row in gallery_table.rows() {
         let name = row.text("exhibit");
         let dir = out_dir.join(counterexamples::GALLERY_DIR).join(name);
-        let files = regenerate_counterexample(row, &scope, &dir)?;
+        let files = regenerate_counterexample(row, &scope, first_seed, &dir)?;
         capsule::write_run_dir(&dir, &files).map_err(|error| write_error(&dir, &error))?;
     }
     write_file(&out_dir.join(GALLERY_README_FILE), &counterexamples::render_markdown(&gallery_table, &scope.registry))?;
@@ -129,7 +132,8 @@ pub(super) fn regenerate(arguments: &Arguments, registry: &Registry) -> Result<u
 pub(super) fn render_pages(arguments: &Arguments, registry: &Registry) -> Result<Scope, CliError> {
     let out_dir = arguments.out_dir();
     let saved_scope = SavedScope::read(out_dir)?;
-    let scope = saved_scope.apply_to(arguments)?.scope(registry)?;
+    let arguments = &Arguments { out: Some(out_dir.to_owned()), ..saved_scope.apply_to(arguments)? };
+    let scope = arguments.scope(registry)?;
     super::write_pages(arguments, &read_table(out_dir, "matrix.csv")?, &saved_scope.command(), &scope)?;
     Ok(scope)
 }
@@ -138,6 +142,7 @@ pub(super) fn render_pages(arguments: &Arguments, registry: &Registry) -> Result
 fn regenerate_counterexample(
     row: Row<'_>,
     scope: &Scope,
+    first_seed: u64,
     dir: &Path,
 ) -> Result<Vec<(&'static str, Vec<u8>)>, CliError> {
     let (_, trial) = rerun(&dir.join("capsule.json"), &scope.registry)?;
@@ -146,7 +151,9 @@ fn regenerate_counterexample(
     let parse_count = |column| row.text(column).parse().unwrap_or_default();
     let frequency = Frequency { alike: parse_count("alike"), runs: parse_count("runs") };
     let cell = Cell::new(row.text("system"), row.text("workload"), row.text("nemesis"));
-    let command = scope.run_params(&cell, 0).rerun_command_for_seeds(&format!("0..{}", frequency.runs));
+    let command = scope
+        .run_params(&cell, 0)
+        .rerun_command_for_seeds(&format!("{first_seed}..{}", first_seed.saturating_add(frequency.runs)));
     trial.files_with_frequency(dir, frequency, &command).map_err(CliError::internal)
 }
 
@@ -219,8 +226,7 @@ impl SavedResults {
         if differences.is_empty() && current_rows != saved_rows {
             differences.push("matrix.csv: the rows are in the wrong order".to_owned());
         }
-        // Files written by version 0.2.0 use the flag's old name, `--cluster`.
-        if self.command.replace(" --cluster ", " --config ") != command {
+        if !self.saved_scope.is_generated_by(command) {
             differences.push(format!("matrix.md: not generated by `{command}`"));
         }
         differences
@@ -233,7 +239,7 @@ impl SavedResults {
             self.matrix_table.rows().map(|row| (row.text("system"), row.text("nemesis"))).collect();
         let mut cells = scope.cells();
         cells.retain(|cell| indexes.iter().any(|index| row_keys[*index] == (&*cell.system, &*cell.nemesis)));
-        let aggregates = with_bar(jobs, |jobs, _| scope.measure(&cells, jobs))?;
+        let aggregates = with_bar(jobs, |jobs, _| scope.measure_from(self.first_seed, &cells, jobs))?;
         Ok(indexes.iter().zip(&aggregates).flat_map(|(index, aggregate)| self.diff_row(*index, aggregate)).collect())
     }
 
@@ -261,7 +267,7 @@ impl SavedResults {
             let is_outdated = |(file, bytes): &&(&str, Vec<u8>)| {
                 !std::fs::read(dir.join(file)).is_ok_and(|saved_bytes| saved_bytes == *bytes)
             };
-            let files = regenerate_counterexample(row, scope, &dir)?;
+            let files = regenerate_counterexample(row, scope, self.first_seed, &dir)?;
             differences.extend(
                 files.iter().filter(is_outdated).map(|(file, _)| format!("gallery/{name}/{file}: out of date")),
             );
@@ -280,7 +286,7 @@ impl SavedResults {
         differences.extend(
             missing_examples.map(|name| format!("{name}: matrix.csv links to this counterexample, but it is missing")),
         );
-        for (name, text) in super::generate_pages(arguments, &self.matrix_table, &self.command, scope)? {
+        for (name, text) in super::generate_pages(arguments, &self.matrix_table, &self.saved_scope.command(), scope)? {
             if read_text(out_dir, name)? != text {
                 differences.push(format!("{name}: does not match matrix.csv; run `netsplit matrix --render-only`"));
             }

@@ -23,11 +23,11 @@ const RUNS_DIR: &str = "runs";
 /// Tests the servers one at a time, and saves each server's row as soon as that server finishes.
 pub(super) fn measure(arguments: &Arguments, registry: &Registry) -> Result<u8, CliError> {
     let (out_dir, selected_servers) = (arguments.out_dir(), select_servers(&arguments.only)?);
-    let budget = Budget {
-        seeds: arguments.seeds.unwrap_or(DEFAULT_MAX_SEEDS),
-        cpu: arguments.budget,
-        stop: &interrupt::stop_requested,
-    };
+    let seeds = arguments.seeds.for_measurements().unwrap_or(0..DEFAULT_MAX_SEEDS);
+    if seeds.start > 0 {
+        return Err(CliError::usage("`--servers` searches from seed 0; for other seeds, use `netsplit run SERVER`"));
+    }
+    let budget = Budget { seeds: seeds.end, cpu: arguments.budget, stop: &interrupt::stop_requested };
     require_engine()?;
     prepare_output_dir(out_dir, &[TABLE_FILE])?;
     let runs_dir = out_dir.join(RUNS_DIR);

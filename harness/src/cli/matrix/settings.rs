@@ -1,5 +1,6 @@
 //! Stores the flags of a matrix next to its table, so that later commands can check it and measure parts of it again.
 
+use std::ops::Range;
 use std::path::{Path, PathBuf};
 
 use clap::{Args, FromArgMatches};
@@ -22,6 +23,8 @@ pub(super) struct Settings {
     /// Identifies the file as netsplit's output.
     what: String,
     seeds: u64,
+    #[serde(default)]
+    first_seed: u64,
     quick: bool,
     systems: Vec<String>,
     nemeses: Vec<String>,
@@ -32,15 +35,22 @@ pub(super) struct Settings {
 
 impl Settings {
     pub(super) fn new(arguments: &Arguments, scope: &Scope) -> Settings {
+        let config = scope.cluster.as_ref().and_then(|cluster| cluster.file.clone());
+        Settings { config, ..Settings::from_flags(arguments) }
+    }
+
+    fn from_flags(arguments: &Arguments) -> Settings {
+        let seeds = arguments.seeds();
         Settings {
             what: "netsplit matrix".to_owned(),
-            seeds: scope.seeds,
+            seeds: seeds.end - seeds.start,
+            first_seed: seeds.start,
             quick: arguments.quick,
-            systems: arguments.systems.clone(),
+            systems: arguments.systems.names(),
             nemeses: arguments.nemeses.clone(),
-            config: scope.cluster.as_ref().and_then(|cluster| cluster.file.clone()),
-            nodes: scope.size.nodes,
-            latency: scope.size.latency,
+            config: arguments.cluster.as_ref().map(|path| path.display().to_string()),
+            nodes: arguments.nodes,
+            latency: arguments.latency,
         }
     }
 
@@ -49,14 +59,19 @@ impl Settings {
         write_file(&out_dir.join(FILE), &(json + "\n"))
     }
 
+    fn seed_range(&self) -> Range<u64> {
+        self.first_seed..self.first_seed.saturating_add(self.seeds)
+    }
+
     /// Returns the command that measures a matrix with these settings.
     pub(super) fn command(&self) -> String {
         let parts = [
-            Some(format!("netsplit matrix --seeds {}", self.seeds)),
+            Some("netsplit matrix".to_owned()),
+            self.config.as_ref().map(|file| shell_quote(&Path::new(".").join(file).to_string_lossy())),
+            (!self.systems.is_empty()).then(|| self.systems.join(" ")),
+            Some(format!("--seeds {:?}", self.seed_range())),
             self.quick.then(|| "--quick".to_owned()),
-            (!self.systems.is_empty()).then(|| format!("--systems {}", self.systems.join(","))),
             (!self.nemeses.is_empty()).then(|| format!("--nemeses {}", self.nemeses.join(","))),
-            self.config.as_ref().map(|file| format!("--config {}", shell_quote(file))),
             (self.nodes != RunSize::default().nodes).then(|| format!("--nodes {}", self.nodes)),
             (!self.latency.is_default()).then(|| format!("--latency {}", self.latency)),
         ];
@@ -101,6 +116,12 @@ impl SavedScope {
         }
     }
 
+    /// Returns whether `command`, which has today's spelling, measures the same runs as the saved matrix.
+    pub(super) fn is_generated_by(&self, command: &str) -> bool {
+        let SavedScope::Command(saved_command) = self else { return self.command() == command };
+        parse_arguments(saved_command).is_ok_and(|saved| Settings::from_flags(&saved).command() == command)
+    }
+
     /// Returns `arguments` with the saved scope, unless the user specified a scope.
     pub(super) fn apply_to(&self, arguments: &Arguments) -> Result<Arguments, CliError> {
         let arguments = arguments.clone();
@@ -110,9 +131,9 @@ impl SavedScope {
 
         let saved_arguments = match self {
             SavedScope::Settings(settings) => Arguments {
-                seeds: Some(settings.seeds),
+                seeds: settings.seed_range().into(),
                 quick: settings.quick,
-                systems: settings.systems.clone(),
+                systems: settings.systems.clone().into(),
                 nemeses: settings.nemeses.clone(),
                 cluster: settings.config.as_ref().map(PathBuf::from),
                 nodes: settings.nodes,
@@ -126,6 +147,7 @@ impl SavedScope {
                 ..parse_arguments(command)?
             },
         };
+        saved_arguments.seeds.validate(MAX_SEEDS)?;
 
         // A flag with its default value does not count as a scope.
         let context = "to a matrix that was saved with another value";
@@ -147,7 +169,8 @@ fn parse_arguments(command: &str) -> Result<Arguments, CliError> {
     Arguments::augment_args(clap::Command::new("matrix"))
         .try_get_matches_from(words.into_iter().skip(1))
         .and_then(|matches| Arguments::from_arg_matches(&matches))
-        .map_err(|error| invalid(&format!("is not a valid command: {}", error.kind())))
+        .map_err(|error| invalid(&format!("is not a valid command: {}", error.kind())))?
+        .with_config_apart()
 }
 
 #[cfg(test)]
@@ -166,7 +189,7 @@ mod tests {
 
     #[test]
     fn the_settings_are_restored_without_the_markdown_page() {
-        let command = "netsplit matrix --seeds 3 --quick --systems raft,crdt --nemeses crash --nodes 3 --latency 20ms";
+        let command = "netsplit matrix raft crdt --seeds 2..5 --quick --nemeses crash --nodes 3 --latency 20ms";
         let settings_of =
             |arguments: Arguments| Settings::new(&arguments, &arguments.scope(&Registry::builtin()).unwrap());
         let dir = tempfile::tempdir().unwrap();

@@ -14,7 +14,7 @@ use netsplit_report::table::{Row, Table};
 
 /// Returns exit code 1 if any row is out of date.
 pub(super) fn check(arguments: &Arguments, registry: &Registry) -> Result<u8, CliError> {
-    let (path, bugs) = (arguments.out_dir().join(CSV_FILE), select_bugs(&arguments.bugs)?);
+    let (path, bugs) = (arguments.out_dir().join(CSV_FILE), select_bugs(&arguments.bugs.names())?);
     let table = read_table(&path)?;
     let rows: Vec<Option<Row<'_>>> =
         bugs.iter().map(|bug| table.rows().find(|row| describe::is_row_for(*row, bug))).collect();

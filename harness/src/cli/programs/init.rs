@@ -9,6 +9,7 @@ use std::path::{Path, PathBuf};
 use netsplit_programs::application::compose::{self, ComposeServices, LikelyFix, LocalProgram, override_header};
 use netsplit_programs::application::images;
 
+use crate::cli::output::print_verbatim;
 use crate::cli::{CliError, doctor, print_info};
 use crate::untrusted::shell_quote;
 
@@ -71,8 +72,8 @@ pub(in crate::cli) fn create_config(compose_file: Option<&Path>) -> Result<u8, C
         print_info("to do   there is no Compose file here, so check `command` and `port` in the config");
     }
     let config = shell_quote(&path.display().to_string());
-    print_info(&format!("next    netsplit run {config} --nemesis none"));
-    print_info(&format!("then    add your own actions and checks, and run: netsplit run {config} --seed 0..20"));
+    print_verbatim(&format!("next    netsplit run {config} --nemesis none"));
+    print_info(&format!("then    add your own actions and checks, and run `netsplit run {config} --seeds 0..20`"));
     Ok(0)
 }
 

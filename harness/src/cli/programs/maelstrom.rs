@@ -1,13 +1,13 @@
 //! `netsplit maelstrom test`: a command line that is compatible with Maelstrom's flag names and defaults.
 
-use std::ops::Range;
 use std::path::{Path, PathBuf};
 use std::time::Duration;
 
 use netsplit_host::simulate::processes::require_engine;
 
 use crate::cli::CliError;
-use crate::cli::config::{PlanSource, seeds};
+use crate::cli::arguments::{FailFastArgument, JobsArgument, OpenArgument, SeedArguments};
+use crate::cli::config::PlanSource;
 use crate::cli::ignored_flags;
 use crate::cli::run::Batch;
 use crate::cluster::template::Template;
@@ -20,7 +20,7 @@ const EXAMPLES: &str = "\
 Examples:
   netsplit maelstrom test -w echo --bin ./echo.py --node-count 1
   netsplit maelstrom test -w broadcast --bin ./node --time-limit 20 --rate 10
-  netsplit maelstrom test -w lin-kv --bin ./kv --nemesis partition --seed 0..20";
+  netsplit maelstrom test -w lin-kv --bin ./kv --nemesis partition --seeds 0..20";
 
 /// Arguments of `maelstrom`.
 #[derive(clap::Args)]
@@ -97,11 +97,12 @@ struct TestArguments {
     #[arg(long)]
     log_net_recv: bool,
     /// Number of runs, starting with seed 0
-    #[arg(long = "test-count", value_name = "NUM", conflicts_with = "seed", value_parser = clap::value_parser!(u64).range(1..))]
+    #[arg(long = "test-count", value_name = "NUM", conflicts_with_all = ["seed", "seeds"], value_parser = clap::value_parser!(u64).range(1..))]
     runs: Option<u64>,
-    /// A seed, or a range of seeds. For example, `0..50` runs seeds 0 through 49
-    #[arg(help_heading = "Options that Maelstrom does not have", long, default_value = "0", value_parser = seeds)]
-    seed: Range<u64>,
+    #[command(flatten, next_help_heading = "Options that Maelstrom does not have")]
+    seeds: SeedArguments,
+    #[command(flatten)]
+    fail_fast: FailFastArgument,
     /// Inject the faults listed in this TOML file instead of random faults
     #[arg(
         help_heading = "Options that Maelstrom does not have",
@@ -110,17 +111,25 @@ struct TestArguments {
         conflicts_with = "nemesis"
     )]
     schedule: Option<PathBuf>,
-    /// Number of parallel runs [default: the number of CPU cores]
-    #[arg(help_heading = "Options that Maelstrom does not have", long, value_parser = clap::value_parser!(u16).range(1..=1024))]
-    jobs: Option<u16>,
+    #[command(flatten)]
+    jobs: JobsArgument,
     /// Report failures without shrinking them
     #[arg(help_heading = "Options that Maelstrom does not have", long)]
     no_shrink: bool,
     /// Output directory. Each run gets its own subdirectory
-    #[arg(help_heading = "Options that Maelstrom does not have", long, default_value = "results/runs")]
+    #[arg(
+        help_heading = "Options that Maelstrom does not have",
+        short,
+        long,
+        alias = "output",
+        value_name = "DIR",
+        default_value = "results/runs"
+    )]
     out: PathBuf,
+    #[command(flatten)]
+    open: OpenArgument,
     /// Arguments to pass to the program, after `--`
-    #[arg(last = true)]
+    #[arg(last = true, help_heading = None)]
     args: Vec<String>,
 }
 
@@ -210,7 +219,7 @@ pub(in crate::cli) fn maelstrom(arguments: &Arguments, registry: &Registry) -> R
         ..Config::for_first_system(&registry).expect("a Maelstrom cluster always has a workload")
     };
     let source = PlanSource::from_config(config, &registry)?.with_schedule(test_args.schedule.as_deref())?;
-    let seeds = test_args.runs.map_or_else(|| test_args.seed.clone(), |count| 0..count);
+    let seeds = test_args.runs.map_or_else(|| test_args.seeds.for_tests(), |count| 0..count);
     let out_dir: &Path = &test_args.out;
     let print_log = test_args.log_stderr || test_args.log_net_send || test_args.log_net_recv;
     let shrink_failures = !test_args.no_shrink;
@@ -218,6 +227,8 @@ pub(in crate::cli) fn maelstrom(arguments: &Arguments, registry: &Registry) -> R
         source,
         seeds,
         jobs: test_args.jobs,
+        fail_fast: test_args.fail_fast.is_set,
+        open: test_args.open,
         require_coverage: false,
         redis_version: None,
         out_dir,

@@ -38,7 +38,7 @@ fn parse_until(text: &str) -> Result<Until, String> {
 #[command(next_help_heading = "Debugging")]
 pub(super) struct DebugFlags {
     /// Write the logs, history and report of the replay to this directory, and each node's files to DIR/nodes
-    #[arg(long, value_name = "DIR", conflicts_with = "keep")]
+    #[arg(short, long, alias = "output", value_name = "DIR", conflicts_with = "keep")]
     pub(super) out: Option<PathBuf>,
     /// Stop the replay at a simulated time such as `9.6s`, at the `violation`, or at a program's first `crash`
     #[arg(long, value_name = "TIME", value_parser = parse_until, conflicts_with = "keep")]

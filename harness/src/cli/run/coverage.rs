@@ -68,7 +68,7 @@ fn describe_scenarios(seeds: &[u64], count: u64) -> String {
     let missing_seeds: Vec<u64> = (first_seed..first_seed + count).filter(is_missing).collect();
     match missing_seeds.first().zip(missing_seeds.last()) {
         Some((first, last)) => format!(
-            "{} of {count} scenarios; `--seed {first}..{}` runs the rest",
+            "{} of {count} scenarios; `--seeds {first}..{}` runs the rest",
             count - missing_seeds.len() as u64,
             last + 1
         ),
@@ -82,8 +82,8 @@ mod tests {
 
     #[test]
     fn the_suggested_seeds_complete_the_list() {
-        assert_eq!(describe_scenarios(&[0, 1], 5), "2 of 5 scenarios; `--seed 2..5` runs the rest");
-        assert_eq!(describe_scenarios(&[9, 11, 12], 5), "3 of 5 scenarios; `--seed 5..9` runs the rest");
+        assert_eq!(describe_scenarios(&[0, 1], 5), "2 of 5 scenarios; `--seeds 2..5` runs the rest");
+        assert_eq!(describe_scenarios(&[9, 11, 12], 5), "3 of 5 scenarios; `--seeds 5..9` runs the rest");
         assert!(describe_scenarios(&[4, 5, 6], 2).starts_with("all 2 "));
     }
 }

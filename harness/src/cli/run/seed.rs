@@ -3,12 +3,14 @@
 use std::io;
 use std::path::{Path, PathBuf};
 
+use netsplit_campaign::record::{RunOutcome, RunSummary};
 use netsplit_core::judge::assessment::Assessment;
 use netsplit_core::pipeline::ReportRequest;
 
 use super::Batch;
 use super::program_notes::ProgramNotes;
 use crate::capsule::{self, Reports};
+use crate::cli::saved_results::keep_failing_run;
 use crate::cli::{CliError, write_error};
 use crate::judge::coverage::Coverage;
 use crate::judge::misconfiguration_hint::misconfiguration_hint;
@@ -43,6 +45,7 @@ pub(in crate::cli) struct FinishedRun {
     pub(in crate::cli) results: Results,
     pub(in crate::cli) assessment: Assessment,
     pub(in crate::cli) dir: PathBuf,
+    pub(super) outcome: RunOutcome,
     pub(super) coverage: Coverage,
     /// A troubleshooting hint, if the history suggests that the test is misconfigured.
     pub(in crate::cli) hint: Option<&'static str>,
@@ -68,6 +71,7 @@ impl Batch<'_> {
             results: trial.results.clone(),
             assessment,
             dir,
+            outcome: RunOutcome::Judged(RunSummary::from_trial(&trial)),
             coverage: Coverage::from_run(&trial.case, &trial.recording),
             hint,
             notes: ProgramNotes::collect(&trial, &self.source),
@@ -82,13 +86,13 @@ impl Batch<'_> {
 
         // The first seed always keeps its report, because the summary links to it if all runs are valid.
         let is_wanted = self.seed_count() <= MAX_RUNS_WITH_REPORTS || case.seed == self.seeds.start || self.print_log;
-        if is_wanted || results.overall != Overall::Valid || case.is_nondeterministic() {
-            let reports = ReportRequest::new(trial, assessment, dir).render()?;
-            return trial.save(dir, &trial.files_with_reports(assessment, reports, redis_version)?);
-        }
+        let is_complete = is_wanted || results.overall != Overall::Valid || case.is_nondeterministic();
+        let reports =
+            if is_complete { ReportRequest::new(trial, assessment, dir).render()? } else { Reports::default() };
+        let mut files = trial.files_with_reports(assessment, reports, redis_version)?;
+        files.retain(|(name, _)| is_complete || MINIMAL_FILES.contains(name));
 
-        let mut files = trial.files_with_reports(assessment, Reports::default(), redis_version)?;
-        files.retain(|(name, _)| MINIMAL_FILES.contains(name));
+        keep_failing_run(dir, &files)?;
         trial.save(dir, &files)
     }
 }
@@ -103,7 +107,9 @@ fn handle_unfinished(dir: &Path, UnfinishedRun { reason, log }: UnfinishedRun) -
     let mut message = reason.to_string();
     if !log.is_empty() {
         let text = format!("{log}{}\n", escape_for_terminal(&message)).into_bytes();
-        match capsule::write_run_dir(dir, &vec![(capsule::LOG_FILE, text)])
+        let files = vec![(capsule::LOG_FILE, text)];
+        match keep_failing_run(dir, &files)
+            .and_then(|()| capsule::write_run_dir(dir, &files))
             .and_then(|()| capsule::update_latest_link(dir))
         {
             Ok(()) => message = format!("{message}\n            log     {}", dir.join(capsule::LOG_FILE).display()),

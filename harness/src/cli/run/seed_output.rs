@@ -4,7 +4,7 @@ use netsplit_report::{assessment_text, format_count};
 use serde_json::json;
 
 use super::FinishedRun;
-use crate::cli::output::{self, is_verbose, print_important, print_info};
+use crate::cli::output::{self, is_verbose, print_important, print_info, print_verbatim};
 use crate::cli::print_evidence;
 use crate::judge::signature::Signature;
 use crate::judge::{Overall, total_operations};
@@ -57,7 +57,7 @@ pub(super) fn print_node_logs(run: &FinishedRun) {
     for log::LogLine { time: at, host, text } in
         log::parse_lines(&text).filter(|line| run.case.nodes.iter().any(|node| node == line.host))
     {
-        print_info(&format!("{:>9.3} s {host} {text}", at.as_secs_f64()));
+        print_verbatim(&format!("{:>9.3} s {host} {text}", at.as_secs_f64()));
     }
 }
 

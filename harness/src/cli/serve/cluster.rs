@@ -23,6 +23,7 @@ use tokio::process::{Child, ChildStdin, Command};
 use tokio::time::{Instant, sleep, timeout, timeout_at};
 
 use super::{Arguments, GUARD_COMMAND, describe, host_data_dir, stop};
+use crate::cli::output::print_verbatim;
 use crate::cli::{CliError, print_info, warn};
 use crate::serve::layout::{Layout, free_port};
 use crate::serve::redis;
@@ -202,12 +203,12 @@ impl LocalCluster<'_> {
         print_info(&format!("  data   {}  {retention_note}", data_dir.display()));
         print_info("Try these requests in order:");
         for line in example_requests(system, layout) {
-            print_info(&format!("  {line}"));
+            print_verbatim(&format!("  {line}"));
         }
         if let Some(last_child) = children.last() {
             print_info(&format!("To kill and restart {}:", last_child.name));
             print_info(&format!("  kill -9 {}", last_child.pid));
-            print_info(&format!("  {}", last_child.restart_command));
+            print_verbatim(&format!("  {}", last_child.restart_command));
         }
     }
 }
@@ -258,7 +259,7 @@ async fn report_exits(children: &mut [ChildProcess]) -> CliError {
     let mut exits: FuturesUnordered<_> = exits.collect();
     while let Some((status, name, restart_command)) = exits.next().await {
         let status = status.map_or_else(|error| error.to_string(), |status| status.to_string());
-        print_info(&format!("{name} exited ({status}). To restart it, run:\n  {restart_command}"));
+        print_verbatim(&format!("{name} exited ({status}). To restart it, run:\n  {restart_command}"));
     }
     std::future::pending().await
 }

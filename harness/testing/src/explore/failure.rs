@@ -52,7 +52,14 @@ impl fmt::Display for TestFailure {
 impl TestFailure {
     fn write_unescaped(&self, f: &mut impl fmt::Write) -> fmt::Result {
         let case = &self.trial.case;
-        writeln!(f, "{} under {}, seed {}: {}", case.system.name, case.nemesis, case.seed, self.signature.anomaly)?;
+        writeln!(
+            f,
+            "{} under {}, seed {}: {}",
+            case.system.name,
+            case.nemesis.replace(',', "+"),
+            case.seed,
+            self.signature.anomaly
+        )?;
         if let Some(evidence) = self.evidence() {
             writeln!(f, "  {}", evidence.summary)?;
             evidence.steps.iter().try_for_each(|step| writeln!(f, "    - {step}"))?;

@@ -1,0 +1,103 @@
+//! `runs.csv`, which has one row for each run of a campaign or of a range of seeds.
+
+use std::collections::BTreeSet;
+use std::io;
+use std::path::Path;
+
+use netsplit_core::judge::assessment::Assessment;
+use netsplit_core::output_dir::{self, Conflict};
+use netsplit_core::{model, notice};
+use netsplit_report::table::Table;
+
+use crate::CampaignError;
+use crate::assessments::AssessedRecord;
+use crate::cell::Cell;
+use crate::directory::JOURNAL_FILE;
+use crate::journal;
+use crate::record::{RunOutcome, RunSummary};
+
+/// The name of the file.
+pub const RUNS_FILE: &str = "runs.csv";
+
+const COLUMNS: [&str; 16] = [
+    "system",
+    "workload",
+    "nemesis",
+    "seed",
+    "verdict",
+    "guarantees",
+    "anomalies",
+    "stale_reads",
+    "lost_writes",
+    "operations",
+    "ok",
+    "faults",
+    "faults_hit",
+    "messages",
+    "simulated_ms",
+    "digest",
+];
+
+/// The rows of [`RUNS_FILE`].
+#[derive(Debug, Default)]
+pub struct RunsTable(Vec<Vec<String>>);
+
+impl RunsTable {
+    /// Lists the runs of the campaign in `dir`, without those of the canary.
+    pub(crate) fn from_journal(dir: &Path) -> Result<RunsTable, CampaignError> {
+        let mut table = RunsTable::default();
+        for entry in journal::assessed_records(&dir.join(JOURNAL_FILE))? {
+            let AssessedRecord { record, assessment } = entry?;
+            if !record.canary {
+                table.add(&record.cell, record.seed, &record.ended, &assessment.unwrap_or_default());
+            }
+        }
+        Ok(table)
+    }
+
+    /// Adds a run. A figure that the run did not measure stays empty.
+    pub fn add(&mut self, cell: &Cell, seed: u64, outcome: &RunOutcome, assessment: &Assessment) {
+        let (system, _) = model::split(&cell.system);
+        let mut row = vec![system.to_owned(), cell.workload.clone(), cell.nemesis.replace(',', "+"), seed.to_string()];
+        match outcome {
+            RunOutcome::Judged(summary) => row.extend(result_cells(summary, assessment)),
+            unfinished => row.extend(unfinished.failure_kind().map(str::to_owned)),
+        }
+
+        row.resize(COLUMNS.len(), String::new());
+        self.0.push(row);
+    }
+
+    /// Writes the file in `dir`, and returns whether it did. A user's file of that name causes only a warning, because
+    /// scripts for earlier releases may write their own table there.
+    pub fn write(self, dir: &Path) -> io::Result<bool> {
+        let table = Table { rows: self.0, ..Table::new(&COLUMNS) };
+        match output_dir::write_file(&dir.join(RUNS_FILE), table.csv()) {
+            Err(error) if Conflict::find(&error).is_some() => {
+                notice::emit(&format!("warning: the table of runs was not written: {error}"));
+                Ok(false)
+            }
+            result => result.map(|()| true),
+        }
+    }
+}
+
+fn result_cells(summary: &RunSummary, assessment: &Assessment) -> [String; 12] {
+    let anomalies: BTreeSet<&str> = summary.found.iter().map(|finding| finding.anomaly.as_str()).collect();
+    let counts = assessment.counts.as_ref();
+    let write_counts = counts.filter(|counts| counts.runs_with_counted_writes > 0);
+    [
+        summary.overall.label().to_owned(),
+        assessment.guarantees().join("; "),
+        Vec::from_iter(anomalies).join("; "),
+        counts.map(|counts| counts.stale_reads.to_string()).unwrap_or_default(),
+        write_counts.map(|counts| counts.lost_writes.to_string()).unwrap_or_default(),
+        summary.operations.to_string(),
+        summary.answered.to_string(),
+        summary.faults.to_string(),
+        summary.effective.to_string(),
+        summary.messages.to_string(),
+        summary.simulated_ms.to_string(),
+        summary.digest.clone(),
+    ]
+}

@@ -1,0 +1,184 @@
+//! The arguments that several commands share. `spellings` prints notes about their older forms.
+
+use std::ffi::OsStr;
+use std::ops::Range;
+use std::path::Path;
+
+use clap::Arg;
+
+use super::{CliError, config, cpu_count, warn};
+use crate::plan::seeds;
+
+/// The end of the seeds of a measurement. It derives a thousand plans from each seed.
+const MAX_MEASURED_SEED: u64 = 10_u64.pow(16);
+
+/// A list of systems.
+#[derive(Clone, Default, clap::Args)]
+#[group(skip)]
+pub(super) struct SystemArguments {
+    /// Systems from `netsplit list`, with optional parameters as in `quorum:r=1:w=3`, or the path to a config file
+    #[arg(value_name = "SYSTEM", help_heading = None)]
+    names: Vec<String>,
+    /// The same as the positional arguments
+    #[arg(long, alias = "system", hide = true)]
+    systems: Vec<String>,
+}
+
+impl SystemArguments {
+    /// Returns the arguments as they were given.
+    pub(super) fn lists(&self) -> Vec<String> {
+        [&self.names[..], &self.systems].concat()
+    }
+
+    /// Returns the names and the paths.
+    pub(super) fn names(&self) -> Vec<String> {
+        split_systems(&self.lists())
+    }
+}
+
+impl From<Vec<String>> for SystemArguments {
+    fn from(names: Vec<String>) -> SystemArguments {
+        SystemArguments { names, systems: Vec::new() }
+    }
+}
+
+/// Splits lists such as `raft,crdt`. A stray parameter stays with the name before it, so that the error shows both.
+pub(super) fn split_systems(lists: &[String]) -> Vec<String> {
+    let mut names: Vec<String> = Vec::new();
+    for list in lists {
+        if config::config_path(list).is_some() {
+            names.push(list.clone());
+            continue;
+        }
+        for name in list.split(',').map(str::trim) {
+            let is_parameter = netsplit_core::variant::split_name(name).0.contains('=');
+            match names.last_mut() {
+                Some(previous) if is_parameter => *previous = format!("{previous} {name}"),
+                _ => names.push(name.to_owned()),
+            }
+        }
+    }
+    names
+}
+
+/// The seeds of a command.
+#[derive(Clone, Default, clap::Args)]
+#[group(skip)]
+pub(super) struct SeedArguments {
+    /// Seeds to run, such as `0..50`. The end is exclusive
+    #[arg(long, value_name = "RANGE", value_parser = parse_seeds)]
+    seeds: Option<SeedsValue>,
+    /// Run only this seed
+    #[arg(long, value_name = "N", value_parser = seeds::parse, conflicts_with = "seeds")]
+    seed: Option<Range<u64>>,
+}
+
+#[derive(Clone)]
+enum SeedsValue {
+    Range(Range<u64>),
+    /// A released spelling, which is a seed in some commands and a count in others.
+    Number(u64),
+}
+
+fn parse_seeds(text: &str) -> Result<SeedsValue, String> {
+    let range = seeds::parse(text)?;
+    Ok(if text.contains("..") { SeedsValue::Range(range) } else { SeedsValue::Number(range.start) })
+}
+
+impl SeedArguments {
+    /// Returns the seeds of a command that runs tests. A bare number is one seed, and the default is seed 0.
+    pub(super) fn for_tests(&self) -> Range<u64> {
+        self.range(|seed| seed..seed + 1).unwrap_or(0..1)
+    }
+
+    /// Returns the seeds of a command that measures, if any are given. A bare number is a count.
+    pub(super) fn for_measurements(&self) -> Option<Range<u64>> {
+        self.range(|count| 0..count)
+    }
+
+    /// Fails unless [`SeedArguments::for_measurements`] returns from 1 to `max_count` usable seeds.
+    pub(super) fn validate(&self, max_count: u64) -> Result<(), CliError> {
+        let Range { start, end } = self.for_measurements().unwrap_or(0..1);
+        if !(1..=max_count).contains(&(end - start)) {
+            return Err(CliError::usage(format!("--seeds must select from 1 to {max_count} seeds, as in `0..10`")));
+        }
+        if end > MAX_MEASURED_SEED {
+            return Err(CliError::usage(format!("this command needs seeds below {MAX_MEASURED_SEED}")));
+        }
+        Ok(())
+    }
+
+    fn range(&self, read_number: fn(u64) -> Range<u64>) -> Option<Range<u64>> {
+        match self.seeds.clone() {
+            Some(SeedsValue::Range(range)) => Some(range),
+            Some(SeedsValue::Number(number)) => Some(read_number(number)),
+            None => self.seed.clone(),
+        }
+    }
+}
+
+impl From<Range<u64>> for SeedArguments {
+    fn from(range: Range<u64>) -> SeedArguments {
+        SeedArguments { seeds: Some(SeedsValue::Range(range)), seed: None }
+    }
+}
+
+/// The number of parallel runs.
+#[derive(Clone, Copy, clap::Args)]
+#[group(skip)]
+pub(super) struct JobsArgument {
+    /// Number of parallel runs [default: one per core]
+    #[arg(short, long, value_name = "N", value_parser = clap::value_parser!(u16).range(1..=1024))]
+    jobs: Option<u16>,
+}
+
+impl JobsArgument {
+    pub(super) fn count(self) -> usize {
+        self.count_or(cpu_count())
+    }
+
+    pub(super) fn count_or(self, default: usize) -> usize {
+        self.jobs.map_or(default, usize::from)
+    }
+}
+
+/// Whether a batch ends at its first failure.
+#[derive(Clone, Copy, clap::Args)]
+#[group(skip)]
+pub(super) struct FailFastArgument {
+    /// Start no further run after a failure
+    #[arg(id = "fail_fast", long = "fail-fast")]
+    pub(super) is_set: bool,
+}
+
+/// Whether to show the command's page in a browser.
+#[derive(Clone, Copy, Debug, clap::Args)]
+#[group(skip)]
+pub(super) struct OpenArgument {
+    /// Open the result in a browser. The environment variable `BROWSER` selects the program
+    #[arg(long)]
+    open: bool,
+}
+
+impl OpenArgument {
+    pub(super) fn show_file(self, page: &Path) {
+        self.show(std::path::absolute(page).as_deref().unwrap_or(page));
+    }
+
+    /// Opens an address. A missing browser does not change the exit code.
+    pub(super) fn show(self, address: impl AsRef<OsStr>) {
+        if self.open
+            && let Err(error) = opener::open_browser(&address)
+        {
+            warn(&format!("warning: cannot open {}: {error}; set BROWSER to your browser", address.as_ref().display()));
+        }
+    }
+}
+
+/// Returns a function that adds a command's own default to the help of a shared argument.
+pub(super) fn with_default(default: &'static str) -> impl FnOnce(Arg) -> Arg {
+    move |argument| {
+        let help = format!("{} [default: {default}]", argument.get_help().expect("every argument has help"));
+        argument.help(help)
+    }
+}

@@ -1,0 +1,61 @@
+//! Sorts the positional arguments of `campaign` into systems, a config file and a campaign file.
+
+use std::path::{Path, PathBuf};
+
+use netsplit_campaign::options::CampaignOptions;
+
+use crate::cli::CliError;
+use crate::cli::arguments::split_systems;
+use crate::cli::config::config_path;
+use crate::registry::Registry;
+use crate::untrusted;
+
+const MAX_CONFIG_BYTES: u64 = 1 << 20;
+
+/// Adds the systems or the config file among `arguments` to `options`. Returns the campaign file, if there is one.
+pub(super) fn apply(
+    arguments: &[PathBuf],
+    options: &mut CampaignOptions,
+    registry: &Registry,
+) -> Result<Option<PathBuf>, CliError> {
+    let mut campaign_file = None;
+    for argument in arguments {
+        let Some(path) = file_path(argument, registry) else {
+            options.systems.push(argument.display().to_string());
+            continue;
+        };
+
+        let slot = if is_config_file(&path) { &mut options.cluster } else { &mut campaign_file };
+        if let Some(other) = slot.replace(path) {
+            return Err(CliError::usage(format!(
+                "a campaign cannot use both {} and {}",
+                other.display(),
+                argument.display()
+            )));
+        }
+    }
+
+    if options.cluster.is_some() && !options.systems.is_empty() {
+        return Err(CliError::usage("a campaign tests either a config file or named systems; run two campaigns"));
+    }
+    options.systems = split_systems(&options.systems);
+    Ok(campaign_file)
+}
+
+/// Returns `None` for the name of a system. A campaign file can have any name, even that of a system.
+fn file_path(argument: &Path, registry: &Registry) -> Option<PathBuf> {
+    let Some(name) = argument.to_str() else { return Some(argument.to_owned()) };
+    if argument.is_file() && (registry.system(name).is_err() || read_table(argument).is_some()) {
+        return Some(argument.to_owned());
+    }
+    config_path(name)
+}
+
+/// Returns whether the file describes programs to test, instead of the options of a campaign.
+fn is_config_file(path: &Path) -> bool {
+    read_table(path).is_some_and(|table| ["command", "compose", "services"].iter().any(|key| table.contains_key(*key)))
+}
+
+fn read_table(path: &Path) -> Option<toml::Table> {
+    untrusted::read_text(path, MAX_CONFIG_BYTES).ok()?.parse().ok()
+}
