@@ -61,7 +61,7 @@ impl<'r> CommonSources<'r> {
         let names: Vec<String> = commands.iter().map(|name| format!("`{name}`")).collect();
         let reason = format!(
             "the simulated Redis does not support {}, so the run is inconclusive. Use other commands, or use a real \
-             Redis with `--redis server` or in real-program mode",
+             Redis in real-program mode or with `--redis server` on the command line",
             names.join(", ")
         );
         let verdict = Verdict::Unknown(Cause::Undecided(reason));

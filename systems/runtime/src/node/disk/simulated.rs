@@ -8,6 +8,7 @@ use futures::FutureExt;
 use futures::future::BoxFuture;
 
 use super::file::{SharedFile, Version};
+use super::file_system::Burst;
 use super::replay_cache::CachedReplay;
 use super::tree::Tree;
 use super::write_log::WriteLog;
@@ -48,6 +49,7 @@ pub(super) struct DiskState {
     /// The number of operations that a fault has affected.
     faulted_op_count: u64,
     pub(super) write_log: WriteLog,
+    pub(super) burst: Burst,
     pub(super) cached_replays: BTreeMap<&'static str, CachedReplay>,
 }
 

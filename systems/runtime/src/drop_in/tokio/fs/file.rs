@@ -4,13 +4,13 @@ use std::io::{self, ErrorKind, SeekFrom};
 use std::path::Path;
 use std::pin::Pin;
 use std::sync::{Arc, Mutex, MutexGuard};
-use std::task::{Context, Poll};
+use std::task::{Context, Poll, ready};
 
 use ::tokio::io::{AsyncRead, AsyncSeek, AsyncWrite, ReadBuf};
 
 use super::storage::Storage;
 use super::{Metadata, OpenOptions};
-use crate::node::disk::file_system::Inode;
+use crate::node::disk::file_system::{FileSystem, Inode, PolledCrashPoint};
 
 /// An open file or directory.
 #[derive(Debug)]
@@ -18,6 +18,9 @@ pub struct File {
     storage: Arc<Storage>,
     options: OpenOptions,
     cursor: Arc<Mutex<Cursor>>,
+    /// The source of the crash points, which a file that starts as a log does not have.
+    file_system: Option<FileSystem>,
+    pending_write: Mutex<PolledCrashPoint>,
 }
 
 #[derive(Debug)]
@@ -31,7 +34,17 @@ struct Cursor {
 impl File {
     pub(super) fn new(storage: Storage, options: &OpenOptions) -> File {
         let cursor = Cursor { offset: 0, log_read_offset: None };
-        File { storage: Arc::new(storage), options: options.clone(), cursor: Arc::new(Mutex::new(cursor)) }
+        File {
+            storage: Arc::new(storage),
+            options: options.clone(),
+            cursor: Arc::new(Mutex::new(cursor)),
+            file_system: None,
+            pending_write: Mutex::default(),
+        }
+    }
+
+    pub(super) fn with_crash_points(self, file_system: &FileSystem) -> File {
+        File { file_system: Some(file_system.clone()), ..self }
     }
 
     pub(super) fn into_log(self) -> File {
@@ -78,6 +91,7 @@ impl File {
         if !self.options.is_writable() {
             return Err(ErrorKind::InvalidInput.into());
         }
+        self.crash_point().await;
         self.storage.inode()?.set_len(size_bytes)
     }
 
@@ -88,14 +102,31 @@ impl File {
 
     /// Returns a handle that shares this file and its cursor.
     pub async fn try_clone(&self) -> io::Result<File> {
-        Ok(File { storage: self.storage.clone(), options: self.options.clone(), cursor: self.cursor.clone() })
+        Ok(File {
+            storage: self.storage.clone(),
+            options: self.options.clone(),
+            cursor: self.cursor.clone(),
+            file_system: self.file_system.clone(),
+            pending_write: Mutex::default(),
+        })
     }
 
     pub(super) fn contents(&self) -> io::Result<Vec<u8>> {
         self.storage.read(<[u8]>::to_vec)
     }
 
-    pub(super) fn write_at_cursor(&self, bytes: &[u8]) -> io::Result<()> {
+    pub(super) async fn write_whole(&self, bytes: &[u8]) -> io::Result<()> {
+        self.crash_point().await;
+        self.write_at_cursor(bytes)
+    }
+
+    async fn crash_point(&self) {
+        if let Some(file_system) = &self.file_system {
+            file_system.crash_point().await;
+        }
+    }
+
+    fn write_at_cursor(&self, bytes: &[u8]) -> io::Result<()> {
         let mut cursor = self.lock_cursor();
         if cursor.log_read_offset.is_some() {
             self.storage.append(bytes)?;
@@ -142,7 +173,10 @@ impl AsyncRead for File {
 }
 
 impl AsyncWrite for File {
-    fn poll_write(self: Pin<&mut Self>, _cx: &mut Context<'_>, buffer: &[u8]) -> Poll<io::Result<usize>> {
+    fn poll_write(self: Pin<&mut Self>, cx: &mut Context<'_>, buffer: &[u8]) -> Poll<io::Result<usize>> {
+        if let Some(file_system) = &self.file_system {
+            ready!(self.pending_write.lock().expect("the mutex is not poisoned").poll(file_system, cx));
+        }
         Poll::Ready(self.write_at_cursor(buffer).map(|()| buffer.len()))
     }
 

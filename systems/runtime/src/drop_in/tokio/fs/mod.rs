@@ -47,6 +47,13 @@ async fn current_file_system() -> io::Result<FileSystem> {
     current_volume().await?.disk.file_system().ok_or_else(storage::append_only_error)
 }
 
+/// Starts a call that changes a directory.
+async fn begin_change() -> io::Result<FileSystem> {
+    let file_system = current_file_system().await?;
+    file_system.crash_point().await;
+    Ok(file_system)
+}
+
 /// Reads an entire file.
 pub async fn read(path: impl AsRef<Path>) -> io::Result<Vec<u8>> {
     File::open(path).await?.contents()
@@ -59,7 +66,7 @@ pub async fn read_to_string(path: impl AsRef<Path>) -> io::Result<String> {
 
 /// Truncates a file and then writes to it, without a sync.
 pub async fn write(path: impl AsRef<Path>, bytes: impl AsRef<[u8]>) -> io::Result<()> {
-    File::create(path).await?.write_at_cursor(bytes.as_ref())
+    File::create(path).await?.write_whole(bytes.as_ref()).await
 }
 
 /// Copies a file without a sync, and returns its size in bytes.
@@ -71,23 +78,23 @@ pub async fn copy(from: impl AsRef<Path>, to: impl AsRef<Path>) -> io::Result<u6
 
     let target = File::create(to).await?;
     let bytes = source.contents()?;
-    target.write_at_cursor(&bytes)?;
+    target.write_whole(&bytes).await?;
     Ok(bytes.len() as u64)
 }
 
 /// Atomically renames a file or directory, and replaces `to`. This syncs neither the data nor the new name.
 pub async fn rename(from: impl AsRef<Path>, to: impl AsRef<Path>) -> io::Result<()> {
-    current_file_system().await?.rename(from.as_ref(), to.as_ref())
+    begin_change().await?.rename(from.as_ref(), to.as_ref())
 }
 
 /// Removes the name of a file. An open [`File`] keeps working.
 pub async fn remove_file(path: impl AsRef<Path>) -> io::Result<()> {
-    current_file_system().await?.remove_file(path.as_ref())
+    begin_change().await?.remove_file(path.as_ref())
 }
 
 /// Creates a directory whose parent exists.
 pub async fn create_dir(path: impl AsRef<Path>) -> io::Result<()> {
-    current_file_system().await?.create_dir(path.as_ref())
+    begin_change().await?.create_dir(path.as_ref())
 }
 
 /// Creates a directory and its missing parents. Does nothing without a simulated disk.
@@ -95,6 +102,9 @@ pub async fn create_dir_all(path: impl AsRef<Path>) -> io::Result<()> {
     let Ok(volume) = current_volume().await else { return Ok(()) };
     let Some(file_system) = volume.disk.file_system() else { return Ok(()) };
 
+    if !volume.is_legacy && file_system.open(path.as_ref()).is_err() {
+        file_system.crash_point().await;
+    }
     file_system.create_dir_all(path.as_ref())?;
     if volume.is_legacy {
         file_system.commit();
@@ -104,12 +114,12 @@ pub async fn create_dir_all(path: impl AsRef<Path>) -> io::Result<()> {
 
 /// Removes an empty directory.
 pub async fn remove_dir(path: impl AsRef<Path>) -> io::Result<()> {
-    current_file_system().await?.remove_dir(path.as_ref())
+    begin_change().await?.remove_dir(path.as_ref())
 }
 
 /// Removes a directory and its contents.
 pub async fn remove_dir_all(path: impl AsRef<Path>) -> io::Result<()> {
-    current_file_system().await?.remove_dir_all(path.as_ref())
+    begin_change().await?.remove_dir_all(path.as_ref())
 }
 
 /// Returns the type and size of a file or directory.

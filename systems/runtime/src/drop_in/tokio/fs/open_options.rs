@@ -96,6 +96,10 @@ impl OpenOptions {
         }
 
         let may_create = self.create || self.create_new;
+        if self.truncate || may_create && file_system.open(path).is_err() {
+            file_system.crash_point().await;
+        }
+
         let inode = match file_system.open(path) {
             Ok(_) if self.create_new => return Err(ErrorKind::AlreadyExists.into()),
             Ok(inode) if inode.is_dir() && self.is_writable() => return Err(ErrorKind::IsADirectory.into()),
@@ -104,9 +108,10 @@ impl OpenOptions {
         };
 
         if self.truncate && inode.size_bytes() > 0 {
-            inode.clear().await?;
+            inode.set_len(0)?;
         }
-        Ok(File::new(Storage::Simulated { inode, name: path.display().to_string() }, self))
+        let storage = Storage::Simulated { inode, name: path.display().to_string() };
+        Ok(File::new(storage, self).with_crash_points(file_system))
     }
 
     fn open_legacy(&self, file_system: &FileSystem, path: &Path) -> io::Result<File> {

@@ -31,7 +31,7 @@ struct Outcomes {
 const CRASH: &[u16] = &[1000];
 const POWER_LOSS: &[u16] = &[0, 400, 700, 1000];
 
-/// Interrupts `update` at each point where it waits, and after its end.
+/// Interrupts `update` at its start, at each point where it waits for the disk, and after its end.
 async fn outcomes(torn_permilles: &[u16], update: impl AsyncFn() -> io::Result<()>) -> Outcomes {
     let mut outcomes = Outcomes::default();
     for &torn_permille in torn_permilles {
@@ -53,7 +53,9 @@ async fn outcomes(torn_permilles: &[u16], update: impl AsyncFn() -> io::Result<(
                 outcomes.after_update.insert(contents);
                 break;
             }
-            outcomes.during_update.insert(contents);
+            if disk.is_syncing() || poll_count == 1 {
+                outcomes.during_update.insert(contents);
+            }
         }
     }
     outcomes
@@ -98,6 +100,19 @@ async fn a_rename_does_not_sync_the_data() {
 async fn a_crash_can_empty_a_file_that_is_rewritten_in_place() {
     let update = async || fs::write("state", "new").await;
     assert_eq!(Vec::from_iter(outcomes(CRASH, update).await.during_update), ["", "old"]);
+}
+
+#[tokio::test(start_paused = true)]
+async fn a_crash_can_separate_any_two_changes() {
+    let update = async || {
+        let mut file = File::options().append(true).open("state").await?;
+        file.write_all(b"e").await?;
+        file.write_all(b"r").await?;
+        file.set_len(1).await?;
+        fs::rename("state", "backup").await?;
+        fs::rename("backup", "state").await
+    };
+    assert_eq!(Vec::from_iter(outcomes(CRASH, update).await.during_update), ["", "o", "old", "olde", "older"]);
 }
 
 #[tokio::test(start_paused = true)]

@@ -67,13 +67,6 @@ impl Inode {
         Ok(())
     }
 
-    /// Empties the file. This takes time, so that a crash can leave a file empty while it is being rewritten.
-    pub(crate) async fn clear(&self) -> io::Result<()> {
-        self.set_len(0)?;
-        self.disk.stay_busy().await;
-        Ok(())
-    }
-
     /// Truncates the file like [`crate::node::disk::Disk::truncate`].
     pub(crate) fn truncate_durably(&self, size_bytes: usize) -> io::Result<()> {
         self.disk.lock_state().truncate_durably(self.file()?, size_bytes).map_err(DiskError::into_io)

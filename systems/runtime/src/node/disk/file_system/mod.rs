@@ -3,19 +3,29 @@
 //! A *name* is a normalized path. The root has the name `/`, and the working directory has the empty name. Neither
 //! contains the other.
 
+mod crash_points;
 mod inode;
 
+use std::fmt;
 use std::io::{self, ErrorKind};
 use std::path::{Component, Path};
 
 use super::SimulatedDisk;
 use super::file::SharedFile;
 use super::tree::{Change, Entry, Origin, Tree};
+pub(super) use crash_points::Burst;
+pub(crate) use crash_points::PolledCrashPoint;
 pub(crate) use inode::Inode;
 
 /// The directories and files of a simulated disk.
-#[derive(Clone, Debug)]
+#[derive(Clone)]
 pub(crate) struct FileSystem(pub(super) SimulatedDisk);
+
+impl fmt::Debug for FileSystem {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        f.debug_struct("FileSystem").finish_non_exhaustive()
+    }
+}
 
 impl FileSystem {
     pub(crate) fn open(&self, path: &Path) -> io::Result<Inode> {
@@ -141,7 +151,7 @@ impl FileSystem {
 
 fn to_name(path: &Path) -> io::Result<String> {
     if path.as_os_str().is_empty() {
-        return Err(ErrorKind::NotFound.into());
+        return Err(not_found_error());
     }
 
     let mut parts = Vec::new();
@@ -154,6 +164,10 @@ fn to_name(path: &Path) -> io::Result<String> {
     }
     let root = if path.has_root() { "/" } else { "" };
     Ok(format!("{root}{}", parts.join("/")))
+}
+
+fn not_found_error() -> io::Error {
+    io::Error::new(ErrorKind::NotFound, "No such file or directory")
 }
 
 fn parent(name: &str) -> &str {
@@ -172,7 +186,7 @@ fn look_up(tree: &Tree, name: &str) -> io::Result<Entry> {
         return Ok(entry.clone());
     }
     check_directory(tree, parent(name))?;
-    Err(ErrorKind::NotFound.into())
+    Err(not_found_error())
 }
 
 /// Returns the origin of the nearest directory above `name` that exists.
