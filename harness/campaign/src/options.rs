@@ -37,19 +37,19 @@ pub struct CampaignOptions {
     #[arg(long)]
     pub name: Option<String>,
     /// Config file that describes your own server, such as netsplit.toml
-    #[arg(long = "config", alias = "cluster", value_name = "FILE", conflicts_with = "systems", hide = true)]
+    #[arg(long = "config", alias = "cluster", value_name = "FILE", conflicts_with = "systems")]
     #[serde(rename = "config", alias = "cluster")]
     pub cluster: Option<PathBuf>,
     /// Systems to test, separated by commas [default: every example system that has no deliberate bug]
-    #[arg(long, alias = "system", value_delimiter = ',', hide = true)]
+    #[arg(long, value_delimiter = ',')]
     pub systems: Vec<String>,
     /// Workloads to run, separated by commas [default: the workloads that each system supports]
-    #[arg(long, alias = "workload", value_name = "NAMES", value_delimiter = ',')]
+    #[arg(long, value_name = "NAMES", value_delimiter = ',')]
     pub workloads: Vec<String>,
     /// Faults to inject: `+` joins the faults of one run, and a comma separates runs. An example is
     /// `partition+crash,swarm` [default: `swarm` (a random mix of faults), plus a few specific faults
     /// that depend on the system; for an application, `application`]
-    #[arg(long, aliases = ["nemesis", "faults"], value_name = "FAULTS", value_delimiter = ',')]
+    #[arg(long, value_name = "FAULTS", value_delimiter = ',')]
     pub nemeses: Vec<String>,
     /// Also inject faults that the system does not claim to tolerate
     #[arg(long = "unclaimed-faults", alias = "beyond")]

@@ -168,7 +168,7 @@ mod tests {
         };
         let scenarios = selection.expand(&Registry::builtin()).expect("the names are known");
         let cells: Vec<String> = scenarios.cells.iter().map(ToString::to_string).collect();
-        assert!(cells.contains(&"redis/register/crash,partition".to_owned()), "{cells:?}");
+        assert!(cells.contains(&"redis/register/crash+partition".to_owned()), "{cells:?}");
         let skip_messages = scenarios.left_out.join("\n");
         assert!(
             skip_messages.contains("redis/set/amnesia: `redis` makes no guarantee under these faults"),

@@ -141,6 +141,7 @@ mod tests {
                 "default options must be omitted: {command_line}"
             );
             case.plan.scripts[0].pop();
+            let nemesis = nemesis.replace(',', "+");
             let expected = format!("netsplit run redis --workload {workload} --nemesis {nemesis} --seed 4");
             assert_eq!(reconstruct_command(&case, "redis", "4"), Some((CommandMatch::Approximate, expected)));
         }

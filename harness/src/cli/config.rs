@@ -64,7 +64,7 @@ pub(super) struct PlanArguments {
     #[arg(long, value_name = "FILE", conflicts_with = "nemesis")]
     schedule: Option<PathBuf>,
     /// One timed fault, such as `isolate=n1,at=2s,for=3s`. It has the keys of a schedule file, and it replaces the random
-    /// faults. Repeat the option for several faults
+    /// faults. A list of hosts is `[n1,n2]`. Repeat the option for several faults
     #[arg(long, value_name = "KEYS", value_parser = inline_faults::parse, conflicts_with_all = ["nemesis", "schedule"])]
     fault: Vec<String>,
     /// Number of nodes [default: 5; a config file has its own number]

@@ -1,6 +1,7 @@
 //! `netsplit matrix`: runs every system under every fault family with many seeds, and writes a comparison.
 
 mod check;
+mod new_matrix;
 mod servers;
 mod settings;
 
@@ -12,11 +13,11 @@ use clap::Args;
 use netsplit_campaign::cell::RunSize;
 use netsplit_campaign::jobs::JobsError;
 use netsplit_core::config::ProgramCluster;
-use netsplit_core::output_dir::{self, Claim};
+use netsplit_core::output_dir;
 use netsplit_learn::lessons;
 use netsplit_learn::matrix::design_table::Designs;
 use netsplit_learn::matrix::row::MatrixRow;
-use netsplit_learn::matrix::{Scope, counterexamples, describe, gallery, literature, messages, page, stored};
+use netsplit_learn::matrix::{Scope, counterexamples, describe, literature, messages, page, stored};
 use netsplit_learn::servers::describe as of_servers;
 use netsplit_report::table::Table;
 use settings::{SavedScope, Settings};
@@ -54,17 +55,10 @@ const MAX_SEEDS: u64 = 100_000;
 /// The fault families that `--quick` uses.
 const QUICK_NEMESES: &str = "none,partition,crash,power-loss";
 
-/// The maximum number of shrink candidates to try for each counterexample, in a full comparison and with `--quick`.
-const MAX_SHRINK_CANDIDATES: (usize, usize) = (2000, 16);
-
 /// The gallery's index as CSV.
 const GALLERY_CSV_FILE: &str = "gallery/gallery.csv";
 /// The gallery's index as Markdown.
 const GALLERY_README_FILE: &str = "gallery/README.md";
-
-/// The files that hold the figures of a matrix.
-const TABLE_FILES: [&str; 6] =
-    ["matrix.csv", "matrix.md", "matrix.html", settings::FILE, messages::CSV_FILE, GALLERY_CSV_FILE];
 
 /// Arguments of `matrix`.
 #[derive(Clone, Args)]
@@ -295,7 +289,7 @@ pub(super) fn matrix(arguments: &Arguments, registry: &Registry) -> Result<u8, C
         if arguments.out.is_none() && !arguments.quick && arguments.differs_from_saved_matrix(&scope) {
             arguments.out = Some(saved_results::partial_results_dir());
         }
-        measure_all(&arguments, &scope, registry)?
+        new_matrix::measure_and_write(&arguments, &scope, registry)?
     } else {
         update_saved_matrix(&arguments, registry)?
     };
@@ -332,56 +326,6 @@ fn update_saved_matrix(arguments: &Arguments, registry: &Registry) -> Result<u8,
     Ok(0)
 }
 
-/// Makes room for a new matrix. The tables and the examples of a matrix with other options are kept.
-fn claim_gallery(arguments: &Arguments, scope: &Scope) -> Result<Claim, CliError> {
-    let out_dir = arguments.out_dir();
-    if arguments.differs_from_saved_matrix(scope) {
-        saved_results::keep_tables(out_dir, "matrix", &TABLE_FILES)?;
-    }
-
-    let claim = Claim::new(out_dir, &[counterexamples::GALLERY_DIR]).map_err(|error| write_error(out_dir, &error))?;
-    if !arguments.has_explicit_scope() {
-        claim.clear().map_err(|error| write_error(out_dir, &error))?;
-    }
-    Ok(claim)
-}
-
-fn measure_all(arguments: &Arguments, scope: &Scope, registry: &Registry) -> Result<u8, CliError> {
-    let out_dir = arguments.out_dir();
-    let first_seed = arguments.seeds().start;
-    let max_candidates = if arguments.quick { MAX_SHRINK_CANDIDATES.1 } else { MAX_SHRINK_CANDIDATES.0 };
-    prepare_output_dir(out_dir, &arguments.output_names())?;
-
-    let (aggregates, gallery_table) = with_bar(arguments.parallelism(), |jobs, bar| -> Result<_, CliError> {
-        let aggregates = scope.measure_from(first_seed, &scope.cells(), jobs)?;
-        let examples = gallery::find_examples(scope, first_seed, &aggregates, !arguments.quick, jobs)?;
-
-        let _claim = bar.suspend(|| claim_gallery(arguments, scope))?;
-        let gallery_dir = out_dir.join(counterexamples::GALLERY_DIR);
-        let sizes = gallery::write_examples(scope, first_seed, &examples, max_candidates, &gallery_dir, jobs)?;
-        Ok((aggregates, counterexamples::data_table(&examples.into_iter().zip(sizes).collect::<Vec<_>>())))
-    })?;
-
-    let rows: Vec<MatrixRow> = aggregates.iter().map(MatrixRow::from).collect();
-    let csv_table = stored::to_table(&rows);
-    write_file(&out_dir.join("matrix.csv"), &csv_table.csv())?;
-    Settings::new(arguments, scope).write(out_dir)?;
-    if !arguments.quick {
-        let message_counts =
-            with_bar(arguments.parallelism(), |jobs, _| messages::measure(scope, &messages::CLUSTER_SIZES, jobs))?;
-        write_file(&out_dir.join(messages::CSV_FILE), &message_counts.csv())?;
-    }
-    write_pages(arguments, &csv_table, &arguments.regenerate_command(scope), scope)?;
-    write_file(&out_dir.join(GALLERY_CSV_FILE), &gallery_table.csv())?;
-    write_file(&out_dir.join(GALLERY_README_FILE), &counterexamples::render_markdown(&gallery_table, &scope.registry))?;
-    if !arguments.quick {
-        write_lessons(out_dir, registry)?;
-    }
-    write_index(out_dir)?;
-    print_summary(&rows, out_dir);
-    Ok(0)
-}
-
 fn measure_messages(arguments: &Arguments, registry: &Registry) -> Result<u8, CliError> {
     let out_dir = arguments.out_dir();
     let saved_scope = SavedScope::read(out_dir)?;
@@ -413,15 +357,15 @@ fn read_message_counts(out_dir: &Path) -> Result<Table, CliError> {
 
 /// Writes the Markdown and HTML pages for the CSV table `csv_table`.
 fn write_pages(arguments: &Arguments, csv_table: &Table, command: &str, scope: &Scope) -> Result<(), CliError> {
-    let pages = generate_pages(arguments, csv_table, command, scope)?;
+    let pages = generate_pages(arguments, csv_table, &read_message_counts(arguments.out_dir())?, command, scope)?;
     pages.iter().try_for_each(|(name, text)| write_file(&arguments.out_dir().join(name), text))
 }
 
-/// Returns the name and the text of each page, including any message counts, server results and analyses in the output
-/// directory.
+/// Returns the name and the text of each page, including any server results and analyses in the output directory.
 fn generate_pages(
     arguments: &Arguments,
     csv_table: &Table,
+    message_counts: &Table,
     command: &str,
     scope: &Scope,
 ) -> Result<Vec<(&'static str, String)>, CliError> {
@@ -434,11 +378,10 @@ fn generate_pages(
         JobsError::Failed(error) => CliError::internal(error),
     })?;
     let servers_table = servers::read_saved_table(out_dir)?;
-    let message_counts = read_message_counts(out_dir)?;
     let has_analyses = out_dir.join(page::ANALYSES_PATH).is_file();
     let mut pages = vec![
         ("matrix.md", describe::markdown_page(&rows, &designs, command)),
-        ("matrix.html", page::html_page(&rows, &designs, &message_counts, &servers_table, has_analyses, command)),
+        ("matrix.html", page::html_page(&rows, &designs, message_counts, &servers_table, has_analyses, command)),
     ];
     if !servers_table.rows.is_empty() {
         pages.push((of_servers::PAGE_FILE, of_servers::render_markdown(&servers_table)));

@@ -353,6 +353,10 @@ fn cpu_count() -> usize {
 
 /// Updates the index page of the runs in `dir`.
 fn update_index(dir: &Path) -> Result<(), CliError> {
+    if saved_results::has_campaign(dir) {
+        warn(&format!("note: index.html and runs.csv in {} still describe the campaign there", dir.display()));
+        return Ok(());
+    }
     browse::index::update(dir).map_err(|error| write_error(&dir.join(browse::index::FILE), &error))
 }
 

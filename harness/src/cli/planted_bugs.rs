@@ -203,7 +203,7 @@ pub(super) fn emit_json_rows(kind: &str, table: &Table) {
 fn print_summary(new_rows: &Table, skip_reasons: &[String], out_dir: &Path) {
     emit_json_rows("zoo", new_rows);
     print_info("");
-    print_verbatim(describe::display_table(new_rows).to_plain_text().trim_end());
+    print_verbatim(describe::short_table(new_rows).to_plain_text().trim_end());
     print_info("");
     for line in describe::summary_lines(new_rows) {
         print_info(&line);

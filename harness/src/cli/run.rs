@@ -8,6 +8,7 @@ mod seed_output;
 use std::collections::BTreeSet;
 use std::ops::Range;
 use std::path::{Path, PathBuf};
+use std::sync::atomic::{AtomicBool, Ordering};
 
 use netsplit_campaign::cell::Cell;
 use netsplit_campaign::jobs::Jobs;
@@ -26,7 +27,7 @@ use super::config::{PlanArguments, PlanSource};
 use super::output::{is_verbose, print_info, print_verbatim, warn};
 use super::programs::require_server_installed;
 use super::progress_bar::progress_bar;
-use super::saved_results::is_failure;
+use super::saved_results::{has_campaign, is_failure};
 use super::summary::Summary;
 use super::{
     CliError, EXIT_HARNESS_FAILURE, auto_shrink, interrupt, prepare_indexed_runs_dir, worst_exit_code, write_error,
@@ -210,7 +211,8 @@ impl Batch<'_> {
 
     fn write_table(&self, table: RunsTable) -> Result<(), CliError> {
         let path = self.out_dir.join(RUNS_FILE);
-        if self.seed_count() > 1 && table.write(self.out_dir).map_err(|error| write_error(&path, &error))? {
+        let is_wanted = self.seed_count() > 1 && !has_campaign(self.out_dir);
+        if is_wanted && table.write(self.out_dir).map_err(|error| write_error(&path, &error))? {
             print_verbatim(&format!("table   {}", path.display()));
         }
         Ok(())
@@ -279,9 +281,8 @@ impl Batch<'_> {
 
                     bar.suspend(|| self.print_seed(&run));
                     table.add(&cell_of(&run.case), seed, &run.outcome, &run.assessment);
-                    let should_stop = self.fail_fast && is_failure(run.results.overall);
                     finished_runs.push(run);
-                    return !should_stop;
+                    return true;
                 }
                 Err(SeedError::Run(message)) => (message, true),
                 Err(SeedError::Fatal(message)) => (message, false),
@@ -297,11 +298,18 @@ impl Batch<'_> {
                 table.add(&cell_of(&case), seed, &RunOutcome::NotRun { why: message }, &Assessment::default());
             }
             error_count += 1;
-            should_continue && !self.fail_fast
+            should_continue
         };
 
-        let jobs = Jobs { at_a_time: self.parallelism(), stop: &interrupt::stop_requested, progress: &|_, _| () };
-        jobs.for_each_ordered(self.seeds.clone(), |seed| self.run_seed(seed), handle_result);
+        let has_failed = AtomicBool::new(false);
+        let run_seed = |seed| {
+            let result = self.run_seed(seed);
+            has_failed.fetch_or(!matches!(&result, Ok(run) if !is_failure(run.results.overall)), Ordering::Relaxed);
+            result
+        };
+        let should_stop = || interrupt::stop_requested() || self.fail_fast && has_failed.load(Ordering::Relaxed);
+        let jobs = Jobs { at_a_time: self.parallelism(), stop: &should_stop, progress: &|_, _| () };
+        jobs.for_each_ordered(self.seeds.clone(), run_seed, handle_result);
 
         bar.finish_and_clear();
         SeedResults { finished_runs, error_count, table }

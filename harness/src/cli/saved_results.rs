@@ -32,6 +32,11 @@ pub(super) fn keep_tables(dir: &Path, kind: &str, names: &[&str]) -> Result<(), 
     Ok(())
 }
 
+/// Returns whether `index.html` and `runs.csv` in `dir` belong to a campaign.
+pub(super) fn has_campaign(dir: &Path) -> bool {
+    netsplit_campaign::directory::read_spec(dir).is_ok()
+}
+
 /// The parts of a capsule that identify a run.
 #[derive(Deserialize)]
 struct SavedRun {

@@ -22,7 +22,7 @@ const PAGES: &[Page] = &[
   netsplit run ./netsplit.toml
 
 Each run writes report.html, history.csv, log.txt and a replay file, capsule.json. A range of seeds also writes runs.csv, \
-with one row per run.",
+with one row per run. For a time limit, shards or JUnit, use `netsplit campaign`.",
     },
     Page {
         command: "compare",

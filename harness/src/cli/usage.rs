@@ -103,7 +103,15 @@ fn unknown_argument_message(input: &str, commands: [&Command; 2]) -> String {
     });
     let suggestion =
         closest_name(input.trim_start_matches('-'), spellings).map(|name| format!(" (did you mean `--{name}`?)"));
+    let suggestion = suggestion.or_else(|| name_command_with_option(input.trim_start_matches('-'), commands[1]));
     format!("unknown option `{}`{}", input.escape_debug(), suggestion.unwrap_or_default())
+}
+
+fn name_command_with_option(name: &str, root: &Command) -> Option<String> {
+    let has_option = |command: &&Command| command.get_arguments().any(|option| option.get_long() == Some(name));
+    let commands: Vec<String> =
+        root.get_subcommands().filter(has_option).map(|command| format!("`{command}`")).collect();
+    (!commands.is_empty()).then(|| format!(" (it is an option of {})", commands.join(", ")))
 }
 
 /// Returns a flag such as `--format json`, if `value` is one of the values of `option`.
@@ -176,6 +184,7 @@ mod tests {
                 "run raft crdt",
                 "unexpected argument `crdt`; `run` takes one system, but `campaign` and `compare` take several; see `netsplit run --help`",
             ),
+            ("run --shard 1/2", "unknown option `--shard` (it is an option of `campaign`); see `netsplit run --help`"),
             ("run --json", "unknown option `--json` (did you mean `--format json`?); see `netsplit run --help`"),
             ("report --wide", "unknown option `--wide`; see `netsplit report --help`"),
             ("rnu", "unknown command `rnu` (did you mean `run`?); see `netsplit --help`"),

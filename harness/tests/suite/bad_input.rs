@@ -32,7 +32,7 @@ fn a_natural_spelling_gets_the_exact_fix() {
         ("compare raft,quorum r=1 w=1", "`quorum:r=1:w=1`"),
         ("run quorum,r=1", "`quorum:r=1`"),
         ("run quorum r=1", "`SYSTEM:r=1`"),
-        ("campaign --systems quorum:r=1,w=1", "`SYSTEM:w=1`"),
+        ("campaign --systems quorum:r=1,w=1", "`quorum:r=1:w=1`"),
         ("compare study.toml", "compare --study study.toml"),
         ("compare --study pasted.toml", "no-break space"),
         ("run pasted.toml", "no-break space"),
@@ -184,7 +184,7 @@ fn usage_errors_are_one_line_with_a_hint() {
         (&["run", "--seed", "-1"], "`-1` is not a valid seed"),
         (&["replay"], "no runs found in results/runs"),
         (&["list", "systems", "rafft"], "raft"),
-        (&["list", "system"], "[possible values: systems, workloads, nemeses, models]"),
+        (&["list", "system"], "systems, workloads, faults, models and all"),
         (&["--format", "json"], "missing command"),
     ] {
         let stderr = run_and_get_stderr(netsplit().args(arguments), 64);

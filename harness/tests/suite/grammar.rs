@@ -82,7 +82,7 @@ fn fail_fast_skips_the_seeds_after_a_failure() {
             &format!("{command} redis-stale-cache {TINY} --nemesis none --seeds 0..200 --fail-fast -j 1 -o o"),
         );
         let verdicts = read_column(&dir.path().join("o/runs.csv"), "verdict");
-        assert!(verdicts[0] == "invalid" && verdicts.len() < 200, "{command}: {verdicts:?}");
+        assert_eq!(verdicts, ["invalid"], "{command}");
     }
 }
 

@@ -73,6 +73,17 @@ fn a_campaign_resumes_after_a_finding_was_shrunk_and_after_a_restore() {
 }
 
 #[test]
+fn a_run_keeps_the_page_and_the_table_of_a_campaign() {
+    let dir = TempDir::new().unwrap();
+    run_in(&dir, 1, &format!("campaign {FAILING} --seed 0 --canary-runs 1 --candidates 0 -o o"));
+    let read_files = || ["o/index.html", "o/runs.csv"].map(|name| read(&dir, name));
+    let files = read_files();
+
+    run_in(&dir, 0, "run ping-pong --nemesis none --nodes 2 --duration 1s --seeds 0..2 -o o");
+    assert_eq!(read_files(), files);
+}
+
+#[test]
 fn a_partial_matrix_keeps_the_results_of_other_systems() {
     let dir = TempDir::new().unwrap();
     let flags = "--nemeses none --nodes 2 --seeds 2..3 --quick -o o";

@@ -51,8 +51,9 @@ fn list_shows_every_system_with_its_guarantees() {
     {
         assert!(raft_details.contains(expected_text), "{expected_text} of {raft_details}");
     }
+    let words: Vec<&str> = output.split_whitespace().collect();
     assert!(
-        output.contains("violates     linearizable under the standard faults; anomalies: lost, stale-read"),
+        words.join(" ").contains("violates linearizable under the standard faults; anomalies: lost, stale-read"),
         "{output}"
     );
     let (_, trade_off) = output.split_once("\n  redis-everysec ").expect("it is listed");

@@ -2,7 +2,6 @@
 //! written atomically.
 
 mod bug;
-mod latest;
 mod project;
 mod provenance;
 
@@ -17,6 +16,9 @@ use self::provenance::{CapsuleFile, StoredCapsule};
 use crate::config::{self, LATEST_FORMAT, ProgramDigests};
 use crate::deployment;
 use crate::judge::{Overall, Results};
+#[doc(hidden)]
+pub use crate::output_dir::latest::require_replaceable_latest;
+pub use crate::output_dir::latest::{resolve_latest, update_latest_link};
 #[doc(inline)]
 pub use crate::output_dir::write_atomically;
 use crate::output_dir::{self, Claim, Conflict};
@@ -27,10 +29,6 @@ pub use crate::recording::{digest, transcript};
 use crate::registry::Registry;
 use crate::untrusted::{self, sanitize};
 pub use bug::{Bug, RequiredOperation};
-pub(crate) use latest::LATEST_NAME;
-#[doc(hidden)]
-pub use latest::require_replaceable_latest;
-pub use latest::{resolve_latest, update_latest_link};
 #[doc(hidden)]
 pub use project::choose_project;
 pub use project::is_in_checkout;
@@ -44,8 +42,8 @@ const FILE_TYPE_MARKER: &str = "netsplit capsule";
 /// different runs for the same plan.
 const ENGINE_VERSION: u32 = 5;
 
-/// The maximum size of a capsule file, in bytes.
-const MAX_CAPSULE_BYTES: u64 = 64 << 20;
+/// The maximum size of a capsule file, in bytes. An hour at the default rate takes about 45 MiB.
+const MAX_CAPSULE_BYTES: u64 = 256 << 20;
 
 /// The name of the file that contains the nodes' logs. It is the only output of a run that did not finish.
 pub const LOG_FILE: &str = "log.txt";

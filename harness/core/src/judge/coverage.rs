@@ -217,6 +217,9 @@ impl Coverage {
         let shows_state = |event: &&Event| is_response(event) && (is_read(&event.f) || plan.runs_actions());
         for event in recording.history.events.iter().filter(shows_state) {
             let Some(node) = event.node.as_deref() else { continue };
+            if read_during_fault.contains(node) && read_after_fault.contains(node) {
+                continue;
+            }
             if is_during_fault(event.time) {
                 read_during_fault.insert(node);
             } else if first_heal_ms.is_some_and(|heal_ms| to_ms(event.time) >= heal_ms) {

@@ -6,6 +6,7 @@
 //!
 //! An *entry* is a name in an output directory. It can be a file or a directory tree. Symbolic links are never followed.
 
+pub(crate) mod latest;
 mod manifest;
 mod recognize;
 mod survey;

@@ -5,9 +5,9 @@ use std::fs;
 use std::io;
 use std::path::{Path, PathBuf};
 
+use super::latest::{LATEST_NAME, require_replaceable_latest};
 use super::manifest::{MANIFEST_FILE, Manifest, REPLAY_MANIFEST_FILE};
 use super::{Conflict, recognize};
-use crate::capsule::{LATEST_NAME, require_replaceable_latest};
 
 /// The files in one entry that no manifest vouches for.
 #[derive(Default)]

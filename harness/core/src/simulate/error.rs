@@ -115,7 +115,7 @@ fn suggest_alternatives(error: &Error) -> String {
         _ => return String::new(),
     };
     let real_time_hint = if platform.supports_real_time() {
-        "; use `netsplit run --real-time` with `--config` or a built-in server (no replay)"
+        "; use `netsplit run --real-time` with a config file or a built-in server (no replay)"
     } else {
         ""
     };

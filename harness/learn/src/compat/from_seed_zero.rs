@@ -69,7 +69,9 @@ pub fn write_gallery(
     jobs: &Jobs<'_>,
 ) -> SweepResult<Vec<Size>> {
     let _claim = netsplit_core::output_dir::claim_and_clear(dir).map_err(SweepError::write_error(dir))?;
-    gallery::write_examples(scope, 0, counterexamples, max_candidates, dir, jobs)
+    std::fs::create_dir_all(dir).map_err(SweepError::write_error(dir))?;
+    let examples = gallery::shrink_examples(scope, 0, counterexamples, max_candidates, dir, jobs)?;
+    examples.into_iter().map(|example| Ok(example.write()?)).collect()
 }
 
 pub fn test_bug(

@@ -1,6 +1,6 @@
 //! Builds the gallery by shrinking one counterexample per anomaly and writing each to its own directory.
 
-use std::path::Path;
+use std::path::{Path, PathBuf};
 
 use super::Scope;
 use super::aggregate::Aggregate;
@@ -39,28 +39,43 @@ pub fn find_examples(
     Ok(examples)
 }
 
-/// Shrinks each counterexample, trying at most `max_candidates` candidates, and writes it under `dir`. Returns the
-/// size of each shrunk run.
-pub fn write_examples(
+/// A shrunk counterexample whose files have not been written yet.
+#[derive(Debug)]
+#[doc(hidden)]
+pub struct ShrunkExample {
+    dir: PathBuf,
+    files: capsule::OutputFiles,
+    size: Size,
+}
+
+impl ShrunkExample {
+    /// Writes the example's directory, and returns the size of its run.
+    pub fn write(self) -> Result<Size, SweepError> {
+        capsule::write_run_dir(&self.dir, &self.files).map_err(SweepError::write_error(&self.dir))?;
+        Ok(self.size)
+    }
+}
+
+/// Shrinks each counterexample for the gallery in `dir`, trying at most `max_candidates` candidates.
+pub fn shrink_examples(
     scope: &Scope,
     first_seed: u64,
     counterexamples: &[Counterexample],
     max_candidates: usize,
     dir: &Path,
     jobs: &Jobs<'_>,
-) -> Result<Vec<Size>, JobsError<SweepError>> {
-    std::fs::create_dir_all(dir).map_err(SweepError::write_error(dir))?;
-    let sizes = jobs.try_map(counterexamples, |example| {
+) -> Result<Vec<ShrunkExample>, JobsError<SweepError>> {
+    let examples = jobs.try_map(counterexamples, |example| {
         let shrunk_trial = example.shrink(scope, max_candidates, jobs.stop)?.trial;
         let trial = with_experiments(shrunk_trial, &example.signature)?;
         let dir = dir.join(example.dir_name());
         let files = trial.files_with_frequency(&dir, example.frequency, &example.command_from(first_seed, scope));
-        files.and_then(|files| capsule::write_run_dir(&dir, &files)).map_err(SweepError::write_error(&dir))?;
-        Ok(Size::from_plan(&trial.case))
+        let files = files.map_err(SweepError::write_error(&dir))?;
+        Ok(ShrunkExample { dir, files, size: Size::from_plan(&trial.case) })
     })?;
     // Interrupted shrinking leaves runs that are larger than necessary, so do not report success.
     if (jobs.stop)() {
         return Err(JobsError::Stopped { done: 0, all: counterexamples.len() as u64 });
     }
-    Ok(sizes)
+    Ok(examples)
 }

@@ -106,6 +106,17 @@ pub fn display_table(table: &Table) -> Table {
     Table { rows: table.rows().map(|row| display_row(row).to_vec()).collect(), ..Table::new(&DISPLAY_COLUMNS) }
 }
 
+/// Like [`display_table`], with only the columns that fit in a terminal.
+pub fn short_table(table: &Table) -> Table {
+    let select = |[variant, _, _, _, found, seeds_needed, _, false_positives]: [String; 8]| {
+        vec![variant, found, seeds_needed, false_positives]
+    };
+    Table {
+        head: select(DISPLAY_COLUMNS.map(str::to_owned)),
+        rows: table.rows().map(display_row).map(select).collect(),
+    }
+}
+
 fn display_row(row: Row<'_>) -> [String; 8] {
     let example = match [row.text("witness_faults"), row.text("witness_operations")] {
         ["", _] => "–".to_owned(),

@@ -334,7 +334,7 @@ fn only_faults_outside_the_guarantees_explain_a_failed_recovery() {
 #[test]
 fn reports_the_failure_frequency_if_it_was_measured() {
     let mut sample = invalid_run("http://a");
-    assert!(sample.html().contains("--seed 0..50"));
+    assert!(sample.html().contains("--seeds 0..50"));
     sample.frequency = Some(Frequency { alike: 3, runs: 50 });
     for text in sample.render_all_formats() {
         assert!(text.contains("3 of 50 runs with different seeds"), "{text}");
@@ -432,5 +432,5 @@ fn the_glossary_has_the_eight_fallacies() {
     {
         assert!(page.contains(fallacy), "{fallacy}");
     }
-    assert!(page.contains("--nemesis partition,crash"));
+    assert!(page.contains("--nemesis partition+crash"));
 }

@@ -79,6 +79,10 @@ If several exit codes apply, netsplit uses the most severe code. From most to le
 /// Arguments of `campaign`.
 #[derive(clap::Args)]
 #[command(after_help = EXAMPLES)]
+#[command(mut_arg("cluster", |config| config.hide(true)))]
+#[command(mut_arg("systems", |systems| systems.alias("system").hide(true)))]
+#[command(mut_arg("workloads", |workloads| workloads.alias("workload")))]
+#[command(mut_arg("nemeses", |nemeses| nemeses.aliases(["nemesis", "faults"])))]
 pub(super) struct Arguments {
     /// Systems from `netsplit list`, the path to a config file, or a TOML file with the campaign's options. Flags override
     /// the options in the file [default: every example system that has no deliberate bug]

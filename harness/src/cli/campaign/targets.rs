@@ -57,5 +57,9 @@ fn is_config_file(path: &Path) -> bool {
 }
 
 fn read_table(path: &Path) -> Option<toml::Table> {
+    // A pipe can be read only once.
+    if !path.is_file() {
+        return None;
+    }
     untrusted::read_text(path, MAX_CONFIG_BYTES).ok()?.parse().ok()
 }

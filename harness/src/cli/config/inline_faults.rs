@@ -11,6 +11,9 @@ pub(super) fn parse(text: &str) -> Result<String, String> {
     if !text.contains('=') {
         return Err("expected a timed fault such as `isolate=n1,at=2s,for=3s`; for random faults, use --nemesis".into());
     }
+    if to_table(text.trim()).parse::<toml::Value>().is_err() {
+        return Err("expected each key once, as in `isolate=n1,at=2s,for=3s`; a list of hosts is `[n1,n2]`".into());
+    }
     Ok(text.trim().replace(['\n', '\r'], " "))
 }
 

@@ -286,7 +286,9 @@ impl SavedResults {
         differences.extend(
             missing_examples.map(|name| format!("{name}: matrix.csv links to this counterexample, but it is missing")),
         );
-        for (name, text) in super::generate_pages(arguments, &self.matrix_table, &self.saved_scope.command(), scope)? {
+        let message_counts = super::read_message_counts(out_dir)?;
+        let command = self.saved_scope.command();
+        for (name, text) in super::generate_pages(arguments, &self.matrix_table, &message_counts, &command, scope)? {
             if read_text(out_dir, name)? != text {
                 differences.push(format!("{name}: does not match matrix.csv; run `netsplit matrix --render-only`"));
             }

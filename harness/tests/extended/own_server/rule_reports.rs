@@ -135,9 +135,15 @@ fn a_clock_step_extends_only_the_default_time_limit_of_a_rule() {
 }
 
 #[test]
-fn a_config_file_in_place_of_a_campaign_file_gets_the_right_command() {
-    let output = output_of(&project(LOGIN_CONFIG), 64, "campaign netsplit.toml");
-    assert!(output.contains("Use `netsplit campaign --config netsplit.toml`"), "{output}");
+fn a_campaign_takes_a_config_file_as_its_argument() {
+    let project = project(LOGIN_CONFIG);
+    let flags = "--nemeses none --seed 0 --duration 1s --canary-runs 1 --candidates 0 --out c";
+    let first =
+        crate::program::run_to_completion(&mut project.netsplit(&format!("campaign --config netsplit.toml {flags}")));
+
+    // Only the same campaign can be resumed.
+    let output = output_of(&project, first.code, &format!("campaign netsplit.toml {flags} --resume"));
+    assert!(output.contains("already completed"), "{output}");
 }
 
 #[test]

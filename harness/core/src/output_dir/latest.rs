@@ -12,7 +12,7 @@ use std::{fs, io};
 use crate::output_dir::{self, Conflict};
 use crate::untrusted;
 
-pub(crate) const LATEST_NAME: &str = "latest";
+pub(super) const LATEST_NAME: &str = "latest";
 
 /// The maximum length of a file name on common file systems.
 const MAX_NAME_BYTES: u64 = 255;
@@ -47,7 +47,7 @@ fn remove_copy(latest: &Path) -> io::Result<()> {
 pub fn require_replaceable_latest(out_dir: &Path) -> io::Result<()> {
     let path = out_dir.join(LATEST_NAME);
     let Ok(metadata) = path.symlink_metadata() else { return Ok(()) };
-    if metadata.is_dir() && (path.join("capsule.json").is_file() || path.join(super::LOG_FILE).is_file()) {
+    if metadata.is_dir() && (path.join("capsule.json").is_file() || path.join("log.txt").is_file()) {
         return output_dir::require_replaceable(out_dir, &[LATEST_NAME]);
     }
 
