@@ -110,14 +110,23 @@ jobs:
           merge-multiple: true
           path: shards
       - run: cargo build --release --locked
-      - name: Download the results of the previous night
+      - name: Download the latest night that has results
         id: last
         env:
           GH_TOKEN: ${{ github.token }}
           GH_REPO: ${{ github.repository }}
         run: |
-          run=$(gh run list --workflow "$GITHUB_WORKFLOW" --event schedule --status completed --limit 1 --json databaseId --jq '.[].databaseId')
-          if [ -n "$run" ] && gh run download "$run" --name netsplit-nightly --dir last; then echo "since=last" >> "$GITHUB_OUTPUT"; fi
+          runs=$(gh api "repos/$GH_REPO/actions/artifacts?name=netsplit-nightly" --jq '[.artifacts[] | select(.expired | not)
+            | .workflow_run | select(.head_branch == env.GITHUB_REF_NAME and .head_repository_id == .repository_id)
+            | .id | select(. < (env.GITHUB_RUN_ID | tonumber))] | sort | reverse | .[]')
+          for run in $runs; do
+            gh run download "$run" --name netsplit-nightly --dir last
+            if [ -f last/results.json ]; then
+              echo "since=last" >> "$GITHUB_OUTPUT"
+              break
+            fi
+            rm -rf last
+          done
       - name: Merge the shards
         env:
           GH_TOKEN: ${{ github.token }}
