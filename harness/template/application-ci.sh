@@ -1,6 +1,7 @@
 #!/bin/sh
 # The commands of the netsplit pipeline. Run this script from the root of the repository, on Debian or Ubuntu.
 #
+#   revision                   Print netsplit's revision, which is the key of its cached binary.
 #   install                    Install netsplit, the servers and the project's dependencies.
 #   regressions                Run the regression tests and one run without faults.
 #   shard INDEX TOTAL NIGHT    Run one shard, with seeds that depend on the number NIGHT.
@@ -8,21 +9,39 @@
 #
 # A shard stops after NETSPLIT_BUDGET (default: 30m), or after the first NETSPLIT_SEED_COUNT seeds of the night.
 set -eu
+# Change this line to upgrade netsplit.
+revision=__REVISION__
+runtimes=$PWD/.netsplit/runtimes
 tools=$PWD/.netsplit/tools
 out=$PWD/netsplit-out
-export PATH="$tools/bin:$PATH"
+export PATH="$tools/bin:$runtimes/python/bin:$runtimes/node_modules/.bin:$PATH"
 
 as_root() {
   if [ "$(id -u)" = 0 ]; then "$@"; else sudo "$@"; fi
 }
 
-if [ "${1:-}" = install ]; then
-  # The binary is cached until this file changes.
-  [ -x "$tools/bin/netsplit" ] || cargo install --locked --root "$tools" __SOURCE__
+# Installs a tool from PyPI, and runs it.
+# shellcheck disable=SC2317,SC2329 # Only Python projects call this function.
+python_tool() {
+  tool=$1
+  shift
+  if [ ! -x "$runtimes/$tool/bin/$tool" ]; then
+    python3 -m venv "$runtimes/$tool"
+    "$runtimes/$tool/bin/pip" install "$tool"
+  fi
+  "$runtimes/$tool/bin/$tool" "$@"
+}
+
+if [ "${1:-}" = install ] && ! grep -sqxF "$revision" "$tools/revision"; then
+  cargo install --locked --force --root "$tools" __SOURCE__
+  echo "$revision" >"$tools/revision"
 fi
 cd __PROJECT__
 
 case ${1:-} in
+  revision)
+    echo "$revision"
+    ;;
   install)
     as_root apt-get update
     as_root env DEBIAN_FRONTEND=noninteractive apt-get install -y --no-install-recommends __PACKAGES__
@@ -57,7 +76,7 @@ case ${1:-} in
     exit "$status"
     ;;
   *)
-    echo "usage: $0 install | regressions | shard INDEX TOTAL NIGHT | merge" >&2
+    echo "usage: $0 revision | install | regressions | shard INDEX TOTAL NIGHT | merge" >&2
     exit 64
     ;;
 esac

@@ -24,10 +24,12 @@ jobs:
       - uses: actions/checkout@v7
         with:
           persist-credentials: false
+      - id: netsplit
+        run: echo "revision=$(sh .ci/netsplit revision)" >> "$GITHUB_OUTPUT"
       - uses: actions/cache@v5
         with:
           path: .netsplit/tools
-          key: netsplit-${{ hashFiles('.ci/netsplit') }}
+          key: netsplit-${{ runner.arch }}-${{ steps.netsplit.outputs.revision }}
       - run: sh .ci/netsplit install
       - run: sh .ci/netsplit regressions
       - uses: actions/upload-artifact@v7
@@ -49,10 +51,12 @@ jobs:
       - uses: actions/checkout@v7
         with:
           persist-credentials: false
+      - id: netsplit
+        run: echo "revision=$(sh .ci/netsplit revision)" >> "$GITHUB_OUTPUT"
       - uses: actions/cache@v5
         with:
           path: .netsplit/tools
-          key: netsplit-${{ hashFiles('.ci/netsplit') }}
+          key: netsplit-${{ runner.arch }}-${{ steps.netsplit.outputs.revision }}
       - run: sh .ci/netsplit install
       - run: sh .ci/netsplit shard ${{ matrix.shard }} ${{ strategy.job-total }} "$GITHUB_RUN_NUMBER"
       - uses: actions/upload-artifact@v7
@@ -77,10 +81,12 @@ jobs:
           persist-credentials: false
           # Lets the summary list the commits since the previous night.
           fetch-depth: 100
+      - id: netsplit
+        run: echo "revision=$(sh .ci/netsplit revision)" >> "$GITHUB_OUTPUT"
       - uses: actions/cache@v5
         with:
           path: .netsplit/tools
-          key: netsplit-${{ hashFiles('.ci/netsplit') }}
+          key: netsplit-${{ runner.arch }}-${{ steps.netsplit.outputs.revision }}
       - run: sh .ci/netsplit install
       - uses: actions/download-artifact@v8
         with:

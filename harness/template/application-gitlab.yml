@@ -6,8 +6,8 @@
   timeout: 2h
   cache:
     - &netsplit-tools
-      key:
-        files: [.ci/netsplit]
+      # The script replaces the cached binary only if it has another revision.
+      key: netsplit-tools
       paths: [.netsplit/tools]
       when: always
   before_script:

@@ -23,6 +23,14 @@ jobs:
           persist-credentials: false
           # Lets the summary list the commits since the previous night.
           fetch-depth: 100
+      # Commit Cargo.lock, which pins netsplit's revision.
+      - uses: actions/cache@v5
+        with:
+          path: |
+            ~/.cargo/git
+            ~/.cargo/registry
+            target
+          key: netsplit-${{ runner.arch }}-${{ hashFiles('Cargo.lock') }}
       - run: cargo build --release --features cli --example netsplit
       - name: Run fixed seeds
         if: github.event_name == 'pull_request'

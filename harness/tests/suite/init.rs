@@ -104,3 +104,15 @@ fn a_pipeline_joins_the_projects_own_and_names_what_a_runner_lacks() {
     assert!(!read(".gitlab/netsplit.yml").contains("merge_request_event"));
     assert!(read(".ci/netsplit").contains("go build -o bin/ ./..."));
 }
+
+#[test]
+fn a_pipeline_pins_netsplit_the_runtime_and_the_dependencies() {
+    let compose = "services:\n  web: { image: 'python:3.13-slim', command: sleep 9, ports: [80] }";
+    let directory = project(&[("compose.yaml", compose), ("pyproject.toml", ""), ("uv.lock", "")]);
+    run(&directory, "init --ci github --netsplit file:///netsplit", 0);
+
+    let script = fs::read_to_string(directory.path().join(".ci/netsplit")).unwrap();
+    for expected in ["--rev ", "UV_PYTHON=3.13;", "uv sync --locked"] {
+        assert!(script.contains(expected), "{script}");
+    }
+}

@@ -1,7 +1,10 @@
 //! `netsplit init`: writes a starting config for an application, and prints the programs that will run its services.
 
 mod config_text;
+mod needs;
+mod pinned_source;
 mod pipeline;
+mod runtimes;
 
 use std::io::Write as _;
 use std::path::{Path, PathBuf};
