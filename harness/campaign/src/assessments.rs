@@ -6,6 +6,7 @@ use std::collections::BTreeMap;
 use std::path::Path;
 
 use netsplit_core::judge::assessment::{Assessment, CrossChecks};
+use netsplit_core::judge::scenario_coverage::{RunCoverage, ScenarioCoverage};
 use netsplit_core::model;
 use netsplit_report::assessment_text;
 use netsplit_report::formatting::format_list;
@@ -31,23 +32,31 @@ pub(crate) struct AssessedRecord {
     pub(crate) record: RunRecord,
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub(crate) assessment: Option<Assessment>,
+    #[serde(flatten)]
+    pub(crate) coverage: RunCoverage,
 }
 
 /// The sum of the assessments of each system's runs.
 #[derive(Clone, Debug, Default, Serialize)]
 #[serde(transparent)]
-pub struct Assessments(BTreeMap<String, Assessment>);
+pub struct Assessments {
+    by_system: BTreeMap<String, Assessment>,
+    #[serde(skip)]
+    pub(crate) scenarios: ScenarioCoverage,
+}
 
 impl Assessments {
     /// Adds up the runs of the campaign in `dir`.
     pub fn read(dir: &Path) -> Result<Assessments, JournalError> {
         let mut by_system: BTreeMap<String, Assessment> = BTreeMap::new();
+        let mut scenarios = ScenarioCoverage::default();
         for entry in journal::assessed_records(&dir.join(JOURNAL_FILE))? {
-            if let AssessedRecord { record, assessment: Some(assessment) } = entry? {
+            if let AssessedRecord { record, assessment: Some(assessment), coverage } = entry? {
+                scenarios.add(record.seed, &coverage);
                 by_system.entry(record.cell.system).or_default().add(&assessment);
             }
         }
-        Ok(Assessments(by_system))
+        Ok(Assessments { by_system, scenarios })
     }
 
     /// Returns the contents of `results.json`.
@@ -64,7 +73,7 @@ impl Assessments {
 
     /// Names the guarantees of `system` in a few words. A consistency model comes first.
     pub(crate) fn name_guarantees(&self, system: &str) -> String {
-        let mut names = self.0.get(system).map(Assessment::guarantees).unwrap_or_default();
+        let mut names = self.by_system.get(system).map(Assessment::guarantees).unwrap_or_default();
         let is_model = |name: &str| model::parse(name).is_ok();
         names.sort_by_key(|name| !is_model(name));
 
@@ -78,7 +87,7 @@ impl Assessments {
 
     /// Returns each system of `outcome` that has an assessment, in campaign order.
     pub(crate) fn of_systems<'a>(&'a self, outcome: &'a Outcome) -> impl Iterator<Item = (&'a str, &'a Assessment)> {
-        outcome.systems().into_iter().filter_map(|system| Some((system, self.0.get(system)?)))
+        outcome.systems().into_iter().filter_map(|system| Some((system, self.by_system.get(system)?)))
     }
 
     /// Returns the limits of a pass: the anomaly counts that the table lacks, and the excluded faults.
@@ -99,9 +108,9 @@ impl Assessments {
     /// Describes the results of porcupine-rs for all systems, if it checked any run.
     pub(crate) fn describe_cross_checks(&self) -> Option<String> {
         let mut total = CrossChecks::default();
-        self.0.values().for_each(|assessment| total.add(assessment.porcupine));
+        self.by_system.values().for_each(|assessment| total.add(assessment.porcupine));
 
-        let run_count = self.0.values().map(|assessment| assessment.runs).fold(0, u64::saturating_add);
+        let run_count = self.by_system.values().map(|assessment| assessment.runs).fold(0, u64::saturating_add);
         assessment_text::describe_cross_checks(total, run_count)
     }
 }

@@ -4,7 +4,7 @@
 //! detection is broken in the nemesis, the client, the history or the checker. If it appears too often, the behavior of
 //! runs has changed. The canary uses the campaign's own seeds, so each nightly campaign tests different runs.
 
-use super::spec::{Cell, RunParams, RunSize};
+use super::spec::{Cell, RunParams, RunSize, Spec};
 #[doc(hidden)]
 pub use crate::compat::in_canary::*;
 use crate::plan::case::Case;
@@ -24,13 +24,29 @@ const FALSE_POSITIVE_RATE: f64 = 1e-4;
 /// falls outside the expected interval.
 pub const DEFAULT_RUNS: u64 = 1000;
 
-/// The default number of canary runs for each run of a small campaign.
-const RUNS_PER_CAMPAIGN_RUN: u64 = 10;
+/// The number of operations on the cheapest example system, `ping-pong`, that cost as much as ten canary runs.
+const OPERATIONS_PER_CANARY_RUN: u64 = 1000;
 
-/// Returns the default number of canary runs for a campaign with `campaign_runs` runs across all shards. `None` means
-/// that only the time budget ends the campaign.
-pub(crate) fn default_runs(campaign_runs: Option<u64>) -> u64 {
-    campaign_runs.map_or(DEFAULT_RUNS, |runs| runs.saturating_mul(RUNS_PER_CAMPAIGN_RUN).min(DEFAULT_RUNS))
+/// The number of runs of real programs for each canary run. Starting the programs dominates their cost.
+const PROGRAM_RUNS_PER_CANARY_RUN: u64 = 2;
+
+/// Returns the number of the campaign's own runs for each canary run, which keeps the canary below a tenth of the CPU
+/// time. The cost is estimated instead of measured, because all shards must agree on it.
+pub(crate) fn spacing(spec: &Spec) -> u64 {
+    if spec.cluster.is_some() {
+        return PROGRAM_RUNS_PER_CANARY_RUN;
+    }
+
+    let sizes = spec.cells.iter().map(|cell| spec.run_params(cell, spec.first_seed).size);
+    let operations = sizes.map(|size| size.length_ms.saturating_mul(size.rate.into()) / 1000).min();
+    OPERATIONS_PER_CANARY_RUN.div_ceil(operations.unwrap_or(0).max(1))
+}
+
+/// Returns the default number of canary runs across all shards.
+pub(crate) fn default_runs(spec: &Spec) -> u64 {
+    let Some(seed_count) = spec.seeds else { return DEFAULT_RUNS };
+    let run_count = seed_count.saturating_mul(spec.cells.len() as u64);
+    (run_count / spacing(spec)).clamp(1, DEFAULT_RUNS)
 }
 
 /// Returns the parameters of the canary run for `seed`. The node resends requests that may already have executed, so a
@@ -96,7 +112,6 @@ impl std::fmt::Display for CanaryResult {
 mod tests {
     use super::*;
     use crate::options::CampaignOptions;
-    use crate::spec::Spec;
 
     /// Returns the number of canary runs in a sharded campaign with two scenarios and the given TOML settings.
     fn canary_runs(settings: &str) -> u64 {
@@ -108,9 +123,15 @@ mod tests {
 
     #[test]
     fn default_run_count_grows_with_the_campaign_up_to_a_limit() {
-        for (seeds, expected) in [("7..8", 20), ("0..49", 980), ("0..50", 1000), ("0..51", 1000), ("0..", 1000)] {
+        for (seeds, expected) in [("7..8", 2), ("0..499", 998), ("0..500", 1000), ("0..501", 1000), ("0..", 1000)] {
             assert_eq!(canary_runs(&format!("seeds = '{seeds}'\nbudget = '1m'")), expected, "seeds {seeds}");
         }
+    }
+
+    #[test]
+    fn short_runs_get_fewer_canary_runs() {
+        assert_eq!(canary_runs("seeds = '0..50'\nduration = '2s'\nrate = 50"), 10);
+        assert_eq!(canary_runs("seeds = '0..1'\nduration = '2s'\nrate = 50"), 1);
     }
 
     #[test]

@@ -5,14 +5,14 @@ use std::time::Duration;
 
 use serde::{Deserialize, Serialize};
 
-use crate::capsule::Capsule;
+use crate::capsule::{Capsule, without_secret_files};
 use crate::cell::{Cell, RunParams, RunSize};
 use crate::config::{ProgramCluster, ProgramDigests, describe_program_changes, file_digest};
-use crate::directory::{CODE_FILE, RESULTS_FILE};
+use crate::directory::{self, CODE_FILE, RESULTS_FILE};
 use crate::outcome::Outcome;
 use crate::registry::Registry;
 use crate::spec::Spec;
-use crate::{commits, untrusted};
+use crate::{commits, settings, untrusted};
 
 /// The identity of the code under test, as stored in [`CODE_FILE`].
 #[derive(Clone, Debug, Default, Serialize, Deserialize)]
@@ -24,6 +24,9 @@ pub(crate) struct Code {
     /// The SHA-256 of the project's files that a short run reads, or of the binary that contains a user's Rust system.
     files: ProgramDigests,
     /// The checksums of the values from the environment, which the stored options omit.
+    settings: Option<ProgramDigests>,
+    /// The checksums that older versions stored instead of `settings`. They include the passwords in URLs.
+    #[serde(skip_serializing)]
     values: Option<ProgramDigests>,
 }
 
@@ -36,6 +39,7 @@ impl Code {
             commit: commits::current_commit(dir),
             changes: commits::changes_digest(dir),
             files: ProgramDigests::new(),
+            settings: spec.cluster.as_ref().and_then(settings::checksums),
             values: spec.cluster.as_ref().map(ProgramCluster::external_checksums),
         }
     }
@@ -61,7 +65,12 @@ impl Code {
             Code { commit: outcome.and_then(|outcome| outcome.commit), ..Code::default() }
         };
         let code: Code = untrusted::read_json(&dir.join(CODE_FILE)).unwrap_or_else(from_results);
-        Code { commit: code.commit.filter(|commit| commits::parse_hash(commit).is_some()), ..code }
+        let cluster = directory::read_spec(dir).ok().and_then(|spec| spec.cluster);
+        Code {
+            files: without_secret_files(code.files, cluster.as_ref()),
+            commit: code.commit.filter(|commit| commits::parse_hash(commit).is_some()),
+            ..code
+        }
     }
 
     /// Describes how `other` differs on the same machine.
@@ -72,13 +81,19 @@ impl Code {
     /// Describes how the source of `other` differs. Two machines may build different binaries from one commit, so the
     /// files count only without Git.
     pub(crate) fn source_difference(&self, other: &Code) -> Option<String> {
-        let values = self.values.as_ref().zip(other.values.as_ref());
+        let settings = self.settings.as_ref().zip(other.settings.as_ref());
+        let values = settings.or(self.values.as_ref().zip(other.values.as_ref()));
         if let Some(changes) = values.and_then(|(own, others)| describe_program_changes(own, others)) {
             return Some(untrusted::sanitize(&changes, 500));
         }
         let Some((own, others)) = self.commit.as_ref().zip(other.commit.as_ref()) else {
             return self.file_difference(other).filter(|_| !other.files.is_empty());
         };
+        // A new password in a tracked env file makes the checkout dirty, but does not count among its changes.
+        let has_same_changes = self.changes.is_some() && self.changes == other.changes;
+        if has_same_changes && commits::parse_hash(own) == commits::parse_hash(others) {
+            return None;
+        }
         if own != others {
             return Some(format!("the commit is {others} instead of {own}"));
         }
@@ -98,7 +113,7 @@ fn project_files(spec: &Spec, cluster: &ProgramCluster, registry: &Registry) -> 
         cluster: Some(ProgramCluster { quiet: Duration::from_secs(1), ..cluster.clone() }),
         ..params
     };
-    let mut files = cluster.program_digests();
+    let mut files = without_secret_files(cluster.program_digests(), Some(cluster));
     files.retain(|name, _| cluster.config_dir().join(name).is_file());
     if let Ok(trial) = short_run.run(registry) {
         files.extend(Capsule::new(&trial.case, &trial.results, None).with_file_digests(&trial.recording).files);

@@ -6,6 +6,7 @@ use std::path::Path;
 use netsplit_diagnosis::checks::{checker_name, is_reported_as};
 use netsplit_diagnosis::records::checks::CheckKind;
 
+use crate::assessments::AssessedRecord;
 use crate::config::ProgramCluster;
 use crate::journal::{self, JournalError};
 use crate::outcome::Outcome;
@@ -21,7 +22,8 @@ pub(crate) fn tables(outcome: &Outcome, journal_path: &Path) -> Result<Vec<Cover
     let mut tables = Vec::new();
     if let Some(cluster) = &outcome.campaign.cluster {
         let method = "The number of conclusive runs whose plan aims a fault at the service. A partition counts for \
-                      both of its sides. Faults that choose their target during the run are not counted.";
+                      both of its sides. Faults that choose their target during the run are not counted, nor are \
+                      faults that were aimed at a call and hit none.";
         tables.push(("Services", method, services(outcome, cluster, journal_path)?));
         tables.push(("Rules", "A run is valid only if every rule saw data and held.", rules(outcome, cluster)));
     }
@@ -48,14 +50,15 @@ fn scenarios(outcome: &Outcome) -> Table {
 fn services(outcome: &Outcome, cluster: &ProgramCluster, journal_path: &Path) -> Result<Table, JournalError> {
     let registry = Registry::builtin();
     let mut run_counts: BTreeMap<String, BTreeMap<&str, u64>> = BTreeMap::new();
-    for record in journal::records(journal_path)? {
-        let record = record?;
+    for entry in journal::assessed_records(journal_path)? {
+        let AssessedRecord { record, coverage, .. } = entry?;
         let is_conclusive = record.is_conclusive();
         let RunRecord { canary: false, cell, seed, ended: RunOutcome::Judged(_), .. } = record else { continue };
         let Ok(case) = outcome.campaign.run_params(&cell, seed).generate_case(&registry) else { continue };
         let mut families: BTreeMap<&str, BTreeSet<&str>> = BTreeMap::new();
         for node in case.nodes.iter().filter(|node| !cluster.is_job_node(node)) {
-            let faults = case.schedule.iter().map(|step| &step.fault).filter(|fault| {
+            let steps = case.schedule.iter().filter(|step| !coverage.missed_calls.contains(&step.id));
+            let faults = steps.map(|step| &step.fault).filter(|fault| {
                 let is_cut_off = |peer: &String| fault.blocks(&[], node, peer) || fault.blocks(&[], peer, node);
                 is_conclusive && (fault.resolve_targets(None).contains(node) || case.nodes.iter().any(is_cut_off))
             });

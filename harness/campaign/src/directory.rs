@@ -7,7 +7,7 @@ use std::path::{Path, PathBuf};
 use netsplit_core::output_dir::{self, Claim};
 
 use super::code::Code;
-use super::journal::Journal;
+use super::journal::{Journal, OpenJournal};
 use super::spec::{FILE_TYPE, Spec};
 use super::{CampaignError, archives};
 use crate::capsule;
@@ -34,16 +34,6 @@ pub const PAGE_FILE: &str = "index.html";
 /// The campaign's remaining files and directories.
 pub(super) const OTHER_ENTRIES: [&str; 9] =
     [CODE_FILE, TRIGGERS_FILE, PAGE_FILE, "triggers", "findings", "issues", "junit.xml", "summary.md", JOURNAL_FILE];
-
-/// The journal of a campaign that was just started or resumed.
-pub(super) struct OpenJournal {
-    /// The journal to append finished runs to.
-    pub(super) journal: Journal,
-    /// The number of runs that are already in the journal.
-    pub(super) completed_runs: u64,
-    /// The lowest run number that may not be in the journal yet.
-    pub(super) next_run: u64,
-}
 
 /// Returns the default output directory for a campaign.
 pub fn default_dir(spec: &Spec) -> PathBuf {
@@ -87,8 +77,7 @@ pub(super) fn archive_finished_campaign(dir: &Path) -> Result<(), CampaignError>
 pub(super) fn start_campaign(dir: &Path, spec: &Spec, code: &Code) -> Result<OpenJournal, CampaignError> {
     write_atomic(dir, CODE_FILE, &untrusted::pretty_json(code))?;
     write_atomic(dir, SPEC_FILE, &spec_json(spec))?;
-    let journal = Journal::create(&dir.join(JOURNAL_FILE))?;
-    Ok(OpenJournal { journal, completed_runs: 0, next_run: 0 })
+    Ok(OpenJournal::create(&dir.join(JOURNAL_FILE), spec)?)
 }
 
 /// Resumes the interrupted campaign in `dir`.
@@ -109,13 +98,9 @@ pub(super) fn resume_campaign(dir: &Path, spec: &Spec, code: &Code) -> Result<Op
         )));
     }
     if !dir.join(JOURNAL_FILE).exists() {
-        let journal = Journal::create(&dir.join(JOURNAL_FILE))?;
-        return Ok(OpenJournal { journal, completed_runs: 0, next_run: 0 });
+        return Ok(OpenJournal::create(&dir.join(JOURNAL_FILE), spec)?);
     }
-    let resume_result = Journal::resume(&dir.join(JOURNAL_FILE), spec);
-    let (journal, completed_runs, next_run) =
-        resume_result.map_err(|error| CampaignError::Unusable(error.to_string()))?;
-    Ok(OpenJournal { journal, completed_runs, next_run })
+    Journal::reopen(&dir.join(JOURNAL_FILE), spec).map_err(|error| CampaignError::Unusable(error.to_string()))
 }
 
 /// Reads the campaign specification in `dir`. Fails if it is missing, invalid or from an incompatible version.

@@ -22,7 +22,7 @@ const MAX_ANNOTATIONS: usize = 10;
 
 /// Returns the workflow commands that create annotations for the outcome.
 pub fn annotations(outcome: &Outcome) -> Vec<String> {
-    let title = format!("netsplit campaign {}", outcome.campaign.name);
+    let title = format!("netsplit {}", outcome.campaign.title());
     let level = if outcome.exit_code == 2 { "warning" } else { "error" };
     let reasons = outcome.reasons.iter().map(|reason| (level, reason.clone()));
     let warnings = outcome.warnings().map(|remark| ("warning", remark));

@@ -1,4 +1,7 @@
-//! The journal of finished runs: one JSON record per line, ordered by run number.
+//! The journal of finished runs: one JSON record per line.
+//!
+//! While a campaign runs, its canary runs and its other runs are interleaved, and each kind is ordered by run number.
+//! The journal is sorted when the runs end, so that it does not depend on shards or interruptions.
 //!
 //! A crash during a write leaves a last line without a newline. That line is removed when the campaign resumes.
 
@@ -6,8 +9,11 @@ use std::fs::{File, OpenOptions};
 use std::io::{self, BufRead, BufReader, BufWriter, Read, Write};
 use std::path::{Path, PathBuf};
 
+use netsplit_core::judge::scenario_coverage::RunCoverage;
+
 use super::assessments::AssessedRecord;
 use super::record::RunRecord;
+use super::run_order::RunOrder;
 use super::spec::Spec;
 #[doc(hidden)]
 pub use crate::compat::in_journal::*;
@@ -32,6 +38,22 @@ pub struct Journal {
     file: File,
 }
 
+/// The journal of a campaign that was just started or resumed.
+pub(crate) struct OpenJournal {
+    pub(crate) journal: Journal,
+    /// The number of runs that are already in the journal, without the canary.
+    pub(crate) completed_runs: u64,
+    pub(crate) completed_canary_runs: u64,
+    pub(crate) remaining: RunOrder,
+}
+
+impl OpenJournal {
+    pub(crate) fn create(path: &Path, spec: &Spec) -> Result<OpenJournal, JournalError> {
+        let journal = Journal::create(path)?;
+        Ok(OpenJournal { journal, completed_runs: 0, completed_canary_runs: 0, remaining: RunOrder::new(spec) })
+    }
+}
+
 impl Journal {
     /// Creates an empty journal.
     pub fn create(path: &Path) -> Result<Journal, JournalError> {
@@ -44,30 +66,46 @@ impl Journal {
     /// Returns the journal, the number of runs in it, and the lowest run number that may be missing. Fails if a
     /// complete line is not a run of this campaign.
     pub fn resume(path: &Path, spec: &Spec) -> Result<(Journal, u64, u64), JournalError> {
+        let OpenJournal { journal, completed_runs, completed_canary_runs, remaining } = Journal::reopen(path, spec)?;
+        let next_canary_run = remaining.canary.into_iter().find(|number| spec.shard.owns(*number));
+        Ok((journal, completed_runs + completed_canary_runs, next_canary_run.unwrap_or(remaining.scenarios.start)))
+    }
+
+    /// Like [`Self::resume`], but counts the canary separately.
+    pub(crate) fn reopen(path: &Path, spec: &Spec) -> Result<OpenJournal, JournalError> {
         let io_error = |error| JournalError::Io(path.into(), error);
-        let (mut valid_bytes, mut run_count, mut next_run) = (0, 0, 0);
+        let mut remaining = RunOrder::new(spec);
+        let mut valid_bytes = 0;
+        let mut completed_runs = 0;
+        let mut completed_canary_runs = 0;
         for line in read_lines(path)? {
             let (line, line_number) = line?;
             if !line.ends_with('\n') {
                 break;
             }
             let record = parse_line(path, &line, line_number)?.record;
-            let is_expected =
-                record.number >= next_run && spec.task(record.number).is_some_and(|task| task.draw.seed == record.seed);
+            let is_expected = remaining.advance_past(record.number)
+                && spec.task(record.number).is_some_and(|task| task.draw.seed == record.seed);
             if !is_expected {
                 let reason = format!("run {} belongs to a different campaign or is out of order", record.number);
                 return Err(JournalError::Line(path.into(), line_number, reason));
             }
-            (valid_bytes, run_count, next_run) = (valid_bytes + line.len() as u64, run_count + 1, record.number + 1);
+            valid_bytes += line.len() as u64;
+            completed_runs += u64::from(!record.canary);
+            completed_canary_runs += u64::from(record.canary);
         }
         let file = OpenOptions::new().append(true).open(path).map_err(io_error)?;
         file.set_len(valid_bytes).map_err(io_error)?;
-        Ok((Journal { file }, run_count, next_run))
+        Ok(OpenJournal { journal: Journal { file }, completed_runs, completed_canary_runs, remaining })
     }
 
     /// Appends a run's record with a single write.
     pub fn append(&mut self, record: &RunRecord) -> io::Result<()> {
-        self.append_assessed(&AssessedRecord { record: record.clone(), assessment: None })
+        self.append_assessed(&AssessedRecord {
+            record: record.clone(),
+            assessment: None,
+            coverage: RunCoverage::default(),
+        })
     }
 
     pub(crate) fn append_assessed(&mut self, record: &AssessedRecord) -> io::Result<()> {
@@ -127,7 +165,38 @@ fn read_lines(path: &Path) -> Result<impl Iterator<Item = Result<(String, u64), 
     }))
 }
 
-/// Merges several journals, each sorted by run number, into one sorted journal.
+/// Sorts a journal by run number, which moves the canary runs to the front. The file is replaced atomically.
+pub(crate) fn sort(path: &Path) -> Result<(), JournalError> {
+    let mut canary_lines = String::new();
+    let mut lines = String::new();
+    for line in read_lines(path)? {
+        let (line, line_number) = line?;
+        if parse_line(path, &line, line_number)?.record.canary {
+            canary_lines.push_str(&line);
+        } else {
+            lines.push_str(&line);
+        }
+    }
+
+    lines.insert_str(0, &canary_lines);
+    crate::capsule::write_atomically(path, lines.as_str()).map_err(|error| JournalError::Io(path.into(), error))
+}
+
+/// A record and its line number.
+type NumberedRecord = (AssessedRecord, u64);
+
+/// Streams the records in the order of their run numbers, even if the campaign was killed before it sorted its journal.
+fn sorted_records(path: &Path) -> Result<impl Iterator<Item = Result<NumberedRecord, JournalError>>, JournalError> {
+    let read =
+        || assessed_records(path).map(|entries| entries.zip(1..).map(|(entry, line)| entry.map(|entry| (entry, line))));
+    let is_canary = |(entry, _): &NumberedRecord| entry.record.canary;
+
+    // Both passes end at a damaged line, and only the second pass reports it.
+    let canary_runs = read()?.map_while(Result::ok).filter(is_canary).map(Ok);
+    Ok(canary_runs.chain(read()?.filter(move |entry| !entry.as_ref().is_ok_and(is_canary))))
+}
+
+/// Merges several journals into one sorted journal.
 ///
 /// A truncated or unreadable journal contributes the runs before the damage, and its error is included in the returned
 /// list. Fails if a run appears twice.
@@ -135,7 +204,7 @@ pub fn merge_journals(source_paths: &[PathBuf], output_path: &Path) -> Result<Ve
     let io_error = |error| JournalError::Io(output_path.to_owned(), error);
     let mut read_errors = Vec::new();
     let mut record_or_note_error =
-        |next_result: Option<Result<AssessedRecord, JournalError>>| match next_result.transpose() {
+        |next_result: Option<Result<NumberedRecord, JournalError>>| match next_result.transpose() {
             Ok(record) => record,
             Err(error) => {
                 read_errors.push(error);
@@ -144,11 +213,10 @@ pub fn merge_journals(source_paths: &[PathBuf], output_path: &Path) -> Result<Ve
         };
     let mut sources = Vec::new();
     for path in source_paths {
-        match assessed_records(path) {
+        match sorted_records(path) {
             Ok(mut records) => {
                 let next_record = record_or_note_error(records.next());
-                // Each line holds one record, so the fourth element is the line number of `next_record`.
-                sources.push((path, records, next_record, 1));
+                sources.push((path, records, next_record));
             }
             Err(error) => drop(record_or_note_error(Some(Err(error)))),
         }
@@ -157,19 +225,18 @@ pub fn merge_journals(source_paths: &[PathBuf], output_path: &Path) -> Result<Ve
     let mut last_number = None;
     loop {
         let nonempty_sources = sources.iter_mut().filter(|source| source.2.is_some());
-        let Some((path, records, next_record, line_number)) =
-            nonempty_sources.min_by_key(|(_, _, next_record, _)| next_record.as_ref().map(|entry| entry.record.number))
+        let Some((path, records, next_record)) = nonempty_sources
+            .min_by_key(|(_, _, next_record)| next_record.as_ref().map(|(entry, _)| entry.record.number))
         else {
             return writer.flush().map_err(io_error).map(|()| read_errors);
         };
-        let entry =
+        let (entry, line_number) =
             std::mem::replace(next_record, record_or_note_error(records.next())).expect("the source has a next record");
         let number = entry.record.number;
         if last_number.is_some_and(|last_number| last_number >= number) {
             let reason = format!("run {number} appears twice; check that all shards belong to the same campaign");
-            return Err(JournalError::Line((*path).clone(), *line_number, reason));
+            return Err(JournalError::Line((*path).clone(), line_number, reason));
         }
-        *line_number += 1;
         last_number = Some(number);
         writer.write_all(encode_line(&entry).as_bytes()).map_err(io_error)?;
     }
@@ -223,6 +290,25 @@ mod tests {
         assert!(error.contains("line 3: run 2 belongs to a different campaign"), "{error}");
         std::fs::write(&path, "nonsense\n").unwrap();
         assert!(Journal::resume(&path, &spec).is_err_and(|error| error.to_string().contains("line 1")));
+    }
+
+    #[test]
+    fn an_interleaved_journal_resumes_and_merges() {
+        let dir = tempfile::tempdir().unwrap();
+        let path = dir.path().join("runs.jsonl");
+        let spec = test_spec(2, 5);
+        let mut journal = Journal::create(&path).unwrap();
+        for number in [7, 0, 8, 1, 9] {
+            journal.append(&hung_run_record(&spec, number)).unwrap();
+        }
+
+        let OpenJournal { completed_runs, remaining, .. } = Journal::reopen(&path, &spec).unwrap();
+        assert_eq!((completed_runs, remaining.canary, remaining.scenarios), (3, 2..7, 10..17));
+
+        let merged = dir.path().join("merged");
+        assert!(merge_journals(std::slice::from_ref(&path), &merged).unwrap().is_empty());
+        sort(&path).unwrap();
+        assert_eq!(std::fs::read(merged).unwrap(), std::fs::read(path).unwrap());
     }
 
     #[test]

@@ -9,13 +9,14 @@
 //! | [`spec`] | Holds the full configuration, with all defaults applied. |
 //! | [`mod@run`] | Executes a campaign from the first run to the outcome. |
 //! | [`shard`], [`tasks`] | Number the runs and divide them among machines. |
+//! | `run_order` | Interleaves the canary with the scenarios. |
 //! | `clock` | Divides the time budget among the phases. |
 //! | [`canary`] | Checks that the campaign finds a deliberate bug. |
 //! | [`pool`], [`worker`], [`serve`], [`protocol`] | Manage and implement the worker processes. |
 //! | `memory` | Measures the memory usage of a worker. |
 //! | [`jobs`] | Runs work items in parallel and delivers the results in order. |
 //! | [`record`], [`journal`] | Store the result of each run. |
-//! | `code` | Identifies the code under test. |
+//! | `code`, `settings` | Identify the code under test and its variables. |
 //! | [`findings`], [`triggers`], `finalize` | Deduplicate and shrink the failures, and write the output files. |
 //! | [`regressions`] | Replays the stored runs of earlier bugs. |
 //! | [`known_issues`] | Lists the known issues, which do not fail a campaign until they expire. |
@@ -25,6 +26,7 @@
 //! | [`merge`] | Combines the results of several shards. |
 //! | [`changes`], `commits` | Compare the findings with those of an earlier campaign. |
 //! | [`summary`], `page`, `coverage`, [`junit`], [`github`] | Render the results for readers and for CI. |
+//! | `next_steps` | Lists the suspect commits of a finding, and the commands to replay, bisect and keep it. |
 //! | [`exercises`] | Defines the campaign of each stage of a student's exercise. |
 //! | [`counterexamples`], [`statistics`] | Provide shrinking and statistics, also for `netsplit-compare`. |
 //!
@@ -57,6 +59,7 @@ pub mod known_issues;
 mod lock;
 mod memory;
 pub mod merge;
+mod next_steps;
 #[cfg(test)]
 mod nightly_simulation;
 mod occurrences;
@@ -67,11 +70,13 @@ pub mod pool;
 pub mod protocol;
 pub mod record;
 pub mod run;
+mod run_order;
 #[doc(hidden)]
 pub mod runs_table;
 pub mod scenarios;
 mod seed_load;
 pub mod serve;
+mod settings;
 pub mod shard;
 pub mod spec;
 pub mod statistics;

@@ -91,7 +91,7 @@ pub struct CampaignOptions {
     pub memory: Option<u64>,
     /// Number of runs for the canary self-check, which confirms that netsplit can detect a rare bug. These runs test a
     /// built-in system with a deliberate bug (the canary) that appears about 1% of the time. A reliable self-check
-    /// needs about 1000 runs [default: 10 for each run of the campaign, up to 1000]
+    /// needs about 1000 runs [default: as many as fit in a tenth of the CPU time, from 1 to 1000]
     #[arg(help_heading = "Execution", long, value_parser = clap::value_parser!(u64).range(CANARY_RUNS_RANGE))]
     #[serde(deserialize_with = "deserialize_canary_runs")]
     pub canary_runs: Option<u64>,

@@ -77,7 +77,7 @@ pub struct Outcome {
     /// Summaries of the last 30 campaigns, ending with this campaign.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     pub nights: Vec<HistoryEntry>,
-    /// The number of planned runs that have no record.
+    /// The number of planned runs that have no record, excluding canary runs.
     pub missing: u64,
     /// The shards whose directories were not merged, such as `2/3`.
     pub missing_shards: Vec<String>,
@@ -183,7 +183,6 @@ struct Totals {
     determinism: DeterminismCheck,
     /// The runs without a verdict, grouped by system name and kind of failure.
     unfinished_groups: BTreeMap<(String, &'static str), UnfinishedRuns>,
-    run_count: u64,
     goals: Goals,
     guesses: BTreeSet<String>,
 }
@@ -221,7 +220,12 @@ impl Outcome {
             alive: totals.canary.passed(),
         };
         // A campaign with a time budget is expected to stop early, so its remaining runs do not count as missing.
-        let planned_runs = spec.shard_runs().filter(|_| spec.budget_seconds.is_none());
+        let planned_runs = spec.shard_scenario_runs().filter(|_| spec.budget_seconds.is_none());
+        let mut cut_short = gaps.cut_short;
+        if planned_runs == Some(total_tally.runs()) && canary_runs < spec.shard_canary_runs() {
+            cut_short.push(format!("the canary completed {canary_runs} of {} runs", spec.shard_canary_runs()));
+        }
+
         let mut outcome = Outcome {
             what: FILE_TYPE.into(),
             schema: SCHEMA,
@@ -245,9 +249,9 @@ impl Outcome {
             commit: commits::current_commit(Path::new(".")),
             since: None,
             nights: Vec::new(),
-            missing: planned_runs.map_or(0, |planned_runs| planned_runs.saturating_sub(totals.run_count)),
+            missing: planned_runs.map_or(0, |planned_runs| planned_runs.saturating_sub(total_tally.runs())),
             missing_shards: gaps.shards,
-            cut_short: gaps.cut_short,
+            cut_short,
             never_observed: if spec.shard.is_partial() { Vec::new() } else { totals.goals.missed() },
             guesses: totals.guesses.iter().take(MAX_GUESSES).cloned().collect(),
         };
@@ -291,7 +295,7 @@ impl Outcome {
     /// `valid except for 1 known issue, shard 3/8`.
     pub fn describe(&self) -> String {
         let known_issues = self.accepted.iter().filter(|issue| issue.state == KnownIssueState::Known).count();
-        let verdict = super::verdict::display_name(&self.verdict);
+        let verdict = super::verdict::describe(self);
         let text = if self.exit_code == 0 && known_issues > 0 {
             format!("{verdict} except for {}", format_count(known_issues, "known issue"))
         } else {
@@ -325,7 +329,6 @@ impl Totals {
             canary: CanaryResult { runs: 0, shown: 0 },
             determinism: DeterminismCheck::default(),
             unfinished_groups: BTreeMap::new(),
-            run_count: 0,
             goals: Goals::default(),
             guesses: BTreeSet::new(),
         };
@@ -338,7 +341,6 @@ impl Totals {
     fn add(&mut self, spec: &Spec, record: RunRecord) {
         let RunRecord { number, canary: is_canary, cell, seed, ended: outcome } = record;
         let run_id = FirstRun { number, cell: cell.clone(), seed };
-        self.run_count += 1;
         if let Some(kind) = outcome.failure_kind() {
             let run_params = if is_canary { super::canary::run_params(seed) } else { spec.run_params(&cell, seed) };
             let new_group = || UnfinishedRuns {

@@ -5,6 +5,7 @@ use maud::{Markup, html};
 use crate::assessments::{self, Assessments};
 use crate::coverage::CoverageTable;
 use crate::findings::Finding;
+use crate::next_steps::{self, SuspectRange};
 use crate::outcome::Outcome;
 use crate::regressions::RegressionStatus;
 use crate::report::format_count;
@@ -14,6 +15,7 @@ use crate::summary;
 use crate::triggers::{OtherTriggers, describe_trigger};
 
 const STYLE: &str = "h3, li, p { overflow-wrap: anywhere } h3 .badge { font-size: .8em }
+pre { white-space: pre-wrap; overflow-wrap: anywhere }
 table:not(.numbers) tbody th { white-space: normal }
 .trend { display: flex; gap: 3px; align-items: end; height: 7rem; margin: 1rem 0 .3rem }
 .trend div { flex: 0 1 2rem; min-width: 0; text-align: center; font-size: .75rem }
@@ -26,7 +28,7 @@ pub(crate) fn render(
     assessments: &Assessments,
     coverage: &[CoverageTable],
 ) -> String {
-    let title = format!("netsplit campaign {}", outcome.campaign.name);
+    let title = format!("netsplit {}", outcome.campaign.title());
     let header = html! {
         h1 { (title) }
         p {
@@ -59,6 +61,7 @@ pub(crate) fn render(
             } }
         }
         h2 { "Coverage" }
+        @if let Some(text) = assessments.scenarios.describe() { p { "Covered " (render_inline_code(&text)) "." } }
         @for (system, assessment) in assessments.of_systems(outcome) {
             h3 { (system) }
             ul { @for line in assessments::describe(assessment) { li { (line) } } }
@@ -92,6 +95,12 @@ fn render_finding(finding: &Finding, outcome: &Outcome, triggers: &OtherTriggers
             li { "Under " (finding.faults()) (report_link(finding)) }
             @for trigger in triggers.of(finding, outcome) { li { "Also under " (describe_trigger(trigger)) (report_link(trigger)) } }
         }
+        @if let Some(range) = SuspectRange::find(finding, &outcome.nights) {
+            p { (render_inline_code(&range.describe())) }
+            ul { @for commit in range.commits() { li { (commit) } } }
+        }
+        p { (render_inline_code(next_steps::INSTRUCTIONS)) }
+        pre { code { (next_steps::commands(finding, outcome)) } }
     }
 }
 

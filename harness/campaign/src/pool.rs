@@ -79,6 +79,7 @@ impl Pool<'_> {
         };
         let mut response = self.exchange(&request, fresh_worker);
         let assessment = response.as_mut().ok().and_then(|response| response.assessment.take());
+        let coverage = response.as_ref().map(|response| response.coverage.clone()).unwrap_or_default();
 
         let outcome = match response.map(|response| response.reply) {
             Ok(Reply::Ran(summary)) => RunOutcome::Judged(summary),
@@ -94,7 +95,7 @@ impl Pool<'_> {
 
         let RunParams { cell, seed, .. } = task.draw.clone();
         let record = RunRecord { number: task.number, canary: task.cell.is_none(), cell, seed, ended: outcome };
-        Some(AssessedRecord { record, assessment })
+        Some(AssessedRecord { record, assessment, coverage })
     }
 
     /// Sends a request to a worker and waits for the response.

@@ -7,6 +7,7 @@ use std::collections::BTreeSet;
 use std::path::PathBuf;
 
 use netsplit_core::judge::assessment::Assessment;
+use netsplit_core::judge::scenario_coverage::RunCoverage;
 use serde::{Deserialize, Serialize};
 
 use super::record::RunSummary;
@@ -120,11 +121,12 @@ impl From<Size> for PlanSize {
 pub(crate) struct Response {
     pub(crate) reply: Reply,
     pub(crate) assessment: Option<Assessment>,
+    pub(crate) coverage: RunCoverage,
 }
 
 impl From<Reply> for Response {
     fn from(reply: Reply) -> Response {
-        Response { reply, assessment: None }
+        Response { reply, assessment: None, coverage: RunCoverage::default() }
     }
 }
 

@@ -7,9 +7,10 @@ use super::CampaignError;
 use super::assessments::AssessedRecord;
 use super::changes::EarlierCampaign;
 use super::clock::BudgetClock;
-use super::directory::{self, JOURNAL_FILE, OpenJournal};
+use super::directory::{self, JOURNAL_FILE};
 use super::finalize::Finalizer;
 use super::findings::Finding;
+use super::journal::{self, OpenJournal};
 use super::known_issues::KnownIssue;
 use super::lock::lock_dir;
 use super::outcome::{KnownBugs, MissingParts, Outcome};
@@ -70,7 +71,7 @@ pub struct RunOptions {
 /// A progress event from a running campaign.
 #[derive(Clone, Copy, Debug)]
 pub enum Event<'a> {
-    /// The output directory is ready. Holds the number of runs that were already complete.
+    /// The output directory is ready. Holds the number of runs that were already complete, without the canary.
     Begins(u64),
     /// Regression tests are about to be replayed. Holds their directory and their count.
     Replays(&'a Path, usize),
@@ -147,6 +148,7 @@ impl Campaign {
             .transpose()?;
         let interruption_reason =
             execute_runs(self, open_journal, &dir.join(JOURNAL_FILE), options, &clock, jobs, on_event)?;
+        journal::sort(&dir.join(JOURNAL_FILE))?;
         let known_bugs = KnownBugs { regressions: regressions.unwrap_or_default(), accepted: self.accepted.clone() };
         let finalizer = Finalizer {
             spec,
@@ -231,7 +233,7 @@ fn is_new_failure(record: &RunRecord, known_issues: &[KnownIssue]) -> bool {
 /// campaign was interrupted.
 fn execute_runs(
     Campaign { spec, accepted: known_issues, .. }: &Campaign,
-    OpenJournal { mut journal, mut completed_runs, next_run }: OpenJournal,
+    OpenJournal { mut journal, mut completed_runs, mut completed_canary_runs, remaining }: OpenJournal,
     journal_path: &Path,
     options: &RunOptions,
     clock: &BudgetClock,
@@ -244,8 +246,8 @@ fn execute_runs(
     let has_findings = AtomicBool::new(completed_runs > 0);
     let (mut is_stopped, mut write_error) = (false, None);
     jobs.for_each_ordered(
-        next_run..spec.total_runs().unwrap_or(u64::MAX),
-        |number| match spec.task(number) {
+        remaining.positions(),
+        |position| match spec.task(remaining.number_at(position)) {
             _ if clock.should_stop_runs(has_findings.load(Ordering::Relaxed)) => TaskResult::Stopped,
             Some(task) => pool
                 .execute_and_assess(&task)
@@ -261,7 +263,8 @@ fn execute_runs(
                 TaskResult::Completed(entry) => {
                     write_error = journal.append_assessed(&entry).err();
                     let record = entry.record;
-                    completed_runs += 1;
+                    completed_runs += u64::from(!record.canary);
+                    completed_canary_runs += u64::from(record.canary);
                     has_findings.fetch_or(record.has_finding(), Ordering::Relaxed);
                     is_stopped = options.stop_at_first_failure && is_new_failure(&record, known_issues);
                     on_event(Event::Ran(&record));
@@ -272,7 +275,9 @@ fn execute_runs(
     );
     match write_error {
         Some(error) => Err(CampaignError::Files(journal_path.into(), error)),
-        None if (jobs.stop)() && spec.shard_runs().is_none_or(|shard_total| completed_runs < shard_total) => {
+        None if (jobs.stop)()
+            && spec.shard_runs().is_none_or(|shard_total| completed_runs + completed_canary_runs < shard_total) =>
+        {
             Ok(Some(format!("interrupted after {completed_runs} completed runs")))
         }
         None => Ok(None),

@@ -47,7 +47,7 @@ impl RunsTable {
     pub(crate) fn from_journal(dir: &Path) -> Result<RunsTable, CampaignError> {
         let mut table = RunsTable::default();
         for entry in journal::assessed_records(&dir.join(JOURNAL_FILE))? {
-            let AssessedRecord { record, assessment } = entry?;
+            let AssessedRecord { record, assessment, .. } = entry?;
             if !record.canary {
                 table.add(&record.cell, record.seed, &record.ended, &assessment.unwrap_or_default());
             }

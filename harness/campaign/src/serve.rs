@@ -5,6 +5,7 @@ use std::sync::mpsc;
 use std::time::{Duration, Instant};
 
 use netsplit_core::judge::assessment::DISAGREEMENT;
+use netsplit_core::judge::scenario_coverage::RunCoverage;
 
 use super::canary;
 use super::protocol::{self, Reply, Request, Response, ShrinkRequest, ShrinkSummary};
@@ -123,7 +124,11 @@ fn run_and_summarize(case: Case) -> Result<Response, String> {
             finding.without_faults = fault_free_signatures.contains(&finding.signature(trial.case.system.name));
         }
     }
-    Ok(Response { reply: Reply::Ran(summary), assessment: Some(assessment) })
+    Ok(Response {
+        reply: Reply::Ran(summary),
+        assessment: Some(assessment),
+        coverage: RunCoverage::new(&trial.case, &trial.results),
+    })
 }
 
 /// Writes a run on which the two checkers disagree, and returns the error that names its directory. A worker does not

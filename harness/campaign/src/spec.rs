@@ -21,6 +21,9 @@ use crate::registry::Registry;
 /// The value of the `what` field, which identifies the file type of `campaign.json`.
 pub const FILE_TYPE: &str = "netsplit campaign";
 
+/// The name of a campaign that the user has not named.
+pub(crate) const DEFAULT_NAME: &str = "campaign";
+
 /// The netsplit versions that generate the same plans from a seed as this version. Their campaigns can be resumed and
 /// merged.
 const COMPATIBLE_VERSIONS: [&str; 2] = ["0.1.0", env!("CARGO_PKG_VERSION")];
@@ -117,11 +120,10 @@ impl Spec {
         }
         let (default_clients, default_length_ms, default_rate) =
             if depends_on_seed { (0, 0, 0) } else { (10, 15_000, 70) };
-        let run_count = seed_count.map(|count| count.saturating_mul(scenarios.cells.len() as u64));
-        let spec = Spec {
+        let mut spec = Spec {
             what: FILE_TYPE.into(),
             netsplit: env!("CARGO_PKG_VERSION").into(),
-            name: validate_name(options.name.as_deref().unwrap_or("campaign"))?,
+            name: validate_name(options.name.as_deref().unwrap_or(DEFAULT_NAME))?,
             cells: scenarios.cells,
             cluster: registry.cluster().cloned(),
             size: RunSize {
@@ -136,7 +138,7 @@ impl Spec {
             seeds: seed_count,
             budget_seconds: options.budget.map(|budget| budget.as_secs().max(1)),
             shard,
-            canary_runs: options.canary_runs.unwrap_or_else(|| canary::default_runs(run_count)),
+            canary_runs: 0,
             limits: Limits {
                 seconds: options.run_timeout.map_or(default_timeout_secs, |timeout| timeout.as_secs().max(1)),
                 memory_mib: options.memory.unwrap_or(2048),
@@ -149,6 +151,8 @@ impl Spec {
         };
         // An error in one plan would affect every plan, so report it before the campaign starts.
         spec.run_params(cell, first_seed).generate_case(registry).map_err(|error| config_error(&error))?;
+
+        spec.canary_runs = options.canary_runs.unwrap_or_else(|| canary::default_runs(&spec));
         Ok((spec, scenarios.left_out))
     }
 
@@ -204,6 +208,12 @@ impl Spec {
         let application = self.cluster.as_ref().filter(|cluster| seed_load::applies_to(cluster));
         let size = application.map_or(self.size, |cluster| seed_load::resolve(self.size, cluster, &cell.nemesis, seed));
         RunParams { cell: cell.clone(), size, seed, cluster: self.cluster.clone() }
+    }
+
+    /// Returns `campaign`, followed by the name if the campaign has one.
+    #[doc(hidden)]
+    pub fn title(&self) -> String {
+        if self.name == DEFAULT_NAME { self.name.clone() } else { format!("campaign {}", self.name) }
     }
 
     /// Formats the seed range as `0..50`, or as `0..` if it is unbounded.

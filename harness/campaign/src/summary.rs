@@ -12,9 +12,11 @@ use super::canary::CanaryResult;
 use super::changes::FindingChange;
 use super::findings::Finding;
 use super::known_issues::KnownIssueState;
+use super::next_steps::{self, SuspectRange};
 use super::outcome::Outcome;
 use super::protocol::PlanSize;
 use super::regressions::RegressionStatus;
+use super::spec::DEFAULT_NAME;
 use super::triggers::{OtherTriggers, describe_trigger};
 use super::{commits, verdict};
 #[doc(hidden)]
@@ -73,6 +75,7 @@ pub fn guarantees_table(outcome: &Outcome, assessments: &Assessments) -> Table {
 pub fn assessment_lines(outcome: &Outcome, assessments: &Assessments) -> Vec<String> {
     let mut entries: Vec<Entry> = assessments.limits(outcome).into_iter().map(|line| ("note", line)).collect();
     entries.extend(assessments.describe_cross_checks().map(|text| ("checked", format!("linearizability: {text}"))));
+    entries.extend(assessments.scenarios.describe().map(|text| ("covered", text)));
     aligned_lines(&entries)
 }
 
@@ -196,9 +199,10 @@ pub fn render_markdown(outcome: &Outcome) -> String {
 
 pub(crate) fn render(outcome: &Outcome, triggers: &OtherTriggers, assessments: &Assessments) -> String {
     let spec = &outcome.campaign;
+    let name =
+        if spec.name == DEFAULT_NAME { String::new() } else { format!(" `{}`", escaped_for_markdown(&spec.name)) };
     let mut text = format!(
-        "# netsplit campaign `{}`: {}\n\n{}netsplit completed {} of {} with seeds {}{}. A scenario combines a system, a workload and a set of faults.\n\n",
-        escaped_for_markdown(&spec.name),
+        "# netsplit campaign{name}: {}\n\n{}netsplit completed {} of {} with seeds {}{}. A scenario combines a system, a workload and a set of faults.\n\n",
         outcome.describe(),
         markdown_list(&change_entries(outcome)),
         format_count(outcome.runs.runs(), "run"),
@@ -216,7 +220,9 @@ pub(crate) fn render(outcome: &Outcome, triggers: &OtherTriggers, assessments: &
     }
     text.push_str(&guarantees_table(outcome, assessments).markdown());
     text.push('\n');
-    text.push_str(markdown_list(&summary_entries(outcome)).trim_end());
+    let mut entries = summary_entries(outcome);
+    entries.extend(assessments.scenarios.describe().map(|text| ("covered", text)));
+    text.push_str(markdown_list(&entries).trim_end());
     text.push('\n');
     if outcome.new_findings().next().is_some() {
         writeln!(text, "\n## Findings\n\n{FINDINGS_LEGEND}").expect(WRITE_CANNOT_FAIL);
@@ -324,11 +330,16 @@ pub fn debug_command(finding: &Finding, dir: &Path, outcome: &Outcome) -> Option
     command.filter(|_| !cluster.is_some_and(|cluster| cluster.real_time))
 }
 
-/// Returns the command that finds the commit that introduced a finding, if the finding is new since a known commit.
+/// Returns the command that finds the commit that introduced a finding, if a good commit is known.
 pub fn bisect_command(finding: &Finding, dir: &Path, outcome: &Outcome) -> Option<String> {
-    let diff = outcome.since.as_ref().filter(|diff| diff.commit.is_some() && diff.commit != outcome.commit)?;
-    let is_new = diff.new.iter().any(|change| change.finding == finding.title());
-    is_new.then(|| Launcher::for_system(&finding.signature.system).bisect_command(dir))
+    let good_commit = abbreviate_commit(last_good_commit(finding, outcome)?);
+    Some(format!("{} --good {good_commit}", Launcher::for_system(&finding.signature.system).bisect_command(dir)))
+}
+
+/// Returns the commit of the last campaign from before a finding appeared.
+#[doc(hidden)]
+pub fn last_good_commit<'a>(finding: &Finding, outcome: &'a Outcome) -> Option<&'a str> {
+    SuspectRange::find(finding, &outcome.nights).map(|range| range.good_commit)
 }
 
 /// Formats a finding as the body of an issue: its frequency, its evidence and the commands that reproduce it.
@@ -378,27 +389,12 @@ pub fn issue_body(finding: &Finding, outcome: &Outcome) -> String {
     if let Some(reason) = &finding.not_shrunk {
         write!(text, "\nThe failing run was not shrunk: {}\n", escaped_for_markdown(reason)).expect(WRITE_CANNOT_FAIL);
     }
-    let params = outcome.campaign.run_params(&first_run.cell, first_run.seed);
-    text.push_str("\n```sh\n");
-    if finding.runs > 0 {
-        writeln!(text, "# Reproduce the original run:\n{}", params.rerun_command()).expect(WRITE_CANNOT_FAIL);
+    if let Some(range) = SuspectRange::find(finding, &outcome.nights) {
+        write!(text, "\n{}\n\n", range.describe()).expect(WRITE_CANNOT_FAIL);
+        text.extend(range.commits().iter().map(|commit| format!("- {}\n", escaped_for_markdown(commit))));
     }
-    if let Some(dir) = &finding.folder {
-        writeln!(
-            text,
-            "# Replay the recorded run, from the campaign's output directory:\n{}",
-            replay_command(finding, dir)
-        )
-        .expect(WRITE_CANNOT_FAIL);
-        text.extend(
-            debug_command(finding, Path::new(dir), outcome)
-                .map(|command| format!("# Stop the recorded run at the violation, and inspect it:\n{command}\n")),
-        );
-        text.extend(
-            bisect_command(finding, Path::new(dir), outcome)
-                .map(|command| format!("# Find the commit that introduced the failure:\n{command}\n")),
-        );
-    }
-    text.push_str("```\n");
+
+    let commands = next_steps::commands(finding, outcome);
+    write!(text, "\n{}\n\n```sh\n{commands}```\n", next_steps::INSTRUCTIONS).expect(WRITE_CANNOT_FAIL);
     text
 }

@@ -1,4 +1,5 @@
 //! Numbers the runs of a campaign. The canary runs come first, followed by one run of every cell for each seed in turn.
+//! The runs execute in another order, which `run_order` defines.
 
 use netsplit_runtime::node::rng::labeled_rng;
 use rand::Rng;
@@ -42,10 +43,20 @@ impl Spec {
         Some(Task { number, cell: Some(cell_index), draw: params, again: should_rerun })
     }
 
+    /// Returns the number of canary runs in this shard.
+    #[doc(hidden)]
+    pub fn shard_canary_runs(&self) -> u64 {
+        self.canary_runs.saturating_add(self.shard.count() - self.shard.index()) / self.shard.count()
+    }
+
+    /// Like [`Self::shard_runs`], but without the canary runs.
+    #[doc(hidden)]
+    pub fn shard_scenario_runs(&self) -> Option<u64> {
+        Some(self.shard_runs()? - self.shard_canary_runs())
+    }
+
     /// Returns the number of runs in this shard, or `None` if only the time budget ends the campaign.
     pub fn shard_runs(&self) -> Option<u64> {
-        let shard_share =
-            |item_count: u64, shard_index: u64| (item_count + self.shard.count() - shard_index) / self.shard.count();
         let total_runs = self.total_runs()?;
         if !self.shard.is_partial() {
             return Some(total_runs);
@@ -61,7 +72,7 @@ impl Spec {
         let runs_per_cycle: u64 = (0..self.shard.count()).map(runs_in_round).sum();
         let remaining_runs: u64 = (0..rounds % self.shard.count()).map(runs_in_round).sum();
         let rounds = (rounds / self.shard.count()).saturating_mul(runs_per_cycle).saturating_add(remaining_runs);
-        Some(shard_share(self.canary_runs, self.shard.index()).saturating_add(rounds))
+        Some(self.shard_canary_runs().saturating_add(rounds))
     }
 }
 

@@ -29,14 +29,25 @@ pub(super) fn display_name(verdict: &str) -> &str {
     match verdict {
         "unknown" => "inconclusive",
         "liveness" => "failed to recover",
-        "failed" => "internal error",
+        "failed" => "error",
         other => other,
     }
 }
 
+/// Names the verdict of `outcome`. A service that does not start has the exit code of an internal error, but not its name.
+pub(super) fn describe(outcome: &Outcome) -> &str {
+    if outcome.exit_code != 70 {
+        return display_name(&outcome.verdict);
+    }
+
+    let passed_self_checks = outcome.canary.alive && outcome.again.differing == 0;
+    let has_lost_worker = outcome.unfinished.iter().any(|runs| runs.kind == "abort");
+    if passed_self_checks && !has_lost_worker { "could not run" } else { "internal error" }
+}
+
 /// Sets the verdict, the exit code and the reasons in `outcome`.
 pub(super) fn set_verdict(outcome: &mut Outcome) {
-    let mut reasons = internal_errors(outcome);
+    let mut reasons = errors(outcome);
     reasons.extend(violations(outcome));
     reasons.extend(inconclusive_reasons(outcome));
     outcome.exit_code = worst_exit_code(reasons.iter().map(|(code, _)| *code));
@@ -47,8 +58,8 @@ pub(super) fn set_verdict(outcome: &mut Outcome) {
 /// An exit code and the message that explains it.
 type Reason = (u8, String);
 
-/// Returns the internal errors that make the campaign's results untrustworthy.
-fn internal_errors(outcome: &Outcome) -> Vec<Reason> {
+/// Returns the errors that make the campaign's results untrustworthy.
+fn errors(outcome: &Outcome) -> Vec<Reason> {
     let mut reasons = Vec::new();
     let canary = &outcome.canary;
     if !canary.alive {
@@ -168,7 +179,7 @@ mod tests {
         assert_eq!(stored_verdicts, ["valid", "invalid", "unknown", "liveness", "failed"]);
         assert_eq!(
             stored_verdicts.map(display_name),
-            ["valid", "invalid", "inconclusive", "failed to recover", "internal error"]
+            ["valid", "invalid", "inconclusive", "failed to recover", "error"]
         );
     }
 }

@@ -18,11 +18,13 @@ pub fn current_commit(dir: &Path) -> Option<String> {
     String::from_utf8(output.stdout).ok().map(|text| text.trim().to_owned()).filter(|text| !text.is_empty())
 }
 
-/// Returns the SHA-256 of the uncommitted changes to the tracked files of the repository around `dir`.
+/// Returns the SHA-256 of the uncommitted changes to the tracked files of the repository around `dir`. Env files are
+/// left out, because they hold passwords.
 #[doc(hidden)]
 pub fn changes_digest(dir: &Path) -> Option<String> {
     let mut git = Command::new("git");
-    git.args(["diff-index", "--patch", "--binary", "--full-index", "HEAD"]).current_dir(dir);
+    git.args(["diff-index", "--patch", "--binary", "--full-index", "HEAD", "--", ":/"]).current_dir(dir);
+    git.args([":(top,exclude,glob)**/*.env", ":(top,exclude,glob)**/.env.*"]);
     let output = between_runs(|| git.output()).ok().filter(|output| output.status.success())?;
     Some(format!("{:x}", Sha256::digest(output.stdout)))
 }
@@ -51,9 +53,19 @@ pub fn parse_hash(commit: &str) -> Option<&str> {
 
 /// Returns the hash and subject of the most recent commits after `commit`, newest first.
 pub fn log_since(commit: &str) -> Vec<String> {
-    let Some(commit) = parse_hash(commit) else { return Vec::new() };
+    parse_hash(commit).map(|commit| log(&format!("{commit}..HEAD"))).unwrap_or_default()
+}
+
+/// Like [`log_since`], but ends at the commit `last`.
+#[doc(hidden)]
+pub fn log_between(commit: &str, last: &str) -> Vec<String> {
+    let hashes = parse_hash(commit).zip(parse_hash(last));
+    hashes.map(|(commit, last)| log(&format!("{commit}..{last}"))).unwrap_or_default()
+}
+
+fn log(range: &str) -> Vec<String> {
     let mut git = Command::new("git");
-    git.args(["log", "--format=%h %s", MAX_COUNT_ARG, &format!("{commit}..HEAD")]);
+    git.args(["log", "--format=%h %s", MAX_COUNT_ARG, range]);
     let output = between_runs(|| git.output()).ok().filter(|output| output.status.success());
     let text = output.map(|output| String::from_utf8_lossy(&output.stdout).into_owned()).unwrap_or_default();
     text.lines().map(|line| line.chars().filter(|c| !c.is_control()).take(200).collect()).collect()

@@ -1,6 +1,6 @@
 //! Connects each stage of a run to the code for real programs.
 
-use std::path::Path;
+use std::path::{Path, PathBuf};
 use std::sync::atomic::AtomicBool;
 
 use netsplit_checker::History;
@@ -88,6 +88,15 @@ impl ConfiguredDeployment for RealPrograms {
 
     fn count_scenarios(&self, case: &Case) -> Option<u64> {
         count_scenarios(case)
+    }
+
+    fn settings_files(&self, cluster: &ProgramCluster) -> Vec<PathBuf> {
+        const MAX_CONFIG_BYTES: u64 = 1 << 20;
+
+        let Some(file) = cluster.file.as_deref().map(Path::new) else { return Vec::new() };
+        let text = netsplit_core::untrusted::read_text(file, MAX_CONFIG_BYTES).unwrap_or_default();
+        let project = netsplit_programs::application::compose::load(file, &text);
+        project.map(|project| Vec::from_iter(project.input_files)).unwrap_or_default()
     }
 
     fn has_fixed_addresses(&self) -> bool {

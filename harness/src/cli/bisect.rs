@@ -9,9 +9,8 @@ use crate::capsule::capsule_path;
 use crate::pipeline::Trial;
 use crate::registry::Registry;
 use crate::untrusted;
-use netsplit_campaign::commits;
 use netsplit_campaign::outcome::Outcome;
-use netsplit_campaign::regressions;
+use netsplit_campaign::{regressions, summary};
 
 const EXAMPLES: &str = "\
 Examples:
@@ -36,8 +35,8 @@ pub(super) struct Arguments {
     /// Run directory or capsule (replay file) that reproduces the bug [default: the latest run]
     #[arg(value_name = "RUN")]
     run: Option<PathBuf>,
-    /// A commit without the bug [default: the commit that the previous campaign tested, if RUN is a new failure from a
-    /// campaign]
+    /// A commit without the bug [default: the commit of the last campaign without the failure, if RUN is a campaign's
+    /// finding]
     #[arg(long, value_name = "COMMIT")]
     good: Option<String>,
     /// A commit with the bug
@@ -52,7 +51,7 @@ pub(super) fn bisect(arguments: &Arguments, registry: &Registry) -> Result<u8, C
     let path = capsule_path(&run_path::resolve(arguments.run.as_deref())?);
     let good_commit = match &arguments.good {
         Some(good_commit) => good_commit.clone(),
-        None => previous_campaign_commit(&path)
+        None => last_good_commit(&path)
             .ok_or_else(|| CliError::usage("no good commit is known for this run; specify one with --good COMMIT"))?,
     };
     let [good_commit, bad_commit] = [&good_commit, &arguments.bad].map(|name| resolve_commit(name));
@@ -213,15 +212,14 @@ fn save_regression_test(path: &Path, capsule_copy: &Path, registry: &Registry) -
     result.map(drop).map_err(|error| CliError::internal(format!("{}: {error}", capsule_copy.display())))
 }
 
-/// Returns the commit that the previous campaign tested, if the run at `path` is a new finding of its campaign.
-fn previous_campaign_commit(path: &Path) -> Option<String> {
+/// Returns the commit of the last good night, if the run at `path` is a finding of a campaign.
+fn last_good_commit(path: &Path) -> Option<String> {
     let campaign_dir = path.parent()?.parent()?.parent()?;
     let finding_dir_name = path.parent()?.file_name()?.to_string_lossy().into_owned();
     let outcome: Outcome = untrusted::read_json(&campaign_dir.join("results.json")).ok()?;
     let is_run_dir = |dir: &String| dir.ends_with(&format!("/{finding_dir_name}"));
-    let title = outcome.findings.iter().find(|finding| finding.folder.as_ref().is_some_and(is_run_dir))?.title();
-    let comparison = outcome.since.filter(|comparison| comparison.new.iter().any(|change| change.finding == title))?;
-    commits::parse_hash(&comparison.commit?).map(str::to_owned)
+    let finding = outcome.findings.iter().find(|finding| finding.folder.as_ref().is_some_and(is_run_dir))?;
+    summary::last_good_commit(finding, &outcome).map(str::to_owned)
 }
 
 /// Resolves a revision name to a full commit hash.

@@ -32,7 +32,7 @@ Exit codes:
   2    inconclusive
   3    failed to recover
   64   usage error
-  70   internal error
+  70   could not run, or internal error
   130  interrupted";
 
 /// Replaces the flat command list in the help of the root `command` with the grouped list.

@@ -138,10 +138,7 @@ fn merged_shards_are_byte_identical_to_an_unsharded_campaign() {
         let read_shard_file =
             |name: &str| fs::read_to_string(sharded_dir.path().join(&dir).join(name)).expect(WRITTEN_BY_CAMPAIGN);
         assert!(read_shard_file("results.json").contains(shard));
-        assert!(
-            read_shard_file("summary.md")
-                .starts_with(&format!("# netsplit campaign `campaign`: invalid, shard {shard}"))
-        );
+        assert!(read_shard_file("summary.md").starts_with(&format!("# netsplit campaign: invalid, shard {shard}")));
         assert!(read_shard_file("junit.xml").contains(&format!("name=\"shard {shard}\"")));
     }
     run_netsplit(sharded_dir.path(), &["merge", "shard-2", "shard-1", "--out", "c"], 1);
@@ -189,7 +186,7 @@ fn resumed_campaign_writes_identical_files() {
     let original_files = read_all_files(&campaign_dir);
     // Simulate a power loss by truncating the file in the middle of a line.
     let journal_bytes = fs::read(campaign_dir.join("runs.jsonl")).unwrap();
-    fs::write(campaign_dir.join("runs.jsonl"), &journal_bytes[..journal_bytes.len() * 2 / 3]).unwrap();
+    fs::write(campaign_dir.join("runs.jsonl"), &journal_bytes[..journal_bytes.len() - 9]).unwrap();
     fs::remove_file(campaign_dir.join("results.json")).unwrap();
     let output = run_campaign(work_dir.path(), &scenario_args, 64);
     assert!(output.contains("add --resume to continue"), "{output}");
@@ -226,7 +223,7 @@ fn writes_ci_annotations_step_summary_and_junit_report() {
     command.env("GITHUB_ACTIONS", "true").env("GITHUB_STEP_SUMMARY", &summary);
     command.arg("campaign").args(scenario_args).args(SMALL_CAMPAIGN_ARGS).args(["--issues", "--dry-run"]);
     let output = run_expecting_exit(1, &mut command).combined_output();
-    assert!(output.contains("::error title=netsplit campaign campaign::redis-stale-cache/"), "{output}");
+    assert!(output.contains("::error title=netsplit campaign::redis-stale-cache/"), "{output}");
     assert!(
         output.contains("issue    netsplit: redis-stale-cache/") && output.contains("netsplit run redis-stale-cache "),
         "{output}"

@@ -32,6 +32,7 @@ mod manual_links;
 #[path = "../support/markdown.rs"]
 mod markdown;
 mod network;
+mod next_steps;
 mod output;
 mod own_design;
 mod panics;

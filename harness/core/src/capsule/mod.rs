@@ -4,6 +4,7 @@
 mod bug;
 mod project;
 mod provenance;
+mod secret_files;
 
 use std::collections::BTreeSet;
 use std::path::{Path, PathBuf};
@@ -13,6 +14,8 @@ use netsplit_checker::formats::{self, Format};
 use serde::{Deserialize, Serialize};
 
 use self::provenance::{CapsuleFile, StoredCapsule};
+#[doc(hidden)]
+pub use self::secret_files::without_secret_files;
 use crate::config::{self, LATEST_FORMAT, ProgramDigests};
 use crate::deployment;
 use crate::judge::{Overall, Results};
@@ -168,11 +171,12 @@ pub fn capsule_path(path: &Path) -> PathBuf {
 impl Capsule {
     /// Creates the capsule for a finished run.
     pub fn new(plan: &Plan, results: &Results, redis_version: Option<String>) -> Capsule {
+        let programs = plan.cluster.as_ref().map(config::ProgramCluster::program_digests).unwrap_or_default();
         Capsule {
             what: FILE_TYPE_MARKER.into(),
             netsplit: env!("CARGO_PKG_VERSION").into(),
             redis_version,
-            programs: plan.cluster.as_ref().map(config::ProgramCluster::program_digests).unwrap_or_default(),
+            programs: without_secret_files(programs, plan.cluster.as_ref()),
             files: ProgramDigests::new(),
             engine: plan.cluster.is_some().then_some(ENGINE_VERSION),
             verdict: results.overall,

@@ -224,7 +224,7 @@ pub(super) fn file_digests(cluster: Option<&ProgramCluster>, files_read: &[PathB
         };
         Some((name.to_str()?.to_owned(), digest_of_regular_file(&path)?))
     };
-    files_read.iter().filter_map(name_and_digest).collect()
+    super::without_secret_files(files_read.iter().filter_map(name_and_digest).collect(), cluster)
 }
 
 /// Returns the file whose contents represent `path` in every checkout. Python's bytecode and the files that describe a

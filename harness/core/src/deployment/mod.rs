@@ -9,7 +9,7 @@ mod rust_nodes;
 mod settings;
 
 use std::any::Any;
-use std::path::Path;
+use std::path::{Path, PathBuf};
 use std::sync::atomic::AtomicBool;
 
 use netsplit_checker::History;
@@ -110,6 +110,11 @@ pub trait ConfiguredDeployment: Deployment {
 
     /// Returns the number of seeds that cover every scenario, if the faults of `case` are one of a list of scenarios.
     fn count_scenarios(&self, case: &Case) -> Option<u64>;
+
+    /// Returns the files that hold the settings and secrets of a project, or nothing if the project cannot be read.
+    fn settings_files(&self, _cluster: &ProgramCluster) -> Vec<PathBuf> {
+        Vec::new()
+    }
 
     /// Returns whether programs get the same memory addresses in every run on this machine.
     fn has_fixed_addresses(&self) -> bool;

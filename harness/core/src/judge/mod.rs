@@ -16,6 +16,8 @@ pub mod guarantee;
 pub mod invariants;
 pub mod misconfiguration_hint;
 pub mod precedence;
+#[doc(hidden)]
+pub mod scenario_coverage;
 pub mod signature;
 pub mod sources;
 pub mod unanswered;

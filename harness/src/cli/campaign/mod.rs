@@ -70,7 +70,7 @@ Exit codes:
        checked, or some results are missing
   3    failed to recover: a node did not respond after the faults ended
   64   usage error
-  70   internal error: a run or a regression test could not finish, or one of
+  70   a run or a regression test could not start or finish, or one of
        netsplit's self-checks failed
   130  interrupted
 If several exit codes apply, netsplit uses the most severe code. From most to least severe, the order is \
@@ -264,13 +264,15 @@ fn resolve_shard(flag: Option<Shard>) -> Result<Shard, CliError> {
 fn print_header(campaign: &Campaign, skipped_scenarios: &[String]) {
     let Campaign { spec, folder, .. } = campaign;
     let run_count_text = spec
-        .shard_runs()
+        .shard_scenario_runs()
         .map_or_else(|| "as many runs as the budget allows".to_owned(), |total| format_count(total, "run"));
+    let limit = if spec.budget_seconds.is_some() { "up to " } else { "" };
     let scenario_count_text = format_count(spec.cells.len(), "scenario");
     print_info(&format!(
-        "campaign {}: {scenario_count_text}, seeds {}, {run_count_text}",
-        spec.name,
-        spec.format_seeds()
+        "{}: {scenario_count_text}, seeds {}, {run_count_text}, plus {limit}{}",
+        spec.title(),
+        spec.format_seeds(),
+        format_count(spec.shard_canary_runs(), "canary run")
     ));
     for scenario in skipped_scenarios {
         print_info(&format!("skipped  {scenario}"));

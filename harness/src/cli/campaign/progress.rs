@@ -17,7 +17,7 @@ const STATUS_INTERVAL: Duration = Duration::from_mins(1);
 /// Tracks and displays the progress of a running campaign.
 pub(super) struct Progress {
     bar: ProgressBar,
-    /// The number of runs in this shard, or `None` if the number is unbounded.
+    /// The number of runs in this shard without the canary, or `None` if the number is unbounded.
     total_runs: Option<u64>,
     time_budget: Option<Duration>,
     started_at: Instant,
@@ -33,13 +33,13 @@ impl Progress {
     pub(super) fn new(spec: &Spec, completed_runs: u64) -> Progress {
         let budget = spec.budget_seconds.map(Duration::from_secs);
         // If the number of runs is unbounded, the bar measures elapsed time instead.
-        let bar_length = spec.shard_runs().or(spec.budget_seconds).unwrap_or(0);
+        let bar_length = spec.shard_scenario_runs().or(spec.budget_seconds).unwrap_or(0);
         let style = ProgressStyle::with_template("{bar:30} {msg}").expect("the template is well formed");
         let bar = ProgressBar::new(bar_length).with_style(style);
         let (started_at, last_line_at) = (now(), now());
         Progress {
             bar,
-            total_runs: spec.shard_runs(),
+            total_runs: spec.shard_scenario_runs(),
             time_budget: budget,
             started_at,
             last_status_at: last_line_at,
@@ -51,7 +51,7 @@ impl Progress {
 
     /// Records a finished run and updates the display.
     pub(super) fn record_run(&mut self, record: &RunRecord) {
-        self.completed_runs += 1;
+        self.completed_runs += u64::from(!record.canary);
         self.print_new_findings(record);
         let line = self.status_line(self.started_at.elapsed());
         self.bar.set_position(if self.total_runs.is_some() {
@@ -152,7 +152,7 @@ mod tests {
         let mut progress = Progress::new(&spec, 7);
         progress.completed_runs = 107;
         let line = progress.status_line(Duration::from_secs(2));
-        assert_eq!(line, "107 of 1007 runs, 50 runs/s, 0 findings, 18s left");
+        assert_eq!(line, "107 of 1000 runs, 50 runs/s, 0 findings, 17s left");
         spec.budget_seconds = Some(12);
         let mut progress = Progress::new(&spec, 7);
         progress.completed_runs = 107;

@@ -1,6 +1,6 @@
 //! Prints what a range of seeds has not tested.
 
-use netsplit_core::plan::default_mix::count_scenarios;
+use netsplit_core::judge::scenario_coverage::{RunCoverage, ScenarioCoverage};
 use netsplit_diagnosis::checks::goals::{Goals, describe_miss};
 
 use super::FinishedRun;
@@ -51,39 +51,16 @@ pub(super) fn report_goals(finished_runs: &[FinishedRun], seed_count: u64) -> bo
     seed_count > 1 && !missed_goals.is_empty()
 }
 
-/// Prints how many of an application's scenarios have run, and the seeds for the other scenarios.
+/// Prints how many of an application's scenarios a range of seeds has covered.
 pub(super) fn report_scenarios(finished_runs: &[FinishedRun]) {
-    if let [first_run, _, ..] = finished_runs
-        && let Some(count) = count_scenarios(&first_run.case)
+    let mut coverage = ScenarioCoverage::default();
+    for run in finished_runs {
+        coverage.add(run.case.seed, &RunCoverage::new(&run.case, &run.results));
+    }
+
+    if finished_runs.len() > 1
+        && let Some(text) = coverage.describe()
     {
-        let seeds: Vec<u64> = finished_runs.iter().map(|run| run.case.seed).collect();
-        print_info(&format!("covered {}", describe_scenarios(&seeds, count)));
-    }
-}
-
-/// `seeds` are in ascending order. A seed that could not run leaves a gap.
-fn describe_scenarios(seeds: &[u64], count: u64) -> String {
-    let is_missing = |candidate: &u64| seeds.iter().all(|seed| seed % count != candidate % count);
-    let first_seed = seeds[0] % count;
-    let missing_seeds: Vec<u64> = (first_seed..first_seed + count).filter(is_missing).collect();
-    match missing_seeds.first().zip(missing_seeds.last()) {
-        Some((first, last)) => format!(
-            "{} of {count} scenarios; `--seeds {first}..{}` runs the rest",
-            count - missing_seeds.len() as u64,
-            last + 1
-        ),
-        None => format!("all {count} scenarios; more seeds repeat them with other times"),
-    }
-}
-
-#[cfg(test)]
-mod tests {
-    use super::*;
-
-    #[test]
-    fn the_suggested_seeds_complete_the_list() {
-        assert_eq!(describe_scenarios(&[0, 1], 5), "2 of 5 scenarios; `--seeds 2..5` runs the rest");
-        assert_eq!(describe_scenarios(&[9, 11, 12], 5), "3 of 5 scenarios; `--seeds 5..9` runs the rest");
-        assert!(describe_scenarios(&[4, 5, 6], 2).starts_with("all 2 "));
+        print_info(&format!("covered {text}"));
     }
 }

@@ -208,7 +208,8 @@ fn postgres_can_be_queried_at_the_violation_from_a_campaign_directory() {
     let size_flags = "--seeds 0..1 --duration 3s --rate 5 --clients 1 --canary-runs 1 --candidates 1 --jobs 1";
     let arguments = format!("campaign --config netsplit.toml --nemeses none --out nightly {size_flags}");
     assert_contains(&run_expecting_exit(1, &mut netsplit(&arguments)).stdout, "--until violation --exec");
-    let summary = project.read("nightly/summary.md");
+    // Without `CAMPAIGN`, a shell makes the paths relative to the current directory.
+    let summary = project.read("nightly/summary.md").replace("\"${CAMPAIGN:-.}\"/", "");
     let printed_command = summary.lines().find(|line| line.ends_with("--until violation --exec")).expect(&summary);
     assert_contains(&project.read("nightly/junit.xml"), printed_command);
     let report_path = printed_command.split(' ').nth(2).unwrap().replace("capsule.json", "report.md");

@@ -253,6 +253,7 @@ fn a_night_on_which_the_application_is_dead_does_not_end_the_tracking_of_a_known
     );
     job(&project, 70, &format!("echo 1/0 >links.py; {CALM} --since results/1 --out results/2"));
     assert!(project.read("results/2/index.html").contains(">unclear<"));
+    assert!(project.read("results/2/summary.md").starts_with("# netsplit campaign: could not run"));
 }
 
 #[test]
@@ -327,4 +328,14 @@ secrets: { token: { environment: TOKEN }, password: { file: password } }";
     let replay = "netsplit replay results/c/findings/* --run-programs";
     assert!(job(&project, 1, &format!("{variables}; {replay}")).contains("replay is identical"));
     assert!(job(&project, 64, &format!("TOKEN=made-up-4 {replay}")).contains("does not store KEY,"));
+}
+
+#[test]
+fn a_password_in_a_file_that_the_program_reads_is_not_code() {
+    let project = repository().with_file(".env", "DB_PASSWORD=made-up-1\nURL=db://u:made-up-1@db\nLEVEL=low\n");
+    commit(&project, "dotenv", "sed -i '1i open(\"/app/.env\").read()' links.py");
+    let resume = format!("{CALM} --shard 2/2 --resume --out results/c");
+    job(&project, 0, &format!("{resume}; sed -i s/up-1/up-2/ .env; {resume}"));
+    assert!(!project.read("results/c/code.json").contains(".env"));
+    assert!(job(&project, 64, &format!("sed -i s/low/high/ .env; {resume}")).contains("LEVEL"));
 }

@@ -1,0 +1,100 @@
+//! The next steps for a finding, which the page, the summary and the issues share: the commits since the last good night,
+//! and the commands to replay, bisect and keep it.
+
+use std::path::Path;
+
+use crate::changes::HistoryEntry;
+use crate::commits;
+use crate::findings::Finding;
+use crate::outcome::Outcome;
+use crate::rerun_command::Launcher;
+use crate::summary::{abbreviate_commit, bisect_command, debug_command, replay_command};
+
+/// The campaign's directory in a shell command. A campaign cannot know where its artifact will be unpacked.
+const CAMPAIGN_DIR: &str = "\"${CAMPAIGN:-.}\"";
+
+/// Introduces the [`commands`].
+pub(crate) const INSTRUCTIONS: &str = "Set `CAMPAIGN` to the directory with these results, as in \
+    `CAMPAIGN=~/Downloads/netsplit-nightly`. Then run these commands in your project:";
+
+/// The two campaigns between which a finding appeared.
+pub(crate) struct SuspectRange<'a> {
+    good_date: &'a str,
+    pub(crate) good_commit: &'a str,
+    bad_commit: &'a str,
+}
+
+impl<'a> SuspectRange<'a> {
+    /// Returns `None` unless the history has a campaign of another commit from before the finding appeared.
+    pub(crate) fn find(finding: &Finding, nights: &'a [HistoryEntry]) -> Option<SuspectRange<'a>> {
+        let signature = finding.signature.to_string();
+        let is_finding = |title: &String| Finding::signature_in(title) == signature;
+        let bad_index = nights.iter().rposition(|night| night.new.iter().any(is_finding))?;
+        let bad = &nights[bad_index];
+
+        // A night without a finished run shows nothing, and a night on the bad commit merely missed the bug.
+        let good = nights[..bad_index].iter().rfind(|night| night.simulated_ms > 0 && night.commit != bad.commit)?;
+        Some(SuspectRange {
+            good_date: &good.date,
+            good_commit: commits::parse_hash(good.commit.as_ref()?)?,
+            bad_commit: commits::parse_hash(bad.commit.as_ref()?)?,
+        })
+    }
+
+    /// Introduces the [`Self::commits`].
+    pub(crate) fn describe(&self) -> String {
+        format!(
+            "The last campaign without this failure ran on {}. `git log {}..{}` lists all suspect commits.",
+            self.good_date,
+            abbreviate_commit(self.good_commit),
+            abbreviate_commit(self.bad_commit)
+        )
+    }
+
+    /// Returns the hashes and the untrusted subjects of the latest commits, if this checkout has them.
+    pub(crate) fn commits(&self) -> Vec<String> {
+        commits::log_between(self.good_commit, self.bad_commit)
+    }
+}
+
+/// Returns the shell commands for a finding, each after a comment.
+pub(crate) fn commands(finding: &Finding, outcome: &Outcome) -> String {
+    let mut lines = Vec::new();
+    let mut add = |comment: &str, command: String| lines.push(format!("# {comment}:\n{command}\n"));
+
+    if let Some(commit) = outcome.commit.as_deref().and_then(commits::parse_hash) {
+        add("Check out the tested commit, and build it if necessary", format!("git checkout {commit}"));
+    }
+    if finding.runs > 0 {
+        let params = outcome.campaign.run_params(&finding.first.cell, finding.first.seed);
+        add("Reproduce the original run", params.rerun_command());
+    }
+
+    let Some(folder) = finding.folder.as_ref().filter(|folder| is_plain_path(folder)) else { return lines.concat() };
+    let dir = format!("{CAMPAIGN_DIR}/{folder}");
+    let replay = replay_command(finding, &dir);
+    if outcome.campaign.cluster.is_some() {
+        add("Replay the recorded run, if you trust these results to run programs", format!("{replay} --run-programs"));
+    } else {
+        add("Replay the recorded run", replay);
+    }
+
+    if let Some(command) = bisect_command(finding, Path::new(&dir), outcome) {
+        add("Find the commit that introduced the failure. Compiled code needs --build COMMAND", command);
+    }
+
+    let name = folder.rsplit('/').next().unwrap_or(folder);
+    let arguments = format!("replay {dir} --keep netsplit-regressions/{name}.json");
+    add("Keep the run as a regression test", Launcher::for_system(&finding.signature.system).command(&arguments));
+
+    // This command comes last, because it may open a shell.
+    if let Some(command) = debug_command(finding, Path::new(&dir), outcome) {
+        add("Stop the recorded run at the violation, and inspect it", command);
+    }
+    lines.concat()
+}
+
+/// Returns whether `path` has only the characters that netsplit uses. The path can come from a downloaded file.
+fn is_plain_path(path: &str) -> bool {
+    path.chars().all(|c| c.is_ascii_alphanumeric() || "-_/".contains(c))
+}
