@@ -6,6 +6,7 @@ use std::path::{Path, PathBuf};
 
 use netsplit_core::capsule::{self, OutputFiles, RUN_FILES};
 use serde::Deserialize;
+use serde::de::IgnoredAny;
 
 use super::{CliError, warn, write_error};
 use crate::judge::Overall;
@@ -39,9 +40,9 @@ pub(super) fn has_campaign(dir: &Path) -> bool {
 
 /// The parts of a capsule that identify a run.
 #[derive(Deserialize)]
-struct SavedRun {
+struct SavedRun<Plan = serde_json::Value> {
     verdict: Overall,
-    plan: serde_json::Value,
+    plan: Plan,
 }
 
 pub(super) fn is_failure(verdict: Overall) -> bool {
@@ -50,14 +51,15 @@ pub(super) fn is_failure(verdict: Overall) -> bool {
 
 /// Copies a failing run in `dir` to a new name, unless `new_files` also have a failure or repeat its plan.
 pub(super) fn keep_failing_run(dir: &Path, new_files: &OutputFiles) -> io::Result<()> {
-    let Ok(old_run) = untrusted::read_json::<SavedRun>(&dir.join("capsule.json")) else { return Ok(()) };
-    if !is_failure(old_run.verdict) {
+    // The plan of a long run is large, so it is parsed only after a failure.
+    let path = dir.join("capsule.json");
+    if !untrusted::read_json::<SavedRun<IgnoredAny>>(&path).is_ok_and(|run| is_failure(run.verdict)) {
         return Ok(());
     }
 
     if let Some((_, capsule)) = new_files.iter().find(|(name, _)| *name == "capsule.json") {
         let new_run: SavedRun = serde_json::from_slice(capsule)?;
-        if is_failure(new_run.verdict) || new_run.plan == old_run.plan {
+        if is_failure(new_run.verdict) || new_run.plan == untrusted::read_json::<SavedRun>(&path)?.plan {
             return Ok(());
         }
     }
