@@ -120,7 +120,69 @@ impl Family {
 
     /// Returns whether `name` is the name of one of the [`Family::PROGRAM_ONLY`] families.
     pub fn is_program_only(name: &str) -> bool {
-        Family::PROGRAM_ONLY.iter().any(|family| family.name() == name)
+        Family::from_name(name).is_some_and(|family| match family {
+            Family::Stop
+            | Family::KillChild
+            | Family::Call
+            | Family::CallCrash
+            | Family::Command
+            | Family::Upgrade
+            | Family::Dns
+            | Family::NewAddress => true,
+            Family::Partition
+            | Family::OneWay
+            | Family::Flapping
+            | Family::Crash
+            | Family::PowerLoss
+            | Family::Amnesia
+            | Family::Pause
+            | Family::Interleave
+            | Family::Skew
+            | Family::Slow
+            | Family::Loss
+            | Family::Duplication
+            | Family::Reordering
+            | Family::Corruption
+            | Family::DiskFull
+            | Family::FailedSync
+            | Family::LyingSync
+            | Family::SlowDisk
+            | Family::BitFlip
+            | Family::Connection => false,
+        })
+    }
+
+    /// Returns whether the family `name` kills every process of a node, whatever the kind of node.
+    #[doc(hidden)]
+    pub fn kills_nodes(name: &str) -> bool {
+        Family::from_name(name).is_some_and(|family| match family {
+            Family::Crash | Family::PowerLoss | Family::Amnesia => true,
+            Family::Partition
+            | Family::OneWay
+            | Family::Flapping
+            | Family::Pause
+            | Family::Interleave
+            | Family::Skew
+            | Family::Slow
+            | Family::Loss
+            | Family::Duplication
+            | Family::Reordering
+            | Family::Corruption
+            | Family::DiskFull
+            | Family::FailedSync
+            | Family::LyingSync
+            | Family::SlowDisk
+            | Family::BitFlip
+            | Family::Connection
+            | Family::Stop
+            | Family::KillChild
+            | Family::Call
+            | Family::CallCrash
+            | Family::Command
+            | Family::Upgrade
+            | Family::Dns
+            | Family::NewAddress => false,
+        })
     }
 
     /// Returns whether a claim covers the family `name` because it covers other families, so that a list can omit it.
@@ -139,6 +201,7 @@ mod tests {
             crate::tests::ALL_NEMESES.iter().flat_map(|nemesis| nemesis.families).filter(|name| **name != "none")
         {
             assert_eq!(Family::from_name(name).map(Family::name), Some(*name));
+            assert_eq!(Family::is_program_only(name), Family::PROGRAM_ONLY.map(Family::name).contains(name), "{name}");
         }
         assert_eq!(Family::from_name("none"), None);
     }

@@ -33,7 +33,8 @@ pub const PRESENCE: Workload = Workload {
 };
 
 /// The faults and exit events that kill a node's members along with the node.
-pub(crate) const FATAL_EVENTS: &[&str] = &["crash", "power-loss", "amnesia", "exit", "dead"];
+#[doc(hidden)]
+pub const FATAL_EVENTS: &[&str] = &["crash", "power-loss", "amnesia", "exit", "dead"];
 
 /// The number of groups.
 const GROUP_COUNT: usize = 5;

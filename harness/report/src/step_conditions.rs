@@ -10,6 +10,8 @@
 
 use std::collections::BTreeSet;
 
+use netsplit_nemesis::family::Family;
+
 /// The entry among the fault families of a run that represents a recorded change of leadership.
 pub(super) const FAILOVER: &str = "failover";
 
@@ -47,19 +49,43 @@ impl Condition {
 
     /// Returns whether a run with faults of these families meets the condition.
     fn is_met_by(self, families: &BTreeSet<&str>) -> bool {
-        let matching_families: &[&str] = match self {
-            Condition::Always => return true,
-            Condition::Partition => &["partition", "one-way", "flapping"],
-            Condition::Reordering => &["reordering", "duplication", "slow"],
-            Condition::Delay => &["partition", "one-way", "flapping", "slow", "pause"],
-            Condition::Crash => &["crash", "power-loss", "amnesia"],
-            Condition::PowerLoss => &["power-loss"],
-            Condition::Pause => &["pause"],
-            Condition::Skew => &["skew"],
-            Condition::Duplication => &["duplication"],
-            Condition::Failover => &[FAILOVER],
-        };
-        matching_families.iter().any(|family| families.contains(family))
+        match self {
+            Condition::Always => true,
+            Condition::Failover => families.contains(FAILOVER),
+            _ => {
+                families.iter().filter_map(|name| Family::from_name(name)).any(|family| met_by(family).contains(&self))
+            }
+        }
+    }
+}
+
+fn met_by(family: Family) -> &'static [Condition] {
+    match family {
+        Family::Partition | Family::OneWay | Family::Flapping => &[Condition::Partition, Condition::Delay],
+        Family::Slow => &[Condition::Reordering, Condition::Delay],
+        Family::Reordering => &[Condition::Reordering],
+        Family::Duplication => &[Condition::Duplication, Condition::Reordering],
+        Family::Crash | Family::Amnesia => &[Condition::Crash],
+        Family::PowerLoss => &[Condition::Crash, Condition::PowerLoss],
+        Family::Pause => &[Condition::Pause, Condition::Delay],
+        Family::Skew => &[Condition::Skew],
+        Family::Interleave
+        | Family::Loss
+        | Family::Corruption
+        | Family::DiskFull
+        | Family::FailedSync
+        | Family::LyingSync
+        | Family::SlowDisk
+        | Family::BitFlip
+        | Family::Connection
+        | Family::Stop
+        | Family::KillChild
+        | Family::Call
+        | Family::CallCrash
+        | Family::Command
+        | Family::Upgrade
+        | Family::Dns
+        | Family::NewAddress => &[],
     }
 }
 

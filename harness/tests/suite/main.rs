@@ -18,6 +18,7 @@ mod determinism;
 mod digests;
 mod direct;
 mod explain;
+mod families;
 mod gossip_cost;
 mod grammar;
 mod hostile_capsule;

@@ -10,6 +10,7 @@ use std::time::Duration;
 
 use netsplit_checker::{Actor, Event, Kind};
 use netsplit_nemesis::Fault;
+use netsplit_nemesis::family::Family;
 use netsplit_runtime::node::REDIS_HOST;
 
 use crate::config::application::action_record::is_response;
@@ -91,7 +92,7 @@ impl Coverage {
         if has_any_family(&["one-way"]) {
             coverage.record_one_way_links(&network, &hosts);
         }
-        if has_any_family(&["crash", "power-loss", "amnesia"]) {
+        if families.iter().any(|name| Family::kills_nodes(name)) {
             coverage.record_crashes(case, recording, &hosts);
         }
         if families.iter().any(|family| *family != "none") {

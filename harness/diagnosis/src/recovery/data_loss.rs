@@ -85,11 +85,34 @@ fn find_pauses(history: &History, stores: &[&str]) -> Vec<Range<Duration>> {
 
 /// Returns whether `event` is the start of a fault that gives one of `stores` no chance to save its data.
 fn is_abrupt_stop(event: &Event, stores: &[&str]) -> bool {
-    affects_store(event, stores)
-        && matches!(
-            Family::from_name(&event.f),
-            Some(Family::Crash | Family::PowerLoss | Family::KillChild | Family::CallCrash)
-        )
+    let Some(family) = Family::from_name(&event.f) else { return false };
+    match family {
+        Family::Crash | Family::PowerLoss | Family::KillChild | Family::CallCrash => affects_store(event, stores),
+        Family::Partition
+        | Family::OneWay
+        | Family::Flapping
+        | Family::Amnesia
+        | Family::Pause
+        | Family::Interleave
+        | Family::Skew
+        | Family::Slow
+        | Family::Loss
+        | Family::Duplication
+        | Family::Reordering
+        | Family::Corruption
+        | Family::DiskFull
+        | Family::FailedSync
+        | Family::LyingSync
+        | Family::SlowDisk
+        | Family::BitFlip
+        | Family::Connection
+        | Family::Stop
+        | Family::Call
+        | Family::Command
+        | Family::Upgrade
+        | Family::Dns
+        | Family::NewAddress => false,
+    }
 }
 
 fn forget_recent_operations(history: &History, max_loss: Duration, stores: &[&str]) -> History {

@@ -11,19 +11,34 @@ const MAX_NAME_BYTES: usize = 64;
 /// tolerated, and so is a fault that the config itself defines. `is_default` is true if the config has no `tolerates`.
 pub(crate) fn implied_families(listed_families: &[&str], is_default: bool) -> Vec<&'static str> {
     let is_listed = |family: Family| listed_families.contains(&family.name());
-    let implications = [
-        (Family::Stop, is_listed(Family::Crash)),
-        (Family::KillChild, is_listed(Family::Crash)),
-        (Family::CallCrash, is_listed(Family::Crash)),
-        (Family::Connection, is_listed(Family::Partition)),
-        (Family::Call, is_listed(Family::Partition)),
-        (Family::Dns, is_listed(Family::Partition)),
-        (Family::Command, true),
-        (Family::Upgrade, true),
-        (Family::NewAddress, is_default),
-    ];
-    let implied = implications.into_iter().filter(|(family, is_implied)| *is_implied && !is_listed(*family));
-    implied.map(|(family, _)| family.name()).collect()
+    let is_implied = |family| match family {
+        Family::Stop | Family::KillChild | Family::CallCrash => is_listed(Family::Crash),
+        Family::Connection | Family::Call | Family::Dns => is_listed(Family::Partition),
+        Family::Command | Family::Upgrade => true,
+        Family::NewAddress => is_default,
+        Family::Partition
+        | Family::OneWay
+        | Family::Flapping
+        | Family::Crash
+        | Family::PowerLoss
+        | Family::Amnesia
+        | Family::Pause
+        | Family::Interleave
+        | Family::Skew
+        | Family::Slow
+        | Family::Loss
+        | Family::Duplication
+        | Family::Reordering
+        | Family::Corruption
+        | Family::DiskFull
+        | Family::FailedSync
+        | Family::LyingSync
+        | Family::SlowDisk
+        | Family::BitFlip => false,
+    };
+
+    let candidates = std::iter::once(Family::Connection).chain(Family::PROGRAM_ONLY);
+    candidates.filter(|family| is_implied(*family) && !is_listed(*family)).map(Family::name).collect()
 }
 
 /// Returns the key and the description of the first mistake in the `fault_commands` and `versions` tables.
