@@ -1,8 +1,14 @@
 //! The tables of built-in systems.
 
-use netsplit_runtime::catalog::Catalog;
+mod derived;
+
+use netsplit_runtime::catalog::{Catalog, TradeOffs};
 use netsplit_runtime::system::parameters::Design;
 
+use self::derived::Entry::{self, Correct, Flawed};
+#[doc(hidden)]
+pub use self::derived::FLAWS;
+use self::derived::systems;
 use crate::map_reduce;
 use crate::ping_pong;
 use crate::shortener;
@@ -11,85 +17,89 @@ use crate::system::System;
 use crate::{groups, leader, mailbox, registry as names};
 
 /// The built-in systems. The first entry is the default.
-pub const SYSTEMS: &[System] = &[
-    shortener::redis::REDIS,
-    shortener::redis::buggy::REDIS_EVERYSEC,
-    shortener::redis::buggy::STALE_CACHE,
-    shortener::cached::broadcast::REDIS_CACHE,
-    shortener::cached::broadcast::CACHE_FILL_RACE,
-    shortener::cached::owner::REDIS_RING,
-    shortener::failover::REDIS_FAILOVER,
-    shortener::failover::REDIS_WAIT,
-    shortener::failover::REDIS_WAIT_LONGEST,
-    shortener::quorum::QUORUM,
-    shortener::quorum::buggy::QUORUM_NO_WRITE_BACK,
-    shortener::quorum::buggy::QUORUM_WEAK,
-    shortener::quorum::buggy::QUORUM_LWW,
-    shortener::quorum::buggy::QUORUM_SLOPPY,
-    shortener::quorum::buggy::QUORUM_SLOPPY_LWW,
-    shortener::crdt::CRDT,
-    shortener::crdt::buggy::CRDT_LOSSY,
-    shortener::raft::RAFT,
-    shortener::raft::buggy::RAFT_STALE_READ,
-    shortener::raft::buggy::RAFT_NO_FSYNC,
-    shortener::raft::buggy::RAFT_REPLY_BEFORE_COMMIT,
-    shortener::tables::TABLES,
-    shortener::tables::TABLES_MAJORITY,
-    ping_pong::PING_PONG,
-    ping_pong::PING_PONG_DURABLE,
-    ping_pong::PING_PONG_VOLATILE,
-    leader::LEADER,
-    leader::buggy::LEADER_NO_FENCE,
-    leader::buggy::LEADER_WALL_CLOCK,
-    map_reduce::MAP_REDUCE,
-    map_reduce::MAP_REDUCE_NO_IDS,
-    names::available::REGISTRY,
-    names::available::REGISTRY_UNRESOLVED,
-    names::consistent::REGISTRY_RAFT,
-    supervisor::SUPERVISOR,
-    groups::GROUPS,
-    groups::GROUPS_NO_MONITOR,
-    groups::partial_mesh::GROUPS_PARTIAL_MESH,
-    mailbox::MAILBOX,
-    mailbox::MAILBOX_RESEND,
-    shortener::atomic_commit::TWO_PHASE_COMMIT,
-    shortener::atomic_commit::THREE_PHASE_COMMIT,
+pub const SYSTEMS: &[System] = &systems::<{ MAIN_ENTRIES.len() }>(MAIN_ENTRIES);
+
+const MAIN_ENTRIES: &[Entry] = &[
+    Correct(&shortener::redis::REDIS),
+    Flawed(&shortener::redis::buggy::REDIS_EVERYSEC_FLAW),
+    Flawed(&shortener::redis::buggy::STALE_CACHE_FLAW),
+    Correct(&shortener::cached::broadcast::REDIS_CACHE),
+    Flawed(&shortener::cached::broadcast::CACHE_FILL_RACE_FLAW),
+    Correct(&shortener::cached::owner::REDIS_RING),
+    Flawed(&shortener::failover::REDIS_FAILOVER_FLAW),
+    Flawed(&shortener::failover::REDIS_WAIT_FLAW),
+    Flawed(&shortener::failover::REDIS_WAIT_LONGEST_FLAW),
+    Correct(&shortener::quorum::QUORUM),
+    Flawed(&shortener::quorum::buggy::QUORUM_NO_WRITE_BACK_FLAW),
+    Flawed(&shortener::quorum::buggy::QUORUM_WEAK_FLAW),
+    Flawed(&shortener::quorum::buggy::QUORUM_LWW_FLAW),
+    Flawed(&shortener::quorum::buggy::QUORUM_SLOPPY_FLAW),
+    Flawed(&shortener::quorum::buggy::QUORUM_SLOPPY_LWW_FLAW),
+    Correct(&shortener::crdt::CRDT),
+    Flawed(&shortener::crdt::buggy::CRDT_LOSSY_FLAW),
+    Correct(&shortener::raft::RAFT),
+    Flawed(&shortener::raft::buggy::RAFT_STALE_READ_FLAW),
+    Flawed(&shortener::raft::buggy::RAFT_NO_FSYNC_FLAW),
+    Flawed(&shortener::raft::buggy::RAFT_REPLY_BEFORE_COMMIT_FLAW),
+    Correct(&shortener::tables::TABLES),
+    Correct(&shortener::tables::TABLES_MAJORITY),
+    Correct(&ping_pong::PING_PONG),
+    Correct(&ping_pong::PING_PONG_DURABLE),
+    Flawed(&ping_pong::PING_PONG_VOLATILE_FLAW),
+    Correct(&leader::LEADER),
+    Flawed(&leader::buggy::LEADER_NO_FENCE_FLAW),
+    Flawed(&leader::buggy::LEADER_WALL_CLOCK_FLAW),
+    Correct(&map_reduce::MAP_REDUCE),
+    Flawed(&map_reduce::MAP_REDUCE_NO_IDS_FLAW),
+    Correct(&names::available::REGISTRY),
+    Flawed(&names::available::REGISTRY_UNRESOLVED_FLAW),
+    Correct(&names::consistent::REGISTRY_RAFT),
+    Correct(&supervisor::SUPERVISOR),
+    Correct(&groups::GROUPS),
+    Flawed(&groups::GROUPS_NO_MONITOR_FLAW),
+    Correct(&groups::partial_mesh::GROUPS_PARTIAL_MESH),
+    Correct(&mailbox::MAILBOX),
+    Flawed(&mailbox::MAILBOX_RESEND_FLAW),
+    Correct(&shortener::atomic_commit::TWO_PHASE_COMMIT),
+    Flawed(&shortener::atomic_commit::THREE_PHASE_COMMIT_FLAW),
 ];
 
 /// Additional buggy variants, each with a deliberate bug that netsplit must find. The correct implementations are in
 /// [`SYSTEMS`].
-pub const BUGGY_VARIANTS: &[System] = &[
-    shortener::redis::buggy::REDIS_RESEND,
-    shortener::redis::buggy::REDIS_CAS_RACE,
-    shortener::redis::buggy::REDIS_TORN_MULTI,
-    shortener::cached::broadcast::REDIS_CACHE_DEAF,
-    shortener::cached::owner::REDIS_RING_TWICE,
-    shortener::quorum::buggy::QUORUM_OFF_BY_ONE,
-    shortener::quorum::buggy::QUORUM_NO_FSYNC,
-    shortener::quorum::buggy::QUORUM_TIED,
-    shortener::quorum::buggy::QUORUM_SLOPPY_FORGETFUL,
-    shortener::crdt::buggy::CRDT_SUM,
-    shortener::crdt::buggy::CRDT_NO_FSYNC,
-    shortener::crdt::buggy::CRDT_RESURRECTS,
-    shortener::raft::buggy::RAFT_MINORITY_COMMIT,
-    shortener::raft::buggy::RAFT_ANY_LEADER,
-    shortener::raft::buggy::RAFT_REPEATS,
-    supervisor::buggy::SUPERVISOR_REPLACES,
-    supervisor::buggy::SUPERVISOR_NO_RESUME,
-    supervisor::buggy::SUPERVISOR_BOTH_STAY,
-    supervisor::buggy::SUPERVISOR_NO_FSYNC,
-    shortener::atomic_commit::buggy::TWO_PHASE_COMMIT_FORGETFUL,
-    shortener::atomic_commit::buggy::TWO_PHASE_COMMIT_BROKEN_PROMISE,
-    shortener::atomic_commit::buggy::TWO_PHASE_COMMIT_EARLY_RELEASE,
-    shortener::atomic_commit::buggy::TWO_PHASE_COMMIT_IMPATIENT,
-    shortener::atomic_commit::buggy::TWO_PHASE_COMMIT_TORN_LOG,
-    shortener::tables::buggy::TABLES_DIRTY_READ,
-    shortener::tables::buggy::TABLES_LOCAL_LOCK,
-    shortener::tables::buggy::TABLES_NO_SYNC,
-    shortener::tables::buggy::TABLES_EARLY_START,
-    leader::buggy::LEADER_DOUBLE_VOTE,
-    shortener::tables::buggy::TABLES_FORCE_LOAD,
-    supervisor::buggy::SUPERVISOR_NO_HANDOFF,
+pub const BUGGY_VARIANTS: &[System] = &systems::<{ OTHER_ENTRIES.len() }>(OTHER_ENTRIES);
+
+const OTHER_ENTRIES: &[Entry] = &[
+    Flawed(&shortener::redis::buggy::REDIS_RESEND_FLAW),
+    Flawed(&shortener::redis::buggy::REDIS_CAS_RACE_FLAW),
+    Flawed(&shortener::redis::buggy::REDIS_TORN_MULTI_FLAW),
+    Flawed(&shortener::cached::broadcast::REDIS_CACHE_DEAF_FLAW),
+    Flawed(&shortener::cached::owner::REDIS_RING_TWICE_FLAW),
+    Flawed(&shortener::quorum::buggy::QUORUM_OFF_BY_ONE_FLAW),
+    Flawed(&shortener::quorum::buggy::QUORUM_NO_FSYNC_FLAW),
+    Flawed(&shortener::quorum::buggy::QUORUM_TIED_FLAW),
+    Flawed(&shortener::quorum::buggy::QUORUM_SLOPPY_FORGETFUL_FLAW),
+    Flawed(&shortener::crdt::buggy::CRDT_SUM_FLAW),
+    Flawed(&shortener::crdt::buggy::CRDT_NO_FSYNC_FLAW),
+    Flawed(&shortener::crdt::buggy::CRDT_RESURRECTS_FLAW),
+    Flawed(&shortener::raft::buggy::RAFT_MINORITY_COMMIT_FLAW),
+    Flawed(&shortener::raft::buggy::RAFT_ANY_LEADER_FLAW),
+    Flawed(&shortener::raft::buggy::RAFT_REPEATS_FLAW),
+    Flawed(&supervisor::buggy::SUPERVISOR_REPLACES_FLAW),
+    Flawed(&supervisor::buggy::SUPERVISOR_NO_RESUME_FLAW),
+    Flawed(&supervisor::buggy::SUPERVISOR_BOTH_STAY_FLAW),
+    Flawed(&supervisor::buggy::SUPERVISOR_NO_FSYNC_FLAW),
+    Flawed(&shortener::atomic_commit::buggy::TWO_PHASE_COMMIT_FORGETFUL_FLAW),
+    Flawed(&shortener::atomic_commit::buggy::TWO_PHASE_COMMIT_BROKEN_PROMISE_FLAW),
+    Flawed(&shortener::atomic_commit::buggy::TWO_PHASE_COMMIT_EARLY_RELEASE_FLAW),
+    Flawed(&shortener::atomic_commit::buggy::TWO_PHASE_COMMIT_IMPATIENT_FLAW),
+    Flawed(&shortener::atomic_commit::buggy::TWO_PHASE_COMMIT_TORN_LOG_FLAW),
+    Flawed(&shortener::tables::buggy::TABLES_DIRTY_READ_FLAW),
+    Flawed(&shortener::tables::buggy::TABLES_LOCAL_LOCK_FLAW),
+    Flawed(&shortener::tables::buggy::TABLES_NO_SYNC_FLAW),
+    Flawed(&shortener::tables::buggy::TABLES_EARLY_START_FLAW),
+    Flawed(&leader::buggy::LEADER_DOUBLE_VOTE_FLAW),
+    Flawed(&shortener::tables::buggy::TABLES_FORCE_LOAD_FLAW),
+    Flawed(&supervisor::buggy::SUPERVISOR_NO_HANDOFF_FLAW),
 ];
 
 /// Deliberately broken systems for netsplit's own tests. They are hidden from all listings.
@@ -117,7 +127,11 @@ inventory::submit! {
         systems: SYSTEMS,
         buggy_variants: BUGGY_VARIANTS,
         unlisted: TEST_SYSTEMS,
-        bugs: crate::system::bugs::BUGS,
+        bugs: &derived::BUGS,
         designs: DESIGNS,
     }
+}
+
+inventory::submit! {
+    TradeOffs::new(&derived::TRADE_OFFS)
 }

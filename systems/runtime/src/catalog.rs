@@ -31,6 +31,25 @@ impl Catalog {
     }
 }
 
+/// Says for each variant whether people run it on purpose. It is registered separately because the released [`Catalog`]
+/// cannot gain a field.
+#[doc(hidden)]
+pub struct TradeOffs(&'static [(&'static str, bool)]);
+
+inventory::collect!(TradeOffs);
+
+impl TradeOffs {
+    /// Takes the name of each variant, and whether it is a trade-off.
+    pub const fn new(variants: &'static [(&'static str, bool)]) -> TradeOffs {
+        TradeOffs(variants)
+    }
+
+    /// Returns whether a linked variant with this name is a trade-off.
+    pub fn contain(system_name: &str) -> bool {
+        inventory::iter::<TradeOffs>.into_iter().any(|variants| variants.0.contains(&(system_name, true)))
+    }
+}
+
 /// The deliberate bug of a buggy variant.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct DeliberateBug {

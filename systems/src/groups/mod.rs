@@ -30,6 +30,7 @@ use crate::net::http;
 use crate::net::peers;
 use crate::node::monitor::states::StateLog;
 use crate::node::{Node, NodeFuture};
+use crate::system::bugs::{Flaw, Trigger, source_file};
 use crate::system::description::{FailureMode, SystemDescription};
 use crate::system::{BASELINE_FAULTS, Claim, Level, Offer, System};
 
@@ -75,6 +76,14 @@ pub const GROUPS_NO_MONITOR: System = System {
     },
     start: |node| start(node, DeadNodePolicy::Keep),
     ..GROUPS
+};
+
+pub(crate) const GROUPS_NO_MONITOR_FLAW: Flaw = Flaw {
+    variant: &GROUPS_NO_MONITOR,
+    correct_system: "groups",
+    description: "a node does not remove a peer's group members when that peer goes down or restarts",
+    source: source_file!("membership/roster.rs"),
+    triggers: &[Trigger { workload: "presence", nemesis: "crash", anomalies: &["dead-member"] }],
 };
 
 /// The group operations that a node provides to its clients.

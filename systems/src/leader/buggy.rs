@@ -2,6 +2,7 @@
 //! restart.
 
 use super::{CORRECT_RULES, ClockKind, LEADER, SafetyRules, start};
+use crate::system::bugs::{self, Flaw, Trigger, source_file};
 use crate::system::description::{FailureMode, SystemDescription};
 use crate::system::{BASELINE_FAULTS, Claim, Level, System};
 
@@ -44,6 +45,14 @@ pub const LEADER_NO_FENCE: System = System {
     ..LEADER
 };
 
+pub(crate) const LEADER_NO_FENCE_FLAW: Flaw = Flaw {
+    variant: &LEADER_NO_FENCE,
+    correct_system: "leader",
+    description: "the storage does not check fencing tokens",
+    source: source_file!("leader/voter.rs"),
+    triggers: &[Trigger { workload: "job", nemesis: "pause,leader", anomalies: bugs::SPLIT_BRAIN }],
+};
+
 /// A buggy variant that does not check fencing tokens and also times leases with the wall clock.
 pub const LEADER_WALL_CLOCK: System = System {
     name: "leader-wall-clock",
@@ -76,6 +85,14 @@ pub const LEADER_WALL_CLOCK: System = System {
     ..LEADER
 };
 
+pub(crate) const LEADER_WALL_CLOCK_FLAW: Flaw = Flaw {
+    variant: &LEADER_WALL_CLOCK,
+    correct_system: "leader",
+    description: "leases are timed by each node's wall clock, which can jump",
+    source: source_file!("leader/mod.rs"),
+    triggers: &[Trigger { workload: "job", nemesis: "pause,skew", anomalies: bugs::SPLIT_BRAIN }],
+};
+
 /// A buggy variant in which a restarted voter forgets its vote and can vote again.
 pub const LEADER_DOUBLE_VOTE: System = System {
     name: "leader-double-vote",
@@ -100,4 +117,12 @@ pub const LEADER_DOUBLE_VOTE: System = System {
     },
     start: |node| start(node, SafetyRules { persists_promised_token: false, ..CORRECT_RULES }),
     ..LEADER
+};
+
+pub(crate) const LEADER_DOUBLE_VOTE_FLAW: Flaw = Flaw {
+    variant: &LEADER_DOUBLE_VOTE,
+    correct_system: "leader",
+    description: "a node forgets its votes when it restarts",
+    source: source_file!("leader/voter.rs"),
+    triggers: &[Trigger { workload: "job", nemesis: "crash", anomalies: bugs::SPLIT_BRAIN }],
 };

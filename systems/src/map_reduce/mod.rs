@@ -39,6 +39,7 @@ use crate::net::peers::{self, Peers};
 use crate::node::monitor::InvariantMonitor;
 use crate::node::monitor::states::StateLog;
 use crate::node::{Node, NodeFuture, spawn};
+use crate::system::bugs::{Flaw, Trigger, source_file};
 use crate::system::description::{FailureMode, SystemDescription};
 use crate::system::{BASELINE_FAULTS, Claim, Level, Offer, System};
 use coordinator::{Coordinator, JobStatus};
@@ -88,6 +89,14 @@ pub const MAP_REDUCE_NO_IDS: System = System {
     },
     start: |node| start(node, DeliveryKey::ByArrival),
     ..MAP_REDUCE
+};
+
+pub(crate) const MAP_REDUCE_NO_IDS_FLAW: Flaw = Flaw {
+    variant: &MAP_REDUCE_NO_IDS,
+    correct_system: "map-reduce",
+    description: "a reducer does not check which chunk a result belongs to",
+    source: source_file!("map_reduce/reducer.rs"),
+    triggers: &[Trigger { workload: "words", nemesis: "crash", anomalies: &["double-counted", "under-counted"] }],
 };
 
 /// The timeout for a request to another node.

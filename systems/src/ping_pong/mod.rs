@@ -34,6 +34,7 @@ use crate::net::peers::{self, Peers};
 use crate::node::disk::DiskError;
 use crate::node::monitor::InvariantMonitor;
 use crate::node::{Node, NodeError, spawn};
+pub(crate) use catalog::PING_PONG_VOLATILE_FLAW;
 pub use catalog::{PING_PONG, PING_PONG_DURABLE, PING_PONG_VOLATILE};
 use consumer::Consumer;
 use message::{Reply, Request};

@@ -1,6 +1,7 @@
 //! Buggy variants of Raft. Each variant disables one safety rule but still claims linearizability.
 
 use super::{RAFT, SafetyRule, SafetyRules, node};
+use crate::system::bugs::{self, Flaw, Trigger, source_file};
 use crate::system::description::{
     DUPLICATE_EXECUTION_ANOMALIES, FailureMode, LOST_WRITE_ANOMALIES, STALE_READ_ANOMALIES, SystemDescription,
 };
@@ -35,6 +36,14 @@ pub const RAFT_STALE_READ: System = System {
     ..RAFT
 };
 
+pub(crate) const RAFT_STALE_READ_FLAW: Flaw = Flaw {
+    variant: &RAFT_STALE_READ,
+    correct_system: "raft",
+    description: "every node serves reads from its local state without asking the leader",
+    source: source_file!("raft/node.rs"),
+    triggers: &[Trigger { workload: "register", nemesis: "none", anomalies: bugs::STALE_READS }],
+};
+
 /// A buggy variant in which a node votes and acknowledges entries before syncing them to disk.
 pub const RAFT_NO_FSYNC: System = System {
     name: "raft-no-fsync",
@@ -61,6 +70,18 @@ pub const RAFT_NO_FSYNC: System = System {
     ..RAFT
 };
 
+pub(crate) const RAFT_NO_FSYNC_FLAW: Flaw = Flaw {
+    variant: &RAFT_NO_FSYNC,
+    correct_system: "raft",
+    description: "nodes respond before syncing their log to disk",
+    source: source_file!("raft/node.rs"),
+    triggers: &[Trigger {
+        workload: "register",
+        nemesis: "power-loss",
+        anomalies: &["lost", "stale-read", "non-linearizable"],
+    }],
+};
+
 /// A buggy variant in which the leader responds before a majority has the entry.
 pub const RAFT_REPLY_BEFORE_COMMIT: System = System {
     name: "raft-reply-before-commit",
@@ -84,6 +105,17 @@ pub const RAFT_REPLY_BEFORE_COMMIT: System = System {
     },
     start: |node| node::start(node, SafetyRules::without(SafetyRule::CommitBeforeReply)),
     ..RAFT
+};
+
+pub(crate) const RAFT_REPLY_BEFORE_COMMIT_FLAW: Flaw = Flaw {
+    variant: &RAFT_REPLY_BEFORE_COMMIT,
+    correct_system: "raft",
+    description: "the leader responds to a read or a write before a majority has stored the command",
+    source: source_file!("raft/node.rs"),
+    triggers: &[
+        Trigger { workload: "register", nemesis: "partition,crash", anomalies: bugs::STALE_READS },
+        Trigger { workload: "append", nemesis: "partition,crash", anomalies: bugs::LOST_APPENDS },
+    ],
 };
 
 /// A buggy variant whose commit quorum is one node short of a majority.
@@ -113,6 +145,14 @@ pub const RAFT_MINORITY_COMMIT: System = System {
     ..RAFT
 };
 
+pub(crate) const RAFT_MINORITY_COMMIT_FLAW: Flaw = Flaw {
+    variant: &RAFT_MINORITY_COMMIT,
+    correct_system: "raft",
+    description: "the leader commits an entry when one node fewer than a majority has it",
+    source: source_file!("raft/replication.rs"),
+    triggers: &[Trigger { workload: "register", nemesis: "partition", anomalies: bugs::STALE_READS }],
+};
+
 /// A buggy variant in which a node votes for the first candidate, even if the candidate's log is outdated.
 pub const RAFT_ANY_LEADER: System = System {
     name: "raft-any-leader",
@@ -140,6 +180,14 @@ pub const RAFT_ANY_LEADER: System = System {
     ..RAFT
 };
 
+pub(crate) const RAFT_ANY_LEADER_FLAW: Flaw = Flaw {
+    variant: &RAFT_ANY_LEADER,
+    correct_system: "raft",
+    description: "nodes vote for a candidate without checking that its log is up to date",
+    source: source_file!("raft/election.rs"),
+    triggers: &[Trigger { workload: "register", nemesis: "partition,crash", anomalies: bugs::STALE_READS }],
+};
+
 /// A buggy variant in which a retried command takes effect twice.
 pub const RAFT_REPEATS: System = System {
     name: "raft-repeats",
@@ -164,4 +212,12 @@ pub const RAFT_REPEATS: System = System {
     },
     start: |node| node::start(node, SafetyRules::without(SafetyRule::DeduplicateCommands)),
     ..RAFT
+};
+
+pub(crate) const RAFT_REPEATS_FLAW: Flaw = Flaw {
+    variant: &RAFT_REPEATS,
+    correct_system: "raft",
+    description: "the state machine does not check for duplicates",
+    source: source_file!("raft/node.rs"),
+    triggers: &[Trigger { workload: "counter", nemesis: "duplication", anomalies: bugs::OVERCOUNTS }],
 };

@@ -14,6 +14,7 @@ use crate::net::http;
 use crate::net::peers;
 use crate::node::monitor::states::StateLog;
 use crate::node::{Node, NodeFuture, spawn};
+use crate::system::bugs::{Flaw, Trigger, source_file};
 use crate::system::description::{FailureMode, SystemDescription};
 use crate::system::{BASELINE_FAULTS, Claim, Level, Offer, System};
 
@@ -74,6 +75,14 @@ pub const REGISTRY_UNRESOLVED: System = System {
     },
     start: |node| start(node, ConflictPolicy::Ignored),
     ..REGISTRY
+};
+
+pub(crate) const REGISTRY_UNRESOLVED_FLAW: Flaw = Flaw {
+    variant: &REGISTRY_UNRESOLVED,
+    correct_system: "registry",
+    description: "name conflicts are never resolved",
+    source: source_file!("registry/available.rs"),
+    triggers: &[Trigger { workload: "names", nemesis: "partition", anomalies: &["divergence"] }],
 };
 
 /// The policy for two processes that hold the same name.

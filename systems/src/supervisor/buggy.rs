@@ -1,6 +1,7 @@
 //! Buggy variants of `supervisor`. Each variant disables one rule but still claims eventual consistency.
 
 use super::{SUPERVISOR, start};
+use crate::system::bugs::{self, Flaw, Trigger, source_file};
 use crate::system::description::{FailureMode, SystemDescription};
 use crate::system::{BASELINE_FAULTS, Claim, Level, System};
 
@@ -47,6 +48,14 @@ pub const SUPERVISOR_NO_HANDOFF: System = System {
     ..SUPERVISOR
 };
 
+pub(crate) const SUPERVISOR_NO_HANDOFF_FLAW: Flaw = Flaw {
+    variant: &SUPERVISOR_NO_HANDOFF,
+    correct_system: "supervisor",
+    description: "a child process moves to another node without its state",
+    source: source_file!("supervisor/handoff.rs"),
+    triggers: &[Trigger { workload: "children", nemesis: "partition", anomalies: bugs::LOST_WRITES }],
+};
+
 /// A buggy variant in which the state from a handoff overwrites the local state.
 pub const SUPERVISOR_REPLACES: System = System {
     name: "supervisor-replaces",
@@ -70,6 +79,15 @@ pub const SUPERVISOR_REPLACES: System = System {
     },
     start: |node| start(node, Some(Rule::MergeState)),
     ..SUPERVISOR
+};
+
+pub(crate) const SUPERVISOR_REPLACES_FLAW: Flaw = Flaw {
+    variant: &SUPERVISOR_REPLACES,
+    correct_system: "supervisor",
+    description: "when a child process moves to a node that already runs it, the incoming state overwrites the local \
+                  state",
+    source: source_file!("supervisor/handoff.rs"),
+    triggers: &[Trigger { workload: "children", nemesis: "partition", anomalies: bugs::LOST_WRITES }],
 };
 
 /// A buggy variant in which a restarted node has no children, like a restarted Swarm or Horde node.
@@ -100,6 +118,14 @@ pub const SUPERVISOR_NO_RESUME: System = System {
     ..SUPERVISOR
 };
 
+pub(crate) const SUPERVISOR_NO_RESUME_FLAW: Flaw = Flaw {
+    variant: &SUPERVISOR_NO_RESUME,
+    correct_system: "supervisor",
+    description: "a restarted node does not resume its child processes",
+    source: source_file!("supervisor/mod.rs"),
+    triggers: &[Trigger { workload: "children", nemesis: "partition,crash", anomalies: bugs::LOST_WRITES }],
+};
+
 /// A buggy variant in which both instances of a child keep running after a partition heals.
 pub const SUPERVISOR_BOTH_STAY: System = System {
     name: "supervisor-both-stay",
@@ -126,6 +152,14 @@ pub const SUPERVISOR_BOTH_STAY: System = System {
     ..SUPERVISOR
 };
 
+pub(crate) const SUPERVISOR_BOTH_STAY_FLAW: Flaw = Flaw {
+    variant: &SUPERVISOR_BOTH_STAY,
+    correct_system: "supervisor",
+    description: "when two nodes run the same child process, neither node stops its instance",
+    source: source_file!("supervisor/handoff.rs"),
+    triggers: &[Trigger { workload: "children", nemesis: "partition", anomalies: &["runs-twice", "lost"] }],
+};
+
 /// A buggy variant in which nodes never sync to disk before other nodes rely on the data.
 pub const SUPERVISOR_NO_FSYNC: System = System {
     name: "supervisor-no-fsync",
@@ -149,4 +183,12 @@ pub const SUPERVISOR_NO_FSYNC: System = System {
     },
     start: |node| start(node, Some(Rule::SyncToDisk)),
     ..SUPERVISOR
+};
+
+pub(crate) const SUPERVISOR_NO_FSYNC_FLAW: Flaw = Flaw {
+    variant: &SUPERVISOR_NO_FSYNC,
+    correct_system: "supervisor",
+    description: "nodes acknowledge a new process or a job before syncing it to disk",
+    source: source_file!("supervisor/handoff.rs"),
+    triggers: &[Trigger { workload: "children", nemesis: "blackout", anomalies: bugs::LOST_WRITES }],
 };

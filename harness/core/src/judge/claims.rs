@@ -1,5 +1,6 @@
 //! Separates a system's guarantees from the claims that it is tested against.
 
+use netsplit_runtime::catalog::TradeOffs;
 use netsplit_runtime::system::{Claim, System};
 use netsplit_workloads::Workload;
 use netsplit_workloads::set_rmw::SET_RMW;
@@ -7,26 +8,10 @@ use netsplit_workloads::set_rmw::SET_RMW;
 use crate::registry::Registry;
 use crate::variant::split_name;
 
-/// The variants that are deployed on purpose. netsplit tests each against a stronger guarantee than it makes, to show
-/// the cost of the configuration.
-const TRADE_OFFS: [&str; 12] = [
-    "quorum-lww",
-    "quorum-no-write-back",
-    "quorum-sloppy",
-    "quorum-sloppy-lww",
-    "quorum-weak",
-    "raft-stale-read",
-    "redis-everysec",
-    "redis-failover",
-    "redis-wait",
-    "tables-force-load",
-    "tables-no-sync",
-    "three-phase-commit",
-];
-
-/// Returns whether the variant with this name is tested for more than it guarantees, instead of having a bug.
+/// Returns whether the variant with this name is tested for more than it guarantees, instead of having a bug. Such a
+/// test shows the cost of a configuration that people deploy on purpose.
 pub fn is_trade_off(name: &str) -> bool {
-    TRADE_OFFS.contains(&split_name(name).0)
+    TradeOffs::contain(split_name(name).0)
 }
 
 /// Returns whether the clients of `workload` lose each other's updates on any store.

@@ -271,11 +271,17 @@ mod tests {
     use crate::planted_bugs::SignaturesByCell;
     use crate::planted_bugs::bugs::BUGS;
 
+    /// Returns one of three bugs of different variants, in the order of the list.
+    fn sample_bug(index: usize) -> Bug {
+        let name = ["redis-stale-cache", "cache-fill-race", "quorum-weak"][index];
+        *BUGS.iter().find(|bug| bug.system == name).expect("the variant exists")
+    }
+
     /// Returns the result for a bug that no seed detected.
     fn missed_result(bug_index: usize) -> BugResult {
         BugResult::from_runs(
-            BUGS[bug_index],
-            &SignaturesByCell::from(BUGS[bug_index].cells().map(|cell| (cell, vec![Vec::new(); 6]))),
+            sample_bug(bug_index),
+            &SignaturesByCell::from(sample_bug(bug_index).cells().map(|cell| (cell, vec![Vec::new(); 6]))),
         )
     }
 
@@ -319,7 +325,7 @@ mod tests {
     #[test]
     fn a_variant_with_two_rows_counts_as_one_bug() {
         let mut table = table_with_sizes(&[(1, 1), (2, 2), (3, 3)]);
-        table.rows[1][0] = BUGS[0].system.into();
+        table.rows[1][0] = sample_bug(0).system.into();
         assert!(summary_lines(&table)[0].starts_with("3 tests of 2 bugs: "));
     }
 

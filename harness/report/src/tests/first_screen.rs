@@ -66,7 +66,7 @@ fn every_buggy_variant_has_a_location_and_a_fix_that_leads_to_a_correct_implemen
     let registry = Registry::builtin();
     for system_name in Catalog::linked().bugs.iter().map(|bug| bug.system) {
         let bug = DeliberateBug::for_system(system_name)
-            .unwrap_or_else(|| panic!("{system_name} has no entry in system/bugs.rs"));
+            .unwrap_or_else(|| panic!("{system_name} has no `Flaw` in the catalog"));
         let source = std::fs::read_to_string(Path::new(REPO_ROOT).join(bug.path)).unwrap();
         let lines: Vec<&str> = source.lines().map(str::trim).collect();
         let is_trade_off = crate::AnomalyClass::of_variant(system_name) == crate::AnomalyClass::TradeOff;

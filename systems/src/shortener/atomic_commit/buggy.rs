@@ -1,6 +1,7 @@
 //! Buggy variants of two-phase commit. Each variant disables one protocol rule but still claims serializability.
 
 use super::{ProtocolConfig, Rule, TWO_PHASE_COMMIT, TWO_PHASE_CONFIG, start};
+use crate::system::bugs::{self, Flaw, Trigger, source_file};
 use crate::system::description::{FailureMode, LOST_WRITE_ANOMALIES, SystemDescription, TORN_TRANSACTION_ANOMALIES};
 use crate::system::{BASELINE_FAULTS, Claim, Level, System};
 
@@ -38,6 +39,15 @@ pub const TWO_PHASE_COMMIT_FORGETFUL: System = System {
     ..TWO_PHASE_COMMIT
 };
 
+pub(crate) const TWO_PHASE_COMMIT_FORGETFUL_FLAW: Flaw = Flaw {
+    variant: &TWO_PHASE_COMMIT_FORGETFUL,
+    correct_system: "two-phase-commit",
+    description: "the coordinator does not save its commit decision to disk, so after a restart it tells \
+                  participants to abort",
+    source: source_file!("shortener/atomic_commit/coordinator.rs"),
+    triggers: &[Trigger { workload: "swap", nemesis: "rolling-restart", anomalies: bugs::TORN_TRANSACTIONS }],
+};
+
 /// A buggy variant in which a participant loses its yes votes when it restarts.
 pub const TWO_PHASE_COMMIT_BROKEN_PROMISE: System = System {
     name: "two-phase-commit-broken-promise",
@@ -64,6 +74,14 @@ pub const TWO_PHASE_COMMIT_BROKEN_PROMISE: System = System {
     ..TWO_PHASE_COMMIT
 };
 
+pub(crate) const TWO_PHASE_COMMIT_BROKEN_PROMISE_FLAW: Flaw = Flaw {
+    variant: &TWO_PHASE_COMMIT_BROKEN_PROMISE,
+    correct_system: "two-phase-commit",
+    description: "a participant votes yes without saving the transaction to disk",
+    source: source_file!("shortener/atomic_commit/shard.rs"),
+    triggers: &[Trigger { workload: "swap", nemesis: "power-loss", anomalies: bugs::TORN_TRANSACTIONS }],
+};
+
 /// A buggy variant in which other transactions can write between a vote and the decision.
 pub const TWO_PHASE_COMMIT_EARLY_RELEASE: System = System {
     name: "two-phase-commit-early-release",
@@ -88,6 +106,14 @@ pub const TWO_PHASE_COMMIT_EARLY_RELEASE: System = System {
     },
     start: |node| start(node, config_without(Rule::HoldLocks)),
     ..TWO_PHASE_COMMIT
+};
+
+pub(crate) const TWO_PHASE_COMMIT_EARLY_RELEASE_FLAW: Flaw = Flaw {
+    variant: &TWO_PHASE_COMMIT_EARLY_RELEASE,
+    correct_system: "two-phase-commit",
+    description: "a participant releases its locks as soon as it votes, before its writes are applied",
+    source: source_file!("shortener/atomic_commit/shard.rs"),
+    triggers: &[Trigger { workload: "swap", nemesis: "none", anomalies: bugs::TORN_TRANSACTIONS }],
 };
 
 /// A buggy variant in which a participant aborts unilaterally if it cannot reach the coordinator.
@@ -117,6 +143,14 @@ pub const TWO_PHASE_COMMIT_IMPATIENT: System = System {
     ..TWO_PHASE_COMMIT
 };
 
+pub(crate) const TWO_PHASE_COMMIT_IMPATIENT_FLAW: Flaw = Flaw {
+    variant: &TWO_PHASE_COMMIT_IMPATIENT,
+    correct_system: "two-phase-commit",
+    description: "a participant that voted yes aborts if it cannot reach the coordinator",
+    source: source_file!("shortener/atomic_commit/recovery.rs"),
+    triggers: &[Trigger { workload: "swap", nemesis: "halves", anomalies: bugs::TORN_TRANSACTIONS }],
+};
+
 /// A buggy variant in which a shard appends to its log without truncating a torn record.
 pub const TWO_PHASE_COMMIT_TORN_LOG: System = System {
     name: "two-phase-commit-torn-log",
@@ -144,4 +178,17 @@ pub const TWO_PHASE_COMMIT_TORN_LOG: System = System {
     },
     start: |node| start(node, config_without(Rule::TruncateTornTail)),
     ..TWO_PHASE_COMMIT
+};
+
+pub(crate) const TWO_PHASE_COMMIT_TORN_LOG_FLAW: Flaw = Flaw {
+    variant: &TWO_PHASE_COMMIT_TORN_LOG,
+    correct_system: "two-phase-commit",
+    description: "recovery leaves a half-written record in the log and appends after it, so the next recovery cannot \
+                  read the later records",
+    source: source_file!("shortener/atomic_commit/mod.rs"),
+    triggers: &[Trigger {
+        workload: "set",
+        nemesis: "slow-disk,power-loss,rolling-restart",
+        anomalies: bugs::LOST_WRITES,
+    }],
 };

@@ -15,6 +15,7 @@ use crate::node::monitor::states::StateLog;
 use crate::node::{Node, NodeFuture, spawn};
 use crate::shortener::redis::REDIS;
 use crate::shortener::{Links, Target, Unavailable, WriteResult, api};
+use crate::system::bugs::{self, Flaw, Trigger, source_file};
 use crate::system::description::{FailureMode, STALE_READ_ANOMALIES, SystemDescription};
 use crate::system::{BASELINE_FAULTS, Claim, Level, Offer, System};
 
@@ -79,6 +80,14 @@ pub const CACHE_FILL_RACE: System = System {
     ..REDIS_CACHE
 };
 
+pub(crate) const CACHE_FILL_RACE_FLAW: Flaw = Flaw {
+    variant: &CACHE_FILL_RACE,
+    correct_system: "redis-cache",
+    description: "an invalidation has no version, so it cannot stop a slow read from caching the old value afterward",
+    source: source_file!("shortener/cached/broadcast.rs"),
+    triggers: &[Trigger { workload: "retarget", nemesis: "none", anomalies: bugs::STALE_READS }],
+};
+
 /// A buggy variant in which a node that misses an update never revalidates its cache entry.
 pub const REDIS_CACHE_DEAF: System = System {
     name: "redis-cache-deaf",
@@ -103,6 +112,14 @@ pub const REDIS_CACHE_DEAF: System = System {
     },
     start: |node| start(node, CachePolicy::NeverRevalidated),
     ..REDIS_CACHE
+};
+
+pub(crate) const REDIS_CACHE_DEAF_FLAW: Flaw = Flaw {
+    variant: &REDIS_CACHE_DEAF,
+    correct_system: "redis-cache",
+    description: "a node never revalidates its cache against Redis, so it relies on receiving every update",
+    source: source_file!("shortener/cached/broadcast.rs"),
+    triggers: &[Trigger { workload: "retarget", nemesis: "partition", anomalies: bugs::STALE_READS }],
 };
 
 /// The delay between a cache miss and the cache fill. The fill runs in the background, so the request does not wait for

@@ -19,6 +19,7 @@ use crate::net::peers::{self, Peers};
 use crate::node::monitor::states::StateLog;
 use crate::node::{Node, NodeFuture, spawn};
 use crate::shortener::{Links, Target, Unavailable, WriteResult, api};
+use crate::system::bugs::{Flaw, Trigger, source_file};
 use crate::system::description::{FailureMode, STALE_READ_ANOMALIES, SystemDescription};
 use crate::system::{BASELINE_FAULTS, Claim, Level, System};
 
@@ -75,6 +76,18 @@ pub const REDIS_RING_TWICE: System = System {
     },
     start: |node| start(node, DuplicatePolicy::Reexecute),
     ..REDIS_RING
+};
+
+pub(crate) const REDIS_RING_TWICE_FLAW: Flaw = Flaw {
+    variant: &REDIS_RING_TWICE,
+    correct_system: "redis-ring",
+    description: "a link's owner does not check idempotency keys",
+    source: source_file!("shortener/cached/owner.rs"),
+    triggers: &[Trigger {
+        workload: "lifecycle",
+        nemesis: "swarm",
+        anomalies: &["never-written", "thin-air-read", "non-linearizable"],
+    }],
 };
 
 /// How an owner handles a duplicate request.

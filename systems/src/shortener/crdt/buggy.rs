@@ -2,6 +2,7 @@
 
 use super::CRDT;
 use super::variant::{CORRECT_CONFIG, MergeStrategy, VariantConfig, start};
+use crate::system::bugs::{self, Flaw, Trigger, source_file};
 use crate::system::description::{FailureMode, SystemDescription};
 use crate::system::{BASELINE_FAULTS, Claim, Level, System};
 
@@ -32,6 +33,18 @@ pub const CRDT_LOSSY: System = System {
     ..CRDT
 };
 
+pub(crate) const CRDT_LOSSY_FLAW: Flaw = Flaw {
+    variant: &CRDT_LOSSY,
+    correct_system: "crdt",
+    description: "a node overwrites its own copy of a link with a peer's copy instead of merging the two",
+    source: source_file!("shortener/crdt/store.rs"),
+    triggers: &[Trigger {
+        workload: "counter",
+        nemesis: "none",
+        anomalies: &["below-lower-bound", "inexact-final-read"],
+    }],
+};
+
 /// A buggy variant that counts the same redirects again on every merge.
 pub const CRDT_SUM: System = System {
     name: "crdt-sum",
@@ -58,6 +71,14 @@ pub const CRDT_SUM: System = System {
     ..CRDT
 };
 
+pub(crate) const CRDT_SUM_FLAW: Flaw = Flaw {
+    variant: &CRDT_SUM,
+    correct_system: "crdt",
+    description: "merging two replicas adds their counts instead of taking the maximum",
+    source: source_file!("shortener/crdt/store.rs"),
+    triggers: &[Trigger { workload: "counter", nemesis: "none", anomalies: bugs::OVERCOUNTS }],
+};
+
 /// A buggy variant in which a node acknowledges a change before syncing it to disk.
 pub const CRDT_NO_FSYNC: System = System {
     name: "crdt-no-fsync",
@@ -80,6 +101,14 @@ pub const CRDT_NO_FSYNC: System = System {
     },
     start: |node| start(node, VariantConfig { sync_before_ack: false, ..CORRECT_CONFIG }),
     ..CRDT
+};
+
+pub(crate) const CRDT_NO_FSYNC_FLAW: Flaw = Flaw {
+    variant: &CRDT_NO_FSYNC,
+    correct_system: "crdt",
+    description: "a node acknowledges a write before syncing it to disk",
+    source: source_file!("shortener/crdt/store.rs"),
+    triggers: &[Trigger { workload: "set", nemesis: "power-loss", anomalies: bugs::LOST_WRITES }],
 };
 
 /// A buggy variant in which a replica that has not seen a deletion restores the deleted link.
@@ -106,4 +135,12 @@ pub const CRDT_RESURRECTS: System = System {
     },
     start: |node| start(node, VariantConfig { merge_strategy: MergeStrategy::KeepRemoved, ..CORRECT_CONFIG }),
     ..CRDT
+};
+
+pub(crate) const CRDT_RESURRECTS_FLAW: Flaw = Flaw {
+    variant: &CRDT_RESURRECTS,
+    correct_system: "crdt",
+    description: "merging two replicas ignores deletions",
+    source: source_file!("shortener/crdt/store.rs"),
+    triggers: &[Trigger { workload: "lifecycle", nemesis: "none", anomalies: &["overwritten", "divergence"] }],
 };

@@ -48,6 +48,7 @@ use crate::net::http;
 use crate::net::peers::{self, Peers};
 use crate::node::{Node, NodeFuture, spawn};
 use crate::redis::AppendFsync;
+use crate::system::bugs::{self, Flaw, Trigger, source_file};
 use crate::system::description::{FailureMode, LOST_WRITE_ANOMALIES, SystemDescription};
 use crate::system::{BASELINE_FAULTS, Claim, Level, Offer, System};
 use frontend::Frontend;
@@ -100,6 +101,14 @@ pub const REDIS_FAILOVER: System = System {
     },
 };
 
+pub(crate) const REDIS_FAILOVER_FLAW: Flaw = Flaw {
+    variant: &REDIS_FAILOVER,
+    correct_system: "redis",
+    description: "the primary responds without waiting for any replica, even if another node has replaced it",
+    source: source_file!("shortener/failover/primary.rs"),
+    triggers: &[Trigger { workload: "set", nemesis: "partition", anomalies: bugs::LOST_WRITES }],
+};
+
 /// A buggy variant in which a write waits for a majority, but is executed and visible even if it never reaches a
 /// majority.
 pub const REDIS_WAIT: System = System {
@@ -134,6 +143,15 @@ pub const REDIS_WAIT: System = System {
     ..REDIS_FAILOVER
 };
 
+pub(crate) const REDIS_WAIT_FLAW: Flaw = Flaw {
+    variant: &REDIS_WAIT,
+    correct_system: "redis",
+    description: "WAIT delays only the acknowledgment. The primary serves data that no majority has confirmed, and a \
+                  failover can promote a replica that lacks a write",
+    source: source_file!("shortener/failover/primary.rs"),
+    triggers: &[Trigger { workload: "claim", nemesis: "partition", anomalies: bugs::STALE_READS_OR_LOST_UPDATES }],
+};
+
 /// A buggy variant in which an old primary with many unreplicated writes can win when a partition heals.
 pub const REDIS_WAIT_LONGEST: System = System {
     name: "redis-wait-longest",
@@ -164,6 +182,14 @@ pub const REDIS_WAIT_LONGEST: System = System {
         start(node, VariantConfig { longest_log_wins: true, ..variant })
     },
     ..REDIS_WAIT
+};
+
+pub(crate) const REDIS_WAIT_LONGEST_FLAW: Flaw = Flaw {
+    variant: &REDIS_WAIT_LONGEST,
+    correct_system: "redis",
+    description: "when two primaries meet, the longer log wins regardless of its epoch",
+    source: source_file!("shortener/failover/server.rs"),
+    triggers: &[Trigger { workload: "set", nemesis: "partition", anomalies: bugs::LOST_WRITES }],
 };
 
 /// The settings that distinguish the variants.

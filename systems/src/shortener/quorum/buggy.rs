@@ -8,6 +8,7 @@ use super::startup::{start, start_altered};
 use super::variant::HandoffPolicy;
 use super::version::VersionSource;
 use super::{QUORUM, parameters};
+use crate::system::bugs::{self, Flaw, Trigger, source_file};
 use crate::system::description::{FailureMode, LOST_WRITE_ANOMALIES, STALE_READ_ANOMALIES, SystemDescription};
 use crate::system::{BASELINE_FAULTS, Claim, Level, System, baseline_faults_without};
 
@@ -44,6 +45,14 @@ pub const QUORUM_NO_WRITE_BACK: System = System {
     ..QUORUM
 };
 
+pub(crate) const QUORUM_NO_WRITE_BACK_FLAW: Flaw = Flaw {
+    variant: &QUORUM_NO_WRITE_BACK,
+    correct_system: "quorum",
+    description: "a read returns a value without first copying it to a majority (read repair)",
+    source: source_file!("shortener/quorum/register.rs"),
+    triggers: &[Trigger { workload: "retarget", nemesis: "loss", anomalies: bugs::STALE_READS }],
+};
+
 /// A buggy variant in which a read quorum does not have to include the latest write.
 pub const QUORUM_WEAK: System = System {
     name: "quorum-weak",
@@ -72,6 +81,14 @@ pub const QUORUM_WEAK: System = System {
     ..QUORUM
 };
 
+pub(crate) const QUORUM_WEAK_FLAW: Flaw = Flaw {
+    variant: &QUORUM_WEAK,
+    correct_system: "quorum",
+    description: "reads and writes wait for only one replica (R + W ≤ N)",
+    source: source_file!("shortener/quorum/buggy.rs"),
+    triggers: &[Trigger { workload: "retarget", nemesis: "partition", anomalies: bugs::STALE_READS }],
+};
+
 /// A last-write-wins variant that orders writes by wall-clock time. It loses writes under clock skew.
 pub const QUORUM_LWW: System = System {
     name: "quorum-lww",
@@ -89,6 +106,14 @@ pub const QUORUM_LWW: System = System {
     },
     start: |node| start(node, parameters::LWW),
     ..QUORUM
+};
+
+pub(crate) const QUORUM_LWW_FLAW: Flaw = Flaw {
+    variant: &QUORUM_LWW,
+    correct_system: "quorum",
+    description: "the write with the highest wall-clock timestamp wins, even if it happened first",
+    source: source_file!("shortener/quorum/version.rs"),
+    triggers: &[Trigger { workload: "retarget", nemesis: "skew", anomalies: bugs::STALE_READS }],
 };
 
 const CLOCK_SKEW_FAILURE: FailureMode = FailureMode {
@@ -123,6 +148,15 @@ pub const QUORUM_SLOPPY: System = System {
     ..QUORUM
 };
 
+pub(crate) const QUORUM_SLOPPY_FLAW: Flaw = Flaw {
+    variant: &QUORUM_SLOPPY,
+    correct_system: "quorum",
+    description: "a node stands in for replicas that it cannot reach and counts them toward the quorum (a sloppy \
+                  quorum)",
+    source: source_file!("shortener/quorum/coordinator.rs"),
+    triggers: &[Trigger { workload: "retarget", nemesis: "partition", anomalies: bugs::STALE_READS }],
+};
+
 const SLOPPY_QUORUM_FAILURE: FailureMode = FailureMode {
     anomalies: LOST_WRITE_ANOMALIES,
     steps: &[
@@ -149,6 +183,14 @@ pub const QUORUM_SLOPPY_LWW: System = System {
     start: |node| start(node, parameters::SLOPPY_LWW),
     claims: SLOPPY_LWW_CLAIMS,
     ..QUORUM_SLOPPY
+};
+
+pub(crate) const QUORUM_SLOPPY_LWW_FLAW: Flaw = Flaw {
+    variant: &QUORUM_SLOPPY_LWW,
+    correct_system: "quorum",
+    description: "the write with the highest wall-clock timestamp wins, even if it happened first",
+    source: source_file!("shortener/quorum/buggy.rs"),
+    triggers: &[Trigger { workload: "retarget", nemesis: "partition", anomalies: bugs::STALE_READS }],
 };
 
 const SLOPPY_CLAIMS: &[Claim] = &[
@@ -195,6 +237,14 @@ pub const QUORUM_OFF_BY_ONE: System = System {
     ..QUORUM
 };
 
+pub(crate) const QUORUM_OFF_BY_ONE_FLAW: Flaw = Flaw {
+    variant: &QUORUM_OFF_BY_ONE,
+    correct_system: "quorum",
+    description: "a write waits for too few replicas to overlap with every read (R + W = N)",
+    source: source_file!("shortener/quorum/buggy.rs"),
+    triggers: &[Trigger { workload: "retarget", nemesis: "flapping", anomalies: bugs::STALE_READS }],
+};
+
 /// A buggy variant in which replicas acknowledge writes that are only in memory.
 pub const QUORUM_NO_FSYNC: System = System {
     name: "quorum-no-fsync",
@@ -218,6 +268,14 @@ pub const QUORUM_NO_FSYNC: System = System {
     },
     start: |node| start_altered(node, Parameters::DEFAULTS, |variant| variant.sync_before_ack = false),
     ..QUORUM
+};
+
+pub(crate) const QUORUM_NO_FSYNC_FLAW: Flaw = Flaw {
+    variant: &QUORUM_NO_FSYNC,
+    correct_system: "quorum",
+    description: "replicas acknowledge a write before syncing it to disk",
+    source: source_file!("shortener/quorum/replica.rs"),
+    triggers: &[Trigger { workload: "retarget", nemesis: "power-loss", anomalies: bugs::STALE_READS }],
 };
 
 /// A buggy variant in which two writers can generate the same version. Each replica keeps the write that arrives first.
@@ -248,6 +306,15 @@ pub const QUORUM_TIED: System = System {
     ..QUORUM
 };
 
+pub(crate) const QUORUM_TIED_FLAW: Flaw = Flaw {
+    variant: &QUORUM_TIED,
+    correct_system: "quorum",
+    description: "version numbers have no tiebreaker, so each replica keeps whichever of two concurrent writes \
+                  arrives first",
+    source: source_file!("shortener/quorum/version.rs"),
+    triggers: &[Trigger { workload: "retarget", nemesis: "none", anomalies: bugs::STALE_READS }],
+};
+
 /// A buggy variant that drops a hint if the first handoff attempt fails.
 pub const QUORUM_SLOPPY_FORGETFUL: System = System {
     name: "quorum-sloppy-forgetful",
@@ -273,4 +340,12 @@ pub const QUORUM_SLOPPY_FORGETFUL: System = System {
         start_altered(node, parameters::SLOPPY_QUORUMS, |variant| variant.hinted_handoff = Some(HandoffPolicy::Once))
     },
     ..QUORUM_SLOPPY
+};
+
+pub(crate) const QUORUM_SLOPPY_FORGETFUL_FLAW: Flaw = Flaw {
+    variant: &QUORUM_SLOPPY_FORGETFUL,
+    correct_system: "quorum-sloppy",
+    description: "a node that stores a write for an unreachable replica (a hint) drops it after one failed delivery",
+    source: source_file!("shortener/quorum/coordinator.rs"),
+    triggers: &[Trigger { workload: "set", nemesis: "partition", anomalies: bugs::LOST_WRITES }],
 };

@@ -2,6 +2,7 @@
 
 use super::REDIS;
 use super::variant::{CORRECT_CONFIG, VariantConfig, start};
+use crate::system::bugs::{self, Flaw, Trigger, source_file};
 use crate::system::description::{
     DUPLICATE_EXECUTION_ANOMALIES, FailureMode, LOST_WRITE_ANOMALIES, STALE_READ_ANOMALIES, SystemDescription,
 };
@@ -31,6 +32,17 @@ pub const REDIS_EVERYSEC: System = System {
         }],
     },
     ..REDIS
+};
+
+pub(crate) const REDIS_EVERYSEC_FLAW: Flaw = Flaw {
+    variant: &REDIS_EVERYSEC,
+    correct_system: "redis",
+    description: "Redis acknowledges writes immediately but syncs them to disk only once per second",
+    source: bugs::SourceFile { path: "systems/runtime/src/redis/host.rs", text: crate::redis::HOST_SOURCE },
+    triggers: &[
+        Trigger { workload: "set", nemesis: "power-loss", anomalies: bugs::LOST_WRITES },
+        Trigger { workload: "lock", nemesis: "power-loss", anomalies: bugs::TWO_LOCK_HOLDERS },
+    ],
 };
 
 /// A buggy variant in which recovery from a power loss truncates only part of a torn transaction. Redis itself has this
@@ -65,6 +77,15 @@ pub const REDIS_TORN_MULTI: System = System {
     ..REDIS
 };
 
+pub(crate) const REDIS_TORN_MULTI_FLAW: Flaw = Flaw {
+    variant: &REDIS_TORN_MULTI,
+    correct_system: "redis",
+    description: "recovery leaves a half-written transaction open in the append-only file, so the next recovery \
+                  treats later writes as part of it",
+    source: bugs::SourceFile { path: "systems/runtime/src/redis/aof.rs", text: crate::redis::AOF_SOURCE },
+    triggers: &[Trigger { workload: "register", nemesis: "power-loss", anomalies: bugs::STALE_READS }],
+};
+
 /// A buggy variant in which a node caches every target that it reads and never invalidates it.
 pub const STALE_CACHE: System = System {
     name: "redis-stale-cache",
@@ -89,6 +110,14 @@ pub const STALE_CACHE: System = System {
     },
     start: |node| start(node, VariantConfig { always_read_redis: false, ..CORRECT_CONFIG }),
     ..REDIS
+};
+
+pub(crate) const STALE_CACHE_FLAW: Flaw = Flaw {
+    variant: &STALE_CACHE,
+    correct_system: "redis",
+    description: "each node serves reads from a cache that is never invalidated",
+    source: source_file!("shortener/redis/variant.rs"),
+    triggers: &[Trigger { workload: "register", nemesis: "none", anomalies: bugs::STALE_READS }],
 };
 
 /// A buggy variant that retries commands that may already have been executed.
@@ -116,6 +145,14 @@ pub const REDIS_RESEND: System = System {
     ..REDIS
 };
 
+pub(crate) const REDIS_RESEND_FLAW: Flaw = Flaw {
+    variant: &REDIS_RESEND,
+    correct_system: "redis",
+    description: "a node sends a command again when Redis does not respond in time",
+    source: source_file!("shortener/redis/mod.rs"),
+    triggers: &[Trigger { workload: "counter", nemesis: "slow", anomalies: bugs::OVERCOUNTS }],
+};
+
 /// A buggy variant in which two concurrent compare-and-sets can both read the old target and both succeed.
 pub const REDIS_CAS_RACE: System = System {
     name: "redis-cas-race",
@@ -141,4 +178,12 @@ pub const REDIS_CAS_RACE: System = System {
     },
     start: |node| start(node, VariantConfig { use_watch: false, ..CORRECT_CONFIG }),
     ..REDIS
+};
+
+pub(crate) const REDIS_CAS_RACE_FLAW: Flaw = Flaw {
+    variant: &REDIS_CAS_RACE,
+    correct_system: "redis",
+    description: "compare-and-set is a separate read and write without WATCH",
+    source: source_file!("shortener/redis/mod.rs"),
+    triggers: &[Trigger { workload: "register", nemesis: "none", anomalies: bugs::STALE_READS_OR_LOST_UPDATES }],
 };

@@ -1,6 +1,7 @@
 //! Buggy variants of `tables`. Each variant disables one rule but still claims linearizability.
 
 use super::{CRASH_ONLY_NEMESES, DEFAULT_CONFIG, Rule, TABLES, VariantConfig, start};
+use crate::system::bugs::{self, Flaw, Trigger, source_file};
 use crate::system::description::{
     ANY_CYCLE_ANOMALY, FailureMode, LOST_WRITE_ANOMALIES, STALE_READ_ANOMALIES, SystemDescription,
     TORN_TRANSACTION_ANOMALIES,
@@ -41,6 +42,15 @@ pub const TABLES_FORCE_LOAD: System = System {
     ..TABLES
 };
 
+pub(crate) const TABLES_FORCE_LOAD_FLAW: Flaw = Flaw {
+    variant: &TABLES_FORCE_LOAD,
+    correct_system: "tables",
+    description: "a starting node waits only half a second for replicas that may be newer, and then loads its own \
+                  tables",
+    source: source_file!("shortener/tables/loader.rs"),
+    triggers: &[Trigger { workload: "set", nemesis: "crash", anomalies: bugs::LOST_WRITES }],
+};
+
 /// A buggy variant in which reads take no locks, so a read can observe a partially applied commit.
 pub const TABLES_DIRTY_READ: System = System {
     name: "tables-dirty-read",
@@ -74,6 +84,14 @@ pub const TABLES_DIRTY_READ: System = System {
     ..TABLES
 };
 
+pub(crate) const TABLES_DIRTY_READ_FLAW: Flaw = Flaw {
+    variant: &TABLES_DIRTY_READ,
+    correct_system: "tables",
+    description: "transactions do not take read locks",
+    source: source_file!("shortener/tables/transaction.rs"),
+    triggers: &[Trigger { workload: "append", nemesis: "none", anomalies: bugs::SKEWED_READS }],
+};
+
 /// A buggy variant in which two nodes can write the same record concurrently.
 pub const TABLES_LOCAL_LOCK: System = System {
     name: "tables-local-lock",
@@ -99,6 +117,14 @@ pub const TABLES_LOCAL_LOCK: System = System {
     ..TABLES
 };
 
+pub(crate) const TABLES_LOCAL_LOCK_FLAW: Flaw = Flaw {
+    variant: &TABLES_LOCAL_LOCK,
+    correct_system: "tables",
+    description: "a write locks only the local replica",
+    source: source_file!("shortener/tables/transaction.rs"),
+    triggers: &[Trigger { workload: "swap", nemesis: "none", anomalies: bugs::TORN_TRANSACTIONS }],
+};
+
 /// A buggy variant that never syncs commits and leaves flushing the log to the operating system.
 pub const TABLES_NO_SYNC: System = System {
     name: "tables-no-sync",
@@ -120,6 +146,14 @@ pub const TABLES_NO_SYNC: System = System {
     },
     start: |node| start(node, config_without(Rule::SyncLog)),
     ..TABLES
+};
+
+pub(crate) const TABLES_NO_SYNC_FLAW: Flaw = Flaw {
+    variant: &TABLES_NO_SYNC,
+    correct_system: "tables",
+    description: "a commit is acknowledged before it is synced to disk",
+    source: source_file!("shortener/tables/replica.rs"),
+    triggers: &[Trigger { workload: "set", nemesis: "power-loss", anomalies: bugs::LOST_WRITES }],
 };
 
 /// A buggy variant in which a starting node serves the outdated data from its own disk.
@@ -144,4 +178,12 @@ pub const TABLES_EARLY_START: System = System {
     },
     start: |node| start(node, config_without(Rule::LoadBeforeServing)),
     ..TABLES
+};
+
+pub(crate) const TABLES_EARLY_START_FLAW: Flaw = Flaw {
+    variant: &TABLES_EARLY_START,
+    correct_system: "tables",
+    description: "a starting node serves reads before it has loaded the latest tables",
+    source: source_file!("shortener/tables/transaction.rs"),
+    triggers: &[Trigger { workload: "register", nemesis: "crash", anomalies: bugs::STALE_READS }],
 };
