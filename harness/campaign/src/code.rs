@@ -26,11 +26,15 @@ pub(crate) struct Code {
     /// The checksums of the values from the environment, which the stored options omit.
     settings: Option<ProgramDigests>,
     /// The checksums that older versions stored instead of `settings`. They include the passwords in URLs.
-    #[serde(skip_serializing)]
     values: Option<ProgramDigests>,
 }
 
 impl Code {
+    /// Returns the contents of [`CODE_FILE`]. The released key `values` gets the checksums without passwords.
+    pub(crate) fn to_json(&self) -> String {
+        untrusted::pretty_json(&Code { values: self.settings.clone().or_else(|| self.values.clone()), ..self.clone() })
+    }
+
     /// Returns the part of the identity that Git knows.
     pub(crate) fn from_git(spec: &Spec) -> Code {
         let project_dir = spec.cluster.as_ref().map(ProgramCluster::config_dir).filter(|dir| dir.is_dir());
@@ -68,6 +72,7 @@ impl Code {
         let cluster = directory::read_spec(dir).ok().and_then(|spec| spec.cluster);
         Code {
             files: without_secret_files(code.files, cluster.as_ref()),
+            values: code.values.filter(|_| code.settings.is_none()),
             commit: code.commit.filter(|commit| commits::parse_hash(commit).is_some()),
             ..code
         }

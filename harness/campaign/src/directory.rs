@@ -75,7 +75,7 @@ pub(super) fn archive_finished_campaign(dir: &Path) -> Result<(), CampaignError>
 
 /// Starts a new campaign in `dir`, which has no campaign.
 pub(super) fn start_campaign(dir: &Path, spec: &Spec, code: &Code) -> Result<OpenJournal, CampaignError> {
-    write_atomic(dir, CODE_FILE, &untrusted::pretty_json(code))?;
+    write_atomic(dir, CODE_FILE, &code.to_json())?;
     write_atomic(dir, SPEC_FILE, &spec_json(spec))?;
     Ok(OpenJournal::create(&dir.join(JOURNAL_FILE), spec)?)
 }

@@ -57,7 +57,7 @@ pub fn merge(
     let journal_paths: Vec<PathBuf> = usable_shards.iter().map(|shard| shard.join(JOURNAL_FILE)).collect();
     let read_errors = journal::merge_journals(&journal_paths, &output_dir.join(JOURNAL_FILE))
         .map_err(|error| CampaignError::Unusable(error.to_string()))?;
-    directory::write_atomic(output_dir, directory::CODE_FILE, &untrusted::pretty_json(&code))?;
+    directory::write_atomic(output_dir, directory::CODE_FILE, &code.to_json())?;
     directory::write_atomic(output_dir, SPEC_FILE, &directory::spec_json(&spec))?;
     let mut gaps = MissingParts {
         shards: missing_shards(&loaded_shards),

@@ -19,7 +19,7 @@ pub struct File {
     options: OpenOptions,
     cursor: Arc<Mutex<Cursor>>,
     /// The source of the crash points, which a file that starts as a log does not have.
-    file_system: Option<FileSystem>,
+    crash_points: Option<FileSystem>,
     pending_write: Mutex<PolledCrashPoint>,
 }
 
@@ -38,13 +38,13 @@ impl File {
             storage: Arc::new(storage),
             options: options.clone(),
             cursor: Arc::new(Mutex::new(cursor)),
-            file_system: None,
+            crash_points: None,
             pending_write: Mutex::default(),
         }
     }
 
     pub(super) fn with_crash_points(self, file_system: &FileSystem) -> File {
-        File { file_system: Some(file_system.clone()), ..self }
+        File { crash_points: Some(file_system.clone()), ..self }
     }
 
     pub(super) fn into_log(self) -> File {
@@ -106,7 +106,7 @@ impl File {
             storage: self.storage.clone(),
             options: self.options.clone(),
             cursor: self.cursor.clone(),
-            file_system: self.file_system.clone(),
+            crash_points: self.crash_points.clone(),
             pending_write: Mutex::default(),
         })
     }
@@ -121,7 +121,7 @@ impl File {
     }
 
     async fn crash_point(&self) {
-        if let Some(file_system) = &self.file_system {
+        if let Some(file_system) = &self.crash_points {
             file_system.crash_point().await;
         }
     }
@@ -174,7 +174,7 @@ impl AsyncRead for File {
 
 impl AsyncWrite for File {
     fn poll_write(self: Pin<&mut Self>, cx: &mut Context<'_>, buffer: &[u8]) -> Poll<io::Result<usize>> {
-        if let Some(file_system) = &self.file_system {
+        if let Some(file_system) = &self.crash_points {
             ready!(self.pending_write.lock().expect("the mutex is not poisoned").poll(file_system, cx));
         }
         Poll::Ready(self.write_at_cursor(buffer).map(|()| buffer.len()))
