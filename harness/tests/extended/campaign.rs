@@ -63,7 +63,7 @@ fn quick_planted_bugs_finds_each_bug_without_false_positives() {
 
     let check_args = ["zoo", "--check", "--bugs", "redis-stale-cache"];
     assert!(run_netsplit(&check_args, out_dir.path(), 0).contains("zoo.csv: up to date"));
-    let modified_table = table.replacen("stale-read", "lost", 1);
+    let modified_table = table.replacen("register,none,stale-read", "register,none,lost", 1);
     std::fs::write(out_dir.path().join("zoo.csv"), modified_table).unwrap();
     let expected_message =
         "redis-stale-cache (register, none): expected lost in seed 0, but found stale-read in seed 0";
@@ -73,9 +73,7 @@ fn quick_planted_bugs_finds_each_bug_without_false_positives() {
 #[test]
 fn unknown_name_is_a_usage_error() {
     let out_dir = tempfile::tempdir().unwrap();
-    assert!(
-        run_netsplit(&["zoo", "--bugs", "redis"], out_dir.path(), 64).contains("expected one of: redis-stale-cache")
-    );
+    assert!(run_netsplit(&["zoo", "--bugs", "redis"], out_dir.path(), 64).contains("expected one of: redis-everysec"));
     assert!(run_netsplit(&["matrix", "--systems", "reddis"], out_dir.path(), 64).contains("did you mean `redis`"));
     assert!(run_netsplit(&["matrix", "--nemeses", "crsh"], out_dir.path(), 64).contains("did you mean `crash`"));
 }
