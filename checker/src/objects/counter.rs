@@ -164,15 +164,28 @@ impl Counter {
     /// there are more than `MAX_SUMS` totals.
     fn possible_sums(&self, adds: &[CounterUpdate<'_>], read: &Operation<'_>) -> PossibleSums {
         let read_end = read.completed_at.expect("only successful reads are checked");
-        let mut sums = BTreeSet::from([i128::from(self.initial)]);
+        let mut certain_sum = i128::from(self.initial);
+        let mut uncertain_counts: BTreeMap<i128, i128> = BTreeMap::new();
         for add in adds.iter().take_while(|add| add.operation.invoked_at < read_end) {
-            let sums_with_add: Vec<i128> = sums.iter().map(|sum| sum + add.amount).collect();
             if add.acknowledged_before(read.invoked_at) {
-                sums.clear();
+                certain_sum += add.amount;
+            } else {
+                *uncertain_counts.entry(add.amount).or_default() += 1;
             }
-            sums.extend(sums_with_add);
-            if sums.len() > MAX_SUMS {
-                return None;
+        }
+
+        let mut sums = BTreeSet::from([certain_sum]);
+        for (amount, mut count) in uncertain_counts {
+            // Groups of 1, 2, 4 and so on, with the rest, can form every number up to `count`.
+            let mut group_size = 1;
+            while count > 0 {
+                let sums_with_group: Vec<i128> = sums.iter().map(|sum| sum + group_size * amount).collect();
+                sums.extend(sums_with_group);
+                if sums.len() > MAX_SUMS {
+                    return None;
+                }
+                count -= group_size;
+                group_size = count.min(2 * group_size);
             }
         }
         Some(sums)
@@ -366,6 +379,18 @@ mod tests {
         assert_eq!(check("0 invoke add -2\n0 info add -2\n1 invoke read\n1 ok read -2"), "valid");
         assert_eq!(check("0 invoke add -2\n0 ok add -2\n1 invoke read\n1 ok read 0"), "above-upper-bound");
         assert_eq!(check("0 invoke dec 2\n0 info dec 2\n1 invoke read\n1 ok read -3"), "below-lower-bound");
+    }
+
+    #[test]
+    fn a_final_read_may_count_any_number_of_equal_pending_amounts() {
+        for count in 0..12 {
+            let pending_add = |process| format!("{process} invoke add 2\n{process} info add 2\n");
+            let pending_adds: String = (1..=count).map(pending_add).collect();
+            for value in 0..=2 * count + 2 {
+                let is_valid = check_settled(&format!("{pending_adds}0 invoke read\n0 ok read {value}")) == "valid";
+                assert_eq!(is_valid, value % 2 == 0 && value <= 2 * count, "{value} after {count}");
+            }
+        }
     }
 
     #[test]

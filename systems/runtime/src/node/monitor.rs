@@ -126,7 +126,8 @@ impl InvariantMonitor {
         let is_vote_for_node = |(invariant, observation): &(&Invariant, &Observation)| {
             matches!(invariant, Invariant::Vote(_, vote_term) if *vote_term == term) && observation.node == *node
         };
-        if state.first_observations.iter().filter(is_vote_for_node).count() < majority {
+        let all_votes = Invariant::Vote("".into(), 0)..Invariant::Memory("".into());
+        if state.first_observations.range(all_votes).filter(is_vote_for_node).count() < majority {
             let observation = Observation::new(node, term);
             state.record_violation(Invariant::Majority(majority), observation.clone(), observation);
         }
