@@ -29,9 +29,6 @@ pub const PING: Workload = Workload {
     pure: |op| op.f != "add",
 };
 
-/// The faults after which a consumer without persistent storage may lose its counts.
-const STATE_LOSING_FAULTS: &[&str] = &["crash", "power-loss"];
-
 /// Generates pings and reads. The key of each operation is the name of a producer.
 fn generate(rng: &mut ChaCha8Rng, shape: &WorkloadShape) -> Vec<Script> {
     let mut scripts = generate_scripts(rng, shape, |rng| {
@@ -55,7 +52,7 @@ fn final_reads(scripts: &[Script]) -> Vec<Op> {
 /// Returns the checkers. A consumer's count may lag if the model allows stale reads. It must never include an unsent ping
 /// or decrease while the node is up. After the quiet period, every consumer must report each producer's exact count.
 fn checkers(guarantee: ConsistencyGuarantee) -> Vec<Box<dyn Checker>> {
-    vec![Box::new(guarantee.counter_checker()), Box::new(Monotonic { forgetful: STATE_LOSING_FAULTS })]
+    vec![Box::new(guarantee.counter_checker()), Box::new(Monotonic { forgetful: crate::presence::FATAL_EVENTS })]
 }
 
 fn invoke<'a>(client: &'a mut Client, node: &'a Arc<str>, op: &'a Op) -> Invocation<'a> {
