@@ -13,6 +13,7 @@ use netsplit_core::registry::Registry;
 use netsplit_core::shrink::{Options, ShrinkResult, Size, search_limits, shrink, shrink_within, work};
 
 use crate::failing_run::find_failing_run;
+use crate::program::{netsplit, run_expecting_exit};
 
 fn shrink_trial(trial: &Trial, signature: &Signature, jobs: usize, budget: Duration) -> ShrinkResult {
     let options = Options { jobs, budget, stop: &|| false, progress: &|_, _| () };
@@ -145,6 +146,18 @@ fn shrinking_leaves_a_correct_system_enough_time_to_converge() {
         "{false_positives:?} in the correct implementation under {:?}",
         case.plan.schedule
     );
+}
+
+#[test]
+fn a_dead_minority_stays_a_minority() {
+    let dir = tempfile::tempdir().unwrap();
+    let arguments = "run ping-pong --nodes 5 --core --seed 2 --duration 8s --rate 30 --out runs";
+    run_expecting_exit(1, netsplit().current_dir(dir.path()).args(arguments.split(' ')));
+
+    let capsule = std::fs::read(dir.path().join("runs/ping-pong-ping-blackout-late-2-shrunk/capsule.json")).unwrap();
+    let capsule: serde_json::Value = serde_json::from_slice(&capsule).unwrap();
+    let plan: Plan = serde_json::from_value(capsule["plan"].clone()).unwrap();
+    assert!(!plan.dead.is_empty() && 2 * plan.dead.len() < plan.nodes.len(), "{:?} of {:?}", plan.dead, plan.nodes);
 }
 
 #[test]

@@ -30,11 +30,17 @@ pub fn drop_nodes(search: &mut Search<'_>) -> Result<(), SimulationError> {
             .iter()
             .rev()
             .filter(|node| find_replacement(&plan, node).is_some())
-            .flat_map(|node| [without_node(&plan, node), without_node_reassigning_requests(&plan, node)]);
+            .flat_map(|node| [without_node(&plan, node), without_node_reassigning_requests(&plan, node)])
+            .filter(|candidate| has_live_majority(candidate) || !has_live_majority(&plan));
         if search.try_candidates(candidates)?.is_none() {
             return Ok(());
         }
     }
+}
+
+/// Returns whether most nodes outlive the run. The loss of a majority is another cause than the loss of a minority.
+fn has_live_majority(plan: &Plan) -> bool {
+    2 * plan.dead.len() < plan.nodes.len()
 }
 
 /// Removes targets from faults that affect several hosts. For example, when all hosts crash, the crash of a single
