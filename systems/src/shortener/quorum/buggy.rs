@@ -76,7 +76,6 @@ pub const QUORUM_WEAK: System = System {
             cost: "Each request waits for a majority, and the minority side of a partition is unavailable.",
         }],
     },
-    // Trade-off in `quorum-weak`.
     start: |node| start(node, parameters::WEAK),
     ..QUORUM
 };
@@ -84,8 +83,8 @@ pub const QUORUM_WEAK: System = System {
 pub(crate) const QUORUM_WEAK_FLAW: Flaw = Flaw {
     variant: &QUORUM_WEAK,
     correct_system: "quorum",
-    description: "reads and writes wait for only one replica (R + W ≤ N)",
-    source: source_file!("shortener/quorum/buggy.rs"),
+    description: "a read can miss every replica that has a write, because their quorums need not overlap (R + W ≤ N)",
+    source: source_file!("shortener/quorum/quorums.rs"),
     triggers: &[Trigger { workload: "retarget", nemesis: "partition", anomalies: bugs::STALE_READS }],
 };
 
@@ -116,7 +115,7 @@ pub(crate) const QUORUM_LWW_FLAW: Flaw = Flaw {
     triggers: &[Trigger { workload: "retarget", nemesis: "skew", anomalies: bugs::STALE_READS }],
 };
 
-const CLOCK_SKEW_FAILURE: FailureMode = FailureMode {
+pub(super) const CLOCK_SKEW_FAILURE: FailureMode = FailureMode {
     anomalies: LOST_WRITE_ANOMALIES,
     steps: &[
         "[if skew] The clock of one node is ahead of another node's clock. The first node writes a link with a high \
@@ -157,7 +156,7 @@ pub(crate) const QUORUM_SLOPPY_FLAW: Flaw = Flaw {
     triggers: &[Trigger { workload: "retarget", nemesis: "partition", anomalies: bugs::STALE_READS }],
 };
 
-const SLOPPY_QUORUM_FAILURE: FailureMode = FailureMode {
+pub(super) const SLOPPY_QUORUM_FAILURE: FailureMode = FailureMode {
     anomalies: LOST_WRITE_ANOMALIES,
     steps: &[
         "[if partition] The network is partitioned. Nodes on each side stand in for the replicas on the other side.",
@@ -179,7 +178,6 @@ pub const QUORUM_SLOPPY_LWW: System = System {
         failures: &[FailureMode { variant: Some("quorum-sloppy"), ..CLOCK_SKEW_FAILURE }, SLOPPY_QUORUM_FAILURE],
         ..QUORUM_SLOPPY.story
     },
-    // Trade-off in `quorum-sloppy-lww`.
     start: |node| start(node, parameters::SLOPPY_LWW),
     claims: SLOPPY_LWW_CLAIMS,
     ..QUORUM_SLOPPY
@@ -189,7 +187,7 @@ pub(crate) const QUORUM_SLOPPY_LWW_FLAW: Flaw = Flaw {
     variant: &QUORUM_SLOPPY_LWW,
     correct_system: "quorum",
     description: "the write with the highest wall-clock timestamp wins, even if it happened first",
-    source: source_file!("shortener/quorum/buggy.rs"),
+    source: source_file!("shortener/quorum/version.rs"),
     triggers: &[Trigger { workload: "retarget", nemesis: "partition", anomalies: bugs::STALE_READS }],
 };
 

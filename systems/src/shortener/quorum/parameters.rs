@@ -6,11 +6,12 @@
 use netsplit_runtime::system::parameters::{Consequences, Design, Domain, Parameter, Parameters, REGIONS, Value};
 
 use super::QUORUM;
+use super::buggy::{CLOCK_SKEW_FAILURE, QUORUM_NO_WRITE_BACK, QUORUM_WEAK, SLOPPY_QUORUM_FAILURE};
 use super::quorums::QuorumRule;
 use super::variant::{HandoffPolicy, ReadRepair, VariantConfig};
 use super::version::VersionSource;
 use crate::node::majority;
-use crate::system::description::{FailureMode, STALE_READ_ANOMALIES, SystemDescription};
+use crate::system::description::{FailureMode, SystemDescription};
 use crate::system::{BASELINE_FAULTS, Claim, Level, System, baseline_faults_without};
 
 const R: Parameter = Parameter {
@@ -139,22 +140,44 @@ const fn claim(level: Level, under: &'static [&'static str]) -> Claim {
     Claim { level, under, weakened: false }
 }
 
-const WEAK_STORY: SystemDescription = SystemDescription {
-    mechanism: "Every node stores a versioned replica of every link. A write completes when W replicas have stored it, and \
-                a read returns the highest version among the first R replies.",
-    failures: &[FailureMode {
-        anomalies: STALE_READ_ANOMALIES,
-        steps: &[
-            "A write has reached only some of the replicas, but it has been acknowledged or read.",
-            "[if partition] The messages to the other replicas are still in flight, or a partition blocks them. \
-             [else] The messages to the other replicas are still in flight.",
-            "A read gets its replies from these other replicas, and returns the old URL.",
-        ],
-        remedy: "Use strict quorums that overlap (R + W > N), and repair the replicas before a read responds.",
-        variant: Some("quorum"),
-        cost: "Each request waits for more replicas, and fails if it cannot reach them.",
-    }],
+const MECHANISM: &str = "Every node stores a versioned replica of every link. A write completes when W replicas have stored \
+                         it, and a read returns the highest version among the first R replies.";
+
+const MISSED_REPLICAS: FailureMode = FailureMode {
+    steps: &[
+        "A write has reached only some of the replicas, but it has been acknowledged or read.",
+        "[if partition] The messages to the other replicas are still in flight, or a partition blocks them. \
+         [else] The messages to the other replicas are still in flight.",
+        "A read gets its replies from these other replicas, and returns the old URL.",
+    ],
+    ..QUORUM_WEAK.story.failures[0]
 };
+
+const MISSING_REPAIR: FailureMode =
+    FailureMode { steps: MISSED_REPLICAS.steps, ..QUORUM_NO_WRITE_BACK.story.failures[0] };
+
+const PARTIAL_REPAIR: FailureMode = FailureMode {
+    remedy: "Let a read store its value on W replicas even if all of its replies agree (`read-repair=always`).",
+    variant: None,
+    ..MISSING_REPAIR
+};
+
+/// Returns the ways in which these settings fail. Each has the remedy of the preset with the same flaw.
+fn describe(config: &VariantConfig, region_sizes: &[usize]) -> SystemDescription {
+    let mut failures = Vec::new();
+    if config.version_source != VersionSource::Counter {
+        failures.push(CLOCK_SKEW_FAILURE);
+    }
+    if config.is_sloppy {
+        failures.push(SLOPPY_QUORUM_FAILURE);
+    }
+    if !config.read_quorum.overlaps(config.write_quorum, region_sizes) {
+        failures.push(MISSED_REPLICAS);
+    } else if !config.has_atomic_reads(region_sizes) {
+        failures.push(if config.read_repair == ReadRepair::Off { MISSING_REPAIR } else { PARTIAL_REPAIR });
+    }
+    SystemDescription { mechanism: MECHANISM, failures: failures.leak() }
+}
 
 fn derive(parameters: Parameters, replica_count: usize) -> Result<Consequences, &'static str> {
     let region_sizes = region_sizes(parameters, replica_count);
@@ -163,9 +186,9 @@ fn derive(parameters: Parameters, replica_count: usize) -> Result<Consequences, 
         return Err("a sloppy quorum needs hints; remove `handoff=false`");
     }
     let needs_clocks = config.version_source != VersionSource::Counter;
+    let story = describe(&config, &region_sizes);
     if config.has_atomic_reads(&region_sizes) && !config.is_sloppy {
         let claims = if needs_clocks { const { &[claim(Level::Linearizable, WITHOUT_SKEW)] } } else { QUORUM.claims };
-        let story = SystemDescription { failures: &[], ..WEAK_STORY };
         let gives_up = "availability without its quorums, and operations that need consensus";
         return Ok(Consequences::new(System { claims, gives_up, story, ..QUORUM }));
     }
@@ -179,5 +202,5 @@ fn derive(parameters: Parameters, replica_count: usize) -> Result<Consequences, 
     } else {
         "linearizability: while a write is in progress, a read can return the old URL after another returned the new one"
     };
-    Ok(Consequences::new(System { claims, gives_up, story: WEAK_STORY, ..QUORUM }))
+    Ok(Consequences::new(System { claims, gives_up, story, ..QUORUM }))
 }

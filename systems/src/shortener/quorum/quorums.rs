@@ -91,6 +91,7 @@ impl Quorum {
 
     /// Returns whether these distinct replicas form a quorum.
     pub(super) fn is_met_by(&self, replicas: &[Arc<str>]) -> bool {
+        // Trade-off in `quorum-weak`.
         self.count(replicas) == self.size()
     }
 }

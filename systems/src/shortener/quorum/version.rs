@@ -91,6 +91,7 @@ impl VersionGenerator {
             }
             // Trade-off in `quorum-lww`.
             VersionSource::WallClock | VersionSource::WallClockWithoutRead => {
+                // Trade-off in `quorum-sloppy-lww`.
                 u64::try_from(self.clock.now().as_nanos()).unwrap_or(u64::MAX)
             }
         };
