@@ -15,6 +15,8 @@ use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
 use std::time::Duration;
 
+use crate::causes::CauseLog;
+
 /// The reason why a client's request failed, for the reasons that checks distinguish.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 #[non_exhaustive]
@@ -174,6 +176,9 @@ pub struct Annotations {
     /// The values, log entries and disk writes of the nodes.
     #[doc(hidden)]
     pub storage: storage::StorageLog,
+    /// The parents of the messages, the states and the protocol steps.
+    #[doc(hidden)]
+    pub causes: CauseLog,
     /// The starts, handoffs and stops of supervised child processes, in order.
     pub placements: Vec<PlacementEvent>,
     /// The results of an application's checks and assertions.

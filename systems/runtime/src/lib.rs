@@ -13,8 +13,9 @@
 //! | `redis` | The simulated Redis host that a system can request with [`system::System::redis`] |
 //! | `clients` | The HTTP clients that the built-in workloads use |
 //! | `annotations` | Typed facts about the errors and node states in a recording |
+//! | `causes` | The operation and the message that led to each message and each change of state |
 //!
-//! The last three modules are internal to netsplit. The example systems are in the `netsplit-systems` crate.
+//! The last four modules are internal to netsplit. The example systems are in the `netsplit-systems` crate.
 //!
 //! **Architecture invariant:** a node knows nothing about tests, seeds or faults. It accesses randomness, the clock,
 //! the disk and the network only through [`node::Node`].
@@ -22,8 +23,9 @@
 #[doc(hidden)]
 pub mod annotations;
 #[doc(hidden)]
-#[doc(hidden)]
 pub mod catalog;
+#[doc(hidden)]
+pub mod causes;
 pub mod clients;
 mod compat;
 pub mod drop_in;

@@ -12,7 +12,7 @@
 //! | `super::state_machine` | Applies the commands in the log | Section 2; dissertation, section 6.3 |
 //! | `node` | The event loop, with networking, journal and timers | |
 //! | `service` | Forwards client requests from any node to the leader | Section 8 |
-//! | `spans` | Attributes debug log lines to the operation that proposed an entry | |
+//! | `causes` | Tells reports which message and operation led to each change | |
 //! | `parameters` | The election timeout and the kind of read | Dissertation, section 6.4 |
 //! | [`buggy`] | Buggy variants | |
 //!
@@ -20,6 +20,7 @@
 //! Membership changes are not implemented.
 
 pub mod buggy;
+mod causes;
 #[cfg(test)]
 mod cluster_tests;
 mod consensus;
@@ -36,7 +37,6 @@ mod rule_tests;
 mod safety_tests;
 mod service;
 mod snapshot;
-mod spans;
 
 use axum::Router;
 

@@ -8,22 +8,22 @@ use std::sync::{Arc, Mutex};
 use std::time::Duration;
 
 use axum::Router;
+use netsplit_runtime::causes::Parents;
 use serde::{Deserialize, Serialize};
 use tokio::sync::{mpsc, oneshot};
 use tokio::time::Instant;
-use tracing::Span;
 
+use super::causes::BatchCauses;
 use super::consensus::{self, Raft};
 use super::durable::{PersistentState, Record};
 use super::log::Entry;
 use super::parameters::{self, ReadKind};
 use super::service::{RaftLinks, Service};
 use super::snapshot::SNAPSHOT_INTERVAL;
-use super::spans::ProposalSpans;
 use super::{SafetyRule, SafetyRules};
 use crate::annotations::Role;
+use crate::net::http;
 use crate::net::peers::{self, Peers};
-use crate::net::{http, spans};
 use crate::node::clock::Clock;
 use crate::node::disk::DiskError;
 use crate::node::journal::Journal;
@@ -79,14 +79,14 @@ pub(super) enum Reply {
 
 /// An input to the event loop.
 pub(super) enum Event {
-    /// A request from a peer, or from this node on behalf of a client, with the span for its log lines.
-    RequestReceived(Arc<str>, Request, oneshot::Sender<Reply>, Span),
+    /// A request from a peer, or from this node on behalf of a client.
+    RequestReceived(Arc<str>, Request, oneshot::Sender<Reply>),
     /// A peer's reply to a consensus request, or `None` if the peer did not reply.
     PeerReplied(Arc<str>, Option<consensus::Reply>),
 }
 
-/// The sending half of the event loop's queue.
-pub(super) type EventSender = mpsc::UnboundedSender<Event>;
+/// The sending half of the event loop's queue. Each event comes with the parents of its sender.
+pub(super) type EventSender = mpsc::UnboundedSender<(Event, Parents)>;
 
 /// Starts a link shortener node that follows `rules`.
 pub(super) fn start(node: Node, rules: SafetyRules) -> NodeFuture {
@@ -155,7 +155,7 @@ pub(super) fn start_serving(node: Node, rules: SafetyRules, build_router: fn(Raf
             state_machine,
             pending_requests: PendingRequests::default(),
             speculative_state: None,
-            spans: ProposalSpans::new(&node),
+            causes: BatchCauses::new(node.net.item_operations()),
         };
         if !rules.is_enabled(SafetyRule::SyncBeforeSend) {
             spawn(sync_periodically(journal));
@@ -175,7 +175,7 @@ pub(super) fn start_serving(node: Node, rules: SafetyRules, build_router: fn(Raf
 pub(super) async fn submit_request(event_sender: EventSender, from: Arc<str>, request: Request) -> Reply {
     let (reply_sender, reply_receiver) = oneshot::channel();
     // If the loop has stopped, the reply sender is dropped, which is handled below.
-    let _send_result = event_sender.send(Event::RequestReceived(from, request, reply_sender, spans::current()));
+    let _send_result = event_sender.send((Event::RequestReceived(from, request, reply_sender), Parents::current()));
     reply_receiver.await.unwrap_or(Reply::NotLeader)
 }
 
@@ -203,7 +203,7 @@ struct PendingRequests {
     /// The commands that are waiting to be committed, keyed by log index.
     commands: BTreeMap<u64, oneshot::Sender<Reply>>,
     /// The reads that are waiting to be confirmed, keyed by read ID.
-    reads: BTreeMap<u64, (Query, oneshot::Sender<Reply>, Span)>,
+    reads: BTreeMap<u64, (Query, oneshot::Sender<Reply>, Parents)>,
     last_read_id: u64,
     /// The replies that are held until the current records are durable.
     replies: Vec<(oneshot::Sender<Reply>, Reply)>,
@@ -231,11 +231,11 @@ struct Replica {
     /// The state with all commands in the leader's log applied, including uncommitted commands. Only
     /// `raft-reply-before-commit` uses it.
     speculative_state: Option<StateMachine>,
-    spans: ProposalSpans,
+    causes: BatchCauses,
 }
 
 impl Replica {
-    async fn run(mut self, mut event_receiver: mpsc::UnboundedReceiver<Event>) -> Result<(), DiskError> {
+    async fn run(mut self, mut event_receiver: mpsc::UnboundedReceiver<(Event, Parents)>) -> Result<(), DiskError> {
         let start_time = Instant::now();
         let mut batch = Vec::with_capacity(MAX_EVENTS_PER_BATCH);
         loop {
@@ -247,11 +247,13 @@ impl Replica {
             }
             let previous_leader_term = self.raft.is_leader().then(|| self.raft.term());
             self.raft.clock_time = self.clock.now();
+            self.causes.begin_batch();
             // Handle events before checking timeouts, so that messages that queued up during a pause still count as
             // contact with peers.
-            for event in batch.drain(..) {
+            for (event, parents) in batch.drain(..) {
                 self.raft.now = start_time.elapsed();
-                self.handle_event(event);
+                parents.in_scope(|| self.handle_event(event));
+                self.causes.note_event(parents, self.raft.effects.records.len(), self.raft.commit_index);
             }
             self.raft.tick(start_time.elapsed());
             self.raft.replicate();
@@ -271,9 +273,7 @@ impl Replica {
                 self.raft.handle_reply(&from, &peer_reply);
             }
             Event::PeerReplied(from, None) => self.raft.mark_unresponsive(&from),
-            Event::RequestReceived(from, request, reply_sender, span) => {
-                span.in_scope(|| self.handle_request(&from, request, reply_sender));
-            }
+            Event::RequestReceived(from, request, reply_sender) => self.handle_request(&from, request, reply_sender),
         }
     }
 
@@ -301,7 +301,7 @@ impl Replica {
         self.pending_requests.last_read_id += 1;
         if self.raft.start_read(self.pending_requests.last_read_id) {
             tracing::debug!("holds the read until its leadership is confirmed");
-            let read = (query, reply_sender, spans::current());
+            let read = (query, reply_sender, Parents::current());
             self.pending_requests.reads.insert(self.pending_requests.last_read_id, read);
         }
     }
@@ -337,12 +337,13 @@ impl Replica {
     /// Persists the pending records, and then sends the replies and requests that depend on them.
     async fn persist_then_send(&mut self) -> Result<(), DiskError> {
         let effects = self.raft.take_effects();
-        for record in &effects.records {
+        for (position, record) in effects.records.iter().enumerate() {
             self.journal.append(record)?;
             if let Record::Entry(index, entry) = record {
-                let _span = self.spans.of(entry).entered();
-                tracing::debug!("appends entry {index} of term {} to its log", entry.term);
-                report_entry(&self.state_log, *index, entry);
+                self.causes.of_record(position, entry).in_scope(|| {
+                    tracing::debug!("appends entry {index} of term {} to its log", entry.term);
+                    report_entry(&self.state_log, *index, entry);
+                });
             }
         }
         // Deliberate bug in `raft-no-fsync`.
@@ -366,7 +367,7 @@ impl Replica {
     }
 
     fn send(&self, peer: Arc<str>, request: consensus::Request<Proposal>) {
-        self.spans.log_entries_sent(&peer, &request);
+        self.causes.log_entries_sent(&peer, &request);
 
         let (peers, event_sender) = (self.peers.clone(), self.event_sender.clone());
         spawn(async move {
@@ -376,7 +377,7 @@ impl Replica {
                     Ok(Reply::Outcome(_) | Reply::NotLeader | Reply::Incarnation(_)) | Err(_) => None,
                 };
             // The event loop may have stopped, so a send error is ignored.
-            let _send_result = event_sender.send(Event::PeerReplied(peer, reply));
+            let _send_result = event_sender.send((Event::PeerReplied(peer, reply), Parents::current()));
         });
     }
 
@@ -392,13 +393,13 @@ impl Replica {
             && let Some(entry) = self.raft.log.get(self.applied_index + 1)
         {
             self.applied_index += 1;
-            let _span = self.spans.of(entry).entered();
-            tracing::debug!("applies entry {}, which is committed", self.applied_index);
+            let parents = self.causes.of_commit(self.applied_index, entry);
+            parents.in_scope(|| tracing::debug!("applies entry {}, which is committed", self.applied_index));
 
             self.monitor.record_commit_in_term(&self.raft.node_id, self.applied_index, entry.term, self.raft.term());
             let outcome = entry.command.as_ref().map(|proposal| state_machine.apply(proposal));
             if let Some(proposal) = &entry.command {
-                state_machine.publish(proposal.command.affected_codes(), &self.state_log);
+                parents.in_scope(|| state_machine.publish(proposal.command.affected_codes(), &self.state_log));
             }
             if let (Some(outcome), Some(reply_sender)) =
                 (outcome, self.pending_requests.commands.remove(&self.applied_index))
@@ -408,8 +409,8 @@ impl Replica {
             }
         }
         for read_id in self.raft.take_ready_reads() {
-            if let Some((query, reply_sender, span)) = self.pending_requests.reads.remove(&read_id) {
-                span.in_scope(|| tracing::debug!("serves the read at entry {}", self.applied_index));
+            if let Some((query, reply_sender, parents)) = self.pending_requests.reads.remove(&read_id) {
+                parents.in_scope(|| tracing::debug!("serves the read at entry {}", self.applied_index));
                 let _send_result = reply_sender.send(Reply::Outcome(query(&state_machine)));
             }
         }

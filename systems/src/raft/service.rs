@@ -4,11 +4,11 @@
 use std::sync::{Arc, Mutex};
 use std::time::Duration;
 
+use netsplit_runtime::causes::ItemOperations;
 use tokio::time::{Instant, sleep, timeout_at};
 
 use super::node::{ClientRequest, EventSender, Reply, Request, submit_request};
 use super::parameters::ReadKind;
-use super::spans::ProposalSpans;
 use crate::net::call::CallError;
 use crate::net::call::Unavailable;
 use crate::net::peers::Peers;
@@ -37,7 +37,7 @@ pub(super) struct Service {
     event_sender: EventSender,
     current_leader: WatchedValue<Option<Arc<str>>>,
     sequence_numbers: SequenceNumbers,
-    spans: ProposalSpans,
+    proposals: ItemOperations,
 }
 
 impl Service {
@@ -55,7 +55,7 @@ impl Service {
             event_sender,
             current_leader,
             sequence_numbers: SequenceNumbers::default(),
-            spans: ProposalSpans::new(node),
+            proposals: node.net.item_operations(),
         }
     }
 
@@ -69,7 +69,7 @@ impl Service {
         let (pending_command, settled_below) = self.sequence_numbers.next();
         let session = (self.node_id.clone(), self.incarnation);
         let proposal = Proposal { session, number: pending_command.number, settled: settled_below, command };
-        self.spans.share(&proposal);
+        self.proposals.record(&proposal.session, proposal.number);
         self.forward_to_leader(ClientRequest::Done(proposal)).await
     }
 

@@ -10,10 +10,10 @@ use std::time::Duration;
 
 use ::redis::aio::MultiplexedConnection;
 use ::redis::{AsyncConnectionConfig, Cmd, FromRedisValue, Pipeline, RedisConnectionInfo, RedisError};
+use netsplit_runtime::causes::{Parents, StreamCauses};
 
 use super::Unavailable;
 use crate::net::Net;
-use crate::net::spans::SharedSpans;
 use crate::node::{REDIS_HOST, REDIS_PORT, spawn};
 
 /// A node's pool of Redis connections.
@@ -27,7 +27,7 @@ pub(crate) struct Pool {
 /// An open connection to Redis.
 struct Connection {
     client: MultiplexedConnection,
-    spans: SharedSpans,
+    causes: StreamCauses,
 }
 
 /// A connection that one request uses exclusively. It returns to the pool only through [`PooledConnection::release`].
@@ -48,7 +48,6 @@ impl Pool {
             Some(connection) => connection,
             None => self.connect().await?,
         };
-        connection.spans.share_request();
         Ok(PooledConnection { pool: self, connection })
     }
 
@@ -58,8 +57,9 @@ impl Pool {
         let redis_host: Arc<str> = REDIS_HOST.into();
         let stream =
             self.net.connect(&redis_host, REDIS_PORT, self.timeout).await.map_err(|error| no_effect_error(&error))?;
-        let spans = stream.shared_spans();
-        spans.share_request();
+        let causes = stream.causes();
+        // The handshake serves the connection, and not the request that happens to open it.
+        Parents::default().in_scope(|| causes.write_for_current_task());
 
         let config = AsyncConnectionConfig::new().set_response_timeout(Some(self.timeout));
         let connection_info = RedisConnectionInfo::default();
@@ -69,22 +69,25 @@ impl Pool {
             .map_err(|error| no_effect_error(&error))?
             .map_err(|error| no_effect_error(&error))?;
         spawn(driver);
-        Ok(Connection { client, spans })
+        Ok(Connection { client, causes })
     }
 }
 
 impl PooledConnection<'_> {
     /// Runs one command. An error indicates whether the command may have taken effect.
     pub(crate) async fn run<T: FromRedisValue>(&mut self, command: &Cmd) -> Result<T, Unavailable> {
-        command.query_async(&mut self.connection.client).await.map_err(|error| classify_error(&error))
+        self.connection.causes.write_for_current_task();
+        let reply = command.query_async(&mut self.connection.client).await;
+        reply.inspect(|_| self.connection.causes.adopt_reply()).map_err(|error| classify_error(&error))
     }
 
     /// Runs commands as one transaction. Redis does not roll back the other commands when one command fails, so every
     /// error means that the outcome is unknown.
     pub(crate) async fn run_pipeline<T: FromRedisValue>(&mut self, commands: &Pipeline) -> Result<T, Unavailable> {
-        commands
-            .query_async(&mut self.connection.client)
-            .await
+        self.connection.causes.write_for_current_task();
+        let replies = commands.query_async(&mut self.connection.client).await;
+        replies
+            .inspect(|_| self.connection.causes.adopt_reply())
             .map_err(|error| as_unknown_outcome(classify_error(&error)))
     }
 

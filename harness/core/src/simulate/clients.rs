@@ -2,17 +2,18 @@
 //! its share of the final reads, which read every object from every node.
 
 use std::collections::BTreeMap;
+use std::pin::pin;
 use std::sync::Arc;
 use std::time::Duration;
 
 use netsplit_checker::{Kind, Outcome};
+use netsplit_runtime::causes::Parents;
 use netsplit_runtime::net::Net;
 use netsplit_runtime::net::tcp::boot;
 use netsplit_runtime::node::process::Process;
 use netsplit_workloads::{Client, Op, PlannedOp, Workload, outcome};
 use tokio::task::spawn_local;
 use tokio::time::{Instant, sleep, sleep_until};
-use tracing::{Instrument, Span};
 use turmoil::Sim;
 
 use super::RunState;
@@ -181,9 +182,9 @@ impl ClientTask {
         let invocation_index = self.history_writer.next_index();
         self.history_writer.record_client_event(invocation.clone());
 
-        let span = tracing::debug_span!(parent: None, "op", index = invocation_index);
-        log_event(&span, &invocation);
-        let result = self.client.invoke(node, op).instrument(span.clone()).await;
+        let parents = Parents::of_operation(invocation_index as u64);
+        parents.in_scope(|| log_event(&invocation));
+        let result = parents.scope(pin!(self.client.invoke(node, op))).await;
 
         // A client that fails over gets its response from another node.
         let responder = self.client.ended_at();
@@ -212,20 +213,19 @@ impl ClientTask {
             _ => Ok(()),
         };
         let completion = ClientEvent { node, kind, value, error, ..invocation };
-        log_event(&span, &completion);
+        parents.in_scope(|| log_event(&completion));
         self.history_writer.record_client_event(completion);
         status
     }
 }
 
-/// Writes an invocation or a completion to the debug log, in the span of its operation.
-fn log_event(span: &Span, event: &ClientEvent<'_>) {
-    if span.is_disabled() {
+/// Writes an invocation or a completion to the debug log.
+fn log_event(event: &ClientEvent<'_>) {
+    if !tracing::enabled!(tracing::Level::DEBUG) {
         return;
     }
 
     let ClientEvent { process_id, node, kind, f, key, value, error } = event;
     let kind = format!("{kind:?}").to_lowercase();
-    let _entered = span.enter();
     log::with_host(CLIENTS, || tracing::debug!(process = process_id, %node, %key, %value, error, "{kind} {f}"));
 }

@@ -34,6 +34,7 @@ mod supervisor;
 use std::sync::atomic::{AtomicBool, Ordering};
 use std::time::{Duration, SystemTime};
 
+use netsplit_runtime::causes::MessageId;
 use netsplit_runtime::node::NodeError;
 use turmoil::Sim;
 
@@ -67,6 +68,12 @@ pub fn run_unless_canceled(case: &Case, cancel_flag: &AtomicBool) -> Result<Opti
     Ok(Some(recording))
 }
 
+/// Repeats the run of a simulated system, but never lets the network take `message`. This tests a recorded cause.
+#[doc(hidden)]
+pub fn run_without_message(case: &Case, message: MessageId) -> Recording {
+    on_run_thread(|| record_without(Some(message), case, &AtomicBool::new(false)))
+}
+
 /// Calls `work` on a new thread that is suitable for a run.
 pub fn on_run_thread<T: Send>(work: impl FnOnce() -> T + Send) -> T {
     let thread_builder = std::thread::Builder::new().name("run".into()).stack_size(16 << 20);
@@ -78,8 +85,16 @@ pub fn on_run_thread<T: Send>(work: impl FnOnce() -> T + Send) -> T {
 
 /// Executes a case whose hosts are all Rust code.
 pub(crate) fn record(case: &Case, cancel_flag: &AtomicBool) -> Recording {
+    record_without(None, case, cancel_flag)
+}
+
+fn record_without(withheld_message: Option<MessageId>, case: &Case, cancel_flag: &AtomicBool) -> Recording {
     dependencies::run_deterministically(case, || {
         let state = RunState::new(case);
+        if let Some(message) = withheld_message {
+            state.hosts.recorder.causes.withhold(message);
+        }
+
         let end = state.simulate(&mut RustHosts, cancel_flag);
         state.take_recording(end, &[])
     })

@@ -74,6 +74,7 @@ impl RunState {
 
         let (message_log, mut contents) = recorder.take_with_contents();
         contents.annotations = monitor.take_annotations();
+        contents.annotations.causes.messages = recorder.causes.take_messages();
         contents.annotations.errors = error_kinds::take_error_kinds();
         let disks = self.hosts.disks().into_iter();
         contents.annotations.storage.disk_writes =

@@ -1,17 +1,20 @@
 //! What the nodes of a run stored: values with their versions, log entries and disk writes. Reports explain an anomaly
 //! from this data.
 
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
 use std::fmt;
 use std::sync::Arc;
 use std::time::Duration;
 
+use crate::causes::Parents;
 use crate::node::clock::START_TIME;
 
 /// The storage events of all hosts.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 #[non_exhaustive]
 pub struct StorageLog {
+    /// The hosts that report all of their values, even if they never have any.
+    pub reporting_hosts: BTreeSet<Arc<str>>,
     /// The parts of stored values, keyed by the index of the node state that reports the value.
     pub values: BTreeMap<usize, StoredValue>,
     /// The entries that nodes appended to a replicated log, in order.
@@ -128,6 +131,8 @@ pub struct LogEntry {
     pub write: Option<(String, String)>,
     /// The keys and the elements that the entry appends to lists.
     pub appends: Vec<(String, String)>,
+    /// What the node was handling.
+    pub parents: Parents,
 }
 
 impl LogEntry {
@@ -149,6 +154,8 @@ pub struct Rejection {
     pub offered: StoredValue,
     /// The value that the replica kept.
     pub kept: StoredValue,
+    /// What the node was handling.
+    pub parents: Parents,
 }
 
 /// Something unusual that a node did, in its own words.
@@ -163,6 +170,8 @@ pub struct Decision {
     pub key: Option<String>,
     /// A phrase that follows the node's name, such as `counted chunk 2 again`.
     pub text: String,
+    /// What the node was handling.
+    pub parents: Parents,
 }
 
 /// A read of a key that has received the replies of a quorum.
@@ -179,6 +188,8 @@ pub struct QuorumRead {
     pub key: String,
     /// The replicas whose replies counted.
     pub replicas: Vec<Arc<str>>,
+    /// What the node was handling.
+    pub parents: Parents,
 }
 
 /// Bytes that a process wrote to a file.

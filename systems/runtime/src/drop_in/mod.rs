@@ -43,11 +43,10 @@ use std::future::Future;
 use std::io;
 
 use ::tokio::task::JoinHandle;
-use tracing::Instrument;
 
 #[doc(hidden)]
 pub use crate::compat::in_drop_in::*;
-use crate::net::{Net, spans};
+use crate::net::Net;
 use crate::node::Node;
 use crate::node::disk::Disk;
 use crate::node::pause::PauseGate;
@@ -101,7 +100,7 @@ fn simulated_net() -> Option<Net> {
 #[track_caller]
 fn bind_to_current_node<T: 'static>(task: impl Future<Output = T> + 'static) -> impl Future<Output = T> + 'static {
     let context = current_context().unwrap_or_else(|error| panic!("{error}"));
-    PauseGate::current().run_gated(Box::pin(HOST_CONTEXT.scope(context, task.instrument(spans::current()))))
+    PauseGate::current().run_gated(Box::pin(HOST_CONTEXT.scope(context, task)))
 }
 
 /// Spawns a task on the current simulated node.

@@ -17,10 +17,9 @@ use hyper::service::{Service, service_fn};
 use hyper::{Request, Response};
 use hyper_util::rt::TokioIo;
 use hyper_util::service::TowerToHyperService;
-use tracing::Instrument;
 
+use crate::causes::StreamCauses;
 use crate::net::call::CallError;
-use crate::net::spans::SharedSpans;
 use crate::net::{Net, Stream};
 use crate::node::{HTTP_PORT, NodeError, spawn};
 
@@ -49,20 +48,25 @@ pub(crate) async fn serve_connection(stream: Stream, router: Router) {
     }
 }
 
-/// Returns a service that passes each request on `stream` to `router`, in the span of the request's sender.
+/// Returns a service that passes each request on `stream` to `router`, with the request as the parent of its work.
 fn traced_service(
     stream: &Stream,
     router: Router,
 ) -> impl Service<Request<Incoming>, Response = axum::response::Response, Error = Infallible> + use<> {
     let router = TowerToHyperService::new(router);
-    let shared_spans = stream.shared_spans();
+    let causes = stream.causes();
     let peer = stream.peer().clone();
 
     service_fn(move |request: Request<Incoming>| {
-        let request_span = shared_spans.request();
-        request_span.in_scope(|| tracing::debug!("receives {} {} from {peer}", request.method(), request.uri()));
-        let response = router.call(request);
-        response.inspect_ok(|response| tracing::debug!("responds with {}", response.status())).instrument(request_span)
+        let parents = causes.request();
+        parents.in_scope(|| tracing::debug!("receives {} {} from {peer}", request.method(), request.uri()));
+
+        let causes = causes.clone();
+        let response = router.call(request).inspect_ok(move |response| {
+            tracing::debug!("responds with {}", response.status());
+            causes.write_for_current_task();
+        });
+        parents.scope(Box::pin(response))
     })
 }
 
@@ -83,7 +87,7 @@ pub struct Client {
 #[derive(Debug)]
 pub(crate) struct Connection {
     pub(crate) sender: SendRequest<Full<Bytes>>,
-    pub(crate) spans: SharedSpans,
+    pub(crate) causes: StreamCauses,
 }
 
 impl Client {
@@ -126,7 +130,7 @@ impl Client {
         let mut connection = self.take_connection(node).await?;
         let remaining_time = self.timeout.saturating_sub(start_time.elapsed());
         let exchange = async {
-            connection.spans.share_request();
+            connection.causes.write_for_current_task();
             let response = connection.sender.send_request(request).await?;
             let (head, body) = response.into_parts();
             Ok::<_, hyper::Error>(self.read_body(body).await?.map(|body| Response::from_parts(head, body)))
@@ -134,6 +138,7 @@ impl Client {
         match tokio::time::timeout(remaining_time, exchange).await {
             Ok(Ok(response)) => {
                 let response = response?;
+                connection.causes.adopt_reply();
                 self.connections.insert(node.clone(), connection);
                 Ok(response)
             }
@@ -173,12 +178,12 @@ impl Client {
 }
 
 pub(crate) async fn handshake(stream: Stream) -> hyper::Result<Connection> {
-    let spans = stream.shared_spans();
+    let causes = stream.causes();
     let (sender, connection) = hyper::client::conn::http1::handshake(TokioIo::new(stream)).await?;
     spawn(async move {
         if let Err(error) = connection.await {
             tracing::trace!("connection closed: {error}");
         }
     });
-    Ok(Connection { sender, spans })
+    Ok(Connection { sender, causes })
 }

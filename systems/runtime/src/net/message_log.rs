@@ -7,7 +7,7 @@ use std::time::Duration;
 use serde::{Deserialize, Serialize};
 
 use super::contents::MessageContents;
-use super::spans::SpanTable;
+use crate::causes::CauseRecorder;
 
 #[doc(hidden)]
 pub use crate::compat::message_log_aliases::*;
@@ -76,11 +76,12 @@ pub struct MessageLog {
 #[derive(Clone, Debug, Default)]
 pub struct Recorder {
     recorded: Arc<Mutex<(MessageLog, MessageContents)>>,
-    pub(super) spans: SpanTable,
+    /// Records the parents of the messages.
+    pub causes: CauseRecorder,
 }
 
 impl Recorder {
-    /// Records an event at the current simulated time.
+    /// Records an event at the current simulated time, and returns its index in the log.
     pub(crate) fn record(
         &self,
         from: &Arc<str>,
@@ -88,8 +89,8 @@ impl Recorder {
         connection: Connection,
         event: MessageEvent,
         bytes: &[u8],
-    ) {
-        self.record_at(now(), from, to, connection, event, bytes);
+    ) -> usize {
+        self.record_at(now(), from, to, connection, event, bytes)
     }
 
     /// Records an event that happens between two simulation steps. `time` must not be earlier than the time of the last
@@ -102,7 +103,7 @@ impl Recorder {
         connection: Connection,
         event: MessageEvent,
         bytes: &[u8],
-    ) {
+    ) -> usize {
         let time_ns = u64::try_from(time.as_nanos()).unwrap_or(u64::MAX);
         let mut guard = self.recorded.lock().expect("the mutex is not poisoned");
         let (log, contents) = &mut *guard;
@@ -113,6 +114,7 @@ impl Recorder {
         if matches!(event, MessageEvent::Send | MessageEvent::Lose) {
             contents.store_prefix(bytes);
         }
+        log.messages.len() - 1
     }
 
     /// Stores the full payload of the last entry, rather than only its prefix.

@@ -9,7 +9,7 @@
 //! | [`traffic`] | Messages between nodes, classified by kind |
 //! | [`message_log`], [`contents`], [`message_text`] | The log of every send and delivery, and the message payloads |
 //! | [`tap`] | Reports the activity of simulated sockets to a packet capture |
-//! | [`spans`] | Carries the `tracing` span of an operation from host to host |
+//! | `debug_log` | Writes the steps of hosts to the debug log |
 //! | [`peers`] | Links between a system's nodes, with concurrent requests and one-way messages |
 //! | [`datagram`] | Connectionless messages |
 //! | [`packets`] | Packets from real programs, which manage their own connections |
@@ -26,6 +26,7 @@ pub mod conditions;
 #[doc(hidden)]
 pub mod contents;
 pub mod datagram;
+pub(crate) mod debug_log;
 pub(crate) mod frame;
 pub mod http;
 pub mod http_client;
@@ -39,8 +40,6 @@ pub mod packets;
 pub mod peers;
 pub mod rpc;
 mod socket;
-#[doc(hidden)]
-pub mod spans;
 #[doc(hidden)]
 pub mod tap;
 #[doc(hidden)]
@@ -61,6 +60,7 @@ use tokio::io::{AsyncRead, AsyncWrite, ReadBuf};
 use tokio::time::Sleep;
 
 use crate::annotations::checks::CHECKS_HOST;
+use crate::causes::{CauseRecorder, ItemOperations, Outgoing, StreamCauses};
 use crate::net::call::CallError;
 use crate::net::conditions::{DeliveryOutcome, LinkConditions};
 use crate::net::message_log::{Connection, MessageEvent, Recorder};
@@ -175,6 +175,19 @@ impl Net {
         &self.local_host
     }
 
+    /// Returns the operations of the items that the hosts replicate in batches.
+    #[doc(hidden)]
+    pub fn item_operations(&self) -> ItemOperations {
+        ItemOperations::new(self.cause_recorder())
+    }
+
+    fn cause_recorder(&self) -> Option<&CauseRecorder> {
+        match &self.backend {
+            Backend::Simulated { recorder, .. } => Some(&recorder.causes),
+            Backend::Real(_) => None,
+        }
+    }
+
     /// Listens on `port`.
     pub async fn listen(&self, port: u16) -> io::Result<Listener> {
         let acceptor = match &self.backend {
@@ -251,14 +264,23 @@ impl Net {
         SegmentState::Queued(departure_time, Box::pin(tokio::time::sleep(remaining_time.min(QUEUE_POLL_INTERVAL))))
     }
 
-    fn record_event(&self, from: &Arc<str>, to: &Arc<str>, connection: Connection, event: MessageEvent, bytes: &[u8]) {
+    /// Returns the index of the event in the message log, if it is logged.
+    fn record_event(
+        &self,
+        from: &Arc<str>,
+        to: &Arc<str>,
+        connection: Connection,
+        event: MessageEvent,
+        bytes: &[u8],
+    ) -> Option<usize> {
+        let Backend::Simulated { recorder, .. } = &self.backend else { return None };
         // Checks observe the system and are not part of it, so their traffic must not count as the effect of a fault.
-        if let Backend::Simulated { recorder, .. } = &self.backend
-            && ![&**from, &**to].contains(&CHECKS_HOST)
-        {
-            recorder.record(from, to, connection, event, bytes);
-            process::note_traffic();
+        if [&**from, &**to].contains(&CHECKS_HOST) {
+            return None;
         }
+
+        process::note_traffic();
+        Some(recorder.record(from, to, connection, event, bytes))
     }
 }
 
@@ -300,6 +322,7 @@ pub struct Stream {
     /// Whether the stream carries frames. If so, faults apply to each frame instead of each segment.
     is_framed: bool,
     tap: Option<Box<StreamTap>>,
+    causes: StreamCauses,
 }
 
 /// The state of the next segment to be written.
@@ -322,7 +345,15 @@ const QUEUE_POLL_INTERVAL: Duration = Duration::from_millis(20);
 impl Stream {
     fn new(socket: Socket, connection: Connection, peer: Arc<str>, net: Net) -> Stream {
         let tap = StreamTap::new(&socket, &net, &peer, !connection.is_initiator);
-        Stream { socket, connection, peer, net, segment_state: SegmentState::Undecided, is_framed: false, tap }
+        let open_causes = |recorder| StreamCauses::open(recorder, &net.local_host, &peer, connection);
+        let causes = net.cause_recorder().map(open_causes).unwrap_or_default();
+        Stream { socket, connection, peer, net, segment_state: SegmentState::Undecided, is_framed: false, tap, causes }
+    }
+
+    /// Returns the handle through which other tasks pass parents to this connection, and get them from it.
+    #[doc(hidden)]
+    pub fn causes(&self) -> StreamCauses {
+        self.causes.clone()
     }
 
     /// Returns the name of the remote host.
@@ -342,19 +373,24 @@ impl Stream {
         self.socket.set_user_timeout(timeout);
     }
 
-    /// Disables per-segment faults on the stream. The caller must instead choose an outcome for each frame.
+    /// Disables per-segment faults on the stream. The caller must instead choose an outcome for each frame, and tell
+    /// [`Stream::causes`] about the frames that it writes and reads.
     pub(crate) fn into_framed(mut self) -> Stream {
         self.is_framed = true;
         self
     }
 
     /// Returns a function that randomly chooses and records the outcome for each frame sent on this stream.
-    pub(crate) fn outcome_sampler(&self) -> impl Fn(&[u8]) -> DeliveryOutcome + 'static {
+    pub(crate) fn outcome_sampler(&self) -> impl Fn(&[u8], Outgoing) -> DeliveryOutcome + 'static {
         let (net, peer, connection) = (self.net.clone(), self.peer.clone(), self.connection);
-        move |frame| {
+        let causes = self.causes();
+        move |frame, origin| {
             let outcome = net.sample_frame_outcome(&peer);
             if outcome == DeliveryOutcome::Lost {
-                net.record_event(&net.local_host, &peer, connection, MessageEvent::Lose, frame);
+                if let Some(log_index) = net.record_event(&net.local_host, &peer, connection, MessageEvent::Lose, frame)
+                {
+                    causes.record_loss(origin, log_index);
+                }
             } else if let Backend::Simulated { links, .. } = &net.backend {
                 links.traffic().record_frame(&net.local_host, &peer, frame);
             }
@@ -407,6 +443,9 @@ impl AsyncRead for Stream {
                 MessageEvent::Deliver,
                 received_bytes,
             );
+            if !self.is_framed {
+                self.causes.record_read(received_bytes.len());
+            }
         }
         Poll::Ready(result)
     }
@@ -415,19 +454,26 @@ impl AsyncRead for Stream {
 impl AsyncWrite for Stream {
     fn poll_write(mut self: Pin<&mut Self>, cx: &mut Context<'_>, buffer: &[u8]) -> Poll<io::Result<usize>> {
         ready!(self.poll_link(cx, buffer.len()));
+        if self.causes.is_stalled() {
+            return Poll::Pending;
+        }
+
         let result = ready!(Pin::new(&mut self.socket).poll_write(cx, buffer));
         self.segment_state = SegmentState::Undecided;
         if let Some(tap) = &mut self.tap {
             tap.report_write(&result, buffer);
         }
         if let Ok(bytes_written) = result {
-            self.net.record_event(
+            let log_index = self.net.record_event(
                 &self.net.local_host,
                 &self.peer,
                 self.connection,
                 MessageEvent::Send,
                 &buffer[..bytes_written],
             );
+            if let Some(log_index) = log_index {
+                self.causes.record_write(bytes_written, log_index);
+            }
             if let Backend::Simulated { links, .. } = &self.net.backend
                 && !self.is_framed
             {

@@ -7,20 +7,19 @@
 use std::collections::BTreeMap;
 use std::future::Future;
 use std::marker::PhantomData;
+use std::pin::pin;
 use std::sync::Arc;
 use std::time::Duration;
 
 use serde::Serialize;
 use serde::de::DeserializeOwned;
 use tokio::io::{AsyncReadExt, AsyncWriteExt};
-use tracing::Instrument;
 
 #[doc(hidden)]
 pub use crate::compat::in_net_rpc::*;
 use crate::net::call::CallError;
 use crate::net::frame::{DecodeResult, decode_first, encode};
-use crate::net::spans::{self, SharedSpans};
-use crate::net::{Net, Stream};
+use crate::net::{Net, Stream, debug_log};
 use crate::node::{NodeError, spawn};
 
 /// Serves requests of type `Q` on `port` until the host is stopped. Requests on one connection are handled in order,
@@ -47,9 +46,9 @@ where
         spawn(async move {
             // Any error closes the connection, and the client then reconnects.
             while let Ok(request) = connection.read().await {
-                let span = connection.spans.request();
+                let parents = connection.stream.causes.request();
                 let exchange = async { connection.write(&handler(request).await).await };
-                if exchange.instrument(span).await.is_err() {
+                if parents.scope(pin!(exchange)).await.is_err() {
                     break;
                 }
             }
@@ -82,7 +81,6 @@ impl<Q: Serialize, R: DeserializeOwned> RpcClient<Q, R> {
             None => FramedConnection::new(self.net.connect(node, self.port, self.timeout).await?),
         };
         let exchange = async {
-            connection.spans.share_request();
             connection.write(request).await?;
             connection.read().await
         };
@@ -102,17 +100,16 @@ impl<Q: Serialize, R: DeserializeOwned> RpcClient<Q, R> {
 struct FramedConnection {
     stream: Stream,
     read_buffer: Vec<u8>,
-    spans: SharedSpans,
 }
 
 impl FramedConnection {
     fn new(stream: Stream) -> FramedConnection {
-        FramedConnection { spans: stream.shared_spans(), stream, read_buffer: Vec::new() }
+        FramedConnection { stream, read_buffer: Vec::new() }
     }
 
     async fn write(&mut self, value: &impl Serialize) -> std::io::Result<()> {
         let frame = encode(value);
-        tracing::debug!("sends to {}: {}", self.stream.peer(), spans::describe(&frame));
+        tracing::debug!("sends to {}: {}", self.stream.peer(), debug_log::describe(&frame));
         self.stream.write_all(&frame).await?;
         self.stream.flush().await
     }

@@ -29,11 +29,10 @@ use std::pin::Pin;
 use std::sync::Arc;
 
 use rand_chacha::ChaCha8Rng;
-use tracing::Instrument;
 
 #[doc(hidden)]
 pub use crate::compat::in_node::*;
-use crate::net::{Net, spans};
+use crate::net::Net;
 use crate::node::clock::Clock;
 use crate::node::disk::Disk;
 use crate::node::journal::{Journal, JournalError};
@@ -145,10 +144,10 @@ pub type NodeFuture = Pin<Box<dyn Future<Output = Result<(), NodeError>>>>;
 /// Spawns a task in the current node's process. The task stops when the host stops and is suspended while the process
 /// is paused. Unlike `tokio::spawn`, this function accepts a future that is not `Send`.
 ///
-/// With debug logging, the task runs in the caller's `tracing` span.
+/// Reports and the debug log attribute the task's work to the caller's request.
 #[track_caller]
 pub fn spawn(task: impl Future<Output = ()> + 'static) {
     let _guard = process::allow_local_tasks();
     // Boxing the future means that the runtime's task code is compiled once instead of once per future type.
-    tokio::task::spawn_local(PauseGate::current().run_gated(Box::pin(task.instrument(spans::current()))));
+    tokio::task::spawn_local(PauseGate::current().run_gated(Box::pin(task)));
 }

@@ -10,6 +10,7 @@ use std::task::{Context, Poll, Waker, ready};
 use futures::future::LocalBoxFuture;
 
 use super::process::Process;
+use crate::causes::Parents;
 #[doc(hidden)]
 pub use crate::compat::pause_aliases::*;
 
@@ -63,9 +64,9 @@ impl PauseGate {
         self.0.lock().expect("the mutex is not poisoned").is_paused
     }
 
-    /// Runs `process`, and every task that it spawns, under the control of this gate.
-    pub async fn run_gated<T>(self, process: LocalBoxFuture<'static, T>) -> T {
-        CURRENT_GATE.scope(self.clone(), GatedFuture { gate: self, inner_future: process }).await
+    /// Runs `process`, and every task that it spawns, under the control of this gate. It inherits the caller's parents.
+    pub fn run_gated<T>(self, process: LocalBoxFuture<'static, T>) -> impl Future<Output = T> + use<T> {
+        CURRENT_GATE.scope(self.clone(), Parents::current().scope(GatedFuture { gate: self, inner_future: process }))
     }
 
     /// Returns the gate of the process that owns the current task. Outside any process, returns a new gate that is

@@ -10,7 +10,7 @@ use tokio::sync::Notify;
 use super::aof::TornTransactionPolicy;
 use super::reply::Reply;
 use super::{Engine, Session, aof, unsupported};
-use crate::net::spans;
+use crate::net::debug_log;
 use crate::node::NodeError;
 use crate::node::clock::Clock;
 use crate::node::disk::Disk;
@@ -160,7 +160,7 @@ fn describe_command(command: &[Bytes], reply: &Reply) -> String {
     let mut reply_bytes = BytesMut::new();
     reply.encode(&mut reply_bytes);
 
-    let reply_text = spans::describe(&reply_bytes);
+    let reply_text = debug_log::describe(&reply_bytes);
     format!("{} → {}", command.join(&b' ').escape_ascii(), reply_text.trim_start_matches("→ "))
 }
 

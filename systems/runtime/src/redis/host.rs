@@ -3,13 +3,13 @@
 
 use std::cell::RefCell;
 use std::io;
+use std::pin::pin;
 use std::rc::Rc;
 use std::time::Duration;
 
 use bytes::BytesMut;
 use tokio::io::{AsyncReadExt, AsyncWriteExt};
 use tokio::sync::Notify;
-use tracing::Instrument;
 
 use super::{AppendFsync, EmbeddedRedis, Session, take_request};
 use crate::net::{Net, Stream};
@@ -107,16 +107,16 @@ async fn serve_connection(
     fsync: AppendFsync,
     shutdown: &Shutdown,
 ) -> io::Result<()> {
-    let spans = stream.shared_spans();
+    let causes = stream.causes();
     let mut read_buffer = BytesMut::with_capacity(1024);
     loop {
-        let span = spans.request();
+        let parents = causes.request();
         let mut replies = BytesMut::new();
         while let Some(command) = take_request(&mut read_buffer).map_err(io::Error::other)? {
             if shutdown.is_triggered() {
                 return Ok(());
             }
-            if let Err(error) = span.in_scope(|| redis.execute(&mut session, &command, &mut replies)) {
+            if let Err(error) = parents.in_scope(|| redis.execute(&mut session, &command, &mut replies)) {
                 shutdown.trigger(error);
                 return Ok(());
             }
@@ -127,14 +127,14 @@ async fn serve_connection(
         if !replies.is_empty() {
             // Trade-off in `redis-everysec`.
             if fsync == AppendFsync::Always
-                && let Err(error) = redis.sync().instrument(span).await
+                && let Err(error) = parents.scope(pin!(redis.sync())).await
             {
                 shutdown.trigger(error);
             }
             if shutdown.is_triggered() {
                 return Ok(());
             }
-            stream.write_all(&replies).await?;
+            parents.scope(pin!(stream.write_all(&replies))).await?;
         }
         if session.is_closing() || stream.read_buf(&mut read_buffer).await? == 0 {
             return Ok(());

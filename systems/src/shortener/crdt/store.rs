@@ -4,6 +4,7 @@
 use std::collections::BTreeMap;
 use std::sync::{Arc, Mutex, MutexGuard};
 
+use netsplit_runtime::causes::{ItemOperations, Parents};
 use serde::{Deserialize, Serialize};
 
 use super::activity::PeerVersion;
@@ -12,7 +13,6 @@ use super::link::Link;
 use super::replica::{Chunk, Replica};
 use super::variant::{MergeStrategy, VariantConfig};
 use super::version::{Actor, Dot, VersionVector};
-use crate::net::spans::SharedSpans;
 use crate::node::Node;
 use crate::node::disk::DiskError;
 use crate::node::journal::{Journal, JournalError};
@@ -69,8 +69,8 @@ pub(super) struct Store {
     journal: Journal<Record>,
     config: VariantConfig,
     state_log: StateLog,
-    /// The span of the operation that made each change.
-    spans: SharedSpans,
+    /// The operation that made each change, for the debug log.
+    changes: ItemOperations,
 }
 
 #[derive(Debug)]
@@ -103,8 +103,8 @@ impl Store {
         }
         let local_actor = Actor::new(&node.id, incarnation);
         let state = StoreState { local_actor, clock, replica, record_count, sync_failed: false };
-        let spans = node.net.shared_spans("crdt");
-        Ok(Store { state: Arc::new(Mutex::new(state)), journal, config, state_log, spans })
+        let changes = node.net.item_operations();
+        Ok(Store { state: Arc::new(Mutex::new(state)), journal, config, state_log, changes })
     }
 
     /// Returns this replica's state for a link.
@@ -139,7 +139,7 @@ impl Store {
             self.append(&mut state, &Record::Change(code.to_owned(), link.clone(), dot.clone()))
                 .map_err(|error| no_effect_error(&error))?;
             tracing::debug!("changes its own replica of {code}, which peers will pull");
-            self.spans.share(format_args!("{code} {}", dot.by), dot.at.0);
+            self.changes.record((code, dot.by.node()), dot.at.0);
             self.state_log.report_value(code, link.describe());
             state.replica.apply_local_change(code, link, dot);
             result
@@ -176,15 +176,16 @@ impl Store {
         Ok(())
     }
 
-    /// Logs each change that a merge has added to a link, in the span of the operation that made the change.
+    /// Logs each change that a merge has added to a link, under the operation that made the change.
     fn log_merged_changes(&self, code: &str, local_link: &Link, merged_link: &Link) {
-        if !self.spans.is_enabled() {
+        if !tracing::enabled!(tracing::Level::DEBUG) {
             return;
         }
         for (actor, latest) in merged_link.version_vector().iter() {
             let seen = local_link.version_vector().latest_timestamp(actor);
-            for span in self.spans.range(format_args!("{code} {actor}"), seen.0.saturating_add(1)..=latest.0) {
-                span.in_scope(|| tracing::debug!("has pulled and merged the change of {} to {code}", actor.node()));
+            for operation in self.changes.range((code, actor.node()), seen.0.saturating_add(1)..=latest.0) {
+                Parents::of_operation(operation)
+                    .in_scope(|| tracing::debug!("has pulled and merged the change of {} to {code}", actor.node()));
             }
         }
     }

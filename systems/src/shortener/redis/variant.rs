@@ -33,9 +33,9 @@ pub(super) fn start(node: Node, config: VariantConfig) -> NodeFuture {
     Box::pin(async move {
         // A variant that retries halves the timeout, so that both attempts fit in the same time.
         let timeout = if config.never_retries { REDIS_TIMEOUT } else { REDIS_TIMEOUT / 2 };
+        let state_log = StateLog::new(&node.id, &node.board);
         // Deliberate bug in `redis-stale-cache`.
-        let cache = (!config.always_read_redis)
-            .then(|| Cache { urls: Mutex::default(), state_log: StateLog::new(&node.id, &node.board) });
+        let cache = (!config.always_read_redis).then(|| Cache { urls: Mutex::default(), state_log });
         let links = RedisLinks { pool: Pool::new(node.net.clone(), timeout * node.net.timeout_scale()), cache, config };
         http::serve(&node.net, api::router(links)).await
     })

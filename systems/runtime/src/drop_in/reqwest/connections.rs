@@ -95,9 +95,10 @@ impl Connections {
                 None => route.connect(net, settings).await.map_err(|cause| route.connect_error(cause))?,
             };
 
-            connection.spans.share_request();
+            connection.causes.write_for_current_task();
             match connection.sender.try_send_request(request).await {
                 Ok(response) => {
+                    connection.causes.adopt_reply();
                     self.keep(route, connection, settings);
                     return Ok(response);
                 }

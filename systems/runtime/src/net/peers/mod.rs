@@ -8,6 +8,7 @@
 //! acknowledge its data.
 
 mod connection;
+mod writer;
 
 use std::collections::BTreeMap;
 use std::future::Future;
@@ -21,12 +22,12 @@ use serde::de::DeserializeOwned;
 use serde::{Deserialize, Serialize};
 use serde_json::value::{RawValue, to_raw_value};
 use tokio::sync::mpsc;
-use tracing::Instrument;
 
+use crate::causes::Parents;
 #[doc(hidden)]
 pub use crate::compat::in_net_peers::*;
 use crate::net::call::CallError;
-use crate::net::spans::log_step;
+use crate::net::debug_log::log_step;
 use crate::net::{Net, Stream};
 use crate::node::{Node, NodeError, PEER_PORT, spawn};
 use connection::{Connection, split_stream};
@@ -227,14 +228,13 @@ where
 type RawHandler = Box<dyn Fn(Arc<str>, Body) -> Option<LocalBoxFuture<'static, Body>>>;
 
 async fn serve_connection(stream: Stream, cookie: Arc<str>, handler: RawHandler) {
-    let spans = stream.shared_spans();
     let (mut reader, reply_outbox) = split_stream(stream);
-    let from = match reader.next_frame().await {
+    let from = match reader.next_frame().await.map(|(frame, _)| frame) {
         Some(Frame::Hello { from, cookie: peer_cookie }) if peer_cookie == cookie => from,
         Some(Frame::Hello { from, .. }) => return tracing::warn!("rejects {from} because its cookie does not match"),
         _ => return,
     };
-    while let Some(frame) = reader.next_frame().await {
+    while let Some((frame, arrival)) = reader.next_frame().await {
         let (request_id, request) = match frame {
             Frame::Ask(request_id, request) => (Some(request_id), request),
             Frame::Tell(message) => (None, message),
@@ -243,8 +243,8 @@ async fn serve_connection(stream: Stream, cookie: Arc<str>, handler: RawHandler)
             }
         };
 
-        let span = request_id.map_or_else(|| spans.get(&request, 0), |request_id| spans.get("ask", request_id));
-        let reply = span.in_scope(|| {
+        let parents = arrival.into_request();
+        let reply = parents.in_scope(|| {
             log_body("receives from", &from, &request);
             handler(from.clone(), request)
         });
@@ -255,10 +255,10 @@ async fn serve_connection(stream: Stream, cookie: Arc<str>, handler: RawHandler)
             let reply = reply.await;
             if let Some((request_id, reply_outbox)) = reply_to {
                 // The requester may have disconnected, so a send error is ignored.
-                let _send_result = reply_outbox.send(Frame::Reply(request_id, reply));
+                let _send_result = reply_outbox.send((Frame::Reply(request_id, reply), Parents::current()));
             }
         };
-        spawn(task.instrument(span));
+        parents.in_scope(|| spawn(task));
     }
 }
 

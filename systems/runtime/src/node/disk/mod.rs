@@ -91,7 +91,7 @@ impl Disk {
     /// latency.
     pub async fn sync(&self, name: &str) -> Result<(), DiskError> {
         self.0.sync(name).await?;
-        crate::net::spans::log_step(format_args!("has synced the file `{name}`"));
+        crate::net::debug_log::log_step(format_args!("has synced the file `{name}`"));
         Ok(())
     }
 

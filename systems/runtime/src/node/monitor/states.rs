@@ -9,10 +9,11 @@ use crate::annotations::storage::{Decision, LogEntry, QuorumRead, Rejection, Sto
 use crate::annotations::{
     Annotations, PlacementChange, PlacementEvent, ProtocolEvent, ProtocolStep, QuorumSizes, Role,
 };
+use crate::causes::Parents;
 #[doc(hidden)]
 pub use crate::compat::in_node_monitor_states::*;
+use crate::net::debug_log::log_step;
 use crate::net::message_log;
-use crate::net::spans::log_step;
 
 /// The limit on the recorded changes of a run. A node reports all of its values again after each restart, so the changes of
 /// a long run grow faster than its history. A run that reaches the limit keeps none, because a part would mislead reports.
@@ -46,6 +47,7 @@ impl State {
         if self.published_changes.len() >= MAX_CHANGES {
             self.has_discarded_changes = true;
             self.published_changes = Vec::new();
+            self.annotations.causes.states = Vec::new();
             self.annotations.versions.clear();
             self.annotations.storage.values.clear();
             self.annotations.storage.log_entries = Vec::new();
@@ -55,6 +57,7 @@ impl State {
         }
 
         self.published_changes.push(change);
+        self.annotations.causes.states.push(Parents::current());
         Some(self.published_changes.len() - 1)
     }
 }
@@ -127,7 +130,9 @@ impl InvariantMonitor {
     #[doc(hidden)]
     pub fn report_step(&self, node: &Arc<str>, step: ProtocolStep) {
         let event = ProtocolEvent { at: message_log::now(), node: node.clone(), step };
-        self.lock_state().annotations.protocol_events.push(event);
+        let annotations = &mut self.lock_state().annotations;
+        annotations.protocol_events.push(event);
+        annotations.causes.steps.push(Parents::current());
     }
 
     fn record_change(&self, node: &Arc<str>, change: StateChange) -> Option<usize> {
@@ -145,8 +150,9 @@ pub struct StateLog {
 }
 
 impl StateLog {
-    /// Creates a log that reports the state of `node` to `monitor`.
+    /// Creates a log that reports the state of `node` to `monitor`. A key that the node does not report is then absent.
     pub fn new(node: &Arc<str>, monitor: &InvariantMonitor) -> StateLog {
+        monitor.lock_state().annotations.storage.reporting_hosts.insert(node.clone());
         StateLog { node: node.clone(), monitor: monitor.clone() }
     }
 
@@ -180,14 +186,21 @@ impl StateLog {
     /// Reports that the node received the value `offered`, and preferred its own value.
     pub fn report_rejection(&self, offered: StoredValue, kept: StoredValue) {
         log_step(format_args!("keeps {kept} instead of {offered}"));
-        let rejection = Rejection { at: message_log::now(), node: self.node.clone(), offered, kept };
+        let rejection =
+            Rejection { at: message_log::now(), node: self.node.clone(), offered, kept, parents: Parents::current() };
         self.monitor.lock_state().annotations.storage.rejections.push(rejection);
     }
 
     /// Reports a decision about a key, or about all keys. `text` follows the node's name in a report.
     pub fn report_decision(&self, key: Option<&str>, text: String) {
         log_step(format_args!("{text}"));
-        let decision = Decision { at: message_log::now(), node: self.node.clone(), key: key.map(str::to_owned), text };
+        let decision = Decision {
+            at: message_log::now(),
+            node: self.node.clone(),
+            key: key.map(str::to_owned),
+            text,
+            parents: Parents::current(),
+        };
         self.monitor.lock_state().annotations.storage.decisions.push(decision);
     }
 
@@ -203,14 +216,28 @@ impl StateLog {
         }
 
         let write = write.map(|(key, value)| (key.to_owned(), value.to_owned()));
-        let entry = LogEntry { at: message_log::now(), node: self.node.clone(), index, term, write, appends };
+        let entry = LogEntry {
+            at: message_log::now(),
+            node: self.node.clone(),
+            index,
+            term,
+            write,
+            appends,
+            parents: Parents::current(),
+        };
         self.monitor.lock_state().annotations.storage.log_entries.push(entry);
     }
 
     /// Reports the replicas whose replies have just completed a read that began at `start`.
     pub fn report_quorum_read(&self, start: Duration, key: &str, replicas: Vec<Arc<str>>) {
-        let read =
-            QuorumRead { start, end: message_log::now(), node: self.node.clone(), key: key.to_owned(), replicas };
+        let read = QuorumRead {
+            start,
+            end: message_log::now(),
+            node: self.node.clone(),
+            key: key.to_owned(),
+            replicas,
+            parents: Parents::current(),
+        };
         self.monitor.lock_state().annotations.storage.quorum_reads.push(read);
     }
 

@@ -3,7 +3,7 @@
 use std::io::{self, ErrorKind};
 
 use super::Metadata;
-use crate::net::spans::log_step;
+use crate::net::debug_log::log_step;
 use crate::node::disk::file_system::Inode;
 use crate::node::disk::{Disk, DiskError};
 

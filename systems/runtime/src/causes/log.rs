@@ -1,0 +1,111 @@
+//! The recorded parents of a run. They affect neither the verdict nor the digest.
+
+use std::collections::BTreeMap;
+use std::num::NonZeroU32;
+use std::sync::{Arc, Mutex, MutexGuard};
+use std::time::Duration;
+
+use super::Parents;
+use super::stream::HalfOpenConnections;
+
+/// The limit on the messages and on the items of batches in a run. Later ones have unknown parents.
+pub(super) const MAX_RECORDS: usize = 1_000_000;
+
+/// Identifies a message within its run. IDs ascend in the order in which the messages reach the network.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
+pub struct MessageId(NonZeroU32);
+
+impl MessageId {
+    pub(super) fn from_position(position: usize) -> MessageId {
+        let position = u32::try_from(position).expect("the messages are limited");
+        MessageId(NonZeroU32::MIN.saturating_add(position))
+    }
+
+    /// Returns the position in [`CauseLog::messages`].
+    pub fn position(self) -> usize {
+        self.0.get() as usize - 1
+    }
+}
+
+/// A frame between peers, or the bytes of one write on any other connection.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+#[non_exhaustive]
+pub struct SentMessage {
+    /// What the sender was handling.
+    pub parents: Parents,
+    /// The entry of the message log in which the message ends. Several frames can share one entry.
+    pub log_index: usize,
+    /// The time at which the node sent the message, if a fault then held it back. The message log has only its release.
+    pub held_since: Option<Duration>,
+    /// Whether the network made this message as a copy of an earlier one.
+    pub is_duplicate: bool,
+}
+
+/// The parents of everything that the simulated hosts of a run did.
+#[derive(Clone, Debug, Default, PartialEq, Eq)]
+#[non_exhaustive]
+pub struct CauseLog {
+    /// The messages on connections. Datagrams and the packets of real programs are not included.
+    pub messages: Vec<SentMessage>,
+    /// The parents of each reported state, in the same order.
+    pub states: Vec<Parents>,
+    /// The parents of each reported protocol step, in the same order.
+    pub steps: Vec<Parents>,
+}
+
+impl CauseLog {
+    /// Returns each message with its ID.
+    pub fn messages_with_ids(&self) -> impl Iterator<Item = (MessageId, &SentMessage)> {
+        self.messages.iter().enumerate().map(|(position, message)| (MessageId::from_position(position), message))
+    }
+}
+
+/// Records the messages of a run. Clones write to the same log.
+#[derive(Clone, Debug, Default)]
+pub struct CauseRecorder(Arc<Mutex<State>>);
+
+#[derive(Debug, Default)]
+pub(super) struct State {
+    messages: Vec<SentMessage>,
+    withheld_message: Option<MessageId>,
+    pub(super) half_open_connections: HalfOpenConnections,
+    /// The operation of each item, keyed by the hash of its name and by its number.
+    pub(super) item_operations: BTreeMap<(u64, u64), u64>,
+}
+
+impl State {
+    pub(super) fn add(&mut self, message: SentMessage) -> Option<MessageId> {
+        if self.messages.len() >= MAX_RECORDS {
+            return None;
+        }
+
+        self.messages.push(message);
+        Some(MessageId::from_position(self.messages.len() - 1))
+    }
+
+    /// Returns whether one of the next `count` messages is withheld.
+    pub(super) fn withholds_any(&self, count: usize) -> bool {
+        self.withheld_message.is_some_and(|id| id.position() < self.messages.len() + count)
+    }
+
+    /// Ends the experiment, so that it affects only one connection.
+    pub(super) fn finish_withholding(&mut self) {
+        self.withheld_message = None;
+    }
+}
+
+impl CauseRecorder {
+    pub(super) fn lock(&self) -> MutexGuard<'_, State> {
+        self.0.lock().expect("the mutex is not poisoned")
+    }
+
+    /// Stalls the connection of `message` just before that message. This tests whether the message was really a cause.
+    pub fn withhold(&self, message: MessageId) {
+        self.lock().withheld_message = Some(message);
+    }
+
+    /// Removes and returns the recorded messages.
+    pub fn take_messages(&self) -> Vec<SentMessage> {
+        std::mem::take(&mut self.lock().messages)
+    }
+}

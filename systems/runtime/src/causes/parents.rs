@@ -1,0 +1,89 @@
+//! The parents of the current task's work.
+
+use std::cell::Cell;
+use std::future::{Future, poll_fn};
+use std::pin::Pin;
+
+use tracing::Span;
+
+use super::MessageId;
+
+tokio::task_local! {
+    /// The parents for one poll of a task. An argument could not pass through hyper, axum or a user's code.
+    static CURRENT: Cell<Parents>;
+}
+
+/// What a task was handling when it sent a message or changed its state. Each part can be unknown.
+#[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
+#[non_exhaustive]
+pub struct Parents {
+    /// The history index of the client operation for which the work is done, on whichever host.
+    pub operation: Option<u64>,
+    /// The request that the task serves.
+    pub request: Option<MessageId>,
+    /// The message that the task has just read. It is forgotten when the task waits, because a timer may wake it next.
+    pub message: Option<MessageId>,
+}
+
+impl Parents {
+    /// Returns the parents of a client that performs the operation with this history index.
+    pub fn of_operation(index: u64) -> Parents {
+        Parents { operation: Some(index), ..Parents::default() }
+    }
+
+    /// Returns the parents of the current task.
+    pub fn current() -> Parents {
+        CURRENT.try_with(Cell::get).unwrap_or_default()
+    }
+
+    /// Returns the message to which the task reacts.
+    pub fn trigger(self) -> Option<MessageId> {
+        self.message.or(self.request)
+    }
+
+    /// Returns whether the task serves `message`, or has just read it.
+    pub fn handles(self, message: MessageId) -> bool {
+        self.request == Some(message) || self.message == Some(message)
+    }
+
+    /// Replaces the operation, for one item of a batch.
+    #[must_use]
+    pub fn with_operation(self, operation: Option<u64>) -> Parents {
+        Parents { operation, ..self }
+    }
+
+    /// Calls `work` with these parents. Its lines in the debug log name the operation.
+    pub fn in_scope<T>(self, work: impl FnOnce() -> T) -> T {
+        let _entered = self.operation.map(|index| operation_span(index).entered());
+        CURRENT.sync_scope(Cell::new(self), work)
+    }
+
+    /// Runs `work` with these parents.
+    pub fn scope<F: Future + Unpin>(self, mut work: F) -> impl Future<Output = F::Output> {
+        poll_fn(move |cx| self.in_scope(|| Pin::new(&mut work).poll(cx)))
+    }
+
+    /// Returns the parents of a task that serves the message in `self` as a request.
+    pub(crate) fn into_request(self) -> Parents {
+        Parents { operation: self.operation, request: self.message, message: None }
+    }
+
+    /// Notes that the current task has read the reply in `self`. The task keeps working for its own operation.
+    pub(crate) fn adopt_as_reply(self) {
+        update_current(|current| Parents { message: self.message, ..current });
+    }
+
+    /// Notes that the current task has read the message in `self` from a connection that its host has accepted.
+    pub(super) fn adopt_as_request(self) {
+        update_current(|_| self);
+    }
+}
+
+/// A task from `tokio::spawn` has no parents to update.
+fn update_current(update: impl FnOnce(Parents) -> Parents) {
+    let _has_parents = CURRENT.try_with(|current| current.set(update(current.get())));
+}
+
+fn operation_span(index: u64) -> Span {
+    tracing::debug_span!(parent: None, "op", index)
+}
