@@ -134,6 +134,9 @@ pub(super) fn title(context: &ReportContext<'_>, evidence: &Evidence) -> String 
     if is_stale_at_every_node(context, evidence) {
         return format!("Lost write: no node of {system_name} returns the latest write");
     }
+    if is_lost_by_all_replicas(context, evidence) {
+        return format!("Lost write: {system_name} kept no copy of an acknowledged write");
+    }
     if unnamed_stale_read(context, evidence).is_some() {
         return format!("Stale read: {system_name} missed an acknowledged write");
     }
@@ -162,6 +165,13 @@ pub(super) fn title(context: &ReportContext<'_>, evidence: &Evidence) -> String 
         }
         None => format!("{}: {system_name} failed a check", formatting::capitalize(&anomaly.replace('-', " "))),
     }
+}
+
+/// Returns whether an operation that seems merely stale missed a write of which the account finds no copy.
+fn is_lost_by_all_replicas(context: &ReportContext<'_>, evidence: &Evidence) -> bool {
+    let is_described = context.counterexample().is_some_and(|(_, first)| std::ptr::eq(first, evidence));
+    let seems_stale = evidence.anomaly == "stale-read" || unnamed_stale_read(context, evidence).is_some();
+    is_described && seems_stale && context.account().is_some_and(|account| account.is_write_lost)
 }
 
 /// Recognizes a stale read that the checker could only call not linearizable. The operation returned a value from before
@@ -215,11 +225,14 @@ pub(super) fn description(context: &ReportContext<'_>, evidence: &Evidence) -> S
         let [write_text, observer_text] =
             [write, observer].map(|operation| formatting::truncate(&formatting::format_request(&operation)));
         let seen = seen_value(&observer).filter(|seen| !seen.is_nil());
-        let seen_text = seen.map_or("no value".to_owned(), |seen| {
-            format!("the older value {}", formatting::truncate(&seen.to_string()))
-        });
+        let finding = match seen {
+            Some(seen) => format!("found the older value {}", formatting::truncate(&seen.to_string())),
+            // A create also succeeds if it finds its own URL.
+            None if observer.f() == "create" => "did not see it".to_owned(),
+            None => "found no value".to_owned(),
+        };
         return format!(
-            "#{} ({write_text}) was acknowledged. #{} ({observer_text}) started later but found {seen_text}",
+            "#{} ({write_text}) was acknowledged. #{} ({observer_text}) started later but {finding}",
             write.index(),
             observer.index()
         );

@@ -14,7 +14,7 @@ use netsplit_runtime::catalog::DeliberateBug;
 use netsplit_runtime::system::System;
 
 use super::account::scene::find_violation;
-use super::classification::{AnomalyClass, equivalent_preset};
+use super::classification::{AnomalyClass, preset_with_same_flaw};
 use super::context::ReportContext;
 use super::{formatting, protocol_trace, step_conditions, unclaimed_faults};
 use crate::judge::{CheckerResult, Overall, check_run};
@@ -41,7 +41,7 @@ impl Attribution {
     pub(super) fn for_run(context: &ReportContext<'_>) -> Option<Attribution> {
         // Parameters share the flaw of their preset, but it cannot excuse breaking a guarantee that they still make.
         let is_allowed = context.exceeds_guarantee();
-        let preset = if is_allowed || context.is_outside_guarantees() { equivalent_preset(context.case) } else { None };
+        let preset = if is_allowed || context.is_outside_guarantees() { preset_with_same_flaw(context) } else { None };
         let system = preset.unwrap_or(context.case.system);
         if is_allowed && AnomalyClass::of_variant(system.name) == AnomalyClass::Bug {
             return None;

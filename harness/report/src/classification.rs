@@ -5,10 +5,11 @@ use netsplit_core::judge::claims::is_trade_off;
 use netsplit_core::judge::guarantee::Guarantee;
 use netsplit_core::variant::split_name;
 use netsplit_runtime::system::System;
+use netsplit_runtime::system::parameters::Parameters;
 
 use super::attribution::Attribution;
 use super::context::ReportContext;
-use super::unclaimed_faults;
+use super::{mechanism, unclaimed_faults};
 use crate::judge::signature::Signature;
 use crate::plan::case::Case;
 
@@ -89,13 +90,23 @@ impl AnomalyClass {
     }
 }
 
-/// Returns the preset that has the same design parameters as the system of `case`.
-pub(super) fn equivalent_preset(case: &Case) -> Option<&'static System> {
+/// Returns the preset that has the flaw of the run's parameters. If only the parameters of a preset are given, it is that
+/// preset. Otherwise, the parameters must have a single failure mode that can explain the run, and a preset must have its remedy.
+pub(super) fn preset_with_same_flaw(context: &ReportContext<'_>) -> Option<&'static System> {
+    let case = context.case;
     let design = case.registry.design(split_name(case.system.name).0)?;
     let given = case.registry.variant(case.system.name, None).ok()?.parameters;
-    let (name, _) = design
-        .presets
-        .iter()
-        .find(|(_, preset)| design.parameters.iter().all(|parameter| preset.get(parameter) == given.get(parameter)))?;
-    case.registry.system(name).ok()
+    let is_given =
+        |preset: &Parameters| design.parameters.iter().all(|parameter| preset.get(parameter) == given.get(parameter));
+    if let Some((name, _)) = design.presets.iter().find(|(_, preset)| is_given(preset)) {
+        return case.registry.system(name).ok();
+    }
+
+    let (_, evidence) = context.counterexample().filter(|_| !given.is_empty())?;
+    let causes = mechanism::possible_causes(context, case.system.story.explanations(&evidence.anomaly));
+    let [only_cause] = causes.as_slice() else { return None };
+    let names = design.presets.iter().map(|(name, _)| *name).chain([design.system]);
+    let mut presets = names.filter_map(|name| case.registry.system(name).ok());
+    presets
+        .find(|preset| preset.story.failures.first().is_some_and(|failure| failure.remedy == only_cause.failure.remedy))
 }

@@ -10,6 +10,8 @@ use netsplit_checker::{Evidence, Operation, Outcome};
 use netsplit_core::judge::assessment::Assessment;
 use netsplit_core::model;
 use netsplit_diagnosis::logins::Logins;
+use netsplit_runtime::annotations::ProtocolEvent;
+use netsplit_runtime::causes::Parents;
 use netsplit_runtime::node::monitor::states::{NodeState, StateChange};
 
 use super::account::Account;
@@ -180,6 +182,18 @@ impl<'a> ReportContext<'a> {
         })
     }
 
+    /// Returns what a node was handling when it reported the state with this index in the recording.
+    pub(crate) fn parents_of_state(&self, index: usize) -> Parents {
+        self.recording.contents.annotations.causes.states.get(index).copied().unwrap_or_default()
+    }
+
+    /// Returns the protocol steps that the nodes reported, each with the operation for which the node took it.
+    pub(crate) fn protocol_steps(&self) -> impl Iterator<Item = (&'a ProtocolEvent, Option<u64>)> + use<'a> {
+        let annotations = &self.recording.contents.annotations;
+        let operation = |index: usize| annotations.causes.steps.get(index)?.operation;
+        annotations.protocol_events.iter().enumerate().map(move |(index, event)| (event, operation(index)))
+    }
+
     /// Returns the times at which the test stopped a node, in ascending order.
     pub(super) fn stop_times(&self, node: &str) -> Vec<Duration> {
         let steps = self.case.schedule.iter().filter(|step| step.fault.stops_processes());
@@ -198,12 +212,13 @@ impl<'a> ReportContext<'a> {
     pub(super) fn states(&self) -> &[NodeState] {
         self.states.get_or_init(|| {
             let mut states = self.recording.states.clone();
+            let mut stop_times = BTreeMap::new();
             let mut next_report_time = Duration::MAX;
             for state in states.iter_mut().rev() {
                 if state.says == StateChange::Nothing {
-                    let stop_time =
-                        self.stop_times(&state.node).into_iter().find(|at| (state.at..=next_report_time).contains(at));
-                    state.at = stop_time.unwrap_or(state.at);
+                    let times = stop_times.entry(state.node.clone()).or_insert_with(|| self.stop_times(&state.node));
+                    let next_stop = times.get(times.partition_point(|at| *at < state.at)).copied();
+                    state.at = next_stop.filter(|at| *at <= next_report_time).unwrap_or(state.at);
                 } else {
                     next_report_time = state.at;
                 }

@@ -1,16 +1,18 @@
 //! The chronological table of events that led to a violation.
 //!
 //! The table lists the counterexample's operations, the effective faults, the nodes' log lines, and the messages that
-//! mention the same keys or values.
+//! belong to these operations or to the account.
 
 use std::collections::BTreeSet;
 use std::fmt;
+use std::ops::RangeInclusive;
 use std::time::Duration;
 
 use maud::html;
 use netsplit_checker::{Evidence, Operation, Value};
 use serde::Serialize;
 
+use super::account::operations::written_value;
 use super::axis::Axis;
 use super::context::ReportContext;
 use super::document::Block;
@@ -176,7 +178,7 @@ fn build_table(
     events.extend(fault_events(context, window_end));
     events.extend(exit_events(context, window_start, window_end));
     events.extend(log_events(context, window_start, window_end));
-    events.extend(message_events(context, terms, window_start, window_end));
+    events.extend(message_events(context, related_messages(context, operations, terms, window_start..=window_end)));
     let mut ranked_indices: Vec<usize> = (0..events.len()).collect();
     // If the table is full, events are dropped by priority. Within a priority, the events farthest from any operation
     // or fault start are dropped first.
@@ -334,26 +336,49 @@ fn search_terms(context: &ReportContext<'_>, evidence: &Evidence, operations: &[
     operation_terms.chain([key]).collect()
 }
 
-/// Returns the messages between nodes that mention any of the search terms, noting which were delayed or lost.
-/// Identical messages sent to several nodes at the same time share one row.
-fn message_events(
-    context: &ReportContext<'_>,
+/// Returns the messages that concern `operations` and were sent during `window`, each with its text.
+fn related_messages<'r>(
+    context: &ReportContext<'r>,
+    operations: &[&Operation<'_>],
     terms: &BTreeSet<String>,
-    window_start: Duration,
-    window_end: Duration,
-) -> Vec<Event> {
+    window: RangeInclusive<Duration>,
+) -> Vec<(TracedMessage<'r>, String)> {
+    let messages = message_trace::trace_messages(context, |sent, _| window.contains(&sent)).into_iter();
+
+    // The messages of real programs have no recorded parents, so only their contents can tell.
+    if context.case.plan.cluster.is_some() {
+        // A single character would match every message.
+        let terms = SearchTerms::new(terms.iter().filter(|name| name.len() > 1));
+        return messages.filter_map(|message| message.text_mentioning(&terms).map(|text| (message, text))).collect();
+    }
+
+    let indexes: BTreeSet<u64> = operations.iter().map(|operation| operation.index()).collect();
+    let sent_messages = context.recording.contents.annotations.causes.messages.iter();
+    let own_messages =
+        sent_messages.filter(|sent| sent.parents.operation.is_some_and(|index| indexes.contains(&index)));
+    let mut log_indexes: BTreeSet<usize> = own_messages.map(|sent| sent.log_index).collect();
+    log_indexes.extend(context.account().iter().flat_map(|account| &account.messages).map(|message| message.log_index));
+
+    // A batch or a datagram can carry a write without having its operation as a parent.
+    let values: Vec<String> =
+        operations.iter().filter_map(|write| written_value(write)).filter(|value| value.len() > 1).collect();
+    let values = SearchTerms::new(&values);
+    let related = messages.filter(|message| log_indexes.contains(&message.log_index) || message.has_word(&values));
+    related.map(|message| (message.clone(), message.text())).collect()
+}
+
+/// Returns the rows of the messages between nodes, noting which were delayed or lost. Identical messages sent to several
+/// nodes at the same time share one row.
+fn message_events(context: &ReportContext<'_>, messages: Vec<(TracedMessage<'_>, String)>) -> Vec<Event> {
     let mut events: Vec<Event> = Vec::new();
     let mut previous_key: Option<(u16, Duration, String)> = None;
     // The number of messages in the last row.
     let mut message_count = 0;
-    // A single character would match every message.
-    let terms = SearchTerms::new(terms.iter().filter(|name| name.len() > 1));
-    for message in message_trace::trace_messages(context, |sent, _| sent >= window_start && sent <= window_end) {
+    for (message, text) in messages {
         let endpoints = [message.from, message.to].map(|host_index| host_name(context, host_index));
         if endpoints.contains(&CLIENTS) {
             continue;
         }
-        let Some(text) = message.text_mentioning(&terms) else { continue };
         let text = format!("{}{}", formatting::truncate_to(&text, MAX_TEXT_CHARS), delivery_suffix(&message));
         let dedup_key = (message.from, message.sent_at, text.clone());
         message_count = if previous_key.as_ref() == Some(&dedup_key) { message_count + 1 } else { 1 };

@@ -57,6 +57,14 @@ pub(super) fn section(context: &ReportContext<'_>) -> Option<Section> {
 
 /// Returns the first failure mode that requires only faults that occurred in the run.
 pub(super) fn find_cause(context: &ReportContext<'_>) -> Option<Cause> {
+    possible_causes(context, candidate_failures(context)).into_iter().next()
+}
+
+/// Returns those of `failures` that require only faults that occurred in the run.
+pub(super) fn possible_causes(
+    context: &ReportContext<'_>,
+    failures: impl IntoIterator<Item = &'static FailureMode>,
+) -> Vec<Cause> {
     let mut injected_families: BTreeSet<&str> = context.case.schedule.iter().map(|step| step.fault.family()).collect();
     if !context.case.dead.is_empty() {
         injected_families.insert("crash");
@@ -67,13 +75,12 @@ pub(super) fn find_cause(context: &ReportContext<'_>) -> Option<Cause> {
     if protocol_trace::has_failover(context) {
         injected_families.insert(step_conditions::FAILOVER);
     }
-    candidate_failures(context).into_iter().find_map(|failure| {
-        let steps = failure
-            .steps
-            .iter()
-            .map(|step| step_conditions::select_alternative(step, &injected_families).map(str::to_owned));
-        Some(Cause { failure, steps: steps.collect::<Option<Vec<String>>>()? })
-    })
+
+    let select_step = |step: &&str| step_conditions::select_alternative(step, &injected_families).map(str::to_owned);
+    let to_cause = |failure: &'static FailureMode| {
+        Some(Cause { failure, steps: failure.steps.iter().map(select_step).collect::<Option<Vec<String>>>()? })
+    };
+    failures.into_iter().filter_map(to_cause).collect()
 }
 
 /// Returns the deliberate bug that is confirmed as the cause of the violation.
@@ -102,7 +109,14 @@ fn candidate_failures(context: &ReportContext<'_>) -> Vec<&'static FailureMode> 
         // The failure modes of a buggy variant describe its bug, which an allowed anomaly does not need.
         None if context.exceeds_guarantee() && context.case.applicable_claim().weakened => return Vec::new(),
         None => context.case.system,
-        Some(Attribution::Confirmed(system, _)) => return system.story.explanations(anomaly).collect(),
+        // The steps of a preset may name its own values of the parameters.
+        Some(Attribution::Confirmed(system, _)) => {
+            let own_version = |failure: &'static FailureMode| {
+                let own_failures = context.case.system.story.failures;
+                own_failures.iter().find(|own| own.remedy == failure.remedy).unwrap_or(failure)
+            };
+            return system.story.explanations(anomaly).map(own_version).collect();
+        }
         Some(Attribution::ControlFails(control)) => control,
         Some(Attribution::NoFailover | Attribution::NeedsFaults(_) | Attribution::Untested) => {
             return duplication_failures.chain(generic_failures).collect();

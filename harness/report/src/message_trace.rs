@@ -44,6 +44,8 @@ pub struct TracedMessage<'a> {
     pub(crate) size_bytes: u32,
     /// Identifies the connection by the port of the host that opened it, and by whether that host is the sender.
     pub connection: (u16, bool),
+    /// The position of the send in the message log.
+    pub(crate) log_index: usize,
     /// The first bytes of the payload, if they were recorded.
     content: &'a [u8],
     /// The decoded protocol messages that end in this packet. Empty if the connection has no protocol reader.
@@ -84,18 +86,6 @@ impl TracedMessage<'_> {
     /// Returns whether the recorded part of the payload has `word`.
     pub(crate) fn mentions(&self, word: &str) -> bool {
         crate::replicas::contains_word(self.content, word)
-    }
-
-    /// Returns whether the message consists of the same frame twice, or repeats `earlier` on the same connection. Frames
-    /// between nodes have request IDs, so only the network repeats them.
-    pub(crate) fn is_duplicate(&self, earlier: &[&TracedMessage<'_>]) -> bool {
-        let second_half = self.content.get(self.size_bytes as usize / 2..).unwrap_or_default();
-        let is_same = |other: &&TracedMessage<'_>| {
-            (other.from, other.to, other.connection, other.content)
-                == (self.from, self.to, self.connection, self.content)
-        };
-        !self.is_redis_command()
-            && ((!second_half.is_empty() && self.content.starts_with(second_half)) || earlier.iter().any(is_same))
     }
 
     /// Returns whether the message starts with a Redis command.
@@ -190,13 +180,15 @@ fn match_deliveries<'a>(messages: &'a [Message], contents: &'a MessageContents) 
     for (position, (message, content)) in contents.pair_with_prefixes(messages).enumerate() {
         let connection = (message.from, message.to, message.port, message.dialled);
         match message.what {
-            MessageEvent::Connect => traced_messages.push(new_traced_message(message, content)),
-            MessageEvent::Lose => traced_messages
-                .push(TracedMessage { outcome: DeliveryOutcome::Lost, ..new_traced_message(message, content) }),
+            MessageEvent::Connect => traced_messages.push(new_traced_message(position, message, content)),
+            MessageEvent::Lose => traced_messages.push(TracedMessage {
+                outcome: DeliveryOutcome::Lost,
+                ..new_traced_message(position, message, content)
+            }),
             MessageEvent::Send => {
                 in_flight.entry(connection).or_default().push_back((traced_messages.len(), message.size_bytes));
                 let texts = readers.read(message, contents.full_payload(position).unwrap_or(content));
-                traced_messages.push(TracedMessage { texts, ..new_traced_message(message, content) });
+                traced_messages.push(TracedMessage { texts, ..new_traced_message(position, message, content) });
             }
             MessageEvent::Deliver => {
                 let Some(queue) = in_flight.get_mut(&connection).filter(|queue| !queue.is_empty()) else {
@@ -213,7 +205,7 @@ fn match_deliveries<'a>(messages: &'a [Message], contents: &'a MessageContents) 
     traced_messages
 }
 
-fn new_traced_message<'a>(message: &Message, content: &'a [u8]) -> TracedMessage<'a> {
+fn new_traced_message<'a>(log_index: usize, message: &Message, content: &'a [u8]) -> TracedMessage<'a> {
     TracedMessage {
         from: message.from,
         to: message.to,
@@ -221,6 +213,7 @@ fn new_traced_message<'a>(message: &Message, content: &'a [u8]) -> TracedMessage
         outcome: DeliveryOutcome::Unread,
         size_bytes: message.size_bytes,
         connection: (message.port, message.dialled),
+        log_index,
         content,
         texts: Vec::new(),
     }
@@ -248,7 +241,7 @@ fn classify_outcome(context: &ReportContext<'_>, traced_message: &TracedMessage<
         |to| is_blocked_by_fault(context, traced_message.from, traced_message.to, traced_message.sent_at, to);
     match traced_message.arrival_time() {
         None if matches!(traced_message.outcome, DeliveryOutcome::Lost) => DeliveryOutcome::Lost,
-        Some(at) if at > expected_arrival + DELAY_TOLERANCE && is_blocked_before(at) => DeliveryOutcome::Delayed(at),
+        Some(at) if is_late(context, traced_message) && is_blocked_before(at) => DeliveryOutcome::Delayed(at),
         Some(at) => DeliveryOutcome::Arrived(at),
         None if is_blocked_before(expected_arrival) => DeliveryOutcome::Lost,
         // The log does not record whether a connection attempt succeeded. No fault blocked this attempt, so it
@@ -256,6 +249,12 @@ fn classify_outcome(context: &ReportContext<'_>, traced_message: &TracedMessage<
         None if traced_message.is_connection_attempt() => DeliveryOutcome::Arrived(expected_arrival),
         None => DeliveryOutcome::Unread,
     }
+}
+
+/// Returns whether a message arrived much later than the latency of its link allows.
+pub(crate) fn is_late(context: &ReportContext<'_>, message: &TracedMessage<'_>) -> bool {
+    let expected_arrival = message.sent_at + latency(context, message.from, message.to);
+    message.arrival_time().is_some_and(|at| at > expected_arrival + DELAY_TOLERANCE)
 }
 
 /// Returns the one-way latency between two hosts.

@@ -43,12 +43,6 @@ impl<'s, 'a> Scope<'s, 'a> {
     }
 }
 
-/// Returns whether `operation` was sent to `node` and was in progress at the time `at`.
-pub(super) fn is_running(context: &ReportContext<'_>, operation: &Operation<'_>, node: &str, at: Duration) -> bool {
-    operation.invocation.node.as_deref() == Some(node)
-        && (operation.invocation.time..=context.end_time(operation)).contains(&at)
-}
-
 /// A sentence and the time to which it refers.
 pub(super) type TimedSentence = (Duration, String);
 
@@ -58,10 +52,10 @@ pub(super) fn describe_steps(context: &ReportContext<'_>) -> Vec<TimedSentence> 
     let events = &context.recording.contents.annotations.protocol_events;
     let events = &events[..events.partition_point(|event| event.at <= scope.end)];
     [
-        transaction_trace::describe(context, &scope, events).unwrap_or_default(),
+        transaction_trace::describe(context, &scope).unwrap_or_default(),
         keep_most_recent(describe_ignored_logs(events)),
-        keep_most_recent(describe_stand_ins(context, &scope, events)),
-        describe_dropped_hints(context, &scope, events).into_iter().collect(),
+        keep_most_recent(describe_stand_ins(context, &scope)),
+        describe_dropped_hints(context, &scope).into_iter().collect(),
     ]
     .concat()
 }
@@ -101,14 +95,12 @@ fn describe_ignored_logs(events: &[ProtocolEvent]) -> Vec<TimedSentence> {
 }
 
 /// Names the replicas that a node stood in for during each operation of the counterexample.
-fn describe_stand_ins(
-    context: &ReportContext<'_>,
-    scope: &Scope<'_, '_>,
-    events: &[ProtocolEvent],
-) -> Vec<TimedSentence> {
+fn describe_stand_ins(context: &ReportContext<'_>, scope: &Scope<'_, '_>) -> Vec<TimedSentence> {
     let sentences = scope.operations.iter().filter_map(|operation| {
-        let replicas = events.iter().filter_map(|event| match &event.step {
-            ProtocolStep::StoodIn(replica) if is_running(context, operation, &event.node, event.at) => Some(&**replica),
+        let steps =
+            context.protocol_steps().filter(|(event, _)| event.at <= context.end_time(operation).min(scope.end));
+        let replicas = steps.filter_map(|(event, index)| match &event.step {
+            ProtocolStep::StoodIn(replica) if index == Some(operation.index()) => Some(&**replica),
             _ => None,
         });
         let replicas: Vec<&str> = replicas.collect::<BTreeSet<_>>().into_iter().collect();
@@ -124,18 +116,16 @@ fn describe_stand_ins(
 }
 
 /// Names the replicas whose hints were dropped by the node that served a lost write.
-fn describe_dropped_hints(
-    context: &ReportContext<'_>,
-    scope: &Scope<'_, '_>,
-    events: &[ProtocolEvent],
-) -> Option<TimedSentence> {
+fn describe_dropped_hints(context: &ReportContext<'_>, scope: &Scope<'_, '_>) -> Option<TimedSentence> {
     scope.operations.iter().filter(|operation| operation.f() != "read").find_map(|write| {
         let node = write.invocation.node.as_deref()?;
         let mut drop_times: BTreeMap<&str, Duration> = BTreeMap::new();
         let mut stand_ins = BTreeSet::new();
-        for event in events.iter().filter(|event| &*event.node == node) {
+        for (event, index) in
+            context.protocol_steps().filter(|(event, _)| &*event.node == node && event.at <= scope.end)
+        {
             match &event.step {
-                ProtocolStep::StoodIn(replica) if is_running(context, write, node, event.at) => {
+                ProtocolStep::StoodIn(replica) if index == Some(write.index()) => {
                     stand_ins.insert(replica);
                 }
                 ProtocolStep::DroppedHints(replica) if stand_ins.contains(replica) => {

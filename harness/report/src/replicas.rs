@@ -7,6 +7,7 @@ use std::time::Duration;
 
 use netsplit_runtime::annotations::Role;
 use netsplit_runtime::annotations::storage::{DiskWrite, LogEntry, StoredValue};
+use netsplit_runtime::causes::Parents;
 use netsplit_runtime::net::message_log::MessageEvent;
 use netsplit_runtime::node::monitor::states::{NodeState, StateChange};
 
@@ -36,6 +37,8 @@ pub struct Replica<'r> {
     pub log: Vec<(Range<Duration>, &'r LogEntry)>,
     /// The periods in which a fault kept the process stopped.
     pub outages: Vec<Outage>,
+    /// Whether the host reports its values. Otherwise, it may hold anything.
+    pub is_reporting: bool,
     disk_writes: Option<&'r [DiskWrite]>,
 }
 
@@ -49,6 +52,10 @@ pub struct ValueCopy<'r> {
     pub value: StoredValue,
     /// The period ends when the value is replaced or removed, or when the process stops. It can be empty.
     pub period: Range<Duration>,
+    /// What the process was handling when it stored the value.
+    pub stored_by: Parents,
+    /// What the process was handling when it replaced or removed the value.
+    pub ended_by: Parents,
 }
 
 /// A period in which a host's process did not run.
@@ -101,6 +108,7 @@ impl<'r> Replica<'r> {
             roles: Vec::new(),
             log: Vec::new(),
             outages: find_outages(context, &name),
+            is_reporting: storage.reporting_hosts.contains(name.as_str()),
             disk_writes: storage.disk_writes.get(&name).map(Vec::as_slice),
             name,
         };
@@ -110,6 +118,7 @@ impl<'r> Replica<'r> {
             if *state.node != *replica.name {
                 continue;
             }
+            replica.is_reporting |= matches!(state.says, StateChange::Holds(..));
             match &state.says {
                 StateChange::Role(text) => {
                     let untyped_role = || Role { name: text.clone(), is_leader: false, term: None };
@@ -118,7 +127,7 @@ impl<'r> Replica<'r> {
                 }
                 StateChange::Holds(key, text) if is_wanted(key) => {
                     let value = storage.values.get(&index).cloned().or_else(|| text.as_ref().map(StoredValue::new));
-                    replica.set_value(&mut latest_copies, state.at, key, value);
+                    replica.set_value(&mut latest_copies, state.at, key, value, context.parents_of_state(index));
                 }
                 // A reset has no exact time, so the outages decide when a process forgets.
                 StateChange::Holds(..) | StateChange::Nothing => {}
@@ -152,19 +161,22 @@ impl<'r> Replica<'r> {
         at: Duration,
         key: &'r str,
         value: Option<StoredValue>,
+        parents: Parents,
     ) {
         let period = self.until_stop(at);
         let latest_copy = latest_copies.get(key).map(|position| &mut self.copies[*position]);
         if let Some(copy) = latest_copy.filter(|copy| at <= copy.period.end) {
             if Some(&copy.value) == value.as_ref() {
                 copy.period.end = period.end;
+                copy.ended_by = Parents::default();
                 return;
             }
             copy.period.end = at;
+            copy.ended_by = parents;
         }
         if let Some(value) = value {
             latest_copies.insert(key, self.copies.len());
-            self.copies.push(ValueCopy { key, value, period });
+            self.copies.push(ValueCopy { key, value, period, stored_by: parents, ended_by: Parents::default() });
         }
     }
 
@@ -187,6 +199,7 @@ impl<'r> Replica<'r> {
             match self.copies.iter_mut().rfind(|previous| previous.key == copy.key) {
                 Some(previous) if previous.value == value && previous.period.end == copy.period.start => {
                     previous.period.end = copy.period.end;
+                    previous.ended_by = copy.ended_by;
                 }
                 _ => self.copies.push(ValueCopy { value, ..copy }),
             }
@@ -266,7 +279,12 @@ impl<'r> ValueCopy<'r> {
     /// Returns the value that a log entry writes, as held for `period`.
     pub fn from_log_entry(period: &Range<Duration>, entry: &'r LogEntry) -> Option<ValueCopy<'r>> {
         let (key, text) = entry.write.as_ref()?;
-        Some(ValueCopy { key, value: StoredValue::new(text), period: period.clone() })
+        Some(ValueCopy::logged(key, text, period.clone(), entry))
+    }
+
+    /// Returns one of the values of a log entry.
+    pub(crate) fn logged(key: &'r str, text: &str, period: Range<Duration>, entry: &LogEntry) -> ValueCopy<'r> {
+        ValueCopy { key, value: StoredValue::new(text), period, stored_by: entry.parents, ended_by: Parents::default() }
     }
 }
 

@@ -11,12 +11,14 @@ use netsplit_runtime::node::monitor::states::{NodeState, StateChange};
 use super::account::scene::find_violation;
 use super::context::ReportContext;
 use super::formatting::{format_list, format_timestamp};
-use super::protocol_trace::{Scope, TimedSentence, is_running};
+use super::protocol_trace::{Scope, TimedSentence};
 
 /// The reported steps of one transaction.
 struct Transaction<'e> {
     id: &'e str,
     coordinator: &'e str,
+    /// The operation for which a node took the first step.
+    operation: Option<u64>,
     steps: Vec<(TransactionStep, &'e ProtocolEvent)>,
 }
 
@@ -63,13 +65,9 @@ impl<'e> Transaction<'e> {
         participants.iter().any(holds_part) && !participants.iter().all(holds_part)
     }
 
-    /// Returns the client operation that started the transaction, unless several operations could have started it.
+    /// Returns the client operation that started the transaction.
     fn client_operation<'s, 'a>(&self, context: &'s ReportContext<'a>) -> Option<&'s Operation<'a>> {
-        let prepare_time = self.events(TransactionStep::Prepared).next()?.at;
-        let mut candidates = context.operations.iter().filter(|operation| {
-            is_running(context, operation, self.coordinator, prepare_time) && operation.f() != "read"
-        });
-        candidates.next().filter(|_| candidates.next().is_none())
+        context.operation(self.operation?)
     }
 
     /// Describes the steps up to the time `end`.
@@ -123,12 +121,8 @@ impl<'e> Transaction<'e> {
 }
 
 /// Describes a transaction of the counterexample that was only partly applied while another of its operations ran.
-pub(super) fn describe(
-    context: &ReportContext<'_>,
-    scope: &Scope<'_, '_>,
-    events: &[ProtocolEvent],
-) -> Option<Vec<TimedSentence>> {
-    let transactions = group_by_transaction(events);
+pub(super) fn describe(context: &ReportContext<'_>, scope: &Scope<'_, '_>) -> Option<Vec<TimedSentence>> {
+    let transactions = group_by_transaction(context, scope.end);
     if let Some(transaction) = scope.item.and_then(|id| transactions.get(id)) {
         return Some(transaction.sentences(context, scope.end));
     }
@@ -154,8 +148,7 @@ pub(super) fn describe(
 /// Returns whether a participant discarded its part of the operation `index`, although the coordinator decided to
 /// commit or another participant applied its part.
 pub(super) fn was_aborted_by_a_participant(context: &ReportContext<'_>, index: u64) -> bool {
-    let events = &context.recording.contents.annotations.protocol_events;
-    group_by_transaction(events).values().any(|transaction| {
+    group_by_transaction(context, Duration::MAX).values().any(|transaction| {
         let has_step = |step| transaction.events(step).next().is_some();
         has_step(TransactionStep::Aborted)
             && (has_step(TransactionStep::DecidedToCommit) || has_step(TransactionStep::Applied))
@@ -165,13 +158,13 @@ pub(super) fn was_aborted_by_a_participant(context: &ReportContext<'_>, index: u
 
 /// Returns the client operation that started the transaction with this ID.
 pub(super) fn find_client_operation<'s, 'a>(context: &'s ReportContext<'a>, id: &str) -> Option<&'s Operation<'a>> {
-    group_by_transaction(&context.recording.contents.annotations.protocol_events).get(id)?.client_operation(context)
+    group_by_transaction(context, Duration::MAX).get(id)?.client_operation(context)
 }
 
-/// Returns the steps of a node in order, each with the index of its client operation if that is certain.
+/// Returns the steps of a node in order, each with the index of its client operation.
 pub(super) fn steps_at(context: &ReportContext<'_>, node: &str) -> Vec<(Duration, u64, TransactionStep)> {
     let mut steps = Vec::new();
-    for transaction in group_by_transaction(&context.recording.contents.annotations.protocol_events).values() {
+    for transaction in group_by_transaction(context, Duration::MAX).values() {
         if let Some(operation) = transaction.client_operation(context) {
             let own_steps = transaction.steps.iter().filter(|(_, event)| *event.node == *node);
             steps.extend(own_steps.map(|(step, event)| (event.at, operation.index(), *step)));
@@ -181,12 +174,13 @@ pub(super) fn steps_at(context: &ReportContext<'_>, node: &str) -> Vec<(Duration
     steps
 }
 
-fn group_by_transaction(events: &[ProtocolEvent]) -> BTreeMap<&str, Transaction<'_>> {
+/// Returns the transactions with their steps up to the time `end`.
+fn group_by_transaction<'e>(context: &ReportContext<'e>, end: Duration) -> BTreeMap<&'e str, Transaction<'e>> {
     let mut transactions: BTreeMap<&str, Transaction<'_>> = BTreeMap::new();
-    for event in events {
+    for (event, operation) in context.protocol_steps().take_while(|(event, _)| event.at <= end) {
         if let ProtocolStep::Transaction { id, coordinator, step } = &event.step {
-            let transaction = transactions.entry(id).or_insert(Transaction { id, coordinator, steps: Vec::new() });
-            transaction.steps.push((*step, event));
+            let new_transaction = Transaction { id, coordinator, operation, steps: Vec::new() };
+            transactions.entry(id).or_insert(new_transaction).steps.push((*step, event));
         }
     }
     transactions

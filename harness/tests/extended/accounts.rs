@@ -1,5 +1,6 @@
 //! Checks the account of an anomaly against the recording, for every buggy variant and for a user's own system.
 
+use std::sync::Mutex;
 use std::time::Duration;
 
 use netsplit::judge::Overall;
@@ -11,8 +12,11 @@ use netsplit::sweep::planted_bugs::bugs::BUGS;
 use netsplit_report::context::ReportContext;
 use netsplit_report::{Report, account, replicas};
 
+use self::account_experiment::Verdict;
 use crate::claims::{check_in_parallel, generate_case};
 
+#[path = "../../report/src/tests/account_experiment.rs"]
+mod account_experiment;
 #[path = "../../report/src/tests/account_oracle.rs"]
 mod account_oracle;
 #[path = "../../template/lib.rs"]
@@ -22,8 +26,8 @@ mod own_system;
 /// The gallery and the detection table use only seeds below 500.
 const FIRST_SEED: u64 = 90_000;
 
-/// Checks the account of the first invalid run, and returns the kinds of its facts.
-fn check_first_failure(case_for: impl Fn(u64) -> Case) -> Result<Vec<&'static str>, String> {
+/// Checks the account of the first invalid run. Returns the kinds of its facts, and the results of its experiments.
+fn check_first_failure(case_for: impl Fn(u64) -> Case) -> Result<(Vec<&'static str>, Vec<Verdict>), String> {
     let mut trials =
         (FIRST_SEED..FIRST_SEED + 500).map(|seed| Trial::run(case_for(seed)).expect("the run needs no program"));
     let Trial { case, recording, results } =
@@ -31,14 +35,24 @@ fn check_first_failure(case_for: impl Fn(u64) -> Case) -> Result<Vec<&'static st
     let context = ReportContext::new(&Report { case, recording, results, replay: "", frequency: None });
     let account = context.account().ok_or_else(|| format!("{} has no account", context.run_label()))?;
     assert!(account.figure(&context).0.contains("<rect"));
-    Ok(account_oracle::check(&context, &account)?.into_iter().collect())
+    let kinds = account_oracle::check(&context, &account)?.into_iter().collect();
+    Ok((kinds, account_experiment::check(&context, &account)?))
 }
 
 #[test]
 fn every_buggy_variant_has_an_account_that_matches_its_recording() {
+    let all_verdicts = Mutex::new(Vec::new());
     check_in_parallel(BUGS, |bug| {
-        check_first_failure(|seed| generate_case(bug.system, bug.workload, bug.nemesis, seed)).map(drop)
+        let (_, verdicts) = check_first_failure(|seed| generate_case(bug.system, bug.workload, bug.nemesis, seed))?;
+        all_verdicts.lock().unwrap().extend(verdicts);
+        Ok(())
     });
+
+    // A wrong parent would leave its change in place, so substitutes must be rare.
+    let verdicts = all_verdicts.into_inner().unwrap();
+    let substitute_count = verdicts.iter().filter(|verdict| **verdict == Verdict::Substituted).count();
+    println!("{substitute_count} of {} messages had a substitute", verdicts.len());
+    assert!(verdicts.len() > 2 * BUGS.len() && 20 * substitute_count < verdicts.len());
 }
 
 #[test]
@@ -52,6 +66,7 @@ fn a_users_system_gets_an_account_if_it_reports_its_values() {
         time_limit: Duration::from_secs(10),
         ..Config::default()
     };
-    let kinds = check_first_failure(|seed| Case::generate(seed, &config, &registry).unwrap()).unwrap();
+    let (kinds, verdicts) = check_first_failure(|seed| Case::generate(seed, &config, &registry).unwrap()).unwrap();
     assert!(kinds.contains(&"acknowledged") && kinds.contains(&"consulted"), "{kinds:?}");
+    assert!(!verdicts.is_empty() && !verdicts.contains(&Verdict::Substituted), "{verdicts:?}");
 }

@@ -6,7 +6,9 @@ use std::ops::RangeInclusive;
 use std::time::Duration;
 
 use netsplit_checker::{Evidence, Operation, Outcome};
+use netsplit_runtime::annotations::storage::StoredValue;
 use netsplit_runtime::annotations::{ProtocolEvent, ProtocolStep};
+use netsplit_runtime::causes::Parents;
 use netsplit_runtime::node::monitor::states::StateChange;
 use netsplit_runtime::node::monitor::{Invariant, Violation};
 
@@ -14,7 +16,7 @@ use super::operations::{includes, is_read, precedes, seen_value, written_value};
 use super::requests::result_for_key;
 use super::restarts::{add_broken_promise, add_restarts, is_recovered};
 use super::scene::{Aspect, find_violation, names_key, reported_keys};
-use super::{Account, Fact, FactKind, Origin, Scene};
+use super::{Account, Fact, FactKind, Scene};
 use crate::context::ReportContext;
 use crate::counterexample::counterexample_operations;
 use crate::message_trace::DeliveryOutcome;
@@ -183,51 +185,71 @@ fn first_excess(scene: &Scene<'_, '_>) -> Option<Duration> {
     scene.replicas.iter().flat_map(|replica| &replica.copies).filter(is_excess).map(|copy| copy.period.start).min()
 }
 
-/// Adds the last changes of the keys. Hosts that follow another host's change share its fact.
-fn add_changes<'r>(account: &mut Account<'r>, scene: &Scene<'_, 'r>, period: &RangeInclusive<Duration>) {
+/// A change of one key on one host.
+struct Change<'a> {
+    at: Duration,
+    host: &'a str,
+    key: &'a str,
+    value: Option<&'a StoredValue>,
+    parents: Parents,
+}
+
+/// Returns the changes in order. A host that follows the change of other hosts joins their group.
+fn group_changes<'a>(scene: &'a Scene<'_, '_>, period: &RangeInclusive<Duration>) -> Vec<Vec<Change<'a>>> {
     let mut changes = Vec::new();
     for replica in &scene.replicas {
         for (position, copy) in replica.copies.iter().enumerate() {
+            let change = |at, value, parents| Change { at, host: &replica.name, key: copy.key, value, parents };
             if !is_recovered(replica, position) {
-                changes.push((copy.period.start, &replica.name, copy.key, Some(&copy.value)));
+                changes.push(change(copy.period.start, Some(&copy.value), copy.stored_by));
             }
             let end = copy.period.end;
             if replica.outage_at(end).is_none() && replica.copies_at(end).all(|next| next.key != copy.key) {
-                changes.push((end, &replica.name, copy.key, None));
+                changes.push(change(end, None, copy.ended_by));
             }
         }
     }
-    changes.retain(|(at, ..)| period.contains(at));
-    changes.sort_by_key(|(at, ..)| *at);
+    changes.retain(|change| period.contains(&change.at));
+    changes.sort_by_key(|change| change.at);
 
-    let mut facts: Vec<Fact> = Vec::new();
-    for (at, host, key, value) in changes {
-        let kind = FactKind::Changed { key: key.to_owned(), value: value.cloned(), origin: Origin::default() };
-        match facts.iter_mut().rfind(|fact| fact.kind == kind).filter(|fact| !fact.hosts.contains(host)) {
-            Some(fact) => {
-                fact.hosts.push(host.clone());
-                fact.until = at;
-            }
-            None => facts.push(Fact { at, until: at, hosts: vec![host.clone()], kind }),
+    let mut groups: Vec<Vec<Change<'a>>> = Vec::new();
+    for change in changes {
+        let same_change = groups.iter_mut().rfind(|group| (group[0].key, group[0].value) == (change.key, change.value));
+        match same_change.filter(|group| group.iter().all(|other| other.host != change.host)) {
+            Some(group) => group.push(change),
+            None => groups.push(vec![change]),
         }
     }
+    groups
+}
 
+/// Adds the last changes of the keys, and the messages that caused them.
+fn add_changes<'r>(account: &mut Account<'r>, scene: &Scene<'_, 'r>, period: &RangeInclusive<Duration>) {
+    let groups = group_changes(scene, period);
     let has_decision = account.facts.iter().any(|fact| matches!(fact.kind, FactKind::Decided(_)));
     let has_client_keys = scene.context.operations.iter().any(|operation| !operation.invocation.key.is_nil());
+
     // An incident explains more than a change does, so it takes the place of one.
-    for mut fact in last(&facts, MAX_CHANGES.saturating_sub(account.facts.len())).iter().cloned() {
-        if let FactKind::Changed { key, value, origin } = &mut fact.kind {
-            *origin = scene.origin(&fact.hosts[0], key, value.as_ref(), fact.at);
-            origin.operation.take_if(|index| {
-                scene.context.operation(*index).is_some_and(|write| scene.context.end_time(write) < fact.at)
-            });
-            // Background work adds nothing to the decision that it led to.
-            if has_decision && has_client_keys && origin.operation.is_none() {
-                continue;
-            }
-            account.messages.extend(scene.trigger(&fact.hosts[0], key, value.as_ref(), fact.at).cloned());
+    for group in last(&groups, MAX_CHANGES.saturating_sub(account.facts.len())) {
+        let Change { at, key, value, parents, .. } = group[0];
+        let mut origin = scene.origin(parents);
+        // Background work adds nothing to the decision that it led to.
+        if has_decision && has_client_keys && origin.operation.is_none() {
+            continue;
         }
-        account.facts.push(fact);
+        origin
+            .operation
+            .take_if(|index| scene.context.operation(*index).is_none_or(|own| scene.context.end_time(own) < at));
+
+        for change in group {
+            account.add_effect(scene, change.parents, change.host, key, change.at);
+        }
+        account.facts.push(Fact {
+            at,
+            until: group[group.len() - 1].at,
+            hosts: group.iter().map(|change| change.host.to_owned()).collect(),
+            kind: FactKind::Changed { key: key.to_owned(), value: value.cloned(), origin },
+        });
     }
 }
 
@@ -274,12 +296,12 @@ fn add_elections<'r>(account: &mut Account<'r>, scene: &Scene<'_, 'r>, end: Dura
 /// Adds the first lost message that carried the value of a write.
 fn add_dropped_message<'r>(account: &mut Account<'r>, scene: &Scene<'_, 'r>, write: &Operation<'r>, end: Duration) {
     let Some(value) = write.invocation.value.as_text() else { return };
-    let mut messages = scene.sent_during(write.invocation.time..=end).filter(|message| message.mentions(value));
+    let mut messages = scene.messages.iter().filter(|message| message.sent_at <= end && message.mentions(value));
     if let Some(message) = messages.find(|message| message.outcome == DeliveryOutcome::Lost) {
         let resent_at =
             messages.find(|later| later.to == message.to && later.arrival_time().is_some()).map(|later| later.sent_at);
         let kind = FactKind::Dropped { sender: scene.sender(message).to_owned(), value: value.to_owned(), resent_at };
         account.add(message.sent_at, scene.receiver(message), kind);
-        account.messages.push(message.clone());
+        account.add_message(Some(message));
     }
 }

@@ -1,14 +1,11 @@
 //! Finds the unusual events that can belong to any account: decisions that nodes reported, and duplicated requests.
 
+use std::collections::BTreeSet;
 use std::time::Duration;
 
-use super::operations::{is_read, written_value};
+use super::operations::is_read;
 use super::scene::names_key;
 use super::{Account, FactKind, Scene};
-use crate::message_trace::TracedMessage;
-use crate::plan::CLIENTS;
-use crate::protocol_trace::is_running;
-use crate::unclaimed_faults::{DUPLICATION_FAMILY, has_effect_of};
 
 /// The latest decisions are kept.
 const MAX_DECISIONS: usize = 3;
@@ -28,57 +25,35 @@ impl<'r> Account<'r> {
                 && !is_repeated
             {
                 decisions.add(decision.at, &decision.node, kind);
-                let trigger =
-                    decision.key.as_ref().and_then(|key| scene.trigger(&decision.node, key, None, decision.at));
-                self.messages.extend(trigger.cloned());
+                self.add_message(scene.trigger(decision.parents));
             }
         }
         self.facts.extend(decisions.facts.split_off(decisions.facts.len().saturating_sub(MAX_DECISIONS)));
 
-        if scene.context.case.schedule.iter().any(|step| has_effect_of(&step.fault, DUPLICATION_FAMILY)) {
-            self.add_duplicate(scene, end);
-        }
+        self.add_duplicate(scene, end);
     }
 
-    /// Adds the last request that a node forwarded for a client's write, and that arrived twice.
+    /// Adds the last duplicate of a forwarded write that changed a replica, or that is the anomalous operation. The reply to
+    /// a duplicate can reach the client even if the duplicate changed nothing.
     fn add_duplicate(&mut self, scene: &Scene<'_, 'r>, end: Duration) {
-        let is_request = |message: &&TracedMessage<'_>| {
-            let (_, is_dialed) = message.connection;
-            let role = scene.replica(scene.sender(message)).and_then(|replica| replica.role_at(message.sent_at));
-            is_dialed
-                && scene.sender(message) != CLIENTS
-                && role.is_none_or(|role| !role.is_leader)
-                && message.arrival_time().is_some_and(|arrival| arrival <= end)
-                && scene.keys.iter().any(|key| message.mentions(key))
-        };
-        let requests: Vec<&TracedMessage<'r>> = scene.sent_during(Duration::ZERO..=end).filter(is_request).collect();
-        for (position, request) in requests.iter().enumerate().rev() {
-            if !request.is_duplicate(&requests[..position]) {
-                continue;
-            }
-            let sender = scene.sender(request);
-            let original = requests[..position]
-                .iter()
-                .find(|earlier| earlier.text() == request.text() && earlier.connection == request.connection);
-            let send_times = [request.sent_at, original.unwrap_or(request).sent_at];
-            let write = scene.context.operations.iter().find(|write| {
-                let value = written_value(write).filter(|_| write.invocation.value.as_text().is_some());
-                !is_read(write)
-                    && scene.keys.iter().any(|key| names_key(write, key))
-                    && value.is_none_or(|value| request.mentions(&value))
-                    && send_times.iter().any(|at| is_running(scene.context, write, sender, *at))
-            });
-            if let Some(write) = write
-                && let Some(arrival) = request.arrival_time()
-            {
-                self.add(
-                    arrival,
-                    scene.receiver(request),
-                    FactKind::Duplicated { sender: sender.to_owned(), operation: write.index() },
-                );
-                self.messages.push((*request).clone());
-                return;
-            }
+        let copies = scene.replicas.iter().flat_map(|replica| &replica.copies).map(|copy| copy.stored_by);
+        let entries = scene.replicas.iter().flat_map(|replica| &replica.log).map(|(_, entry)| entry.parents);
+        let applied_requests: BTreeSet<_> = copies.chain(entries).filter_map(|parents| parents.request).collect();
+        let culprit = scene.context.counterexample().and_then(|(_, evidence)| evidence.culprit);
+
+        let duplicates = scene.messages.iter().filter(|message| message.is_duplicate).filter_map(|request| {
+            let (_, is_request) = request.connection;
+            let write = scene.context.operation(request.parents.operation?)?;
+            let is_about_key = !is_read(write) && scene.keys.iter().any(|key| names_key(write, key));
+            let has_effect = applied_requests.contains(&request.id) || culprit == Some(write.index());
+            let arrival = request.arrival_time().filter(|arrival| *arrival <= end)?;
+            (is_request && is_about_key && has_effect).then_some((arrival, request, write.index()))
+        });
+
+        if let Some((arrival, request, operation)) = duplicates.max_by_key(|(arrival, ..)| *arrival) {
+            let kind = FactKind::Duplicated { sender: scene.sender(request).to_owned(), operation };
+            self.add(arrival, scene.receiver(request), kind);
+            self.add_message(Some(request));
         }
     }
 }

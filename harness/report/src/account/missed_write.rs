@@ -6,16 +6,15 @@ use netsplit_checker::{Evidence, Operation};
 use netsplit_runtime::annotations::storage::{StoredValue, Version};
 use netsplit_runtime::node::monitor::states::StateChange;
 
-use super::operations::{MissedWrite, expected_value, is_read, seen_value, text, written_value};
+use super::lineage::CausedMessage;
+use super::operations::{MissedWrite, expected_value, is_read, precedes};
 use super::scene::{self, Aspect, is_copy_of};
-use super::{Account, FactKind, Holder, Obstacle, Reading, Scene};
+use super::{Account, FactKind, Holder, Obstacle, Origin, Reading, Scene};
 use crate::context::ReportContext;
-use crate::message_trace::{self, DeliveryOutcome, TracedMessage};
+use crate::formatting::is_ok;
+use crate::message_trace::{self, DeliveryOutcome};
 use crate::plan::CLIENTS;
-use crate::replicas::{Durability, Replica, ValueCopy, contains_word};
-
-/// The longest time from a response to the cache entry that is attributed to it.
-const MAX_FILL_DELAY: Duration = Duration::from_millis(50);
+use crate::replicas::{Durability, FOREVER, Replica, ValueCopy, contains_word};
 
 /// Returns the account of a missed write, or `None` if the anomaly is of another kind.
 pub(super) fn trace<'r>(context: &ReportContext<'r>, evidence: &Evidence) -> Option<Account<'r>> {
@@ -44,7 +43,8 @@ fn trace_outranked_write<'r>(scene: &Scene<'_, 'r>, missed: &MissedWrite<'r>) ->
         return None;
     }
 
-    let mut account = trace_copies(scene, &older)?;
+    // This account follows the older write, but the anomaly is about the later one.
+    let mut account = Account { is_write_lost: false, ..trace_copies(scene, &older)? };
     let kind = FactKind::Outranked { operation: missed.write.index(), lower, higher };
     account.add(at, missed.write.invocation.node.as_deref()?, kind);
     account.add_consultation(scene, &missed.observer, &scene.keys);
@@ -81,14 +81,15 @@ fn trace_copies<'r>(scene: &Scene<'_, 'r>, missed: &MissedWrite<'r>) -> Option<A
         let reading = readings.iter().find(|reading| reading.host == replica.name);
         if reading.is_some() || new_leader == Some(replica.name.as_str()) {
             tracer.add_obstacle(&mut account, replica, reading.map_or(read_time, |reading| reading.at));
-        } else if let Some((at, kind)) = tracer.find_rejection(replica, read_time) {
-            account.add(at, &replica.name, kind);
+        } else {
+            tracer.add_rejection(&mut account, replica, read_time);
         }
     }
     for reading in &readings {
         tracer.add_cache_fill(&mut account, reading);
     }
 
+    account.is_write_lost = tracer.is_write_lost(&account);
     account.add_incidents(scene, tracer.write_time, read_time);
     account.facts.extend(consultation);
     tracer.add_overlooked_copies(&mut account, &readings);
@@ -121,11 +122,7 @@ impl<'t, 'r> Tracer<'t, 'r> {
             let apply_time = copies.iter().map(|copy| copy.period.start).filter(|start| period.contains(start)).min();
             let period = period.start..apply_time.unwrap_or(period.end);
             let values = entry.values().filter(|(_, value)| *value == self.missed.value);
-            copies.extend(values.map(|(key, value)| ValueCopy {
-                key,
-                value: StoredValue::new(value),
-                period: period.clone(),
-            }));
+            copies.extend(values.map(|(key, value)| ValueCopy::logged(key, value, period.clone(), entry)));
         }
         copies.sort_by_key(|copy| (copy.period.start, copy.period.end));
         copies
@@ -135,6 +132,38 @@ impl<'t, 'r> Tracer<'t, 'r> {
     fn durability(&self, replica: &Replica<'r>, at: Duration) -> Durability {
         let copies = self.copies(replica).into_iter().filter(|copy| copy.period.start <= at);
         copies.map(|copy| replica.durability(&copy, at)).min().unwrap_or(Durability::Unknown)
+    }
+
+    /// Returns whether the write was acknowledged, and every copy ended before the anomaly without a later write replacing it.
+    fn is_write_lost(&self, account: &Account<'r>) -> bool {
+        let write = &self.missed.write;
+        let has_lost_it = |replica: &Replica<'r>| {
+            // A replica that stays down may still have the write on its disk.
+            let is_gone = |copy: &ValueCopy<'_>| {
+                let outage = replica.outage_at(copy.period.end);
+                copy.period.end <= self.read_time && outage.is_none_or(|outage| outage.period.end < FOREVER)
+            };
+            replica.is_reporting && self.copies(replica).iter().all(is_gone)
+        };
+        let is_later_write = |value: &StoredValue| {
+            let authors = self.scene.authors(&self.missed.key, value);
+            let is_later =
+                |author: &&Operation<'_>| !precedes(author, write) && author.index() != self.missed.observer.index();
+            authors.is_empty() || authors.iter().any(is_later)
+        };
+        let is_superseded = account.facts.iter().any(|fact| match &fact.kind {
+            FactKind::Replaced { by: Some(value), .. } | FactKind::Rejected { kept: value, .. } => {
+                is_later_write(value)
+            }
+            _ => false,
+        });
+        let has_deletes =
+            self.scene.context.operations.iter().any(|other| other.f() == "delete" && !precedes(other, write));
+
+        let is_traced = account.facts.iter().any(|fact| {
+            matches!(fact.kind, FactKind::Stopped { .. } | FactKind::Replaced { .. } | FactKind::Rejected { .. })
+        });
+        is_ok(write) && is_traced && !is_superseded && !has_deletes && self.scene.replicas.iter().all(has_lost_it)
     }
 
     fn add_acknowledgment(&self, account: &mut Account<'r>, host: &str) {
@@ -173,8 +202,7 @@ impl<'t, 'r> Tracer<'t, 'r> {
     fn add_fate(&self, account: &mut Account<'r>, replica: &Replica<'r>) {
         let copies = self.copies_before_anomaly(replica);
         let (Some(first), Some(last)) = (copies.first(), copies.last()) else { return };
-        let delivery = self.scene.trigger(&replica.name, first.key, Some(&first.value), first.period.start);
-        account.messages.extend(delivery.cloned());
+        account.add_effect(self.scene, first.stored_by, &replica.name, first.key, first.period.start);
 
         let end = last.period.end;
         if end > self.read_time {
@@ -198,11 +226,10 @@ impl<'t, 'r> Tracer<'t, 'r> {
         let at = copy.period.end;
         let is_successor = |next: &&ValueCopy<'_>| next.key == copy.key && next.period.start == at && next != &copy;
         let value = replica.copies.iter().rfind(is_successor).map(|next| &next.value);
-        let mut origin = self.scene.origin(&replica.name, copy.key, value, at);
-        let author = origin.operation.and_then(|index| self.scene.context.operation(index));
-        let author = author.filter(|author| written_value(author).as_ref() == value.map(|value| &value.text));
-        origin.operation = author.map(Operation::index);
-        account.messages.extend(self.scene.trigger(&replica.name, copy.key, value, at).cloned());
+        let authors = value.map(|value| self.scene.authors(copy.key, value)).unwrap_or_default();
+        let author = authors.first().copied().filter(|_| authors.len() == 1);
+        let mut origin = Origin { operation: author.map(Operation::index), ..self.scene.origin(copy.ended_by) };
+        account.add_effect(self.scene, copy.ended_by, &replica.name, copy.key, at);
 
         // A conditional write that replaced the write had checked an earlier value.
         if let Some(author) = author
@@ -213,7 +240,7 @@ impl<'t, 'r> Tracer<'t, 'r> {
             account.add_consultation(self.scene, author, &self.scene.keys);
         }
         // An old value returns from another replica, and a new value comes from its write.
-        if author.is_some_and(|author| self.scene.context.end_time(author) >= at) {
+        if origin.delayed_since.is_none() && author.is_some_and(|author| self.scene.context.end_time(author) >= at) {
             origin.sender = None;
         }
         account.add(at, &replica.name, FactKind::Replaced { by: value.cloned(), origin });
@@ -253,15 +280,16 @@ impl<'t, 'r> Tracer<'t, 'r> {
             return;
         }
 
-        let carries_write = |message: &&TracedMessage<'_>| {
-            self.scene.receiver(message) == replica.name
+        let carries_write = |message: &&CausedMessage<'_>| {
+            (self.write_time..=deadline).contains(&message.sent_at)
+                && self.scene.receiver(message) == replica.name
                 && self.scene.sender(message) != CLIENTS
                 && message.mentions(&self.missed.value)
         };
-        let message = self.scene.sent_during(self.write_time..=deadline).find(carries_write);
-        account.messages.extend(message.cloned());
-        if let Some((at, kind)) = self.find_rejection(replica, deadline) {
-            return account.add(at, &replica.name, kind);
+        let message = self.scene.messages.iter().find(carries_write);
+        account.add_message(message);
+        if self.add_rejection(account, replica, deadline) {
+            return;
         }
 
         if let Some(obstacle) = self.find_obstacle(replica, message, deadline) {
@@ -273,7 +301,7 @@ impl<'t, 'r> Tracer<'t, 'r> {
     fn find_obstacle(
         &self,
         replica: &Replica<'r>,
-        message: Option<&TracedMessage<'_>>,
+        message: Option<&CausedMessage<'_>>,
         deadline: Duration,
     ) -> Option<Obstacle> {
         let first_copies = self
@@ -306,25 +334,30 @@ impl<'t, 'r> Tracer<'t, 'r> {
         (!self.copies(replica).is_empty() && self.ack_time <= deadline).then_some(Obstacle::Delay)
     }
 
-    /// Finds the time at which a replica received the write and preferred its own value.
-    fn find_rejection(&self, replica: &Replica<'r>, deadline: Duration) -> Option<(Duration, FactKind)> {
+    /// Adds that a replica received the write and preferred its own value. Returns whether it did.
+    fn add_rejection(&self, account: &mut Account<'r>, replica: &Replica<'r>, deadline: Duration) -> bool {
         let rejections = &self.scene.context.recording.contents.annotations.storage.rejections;
         let rejection = rejections.iter().find(|rejection| {
             *rejection.node == *replica.name && rejection.offered.text == self.missed.value && rejection.at <= deadline
-        })?;
+        });
+        let Some(rejection) = rejection else { return false };
+
         let kind =
             FactKind::Rejected { offered: rejection.offered.without_visits(), kept: rejection.kept.without_visits() };
-        Some((rejection.at, kind))
+        account.add(rejection.at, &replica.name, kind);
+        account.add_message(self.scene.trigger(rejection.parents));
+        true
     }
 
     /// Adds an invalidation that came between the write and the fill of a cache, and therefore had no effect.
     fn add_invalidation(&self, account: &mut Account<'r>, reading: &Reading, fill_time: Duration) {
         let removal = StateChange::Holds(reading.key.clone(), None);
-        let invalidation = self.scene.context.recording.states.iter().find(|state| {
+        let invalidation = self.scene.context.recording.states.iter().enumerate().find(|(_, state)| {
             *state.node == *reading.host && (self.write_time..=fill_time).contains(&state.at) && state.says == removal
         });
-        if let Some(state) = invalidation {
-            account.messages.extend(self.scene.trigger(&reading.host, &reading.key, None, state.at).cloned());
+        if let Some((index, state)) = invalidation {
+            let parents = self.scene.context.parents_of_state(index);
+            account.add_effect(self.scene, parents, &reading.host, &reading.key, state.at);
             account.add(state.at, &reading.host, FactKind::Invalidated);
         }
     }
@@ -336,21 +369,11 @@ impl<'t, 'r> Tracer<'t, 'r> {
         let is_read_copy = |copy: &&ValueCopy<'_>| {
             is_copy_of(copy, &reading.key) && copy.value == *value && copy.period.start <= reading.at
         };
-        let Some(at) = copies.rfind(is_read_copy).map(|copy| copy.period.start) else { return };
+        let Some(copy) = copies.rfind(is_read_copy) else { return };
 
-        let context = self.scene.context;
-        let has_value = |operation: &&Operation<'_>| {
-            let own_values = [written_value(operation), seen_value(operation).map(text)];
-            own_values.contains(&Some(value.text.clone()))
-                && operation.invocation.node.as_deref() == Some(&reading.host)
-                && (operation.invocation.time..=context.end_time(operation) + MAX_FILL_DELAY).contains(&at)
-        };
-        // The operation fetched the value from another host. A node may cache it shortly after its response.
-        let fetches = context.operations.iter().filter(has_value).filter_map(|operation| {
-            let visit = self.scene.client_visit(operation)?;
-            (visit.start < visit.end && visit.start < at).then_some((visit.end.abs_diff(at), operation))
-        });
-        let filler = fetches.min_by_key(|(delay, _)| *delay).map(|(_, operation)| operation);
+        let at = copy.period.start;
+        let filler = copy.stored_by.operation.and_then(|index| self.scene.context.operation(index));
+        account.add_effect(self.scene, copy.stored_by, &reading.host, copy.key, at);
         self.add_invalidation(account, reading, at);
         match filler {
             Some(read) if is_read(read) => _ = account.add_consultation(self.scene, read, &self.scene.keys),

@@ -8,10 +8,12 @@
 //! 3. Which replicas did the operation consult, and what did they hold?
 //!
 //! The account knows no design. It reads only the history, the messages, the disk writes and the states that nodes
-//! report, so it works for a user's system too.
+//! report, so it works for a user's system too. It connects them by their recorded parents, and says nothing where a parent is
+//! unknown.
 //!
 //! | Module | Purpose |
 //! |---|---|
+//! | `lineage` | Joins the messages with their parents. |
 //! | `scene` | Selects the keys, replicas and messages that concern the anomaly. |
 //! | `operations` | Finds what an operation wrote and saw, and which write it missed. |
 //! | `requests` | Follows an operation to the replicas that it consulted. |
@@ -23,6 +25,7 @@
 mod changes;
 pub(crate) mod figure;
 mod incidents;
+mod lineage;
 mod log_entry;
 mod missed_write;
 pub(crate) mod operations;
@@ -35,10 +38,11 @@ use std::time::Duration;
 
 use netsplit_runtime::annotations::Role;
 use netsplit_runtime::annotations::storage::{StoredValue, Version};
+use netsplit_runtime::causes::{MessageId, Parents};
 
 use crate::context::ReportContext;
-use crate::message_trace::TracedMessage;
 use crate::replicas::{Durability, Replica};
+use lineage::CausedMessage;
 use scene::Scene;
 
 /// The facts that led to the first anomaly of a run.
@@ -49,6 +53,10 @@ pub struct Account<'r> {
     pub missed_value: Option<String>,
     /// The facts in chronological order.
     pub facts: Vec<Fact>,
+    /// Whether the missed write was acknowledged, and the hosts reported that none of them kept it.
+    pub(crate) is_write_lost: bool,
+    /// The changes that the account attributes to a message.
+    pub effects: Vec<Effect>,
     /// The replicas, with only the keys and log entries that concern the anomaly.
     replicas: Vec<Replica<'r>>,
     /// Whether the operations have several keys, so that a value needs the name of its key.
@@ -56,7 +64,21 @@ pub struct Account<'r> {
     /// The operations that the facts mention.
     operations: Vec<u64>,
     /// The messages that the facts rest on.
-    messages: Vec<TracedMessage<'r>>,
+    pub(crate) messages: Vec<CausedMessage<'r>>,
+}
+
+/// A claim that a message caused a change. Without the message, the change would not happen at that time.
+#[derive(Clone, Debug, PartialEq, Eq)]
+#[non_exhaustive]
+pub struct Effect {
+    /// The message.
+    pub message: MessageId,
+    /// The host that received it.
+    pub host: String,
+    /// The time of the change.
+    pub at: Duration,
+    /// The key that changed, as the host stores it.
+    pub key: String,
 }
 
 /// A statement that is true for some hosts at one time.
@@ -156,14 +178,16 @@ pub enum Obstacle {
     Delay,
 }
 
-/// What preceded a change of a replica.
+/// What a replica was handling when it changed.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 #[non_exhaustive]
 pub struct Origin {
-    /// The operation that wrote the value, or else the only write of the key that was in progress.
+    /// The operation that wrote the value, or for which the replica made the change.
     pub operation: Option<u64>,
-    /// The host whose message about the key had just arrived.
+    /// The peer to whose message the replica reacted.
     pub sender: Option<String>,
+    /// The time at which the peer sent that message, if it arrived late.
+    pub delayed_since: Option<Duration>,
 }
 
 /// What a replica held under a key when an operation consulted it.
@@ -194,6 +218,19 @@ impl<'r> Account<'r> {
         account.facts.sort_by_key(|fact| fact.at);
         account.operations.sort_unstable();
         (!account.facts.is_empty()).then_some(account)
+    }
+
+    /// Shows a message in the figure and in the table of events.
+    fn add_message(&mut self, message: Option<&CausedMessage<'r>>) {
+        let new_message = message.filter(|message| self.messages.iter().all(|shown| shown.id != message.id));
+        self.messages.extend(new_message.cloned());
+    }
+
+    /// Shows the message that made `host` change `key`, if the change has one among its parents.
+    fn add_effect(&mut self, scene: &Scene<'_, 'r>, parents: Parents, host: &str, key: &str, at: Duration) {
+        let Some(message) = scene.trigger(parents) else { return };
+        self.effects.push(Effect { message: message.id, host: host.to_owned(), at, key: key.to_owned() });
+        self.add_message(Some(message));
     }
 
     /// Adds a fact about one host. Equal statements about different hosts become one fact.

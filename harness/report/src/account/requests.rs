@@ -5,12 +5,13 @@ use std::time::Duration;
 
 use netsplit_checker::{Operation, Outcome, Value};
 use netsplit_runtime::annotations::ProtocolStep;
+use netsplit_runtime::causes::Parents;
 
+use super::lineage::CausedMessage;
 use super::operations::{expected_value, includes, seen_value, written_value};
 use super::scene::{client_key, is_copy_of};
 use super::{Account, FactKind, Reading, Scene};
 use crate::lost_append::micro_operations;
-use crate::message_trace::TracedMessage;
 use crate::plan::CLIENTS;
 use crate::replicas::{ValueCopy, contains_word};
 
@@ -23,93 +24,90 @@ pub(super) struct Visit<'r> {
     pub(super) host: &'r str,
     pub(super) start: Duration,
     pub(super) end: Duration,
-    /// The request and its response, if they were found.
-    pub(super) messages: Vec<TracedMessage<'r>>,
+    /// The request and its response, if they are known.
+    exchange: Option<[CausedMessage<'r>; 2]>,
+}
+
+impl Visit<'_> {
+    /// Returns whether work with these parents belongs to the visit.
+    fn includes(&self, parents: Parents) -> bool {
+        self.exchange.as_ref().is_some_and(|[request, _]| parents.handles(request.id))
+    }
+
+    fn is_about(&self, key: &str) -> bool {
+        self.exchange.as_ref().is_some_and(|[request, _]| request.mentions(key))
+    }
 }
 
 impl<'r> Scene<'_, 'r> {
     /// Returns when the node of an operation worked on it.
     pub(super) fn client_visit(&self, operation: &Operation<'r>) -> Option<Visit<'r>> {
         let host = operation.invocation.node.as_deref()?;
-        let start = operation.invocation.time;
         let end = operation.completion.map_or(self.context.end, |completion| completion.time);
-        let client = Visit { host: CLIENTS, start, end, messages: Vec::new() };
+        let requests = self.messages.iter().filter(|message| {
+            message.parents.operation == Some(operation.index())
+                && self.sender(message) == CLIENTS
+                && self.receiver(message) == host
+        });
+        let visits = requests.filter_map(|request| self.visit(request, end));
 
-        // A read of a set sends one request for each key, and other clients may use the same node.
-        let has_key = |message: &TracedMessage<'_>| self.keys.iter().any(|key| message.mentions(key));
-        let is_last = |visit: &Visit<'_>| visit.messages[1].arrival_time() == Some(end);
-        let visits = self.calls(&client, |message| self.receiver(message) == host).into_iter();
-        let candidates = visits.filter(|visit| has_key(&visit.messages[0]) || is_last(visit));
-        let is_set_read = operation.invocation.key.is_nil() && operation.f() == "read";
-        let best = candidates.min_by_key(|visit| (!is_set_read && !is_last(visit), !has_key(&visit.messages[0])));
-        Some(best.unwrap_or(Visit { host, ..client }))
+        // A read of a set sends one request for each key.
+        let last_visit = visits.max_by_key(|visit| (self.keys.iter().any(|key| visit.is_about(key)), visit.end));
+        Some(last_visit.unwrap_or(Visit { host, start: operation.invocation.time, end, exchange: None }))
     }
 
-    /// Returns the requests that a host sent during its visit, and whose responses arrived in time.
-    fn calls(&self, caller: &Visit<'r>, is_wanted: impl Fn(&TracedMessage<'_>) -> bool) -> Vec<Visit<'r>> {
-        let messages: Vec<&TracedMessage<'r>> = self.sent_during(caller.start..=caller.end).collect();
-        let to_visit = |request: &&TracedMessage<'r>| {
-            let (port, is_request) = request.connection;
-            if !is_request || self.sender(request) != caller.host || !is_wanted(request) {
-                return None;
-            }
-            let start = request.arrival_time()?;
-            let response = messages.iter().find(|response| {
-                (response.from, response.to) == (request.to, request.from)
-                    && response.connection == (port, false)
-                    && response.sent_at >= start
-            })?;
-            let messages = vec![(*request).clone(), (*response).clone()];
-            let visit = Visit { host: self.receiver(request), start, end: response.sent_at, messages };
-            (response.arrival_time()? <= caller.end).then_some(visit)
-        };
-        messages.iter().filter_map(to_visit).collect()
+    /// Returns the work on a request, if its response arrived by `deadline`.
+    fn visit(&self, request: &CausedMessage<'r>, deadline: Duration) -> Option<Visit<'r>> {
+        let response = self.messages.response_to(request)?;
+        if response.arrival_time()? > deadline {
+            return None;
+        }
+
+        Some(Visit {
+            host: self.receiver(request),
+            start: request.arrival_time()?,
+            end: response.sent_at,
+            exchange: Some([request.clone(), response.clone()]),
+        })
     }
 
-    /// Returns the first call about `key` to each other host.
-    fn calls_about(&self, caller: &Visit<'r>, key: &str) -> Vec<Visit<'r>> {
-        let mut calls = self.calls(caller, |message| message.mentions(key));
+    /// Returns the first call about `key` that a visit made to each other host, if its response arrived by `deadline`.
+    fn calls_about(&self, caller: &Visit<'r>, key: &str, deadline: Duration) -> Vec<Visit<'r>> {
+        let requests = self.messages.iter().filter(|message| caller.includes(message.parents) && message.mentions(key));
+        let mut calls: Vec<Visit<'r>> = requests.filter_map(|request| self.visit(request, deadline)).collect();
         calls.sort_by_key(|call| call.host);
         calls.dedup_by_key(|call| call.host);
         calls
     }
 
     /// Returns the replicas of a quorum read that the node reported. A replica for which the node stood in is omitted.
-    fn quorum(&self, visit: &Visit<'r>, key: &str) -> Option<Vec<Visit<'r>>> {
-        let annotations = &self.context.recording.contents.annotations;
-        let reads = annotations.storage.quorum_reads.iter().filter(|read| {
-            *read.node == *visit.host && read.key == key && visit.start <= read.start && read.end <= visit.end
-        });
-        let read = reads.min_by_key(|read| read.start)?;
-        let local = Visit { host: visit.host, start: read.start, end: read.end, messages: Vec::new() };
+    fn quorum(&self, visit: &Visit<'r>, key: &str, operation: u64) -> Option<Vec<Visit<'r>>> {
+        let reads = &self.context.recording.contents.annotations.storage.quorum_reads;
+        let read = reads.iter().find(|read| read.key == key && read.parents.operation == Some(operation))?;
         let is_stand_in = |replica: &str| {
-            annotations.protocol_events.iter().any(|event| {
-                event.node == read.node
-                    && (read.start..=read.end).contains(&event.at)
+            self.context.protocol_steps().any(|(event, own_operation)| {
+                own_operation == Some(operation)
+                    && event.at <= read.end
                     && matches!(&event.step, ProtocolStep::StoodIn(absent) if **absent == *replica)
             })
         };
 
-        let calls = self.calls_about(&local, key);
+        let calls = self.calls_about(visit, key, read.end);
         let to_visit = |host: &'r str| match calls.iter().find(|call| call.host == host) {
             Some(call) => Some(call.clone()),
-            None if host == visit.host => Some(Visit { end: read.start, ..local.clone() }),
-            None => (!is_stand_in(host)).then(|| Visit { host, ..local.clone() }),
+            None if host == visit.host => Some(Visit { host, start: read.start, end: read.start, exchange: None }),
+            None => (!is_stand_in(host)).then_some(Visit { host, start: read.start, end: read.end, exchange: None }),
         };
         Some(read.replicas.iter().filter_map(|host| to_visit(host)).collect())
     }
 
     /// Returns the replicas from which a host answered a request about `key`.
     fn sources(&self, visit: &Visit<'r>, key: &str, forwards: usize) -> Vec<Visit<'r>> {
-        if let Some(quorum) = self.quorum(visit, key) {
-            return quorum;
-        }
-
         // A leader's messages replicate the request. They do not ask for a value.
         let is_leader = |visit: &Visit<'_>| {
             self.replica(visit.host).and_then(|replica| replica.role_at(visit.end)).is_some_and(|role| role.is_leader)
         };
-        let mut calls = self.calls_about(visit, key);
+        let mut calls = self.calls_about(visit, key, visit.end);
         if is_leader(visit) || forwards == MAX_FORWARDS || calls.is_empty() {
             return vec![visit.clone()];
         }
@@ -183,9 +181,15 @@ impl<'r> Account<'r> {
         let visit = scene.client_visit(operation)?;
         if !self.operations.contains(&operation.index()) {
             self.operations.push(operation.index());
-            self.messages.extend(visit.messages.iter().cloned());
+            self.add_exchange(&visit);
         }
         Some(visit)
+    }
+
+    fn add_exchange(&mut self, visit: &Visit<'r>) {
+        for message in visit.exchange.iter().flatten() {
+            self.add_message(Some(message));
+        }
     }
 
     /// Adds the replicas that an operation consulted for `keys`, and returns what they held.
@@ -199,7 +203,8 @@ impl<'r> Account<'r> {
         let mut readings = Vec::new();
         let mut readings_by_time: BTreeMap<Duration, Vec<Reading>> = BTreeMap::new();
         for key in keys {
-            let mut sources = scene.sources(&visit, key, 0);
+            let quorum = scene.quorum(&visit, key, operation.index());
+            let mut sources = quorum.unwrap_or_else(|| scene.sources(&visit, key, 0));
             // A transaction that contacts several replicas locks and writes there, but reads locally.
             if operation.invocation.value.as_list().is_some() && sources.iter().any(|source| source.host == visit.host)
             {
@@ -217,7 +222,9 @@ impl<'r> Account<'r> {
             let at = key_readings.iter().map(|reading| reading.at).max().unwrap_or(visit.end);
             readings_by_time.entry(at).or_default().extend_from_slice(&key_readings);
             readings.extend(key_readings);
-            self.messages.extend(sources.into_iter().flat_map(|source| source.messages));
+            for source in &sources {
+                self.add_exchange(source);
+            }
         }
 
         for (at, readings) in readings_by_time {

@@ -1,27 +1,24 @@
 //! Selects the part of a recording that concerns an anomaly: a few keys on each replica, and the messages until then.
 
 use std::collections::BTreeSet;
-use std::ops::RangeInclusive;
 use std::time::Duration;
 
 use netsplit_checker::{Evidence, Operation};
+use netsplit_runtime::annotations::Role;
 use netsplit_runtime::annotations::storage::{LogEntry, StoredValue};
-use netsplit_runtime::annotations::{ProtocolEvent, ProtocolStep, Role, TransactionStep};
+use netsplit_runtime::causes::Parents;
 use netsplit_runtime::node::monitor::Violation;
 use netsplit_runtime::node::monitor::states::StateChange;
 
 use super::Origin;
-use super::operations::{includes, is_read, text, written_value};
+use super::lineage::{CausedMessage, Lineage};
+use super::operations::{includes, text, written_value};
 use crate::context::ReportContext;
 use crate::formatting::format_count;
 use crate::judge::invariants;
-use crate::message_trace::{self, TracedMessage, host_name};
+use crate::message_trace::{TracedMessage, host_name};
 use crate::plan::CLIENTS;
 use crate::replicas::{Replica, ValueCopy, contains_word};
-use crate::transaction_trace;
-
-/// The longest time from the arrival of a message to the change that it causes. It allows for a normal sync.
-const MAX_REACTION_TIME: Duration = Duration::from_millis(12);
 
 /// The part of a link that an anomaly concerns.
 #[derive(Clone, Copy, PartialEq, Eq)]
@@ -36,7 +33,7 @@ pub(super) struct Scene<'s, 'r> {
     /// The keys as clients name them.
     pub(super) keys: BTreeSet<String>,
     pub(super) replicas: Vec<Replica<'r>>,
-    messages: Vec<TracedMessage<'r>>,
+    pub(super) messages: Lineage<'r>,
 }
 
 impl<'s, 'r> Scene<'s, 'r> {
@@ -54,9 +51,7 @@ impl<'s, 'r> Scene<'s, 'r> {
             replica.map_values(|value| aspect.select(value));
         }
 
-        let mut messages = message_trace::trace_messages(context, |_, _| true);
-        messages.retain(|message| !message.is_connection_attempt());
-        Scene { context, keys, replicas, messages }
+        Scene { context, keys, replicas, messages: Lineage::new(context) }
     }
 
     pub(super) fn replica(&self, host: &str) -> Option<&Replica<'r>> {
@@ -71,75 +66,26 @@ impl<'s, 'r> Scene<'s, 'r> {
         host_name(self.context, message.to)
     }
 
-    pub(super) fn sent_during(&self, period: RangeInclusive<Duration>) -> impl Iterator<Item = &TracedMessage<'r>> {
-        self.messages.iter().filter(move |message| period.contains(&message.sent_at))
+    /// Returns the message to which a host reacted.
+    pub(super) fn trigger(&self, parents: Parents) -> Option<&CausedMessage<'r>> {
+        self.messages.get(parents.trigger()?)
     }
 
-    /// Returns the message about `key` that reached `host` just before it changed the key to `value`, unless
-    /// several hosts sent such a message.
-    pub(super) fn trigger(
-        &self,
-        host: &str,
-        key: &str,
-        value: Option<&StoredValue>,
-        at: Duration,
-    ) -> Option<&TracedMessage<'r>> {
-        // A node can compute a count or a list, but it must receive a URL.
-        let url = value.map(|value| &value.text).filter(|text| text.contains("://"));
-        let reaction_period = at.saturating_sub(MAX_REACTION_TIME)..=at;
-        let mut arrivals = self.messages.iter().filter(|message| {
-            message.arrival_time().is_some_and(|arrival| reaction_period.contains(&arrival))
-                && self.receiver(message) == host
-                && message.mentions(client_key(key))
-                && url.is_none_or(|url| message.mentions(url) || self.sender(message) == CLIENTS)
-        });
-        let rank = |message: &TracedMessage<'_>| {
-            (value.is_some_and(|value| message.mentions(&value.text)), message.arrival_time())
-        };
-        let best = arrivals.clone().max_by_key(|message| rank(message))?;
-        let is_ambiguous = arrivals.any(|other| other.from != best.from && rank(other) == rank(best));
-        (!is_ambiguous).then_some(best)
-    }
-
-    /// Returns what preceded the change of `key` to `value` on `host`.
-    pub(super) fn origin(&self, host: &str, key: &str, value: Option<&StoredValue>, at: Duration) -> Origin {
-        let is_commit = |event: &ProtocolEvent| {
-            let is_applied = matches!(event.step, ProtocolStep::Transaction { step: TransactionStep::Applied, .. });
-            is_applied && event.at == at && *event.node == *host
-        };
-        if self.context.recording.contents.annotations.protocol_events.iter().any(is_commit) {
-            return self.origin_of_commit(host, key, at);
-        }
-
-        let sender = self.trigger(host, key, value, at).map(|message| self.sender(message));
-        let is_candidate =
-            |write: &&Operation<'_>| write.invocation.time <= at && !is_read(write) && names_key(write, key);
-        let mut writes: Vec<&Operation<'_>> = self.context.operations.iter().filter(is_candidate).collect();
-        let author = writes.iter().copied().rfind(|write| {
-            written_value(write).is_some_and(|written| value.is_some_and(|value| value.text == written))
-        });
-
-        writes.retain(|write| at <= self.context.end_time(write));
-        if writes.len() > 1 {
-            let entry_node = sender.filter(|sender| *sender != CLIENTS).unwrap_or(host);
-            writes.retain(|write| write.invocation.node.as_deref() == Some(entry_node));
-        }
-        let only_write = writes.first().copied().filter(|_| writes.len() == 1);
+    /// Returns the operation and the peer's message to which a host reacted.
+    pub(super) fn origin(&self, parents: Parents) -> Origin {
+        let message = self.trigger(parents).filter(|message| self.sender(message) != CLIENTS);
         Origin {
-            operation: author.or(only_write).map(Operation::index),
-            sender: sender.filter(|sender| *sender != CLIENTS).map(str::to_owned),
+            operation: parents.operation,
+            sender: message.map(|message| self.sender(message).to_owned()),
+            delayed_since: message.filter(|message| message.is_late).map(|message| message.sent_at),
         }
     }
 
-    /// Returns the transaction that changed a key, according to the steps that the host reported.
-    fn origin_of_commit(&self, host: &str, key: &str, at: Duration) -> Origin {
-        let mut commits = transaction_trace::steps_at(self.context, host);
-        commits.retain(|(time, index, step)| {
-            let has_key = self.context.operation(*index).is_some_and(|operation| names_key(operation, key));
-            *time == at && *step == TransactionStep::Applied && has_key
-        });
-        let operation = if let [(_, index, _)] = commits[..] { Some(index) } else { None };
-        Origin { operation, sender: None }
+    /// Returns the operations that wrote a value. Only a repeated request has the value of another.
+    pub(super) fn authors(&self, key: &str, value: &StoredValue) -> Vec<&'s Operation<'r>> {
+        let is_author =
+            |write: &&Operation<'_>| names_key(write, key) && written_value(write).as_ref() == Some(&value.text);
+        self.context.operations.iter().filter(is_author).collect()
     }
 
     /// Returns each time that a host became the leader, in order.

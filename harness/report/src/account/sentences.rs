@@ -188,9 +188,11 @@ impl Account<'_> {
             };
             format!("{} had it{place}", format_list(hosts))
         });
+        let are_all_known = self.replicas.iter().all(|replica| replica.is_reporting);
         match clauses.collect::<Vec<String>>().as_slice() {
-            [] => "no running replica had it".to_owned(),
-            [clause] if holders.len() < self.replicas.len() => format!("only {clause}"),
+            [] if are_all_known => "no running replica had it".to_owned(),
+            [] => "no host had reported it".to_owned(),
+            [clause] if are_all_known && holders.len() < self.replicas.len() => format!("only {clause}"),
             clauses => clauses.join(", and "),
         }
     }
@@ -256,7 +258,9 @@ impl Account<'_> {
     }
 
     fn describe_reading(&self, reading: &Reading) -> String {
-        let value = reading.value.as_ref().map_or("no value".to_owned(), |value| quote(&self.abridge(value)))
+        let is_reporting = self.replicas.iter().any(|replica| replica.name == reading.host && replica.is_reporting);
+        let absence = if is_reporting { "no value" } else { "nothing that it reported" };
+        let value = reading.value.as_ref().map_or(absence.to_owned(), |value| quote(&self.abridge(value)))
             + &self.key_suffix(&reading.key);
         let mut entries =
             self.replicas.iter().filter(|replica| replica.name == reading.host).flat_map(|replica| &replica.log);
@@ -289,13 +293,19 @@ impl Account<'_> {
         let mut earlier_facts = self.facts.iter().take_while(|other| !std::ptr::eq(*other, fact));
         let is_same_step = |other: &Fact| {
             other.hosts[0] == *host
-                && matches!(&other.kind, FactKind::Changed { origin: earlier, .. } if earlier == origin)
+                && matches!(&other.kind, FactKind::Changed { origin: earlier, .. } if (earlier.operation, &earlier.sender) == (origin.operation, &origin.sender))
         };
         let is_repeat = origin.operation.is_some()
             && value.is_some_and(|value| value.visits > 0)
             && earlier_facts.any(is_same_step);
-        let sender = match &origin.sender {
-            Some(sender) if is_repeat => format!(" after {sender} sent the same increment again"),
+        let sender = match (&origin.sender, origin.delayed_since) {
+            (Some(sender), None) if is_repeat => format!(" after {sender} sent the same increment again"),
+            (Some(sender), Some(at)) if is_repeat => {
+                format!(
+                    " after another message with the same increment, which {sender} had sent at {}",
+                    format_timestamp(at)
+                )
+            }
             _ => describe_sender(origin),
         };
         format!(
@@ -327,7 +337,13 @@ fn describe_difference(before: Option<&StoredValue>, after: Option<&StoredValue>
 }
 
 fn describe_sender(origin: &Origin) -> String {
-    origin.sender.as_ref().map(|sender| format!(" after a message from {sender}")).unwrap_or_default()
+    match (&origin.sender, origin.delayed_since) {
+        (Some(sender), Some(at)) => {
+            format!(" after a late message that {sender} had sent at {}", format_timestamp(at))
+        }
+        (Some(sender), None) => format!(" after a message from {sender}"),
+        (None, _) => String::new(),
+    }
 }
 
 pub(super) fn describe_stop(family: &str) -> &'static str {

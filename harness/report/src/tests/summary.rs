@@ -45,7 +45,7 @@ fn stale_read_after_two_writes(second_write_ms: u64) -> SampleRun {
 fn no_value_is_called_the_newest_after_concurrent_writes() {
     for (second_write_ms, index) in [(130, 2), (110, 1)] {
         let cause = summary_line(&stale_read_after_two_writes(second_write_ms), "Cause").unwrap();
-        let acknowledgment = format!("At 0.140 s, when n1 acknowledged #{index}, only n2 had it.");
+        let acknowledgment = format!("At 0.140 s, when n1 acknowledged #{index}, n2 had it.");
         assert_eq!(cause, acknowledgment + " At 0.200 s, #4 consulted only n1, which held \"old\".");
     }
 }

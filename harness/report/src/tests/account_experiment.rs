@@ -1,0 +1,57 @@
+//! Tests the causes of an account by experiment: without the message that it blames, a change must not happen at that point.
+//! The extended suite shares this file.
+
+use netsplit_core::recording::Recording;
+use netsplit_core::simulate;
+use netsplit_runtime::causes::Parents;
+use netsplit_runtime::node::monitor::states::StateChange;
+
+use super::ReportContext;
+use super::account::{Account, Effect};
+
+/// The result of one experiment.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub(crate) enum Verdict {
+    /// The change did not happen at that point.
+    Confirmed,
+    /// Another message caused the same change at the same instant, as when two peers gossip one value.
+    Substituted,
+}
+
+/// Repeats the run once for each blamed message. The error is a change that happened without any message.
+pub(crate) fn check(context: &ReportContext<'_>, account: &Account<'_>) -> Result<Vec<Verdict>, String> {
+    let check_effect = |effect: &Effect| {
+        let original_changes = changes(context.recording, effect);
+        let remaining_changes = changes(&simulate::run_without_message(context.case, effect.message), effect);
+
+        let is_repeated =
+            original_changes.iter().map(|(value, _)| value).eq(remaining_changes.iter().map(|(value, _)| value));
+        if !original_changes.is_empty() && !is_repeated {
+            return Ok(Verdict::Confirmed);
+        }
+        if remaining_changes.iter().any(|(_, parents)| parents.trigger().is_some()) {
+            return Ok(Verdict::Substituted);
+        }
+        Err(format!("{}: {original_changes:?} does not need its cause: {effect:?}", context.run_label()))
+    };
+    account.effects.iter().map(check_effect).collect()
+}
+
+/// Returns the values that the host stored or logged under the key at the time of the effect, each with its parents.
+fn changes(recording: &Recording, Effect { host, at, key, .. }: &Effect) -> Vec<(Option<String>, Parents)> {
+    let annotations = &recording.contents.annotations;
+    let mut changes = Vec::new();
+
+    for (state, parents) in recording.states.iter().zip(&annotations.causes.states) {
+        if let StateChange::Holds(own_key, value) = &state.says
+            && (&*state.node, state.at, own_key) == (host.as_str(), *at, key)
+        {
+            changes.push((value.clone(), *parents));
+        }
+    }
+    for entry in annotations.storage.log_entries.iter().filter(|entry| *entry.node == **host && entry.at == *at) {
+        let values = entry.values().filter(|(own_key, _)| own_key == key);
+        changes.extend(values.map(|(_, value)| (Some(value.clone()), entry.parents)));
+    }
+    changes
+}
