@@ -36,6 +36,13 @@ jobs:
         if: matrix.runner == 'ubuntu-24.04'
         run: .ci/install
       - run: cargo clippy --workspace --all-targets --locked -- -D warnings
+      - name: Check the API docs and the builds without default features
+        if: matrix.runner == 'ubuntu-24.04'
+        run: |
+          RUSTDOCFLAGS="-D warnings" cargo doc --workspace --no-deps --locked
+          for package in netsplit netsplit-testing; do
+            cargo clippy -p "$package" --no-default-features --features deterministic-deps --locked -- -D warnings
+          done
       - run: cargo test --workspace --locked --no-fail-fast
       - name: Run the extended suite
         if: matrix.runner == 'ubuntu-24.04'
@@ -49,7 +56,7 @@ jobs:
       - name: Test openraft, tonic and the drop-in modules
         if: matrix.runner == 'ubuntu-24.04'
         working-directory: harness/examples/tokio-libraries
-        run: cargo test --locked --no-fail-fast
+        run: cargo clippy --all-targets --locked -- -D warnings && cargo test --locked --no-fail-fast
 
   static:
     runs-on: ubuntu-24.04
