@@ -182,7 +182,7 @@ impl<'a> ReportContext<'a> {
         })
     }
 
-    /// Returns what a node was handling when it reported the state with this index in the recording.
+    /// Returns the parents of the state with this index in the recording.
     pub(crate) fn parents_of_state(&self, index: usize) -> Parents {
         self.recording.contents.annotations.causes.states.get(index).copied().unwrap_or_default()
     }

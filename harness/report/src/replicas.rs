@@ -52,9 +52,9 @@ pub struct ValueCopy<'r> {
     pub value: StoredValue,
     /// The period ends when the value is replaced or removed, or when the process stops. It can be empty.
     pub period: Range<Duration>,
-    /// What the process was handling when it stored the value.
+    /// The parents of the change that stored the value.
     pub stored_by: Parents,
-    /// What the process was handling when it replaced or removed the value.
+    /// The parents of the change that replaced or removed the value.
     pub ended_by: Parents,
 }
 

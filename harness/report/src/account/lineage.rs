@@ -7,7 +7,7 @@ use netsplit_runtime::causes::{MessageId, Parents};
 use crate::context::ReportContext;
 use crate::message_trace::{self, DeliveryOutcome, TracedMessage};
 
-/// A message, and what its sender was handling. Its send time is the time at which it left the node's code.
+/// A message, and the work that its sender was doing. Its send time is the time at which it left the node's code.
 #[derive(Clone, Debug)]
 pub(crate) struct CausedMessage<'r> {
     pub(crate) id: MessageId,

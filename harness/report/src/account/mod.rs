@@ -178,7 +178,7 @@ pub enum Obstacle {
     Delay,
 }
 
-/// What a replica was handling when it changed.
+/// The operation and the message that led to a change of a replica.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 #[non_exhaustive]
 pub struct Origin {

@@ -131,7 +131,7 @@ pub struct LogEntry {
     pub write: Option<(String, String)>,
     /// The keys and the elements that the entry appends to lists.
     pub appends: Vec<(String, String)>,
-    /// What the node was handling.
+    /// The work that the node was doing.
     pub parents: Parents,
 }
 
@@ -154,7 +154,7 @@ pub struct Rejection {
     pub offered: StoredValue,
     /// The value that the replica kept.
     pub kept: StoredValue,
-    /// What the node was handling.
+    /// The work that the node was doing.
     pub parents: Parents,
 }
 
@@ -170,7 +170,7 @@ pub struct Decision {
     pub key: Option<String>,
     /// A phrase that follows the node's name, such as `counted chunk 2 again`.
     pub text: String,
-    /// What the node was handling.
+    /// The work that the node was doing.
     pub parents: Parents,
 }
 
@@ -188,7 +188,7 @@ pub struct QuorumRead {
     pub key: String,
     /// The replicas whose replies counted.
     pub replicas: Vec<Arc<str>>,
-    /// What the node was handling.
+    /// The work that the node was doing.
     pub parents: Parents,
 }
 

@@ -31,7 +31,7 @@ impl MessageId {
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 #[non_exhaustive]
 pub struct SentMessage {
-    /// What the sender was handling.
+    /// The work that the sender was doing.
     pub parents: Parents,
     /// The entry of the message log in which the message ends. Several frames can share one entry.
     pub log_index: usize,

@@ -13,7 +13,7 @@
 //! | `parents` | The parents of the current task |
 //! | `stream` | Carries them from one end of a connection to the other |
 //! | `batches` | Finds the operation of each item in a message that serves several operations |
-//! | `log` | What a run has recorded |
+//! | `log` | The recorded parents of a run |
 
 mod batches;
 mod log;

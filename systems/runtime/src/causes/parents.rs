@@ -13,7 +13,7 @@ tokio::task_local! {
     static CURRENT: Cell<Parents>;
 }
 
-/// What a task was handling when it sent a message or changed its state. Each part can be unknown.
+/// The work that a task was doing when it sent a message or changed its state. Each part can be unknown.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
 #[non_exhaustive]
 pub struct Parents {

@@ -162,7 +162,7 @@ const PARTIAL_REPAIR: FailureMode = FailureMode {
     ..MISSING_REPAIR
 };
 
-/// Returns the ways in which these settings fail. Each has the remedy of the preset with the same flaw.
+/// Returns the ways in which these settings fail. Each has the fix of the preset with the same flaw.
 fn describe(config: &VariantConfig, region_sizes: &[usize]) -> SystemDescription {
     let mut failures = Vec::new();
     if config.version_source != VersionSource::Counter {

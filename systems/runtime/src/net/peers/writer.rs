@@ -117,7 +117,7 @@ impl FrameWriter {
         }
     }
 
-    /// Returns the frames to write now, and holds back the others.
+    /// Returns the frames to write now, and holds back the other frames.
     fn apply_outcome(&mut self, mut frame: EncodedFrame, outcome: DeliveryOutcome) -> Vec<EncodedFrame> {
         let mut duplicate = None;
         match outcome {
