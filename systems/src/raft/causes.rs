@@ -14,17 +14,20 @@ pub(super) struct BatchCauses {
     records: Vec<Parents>,
     /// The commit index after each event, and the parents of that event.
     commits: Vec<(u64, Parents)>,
+    /// The parents of the last event that changed the node's role or term.
+    pub(super) role_change: Parents,
 }
 
 impl BatchCauses {
     pub(super) fn new(proposals: ItemOperations) -> BatchCauses {
-        BatchCauses { proposals, records: Vec::new(), commits: Vec::new() }
+        BatchCauses { proposals, records: Vec::new(), commits: Vec::new(), role_change: Parents::default() }
     }
 
     /// Forgets the previous batch.
     pub(super) fn begin_batch(&mut self) {
         self.records.clear();
         self.commits.clear();
+        self.role_change = Parents::default();
     }
 
     /// Attributes all new records and commits to the event that was just handled.

@@ -252,13 +252,17 @@ impl Replica {
             // contact with peers.
             for (event, parents) in batch.drain(..) {
                 self.raft.now = start_time.elapsed();
+                let role = (self.raft.is_leader(), self.raft.term());
                 parents.in_scope(|| self.handle_event(event));
+                if role != (self.raft.is_leader(), self.raft.term()) {
+                    self.causes.role_change = parents;
+                }
                 self.causes.note_event(parents, self.raft.effects.records.len(), self.raft.commit_index);
             }
             self.raft.tick(start_time.elapsed());
             self.raft.replicate();
             self.persist_then_send().await?;
-            self.publish_leadership(previous_leader_term);
+            self.causes.role_change.in_scope(|| self.publish_leadership(previous_leader_term));
             self.apply_committed();
             self.compact_if_due()?;
         }

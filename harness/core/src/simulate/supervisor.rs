@@ -6,6 +6,7 @@
 use std::cell::RefCell;
 use std::rc::Rc;
 
+use netsplit_runtime::causes::Parents;
 use netsplit_runtime::net::message_log;
 use netsplit_runtime::node::pause::PauseGate;
 use netsplit_runtime::node::{NodeError, NodeFuture};
@@ -32,7 +33,7 @@ impl Supervisor {
     /// Runs a process behind its pause gate. When the process exits, the gate is shut so that none of its tasks keeps
     /// running.
     pub(crate) async fn supervise(self, host: String, gate: PauseGate, process: NodeFuture) -> Result<(), NodeError> {
-        let result = gate.clone().run_gated(process).await;
+        let result = Parents::of_start().in_scope(|| gate.clone().run_gated(process)).await;
         let reason = result.err().map_or_else(|| "it returned".to_owned(), |error| error.to_string());
         tracing::error!("{host} exited: {reason}");
         gate.pause();

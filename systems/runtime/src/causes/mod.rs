@@ -1,16 +1,17 @@
 //! Records why a host sent each message and changed each value, as a distributed trace does (Sigelman et al., "Dapper",
 //! 2010).
 //!
-//! Every task has [`Parents`]: the client operation that it works for, the request that it serves, and the message that it
-//! has just read. Whatever the task sends or reports is recorded with them. A real system would put a trace ID into each
-//! message. That would change the bytes of a run, so the two ends of a connection share this data in memory instead.
+//! Every task has [`Parents`]: the client operation that it works for, the request that it serves, and the message, timer
+//! or restart to which it reacts. Whatever the task sends or reports is recorded with them. A real system would put a
+//! trace ID into each message. That would change the bytes of a run, so the two ends of a connection share this data in
+//! memory instead.
 //!
 //! A spawned task inherits the parents, but a channel does not carry them. Code that passes work to another task therefore
 //! passes the parents too. If it does not, they are unknown, and reports say less.
 //!
 //! | Module | Purpose |
 //! |---|---|
-//! | `parents` | The parents of the current task |
+//! | `parents` | The parents of the current task, and named timers |
 //! | `stream` | Carries them from one end of a connection to the other |
 //! | `batches` | Finds the operation of each item in a message that serves several operations |
 //! | `log` | The recorded parents of a run |
@@ -24,6 +25,6 @@ mod tests;
 
 pub use batches::ItemOperations;
 pub use log::{CauseLog, CauseRecorder, MessageId, SentMessage};
-pub use parents::Parents;
+pub use parents::{Parents, Wakeup, sleep};
 pub(crate) use stream::Outgoing;
 pub use stream::StreamCauses;

@@ -3,6 +3,7 @@
 use std::cell::Cell;
 use std::future::{Future, poll_fn};
 use std::pin::Pin;
+use std::time::Duration;
 
 use tracing::Span;
 
@@ -23,12 +24,36 @@ pub struct Parents {
     pub request: Option<MessageId>,
     /// The message that the task has just read. It is forgotten when the task waits, because a timer may wake it next.
     pub message: Option<MessageId>,
+    /// The local event that has just woken the task. It is forgotten when the task waits.
+    pub wakeup: Option<Wakeup>,
+}
+
+/// An event on a host that makes a task run without a message.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+#[non_exhaustive]
+pub enum Wakeup {
+    /// The process has started or restarted.
+    Start,
+    /// The timer with this name has fired.
+    Timer(&'static str),
+}
+
+/// Waits like `tokio::time::sleep`. Reports attribute the work that follows directly to the timer `name`, such as
+/// `election timeout`.
+pub async fn sleep(name: &'static str, duration: Duration) {
+    tokio::time::sleep(duration).await;
+    update_current(|current| Parents { message: None, wakeup: Some(Wakeup::Timer(name)), ..current });
 }
 
 impl Parents {
     /// Returns the parents of a client that performs the operation with this history index.
     pub fn of_operation(index: u64) -> Parents {
         Parents { operation: Some(index), ..Parents::default() }
+    }
+
+    /// Returns the parents of a process that has just started.
+    pub fn of_start() -> Parents {
+        Parents { wakeup: Some(Wakeup::Start), ..Parents::default() }
     }
 
     /// Returns the parents of the current task.
@@ -58,19 +83,24 @@ impl Parents {
         CURRENT.sync_scope(Cell::new(self), work)
     }
 
-    /// Runs `work` with these parents.
-    pub fn scope<F: Future + Unpin>(self, mut work: F) -> impl Future<Output = F::Output> {
-        poll_fn(move |cx| self.in_scope(|| Pin::new(&mut work).poll(cx)))
+    /// Runs `work` with these parents. The wakeup lasts only until `work` first waits.
+    pub fn scope<F: Future + Unpin>(mut self, mut work: F) -> impl Future<Output = F::Output> {
+        poll_fn(move |cx| Parents { wakeup: self.wakeup.take(), ..self }.in_scope(|| Pin::new(&mut work).poll(cx)))
     }
 
     /// Returns the parents of a task that serves the message in `self` as a request.
     pub(crate) fn into_request(self) -> Parents {
-        Parents { operation: self.operation, request: self.message, message: None }
+        Parents { operation: self.operation, request: self.message, ..Parents::default() }
     }
 
     /// Notes that the current task has read the reply in `self`. The task keeps working for its own operation.
     pub(crate) fn adopt_as_reply(self) {
-        update_current(|current| Parents { message: self.message, ..current });
+        update_current(|current| Parents { message: self.message, wakeup: None, ..current });
+    }
+
+    /// Restores what the current task was reacting to before it waited for its disk.
+    pub(crate) fn resume(self) {
+        update_current(|current| Parents { message: self.message, wakeup: self.wakeup, ..current });
     }
 
     /// Notes that the current task has read the message in `self` from a connection that its host has accepted.

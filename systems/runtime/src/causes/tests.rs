@@ -80,3 +80,19 @@ async fn a_task_forgets_a_reply_when_it_waits_but_keeps_its_operation() {
     };
     assert_eq!(Parents::of_operation(7).scope(Box::pin(task)).await, Parents::of_operation(7));
 }
+
+#[tokio::test]
+async fn a_start_or_a_timer_is_a_parent_until_the_task_waits() {
+    let task = async {
+        let mut wakeups = vec![Parents::current().wakeup];
+        tokio::task::yield_now().await;
+        wakeups.push(Parents::current().wakeup);
+        sleep("lease", std::time::Duration::from_millis(1)).await;
+        wakeups.push(Parents::current().wakeup);
+        tokio::task::yield_now().await;
+        wakeups.push(Parents::current().wakeup);
+        wakeups
+    };
+    let wakeups = Parents::of_start().scope(Box::pin(task)).await;
+    assert_eq!(wakeups, [Some(Wakeup::Start), None, Some(Wakeup::Timer("lease")), None]);
+}

@@ -12,6 +12,7 @@ use tokio::io::{AsyncReadExt, AsyncWriteExt};
 use tokio::sync::Notify;
 
 use super::{AppendFsync, EmbeddedRedis, Session, take_request};
+use crate::causes;
 use crate::net::{Net, Stream};
 use crate::node::{NodeError, REDIS_PORT, spawn};
 use crate::system::FsyncPolicy;
@@ -90,7 +91,7 @@ async fn sync_in_background(redis: EmbeddedRedis, fsync: AppendFsync, shutdown: 
 async fn expire_in_background(redis: EmbeddedRedis, shutdown: Rc<Shutdown>) {
     loop {
         redis.wait_for_expiring_key().await;
-        tokio::time::sleep(EXPIRY_INTERVAL).await;
+        causes::sleep("expiry timer", EXPIRY_INTERVAL).await;
 
         if let Err(error) = redis.expire_keys() {
             return shutdown.trigger(error);

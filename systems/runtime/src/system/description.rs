@@ -26,7 +26,8 @@ pub struct FailureMode {
     /// blocked. [else if pause] The sender is paused. [else] The update is late.` A report uses the first alternative
     /// that fits the faults of the run, and skips the failure if none fits. The conditions are `partition`, `delay`,
     /// `reordering`, `duplication`, `crash`, `power-loss`, `pause` and `skew`. The condition `failover` holds if the
-    /// nodes reported a change of leadership before the violation.
+    /// nodes reported a change of leadership before the violation, and `allowed` holds if the system's own guarantee
+    /// allows the anomaly.
     pub steps: &'static [&'static str],
     /// The fix that would have prevented the failure.
     pub remedy: &'static str,

@@ -14,6 +14,8 @@ use std::time::Duration;
 
 use futures::future::join_all;
 
+use netsplit_runtime::causes;
+
 use super::coordinator::Coordinator;
 use super::durable::PreparedWrites;
 use super::message::{Decision, ParticipantStage, Reply, Request, Txn, TxnStatus};
@@ -66,7 +68,7 @@ impl Recovery {
     /// Periodically finds and resolves in-doubt transactions. Never returns.
     pub(super) async fn run(self) {
         loop {
-            tokio::time::sleep(SCAN_INTERVAL).await;
+            causes::sleep("recovery timer", SCAN_INTERVAL).await;
             for (txn, prepared_txn) in
                 self.shard.poll_in_doubt_txns(IN_DOUBT_TIMEOUT * self.shard_router.peers.timeout_scale())
             {

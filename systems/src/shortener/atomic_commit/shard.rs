@@ -7,6 +7,7 @@ use std::sync::{Arc, Mutex, MutexGuard};
 use std::time::Duration;
 
 use netsplit_runtime::annotations::TransactionStep;
+use netsplit_runtime::causes;
 use tokio::sync::Notify;
 use tokio::time::{Instant, timeout_at};
 
@@ -182,7 +183,7 @@ impl Shard {
         self.journal.sync().await?;
         let shard = self.clone();
         spawn(async move {
-            tokio::time::sleep(LOCK_LEASE * shard.timeout_scale).await;
+            causes::sleep("lock timeout", LOCK_LEASE * shard.timeout_scale).await;
             shard.abandon(&txn);
         });
         Ok(Reply::Read(link_states))

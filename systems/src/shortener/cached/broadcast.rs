@@ -4,6 +4,7 @@
 use std::time::Duration;
 
 use async_trait::async_trait;
+use netsplit_runtime::causes;
 
 use super::cache::{Cache, Entry};
 use super::redirect_counter::RedirectCounter;
@@ -205,7 +206,7 @@ impl CachedLinks {
     fn fill_later(&self, code: &str, entry: Entry) {
         let (cache, code) = (self.cache.clone(), code.to_owned());
         spawn(async move {
-            tokio::time::sleep(FILL_DELAY).await;
+            causes::sleep("fill timer", FILL_DELAY).await;
             cache.insert_unless_older(&code, entry);
         });
     }

@@ -7,6 +7,7 @@ use std::sync::{Arc, Mutex};
 use std::time::Duration;
 
 use futures::future::join_all;
+use netsplit_runtime::causes;
 use rand::Rng;
 use rand_chacha::ChaCha8Rng;
 use tokio::time::{Instant, sleep};
@@ -90,7 +91,7 @@ impl Sentinel {
                 // Randomize the delay. Sentinels that always started elections at the same time would split the vote
                 // forever.
                 let delay_intervals = sentinel.rng.random_range(1..=MAX_CHECK_INTERVALS);
-                sleep(PING_INTERVAL * delay_intervals * delay_scale).await;
+                causes::sleep("failover timer", PING_INTERVAL * delay_intervals * delay_scale).await;
                 sentinel.check_primary().await;
             }
         });

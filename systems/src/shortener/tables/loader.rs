@@ -10,6 +10,7 @@ use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
 use std::time::Duration;
 
+use netsplit_runtime::causes;
 use tokio::time::Instant;
 
 use super::Rule;
@@ -111,7 +112,7 @@ impl Replica {
                     }
                 }
             }
-            tokio::time::sleep(POLL_INTERVAL).await;
+            causes::sleep("startup timer", POLL_INTERVAL).await;
         }
         self.end_transaction(&txn_id);
     }

@@ -14,6 +14,7 @@ use super::tree::Tree;
 use super::write_log::WriteLog;
 use super::{Disk, DiskError, StorageBackend};
 use crate::annotations::storage::DiskWrite;
+use crate::causes::Parents;
 
 /// The faults that are active on a disk. Any combination is allowed.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
@@ -156,7 +157,9 @@ impl SimulatedDisk {
         async move {
             let _guard = guard;
             if !sync.latency.is_zero() {
+                let parents = Parents::current();
                 tokio::time::sleep(sync.latency).await;
+                parents.resume();
             }
             sync
         }
