@@ -271,6 +271,12 @@ pub(crate) enum SnapshotAnomaly {
 }
 
 impl Anomaly for SnapshotAnomaly {
+    fn supporting_operations(&self) -> Vec<u64> {
+        let SnapshotAnomaly::Torn { swap, related_swaps, .. } = self else { return Vec::new() };
+        let listed_swaps = related_swaps.iter().copied().filter(|_| related_swaps.len() <= MAX_LISTED);
+        swap.iter().map(|(index, _)| *index).chain(listed_swaps).collect()
+    }
+
     fn title(&self, context: &Context<'_>) -> Title {
         match self {
             SnapshotAnomaly::Unexpected { .. } => {
