@@ -1,97 +1,22 @@
 //! Renders the report for a run as a self-contained HTML page, as Markdown or as terminal output. A report explains the
 //! expected behavior, the observed behavior and the cause.
 //!
-//! | Module | Purpose |
-//! |---|---|
-//! | [`context`], [`headline`], [`summary`] | Provide the report's view of the run, the title and the summary. |
-//! | [`guarantee`], `assessment_text`, [`fault_text`] | Describe the checked guarantee, the scope of the verdict, and the faults. |
-//! | [`document`], [`table`] | Represent report content independently of the output format. |
-//! | [`outline`] | Defines the order of chapters and sections. |
-//! | [`plan_command`] | Reconstructs the command that generates the run's plan. |
-//! | [`anomaly`], [`counterexample`], [`explanation`], [`order_picker`], [`events`] | Describe the violation. |
-//! | [`mechanism`], [`model`], [`fixes`] | Build the sections about the cause, the model and possible fixes. |
-//! | [`frequency`], [`statistics`], [`run_setup`], [`glossary`] | Build the remaining sections. |
-//! | `node_states`, `program_cause` | Collect the nodes' states, and describe the cause for real programs. |
-//! | `checks` | Describes an application's rules and their violations. |
-//! | [`fault_analysis`] | Shows which faults the failure needs, based on additional runs. |
-//! | `replicas`, `account`, [`cause`] | Explain the anomaly from the states and messages of the nodes. |
-//! | [`attribution`], [`classification`] | Decide whether the anomaly is a bug or a trade-off. |
-//! | [`step_conditions`], [`unclaimed_faults`] | Select the failure mode that matches the run. |
-//! | [`axis`], [`timeline`], [`message_trace`], [`space_time`], [`log_marks`] | Draw operations and messages. |
-//! | [`rates`], [`latency`], [`availability`], [`clocks`], [`convergence_chart`] | Draw the remaining figures. |
-//! | [`protocol_decoders`] | Decodes the network messages of real programs. |
-//! | [`program_log`], [`log_relevance`] | Format and rank the log lines of real programs. |
-//! | `formatting`, `layout` | Format times and operations, and provide the HTML template. |
-//! | [`page`], [`markdown`], [`terminal`] | Render the three output formats. |
+//! The crate has three layers, and each uses only the layers before it:
+//!
+//! 1. [`facts`] finds what happened, as data.
+//! 2. [`sentences`] puts it into English.
+//! 3. [`rendering`] arranges it, and draws the figures.
 //!
 //! Rendering is deterministic: the same run always produces the same bytes. All data from a history is untrusted and
 //! must be escaped. `maud` escapes HTML and SVG, while [`markdown`] and [`terminal`] do their own escaping.
 
 #![expect(clippy::unnested_or_patterns, reason = "macros for groups of faults expand to or-patterns")]
 
-pub mod layout;
-
-#[doc(hidden)]
-pub mod account;
-mod anomaly;
-#[doc(hidden)]
-pub mod assessment_text;
-mod attribution;
-mod availability;
-mod axis;
-mod cause;
-mod checks;
-mod child_trace;
-mod classification;
-mod clocks;
 mod compat;
-pub mod context;
-mod convergence_chart;
-mod counterexample;
-mod document;
-mod events;
-mod explanation;
-mod fault_analysis;
-mod fault_text;
-mod fixes;
-pub mod formatting;
-mod frequency;
-mod glossary;
-mod guarantee;
-mod headline;
-mod latency;
-mod log_marks;
-mod log_relevance;
-mod lost_append;
-mod markdown;
-mod mechanism;
-pub mod message_trace;
-mod model;
-mod node_states;
-mod order_picker;
-mod outline;
-mod page;
-mod plan_command;
-mod program_cause;
-mod program_log;
-mod protocol_decoders;
-mod protocol_trace;
-mod rates;
-#[doc(hidden)]
-pub mod replicas;
-mod run_setup;
+mod facts;
+mod rendering;
 mod saved;
-mod space_time;
-mod statistics;
-mod step_conditions;
-mod summary;
-mod survivors;
-pub mod table;
-mod terminal;
-mod timeline;
-mod transaction_trace;
-mod unclaimed_faults;
-mod unrecovered;
+mod sentences;
 
 #[cfg(test)]
 #[path = "../../core/src/fuzz.rs"]
@@ -116,14 +41,22 @@ use crate::plan::case::Case;
 use crate::recording::Recording;
 use crate::rerun_command::Launcher;
 #[doc(hidden)]
-pub use classification::AnomalyClass;
-use context::ReportContext;
-pub use formatting::format_count;
-pub use markdown::escaped as escaped_for_markdown;
-pub use page::SCRIPTS;
+pub use facts::classification::AnomalyClass;
+use facts::context::ReportContext;
+#[doc(hidden)]
+pub use facts::{account, replicas};
+pub use facts::{context, message_trace};
+pub use rendering::markdown::escaped as escaped_for_markdown;
+pub use rendering::page::SCRIPTS;
+pub use rendering::terminal::{TerminalOptions, verdict_style};
+pub use rendering::{layout, table};
+use rendering::{markdown, page, terminal};
 #[doc(hidden)]
 pub use saved::SavedRun;
-pub use terminal::{TerminalOptions, verdict_style};
+#[doc(hidden)]
+pub use sentences::assessment_text;
+pub use sentences::formatting::{self, format_count};
+use sentences::{cause, headline, summary};
 
 /// The name of [`Frequency`] in version 0.1.0.
 #[deprecated(since = "0.2.0", note = "renamed to `Frequency`")]

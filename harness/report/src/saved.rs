@@ -4,9 +4,10 @@ use std::path::Path;
 
 use netsplit_core::pipeline::Trial;
 
-use crate::context::ReportContext;
+use crate::facts::context::ReportContext;
+use crate::rendering::{markdown, page, terminal};
 use crate::rerun_command::Launcher;
-use crate::{Report, TerminalOptions, markdown, page, terminal};
+use crate::{Report, TerminalOptions};
 
 /// A run and the capsule that replays it.
 pub struct SavedRun<'a> {

@@ -2,19 +2,19 @@
 
 use std::collections::BTreeMap;
 
-use super::failing_run::find_failing_run;
-use super::shared_runs::GALLERY;
 use crate::Report;
-use crate::account::{self, FactKind};
-use crate::context::ReportContext;
+use crate::facts::account::{self, FactKind};
+use crate::facts::context::ReportContext;
+use crate::facts::message_trace::host_name;
 use crate::judge::Overall;
-use crate::mechanism::find_cause;
-use crate::message_trace::host_name;
 use crate::pipeline::Trial;
 use crate::plan::Plan;
 use crate::plan::case::Case;
 use crate::recording::Recording;
 use crate::registry::Registry;
+use crate::rendering::sections::mechanism::find_cause;
+use crate::tests::failing_run::find_failing_run;
+use crate::tests::shared_runs::GALLERY;
 
 #[path = "account_experiment.rs"]
 mod account_experiment;

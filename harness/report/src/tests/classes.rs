@@ -2,10 +2,10 @@
 
 use netsplit_runtime::catalog::Catalog;
 
-use super::attribution::{erase_disks, isolate_n1, summarize};
-use super::failing_run::find_failing_run;
-use crate::context::ReportContext;
+use crate::facts::context::ReportContext;
 use crate::pipeline::Trial;
+use crate::tests::attribution::{erase_disks, isolate_n1, summarize};
+use crate::tests::failing_run::find_failing_run;
 use crate::{AnomalyClass, Report};
 
 #[test]

@@ -58,7 +58,7 @@ fn draws_an_indeterminate_write_to_the_end_of_the_axis() {
     let page = invalid_run("http://a").html();
     let bar = page.split("<rect class=\"bar info around").nth(1).expect("the unknown write has a bar");
     let numeric_attribute = |name: &str| -> u64 { attribute_values(bar, name)[0].parse().unwrap() };
-    assert_eq!(numeric_attribute("x") + numeric_attribute("width"), crate::axis::PLOT_RIGHT);
+    assert_eq!(numeric_attribute("x") + numeric_attribute("width"), crate::rendering::figures::axis::PLOT_RIGHT);
 }
 
 #[test]

@@ -5,8 +5,8 @@ use std::path::Path;
 use netsplit_runtime::catalog::{Catalog, DeliberateBug};
 
 use super::*;
-use crate::attribution::Attribution;
-use crate::context::ReportContext;
+use crate::facts::attribution::Attribution;
+use crate::facts::context::ReportContext;
 use crate::pipeline::Trial;
 use crate::tests::failing_run::find_failing_run;
 use crate::tests::shared_runs::GALLERY;
@@ -84,7 +84,7 @@ fn every_buggy_variant_has_a_location_and_a_fix_that_leads_to_a_correct_implemen
         assert!(sample.report().summary().iter().all(|(label, _)| *label != "Code"), "the bug is not confirmed");
         let mut context = ReportContext::new(&sample.report());
         context.attribution = Some(Attribution::Confirmed(sample.case.system, bug)).into();
-        let summary: BTreeMap<_, _> = crate::summary::lines(&context).into_iter().collect();
+        let summary: BTreeMap<_, _> = crate::sentences::summary::lines(&context).into_iter().collect();
         assert_eq!(summary["Code"], format!("{}:{}", bug.path, bug.line));
         let fix = &summary["Fix"];
         let fix_parts = ["The correct implementation", "The variant", " for this fix, and"]
@@ -122,7 +122,7 @@ fn report_files_do_not_depend_on_the_line_of_the_bug() {
         let mut context = ReportContext::new(&sample.report());
         context.directory = Some(&directory);
         context.attribution = Some(Attribution::Confirmed(&STALE_CACHE, bug)).into();
-        crate::page::html(&context) + &crate::markdown::render(&context)
+        crate::rendering::page::html(&context) + &crate::rendering::markdown::render(&context)
     });
     assert!(before.contains(bug.path) && before == after);
 }

@@ -27,12 +27,12 @@ use netsplit_runtime::net::message_log::{Message, MessageEvent, MessageLog};
 use netsplit_systems::shortener::failover::REDIS_WAIT;
 use netsplit_systems::shortener::redis::buggy::STALE_CACHE;
 
-use super::{Frequency, Report, TerminalOptions};
 use crate::judge::{CheckerResult, Effect, Overall, Results};
 use crate::plan::case::Case;
 use crate::plan::{Latency, Plan, RedisKind};
 use crate::recording::{Recording, StuckNode};
 use crate::registry::Registry;
+use crate::{Frequency, Report, TerminalOptions};
 
 const REPLAY_COMMAND: &str = "netsplit replay results/runs/redis-register-crash-7/capsule.json";
 

@@ -4,15 +4,17 @@ use std::path::Path;
 
 use netsplit_checker::{Operation, Outcome};
 
-use super::shared_runs::GALLERY;
+use crate::Report;
 use crate::capsule::Capsule;
-use crate::context::ReportContext;
-use crate::document::{TextFragment, split_references};
+use crate::facts::context::ReportContext;
 use crate::pipeline::Trial;
 use crate::plan::Config;
 use crate::plan::case::Case;
 use crate::registry::Registry;
-use crate::{Report, counterexample, headline};
+use crate::rendering::document::{TextFragment, split_references};
+use crate::rendering::sections::counterexample;
+use crate::sentences::headline;
+use crate::tests::shared_runs::GALLERY;
 
 /// Counterexamples with at most this many operations must be described completely.
 const MAX_FULLY_DESCRIBED_OPERATIONS: usize = 6;

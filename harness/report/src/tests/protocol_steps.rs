@@ -7,11 +7,12 @@ use std::time::Duration;
 use netsplit_runtime::node::monitor::states::StateChange;
 
 use crate::capsule::Capsule;
-use crate::context::ReportContext;
+use crate::facts::context::ReportContext;
 use crate::pipeline::Trial;
 use crate::plan::case::Case;
 use crate::registry::Registry;
-use crate::{Report, cause, untrusted};
+use crate::sentences::cause;
+use crate::{Report, untrusted};
 
 fn parse_time(seconds: &str) -> Duration {
     Duration::from_millis(seconds.replace('.', "").parse().unwrap())

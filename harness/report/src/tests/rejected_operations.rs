@@ -2,8 +2,8 @@
 
 use netsplit_checker::{Checker, Kind, Value, linearizable};
 
-use super::{SampleRun, build_history, build_results, collapse_whitespace};
 use crate::judge::Overall;
+use crate::tests::{SampleRun, build_history, build_results, collapse_whitespace};
 
 /// Returns a run in which a compare-and-set completes with `completion`, and a later read returns the value that it
 /// tried to write.

@@ -3,10 +3,10 @@
 use std::path::{Path, PathBuf};
 use std::sync::LazyLock;
 
-use super::failing_run::find_failing_run;
 use crate::capsule::Capsule;
 use crate::pipeline::Trial;
 use crate::registry::Registry;
+use crate::tests::failing_run::find_failing_run;
 
 /// An unshrunk run in which a power loss destroys acknowledged writes.
 pub(crate) static LOST_WRITES: LazyLock<Trial> =

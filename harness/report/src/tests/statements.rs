@@ -7,14 +7,16 @@ use netsplit_checker::Actor;
 use netsplit_nemesis::Fault;
 use netsplit_runtime::net::message_log::MessageEvent;
 
-use crate::context::ReportContext;
+use crate::Report;
+use crate::facts::context::ReportContext;
+use crate::facts::{account, replicas};
 use crate::judge::Overall;
 use crate::pipeline::Trial;
 use crate::plan::Config;
 use crate::plan::case::Case;
 use crate::recording::log;
 use crate::registry::Registry;
-use crate::{Report, account, formatting, replicas};
+use crate::sentences::formatting;
 
 #[path = "account_oracle.rs"]
 pub(super) mod account_oracle;

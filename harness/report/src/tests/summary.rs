@@ -4,10 +4,11 @@ use netsplit_runtime::net::message_log::{Message, MessageEvent, MessageLog};
 use netsplit_runtime::node::monitor::states::{NodeState, StateChange};
 
 use super::*;
-use crate::context::ReportContext;
+use crate::facts::context::ReportContext;
 use crate::pipeline::Trial;
 use crate::plan::Config;
-use crate::{anomaly, counterexample, program_cause};
+use crate::rendering::sections::counterexample;
+use crate::sentences::{anomaly, programs};
 use netsplit_programs::servers::BUILT_IN_CLUSTERS;
 
 fn summary_line(sample: &SampleRun, label: &str) -> Option<String> {
@@ -68,7 +69,7 @@ fn a_stale_read_is_blamed_on_a_partition_only_if_the_partition_spans_the_read() 
         let fault = Fault::Cut { sides: vec![vec!["n1".into()], vec!["n2".into()]], kind: CutKind::Drop };
         sample.case.plan.schedule = vec![Step { id: 1, at_ms: 125, lasts_ms: end_ms - 125, mid_sync: false, fault }];
         sample.results.effects[0].window_ms = (125, end_ms);
-        program_cause::cause_line(&ReportContext::new(&sample.report())).unwrap()
+        programs::cause::cause_line(&ReportContext::new(&sample.report())).unwrap()
     };
     let conclusion = "During #4, n2 could not reach n1, which had already acknowledged the newer value in #2.";
     assert!(cause(300).ends_with(conclusion), "{}", cause(300));
@@ -95,7 +96,7 @@ fn a_node_that_relied_on_an_unreachable_peer_responded_from_its_own_state() {
         };
         let messages = delivery_times_ms.iter().map(delivery_from_n2).collect();
         sample.recording.record = MessageLog { hosts: vec!["n1".into(), "n2".into()], messages };
-        program_cause::cause_line(&ReportContext::new(&sample.report())).unwrap()
+        programs::cause::cause_line(&ReportContext::new(&sample.report())).unwrap()
     };
     let text = cause(&[135, 310]);
     assert!(text.contains("n1 served read #4 (response received at 0.220 s)."), "{text}");
@@ -171,7 +172,7 @@ fn the_cause_for_a_built_in_server_names_the_last_leader_and_a_timeout() {
     let lines =
         [("0.010", "n1", "a1 became leader"), ("0.050", "n2", "b2 became leader"), ("0.135", "n1", "timed out")];
     sample.recording.log = lines.map(|(time, node, text)| format!("    {time}s {node}  INFO {text}\n")).concat();
-    let cause = program_cause::cause_line(&ReportContext::new(&sample.report())).unwrap();
+    let cause = programs::cause::cause_line(&ReportContext::new(&sample.report())).unwrap();
     assert!(cause.starts_with("n2 logged at 0.050 s that it had become the leader. "), "{cause}");
     assert!(cause.contains("n1 logged `timed out` at 0.135 s, while #2 was in progress."), "{cause}");
 }

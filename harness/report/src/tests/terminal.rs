@@ -1,7 +1,7 @@
 //! Tests the terminal format of a report.
 
-use super::invalid_run;
 use crate::TerminalOptions;
+use crate::tests::invalid_run;
 
 #[test]
 fn terminal_output_fits_the_width_and_uses_color_only_if_enabled() {

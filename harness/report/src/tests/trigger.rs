@@ -2,12 +2,12 @@
 
 use netsplit_nemesis::{Fault, Step};
 
-use super::{SampleRun, invalid_run};
 use crate::Report;
 use crate::judge::Overall;
 use crate::judge::experiment::{Change, Experiment};
 use crate::pipeline::Trial;
 use crate::tests::failing_run::find_failing_run;
+use crate::tests::{SampleRun, invalid_run};
 
 fn summary_line(sample: &SampleRun, label: &str) -> Option<String> {
     sample.report().summary().into_iter().find(|(line_label, _)| *line_label == label).map(|(_, line)| line)

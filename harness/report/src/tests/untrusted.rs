@@ -1,7 +1,7 @@
 //! Tests that reports escape text from untrusted files, and that their size stays bounded for large runs.
 
 use super::*;
-use crate::page::SCRIPTS;
+use crate::rendering::page::SCRIPTS;
 
 /// Removes the report's built-in scripts from `page`.
 fn without_scripts(page: &str) -> String {
@@ -28,7 +28,9 @@ fn escapes_values_from_the_history() {
             assert!(!stripped_page.contains(markup), "{markup} of {url:?} is in the page");
         }
         assert!(attribute_values(&page, "onmouseover").is_empty() && attribute_values(&page, "onerror").is_empty());
-        let is_allowed_link = |target: &&str| target.starts_with('#') || target.starts_with(crate::model::MODELS_URL);
+        let is_allowed_link = |target: &&str| {
+            target.starts_with('#') || target.starts_with(crate::rendering::sections::model::MODELS_URL)
+        };
         assert!(attribute_values(&page, "href").iter().all(is_allowed_link), "{url:?} is followed");
         for tag in ["svg", "title", "style", "a"] {
             let (open_tag, close_tag) = (format!("<{tag}"), format!("</{tag}>"));
@@ -83,7 +85,8 @@ fn escapes_untrusted_text_in_every_figure() {
 fn loads_no_external_resources_and_runs_only_built_in_scripts() {
     let page = invalid_run("x").html();
     assert!(
-        page.contains("default-src 'none'") && page.contains(&crate::layout::content_security_policy(SCRIPTS, false))
+        page.contains("default-src 'none'")
+            && page.contains(&crate::rendering::layout::content_security_policy(SCRIPTS, false))
     );
     for load_pattern in ["<link", " src=", "@import", "url(", "fetch(", "XMLHttp", "import("] {
         assert!(!page.contains(load_pattern), "{load_pattern} in the page");
@@ -120,7 +123,7 @@ fn stays_below_half_a_megabyte_and_reports_omissions() {
 #[test]
 fn every_link_stays_on_the_page_and_has_a_target() {
     for page in [invalid_run("http://a").html(), valid_run().html()] {
-        let is_model_link = |target: &&str| target.starts_with(crate::model::MODELS_URL);
+        let is_model_link = |target: &&str| target.starts_with(crate::rendering::sections::model::MODELS_URL);
         for target in attribute_values(&page, "href").into_iter().filter(|target| !is_model_link(target)) {
             let id = target.strip_prefix('#').expect("a link that leaves the page");
             assert_eq!(page.matches(&format!(" id=\"{id}\"")).count(), 1, "{target} must have exactly one target");

@@ -1,0 +1,206 @@
+//! What an operation wrote and what it saw, according to the history alone.
+
+use netsplit_checker::{Evidence, Operation, Outcome, Value};
+
+use crate::facts::context::ReportContext;
+use crate::facts::lost_append::micro_operations;
+use crate::facts::replicas::contains_word;
+use crate::rendering::sections::counterexample::counterexample_operations;
+use crate::sentences::formatting::is_ok;
+
+/// The anomalies that can be a missed write. The writes of other anomalies, such as increments, have no unique values.
+const MISSED_WRITE_ANOMALIES: [&str; 5] = ["lost", "stale-read", "non-linearizable", "lost-update", "overwritten"];
+
+/// A write that an operation had to see, but did not.
+pub(crate) struct MissedWrite<'r> {
+    pub(crate) write: Operation<'r>,
+    pub(crate) key: String,
+    pub(crate) value: String,
+    /// The first operation whose response proved that the write took effect: the write itself, or a read of its value.
+    pub(crate) witness: Operation<'r>,
+    /// The operation that missed the write.
+    pub(crate) observer: Operation<'r>,
+}
+
+impl<'r> MissedWrite<'r> {
+    /// Returns the latest write that the anomalous operation of `evidence` missed.
+    pub(crate) fn find(context: &ReportContext<'r>, evidence: &Evidence) -> Option<MissedWrite<'r>> {
+        let operations = counterexample_operations(context, evidence);
+        if let Some(append) = MissedWrite::between_transactions(&operations, &operations) {
+            return Some(append);
+        }
+        // A cycle can result from a lost append that only a later transaction reveals.
+        let all_operations: Vec<&Operation<'r>> = context.operations.iter().collect();
+        let lost_append = MissedWrite::between_transactions(&operations, &all_operations);
+        if let Some(append) = lost_append.filter(|append| precedes(&append.write, &append.observer)) {
+            return Some(append);
+        }
+        if !MISSED_WRITE_ANOMALIES.contains(&evidence.anomaly.as_str()) {
+            return None;
+        }
+
+        let culprit = context.operation(evidence.culprit?)?;
+        if evidence.anomaly == "lost-update" {
+            return MissedWrite::between_updates(&operations);
+        }
+
+        let seen = seen_value(culprit)?;
+        // A write that ended before the returned value was written has been replaced legitimately.
+        let seen_write = operations.iter().find(|write| written_value(write).is_some_and(|value| value == text(seen)));
+        let is_replaced = |write: &Operation<'_>| seen_write.is_some_and(|seen_write| precedes(write, seen_write));
+        let may_be_deleted = |write: &Operation<'_>| {
+            let is_between = |delete: &Operation<'_>| !precedes(delete, write) && !precedes(culprit, delete);
+            seen.is_nil() && operations.iter().any(|other| other.f() == "delete" && is_between(other))
+        };
+        let candidates =
+            operations.iter().filter(|write| !is_replaced(write) && !may_be_deleted(write)).filter_map(|&write| {
+                let value = written_value(write).filter(|value| !includes(seen, value))?;
+                let witness = find_witness(&operations, write, &value).filter(|witness| precedes(witness, culprit))?;
+                Some(MissedWrite {
+                    write: *write,
+                    key: text(&write.invocation.key),
+                    value,
+                    witness,
+                    observer: *culprit,
+                })
+            });
+        candidates.max_by_key(|missed| missed.witness.completed_at)
+    }
+
+    /// Returns whether the observer saw a value that certainly preceded the acknowledged write.
+    pub(crate) fn is_stale_read(&self, context: &ReportContext<'_>) -> bool {
+        let Some(seen) = seen_value(&self.observer).filter(|_| precedes(&self.write, &self.observer)) else {
+            return false;
+        };
+        let is_source = |other: &&Operation<'_>| {
+            let writes_seen =
+                if seen.is_nil() { other.f() == "delete" } else { written_value(other) == Some(text(seen)) };
+            writes_seen && other.invocation.key == self.write.invocation.key && !precedes(&self.observer, other)
+        };
+        let sources: Vec<&Operation<'_>> = context.operations.iter().filter(is_source).collect();
+        // A claim takes effect only while the key is absent, so it cannot follow a write unless a delete intervenes.
+        let has_deletes = context.operations.iter().any(|other| other.f() == "delete");
+        let is_older = |source: &&Operation<'_>| {
+            precedes(source, &self.write) || (!has_deletes && expected_value(source) == Some(&Value::Nil))
+        };
+        (seen.is_nil() || !sources.is_empty()) && sources.iter().all(is_older)
+    }
+
+    /// Returns the write whose value the observer saw, as a write that this write may have missed in turn.
+    pub(super) fn predecessor(&self, context: &ReportContext<'r>) -> Option<MissedWrite<'r>> {
+        let value = text(seen_value(&self.observer)?);
+        let operations: Vec<_> =
+            context.operations.iter().filter(|other| other.invocation.key == self.write.invocation.key).collect();
+        let write = **operations.iter().find(|write| written_value(write).as_ref() == Some(&value))?;
+        let witness = find_witness(&operations, &write, &value).filter(|witness| precedes(witness, &self.write))?;
+        Some(MissedWrite { write, key: self.key.clone(), value, witness, observer: self.write })
+    }
+
+    /// Finds an append that a transaction did not see, although the writer committed first.
+    fn between_transactions(writers: &[&Operation<'r>], readers: &[&Operation<'r>]) -> Option<MissedWrite<'r>> {
+        let mut candidates = Vec::new();
+        for &&write in writers.iter().filter(|write| is_ok(write)) {
+            for (key, element) in micro_operations(&write.invocation.value, "append") {
+                let observers = readers.iter().filter(|other| other.index() != write.index() && is_ok(other));
+                for &&observer in observers.filter(|observer| may_miss(observer, &write, key, element)) {
+                    candidates.push(MissedWrite {
+                        write,
+                        key: text(key),
+                        value: text(element),
+                        witness: write,
+                        observer,
+                    });
+                }
+            }
+        }
+        candidates.into_iter().max_by_key(|MissedWrite { write, observer, key, .. }| {
+            let has_read = micro_operations(&observer.invocation.value, "r").any(|(own_key, _)| text(own_key) == *key);
+            (has_read && precedes(write, observer), has_read, write.completed_at < observer.completed_at)
+        })
+    }
+
+    /// Finds two conditional writes that both replaced the same value. The later write missed the earlier write.
+    fn between_updates(operations: &[&Operation<'r>]) -> Option<MissedWrite<'r>> {
+        let updates: Vec<_> = operations.iter().filter(|update| written_value(update).is_some()).collect();
+        updates.iter().enumerate().find_map(|(position, write)| {
+            let expected = expected_value(write)?;
+            let observer = updates[position + 1..].iter().find(|other| expected_value(other) == Some(expected))?;
+            let value = written_value(write)?;
+            let witness = find_witness(operations, write, &value)?;
+            Some(MissedWrite {
+                write: ***write,
+                key: text(&write.invocation.key),
+                value,
+                witness,
+                observer: ***observer,
+            })
+        })
+    }
+}
+
+/// Returns whether a transaction read a list without `element`, or else appended to the list after `write`.
+fn may_miss(observer: &Operation<'_>, write: &Operation<'_>, key: &Value, element: &Value) -> bool {
+    let Outcome::Ok(result) = observer.outcome() else { return false };
+    match micro_operations(result, "r").find(|(own_key, _)| *own_key == key) {
+        Some((_, list)) => !precedes(observer, write) && !list.as_list().unwrap_or_default().contains(element),
+        None => precedes(write, observer) && micro_operations(result, "append").any(|(own_key, _)| own_key == key),
+    }
+}
+
+fn find_witness<'r>(operations: &[&Operation<'r>], write: &Operation<'r>, value: &str) -> Option<Operation<'r>> {
+    let readers = operations.iter().copied().filter(|read| seen_value(read).is_some_and(|seen| includes(seen, value)));
+    readers.chain(is_ok(write).then_some(write)).min_by_key(|witness| witness.completed_at).copied()
+}
+
+/// Returns whether `first` succeeded before `second` started.
+pub(crate) fn precedes(first: &Operation<'_>, second: &Operation<'_>) -> bool {
+    is_ok(first) && first.completed_at.is_some_and(|end| end < second.invoked_at)
+}
+
+/// Returns whether an operation only reads.
+pub(crate) fn is_read(operation: &Operation<'_>) -> bool {
+    matches!(operation.f(), "read" | "snapshot")
+}
+
+/// Returns the single value that an operation wrote or may have written.
+pub(crate) fn written_value(operation: &Operation<'_>) -> Option<String> {
+    let has_no_effect = match operation.outcome() {
+        Outcome::Ok(result) => result.as_refused().is_some(),
+        Outcome::Fail => true,
+        Outcome::Info => false,
+    };
+    let argument = &operation.invocation.value;
+    if has_no_effect || is_read(operation) || argument.is_nil() {
+        return None;
+    }
+    match (operation.f(), argument.as_list()) {
+        ("cas", Some([_, new])) => Some(text(new)),
+        (_, Some(_)) => None,
+        (_, None) => Some(text(argument)),
+    }
+}
+
+/// Returns the value that a conditional write must find.
+pub(super) fn expected_value<'r>(operation: &Operation<'r>) -> Option<&'r Value> {
+    match operation.f() {
+        "cas" => operation.invocation.value.as_list()?.first(),
+        "claim" | "create" => Some(&Value::Nil),
+        _ => None,
+    }
+}
+
+/// Returns the value that an operation found, if its response reveals that value.
+pub(crate) fn seen_value<'r>(operation: &Operation<'r>) -> Option<&'r Value> {
+    let Outcome::Ok(result) = operation.outcome() else { return None };
+    if is_read(operation) { Some(result) } else { result.as_refused().or_else(|| expected_value(operation)) }
+}
+
+/// Returns whether `whole` is the value `part`, or a collection that has it.
+pub(super) fn includes(whole: &Value, part: &str) -> bool {
+    contains_word(whole.to_string(), part)
+}
+
+/// Returns a value as a node would report it, without quotes.
+pub(crate) fn text(value: &Value) -> String {
+    value.as_text().map_or_else(|| value.to_string(), str::to_owned)
+}

@@ -1,0 +1,181 @@
+//! Decides whether the deliberate bug of a buggy variant caused a violation.
+//!
+//! The *control* of a variant is the system that has the fix for its bug. A bug is confirmed if all of these hold:
+//!
+//! 1. The recording has the events that the bug needs, such as a failover.
+//! 2. The same plan does not cause the violation on the control.
+//! 3. The violation remains without the faults that could cause it on their own. A control with a different design or
+//!    timing may survive such faults for reasons that are unrelated to the bug.
+//!
+//! A control can be a buggy variant too. If it has the same violation, its bug is tested next.
+
+use netsplit_checker::{Evidence, History, Value, Verdict};
+use netsplit_runtime::catalog::DeliberateBug;
+use netsplit_runtime::system::System;
+
+use super::account::scene::find_violation;
+use super::classification::{AnomalyClass, preset_with_same_flaw};
+use super::context::ReportContext;
+use super::{step_conditions, unclaimed_faults};
+use crate::judge::{CheckerResult, Overall, check_run};
+use crate::plan::case::Case;
+use crate::sentences::{formatting, protocol_trace};
+use crate::simulate;
+
+/// The role of a deliberate bug in a violation.
+#[derive(Clone)]
+pub(crate) enum Attribution {
+    /// The bug of this system caused the violation. The system is the variant or one of its controls.
+    Confirmed(&'static System, &'static DeliberateBug),
+    /// The bug needs a failover, and no failover preceded the violation.
+    NoFailover,
+    /// This control has no deliberate bug, and also fails.
+    ControlFails(&'static System),
+    /// The violation needs faults of these families, which can cause it without the bug.
+    NeedsFaults(Vec<&'static str>),
+    /// An experiment could not be run, or its checker could not decide.
+    Untested,
+}
+
+impl Attribution {
+    /// Runs the experiments. Returns `None` if there is no counterexample, or if the system has no deliberate bug.
+    pub(crate) fn for_run(context: &ReportContext<'_>) -> Option<Attribution> {
+        // Parameters share the flaw of their preset, but it cannot excuse breaking a guarantee that they still make.
+        let is_allowed = context.exceeds_guarantee();
+        let preset = if is_allowed || context.is_outside_guarantees() { preset_with_same_flaw(context) } else { None };
+        let system = preset.unwrap_or(context.case.system);
+        if is_allowed && AnomalyClass::of_variant(system.name) == AnomalyClass::Bug {
+            return None;
+        }
+
+        let bug =
+            DeliberateBug::for_system(system.name).filter(|_| system.claims.iter().any(|claim| claim.weakened))?;
+        let (_, evidence) = context.counterexample()?;
+        Some(test_bug(context, evidence, system, bug).unwrap_or(Attribution::Untested))
+    }
+
+    /// Returns the sentences for the `Cause` line.
+    pub(crate) fn describe(&self, context: &ReportContext<'_>) -> String {
+        match self {
+            Attribution::Confirmed(system, bug) => {
+                let is_inherited = system.name != context.case.system.name;
+                let origin = if is_inherited { format!(", as in {}", system.name) } else { String::new() };
+                match AnomalyClass::of_variant(system.name) {
+                    AnomalyClass::Bug => format!("This variant has a deliberate bug{origin}: {}.", bug.description),
+                    class => format!("This is {}{origin}: {}.", class.description(), bug.description),
+                }
+            }
+            Attribution::NoFailover => {
+                "The primary did not change before the violation, so this variant's flaw was not involved.".to_owned()
+            }
+            Attribution::ControlFails(control) => format!(
+                "This variant's flaw is not confirmed as the cause, because the same plan also fails on {}, which does \
+                 not have the flaw.",
+                control.name
+            ),
+            Attribution::NeedsFaults(families) => format!(
+                "This variant's flaw is not confirmed as the cause. The violation disappears without the {} faults, \
+                 which can cause a violation on their own.",
+                formatting::format_list(families)
+            ),
+            Attribution::Untested => {
+                "This variant's flaw is not confirmed as the cause, because a control run gave no result.".to_owned()
+            }
+        }
+    }
+}
+
+/// Tests the bug of `system`, on which the violation occurs. Returns `None` if an experiment has no result.
+fn test_bug(
+    context: &ReportContext<'_>,
+    evidence: &Evidence,
+    system: &'static System,
+    bug: &'static DeliberateBug,
+) -> Option<Attribution> {
+    let failure = system.story.failures.first()?;
+    if failure.steps.iter().any(|step| step_conditions::needs_failover(step)) && !protocol_trace::has_failover(context)
+    {
+        return Some(Attribution::NoFailover);
+    }
+    let control = context.case.on_variant(failure.variant?).ok()?;
+    match (rerun(context, evidence, &control)?, DeliberateBug::for_system(control.system.name)) {
+        (Rerun::FailsAlike, Some(shared_bug)) => return test_bug(context, evidence, control.system, shared_bug),
+        (Rerun::FailsAlike | Rerun::FailsOtherwise, None) => return Some(Attribution::ControlFails(control.system)),
+        (Rerun::FailsOtherwise, Some(_)) | (Rerun::Passes, _) => {}
+    }
+    let families = unclaimed_faults::suspect_families(context, &control);
+    if !families.is_empty() {
+        let mut case = context.case.clone();
+        case.plan
+            .schedule
+            .retain(|step| !families.iter().any(|family| unclaimed_faults::has_effect_of(&step.fault, family)));
+        let needs_faults = match rerun(context, evidence, &case)? {
+            Rerun::FailsAlike => false,
+            // Removing faults shifts the operations, so another violation usually counts. It does not count if the
+            // control may have passed only because its design rejects duplicates.
+            Rerun::FailsOtherwise => unclaimed_faults::has_unclaimed_duplication(context),
+            Rerun::Passes => true,
+        };
+        if needs_faults {
+            return Some(Attribution::NeedsFaults(families));
+        }
+    }
+    Some(Attribution::Confirmed(system, bug))
+}
+
+/// The result of an experiment.
+#[derive(Clone, Copy, PartialEq, Eq)]
+enum Rerun {
+    FailsAlike,
+    FailsOtherwise,
+    Passes,
+}
+
+/// Runs `case` and looks for the violation in `evidence`. Returns `None` if the run has no verdict.
+fn rerun(context: &ReportContext<'_>, evidence: &Evidence, case: &Case) -> Option<Rerun> {
+    let recording = simulate::run(case).ok()?;
+    // A control may claim a different consistency model, but both runs must pass the same checkers.
+    let results = check_run(&Case { system: context.case.system, ..case.clone() }, &recording);
+    let values = written_values(&context.recording.history, evidence);
+    // Operation indices differ between runs, but written values are unique.
+    let is_same_violation = |other: &Evidence| {
+        other.anomaly == evidence.anomaly
+            && other.key == evidence.key
+            && written_values(&recording.history, other) == values
+    };
+    if results.evidence().any(|(_, other)| is_same_violation(other)) {
+        return Some(Rerun::FailsAlike);
+    }
+    let is_no_longer_acknowledged = |value: &&Value| {
+        is_acknowledged(&context.recording.history, value) && !is_acknowledged(&recording.history, value)
+    };
+    let (checker, _) = context.counterexample()?;
+    let is_accepted =
+        |result: &CheckerResult| result.checker == checker && result.verdict == Verdict::Valid { vacuous: None };
+    match results.overall {
+        // Another checker may have lost its operations to shrinking.
+        Overall::Unknown if results.verdicts.iter().any(is_accepted) => Some(Rerun::Passes),
+        // The nodes' invariants are checked throughout the run, so they need no operations.
+        Overall::Unknown if find_violation(context, evidence).is_some() => Some(Rerun::Passes),
+        Overall::Invalid => Some(Rerun::FailsOtherwise),
+        Overall::Valid | Overall::Vacuous => Some(Rerun::Passes),
+        // A run that never acknowledged the write cannot lose it, even if the checker has no read to decide with.
+        Overall::Unknown if values.iter().any(is_no_longer_acknowledged) => Some(Rerun::Passes),
+        // Without its final reads, a run cannot reveal a lost write.
+        Overall::Unknown | Overall::Liveness => None,
+    }
+}
+
+fn is_acknowledged(history: &History, value: &Value) -> bool {
+    let operations = history.operations().unwrap_or_default();
+    let mut writes = operations.iter().filter(|operation| operation.f() != "read");
+    writes.any(|write| write.invocation.value == *value && formatting::is_ok(write))
+}
+
+/// Returns the arguments of the writes in `evidence`, in sorted order.
+fn written_values<'h>(history: &'h History, evidence: &Evidence) -> Vec<&'h Value> {
+    let invocations = evidence.operations.iter().filter_map(|&index| history.events.get(usize::try_from(index).ok()?));
+    let mut values: Vec<&Value> = invocations.filter(|event| &*event.f != "read").map(|event| &event.value).collect();
+    values.sort();
+    values
+}

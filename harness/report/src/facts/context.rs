@@ -1,0 +1,288 @@
+//! The data that a report is generated from, including the run's operations by index and its faults with their times.
+
+use std::cell::OnceCell;
+use std::collections::BTreeMap;
+use std::path::Path;
+use std::time::Duration;
+
+use netsplit_checker::finding::Finding;
+use netsplit_checker::{Evidence, Operation, Outcome};
+use netsplit_core::judge::assessment::Assessment;
+use netsplit_core::model;
+use netsplit_diagnosis::logins::Logins;
+use netsplit_runtime::annotations::ProtocolEvent;
+use netsplit_runtime::causes::Parents;
+use netsplit_runtime::node::monitor::states::{NodeState, StateChange};
+
+use super::account::Account;
+use super::attribution::Attribution;
+use super::message_trace;
+use crate::judge::{Overall, Results};
+use crate::plan::case::Case;
+use crate::recording::Recording;
+use crate::sentences::fault_text::{self, FaultText};
+use crate::sentences::fixes::FixResult;
+use crate::sentences::formatting;
+use crate::{Frequency, Report};
+
+/// The data about a run that all sections of a report share.
+pub struct ReportContext<'a> {
+    /// The plan of the run, with its system and workload.
+    pub case: &'a Case,
+    /// The history, network traffic and logs of the run.
+    pub recording: &'a Recording,
+    /// The verdicts and statistics of the run.
+    pub results: &'a Results,
+    /// The command that replays the run.
+    pub(crate) replay_command: &'a str,
+    /// The capsule of the run, if the `netsplit` program can open it.
+    pub(crate) playground_capsule: Option<&'a Path>,
+    /// How often the anomaly occurs across seeds, if known.
+    pub frequency: Option<Frequency>,
+    /// The command that measured `frequency`, if any.
+    pub(crate) frequency_command: Option<&'a str>,
+    /// The directory to which the report is written, if it is written to a file.
+    pub(crate) directory: Option<&'a Path>,
+    /// The scope of the verdict, computed on first use.
+    pub(crate) assessment: OnceCell<Assessment>,
+    /// The operations in invocation order. Empty if the history's invocations and completions cannot be paired.
+    pub operations: Vec<Operation<'a>>,
+    /// The time at which the run ended.
+    pub end: Duration,
+    /// The result of repeating the run on the fixed variant, computed on first use.
+    pub fix_result: OnceCell<Option<FixResult>>,
+    /// Maps the history index of each invocation to the position of its operation in `operations`.
+    positions_by_index: BTreeMap<u64, usize>,
+    logins: Logins,
+    pub(crate) attribution: OnceCell<Option<Attribution>>,
+    findings: OnceCell<Vec<Finding>>,
+    states: OnceCell<Vec<NodeState>>,
+}
+
+/// A fault of the run, with its time span and description.
+#[derive(Clone)]
+pub(crate) struct FaultWindow {
+    /// The ID of the fault's step in the schedule.
+    pub(crate) step_id: u32,
+    /// The time at which the fault started.
+    pub(crate) start_time: Duration,
+    /// The time at which the fault was healed.
+    pub(crate) end_time: Duration,
+    /// A noun phrase, such as `crash of n1`.
+    pub(crate) label: String,
+    /// A clause that is true from `start_time` to `end_time`, such as `n1 was paused`.
+    pub(crate) clause: String,
+    /// Whether the fault had any effect.
+    pub(crate) is_effective: bool,
+}
+
+impl<'a> ReportContext<'a> {
+    /// Collects the data for `report`.
+    pub fn new(report: &Report<'a>) -> ReportContext<'a> {
+        let history = &report.recording.history;
+        // If the history cannot be paired, the verdict reports that error and the report shows no operations.
+        let operations = history.operations().unwrap_or_default();
+        let positions_by_index =
+            operations.iter().enumerate().map(|(position, operation)| (operation.index(), position)).collect();
+        let last_event_time = history.events.iter().map(|event| event.time).max().unwrap_or_default();
+        ReportContext {
+            case: report.case,
+            recording: report.recording,
+            results: report.results,
+            replay_command: report.replay,
+            playground_capsule: None,
+            frequency: report.frequency,
+            frequency_command: None,
+            directory: None,
+            assessment: OnceCell::new(),
+            operations,
+            end: last_event_time.max(report.results.simulated),
+            fix_result: OnceCell::new(),
+            positions_by_index,
+            logins: Logins::from_plan(report.case),
+            attribution: OnceCell::new(),
+            findings: OnceCell::new(),
+            states: OnceCell::new(),
+        }
+    }
+
+    /// Returns the scope of the verdict. The first call may run further checkers.
+    pub(crate) fn assessment(&self) -> &Assessment {
+        self.assessment.get_or_init(|| Assessment::of_run(self.case, self.recording, self.results))
+    }
+
+    /// Returns whether the run kept the system's own guarantee, and violates only the stronger model that was chosen.
+    pub(crate) fn exceeds_guarantee(&self) -> bool {
+        let case = self.case;
+        !model::implies(case.claimed_level(), case.checked_level())
+            && !case.has_unclaimed_faults()
+            && self.counterexample().is_some()
+            && self.assessment().allows_all_violations()
+    }
+
+    /// Returns the typed findings of the checkers that found a violation. The first call runs these checkers again.
+    pub(crate) fn findings(&self) -> &[Finding] {
+        self.findings.get_or_init(|| crate::judge::collect_findings(self.case, self.recording, self.results))
+    }
+
+    /// Returns the recorded facts that led to the counterexample, if the nodes reported their state.
+    #[doc(hidden)]
+    pub fn account(&self) -> Option<Account<'a>> {
+        Account::new(self)
+    }
+
+    /// Returns the role of the system's deliberate bug in the violation. The first call runs experiments.
+    pub(crate) fn attribution(&self) -> Option<&Attribution> {
+        self.attribution.get_or_init(|| Attribution::for_run(self)).as_ref()
+    }
+
+    /// Formats the request of an operation. An action also shows whose login it uses, as in `buy (login 2): POST /buy`.
+    pub(crate) fn format_request(&self, operation: &Operation<'_>) -> String {
+        crate::sentences::formatting::format_request_with_login(operation, self.logins.find(operation))
+    }
+
+    /// Returns the operation whose invocation has this history index.
+    pub(crate) fn operation(&self, index: u64) -> Option<&Operation<'a>> {
+        self.positions_by_index.get(&index).map(|&position| &self.operations[position])
+    }
+
+    /// Returns the latest time at which `operation` can take effect. This is the end of the run if the operation never
+    /// completed or has an unknown outcome.
+    pub(crate) fn end_time(&self, operation: &Operation<'_>) -> Duration {
+        match operation.completion {
+            Some(event) if !matches!(operation.outcome(), Outcome::Info) => event.time,
+            _ => self.end,
+        }
+    }
+
+    /// Returns the acknowledged write that the anomalous operation of `evidence` failed to observe.
+    pub(crate) fn missed_write(&self, evidence: &Evidence) -> Option<&Operation<'a>> {
+        let other_indices = evidence.operations.iter().filter(|index| Some(**index) != evidence.culprit);
+        other_indices.filter_map(|&index| self.operation(index)).find(|write| !write.invocation.value.is_nil())
+    }
+
+    /// Returns the faults of the run in the order in which they started.
+    pub(crate) fn faults(&self) -> impl Iterator<Item = FaultWindow> {
+        let from_millis = Duration::from_millis;
+        self.results.effects.iter().map(move |effect| {
+            let step = self.case.schedule.iter().find(|step| step.id == effect.step);
+            // Fall back to the recorded description if the fault found no target or the run could not be repeated.
+            let FaultText { label, clause } =
+                step.and_then(|step| fault_text::describe(self, step)).unwrap_or_else(|| FaultText {
+                    label: effect.fault.clone(),
+                    clause: format!("this fault was active: {}", effect.fault),
+                });
+            let (from, to) = effect.window_ms;
+            FaultWindow {
+                step_id: effect.step,
+                start_time: from_millis(from),
+                end_time: from_millis(to),
+                label,
+                clause,
+                is_effective: effect.is_effective(),
+            }
+        })
+    }
+
+    /// Returns the parents of the state with this index in the recording.
+    pub(crate) fn parents_of_state(&self, index: usize) -> Parents {
+        self.recording.contents.annotations.causes.states.get(index).copied().unwrap_or_default()
+    }
+
+    /// Returns the protocol steps that the nodes reported, each with the operation for which the node took it.
+    pub(crate) fn protocol_steps(&self) -> impl Iterator<Item = (&'a ProtocolEvent, Option<u64>)> + use<'a> {
+        let annotations = &self.recording.contents.annotations;
+        let operation = |index: usize| annotations.causes.steps.get(index)?.operation;
+        annotations.protocol_events.iter().enumerate().map(move |(index, event)| (event, operation(index)))
+    }
+
+    /// Returns the times at which the test stopped a node, in ascending order.
+    pub(crate) fn stop_times(&self, node: &str) -> Vec<Duration> {
+        let steps = self.case.schedule.iter().filter(|step| step.fault.stops_processes());
+        let node_steps = steps.filter(|step| message_trace::target_hosts(self, step).iter().any(|host| host == node));
+        let mut times: Vec<Duration> =
+            node_steps.map(|step| Duration::from_millis(self.recording.resolve_step(step).at_ms)).collect();
+        times.extend(self.case.dead.iter().any(|dead| dead == node).then(|| self.heal_time()));
+        times.sort_unstable();
+        times
+    }
+
+    /// Returns the states that nodes reported, in chronological order.
+    ///
+    /// A stopped node has no clock, so the recording dates a stop to the previous report of any node. This method
+    /// replaces that time with the time of the fault.
+    pub(crate) fn states(&self) -> &[NodeState] {
+        self.states.get_or_init(|| {
+            let mut states = self.recording.states.clone();
+            let mut stop_times = BTreeMap::new();
+            let mut next_report_time = Duration::MAX;
+            for state in states.iter_mut().rev() {
+                if state.says == StateChange::Nothing {
+                    let times = stop_times.entry(state.node.clone()).or_insert_with(|| self.stop_times(&state.node));
+                    let next_stop = times.get(times.partition_point(|at| *at < state.at)).copied();
+                    state.at = next_stop.filter(|at| *at <= next_report_time).unwrap_or(state.at);
+                } else {
+                    next_report_time = state.at;
+                }
+            }
+            states.sort_by_key(|state| state.at);
+            states
+        })
+    }
+
+    /// Returns the fault families for which the report states the system's guarantee.
+    ///
+    /// If a run fails with fewer families than were planned and the same claim applies, only the families that are
+    /// present are returned. The absent families cannot excuse the failure.
+    pub fn fault_families(&self) -> Vec<&'a str> {
+        let present_families = self.case.families_in_plan();
+        let claim = self.case.system.claim_under(&present_families);
+        let is_same_claim = claim.is_none_or(|claim| std::ptr::eq(claim, self.case.applicable_claim()));
+        if self.has_violation() && is_same_claim { present_families } else { self.case.families() }
+    }
+
+    /// Returns whether the system makes no guarantee under the run's fault families.
+    pub fn is_outside_guarantees(&self) -> bool {
+        self.case.system.claim_under(&self.fault_families()).is_none()
+    }
+
+    /// Returns whether the run has a safety or liveness violation.
+    pub fn has_violation(&self) -> bool {
+        matches!(self.results.overall, Overall::Invalid | Overall::Liveness)
+    }
+
+    /// Returns whether the nodes run different services.
+    pub(crate) fn has_several_services(&self) -> bool {
+        self.case.plan.cluster.as_ref().is_some_and(|cluster| cluster.file.is_some() && cluster.services().len() > 1)
+    }
+
+    /// Returns the name of the whole system in a sentence. The default name of an application is that of one service,
+    /// which may not be at fault.
+    pub(crate) fn subject(&self) -> &'static str {
+        let name = self.case.system.name;
+        let is_default_name = self.case.plan.cluster.as_ref().is_some_and(|cluster| cluster.name.is_none());
+        if is_default_name && self.has_several_services() { "the application" } else { name }
+    }
+
+    /// Returns a label that identifies the run, such as `redis · register · crash · seed 7`.
+    pub fn run_label(&self) -> String {
+        let plan = &self.case.plan;
+        format!(
+            "{} · {} · {} · seed {}",
+            plan.system_name(),
+            plan.workload,
+            formatting::truncate(&plan.nemesis.replace(',', "+")),
+            plan.seed
+        )
+    }
+
+    /// Returns the time by which all faults are healed.
+    pub(crate) fn heal_time(&self) -> Duration {
+        Duration::from_millis(self.case.length_ms)
+    }
+
+    /// Returns the counterexample that the report describes in full, with the name of the checker that found it.
+    pub(crate) fn counterexample(&self) -> Option<(&'a str, &'a Evidence)> {
+        self.results.evidence().next()
+    }
+}

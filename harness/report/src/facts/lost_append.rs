@@ -1,0 +1,92 @@
+//! Recognizes a dependency cycle that results from a lost append.
+//!
+//! A transaction that misses an append must precede it, so a checker reports a lost append as a cycle.
+
+use std::time::Duration;
+
+use netsplit_checker::{Evidence, Operation, Value};
+
+use super::context::ReportContext;
+use super::survivors;
+use crate::sentences::{formatting, transaction_trace};
+
+/// The prefixes of the anomaly names of dependency cycles.
+const CYCLE_NAMES: [&str; 5] = ["G0", "G1c", "G-single", "G-nonadjacent", "G2-item"];
+
+/// An append of a committed transaction that no node has and no other transaction has read.
+pub(crate) struct LostAppend<'h> {
+    writer: u64,
+    key: &'h Value,
+    element: &'h Value,
+}
+
+impl<'h> LostAppend<'h> {
+    /// Returns a lost append that another transaction of the cycle in `evidence` missed.
+    pub(crate) fn find(context: &ReportContext<'h>, evidence: &Evidence) -> Option<LostAppend<'h>> {
+        if !CYCLE_NAMES.iter().any(|name| evidence.anomaly.starts_with(name)) {
+            return None;
+        }
+        let cycle: Vec<_> = evidence.operations.iter().filter_map(|&index| context.operation(index)).collect();
+        let mut appends = cycle.iter().flat_map(|writer| {
+            let appends = micro_operations(&writer.invocation.value, "append");
+            appends.map(|(key, element)| LostAppend { writer: writer.index(), key, element })
+        });
+        appends.find(|append| cycle.iter().any(|other| append.conflicts_with(other)) && append.is_lost(context))
+    }
+
+    /// Returns a sentence without the final period.
+    pub(crate) fn describe(&self) -> String {
+        let [element, key] = [self.element, self.key].map(|value| formatting::truncate(&value.to_string()));
+        format!("#{} committed, but its append of {element} to {key} was lost", self.writer)
+    }
+
+    /// Returns whether `other` is another transaction that reads or appends to the same key.
+    fn conflicts_with(&self, other: &Operation<'_>) -> bool {
+        let mut steps =
+            ["r", "append"].into_iter().flat_map(|function| micro_operations(&other.invocation.value, function));
+        other.index() != self.writer && steps.any(|(key, _)| key == self.key)
+    }
+
+    /// Returns the list that `reader` read from the key, unless `reader` is the writer.
+    fn list_read_by(&self, reader: &Operation<'h>) -> Option<&'h [Value]> {
+        if reader.index() == self.writer || !formatting::is_ok(reader) {
+            return None;
+        }
+        let (_, list) = micro_operations(&reader.completion?.value, "r").find(|(key, _)| *key == self.key)?;
+        Some(list.as_list().unwrap_or_default())
+    }
+
+    fn is_lost(&self, context: &ReportContext<'h>) -> bool {
+        let reads = || context.operations.iter().filter_map(|reader| Some((reader, self.list_read_by(reader)?)));
+        if reads().any(|(_, list)| list.contains(self.element))
+            || survivors::is_stored_at_end(context, self.key, self.element)
+        {
+            return false;
+        }
+        // Without one of these facts, the append could merely be late.
+        let settle_time = Duration::from_millis(context.case.settled_ms());
+        reads().any(|(reader, _)| reader.invocation.time >= settle_time)
+            || transaction_trace::was_aborted_by_a_participant(context, self.writer)
+            || self.is_overtaken(context)
+    }
+
+    /// Returns whether a node stores an append to the same key that started after the writer was acknowledged.
+    fn is_overtaken(&self, context: &ReportContext<'h>) -> bool {
+        let Some(writer) = context.operation(self.writer) else { return false };
+        let later_operations =
+            context.operations.iter().filter(|other| other.invocation.time > context.end_time(writer));
+        let mut later_appends = later_operations.flat_map(|other| micro_operations(&other.invocation.value, "append"));
+        later_appends.any(|(key, element)| key == self.key && survivors::is_stored_at_end(context, key, element))
+    }
+}
+
+/// Returns the key and the value of each step of `transaction` that has the given function.
+pub(crate) fn micro_operations<'v>(
+    transaction: &'v Value,
+    function: &'static str,
+) -> impl Iterator<Item = (&'v Value, &'v Value)> {
+    transaction.as_list().unwrap_or_default().iter().filter_map(move |step| match step.as_list()? {
+        [name, key, value] if name.as_text() == Some(function) => Some((key, value)),
+        _ => None,
+    })
+}

@@ -1,0 +1,332 @@
+//! Reconstructs the messages of a run: when each message was sent, and when it arrived or why it did not.
+//!
+//! The network log records only the bytes that were sent and the bytes that were delivered. A connection preserves byte
+//! order, so a message has arrived once all bytes up to its end have been delivered.
+
+use std::collections::{BTreeMap, BTreeSet, VecDeque};
+use std::time::Duration;
+
+use netsplit_nemesis::Step;
+use netsplit_runtime::net::contents::MessageContents;
+use netsplit_runtime::net::message_log::{Message, MessageEvent};
+use netsplit_runtime::net::message_text;
+
+use super::context::ReportContext;
+use super::protocol_decoders::ConnectionDecoders;
+use crate::recording::Recording;
+use crate::sentences::formatting;
+
+/// The delivery outcome of a message.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub enum DeliveryOutcome {
+    /// The message was delivered at this time.
+    Arrived(Duration),
+    /// The message was delivered at this time, which is much later than expected, after a fault between the two hosts.
+    Delayed(Duration),
+    /// The message was never delivered because of a fault.
+    Lost,
+    /// The message was never read because the receiver had stopped waiting for it.
+    Unread,
+}
+
+/// A message or a connection attempt, together with its delivery outcome.
+#[derive(Clone, Debug)]
+pub struct TracedMessage<'a> {
+    /// The sender, as an index into the recording's host list.
+    pub from: u16,
+    /// The receiver, as an index into the recording's host list.
+    pub to: u16,
+    /// The time at which the message was sent.
+    pub sent_at: Duration,
+    /// The delivery outcome.
+    pub outcome: DeliveryOutcome,
+    /// The size of the message, or 0 for a connection attempt.
+    pub(crate) size_bytes: u32,
+    /// Identifies the connection by the port of the host that opened it, and by whether that host is the sender.
+    pub connection: (u16, bool),
+    /// The position of the send in the message log.
+    pub(crate) log_index: usize,
+    /// The first bytes of the payload, if they were recorded.
+    content: &'a [u8],
+    /// The decoded protocol messages that end in this packet. Empty if the connection has no protocol reader.
+    texts: Vec<String>,
+}
+
+impl TracedMessage<'_> {
+    /// Returns the arrival time, or `None` if the message was never delivered.
+    pub fn arrival_time(&self) -> Option<Duration> {
+        match self.outcome {
+            DeliveryOutcome::Arrived(at) | DeliveryOutcome::Delayed(at) => Some(at),
+            DeliveryOutcome::Lost | DeliveryOutcome::Unread => None,
+        }
+    }
+
+    /// Returns whether this entry is a connection attempt.
+    pub fn is_connection_attempt(&self) -> bool {
+        self.size_bytes == 0
+    }
+
+    /// Returns the text of the message if it mentions any of the search terms.
+    pub(crate) fn text_mentioning(&self, terms: &SearchTerms<'_>) -> Option<String> {
+        let matching_texts: Vec<&str> =
+            self.texts.iter().map(String::as_str).filter(|text| terms.matches_word(text.as_bytes())).collect();
+        if !matching_texts.is_empty() {
+            return Some(matching_texts.join(MESSAGE_SEPARATOR));
+        }
+        // A protocol reader may omit the part that contains the term. For example, the PostgreSQL reader omits WAL
+        // records.
+        let has_match = if self.texts.is_empty() {
+            terms.matches_substring(self.content)
+        } else {
+            terms.matches_word(self.content)
+        };
+        has_match.then(|| self.text())
+    }
+
+    /// Returns whether the recorded part of the payload has `word`.
+    pub(crate) fn mentions(&self, word: &str) -> bool {
+        super::replicas::contains_word(self.content, word)
+    }
+
+    /// Returns whether the message starts with a Redis command.
+    pub(crate) fn is_redis_command(&self) -> bool {
+        self.content.starts_with(b"*")
+    }
+
+    /// Returns whether the message contains any of the search terms as a whole word.
+    pub(crate) fn has_word(&self, terms: &SearchTerms<'_>) -> bool {
+        terms.matches_word(self.content) || self.texts.iter().any(|text| terms.matches_word(text.as_bytes()))
+    }
+
+    /// Returns the message as readable text, or its size if the format is not recognized.
+    pub fn text(&self) -> String {
+        if self.is_connection_attempt() {
+            return "opens a connection".to_owned();
+        }
+        if !self.texts.is_empty() {
+            return self.texts.join(MESSAGE_SEPARATOR);
+        }
+        message_text::format_message(self.content).unwrap_or_else(|| formatting::format_count(self.size_bytes, "byte"))
+    }
+}
+
+/// A set of keys and values to search for in messages.
+///
+/// The terms are grouped by length to keep the search fast. The search for a lost element can have one term for every
+/// element of the run, and a run can have 100,000 messages.
+pub(crate) struct SearchTerms<'n>(BTreeMap<usize, BTreeSet<&'n [u8]>>);
+
+impl<'n> SearchTerms<'n> {
+    pub(crate) fn new(terms: impl IntoIterator<Item = &'n String>) -> SearchTerms<'n> {
+        let mut terms_by_length = BTreeMap::<usize, BTreeSet<&[u8]>>::new();
+        for term in terms.into_iter().filter(|term| !term.is_empty()) {
+            terms_by_length.entry(term.len()).or_default().insert(term.as_bytes());
+        }
+        SearchTerms(terms_by_length)
+    }
+
+    fn matches_substring(&self, content: &[u8]) -> bool {
+        self.0.iter().any(|(length, terms)| content.windows(*length).any(|window| terms.contains(window)))
+    }
+
+    /// Returns whether `text` contains any term as a whole word. For example, `k1` does not match `k10`, and `88` does
+    /// not match `#PID<n1.88.0>`.
+    fn matches_word(&self, text: &[u8]) -> bool {
+        let is_whole_word = |offset: usize, term: &[u8]| {
+            let continues_word =
+                |byte: &u8| byte.is_ascii_alphanumeric() || (*byte == b'.' && term[0].is_ascii_digit());
+            !text[..offset].last().is_some_and(continues_word)
+                && !text.get(offset + term.len()).is_some_and(continues_word)
+        };
+        self.0.iter().any(|(length, terms)| {
+            text.windows(*length)
+                .enumerate()
+                .any(|(offset, window)| terms.contains(window) && is_whole_word(offset, window))
+        })
+    }
+}
+
+/// The separator between protocol messages that were sent in one packet.
+const MESSAGE_SEPARATOR: &str = " · ";
+
+/// A message counts as delayed by a fault only if it exceeds the link latency by more than this margin.
+const DELAY_TOLERANCE: Duration = Duration::from_millis(20);
+
+/// The undelivered messages in one direction of a connection. Each entry is a message index and the number of bytes
+/// still to be delivered.
+type InFlightQueue = VecDeque<(usize, u32)>;
+
+/// Returns the messages for which `should_include` returns true, in send order. `should_include` receives the send time
+/// and the arrival time.
+pub fn trace_messages<'a>(
+    context: &ReportContext<'a>,
+    should_include: impl Fn(Duration, Option<Duration>) -> bool,
+) -> Vec<TracedMessage<'a>> {
+    let Recording { record, contents, .. } = context.recording;
+    let mut traced_messages = match_deliveries(&record.messages, contents);
+    traced_messages.retain(|traced_message| should_include(traced_message.sent_at, traced_message.arrival_time()));
+    traced_messages
+        .into_iter()
+        .map(|traced_message| TracedMessage { outcome: classify_outcome(context, &traced_message), ..traced_message })
+        .collect()
+}
+
+/// Matches sends with deliveries and returns one entry per message. The outcomes do not take the fault schedule into
+/// account yet.
+fn match_deliveries<'a>(messages: &'a [Message], contents: &'a MessageContents) -> Vec<TracedMessage<'a>> {
+    let mut traced_messages: Vec<TracedMessage<'_>> = Vec::new();
+    let mut in_flight: BTreeMap<(u16, u16, u16, bool), InFlightQueue> = BTreeMap::new();
+    let mut readers = ConnectionDecoders::default();
+    for (position, (message, content)) in contents.pair_with_prefixes(messages).enumerate() {
+        let connection = (message.from, message.to, message.port, message.dialled);
+        match message.what {
+            MessageEvent::Connect => traced_messages.push(new_traced_message(position, message, content)),
+            MessageEvent::Lose => traced_messages.push(TracedMessage {
+                outcome: DeliveryOutcome::Lost,
+                ..new_traced_message(position, message, content)
+            }),
+            MessageEvent::Send => {
+                in_flight.entry(connection).or_default().push_back((traced_messages.len(), message.size_bytes));
+                let texts = readers.read(message, contents.full_payload(position).unwrap_or(content));
+                traced_messages.push(TracedMessage { texts, ..new_traced_message(position, message, content) });
+            }
+            MessageEvent::Deliver => {
+                let Some(queue) = in_flight.get_mut(&connection).filter(|queue| !queue.is_empty()) else {
+                    // The log has no send for these bytes, so the protocol reader has missed part of the stream.
+                    readers.stop_decoding(message);
+                    continue;
+                };
+                apply_delivery(queue, message, |index, time| {
+                    traced_messages[index].outcome = DeliveryOutcome::Arrived(time);
+                });
+            }
+        }
+    }
+    traced_messages
+}
+
+fn new_traced_message<'a>(log_index: usize, message: &Message, content: &'a [u8]) -> TracedMessage<'a> {
+    TracedMessage {
+        from: message.from,
+        to: message.to,
+        sent_at: Duration::from_nanos(message.time_ns),
+        outcome: DeliveryOutcome::Unread,
+        size_bytes: message.size_bytes,
+        connection: (message.port, message.dialled),
+        log_index,
+        content,
+        texts: Vec::new(),
+    }
+}
+
+/// Subtracts a delivery's bytes from the queued messages, and calls `on_arrival` for each message that is now fully
+/// delivered.
+fn apply_delivery(queue: &mut InFlightQueue, delivery: &Message, mut on_arrival: impl FnMut(usize, Duration)) {
+    let mut delivered_bytes = delivery.size_bytes;
+    while let Some((index, remaining_bytes)) = queue.front_mut() {
+        if *remaining_bytes > delivered_bytes {
+            *remaining_bytes -= delivered_bytes;
+            return;
+        }
+        delivered_bytes -= *remaining_bytes;
+        on_arrival(*index, Duration::from_nanos(delivery.time_ns));
+        queue.pop_front();
+    }
+}
+
+/// Determines the delivery outcome of a message, taking the fault schedule into account.
+fn classify_outcome(context: &ReportContext<'_>, traced_message: &TracedMessage<'_>) -> DeliveryOutcome {
+    let expected_arrival = traced_message.sent_at + latency(context, traced_message.from, traced_message.to);
+    let is_blocked_before =
+        |to| is_blocked_by_fault(context, traced_message.from, traced_message.to, traced_message.sent_at, to);
+    match traced_message.arrival_time() {
+        None if matches!(traced_message.outcome, DeliveryOutcome::Lost) => DeliveryOutcome::Lost,
+        Some(at) if is_late(context, traced_message) && is_blocked_before(at) => DeliveryOutcome::Delayed(at),
+        Some(at) => DeliveryOutcome::Arrived(at),
+        None if is_blocked_before(expected_arrival) => DeliveryOutcome::Lost,
+        // The log does not record whether a connection attempt succeeded. No fault blocked this attempt, so it
+        // succeeded.
+        None if traced_message.is_connection_attempt() => DeliveryOutcome::Arrived(expected_arrival),
+        None => DeliveryOutcome::Unread,
+    }
+}
+
+/// Returns whether a message arrived much later than the latency of its link allows.
+pub(crate) fn is_late(context: &ReportContext<'_>, message: &TracedMessage<'_>) -> bool {
+    let expected_arrival = message.sent_at + latency(context, message.from, message.to);
+    message.arrival_time().is_some_and(|at| at > expected_arrival + DELAY_TOLERANCE)
+}
+
+/// Returns the one-way latency between two hosts.
+pub fn latency(context: &ReportContext<'_>, from: u16, to: u16) -> Duration {
+    let (from, to) = (host_name(context, from), host_name(context, to));
+    let connects_hosts = |a: &str, b: &str| (a, b) == (from, to) || (a, b) == (to, from);
+    let link = context.case.latencies.iter().find(|link| connects_hosts(&link.a, &link.b));
+    Duration::from_millis(link.map_or(context.case.tick_ms, |link| link.ms))
+}
+
+/// Returns whether a fault blocks the link from `sender` to `receiver`, or stops either host, at any time between
+/// `window_start` and `window_end`.
+fn is_blocked_by_fault(
+    context: &ReportContext<'_>,
+    sender: u16,
+    receiver: u16,
+    window_start: Duration,
+    window_end: Duration,
+) -> bool {
+    let (sender, receiver) = (host_name(context, sender), host_name(context, receiver));
+    context.case.schedule.iter().any(|step| {
+        let fault_start = Duration::from_millis(step.at_ms);
+        let fault_end = Duration::from_millis(step.ends_ms().min(context.case.length_ms));
+        if fault_start > window_end || fault_end < window_start {
+            return false;
+        }
+        let hosts = target_hosts(context, step);
+        let is_down = step.fault.stops_processes() && hosts.iter().any(|host| host == sender || host == receiver);
+        is_down || step.fault.blocks(&hosts, sender, receiver)
+    })
+}
+
+/// Returns whether a fault blocks the link from `sender` to `receiver` at a time.
+pub(crate) fn is_partitioned(context: &ReportContext<'_>, sender: &str, receiver: &str, at: Duration) -> bool {
+    context.case.schedule.iter().any(|step| {
+        (Duration::from_millis(step.at_ms)..Duration::from_millis(step.ends_ms())).contains(&at)
+            && step.fault.blocks(&target_hosts(context, step), sender, receiver)
+    })
+}
+
+/// Returns the hosts that a fault targeted. The recording is used if possible, because a target such as the leader is
+/// resolved only at run time.
+pub fn target_hosts(context: &ReportContext<'_>, step: &Step) -> Vec<String> {
+    let impact = context.recording.impacts.get(&step.id);
+    impact.map_or_else(|| step.fault.resolve_targets(None), |impact| impact.hosts.clone())
+}
+
+/// Returns the name of the host with this index.
+pub fn host_name<'a>(context: &ReportContext<'a>, index: u16) -> &'a str {
+    &context.recording.record.hosts[usize::from(index)]
+}
+
+#[cfg(test)]
+mod tests {
+    use super::SearchTerms;
+
+    #[test]
+    fn does_not_match_part_of_a_word() {
+        let terms = ["k1".to_owned(), "88".to_owned()];
+        for (text, expected) in
+            [("{\"k1\"}", true), ("kv.k1", true), ("88", true), ("k10", false), ("#PID<n1.88.0>", false)]
+        {
+            assert_eq!(SearchTerms::new(&terms).matches_word(text.as_bytes()), expected, "{text}");
+        }
+    }
+
+    #[test]
+    fn finds_any_of_many_terms_at_any_offset() {
+        let terms: Vec<String> = (0..1000).map(|n| format!("link-{n}")).chain([String::new()]).collect();
+        let terms = SearchTerms::new(&terms);
+        for (content, expected) in [("link-999", true), ("{\"link-7\":1}", true), ("link-x", false), ("", false)] {
+            assert_eq!(terms.matches_substring(content.as_bytes()), expected, "{content}");
+        }
+    }
+}

@@ -1,0 +1,25 @@
+//! What happened in a run, as data. This layer has no sentences and no markup.
+//!
+//! | Module | Purpose |
+//! |---|---|
+//! | [`context`] | The run, and the results that several parts of a report share |
+//! | [`replicas`], [`message_trace`] | The states, messages and transactions over time |
+//! | [`protocol_decoders`] | Decodes the network messages of real programs. |
+//! | [`account`] | The recorded events that led to an anomaly |
+//! | [`survivors`], [`lost_append`] | Decide whether a missed write is lost. |
+//! | [`attribution`], [`classification`] | Decide whether the anomaly is a bug or a trade-off. |
+//! | [`step_conditions`], [`unclaimed_faults`] | Select the failure mode that matches the run. |
+//! | [`plan_command`] | Reconstructs the command that generates the run's plan. |
+
+pub mod account;
+pub(crate) mod attribution;
+pub(crate) mod classification;
+pub mod context;
+pub(crate) mod lost_append;
+pub mod message_trace;
+pub(crate) mod plan_command;
+mod protocol_decoders;
+pub mod replicas;
+pub(crate) mod step_conditions;
+pub(crate) mod survivors;
+pub(crate) mod unclaimed_faults;

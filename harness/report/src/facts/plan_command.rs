@@ -1,0 +1,149 @@
+//! Reconstructs the command line that generates a run's plan, optionally for a different system or different seeds.
+
+use std::time::Duration;
+
+use crate::config::nodes::CLIENT_FACING_PREFIX;
+use crate::deployment::RunSelection;
+use crate::plan::case::Case;
+use crate::plan::default_mix::default_load;
+use crate::plan::{Config, LinkLatency};
+use crate::rerun_command::Launcher;
+
+/// How closely a reconstructed command matches the reported run.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub(crate) enum CommandMatch {
+    /// The command has the same settings as the run, apart from the requested system and seeds.
+    Exact,
+    /// The command has only the same workload and fault families. The plan was shrunk or written by hand, so no command
+    /// generates it.
+    Approximate,
+}
+
+/// Returns the command that generates this plan, with `system` and `seeds` substituted. If no command generates the
+/// plan, returns a command for similar plans.
+///
+/// Returns `None` if the plan, which is untrusted input, names nemeses that no command accepts.
+pub(crate) fn reconstruct_command(case: &Case, system: &str, seeds: &str) -> Option<(CommandMatch, String)> {
+    let nemeses = case.registry.parse_nemesis_list(&case.nemesis).ok()?;
+    let nemeses: Vec<&str> = nemeses.iter().map(|nemesis| nemesis.name).collect();
+    let config = infer_config(case);
+    let command_match = if config.is_some() { CommandMatch::Exact } else { CommandMatch::Approximate };
+    let run_size = config.as_ref().map(|config| (config.time_limit, config.rate, config.clients));
+    let node_kind = case.node_kind();
+    let selection = RunSelection { load_params: run_size, nemesis: &nemeses.join("+"), seeds };
+    if let Some(command_line) = node_kind.message_protocol().and_then(|protocol| protocol.command_line(&selection)) {
+        return Some((command_match, command_line));
+    }
+    let base_command =
+        format!("run {} --workload {} --nemesis {}", case.system_flags(system), case.workload.name, nemeses.join("+"));
+    let launcher = Launcher::for_system(system);
+    let flags = config.map(|config| config.non_default_flags(&case.registry)).unwrap_or_default();
+    Some((command_match, launcher.run_command(&format!("{base_command}{flags}"), seeds)))
+}
+
+/// Returns the value of `--nodes` that generates the nodes of `case`.
+fn count_scalable_nodes(case: &Case) -> usize {
+    let Some(cluster) = &case.plan.cluster else { return case.nodes.len() };
+    if cluster.has_command_nodes() { cluster.service_nodes(CLIENT_FACING_PREFIX, &case.nodes).len() } else { 1 }
+}
+
+/// Infers the config from which the plan was generated. Returns `None` if no candidate config regenerates the same
+/// plan.
+fn infer_config(case: &Case) -> Option<Config> {
+    let length_ms = case.length_ms.checked_sub(case.start_ms).filter(|length_ms| *length_ms > 0)?;
+    let (gap_count, active_ms) = measure_load(case);
+    let rate_for = |gap_count: u64| u32::try_from((gap_count * 1000 + active_ms / 2) / active_ms.max(1)).ok();
+    let config = Config {
+        system: case.plan.system.clone(),
+        workload: case.workload.name.into(),
+        nemesis: case.nemesis.clone(),
+        nodes: count_scalable_nodes(case),
+        clients: case.scripts.len(),
+        time_limit: Duration::from_millis(length_ms),
+        rate: rate_for(gap_count)?,
+        redis: case.redis,
+        beyond: false,
+        core: !case.dead.is_empty(),
+        latency: infer_latency(case),
+    };
+    // Gaps between operations are rounded to whole microseconds, so the plan may have one more operation than the rate
+    // implies.
+    let with_lower_rate = Config { rate: rate_for(gap_count.saturating_sub(1))?, ..config.clone() };
+    let with_default_rate = Config { rate: Config::default().rate, ..config.clone() };
+    let (_, seed_rate) = default_load(&case.registry, case.system, case.seed, &case.nemesis);
+    let with_seed_load = Config { rate: seed_rate, ..config.clone() };
+    let total_operations = case.scripts.iter().map(Vec::len).sum::<usize>() as u64;
+    let with_average_rate = Config { rate: u32::try_from(total_operations * 1000 / length_ms).ok()?, ..config.clone() };
+    let with_unclaimed_faults = |config: &Config| Config { beyond: !case.swarm.is_empty(), ..config.clone() };
+    let candidates = [with_default_rate, with_seed_load, with_average_rate, config, with_lower_rate];
+    let unclaimed_candidates = candidates.each_ref().map(with_unclaimed_faults);
+    candidates.into_iter().chain(unclaimed_candidates).find(|config| {
+        Case::generate(case.seed, config, &case.registry).is_ok_and(|generated_case| generated_case.plan == case.plan)
+    })
+}
+
+/// Returns the number of gaps between consecutive operations and their total length in milliseconds. Long gaps are
+/// excluded, because clients may pause from time to time.
+fn measure_load(case: &Case) -> (u64, u64) {
+    let mut times: Vec<u64> = case.scripts.iter().flatten().map(|planned| planned.at_ms).collect();
+    times.sort_unstable();
+    let mut gaps: Vec<u64> = times.windows(2).map(|pair| pair[1] - pair[0]).collect();
+    gaps.sort_unstable();
+    let max_gap_ms = gaps.get(gaps.len() / 2).map_or(0, |median| 4 * median + 1);
+    gaps.retain(|gap| *gap <= max_gap_ms);
+    (gaps.len() as u64, gaps.iter().sum())
+}
+
+/// Returns the default latency range if it covers all links. Otherwise, returns the narrowest range that covers all
+/// links.
+fn infer_latency(case: &Case) -> LinkLatency {
+    let default_range = LinkLatency::default();
+    let latencies_ms = || case.latencies.iter().map(|link| link.ms);
+    let (least_ms, most_ms) =
+        (latencies_ms().min().unwrap_or(default_range.least_ms), latencies_ms().max().unwrap_or(default_range.most_ms));
+    if least_ms >= default_range.least_ms && most_ms <= default_range.most_ms {
+        default_range
+    } else {
+        LinkLatency { least_ms, most_ms }
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+    use crate::registry::Registry;
+
+    #[test]
+    fn command_is_exact_for_a_generated_plan_and_approximate_for_an_edited_plan() {
+        for (workload, nemesis, stops_nodes, seconds) in [
+            ("register", "partition", false, 3),
+            ("retarget", "swarm", true, 3),
+            ("register", "partition,lull", false, 5),
+        ] {
+            let time_limit = Duration::from_secs(seconds);
+            let config = Config {
+                workload: workload.into(),
+                nemesis: nemesis.into(),
+                time_limit,
+                core: stops_nodes,
+                ..Config::default()
+            };
+            let mut case = Case::generate(4, &config, &Registry::builtin()).unwrap();
+            let (command_match, command_line) = reconstruct_command(&case, "redis", "4").unwrap();
+            assert_eq!(command_match, CommandMatch::Exact);
+            assert!(
+                command_line.contains(&format!("--duration {seconds}s"))
+                    && command_line.contains("--core") == stops_nodes,
+                "{command_line}"
+            );
+            assert!(
+                !command_line.contains("--nodes") && !command_line.contains("--rate"),
+                "default options must be omitted: {command_line}"
+            );
+            case.plan.scripts[0].pop();
+            let nemesis = nemesis.replace(',', "+");
+            let expected = format!("netsplit run redis --workload {workload} --nemesis {nemesis} --seed 4");
+            assert_eq!(reconstruct_command(&case, "redis", "4"), Some((CommandMatch::Approximate, expected)));
+        }
+    }
+}

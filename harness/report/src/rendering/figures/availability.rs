@@ -1,0 +1,118 @@
+//! The availability chart, which shows the share of successful requests for each node over time.
+
+use std::collections::BTreeMap;
+use std::fmt::Write;
+use std::time::Duration;
+
+use maud::{Markup, html};
+use netsplit_checker::Operation;
+
+use super::axis::{Axis, LINE_HEIGHT, PLOT_LEFT, PLOT_RIGHT};
+use super::rates::{Buckets, OUTCOME_CLASSES, count_outcomes, render_run_chart};
+use crate::facts::context::ReportContext;
+use crate::judge::total_operations;
+use crate::rendering::document::Block;
+use crate::rendering::table::captioned::CaptionedTable;
+use crate::sentences::formatting;
+
+/// The maximum number of nodes in the chart. The table is not limited to these nodes.
+const MAX_NODES: usize = 16;
+/// The maximum number of rows in the table.
+const MAX_ROWS: usize = 120;
+/// The height of a node's lane, in SVG units.
+const LANE_HEIGHT: u64 = 26;
+/// The height of a full bar within a lane, in SVG units.
+const BAR_HEIGHT: u64 = 20;
+
+/// Returns the chart and its data table. Returns no blocks if the history does not name any nodes.
+pub(crate) fn blocks(context: &ReportContext<'_>) -> Vec<Block> {
+    let stats_by_node = &context.results.stats.per_node;
+    if stats_by_node.is_empty() {
+        return Vec::new();
+    }
+    let mut caption =
+        "Each row shows the outcomes of the requests to one node: green is ok, gray is fail and amber is info. \
+         A gap means that the node received no requests."
+            .to_owned();
+    if stats_by_node.len() > MAX_NODES {
+        let _infallible = write!(caption, " The chart shows the first {MAX_NODES} of {} nodes.", stats_by_node.len());
+    }
+    let mut blocks = vec![Block::Figure(render_chart(context), caption)];
+    let table = build_table(context);
+    if !table.is_empty() {
+        blocks.push(Block::Details("Availability during each fault as a table".to_owned(), vec![Block::Table(table)]));
+    }
+    vec![Block::Subsection("Availability of each node".to_owned(), blocks)]
+}
+
+fn build_table(context: &ReportContext<'_>) -> CaptionedTable {
+    let headings = ["fault and node", "requests", "ok", "fail", "info", "success rate"];
+    let mut table = CaptionedTable::new_numeric(
+        "Requests that overlap each fault, including its first and last instant, by node",
+        &headings,
+    );
+    for (window, fault) in context.results.stats.windows.iter().zip(context.faults()) {
+        for (node, summary) in &window.per_node {
+            let counts = [total_operations(summary), summary.ok, summary.fail, summary.info];
+            let row_label = format!(
+                "{} {}: {node}",
+                formatting::format_timestamp(fault.start_time),
+                formatting::truncate_to(&fault.label, 60)
+            );
+            let cells = std::iter::once(row_label).chain(counts.iter().map(u64::to_string));
+            table.add_row(cells.chain([formatting::format_percent(summary.availability_permille)]));
+        }
+    }
+    table.truncated(MAX_ROWS)
+}
+
+fn render_chart(context: &ReportContext<'_>) -> Markup {
+    let axis = Axis::new(Duration::ZERO, context.end);
+    let top = 8 + axis.label_line_count(context) * LINE_HEIGHT;
+    let nodes: Vec<&str> = context.results.stats.per_node.keys().take(MAX_NODES).map(String::as_str).collect();
+    let bottom = top + LANE_HEIGHT * nodes.len() as u64;
+    let buckets = Buckets::new(context);
+    let paths = bar_paths(&axis, &buckets, &nodes, top);
+    let plot = html! {
+        @for (index, node) in nodes.iter().enumerate() {
+            @let y = top + LANE_HEIGHT * (index as u64 + 1);
+            text.lanelabel x="4" y=(y - 8) { (formatting::truncate_to(node, 12)) }
+            line.lane x1=(PLOT_LEFT) y1=(y) x2=(PLOT_RIGHT) y2=(y) {}
+        }
+        @for (class, path) in OUTCOME_CLASSES.iter().zip(&paths) { path class=(format!("bar {class}")) d=(path) {} }
+    };
+    render_run_chart(context, &axis, bottom, "availability", "Availability of each node over time", &plot)
+}
+
+/// Returns one SVG path for each outcome class. Each node has one stacked bar per time bucket, with `ok` at the bottom,
+/// then `fail`, then `info`.
+fn bar_paths(axis: &Axis, buckets: &Buckets<'_, '_>, nodes: &[&str], top: u64) -> [String; 3] {
+    let mut paths = [const { String::new() }; 3];
+    for (bucket_start, operations) in buckets.iter() {
+        let mut operations_by_node: BTreeMap<&str, Vec<&&Operation<'_>>> = BTreeMap::new();
+        for operation in operations {
+            let node = operation.invocation.node.as_deref();
+            operations_by_node.entry(node.unwrap_or_default()).or_default().push(operation);
+        }
+        let (x, end_x) = (axis.x(bucket_start), axis.x(bucket_start + buckets.width));
+        let width = end_x.saturating_sub(x + 1).max(1);
+        for (index, node) in nodes.iter().enumerate() {
+            let Some(requests) = operations_by_node.get(node) else { continue };
+            let baseline = top + LANE_HEIGHT * (index as u64 + 1);
+            let counts = count_outcomes(requests.iter().copied());
+            let mut count_below = 0;
+            for (path, count) in paths.iter_mut().zip(counts) {
+                let (bar_bottom, bar_top) = (
+                    BAR_HEIGHT * count_below / requests.len() as u64,
+                    BAR_HEIGHT * (count_below + count) / requests.len() as u64,
+                );
+                if bar_top > bar_bottom {
+                    let _infallible =
+                        write!(path, "M{x} {}h{width}v-{}h-{width}z", baseline - bar_bottom, bar_top - bar_bottom);
+                }
+                count_below += count;
+            }
+        }
+    }
+    paths
+}

@@ -1,0 +1,12 @@
+//! The SVG figures of a report. They use integer coordinates, so that they are the same on every platform.
+
+pub(crate) mod account;
+pub(super) mod availability;
+pub(crate) mod axis;
+pub(super) mod clocks;
+pub(super) mod convergence_chart;
+pub(super) mod latency;
+mod log_marks;
+pub(super) mod rates;
+pub(super) mod space_time;
+pub(super) mod timeline;

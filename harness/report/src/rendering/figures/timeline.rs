@@ -1,0 +1,247 @@
+//! Renders the timeline of a counterexample. The timeline has a lane for each process and a bar for each operation,
+//! with the faults shaded in the background.
+
+use std::collections::{BTreeMap, BTreeSet};
+use std::time::Duration;
+
+use maud::{Markup, html};
+use netsplit_checker::{Evidence, Operation, Value};
+
+use super::axis::{Axis, LINE_HEIGHT, LabelLayout, PLOT_LEFT, PLOT_RIGHT, WIDTH, text_width};
+use crate::facts::context::ReportContext;
+use crate::rendering::document::LinkScope;
+use crate::sentences::formatting;
+
+/// The maximum number of lanes, unless the counterexample itself needs more. The caption states how many operations are
+/// omitted.
+const MAX_LANES: usize = 16;
+const MAX_LABEL_CHARS: usize = 52;
+const BAR_HEIGHT: u64 = 12;
+/// If an operation takes longer than this duration, the timeline shows only its start and end.
+pub(crate) const LONG_OPERATION_THRESHOLD: Duration = Duration::from_secs(3);
+/// The duration that is always shown at each end of a long operation and at the start of a fault.
+const MIN_VISIBLE_DURATION: Duration = Duration::from_millis(250);
+
+/// The lane of one process, with its vertical position and its bars.
+struct Lane<'s, 'a> {
+    process: u64,
+    top: u64,
+    height: u64,
+    bars: Vec<Bar<'s, 'a>>,
+}
+
+struct Bar<'s, 'a> {
+    operation: &'s Operation<'a>,
+    /// The label's text, x position and line number. Only operations of the counterexample have a label.
+    label: Option<(String, u64, u64)>,
+}
+
+/// Returns the timeline and its caption. The timeline includes at most `max_other_operations` operations that are not
+/// part of the counterexample, and the caption states how many are omitted.
+pub(crate) fn render_figure(
+    context: &ReportContext<'_>,
+    evidence: &Evidence,
+    operations: &[&Operation<'_>],
+    scope: &LinkScope,
+    max_other_operations: usize,
+) -> (Markup, String) {
+    let axis = Axis::covering(required_spans(context, operations));
+    let (visible_operations, omitted_count) = select_operations(context, &axis, operations, max_other_operations);
+    let top = 8 + axis.label_line_count(context) * LINE_HEIGHT;
+    let lanes = layout_lanes(&axis, &visible_operations, &scope.operations, top + 6);
+    let bottom = lanes.last().map_or(top, |lane| lane.top + lane.height) + 4;
+    let id = format!("{}-timeline", scope.prefix);
+    let heal_time = context.heal_time();
+    let svg_markup = html! {
+        svg.zoomable viewBox=(format!("0 0 {WIDTH} {}", bottom + 22)) role="group" aria-labelledby=(format!("{id}-title")) aria-describedby=(format!("{id}-desc")) {
+            title id=(format!("{id}-title")) { "Timeline of the operations" }
+            desc id=(format!("{id}-desc")) {
+                "Each row is a process, and each bar is an operation from invocation to completion. " (axis.describe())
+                " The table above has the same data."
+            }
+            (axis.render_bands(context, 4, bottom))
+            (axis.render_ticks(4, bottom))
+            @if axis.overlaps(heal_time, heal_time) {
+                line.heal x1=(axis.x(heal_time)) y1="4" x2=(axis.x(heal_time)) y2=(bottom) { title { "end of the main phase" } }
+            }
+            @for lane in &lanes { (render_lane(context, &axis, evidence, scope, lane)) }
+        }
+    };
+    let mut caption =
+        format!("{} {}", axis.describe(), legend(context, &axis, &visible_operations, operations.len()).join(" "));
+    caption.push_str(&formatting::omission_note(omitted_count, "other operation"));
+    (svg_markup, caption)
+}
+
+/// Returns a legend sentence for each symbol that appears in the timeline.
+fn legend(
+    context: &ReportContext<'_>,
+    axis: &Axis,
+    visible_operations: &[&Operation<'_>],
+    counterexample_len: usize,
+) -> Vec<&'static str> {
+    let [has_ok, has_fail, has_info] = super::rates::count_outcomes(visible_operations).map(|count| count > 0);
+    let has_visible_fault = |effective| {
+        context.faults().any(|fault| fault.is_effective == effective && axis.overlaps(fault.start_time, fault.end_time))
+    };
+    let symbols = [
+        (has_ok, "A filled bar succeeded (ok)."),
+        (has_fail, "A hollow bar failed and had no effect (fail)."),
+        (
+            has_info,
+            "A dashed bar has an unknown outcome (info). It extends to the end because it may still take effect.",
+        ),
+        (
+            visible_operations.len() > counterexample_len,
+            "Labeled bars belong to the counterexample. Pale bars are other operations on the same key.",
+        ),
+        (has_visible_fault(true), "Colored areas are faults."),
+        (has_visible_fault(false), "A fault with dashed edges had no effect."),
+        (
+            axis.overlaps(context.heal_time(), context.heal_time()),
+            "The dotted vertical line marks the end of the main phase, when all faults have ended.",
+        ),
+    ];
+    symbols.into_iter().filter(|(is_present, _)| *is_present).map(|(_, meaning)| meaning).collect()
+}
+
+/// Returns the time spans that the axis must show. These cover the counterexample's operations and, for up to three
+/// gaps between operations, the first effective fault in the gap.
+pub(crate) fn required_spans(context: &ReportContext<'_>, operations: &[&Operation<'_>]) -> Vec<(Duration, Duration)> {
+    let mut spans = Vec::new();
+    for operation in operations {
+        let start = operation.invocation.time;
+        // An operation with an unknown outcome can take effect until the end of the run. That span would compress the
+        // rest of the axis, so use the completion time instead.
+        let end = operation.completion.map_or(start, |event| event.time);
+        if end.saturating_sub(start) > LONG_OPERATION_THRESHOLD {
+            spans.extend([(start, start + MIN_VISIBLE_DURATION), (end.saturating_sub(MIN_VISIBLE_DURATION), end)]);
+        } else {
+            spans.push((start, end));
+        }
+    }
+    spans.sort();
+    let first_fault_in_gap = |pair: &[(Duration, Duration)]| {
+        let (start, end) = (pair[0].1, pair[1].0);
+        let fault =
+            context.faults().find(|fault| fault.is_effective && fault.start_time > start && fault.start_time < end)?;
+        Some((fault.start_time, fault.end_time.min(fault.start_time + MIN_VISIBLE_DURATION).min(end)))
+    };
+    let fault_spans: Vec<(Duration, Duration)> = spans.windows(2).filter_map(first_fault_in_gap).take(3).collect();
+    spans.extend(fault_spans);
+    spans
+}
+
+/// Selects the operations to draw: the counterexample's operations, and then other operations on the same keys, up to
+/// the limits. Also returns the number of omitted operations.
+fn select_operations<'s, 'a>(
+    context: &'s ReportContext<'a>,
+    axis: &Axis,
+    operations: &[&'s Operation<'a>],
+    max_other_operations: usize,
+) -> (Vec<&'s Operation<'a>>, usize) {
+    let keys: BTreeSet<&Value> = operations.iter().map(|operation| &operation.invocation.key).collect();
+    let mut processes: BTreeSet<u64> = operations.iter().map(|operation| operation.process()).collect();
+    let counterexample_indices: BTreeSet<u64> = operations.iter().map(|operation| operation.index()).collect();
+    let mut visible_operations = operations.to_vec();
+    let mut omitted_count = 0;
+    for operation in &context.operations {
+        let is_off_axis = !axis.overlaps(operation.invocation.time, context.end_time(operation));
+        if is_off_axis
+            || counterexample_indices.contains(&operation.index())
+            || !keys.contains(&operation.invocation.key)
+        {
+            continue;
+        }
+        let has_lane = processes.contains(&operation.process()) || processes.len() < MAX_LANES;
+        if has_lane && visible_operations.len() < operations.len() + max_other_operations {
+            processes.insert(operation.process());
+            visible_operations.push(operation);
+        } else {
+            omitted_count += 1;
+        }
+    }
+    visible_operations.sort_by_key(|operation| operation.invoked_at);
+    (visible_operations, omitted_count)
+}
+
+fn layout_lanes<'s, 'a>(
+    axis: &Axis,
+    visible_operations: &[&'s Operation<'a>],
+    counterexample_indices: &BTreeSet<u64>,
+    top: u64,
+) -> Vec<Lane<'s, 'a>> {
+    let mut operations_by_process: BTreeMap<u64, Vec<&'s Operation<'a>>> = BTreeMap::new();
+    for operation in visible_operations {
+        operations_by_process.entry(operation.process()).or_default().push(operation);
+    }
+    let mut top = top;
+    let lane = |(process, operations): (u64, Vec<&'s Operation<'a>>)| {
+        let mut label_layout = LabelLayout::default();
+        let bars: Vec<Bar<'s, 'a>> = operations
+            .into_iter()
+            .map(|operation| {
+                let label = counterexample_indices.contains(&operation.index()).then(|| {
+                    let label = operation_label(operation);
+                    let x = label_x(axis, operation, &label);
+                    let label_line = label_layout.place(x, x + text_width(&label));
+                    (label, x, label_line)
+                });
+                Bar { operation, label }
+            })
+            .collect();
+        let lane = Lane { process, top, height: label_layout.line_count() * LINE_HEIGHT + BAR_HEIGHT + 10, bars };
+        top += lane.height;
+        lane
+    };
+    operations_by_process.into_iter().map(lane).collect()
+}
+
+fn operation_label(operation: &Operation<'_>) -> String {
+    let node = operation.invocation.node.as_deref().map_or_else(String::new, |node| format!(" at {node}"));
+    format!(
+        "#{} {}{node}",
+        operation.index(),
+        formatting::truncate_to(&formatting::format_request_and_response(operation), MAX_LABEL_CHARS)
+    )
+}
+
+/// Returns the x position of a label. The label starts above the start of its bar, unless it would extend past the edge
+/// of the figure.
+fn label_x(axis: &Axis, operation: &Operation<'_>, label: &str) -> u64 {
+    axis.x(operation.invocation.time).min(PLOT_RIGHT.saturating_sub(text_width(label))).max(PLOT_LEFT)
+}
+
+fn render_lane(
+    context: &ReportContext<'_>,
+    axis: &Axis,
+    evidence: &Evidence,
+    scope: &LinkScope,
+    lane: &Lane<'_, '_>,
+) -> Markup {
+    let bottom = lane.top + lane.height;
+    let bar_top = bottom - BAR_HEIGHT - 5;
+    html! {
+        line.lane x1="0" y1=(bottom) x2=(WIDTH) y2=(bottom) {}
+        text.lanelabel x="4" y=(bar_top + 10) { "process " (lane.process) }
+        @for bar in &lane.bars {
+            @let operation = bar.operation;
+            @let (x, end) = (axis.x(operation.invocation.time), axis.x(context.end_time(operation)));
+            @let class = formatting::outcome_class(operation);
+            @let width = end.saturating_sub(x).max(4);
+            @if let Some((label, label_x, label_line)) = &bar.label {
+                @let anchor_id = format!("{}-{}", scope.prefix, operation.index());
+                @let culprit_class = if evidence.culprit == Some(operation.index()) { "culprit" } else { "" };
+                a id=(format!("{anchor_id}-bar")) href=(format!("#{anchor_id}")) data-op=(anchor_id) class=(culprit_class) {
+                    title { (label) ", " (formatting::outcome(operation)) ", from " (formatting::format_timestamp(operation.invocation.time)) }
+                    rect class=(format!("bar {class} told")) x=(x) y=(bar_top) width=(width) height=(BAR_HEIGHT) rx="2" {}
+                    text.barlabel x=(label_x) y=(lane.top + label_line * LINE_HEIGHT + 13) { (label) }
+                }
+            } @else {
+                rect class=(format!("bar {class} around")) x=(x) y=(bar_top) width=(width) height=(BAR_HEIGHT) rx="2" {
+                    title { (operation_label(operation)) ", " (formatting::outcome(operation)) }
+                }
+            }
+        }
+    }
+}

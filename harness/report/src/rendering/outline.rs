@@ -1,0 +1,97 @@
+//! Defines the chapters and sections of a report, and their order.
+
+use netsplit_diagnosis::violation_time::ViolationTime;
+
+use super::document::{Block, Chapter, Section};
+use super::figures::{availability, clocks, convergence_chart, latency, rates};
+use super::sections::{counterexample, frequency, glossary, mechanism, model, run_setup, statistics};
+use crate::facts::context::ReportContext;
+use crate::rerun_command::Launcher;
+use crate::sentences::programs::checks::{self, FailedCheck};
+use crate::sentences::{headline, trigger};
+
+/// Returns all chapters that follow the summary. Only the first chapter and the chapter with the replay command are
+/// initially expanded.
+pub(crate) fn chapters(context: &ReportContext<'_>) -> Vec<Chapter> {
+    let verdicts_section =
+        Section::new("verdicts", "Checker results", vec![Block::List(headline::verdict_reasons(context))]);
+    let charts_section = Section::new("overview", "Charts of the whole run", chart_blocks(context));
+    let mut counterexample_sections = counterexample::sections(context);
+    let (mut chapters, mut detail_sections) = (Vec::new(), Vec::new());
+    if let Some((_, evidence)) = context.counterexample() {
+        // Without operations there is no timeline, so the explanation takes its place.
+        let visible_count = if evidence.operations.is_empty() { counterexample_sections.len().min(2) } else { 1 };
+        let visible_count =
+            counterexample_sections.iter().take(visible_count).take_while(|section| section.id != "others").count();
+        let mut visible_sections: Vec<Section> = counterexample_sections.drain(..visible_count).collect();
+        visible_sections.extend(FailedCheck::first(context).and_then(|check| check.statements_section(context)));
+        chapters.push(Chapter::expanded("what", "What happened", visible_sections));
+        chapters.push(Chapter::collapsed("steps", "Step by step", counterexample_sections));
+        detail_sections.extend(checks::rules_section(context));
+        detail_sections.extend(checks::actions_section(context));
+        detail_sections.extend([verdicts_section, charts_section.collapsed()]);
+    } else {
+        let sections = [
+            Some(verdicts_section),
+            checks::rules_section(context),
+            checks::actions_section(context),
+            Some(charts_section),
+        ];
+        chapters.push(Chapter::expanded("what", "What happened", sections.into_iter().flatten().collect()));
+    }
+    let experiments_section = trigger::blocks(context).map(|blocks| Section::new("why", "Which faults matter", blocks));
+    let cause_sections = [experiments_section, mechanism::section(context), model::section(context)];
+    let title = if context.has_violation() { "Cause and fix" } else { "Design and guarantee" };
+    chapters.push(Chapter::collapsed("cause", title, cause_sections.into_iter().flatten().collect()));
+    let replay_sections = vec![Section::new("replay", "Replay", replay_blocks(context)), frequency::section(context)];
+    chapters.push(Chapter::expanded("reproduce", "Reproduce this run", replay_sections));
+    let limitation_notes = glossary::limitations(context.case.plan.cluster.is_some());
+    let setup_section = Section::new("tried", "Test setup and faults", run_setup::blocks(context));
+    detail_sections.extend([
+        Section::new("numbers", "Statistics", statistics::blocks(context)),
+        if context.counterexample().is_some() { setup_section.collapsed() } else { setup_section },
+        Section::new("blind", "Limitations of this test", vec![Block::List(limitation_notes)]).collapsed(),
+        Section::new("words", "Glossary", glossary::blocks(&context.case.registry)).collapsed(),
+    ]);
+    chapters.push(Chapter::collapsed("details", "Statistics, setup and glossary", detail_sections));
+    chapters.retain(|chapter| !chapter.sections.is_empty());
+    chapters
+}
+
+fn replay_blocks(context: &ReportContext<'_>) -> Vec<Block> {
+    if let Some(reason) = context.case.settings().no_replay_reason {
+        return vec![Block::Text(format!("This run cannot be replayed: {reason}."))];
+    }
+    let mut blocks = vec![
+        Block::Text("This command replays the run exactly:".to_owned()),
+        Block::Command(context.replay_command.to_owned()),
+        Block::Note(format!("Digest (SHA-256 of the history and the message log): {}", context.results.digest)),
+    ];
+    // A replay inside a `#[test]` function accepts no flags.
+    let accepts_flags = matches!(Launcher::for_system(context.case.system.name), Launcher::Program(_));
+    let flags = ViolationTime::replay_flags(context.case, context.recording, context.results);
+    if let Some(flags) = flags.filter(|_| accepts_flags && !context.replay_command.is_empty()) {
+        blocks.push(Block::Text(
+            "This command stops the replay at the violation, so that you can inspect it:".to_owned(),
+        ));
+        blocks.push(Block::Command(format!("{} {flags}", context.replay_command)));
+    }
+    if let Some(capsule) = context.playground_capsule
+        && context.case.fits_playground()
+    {
+        blocks.push(Block::Text("This command opens the run in a browser, where you can remove a fault:".to_owned()));
+        blocks.push(Block::Command(format!("netsplit playground {}", capsule.display())));
+    }
+    blocks
+}
+
+fn chart_blocks(context: &ReportContext<'_>) -> Vec<Block> {
+    let figures = [
+        rates::blocks(context),
+        latency::blocks(context),
+        availability::blocks(context),
+        clocks::blocks(context),
+        convergence_chart::blocks(context),
+    ];
+    figures.into_iter().flatten().collect()
+}

@@ -1,0 +1,158 @@
+//! Renders the report as a single HTML file that loads no external resources. JavaScript is optional and adds
+//! interactive features.
+
+use maud::{Markup, html};
+
+use super::document::{Block, Chapter, LinkScope, Section, TextFragment, Tile, split_references};
+use super::layout::Page;
+use super::outline;
+use super::sections::counterexample;
+use super::table::Table;
+use super::table::captioned::CaptionedTable;
+use crate::facts::context::ReportContext;
+use crate::sentences::{headline, summary};
+
+/// The scripts of the HTML report. They show an operation where the text refers to it, step through the events, and
+/// check the operation orders that the reader tries.
+pub const SCRIPTS: &[&str] = &[include_str!("page.js"), include_str!("moments.js"), include_str!("orders.js")];
+
+/// Renders the complete HTML report.
+pub(crate) fn html(context: &ReportContext<'_>) -> String {
+    let page = Page { title: &headline::title(context), style: "", scripts: SCRIPTS, allows_forms: false };
+    let chapters = html! { @for chapter in outline::chapters(context) { (chapter_html(&chapter)) } };
+    page.render(Some("report"), &header_html(context), &chapters)
+}
+
+fn header_html(context: &ReportContext<'_>) -> Markup {
+    let (class, verdict) = headline::badge(context);
+    // The summary links to the operations of the first counterexample.
+    let scope = counterexample::first_link_scope(context);
+    let link_prefix_for = |index| scope.operations.contains(&index).then(|| scope.prefix.clone());
+    html! {
+        p.run { span class=(format!("badge {class}")) { (verdict) } " " (context.run_label()) }
+        h1 { (headline::heading(context)) }
+        dl.summary {
+            @for (label, line) in summary::lines_for_file(context) {
+                dt { (label) }
+                dd {
+                    @if label != summary::CODE_LABEL {
+                        (render_with_code(&line, link_prefix_for))
+                    } @else if let Some(url) = summary::code_url(context) {
+                        a href=(url) { code { (line) } }
+                    } @else {
+                        code { (line) }
+                    }
+                }
+            }
+        }
+    }
+}
+
+fn chapter_html(chapter: &Chapter) -> Markup {
+    let heading = html! { h2 id=(chapter.id) { (chapter.title) } };
+    let sections = html! { @for section in &chapter.sections { (section_html(section)) } };
+    html! { section aria-labelledby=(chapter.id) { (collapsible(chapter.is_collapsed, &heading, &sections)) } }
+}
+
+fn section_html(section: &Section) -> Markup {
+    let heading = html! { h3 id=(section.id) { (section.title) } };
+    let blocks = blocks_html(&section.blocks, &LinkScope::default());
+    html! { section aria-labelledby=(section.id) { (collapsible(section.is_collapsed, &heading, &blocks)) } }
+}
+
+fn collapsible(is_collapsed: bool, heading: &Markup, body: &Markup) -> Markup {
+    html! { @if is_collapsed { details { summary { (heading) } (body) } } @else { (heading) (body) } }
+}
+
+fn blocks_html(blocks: &[Block], scope: &LinkScope) -> Markup {
+    html! { @for block in blocks { (block_html(block, scope)) } }
+}
+
+fn block_html(block: &Block, scope: &LinkScope) -> Markup {
+    let with_links = |text: &str| link_scoped_operations(text, scope);
+    html! {
+        @match block {
+            Block::Text(text) => p { (with_links(text)) },
+            Block::Note(text) => p.note { (with_links(text)) },
+            Block::List(items) => ul { @for item in items { li { (with_links(item)) } } },
+            Block::Steps(steps) => ol { @for step in steps { li { (with_links(step)) } } },
+            Block::Tiles(tiles) => dl.tiles { @for tile in tiles { (tile_html(tile)) } },
+            Block::Table(table) => (table_html(table, scope)),
+            Block::Figure(markup, caption) => figure {
+                div.scroll tabindex="0" role="group" aria-label="Scrollable figure" { (markup) }
+                figcaption { (caption) }
+            },
+            Block::OptionalFigure(title, figure) => details { summary { (title) } (block_html(figure, scope)) },
+            Block::Link(label, url) => p { a href=(url) rel="noreferrer" { (label) } },
+            Block::Command(command) => pre.command { code { (command) } },
+            Block::Terms(terms) => dl { @for (term, meaning) in terms { dt { (term) } dd { (meaning) } } },
+            Block::Subsection(title, blocks) => { h4 { (title) } (blocks_html(blocks, scope)) },
+            Block::Details(title, blocks) | Block::LongDetails(title, blocks) => details { summary { (title) } (blocks_html(blocks, scope)) },
+            Block::Scoped(scope, blocks) => (blocks_html(blocks, scope)),
+        }
+    }
+}
+
+fn tile_html(tile: &Tile) -> Markup {
+    html! { div.bad[tile.is_violation] { dt { (tile.name) } dd { (tile.value) } } }
+}
+
+fn table_html(table: &CaptionedTable, scope: &LinkScope) -> Markup {
+    let row_id = |operation: Option<u64>| operation.map(|index| format!("{}-{index}", scope.prefix));
+    // On a phone, each operation is shown as a card whose lines are labeled with the column headings.
+    let Table { head: headings, rows } = table.cells();
+    let uses_cards = table.row_attributes().iter().any(|row| row.operation.is_some());
+    html! {
+        div.scroll tabindex="0" role="group" aria-label=(table.caption) {
+            table.numbers[table.is_numeric].cards[uses_cards] {
+                caption { (table.caption) }
+                thead { tr { @for heading in headings { th scope="col" { (heading) } } } }
+                tbody {
+                    @for (cells, row) in rows.iter().zip(table.row_attributes()) {
+                        @let row_id = row_id(row.operation);
+                        tr id=[row_id.as_deref()] data-op=[row_id.as_deref()] data-x=[row.x_position] class=(row.class) {
+                            @for (column, cell) in cells.iter().enumerate() {
+                                @if let (0, Some(row_id)) = (column, &row_id) {
+                                    th scope="row" { a href=(format!("#{row_id}-bar")) data-op=(row_id) title="Show in the timeline" { (cell) } }
+                                } @else if column == 0 { th scope="row" { (cell) } } @else { td data-head=[headings.get(column).filter(|_| uses_cards)] { (cell) } }
+                            }
+                        }
+                    }
+                }
+            }
+        }
+        @if let Some(note) = table.omission_note() { p.note { (note) } }
+    }
+}
+
+/// Renders `text`, linking each reference to an operation in `scope` to its table row. With JavaScript, the link also
+/// leads to the timeline.
+fn link_scoped_operations(text: &str, scope: &LinkScope) -> Markup {
+    link_operations(text, |index| scope.operations.contains(&index).then(|| scope.prefix.clone()))
+}
+
+/// Like [`link_operations`], but renders text between backticks as code.
+fn render_with_code(text: &str, link_prefix_for: impl Fn(u64) -> Option<String>) -> Markup {
+    if text.matches('`').count() % 2 == 1 {
+        return link_operations(text, &link_prefix_for);
+    }
+    html! {
+        @for (index, part) in text.split('`').enumerate() {
+            @if index % 2 == 1 { code { (part) } } @else { (link_operations(part, &link_prefix_for)) }
+        }
+    }
+}
+
+fn link_operations(text: &str, link_prefix_for: impl Fn(u64) -> Option<String>) -> Markup {
+    html! {
+        @for fragment in split_references(text) {
+            @match fragment {
+                TextFragment::Text(text) => (text),
+                TextFragment::Operation(index) => @if let Some(id_prefix) = link_prefix_for(index) {
+                    @let row_id = format!("{id_prefix}-{index}");
+                    a href=(format!("#{row_id}")) data-op=(row_id) { "#" (index) }
+                } @else { "#" (index) },
+            }
+        }
+    }
+}

@@ -1,0 +1,246 @@
+//! The report sections that present counterexamples. The first counterexample is shown in full, the next few are
+//! collapsed, and the rest are only counted.
+
+use std::collections::BTreeSet;
+
+use netsplit_checker::finding::Finding;
+use netsplit_checker::{Evidence, Operation};
+
+use super::{events, order_picker};
+use crate::facts::context::ReportContext;
+use crate::rendering::document::{Block, LinkScope, Section};
+use crate::rendering::figures::account::CAPTION;
+use crate::rendering::figures::{space_time, timeline};
+use crate::rendering::table::captioned::{AttributedRow, CaptionedTable};
+use crate::sentences::{anomaly, explanation, formatting, headline};
+
+/// The maximum number of counterexamples in a report, including the first.
+const MAX_COUNTEREXAMPLES: usize = 5;
+/// A table of operations with more rows than this is initially collapsed.
+const MAX_EXPANDED_ROWS: usize = 6;
+const MAX_STEP_CHARS: usize = 300;
+
+/// Limits on how much of a counterexample is shown.
+#[derive(Clone, Copy)]
+struct DetailLimits {
+    max_operations: usize,
+    max_steps: usize,
+    /// The maximum number of other operations on the same keys in the timeline.
+    context_operations: usize,
+}
+
+const FIRST_COUNTEREXAMPLE_LIMITS: DetailLimits =
+    DetailLimits { max_operations: 24, max_steps: 30, context_operations: 100 };
+const OTHER_COUNTEREXAMPLE_LIMITS: DetailLimits =
+    DetailLimits { max_operations: 12, max_steps: 10, context_operations: 20 };
+
+/// A counterexample, truncated to the operations that the report shows.
+struct Counterexample<'s, 'a> {
+    context: &'s ReportContext<'a>,
+    checker: &'a str,
+    evidence: &'a Evidence,
+    limits: DetailLimits,
+    operations: Vec<&'s Operation<'a>>,
+    /// The number of operations that truncation removed.
+    omitted_count: usize,
+    link_scope: LinkScope,
+}
+
+/// Returns the sections that describe the counterexamples. A run without a counterexample has no such sections.
+pub(crate) fn sections(context: &ReportContext<'_>) -> Vec<Section> {
+    let Some((checker, evidence)) = context.counterexample() else { return Vec::new() };
+    let first_counterexample = Counterexample::new(context, 1, checker, evidence, FIRST_COUNTEREXAMPLE_LIMITS);
+    let with_scope = |blocks| vec![Block::Scoped(first_counterexample.link_scope.clone(), blocks)];
+    let mut counterexample_blocks = first_counterexample.overview_blocks();
+    if let Some(account) = context.account() {
+        // The replicas explain more than the clients do, so their figure takes the first place.
+        if let Some(timeline) = counterexample_blocks.iter().position(|block| matches!(block, Block::Figure(..))) {
+            let timeline = counterexample_blocks.remove(timeline);
+            counterexample_blocks.push(Block::OptionalFigure("Timeline of the clients", Box::new(timeline)));
+        }
+        counterexample_blocks.insert(0, Block::Figure(account.figure(context), CAPTION.to_owned()));
+    }
+    counterexample_blocks
+        .push(Block::Note(format!("The {checker} checker found this anomaly: {}.", anomaly_heading(evidence))));
+    let [title, explanation_title] = section_titles(evidence);
+    let mut sections = vec![Section::new("witness", title, with_scope(counterexample_blocks))];
+    if let Some(blocks) = order_picker::blocks(context, checker, &first_counterexample.operations) {
+        sections.push(Section::new("orders", "Try to find a valid order", with_scope(blocks)));
+    }
+    let steps = first_counterexample.steps();
+    if !steps.is_empty() {
+        sections.push(Section::new("argument", explanation_title, with_scope(vec![Block::Steps(steps)])));
+    }
+    if let Some(blocks) = events::blocks(context, evidence, &first_counterexample.operations) {
+        sections.push(Section::new("events", "Sequence of events", with_scope(blocks)));
+    }
+    if let Some(blocks) =
+        space_time::blocks(context, &first_counterexample.operations, &first_counterexample.link_scope)
+    {
+        sections.push(Section::new("messages", "Message diagram", with_scope(blocks)));
+    }
+    sections.extend(other_violations_section(context));
+    sections
+}
+
+/// Returns the operations that have a row in the table of the first counterexample.
+pub(crate) fn first_link_scope(context: &ReportContext<'_>) -> LinkScope {
+    let first_counterexample = context
+        .counterexample()
+        .map(|(checker, evidence)| Counterexample::new(context, 1, checker, evidence, FIRST_COUNTEREXAMPLE_LIMITS));
+    first_counterexample.map(|first_counterexample| first_counterexample.link_scope).unwrap_or_default()
+}
+
+/// Returns the section titles for the first counterexample and its explanation. A violation can consist of nodes that
+/// disagree, without any client operation.
+fn section_titles(evidence: &Evidence) -> [&'static str; 2] {
+    if evidence.operations.is_empty() {
+        return ["Violation", "Explanation"];
+    }
+    ["Counterexample", "Explanation"]
+}
+
+/// Returns the section for the counterexamples after the first, or `None` if there is at most one counterexample.
+fn other_violations_section(context: &ReportContext<'_>) -> Option<Section> {
+    let violation_count = context.results.evidence().count();
+    if violation_count < 2 {
+        return None;
+    }
+    let mut blocks = Vec::new();
+    if violation_count > MAX_COUNTEREXAMPLES {
+        let (shown_count, omitted_count) = (MAX_COUNTEREXAMPLES - 1, violation_count - MAX_COUNTEREXAMPLES);
+        blocks.push(Block::Note(format!(
+            "This section shows the next {shown_count} violations. Another {omitted_count} are in results.json."
+        )));
+    }
+    for (index, (checker, evidence)) in context.results.evidence().enumerate().take(MAX_COUNTEREXAMPLES).skip(1) {
+        let counterexample = Counterexample::new(context, index + 1, checker, evidence, OTHER_COUNTEREXAMPLE_LIMITS);
+        let mut counterexample_blocks =
+            vec![Block::Text(format!("Checker {checker}: {}.", headline::describe_violation(context, evidence)))];
+        counterexample_blocks.extend(counterexample.overview_blocks());
+        counterexample_blocks.push(Block::Steps(counterexample.steps()));
+        blocks.push(Block::Details(
+            format!("{}. {}", index + 1, anomaly_heading(evidence)),
+            vec![Block::Scoped(counterexample.link_scope, counterexample_blocks)],
+        ));
+    }
+    Some(Section::new("others", formatting::format_count(violation_count - 1, "more violation"), blocks))
+}
+
+impl<'s, 'a> Counterexample<'s, 'a> {
+    fn new(
+        context: &'s ReportContext<'a>,
+        ordinal: usize,
+        checker: &'a str,
+        evidence: &'a Evidence,
+        limits: DetailLimits,
+    ) -> Counterexample<'s, 'a> {
+        let mut operations = counterexample_operations(context, evidence);
+        let total_count = operations.len();
+        // The anomalous operation is usually last, so keep it even if truncation would remove it.
+        let culprit = operations
+            .iter()
+            .skip(limits.max_operations)
+            .find(|candidate| Some(candidate.index()) == evidence.culprit)
+            .copied();
+        operations.truncate(limits.max_operations);
+        operations.extend(culprit);
+        let omitted_count = total_count - operations.len();
+        let indices = operations.iter().map(|operation| operation.index()).collect();
+        let scope = LinkScope { prefix: format!("e{ordinal}"), operations: indices };
+        Counterexample { context, checker, evidence, limits, operations, omitted_count, link_scope: scope }
+    }
+
+    /// Returns the timeline and the table of operations, or only the summary if the counterexample has no operations.
+    fn overview_blocks(&self) -> Vec<Block> {
+        if self.operations.is_empty() {
+            return vec![Block::Text(formatting::truncate_to(&self.evidence.summary, MAX_STEP_CHARS))];
+        }
+        let mut table = operations_table(self.context, self.evidence, &self.operations);
+        table.omitted_rows = self.omitted_count;
+        let (figure, caption) = timeline::render_figure(
+            self.context,
+            self.evidence,
+            &self.operations,
+            &self.link_scope,
+            self.limits.context_operations,
+        );
+        let table = match self.operations.len() {
+            ..=MAX_EXPANDED_ROWS => Block::Table(table),
+            row_count => Block::LongDetails(format!("Table of {row_count} operations"), vec![Block::Table(table)]),
+        };
+        vec![Block::Figure(figure, caption), table]
+    }
+
+    /// Returns the steps of the explanation, truncated to the limits.
+    fn steps(&self) -> Vec<String> {
+        let steps = explanation::explanation_steps(self.context, self.checker, self.evidence, &self.operations);
+        let mut shown_steps: Vec<String> = steps
+            .iter()
+            .take(self.limits.max_steps)
+            .map(|step| formatting::truncate_to(step, MAX_STEP_CHARS))
+            .collect();
+        if steps.len() > self.limits.max_steps {
+            let omitted_steps = formatting::format_count(steps.len() - self.limits.max_steps, "step");
+            shown_steps.push(format!("Omitted: {omitted_steps}. See results.json for the full explanation."));
+        }
+        shown_steps
+    }
+}
+
+/// Returns the operations that `evidence` lists, its anomalous operation, and the supporting operations of its finding.
+pub(crate) fn counterexample_operations<'s, 'a>(
+    context: &'s ReportContext<'a>,
+    evidence: &Evidence,
+) -> Vec<&'s Operation<'a>> {
+    let supporting_indices =
+        anomaly::typed_finding(context, evidence).map(Finding::supporting_operations).unwrap_or_default();
+    let mut indices: BTreeSet<u64> =
+        evidence.operations.iter().copied().chain(evidence.culprit).chain(supporting_indices).collect();
+    // The description of a torn swap names concurrent swaps that the evidence does not list.
+    if evidence.anomaly == "torn-swap" {
+        indices.extend(mentioned_indices(&anomaly::description(context, evidence)));
+    }
+    indices.into_iter().filter_map(|index| context.operation(index)).collect()
+}
+
+/// Returns the indices of the operations that `text` refers to as `#index`.
+pub(crate) fn mentioned_indices(text: &str) -> impl Iterator<Item = u64> {
+    text.split([' ', '(']).filter_map(|word| word.strip_prefix('#')?.trim_end_matches([',', '.', ')']).parse().ok())
+}
+
+/// Returns a table with one row for each of `operations`.
+fn operations_table(context: &ReportContext<'_>, evidence: &Evidence, operations: &[&Operation<'_>]) -> CaptionedTable {
+    let headings = ["operation", "process", "node", "started", "completed", "request", "outcome", "result or error"];
+    let mut table = CaptionedTable::new_text("Operations in the counterexample", &headings);
+    for operation in operations {
+        let is_culprit = evidence.culprit == Some(operation.index());
+        let completion_text =
+            operation.completion.map_or_else(|| "never".to_owned(), |event| formatting::format_timestamp(event.time));
+        table.push(AttributedRow {
+            operation: Some(operation.index()),
+            class: if is_culprit { "culprit" } else { "" },
+            x_position: None,
+            cells: vec![
+                format!("#{}", operation.index()),
+                operation.process().to_string(),
+                operation.invocation.node.as_deref().unwrap_or("–").to_owned(),
+                formatting::format_timestamp(operation.invocation.time),
+                completion_text,
+                formatting::truncate(&context.format_request(operation)),
+                format!("{}{}", formatting::outcome(operation), if is_culprit { ", anomalous" } else { "" }),
+                formatting::format_response(operation)
+                    .map_or_else(|| "–".to_owned(), |response| formatting::truncate(&response)),
+            ],
+        });
+    }
+    table
+}
+
+/// Returns the name of the anomaly and its key, such as `lost on key "a"`.
+fn anomaly_heading(evidence: &Evidence) -> String {
+    match evidence.key.as_str() {
+        "" => formatting::truncate(&evidence.anomaly),
+        key => format!("{} on key {}", formatting::truncate(&evidence.anomaly), formatting::truncate(key)),
+    }
+}

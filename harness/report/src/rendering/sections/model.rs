@@ -1,0 +1,63 @@
+//! The report section that defines the checked consistency model, compares it with other models, and links to further
+//! reading.
+
+use netsplit_core::model::{definition, name};
+use netsplit_runtime::system::Level;
+
+use crate::facts::context::ReportContext;
+use crate::rendering::document::{Block, Section};
+use crate::sentences::{formatting, guarantee};
+
+/// The URL of Jepsen's overview of consistency models.
+pub(crate) const MODELS_URL: &str = "https://jepsen.io/consistency";
+
+/// The single-object consistency models, from strongest to weakest. Each model implies all later models.
+const MODEL_HIERARCHY: [Level; 4] = [Level::Linearizable, Level::Sequential, Level::Causal, Level::Fifo];
+
+/// Returns the section, or `None` if the checked guarantee is not a consistency model.
+pub(crate) fn section(context: &ReportContext<'_>) -> Option<Section> {
+    let level = guarantee::for_run(context).level?;
+    let name = name(level);
+    let rank = MODEL_HIERARCHY.iter().position(|candidate| *candidate == level);
+    let weaker_models = rank.map_or(&[][..], |rank| &MODEL_HIERARCHY[rank + 1..]);
+    let stronger_models = rank.map_or(&[][..], |rank| &MODEL_HIERARCHY[..rank]);
+    let format_names = |levels: &[Level]| {
+        formatting::format_list(&levels.iter().copied().map(netsplit_core::model::name).collect::<Vec<_>>())
+    };
+    let mut lines = vec![format!("{}.", definition(level))];
+    if !weaker_models.is_empty() {
+        lines.push(format!("It implies {}.", format_names(weaker_models)));
+    }
+    if !stronger_models.is_empty() {
+        lines.push(format!("Stronger models: {}.", format_names(stronger_models)));
+    }
+    lines.extend(comparison_note(level).map(str::to_owned));
+    let blocks = vec![Block::List(lines), Block::Link("Consistency models at jepsen.io", url(level))];
+    Some(Section::new("model", format!("Consistency model: {name}"), blocks).collapsed())
+}
+
+/// Compares a model with related models. Returns `None` for the models in [`MODEL_HIERARCHY`].
+fn comparison_note(level: Level) -> Option<&'static str> {
+    match level {
+        Level::Linearizable | Level::Sequential | Level::Causal | Level::Fifo => None,
+        Level::Timeline => Some("Sequential consistency is stronger, and eventual consistency is weaker."),
+        Level::Serializable => Some(
+            "Strict serializability is stronger, because it also respects real-time order. Snapshot isolation \
+             is weaker.",
+        ),
+        Level::Eventual => {
+            Some("This is the weakest model. Until the nodes converge, a read may return any value that was written.")
+        }
+    }
+}
+
+fn url(level: Level) -> &'static str {
+    match level {
+        Level::Linearizable => "https://jepsen.io/consistency/models/linearizable",
+        Level::Sequential => "https://jepsen.io/consistency/models/sequential",
+        Level::Causal => "https://jepsen.io/consistency/models/causal",
+        Level::Serializable => "https://jepsen.io/consistency/models/serializable",
+        Level::Fifo => "https://jepsen.io/consistency/models/pram",
+        Level::Timeline | Level::Eventual => MODELS_URL,
+    }
+}

@@ -1,0 +1,168 @@
+//! Lists every order in which the counterexample's operations could have taken effect, and explains why each order is
+//! invalid. The reader can try the orders interactively.
+//!
+//! To test an order, this module runs the run's checker on a history in which the operations execute sequentially in
+//! that order.
+
+use std::time::Duration;
+
+use maud::{Markup, html};
+use netsplit_checker::{Checker, Event, Evidence, History, Operation, Outcome, Verdict};
+use netsplit_runtime::system::Level;
+use netsplit_workloads::ConsistencyGuarantee;
+
+use crate::facts::context::ReportContext;
+use crate::rendering::document::Block;
+use crate::rendering::table::captioned::CaptionedTable;
+use crate::sentences::formatting;
+
+/// The maximum number of operations to permute. Four operations already have 24 orders, and a reader would not try
+/// more.
+const MAX_OPERATIONS: usize = 4;
+
+/// Anomalies that mean that a read returned a value that was never written. A counterexample may omit writes that its
+/// reads observed, so these anomalies can be false positives here.
+const MISSING_WRITE_ANOMALIES: &[&str] = &["garbage-read", "never-written", "phantom", "thin-air-read", "unexpected"];
+
+/// An order of the operations, given as indices into the operation list, and the reason why the order is invalid.
+struct InvalidOrder {
+    indices: Vec<usize>,
+    rejection_reason: String,
+}
+
+/// Returns the interactive figure and a table of all orders. Returns `None` if ordering alone does not explain the
+/// violation.
+pub(crate) fn blocks(context: &ReportContext<'_>, checker: &str, operations: &[&Operation<'_>]) -> Option<Vec<Block>> {
+    let is_applicable = (2..=MAX_OPERATIONS).contains(&operations.len())
+        && context.case.checked_level() == Level::Linearizable
+        && operations.iter().all(|operation| matches!(operation.outcome(), Outcome::Ok(_)));
+    if !is_applicable {
+        return None;
+    }
+    let guarantee = ConsistencyGuarantee { level: Level::Linearizable, settled_from: u64::MAX };
+    let checker =
+        (context.case.workload.checkers)(guarantee).into_iter().find(|candidate| candidate.name() == checker)?;
+    let orders: Vec<InvalidOrder> = permutations(operations.len())
+        .into_iter()
+        .map(|indices| {
+            Some(InvalidOrder { rejection_reason: explain_rejection(checker.as_ref(), operations, &indices)?, indices })
+        })
+        .collect::<Option<_>>()?;
+    let mut table = CaptionedTable::new_text("Why each order is invalid", &["order", "problem"]);
+    for order in &orders {
+        let operation_labels = order.indices.iter().map(|&index| format!("#{}", operations[index].index()));
+        table.add_row([operation_labels.collect::<Vec<_>>().join(", "), order.rejection_reason.clone()]);
+    }
+    let order_count_text = formatting::format_count(orders.len(), "order");
+    Some(vec![
+        Block::Figure(
+            render_order_picker(operations, &orders),
+            "Use the arrows to reorder the operations. An order is valid if running the operations one at a \
+             time gives the observed results, and if no operation comes before an operation that completed \
+             before it started."
+                .to_owned(),
+        ),
+        Block::Details(format!("All {order_count_text}"), vec![Block::Table(table)]),
+    ])
+}
+
+/// Returns the reason why this order is invalid, or `None` if no reason is found.
+fn explain_rejection(checker: &dyn Checker, operations: &[&Operation<'_>], indices: &[usize]) -> Option<String> {
+    let ordered_operations: Vec<&Operation<'_>> = indices.iter().map(|&index| operations[index]).collect();
+    for (position, earlier) in ordered_operations.iter().enumerate() {
+        let completed_first = |later: &&&Operation<'_>| later.completed_at.is_some_and(|end| end < earlier.invoked_at);
+        if let Some(later) = ordered_operations[position + 1..].iter().find(completed_first) {
+            let (earlier, later) = (earlier.index(), later.index());
+            return Some(format!("#{later} completed before #{earlier} started, so #{earlier} cannot come first."));
+        }
+    }
+    let Verdict::Invalid(evidence) = checker.check(&sequential_history(&ordered_operations)) else { return None };
+    evidence.iter().find_map(|evidence| describe_evidence(&ordered_operations, evidence))
+}
+
+/// Builds a history in which each operation starts after the previous operation has completed.
+fn sequential_history(operations: &[&Operation<'_>]) -> History {
+    let events = operations.iter().flat_map(|operation| [Some(operation.invocation), operation.completion]).flatten();
+    let renumber = |(index, event): (u64, &Event)| Event { index, time: Duration::from_millis(index), ..event.clone() };
+    History { events: (0..).zip(events).map(renumber).collect() }
+}
+
+/// Describes the evidence, using the operation indices of the original run. Returns `None` if the evidence may not
+/// apply to the full run.
+fn describe_evidence(operations: &[&Operation<'_>], evidence: &Evidence) -> Option<String> {
+    // Each operation has exactly two events in the sequential history.
+    let original_operation = |index: u64| usize::try_from(index / 2).ok().and_then(|position| operations.get(position));
+    if MISSING_WRITE_ANOMALIES.contains(&evidence.anomaly.as_str()) {
+        return None;
+    }
+    let Some(culprit) = evidence.culprit.and_then(original_operation) else {
+        return Some("In this order the operations could not have had these results.".to_owned());
+    };
+    let index = culprit.index();
+    let add_op =
+        evidence.operations.iter().filter_map(|index| original_operation(*index)).find(|other| other.f() == "add");
+    Some(match (culprit.f(), evidence.legal.first(), add_op) {
+        ("read", Some(legal_value), _) => {
+            let response =
+                formatting::truncate(&formatting::format_response(culprit).unwrap_or_else(|| "ok".to_owned()));
+            format!(
+                "In this order #{index} would return {}, but it returned {response}.",
+                formatting::truncate(legal_value)
+            )
+        }
+        ("read", None, Some(add_op)) if matches!(evidence.anomaly.as_str(), "lost" | "stale-read") => {
+            let element = formatting::truncate(&add_op.invocation.value.to_string());
+            format!("In this order #{index} would return {element}, but its result does not include it.")
+        }
+        _ => format!(
+            "In this order #{index} ({}) could not have had this result.",
+            formatting::truncate(&formatting::format_request_and_response(culprit))
+        ),
+    })
+}
+
+/// Returns all permutations of `0..count`, starting with the identity.
+fn permutations(count: usize) -> Vec<Vec<usize>> {
+    let mut orders = vec![Vec::new()];
+    for _ in 0..count {
+        let extend_order = |order: Vec<usize>| {
+            let unused_indices: Vec<usize> = (0..count).filter(|index| !order.contains(index)).collect();
+            unused_indices.into_iter().map(move |index| [order.clone(), vec![index]].concat())
+        };
+        orders = orders.into_iter().flat_map(extend_order).collect();
+    }
+    orders
+}
+
+/// Renders the operations as a list that the reader can reorder. The list is hidden until the page's script shows it.
+fn render_order_picker(operations: &[&Operation<'_>], orders: &[InvalidOrder]) -> Markup {
+    html! {
+        div.orders hidden {
+            ol {
+                @for (index, operation) in operations.iter().enumerate() {
+                    li data-place=(index) { "#" (operation.index()) " " (formatting::truncate(&formatting::format_request_and_response(operation))) }
+                }
+            }
+            p.against aria-live="polite" {}
+            ul hidden {
+                @for order in orders {
+                    @let indices: Vec<String> = order.indices.iter().map(usize::to_string).collect();
+                    li data-order=(indices.join(" ")) { (order.rejection_reason) }
+                }
+            }
+        }
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::permutations;
+
+    #[test]
+    fn permutations_are_distinct_and_start_with_the_identity() {
+        let orders = permutations(4);
+        assert_eq!((orders.len(), orders[0].as_slice()), (24, [0, 1, 2, 3].as_slice()));
+        let unique_orders: std::collections::BTreeSet<_> = orders.into_iter().collect();
+        assert_eq!(unique_orders.len(), 24);
+    }
+}

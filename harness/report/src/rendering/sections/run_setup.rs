@@ -1,0 +1,118 @@
+//! The report section that describes the test setup: the system, the workload, and each fault with its effects.
+
+use crate::facts::context::ReportContext;
+use crate::judge::total_operations;
+use crate::rendering::document::Block;
+use crate::rendering::table::captioned::{AttributedRow, CaptionedTable};
+use crate::sentences::formatting;
+
+const MAX_ROWS: usize = 60;
+
+/// The stable keys of a fault's `hits`, each with its description in the singular and in the plural.
+const EFFECT_LABELS: &[(&str, &str, &str)] = &[
+    ("bits flipped", "bit flipped", "bits flipped"),
+    ("bytes lost", "byte lost", "bytes lost"),
+    ("connections refused", "connection refused", "connections refused"),
+    ("messages blocked", "message blocked", "messages blocked"),
+    ("messages damaged", "message corrupted", "messages corrupted"),
+    ("messages delayed", "message delayed", "messages delayed"),
+    ("messages doubled", "message duplicated", "messages duplicated"),
+    ("messages kept waiting", "message kept waiting", "messages kept waiting"),
+    ("messages late", "message delayed", "messages delayed"),
+    ("messages lost", "message lost", "messages lost"),
+    ("messages overtaken", "message reordered", "messages reordered"),
+    ("messages queued", "message queued", "messages queued"),
+    ("messages repeated late", "message delivered again later", "messages delivered again later"),
+    ("operations during the cut", "operation during the partition", "operations during the partition"),
+    ("operations interrupted", "operation interrupted", "operations interrupted"),
+    ("operations under a wrong clock", "operation under clock skew", "operations under clock skew"),
+    ("processes killed", "process killed", "processes killed"),
+    ("slow syncs", "sync slowed down", "syncs slowed down"),
+    ("syncs failed", "sync failed", "syncs failed"),
+    ("syncs interrupted", "sync interrupted", "syncs interrupted"),
+    ("syncs that did nothing", "sync ignored", "syncs ignored"),
+    ("threads held up", "thread delayed", "threads delayed"),
+    ("unsynced bytes lost", "unsynced byte lost", "unsynced bytes lost"),
+    ("writes refused", "write refused", "writes refused"),
+];
+
+/// Returns the blocks of the test setup section.
+pub(crate) fn blocks(context: &ReportContext<'_>) -> Vec<Block> {
+    let mut blocks = vec![Block::Table(setup_table(context))];
+    let faults_table = fault_table(context);
+    blocks.push(if faults_table.is_empty() {
+        Block::Text("This run has no faults.".to_owned())
+    } else {
+        Block::Table(faults_table)
+    });
+    blocks
+}
+
+/// Returns a table of the run's settings and size.
+fn setup_table(context: &ReportContext<'_>) -> CaptionedTable {
+    let (case, results) = (context.case, context.results);
+    let effective_count = results.effects.iter().filter(|effect| effect.is_effective()).count();
+    let mut table = CaptionedTable::new_text("Test setup", &["item", "value"]);
+    let mut add_row =
+        |name: &str, value: String| table.add_row([name.to_owned(), formatting::truncate_to(&value, 300)]);
+    add_row("system", format!("{}: {}", case.system.name, case.system.about));
+    add_row("trade-off", format!("gives up {}", case.system.gives_up));
+    add_row("workload", format!("{}: {}", case.workload.name, case.workload.about));
+    add_row("nemesis", case.nemesis.replace(',', "+"));
+    add_row("faults (planned, effective)", format!("{}, {effective_count}", results.effects.len()));
+    if let Some(disks) = case.describe_slow_disks() {
+        add_row("slow disks (whole run)", disks);
+    }
+    add_row("seed", case.seed.to_string());
+    add_row("nodes, clients", format!("{}, {}", case.nodes.len(), case.scripts.len()));
+    let operations_during_faults =
+        total_operations(&results.stats.overall).saturating_sub(total_operations(&results.stats.outside));
+    add_row("operations that overlap a fault", operations_during_faults.to_string());
+    add_row("keys used", count_keys(context).to_string());
+    add_row("messages sent", results.messages.to_string());
+    add_row("simulated time", formatting::format_timestamp(results.simulated));
+    table
+}
+
+fn count_keys(context: &ReportContext<'_>) -> usize {
+    let keys: std::collections::BTreeSet<_> =
+        context.operations.iter().map(|operation| &operation.invocation.key).collect();
+    keys.len()
+}
+
+/// Formats an effect count, such as `1 message blocked` or `2 messages blocked`. `key` is a key of `hits` in
+/// `results.json`.
+fn format_effect_count(count: u64, key: &str) -> String {
+    match EFFECT_LABELS.iter().find(|(label_key, ..)| *label_key == key) {
+        Some((_, singular, _)) if count == 1 => format!("1 {singular}"),
+        Some((.., plural)) => format!("{count} {plural}"),
+        None => format!("{count} {key}"),
+    }
+}
+
+/// Returns a table of the faults and their effects. Faults that had no effect are marked.
+fn fault_table(context: &ReportContext<'_>) -> CaptionedTable {
+    let headings = ["fault", "from", "to", "description", "effect"];
+    let mut table = CaptionedTable::new_text("Faults and their effects", &headings);
+    for (effect, fault) in context.results.effects.iter().zip(context.faults()) {
+        let format_time = |ms: u64| formatting::format_timestamp(std::time::Duration::from_millis(ms));
+        let (from, to) = effect.window_ms;
+        let effect_counts = effect.hits.iter().map(|(key, count)| format_effect_count(*count, key));
+        let effect_text = match effect_counts.collect::<Vec<_>>() {
+            effect_counts if effect_counts.is_empty() => "no message or operation affected".to_owned(),
+            effect_counts => effect_counts.join(", "),
+        };
+        table.push(AttributedRow {
+            class: if effect.is_effective() { "" } else { "missed" },
+            cells: vec![
+                effect.step.to_string(),
+                format_time(from),
+                format_time(to),
+                formatting::truncate_to(&fault.clause, 200),
+                effect_text,
+            ],
+            ..AttributedRow::default()
+        });
+    }
+    table.truncated(MAX_ROWS)
+}

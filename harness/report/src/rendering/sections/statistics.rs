@@ -1,0 +1,135 @@
+//! The statistics section, which summarizes operation outcomes. For set and auction workloads, it also summarizes the
+//! elements or items.
+
+use netsplit_checker::history::stats::Summary;
+use netsplit_checker::objects::auction;
+use netsplit_checker::objects::set_full::{Counts, SetFull};
+
+use crate::facts::context::ReportContext;
+use crate::judge::total_operations;
+use crate::rendering::document::{Block, Tile};
+use crate::rendering::table::captioned::{AttributedRow, CaptionedTable};
+use crate::sentences::formatting;
+
+/// The maximum number of rows in a summary table.
+const MAX_ROWS: usize = 60;
+
+const SUMMARY_HEADINGS: [&str; 10] =
+    ["", "attempted", "ok", "fail", "info", "success rate", "p50", "p95", "p99", "max"];
+
+/// Returns the content of the statistics section.
+pub(crate) fn blocks(context: &ReportContext<'_>) -> Vec<Block> {
+    let stats = &context.results.stats;
+    let mut blocks = vec![Block::Tiles(operation_tiles(&stats.overall))];
+    if let Some(counts) = element_counts(context) {
+        blocks.push(Block::Text(format!(
+            "Clients tried to add {} ({} acknowledged):",
+            formatting::format_count(counts.attempted, "element"),
+            counts.acknowledged
+        )));
+        blocks.push(Block::Tiles(element_tiles(&counts)));
+    }
+    if let Some(winners_per_item) = winner_counts(context) {
+        blocks.push(Block::Text("Winners that the nodes announced for each item:".to_owned()));
+        blocks.push(Block::Tiles(auction_tiles(&winners_per_item)));
+    }
+    let total_row = std::iter::once(("all".to_owned(), &stats.overall));
+    let operation_rows = stats.per_f.iter().map(|(f, summary)| (f.clone(), summary));
+    blocks.push(Block::Table(summary_table("By operation", total_row.chain(operation_rows))));
+    let node_rows = stats.per_node.iter().map(|(node, summary)| (node.clone(), summary));
+    let fault_free_row = std::iter::once(("no fault active".to_owned(), &stats.outside));
+    let fault_rows = stats.windows.iter().zip(context.faults()).map(|(window, fault)| {
+        (
+            format!(
+                "{} – {} {}",
+                formatting::format_timestamp(window.from),
+                formatting::format_timestamp(window.to),
+                fault.label
+            ),
+            &window.overall,
+        )
+    });
+    for (name, table) in [
+        ("Results by node", summary_table("By node", node_rows)),
+        (
+            "Results during each fault",
+            summary_table("Operations that overlap each fault", fault_free_row.chain(fault_rows)),
+        ),
+    ] {
+        if !table.is_empty() {
+            blocks.push(Block::Details(name.to_owned(), vec![Block::Table(table)]));
+        }
+    }
+    blocks
+}
+
+fn count_tile(name: &str, count: u64) -> Tile {
+    Tile { name: name.to_owned(), value: count.to_string(), is_violation: false }
+}
+
+fn operation_tiles(summary: &Summary) -> Vec<Tile> {
+    let success_rate = formatting::format_percent(summary.availability_permille);
+    vec![
+        count_tile("attempted", total_operations(summary)),
+        count_tile("acknowledged", summary.ok),
+        count_tile("failed", summary.fail),
+        count_tile("indeterminate", summary.info),
+        Tile { name: "success rate".to_owned(), value: success_rate, is_violation: false },
+    ]
+}
+
+/// Counts the set elements by outcome. Returns `None` if the `set-full` checker did not run or no add was attempted.
+fn element_counts(context: &ReportContext<'_>) -> Option<Counts> {
+    context.results.verdicts.iter().find(|result| result.checker == "set-full")?;
+    SetFull::default()
+        .report(&context.recording.history)
+        .ok()
+        .map(|report| report.counts)
+        .filter(|counts| counts.attempted > 0)
+}
+
+fn element_tiles(counts: &Counts) -> Vec<Tile> {
+    let violation_tile = |name, count: u64| Tile { is_violation: count > 0, ..count_tile(name, count) };
+    vec![
+        count_tile("kept", counts.stable),
+        violation_tile("lost", counts.lost),
+        count_tile("unacknowledged but present", counts.recovered),
+        violation_tile("stale", counts.stale),
+        violation_tile("duplicated", counts.duplicated),
+        violation_tile("unexpected", counts.phantom + counts.failed_but_visible),
+    ]
+}
+
+/// Returns the number of winners of each item, or `None` if the `auction` checker did not run.
+fn winner_counts(context: &ReportContext<'_>) -> Option<Vec<usize>> {
+    context.results.verdicts.iter().find(|result| result.checker == "auction")?;
+    auction::winners(&context.recording.history).ok()
+}
+
+fn auction_tiles(winners_per_item: &[usize]) -> Vec<Tile> {
+    let oversold_count = winners_per_item.iter().filter(|count| **count > 1).count() as u64;
+    let max_winners = winners_per_item.iter().max().copied().unwrap_or_default() as u64;
+    vec![
+        count_tile("items sold", winners_per_item.len() as u64),
+        Tile { is_violation: oversold_count > 0, ..count_tile("sold more than once", oversold_count) },
+        count_tile("maximum winners per item", max_winners),
+    ]
+}
+
+fn summary_row(name: &str, summary: &Summary) -> AttributedRow {
+    let counts = [total_operations(summary), summary.ok, summary.fail, summary.info];
+    let mut cells = vec![formatting::truncate(name)];
+    cells.extend(counts.iter().map(u64::to_string));
+    cells.push(formatting::format_percent(summary.availability_permille));
+    cells.extend(match summary.latency {
+        Some(latency) => [latency.p50, latency.p95, latency.p99, latency.max].map(formatting::format_millis),
+        None => [const { "–" }; 4].map(str::to_owned),
+    });
+    AttributedRow { cells, ..AttributedRow::default() }
+}
+
+fn summary_table<'s>(caption: &str, rows: impl Iterator<Item = (String, &'s Summary)>) -> CaptionedTable {
+    let mut table = CaptionedTable::new_numeric(caption, &SUMMARY_HEADINGS);
+    table.extend(rows.map(|(name, summary)| summary_row(&name, summary)));
+    table.truncated(MAX_ROWS)
+}

@@ -1,0 +1,386 @@
+//! Turns the facts of an account into the sentences of the `Cause` line.
+
+use std::cmp::Ordering;
+use std::collections::BTreeMap;
+use std::time::Duration;
+
+use netsplit_runtime::annotations::Role;
+use netsplit_runtime::annotations::storage::StoredValue;
+
+use super::formatting::{format_list, format_timestamp, strip_url_hosts, truncate_to};
+use super::protocol_trace::TimedSentence;
+use crate::facts::account::scene::client_key;
+use crate::facts::account::{Account, Fact, FactKind, Holder, Obstacle, Origin, Reading};
+use crate::facts::replicas::{Durability, contains_word};
+
+const MAX_VALUE_CHARS: usize = 60;
+const MAX_ITEMS: usize = 3;
+
+impl Account<'_> {
+    /// Returns one sentence for each fact for which `is_wanted` returns true.
+    pub(crate) fn sentences(&self, is_wanted: impl Fn(&FactKind) -> bool) -> Vec<TimedSentence> {
+        self.facts
+            .iter()
+            .filter(|fact| is_wanted(&fact.kind))
+            .map(|fact| (self.sort_time(fact), self.sentence(fact)))
+            .collect()
+    }
+
+    /// A read of a value that changed at the same instant came before that change.
+    fn sort_time(&self, fact: &Fact) -> Duration {
+        let FactKind::Consulted { readings, .. } = &fact.kind else { return fact.at };
+        let precedes_change = |reading: &Reading| {
+            let mut copies =
+                self.replicas.iter().filter(|replica| replica.name == reading.host).flat_map(|replica| &replica.copies);
+            copies.any(|copy| {
+                copy.key == reading.key
+                    && copy.period.start == fact.at
+                    && Some(&copy.value) != reading.value.as_ref()
+                    && !copy.period.is_empty()
+            })
+        };
+        fact.at.saturating_sub(Duration::from_nanos(readings.iter().any(precedes_change).into()))
+    }
+
+    fn sentence(&self, fact: &Fact) -> String {
+        let hosts = format_hosts(&fact.hosts);
+        let subject = self.subject();
+        let when = format!("{} {}", if fact.at == fact.until { "At" } else { "By" }, format_timestamp(fact.until));
+        let restarted = |family: &str| format!("{when}, {hosts} {}, and later restarted", describe_stop(family));
+        match &fact.kind {
+            FactKind::Acknowledged { write, operation, holders } if write == operation => {
+                format!("{when}, when {hosts} acknowledged #{write}, {}.", self.describe_holders(holders))
+            }
+            FactKind::Acknowledged { write, operation, holders } => {
+                format!("{when}, when #{operation} saw the value of #{write}, {}.", self.describe_holders(holders))
+            }
+            FactKind::Committed { index, term, holders } => format!(
+                "{when}, when {hosts} committed entry {index} of term {term}, {} ({} of {} nodes).",
+                self.describe_holders(holders),
+                holders.len(),
+                self.replicas.len()
+            ),
+            FactKind::Overlooked => format!("{hosts} still had {subject}."),
+            FactKind::Unlogged => format!("{when}, {hosts} removed {subject} from the log, after having applied it."),
+            FactKind::Replicated => format!("{when}, {hosts} received {subject}."),
+            FactKind::Rejected { offered, kept } => {
+                format!("{when}, {hosts} {}.", describe_rejection(&subject, offered, kept))
+            }
+            FactKind::Undelivered(Obstacle::Down) => format!("{hosts} missed {subject} while down."),
+            FactKind::Undelivered(Obstacle::Partition) => format!("The partition kept {subject} from {hosts}."),
+            FactKind::Undelivered(Obstacle::Loss) => format!("The network lost {subject} on its way to {hosts}."),
+            FactKind::Undelivered(Obstacle::Delay) => format!("{hosts} stored {subject} only later."),
+            FactKind::Stopped { family, has_restarted: false, .. } => {
+                format!("{when}, {hosts} {} and stayed down.", describe_stop(family))
+            }
+            FactKind::Stopped { family, durability, .. } => {
+                format!("{} without {subject}{}.", restarted(family), describe_loss(family, *durability))
+            }
+            FactKind::Replaced { by: None, origin } => {
+                format!("{when}, {hosts} discarded {subject}{}.", describe_sender(origin))
+            }
+            FactKind::Replaced { by: Some(value), origin } => {
+                let author = origin.operation.map(|index| format!(" from #{index}")).unwrap_or_default();
+                let version = self.missed_version().unwrap_or_default();
+                let value = &self.abridge(value);
+                format!(
+                    "{when}, {hosts} replaced {subject}{version} with {}{author}{}.",
+                    quote(value),
+                    describe_sender(origin)
+                )
+            }
+            FactKind::Elected { role, lacks_write } => {
+                let lack = if *lacks_write { format!(" without {subject}") } else { String::new() };
+                format!("{when}, {hosts} became {}{lack}.", describe_role(role))
+            }
+            FactKind::Cached { value, operation: Some(index) } => {
+                format!("{when}, #{index} put {} into the cache of {hosts}.", quote(value))
+            }
+            FactKind::Cached { value, operation: None } => format!("{when}, {hosts} cached {}.", quote(value)),
+            FactKind::Consulted { operation, readings } => self.describe_consultation(fact, *operation, readings),
+            FactKind::Invalidated => format!("{when}, {hosts} invalidated the key in its cache, too early to help."),
+            FactKind::BrokePromise { family, label, item } => {
+                format!("{} without its {}.", restarted(family), format!("{label} {item}").trim_end())
+            }
+            FactKind::Changed { key, value, origin } => self.describe_change(fact, key, value.as_ref(), origin),
+            FactKind::Forgot { family, key, before, after, durability } => {
+                let outcome = describe_difference(before.as_ref(), after.as_ref()) + &self.key_suffix(key);
+                format!("{} {outcome}{}.", restarted(family), describe_loss(family, *durability))
+            }
+            FactKind::LostUnsynced => format!("{when}, {hosts} lost power before the latest disk writes were synced."),
+            FactKind::Outranked { operation, lower, higher } => {
+                format!(
+                    "{hosts} therefore gave #{operation} a version ({lower}) that does not beat that of {subject} ({higher})."
+                )
+            }
+            FactKind::CommittedWithout { operation } => {
+                format!("{when}, {hosts} committed #{operation}, which had not seen {subject}.")
+            }
+            FactKind::Conflicted { operations: [first, second], key, value } => {
+                format!(
+                    "#{first} and #{second} both read {}{} before either had replaced it.",
+                    quote(value),
+                    self.key_suffix(key)
+                )
+            }
+            FactKind::Decided(text) => format!("{when}, {hosts} {text}."),
+            FactKind::Duplicated { sender, operation } => {
+                format!(
+                    "{when}, {hosts} received a second copy of the request that {sender} had forwarded for #{operation}."
+                )
+            }
+            FactKind::Dropped { sender, value, resent_at } => {
+                let retry = resent_at
+                    .map(|at| format!(", and it was sent again at {}", format_timestamp(at)))
+                    .unwrap_or_default();
+                format!("{when}, the message from {sender} to {hosts} with \"{}\" was lost{retry}.", shorten(value))
+            }
+        }
+    }
+
+    /// Returns the name of the missed write or log entry.
+    pub(crate) fn subject(&self) -> String {
+        let name = self.facts.iter().find_map(|fact| match fact.kind {
+            FactKind::Acknowledged { write, .. } => Some(format!("#{write}")),
+            _ => None,
+        });
+        name.unwrap_or_else(|| "the entry".to_owned())
+    }
+
+    /// Returns the version of the missed write in parentheses, with a leading space.
+    fn missed_version(&self) -> Option<String> {
+        let mut copies = self.replicas.iter().flat_map(|replica| &replica.copies);
+        let copy = copies.find(|copy| Some(&copy.value.text) == self.missed_value.as_ref())?;
+        Some(format!(" ({})", copy.value.version.as_ref()?))
+    }
+
+    /// Reduces a long list to whether it has the missed element.
+    pub(crate) fn abridge(&self, value: &StoredValue) -> StoredValue {
+        let item_count = value.text.split(", ").count();
+        let mut value = value.clone();
+        if let Some(missed) = self.missed_value.as_ref().filter(|_| item_count > MAX_ITEMS) {
+            let relation = if contains_word(&value.text, missed) { "with" } else { "without" };
+            value.text = format!("{item_count} items, {relation} {missed}");
+        }
+        value
+    }
+
+    /// Names a key, unless the account has only one.
+    fn key_suffix(&self, key: &str) -> String {
+        // A bare token would not say what it is.
+        if let Some(lock) = key.strip_prefix("lock:") {
+            return format!(" as the token of lock \"{}\"", shorten(lock));
+        }
+        if self.names_keys { format!(" for \"{}\"", shorten(client_key(key))) } else { String::new() }
+    }
+
+    fn describe_holders(&self, holders: &[Holder]) -> String {
+        let mut hosts_by_place: BTreeMap<Durability, Vec<&str>> = BTreeMap::new();
+        for holder in holders {
+            hosts_by_place.entry(holder.durability).or_default().push(&holder.host);
+        }
+        let clauses = hosts_by_place.iter().map(|(durability, hosts)| {
+            let place = match durability {
+                Durability::Synced => ", on disk",
+                Durability::Unsynced => ", not yet on disk",
+                Durability::Memory => ", in memory",
+                Durability::Unknown => "",
+            };
+            format!("{} had it{place}", format_list(hosts))
+        });
+        let are_all_known = self.replicas.iter().all(|replica| replica.is_reporting);
+        match clauses.collect::<Vec<String>>().as_slice() {
+            [] if are_all_known => "no running replica had it".to_owned(),
+            [] => "no host had reported it".to_owned(),
+            [clause] if are_all_known && holders.len() < self.replicas.len() => format!("only {clause}"),
+            clauses => clauses.join(", and "),
+        }
+    }
+
+    fn describe_consultation(&self, fact: &Fact, operation: u64, readings: &[Reading]) -> String {
+        let end = format_timestamp(fact.at);
+        match readings.iter().map(|reading| reading.at).min() {
+            None => {
+                format!("At {end}, the stand-ins alone formed the quorum of #{operation}, so it consulted no replica.")
+            }
+            Some(start) if start < fact.at => {
+                format!(
+                    "Between {} and {end}, #{operation} consulted {}.",
+                    format_timestamp(start),
+                    self.describe_readings(readings)
+                )
+            }
+            Some(_) => format!("At {end}, #{operation} consulted {}.", self.describe_readings(readings)),
+        }
+    }
+
+    fn describe_readings(&self, readings: &[Reading]) -> String {
+        let mut states: Vec<(&str, Vec<String>)> = Vec::new();
+        for reading in readings {
+            match states.iter_mut().find(|(host, _)| *host == reading.host) {
+                Some((_, values)) => values.push(self.describe_reading(reading)),
+                None => states.push((&reading.host, vec![self.describe_reading(reading)])),
+            }
+        }
+        let mut groups: Vec<(Vec<&str>, Vec<String>)> = Vec::new();
+        for (host, values) in states {
+            match groups.iter_mut().find(|(_, other_values)| *other_values == values) {
+                Some((hosts, _)) => hosts.push(host),
+                None => groups.push((vec![host], values)),
+            }
+        }
+
+        if let ([reading], [(_, values)]) = (readings, groups.as_slice()) {
+            let only = if self.names_keys { "" } else { "only " };
+            return format!("{only}{}, which held {}", self.describe_source(reading), values[0]);
+        }
+        let clauses =
+            groups.iter().map(|(hosts, values)| format!("{}, which held {}", format_list(hosts), format_list(values)));
+        clauses.collect::<Vec<String>>().join(", and ")
+    }
+
+    fn describe_source(&self, reading: &Reading) -> String {
+        let host = &reading.host;
+        let replica = self.replicas.iter().find(|replica| replica.name == *host);
+        let has_successor = |role: &Role| {
+            let mut roles = self.replicas.iter().filter_map(|other| other.role_at(reading.at));
+            roles.any(|other| other.is_leader && other.term > role.term)
+        };
+        match replica.and_then(|replica| replica.role_at(reading.at)) {
+            _ if reading.value.as_ref().is_some_and(|value| value.is_cached) => format!("the cache of {host}"),
+            Some(role) if *role == Role::starting() => format!("{host} (still loading its data)"),
+            Some(role) if role.is_leader && has_successor(role) => {
+                format!("{host} (the former {})", shorten(&role.name))
+            }
+            Some(role) if *role != Role::running() => format!("{host} ({})", shorten(&role.name)),
+            _ => host.clone(),
+        }
+    }
+
+    fn describe_reading(&self, reading: &Reading) -> String {
+        let is_reporting = self.replicas.iter().any(|replica| replica.name == reading.host && replica.is_reporting);
+        let absence = if is_reporting { "no value" } else { "nothing that it reported" };
+        let value = reading.value.as_ref().map_or(absence.to_owned(), |value| quote(&self.abridge(value)))
+            + &self.key_suffix(&reading.key);
+        let mut entries =
+            self.replicas.iter().filter(|replica| replica.name == reading.host).flat_map(|replica| &replica.log);
+        let was_replaced = self.facts.iter().any(|fact| matches!(fact.kind, FactKind::Replaced { .. }));
+        if !was_replaced && entries.any(|(period, _)| period.contains(&reading.at)) {
+            return format!("{value}: it had {} in its log, but had not applied it", self.subject());
+        }
+        value
+    }
+
+    fn describe_change(&self, fact: &Fact, key: &str, value: Option<&StoredValue>, origin: &Origin) -> String {
+        let (host, followers) = fact.hosts.split_first().expect("a fact has a host");
+        let replica = self.replicas.iter().filter(|replica| replica.name == *host);
+        let copies = replica.flat_map(|replica| &replica.copies).filter(|copy| copy.key == key);
+        let earlier_copies = copies.take_while(|copy| copy.period.start != fact.at || Some(&copy.value) != value);
+        let previous = earlier_copies.filter(|copy| copy.period.end == fact.at).last();
+        let action = match (value, previous) {
+            (Some(value), Some(previous)) if value.visits > 0 => {
+                format!("went from {} to {}", quote(&previous.value), quote(value))
+            }
+            (Some(value), _) => format!("stored {}", quote(value)),
+            (None, Some(previous)) => format!("removed {}", quote(&previous.value)),
+            (None, None) => "removed the value".to_owned(),
+        };
+        let operation = origin.operation.map(|index| format!("during #{index}, ")).unwrap_or_default();
+        let followers = match followers {
+            [] => String::new(),
+            _ => format!(", and {} did so by {}", format_hosts(followers), format_timestamp(fact.until)),
+        };
+        let mut earlier_facts = self.facts.iter().take_while(|other| !std::ptr::eq(*other, fact));
+        let is_same_step = |other: &Fact| {
+            other.hosts[0] == *host
+                && matches!(&other.kind, FactKind::Changed { origin: earlier, .. } if (earlier.operation, &earlier.sender) == (origin.operation, &origin.sender))
+        };
+        let is_repeat = origin.operation.is_some()
+            && value.is_some_and(|value| value.visits > 0)
+            && earlier_facts.any(is_same_step);
+        let sender = match (&origin.sender, origin.delayed_since) {
+            (Some(sender), None) if is_repeat => format!(" after {sender} sent the same increment again"),
+            (Some(sender), Some(at)) if is_repeat => {
+                format!(
+                    " after another message with the same increment, which {sender} had sent at {}",
+                    format_timestamp(at)
+                )
+            }
+            _ => describe_sender(origin),
+        };
+        format!(
+            "At {}, {operation}{host} {action}{}{sender}{followers}.",
+            format_timestamp(fact.at),
+            self.key_suffix(key)
+        )
+    }
+}
+
+fn format_hosts(hosts: &[String]) -> String {
+    let mut hosts = hosts.to_vec();
+    hosts.sort();
+    format_list(&hosts)
+}
+
+fn describe_rejection(subject: &str, offered: &StoredValue, kept: &StoredValue) -> String {
+    let reason = match (&offered.version, offered.version.cmp(&kept.version)) {
+        (Some(version), Ordering::Less) => format!(", because {subject} had a lower version ({version})"),
+        (Some(_), Ordering::Equal) => format!(", because {subject} had the same version"),
+        _ => String::new(),
+    };
+    format!("received {subject} but kept {}{reason}", quote(kept))
+}
+
+fn describe_difference(before: Option<&StoredValue>, after: Option<&StoredValue>) -> String {
+    let before = before.map_or("no value".to_owned(), quote);
+    after.map_or(format!("without {before}"), |after| format!("with {} instead of {before}", quote(after)))
+}
+
+fn describe_sender(origin: &Origin) -> String {
+    match (&origin.sender, origin.delayed_since) {
+        (Some(sender), Some(at)) => {
+            format!(" after a late message that {sender} had sent at {}", format_timestamp(at))
+        }
+        (Some(sender), None) => format!(" after a message from {sender}"),
+        (None, _) => String::new(),
+    }
+}
+
+pub(crate) fn describe_stop(family: &str) -> &'static str {
+    match family {
+        "power-loss" => "lost power",
+        "amnesia" => "lost all files",
+        _ => "crashed",
+    }
+}
+
+/// Says where a value was when a fault destroyed it.
+fn describe_loss(family: &str, durability: Durability) -> &'static str {
+    match durability {
+        _ if family == "amnesia" => "",
+        Durability::Synced => ", although it had been synced to disk",
+        Durability::Unsynced => ", which had never been synced",
+        Durability::Memory => ", which had been only in memory",
+        Durability::Unknown => "",
+    }
+}
+
+pub(crate) fn describe_role(role: &Role) -> String {
+    let term = role.term.map(|(label, number)| format!(" ({label} {number})")).unwrap_or_default();
+    format!("{}{term}", shorten(&role.name))
+}
+
+pub(crate) fn shorten(text: &str) -> String {
+    truncate_to(&strip_url_hosts(text), MAX_VALUE_CHARS)
+}
+
+/// Formats a value with its version. A node's own description, such as `2 visits`, gets no quotes.
+fn quote(value: &StoredValue) -> String {
+    let text = shorten(&value.text);
+    let mut parts = vec![if text.contains([' ', '[']) { text } else { format!("\"{text}\"") }];
+    parts.extend(value.version.as_ref().map(|version| format!("({version})")));
+    if !value.siblings.is_empty() {
+        parts.push(format!("next to \"{}\"", shorten(&value.siblings.join("\", \""))));
+    }
+    parts.join(" ")
+}

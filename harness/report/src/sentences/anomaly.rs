@@ -1,0 +1,344 @@
+//! The title and description of a violation, in the workload's own terms.
+//!
+//! Checkers provide both through a typed [`Finding`]. For evidence without a finding, the title comes from the
+//! anomaly's stable name and the description is the checker's summary.
+
+use netsplit_checker::finding::{Context, Finding};
+use netsplit_checker::{Evidence, Operation};
+use netsplit_diagnosis::recovery::RecoveryAnalysis;
+use netsplit_diagnosis::{exits, monotonic};
+use netsplit_runtime::node::monitor::{Invariant, Observation, Violation};
+
+use super::formatting;
+use super::programs::checks::FailedCheck;
+use crate::facts::account::operations::{MissedWrite, seen_value};
+use crate::facts::account::scene::find_violation;
+use crate::facts::context::ReportContext;
+use crate::facts::lost_append::LostAppend;
+use crate::judge::invariants;
+
+/// The maximum length of a summary that does not come from a netsplit template.
+const MAX_SUMMARY_CHARS: usize = 900;
+
+/// Titles for the anomalies that have no typed finding. Each entry holds the stable anomaly name, the display name, and
+/// a phrase that describes the system's behavior.
+const TITLES: &[(&str, &str, &str)] = &[
+    // Transactions
+    ("G0", "Write cycle", NO_VALID_ORDER_PHRASE),
+    ("G1c", "Circular information flow", NO_VALID_ORDER_PHRASE),
+    ("G-single", "Read skew", NO_VALID_ORDER_PHRASE),
+    ("G-nonadjacent", "Dependency cycle", NO_VALID_ORDER_PHRASE),
+    ("G2-item", "Write skew", NO_VALID_ORDER_PHRASE),
+    ("G-update", "Dependency cycle", NO_VALID_ORDER_PHRASE),
+    ("G1a", "Aborted read", "exposed a write of a failed transaction"),
+    ("G1b", "Intermediate read", "exposed an unfinished transaction"),
+    ("dirty-update", "Dirty update", "built on a write of a failed transaction"),
+    ("duplicate-elements", "Duplicate", "applied one append twice"),
+    ("fractured-read", "Fractured read", "exposed only part of a transaction"),
+    ("future-read", "Future read", "returned a value before the transaction wrote it"),
+    ("garbage-read", "Unexpected value", "returned a value that no client had written"),
+    ("incompatible-order", "Inconsistent reads", "returned two conflicting versions of one list"),
+    ("internal", "Internal inconsistency", "contradicted itself within one transaction"),
+    ("lost-update", "Lost update", "let two updates replace the same value"),
+    // Checks inside nodes
+    ("committed-entry-missing", "Lost log entry", "elected a leader that lacked a committed entry"),
+    ("committed-entry-removed", "Lost log entry", "removed a committed entry from a log"),
+    ("forgotten-promise", "Lost state", "forgot state that another node relied on"),
+    ("forgotten-vote", "Lost vote", "forgot a vote in a restart"),
+    ("leader-without-majority", "Leader without a majority", "elected a leader with too few votes"),
+    ("nodes-disagree", "Disagreement", "let two nodes decide differently"),
+    ("number-went-down", "Non-monotonic number", "decreased a number that must only grow"),
+    ("repeated-life", "Reused incarnation number", "restarted a node with the same number"),
+    ("two-entries-at-one-index", "Log divergence", "committed two different entries at one log index"),
+    ("two-leaders-in-one-term", "Two leaders", "elected two leaders in one term"),
+    ("two-votes-in-one-term", "Double vote", "let a node vote twice in one term"),
+    // Crashes and missing responses
+    ("crash-loop", "Crash loop", "kept exiting after restarts"),
+    ("server-error", "Server error", "failed a request without any fault"),
+    ("stayed-down", "Service down", "exited and was not restarted"),
+    ("crashed", "Crash", "exited unexpectedly"),
+    ("excess", "Limit exceeded", "exceeded a limit of the simulation"),
+    ("exited-successfully", "Failure reported as success", "exited with status 0 after a child process was killed"),
+    ("never-answered", "No response", "never completed one type of request"),
+    ("panic", "Node failure", "ended the run early"),
+    ("unanswered", "No response", "left requests unanswered without any fault"),
+    ("unavailable", "Low availability", "completed too few requests"),
+    // Maelstrom's protocol
+    ("malformed-message", PROTOCOL_ERROR_TITLE, "sent a malformed message"),
+    ("no-in-reply-to", PROTOCOL_ERROR_TITLE, "sent a response without in_reply_to"),
+    ("no-init-ok", PROTOCOL_ERROR_TITLE, "did not respond to init"),
+    ("no-topology-ok", PROTOCOL_ERROR_TITLE, "did not respond to topology"),
+    ("text-on-stdout", PROTOCOL_ERROR_TITLE, "wrote text to standard output"),
+    ("unfit-answer", PROTOCOL_ERROR_TITLE, "sent a response that does not match its request"),
+    ("unknown-dest", PROTOCOL_ERROR_TITLE, "sent a message to an unknown node"),
+    ("unknown-src", PROTOCOL_ERROR_TITLE, "sent a message with the wrong src"),
+    // Kafka-style logs
+    ("duplicate", "Duplicate message", "stored one message at two offsets"),
+    ("inconsistent-offsets", "Conflicting offsets", "stored two messages at one offset"),
+    ("int-nonmonotonic-poll", OUT_OF_ORDER_TITLE, "moved a consumer backward in a log"),
+    ("int-nonmonotonic-send", OUT_OF_ORDER_TITLE, "stored the messages of one producer out of order"),
+    ("int-poll-skip", "Skipped message", "let a consumer skip a message"),
+    ("nonmonotonic-poll", OUT_OF_ORDER_TITLE, "moved a consumer backward in a log"),
+    ("nonmonotonic-send", OUT_OF_ORDER_TITLE, "stored the messages of one producer out of order"),
+    ("poll-skip", "Skipped message", "let a consumer skip a message"),
+    ("precommitted-read", "Uncommitted read", "delivered a message before it was committed"),
+    ("unseen", "Lost message", "never delivered an acknowledged message"),
+    // Other checkers
+    ("cyclic-versions", "Inconsistent versions", "returned versions of one key that have no valid order"),
+    ("duplicated", "Duplicate ID", "returned the same ID twice"),
+    ("lost", "Lost write", "dropped an acknowledged write"),
+    ("lost-write", "Lost write", "dropped an acknowledged write"),
+    ("stale-read", "Stale read", "returned an outdated value"),
+    ("two-holders", "Two lock holders", "granted a lock that was already held"),
+];
+/// Titles for the anomalies of sequentially or causally consistent registers, in the same format as `TITLES`. The
+/// summaries of these anomalies refer to operations only by index, so the description adds each operation's request and
+/// response.
+const REGISTER_TITLES: &[(&str, &str, &str)] = &[
+    ("BogusRefusal", "Wrong rejection", "rejected a write whose condition was met"),
+    ("CyclicCF", CAUSALITY_TITLE, "let clients see writes in conflicting orders"),
+    ("CyclicCO", CAUSALITY_TITLE, "returned a value that depends on the read itself"),
+    ("CyclicHB", CAUSALITY_TITLE, MISSED_PREDECESSOR_PHRASE),
+    ("ThinAirRead", "Unexpected value", "returned a value that no client had written"),
+    ("WriteCOInitRead", CAUSALITY_TITLE, MISSED_PREDECESSOR_PHRASE),
+    ("WriteCORead", CAUSALITY_TITLE, MISSED_PREDECESSOR_PHRASE),
+    ("WriteHBInitRead", CAUSALITY_TITLE, MISSED_PREDECESSOR_PHRASE),
+    ("not-sequential", "Not sequentially consistent", "returned results that no order of the operations explains"),
+];
+
+/// The maximum number of operations for which a description lists requests and responses.
+const MAX_LISTED_OPERATIONS: usize = 8;
+
+const CAUSALITY_TITLE: &str = "Causality violation";
+const MISSED_PREDECESSOR_PHRASE: &str = "let a read miss a write that causally precedes it";
+const OUT_OF_ORDER_TITLE: &str = "Messages out of order";
+const NO_VALID_ORDER_PHRASE: &str = "committed transactions that have no valid order";
+const PROTOCOL_ERROR_TITLE: &str = "Protocol error";
+
+/// Returns a title such as `Lost write: redis-failover dropped an acknowledged write`.
+pub(crate) fn title(context: &ReportContext<'_>, evidence: &Evidence) -> String {
+    if let Some(check) = FailedCheck::from_evidence(context, evidence) {
+        return check.title(context);
+    }
+    let failed_node = exits::find_failure(context.case, context.recording, &evidence.anomaly)
+        .filter(|_| context.has_several_services());
+    let system_name = failed_node.as_ref().map_or(context.subject(), |failure| &failure.node);
+    let analysis = RecoveryAnalysis::new(context.case, context.recording, &context.results.verdicts);
+    let mut recovery_findings = analysis.iter().flat_map(RecoveryAnalysis::findings);
+    if let Some(finding) = recovery_findings.find(|finding| finding.anomaly() == evidence.anomaly) {
+        return finding.title(system_name);
+    }
+    if LostAppend::find(context, evidence).is_some() {
+        return format!("Lost write: {system_name} lost an append of a committed transaction");
+    }
+    if is_stale_at_every_node(context, evidence) {
+        return format!("Lost write: no node of {system_name} returns the latest write");
+    }
+    if is_lost_by_all_replicas(context, evidence) {
+        return format!("Lost write: {system_name} kept no copy of an acknowledged write");
+    }
+    if unnamed_stale_read(context, evidence).is_some() {
+        return format!("Stale read: {system_name} missed an acknowledged write");
+    }
+    if let Some(finding) = typed_finding(context, evidence) {
+        let title = finding.title(&finding_context(context));
+        let predicate = if found_no_value_after_a_read(context, evidence) && title.name == "Stale read" {
+            "found no value after an earlier read had returned a value"
+        } else if title.name == "Double claim" && has_unknown_outcome(context, evidence) {
+            "let two claims of one name take effect, although it did not acknowledge both"
+        } else if evidence.anomaly == "lost" && crate::facts::survivors::is_value_held_elsewhere(context, evidence) {
+            "did not return a write that a node still has"
+        } else {
+            title.predicate.as_str()
+        };
+        return format!("{}: {system_name} {predicate}", title.name);
+    }
+    let anomaly = formatting::truncate(&evidence.anomaly);
+    match TITLES.iter().chain(REGISTER_TITLES).find(|(anomaly_name, ..)| *anomaly_name == anomaly) {
+        // Adya's names, such as G1c, are the terms that readers search for.
+        Some((_, name, predicate)) if anomaly.starts_with('G') => {
+            format!("{name} ({anomaly}): {system_name} {predicate}")
+        }
+        Some((_, name, predicate)) => format!("{name}: {system_name} {predicate}"),
+        None if anomaly.starts_with('G') => {
+            format!("Dependency cycle ({anomaly}): {system_name} {NO_VALID_ORDER_PHRASE}")
+        }
+        None => format!("{}: {system_name} failed a check", formatting::capitalize(&anomaly.replace('-', " "))),
+    }
+}
+
+/// Returns whether an operation that seems merely stale missed a write of which the account finds no copy.
+fn is_lost_by_all_replicas(context: &ReportContext<'_>, evidence: &Evidence) -> bool {
+    let is_described = context.counterexample().is_some_and(|(_, first)| std::ptr::eq(first, evidence));
+    let seems_stale = evidence.anomaly == "stale-read" || unnamed_stale_read(context, evidence).is_some();
+    is_described && seems_stale && context.account().is_some_and(|account| account.is_write_lost)
+}
+
+/// Recognizes a stale read that the checker could only call not linearizable. The operation returned a value from before
+/// an acknowledged write, and nothing else can have restored that value.
+fn unnamed_stale_read<'r>(context: &ReportContext<'r>, evidence: &Evidence) -> Option<MissedWrite<'r>> {
+    if !typed_finding(context, evidence).is_some_and(Finding::is_fallback) {
+        return None;
+    }
+    MissedWrite::find(context, evidence).filter(|missed| missed.is_stale_read(context))
+}
+
+fn has_unknown_outcome(context: &ReportContext<'_>, evidence: &Evidence) -> bool {
+    let mut operations = evidence.operations.iter().filter_map(|&index| context.operation(index));
+    operations.any(|operation| operation.outcome() == netsplit_checker::Outcome::Info)
+}
+
+/// Returns whether a stale read is a final read, and the final reads at all other nodes returned the same value.
+pub(crate) fn is_stale_at_every_node(context: &ReportContext<'_>, evidence: &Evidence) -> bool {
+    let is_final = |read: &&netsplit_checker::Operation<'_>| {
+        formatting::is_ok(read) && read.invocation.time.as_millis() >= context.case.settled_ms().into()
+    };
+    let Some(culprit) = evidence.culprit.and_then(|index| context.operation(index)).filter(is_final) else {
+        return false;
+    };
+    let final_reads =
+        || context.operations.iter().filter(is_final).filter(|read| read.invocation.key == culprit.invocation.key);
+    let nodes = context.case.client_facing_nodes();
+    evidence.anomaly == "stale-read"
+        && nodes.len() > 1
+        && final_reads().all(|read| read.outcome() == culprit.outcome())
+        && nodes.iter().all(|node| final_reads().any(|read| read.invocation.node.as_deref() == Some(node)))
+}
+
+/// Returns whether the anomalous read found no value, although an earlier read in `evidence` returned a value.
+pub(crate) fn found_no_value_after_a_read(context: &ReportContext<'_>, evidence: &Evidence) -> bool {
+    let read_response =
+        |index: u64| context.operation(index).filter(|read| read.f() == "read" && formatting::is_ok(read))?.completion;
+    evidence.culprit.is_some_and(|culprit| {
+        let mut responses = evidence.operations.iter().filter_map(|&index| read_response(index));
+        read_response(culprit).is_some_and(|response| response.value.is_nil())
+            && responses.any(|response| response.index < culprit && !response.value.is_nil())
+    })
+}
+
+/// Describes a violation in complete sentences, without the final period.
+pub(crate) fn description(context: &ReportContext<'_>, evidence: &Evidence) -> String {
+    if let Some(check) = FailedCheck::from_evidence(context, evidence) {
+        return check.observed_line(context);
+    }
+    if let Some(MissedWrite { write, observer, .. }) = unnamed_stale_read(context, evidence) {
+        let [write_text, observer_text] =
+            [write, observer].map(|operation| formatting::truncate(&formatting::format_request(&operation)));
+        let seen = seen_value(&observer).filter(|seen| !seen.is_nil());
+        let finding = match seen {
+            Some(seen) => format!("found the older value {}", formatting::truncate(&seen.to_string())),
+            // A create also succeeds if it finds its own URL.
+            None if observer.f() == "create" => "did not see it".to_owned(),
+            None => "found no value".to_owned(),
+        };
+        return format!(
+            "#{} ({write_text}) was acknowledged. #{} ({observer_text}) started later but {finding}",
+            write.index(),
+            observer.index()
+        );
+    }
+    if let Some(finding) = typed_finding(context, evidence) {
+        let description = finding.describe(&finding_context(context));
+        return match LostAppend::find(context, evidence) {
+            Some(append) => format!("{}. {description}", append.describe()),
+            None => description,
+        };
+    }
+    if evidence.summary.is_empty() {
+        return format!(
+            "A checker reported the anomaly `{}` without a description",
+            formatting::truncate(&evidence.anomaly)
+        );
+    }
+    let text = if is_node_invariant(context, evidence) {
+        describe_observations(context, evidence)
+    } else {
+        vec![evidence.summary.clone()]
+    };
+    let mut sentences: Vec<String> =
+        text.iter().map(|sentence| formatting::truncate_to(sentence, MAX_SUMMARY_CHARS)).collect();
+    if REGISTER_TITLES.iter().any(|(anomaly_name, ..)| *anomaly_name == evidence.anomaly)
+        && evidence.operations.len() <= MAX_LISTED_OPERATIONS
+    {
+        sentences
+            .extend(evidence.operations.iter().filter_map(|&index| context.operation(index)).map(describe_operation));
+    }
+    sentences.iter().map(|sentence| sentence.trim_end_matches('.')).collect::<Vec<_>>().join(". ")
+}
+
+/// Returns one sentence for each of the two observations that violate an invariant. The summary would repeat them.
+fn describe_observations(context: &ReportContext<'_>, evidence: &Evidence) -> Vec<String> {
+    let describe_commit = |Observation { node, term, at, .. }: &Observation, entry: &str| {
+        format!("At {}, {node} committed {entry}, from term {term}", formatting::format_timestamp(*at))
+    };
+
+    // The first two steps are the observations, but those of two invariants are incomplete without the summary.
+    match find_violation(context, evidence) {
+        Some(Violation { invariant: Invariant::Committed(index), first, second }) => vec![
+            describe_commit(first, &format!("log entry {index}")),
+            describe_commit(second, "a different entry at that index"),
+        ],
+        Some(Violation { invariant: Invariant::Complete(index), first, second }) => vec![
+            describe_commit(first, &format!("log entry {index}")),
+            format!(
+                "At {}, {} became leader in term {} without that entry",
+                formatting::format_timestamp(second.at),
+                second.node,
+                second.term
+            ),
+        ],
+        _ => evidence.steps.iter().take(2).cloned().collect(),
+    }
+}
+
+/// Returns a sentence such as `#4 at n1 (process 2) was read "k" → 1`.
+fn describe_operation(operation: &Operation<'_>) -> String {
+    let node_suffix = operation.invocation.node.as_deref().map(|node| format!(" at {node}")).unwrap_or_default();
+    let request = formatting::truncate(&formatting::format_request_and_response(operation));
+    format!("#{}{node_suffix} (process {}) was {request}", operation.index(), operation.process())
+}
+
+/// Returns whether `evidence` comes from a node invariant or from the monotonicity checker.
+fn is_node_invariant(context: &ReportContext<'_>, evidence: &Evidence) -> bool {
+    let is_invariant_checker = |checker: &str| {
+        checker == monotonic::CHECKER_NAME
+            || context
+                .recording
+                .contradictions
+                .iter()
+                .any(|contradiction| invariants::violation_to_result(contradiction).checker == checker)
+    };
+    context
+        .results
+        .evidence()
+        .any(|(checker, candidate)| std::ptr::eq(candidate, evidence) && is_invariant_checker(checker))
+}
+
+/// Returns the typed form of `evidence`. The steps are not compared, because a deployment may add steps.
+pub(crate) fn typed_finding<'s>(context: &'s ReportContext<'_>, evidence: &Evidence) -> Option<&'s Finding> {
+    context.findings().iter().find(|finding| {
+        let Evidence { anomaly, summary, operations, key, .. } = finding.evidence();
+        (anomaly, summary, operations, key)
+            == (&evidence.anomaly, &evidence.summary, &evidence.operations, &evidence.key)
+    })
+}
+
+/// Returns the context for rendering a finding: the run's operations and the workload's terms for its objects. Real
+/// programs use the generic terms.
+fn finding_context<'s>(report_context: &'s ReportContext<'_>) -> Context<'s> {
+    let context = Context::default().with_operations(&report_context.operations);
+    if !report_context.case.settings().has_known_design {
+        return context;
+    }
+    match report_context.case.workload.name {
+        "claim" | "lifecycle" => context.with_object("alias"),
+        "siblings" => context.with_object("alias").with_element("URL"),
+        "aba" | "crowd" | "register" | "retarget" | "swap" => context.with_object("link"),
+        "set" => context.with_element("link"),
+        "counter" | "counter-retarget" => context.with_object("the visit counter of link"),
+        "ping" => context.with_object("the count of pings from"),
+        "names" => context.with_object("name"),
+        "children" => context.with_object("process").with_element("job"),
+        _ => context,
+    }
+}

@@ -1,0 +1,301 @@
+//! Puts an [`Assessment`] into words, for the terminal, a report and a campaign's summary.
+
+use netsplit_core::judge::assessment::{Assessment, Basis, Check, Counts, CrossChecks};
+use netsplit_core::judge::guarantee::STRICT_SERIALIZABILITY;
+use netsplit_core::model;
+use netsplit_runtime::system::Level;
+
+use super::formatting::{capitalize, format_count, format_list, truncate};
+use crate::judge::Overall;
+
+/// The name of the crate that cross-checks linearizability.
+pub(crate) const PORCUPINE: &str = "porcupine-rs";
+
+/// The fault families that never cut off or restart a node.
+const MILD_FAULTS: [&str; 8] =
+    ["duplication", "interleave", "loss", "pause", "reordering", "skew", "slow", "slow-disk"];
+
+const ALLOWED: &str = ", which this design allows";
+
+/// Lists the guarantees that decided the verdicts.
+pub fn guarantees(assessment: &Assessment) -> String {
+    format_list(&assessment.guarantees().into_iter().map(truncate).collect::<Vec<_>>())
+}
+
+/// Returns the label and the result of each guarantee, followed by the [`standard_rows`]. A system without anomaly counts has
+/// only the cross-check, because its verdict already names its guarantees.
+pub fn rows(assessment: &Assessment) -> Vec<(String, String)> {
+    let mut rows: Vec<(String, String)> = Vec::new();
+
+    let checks = assessment.all_checks().filter(|check| assessment.counts.is_some() && !is_linearizability(check));
+    for check in checks {
+        let label = label(&check.guarantee);
+        if rows.iter().all(|(earlier, _)| *earlier != label) {
+            rows.push((label, describe_result(&total(assessment, &check.guarantee), assessment.runs)));
+        }
+    }
+
+    rows.extend(standard_rows(assessment).into_iter().map(|(label, result)| (label.to_owned(), result)));
+    rows
+}
+
+/// Reports whether the runs were linearizable, whether they lost writes, and whether porcupine-rs agrees.
+pub fn standard_rows(assessment: &Assessment) -> Vec<(&'static str, String)> {
+    let mut rows = anomaly_rows(assessment);
+    rows.extend(describe_cross_checks(assessment.porcupine, assessment.runs).map(|text| ("Cross-check", text)));
+    rows
+}
+
+/// Like [`standard_rows`], but without the cross-check.
+pub fn anomaly_rows(assessment: &Assessment) -> Vec<(&'static str, String)> {
+    let Some(counts) = &assessment.counts else { return Vec::new() };
+    vec![
+        ("Linearizable", describe_linearizability(assessment, counts)),
+        ("Lost writes", describe_lost_writes(assessment, counts)),
+    ]
+}
+
+/// Lists the families of the planned faults.
+pub fn faults(assessment: &Assessment) -> String {
+    if assessment.faults.is_empty() {
+        return "none".to_owned();
+    }
+
+    let omission = if has_only_mild_faults(assessment) { ", but no partitions or crashes" } else { "" };
+    format!("{}{omission}", list(&assessment.faults))
+}
+
+/// Returns whether there were faults, but none that cut off or restarted a node.
+pub fn has_only_mild_faults(assessment: &Assessment) -> bool {
+    !assessment.faults.is_empty() && assessment.faults.iter().all(|family| MILD_FAULTS.contains(&family.as_str()))
+}
+
+/// Returns whether a run violated linearizability without failing for that reason.
+pub fn has_unreported_violation(assessment: &Assessment) -> bool {
+    assessment.other_checks.iter().any(|check| is_linearizability(check) && check.violated > 0)
+}
+
+/// Returns a warning for a pass under the model `linearizable`, if none of the checked `guarantees` implies that model.
+pub fn unconfirmed_model<'a>(
+    model: Option<Level>,
+    guarantees: impl IntoIterator<Item = &'a str>,
+) -> Option<&'static str> {
+    let confirms = |guarantee: &str| [model::name(Level::Linearizable), STRICT_SERIALIZABILITY].contains(&guarantee);
+    (model == Some(Level::Linearizable) && !guarantees.into_iter().any(confirms))
+        .then_some("this workload can refute linearizability, but only a workload such as `retarget` can confirm it")
+}
+
+/// Returns a sentence that names the faults under which the system guarantees nothing, if there are any.
+pub fn excluded_faults(assessment: &Assessment) -> Option<String> {
+    let families = &assessment.excluded_faults;
+    (!families.is_empty()).then(|| format!("The design's own guarantee does not cover {} faults.", list(families)))
+}
+
+/// Returns the verdict and its guarantees, such as `valid: the design kept its guarantee of linearizability`.
+pub fn verdict(assessment: &Assessment, overall: Overall) -> String {
+    let explanation = match overall {
+        Overall::Valid => describe_by_basis(assessment, assessment.checks.iter(), describe_pass),
+        Overall::Invalid => {
+            let violations = assessment.all_checks().filter(|check| check.violated > 0);
+            let is_deciding = |check: &Check| assessment.checks.contains(check) || !is_linearizability(check);
+            describe_by_basis(assessment, violations.filter(|check| is_deciding(check)), describe_violation)
+        }
+        Overall::Liveness => "the system did not resume its work after the faults ended".to_owned(),
+        Overall::Vacuous | Overall::Unknown if assessment.checks.is_empty() => "nothing was checked".to_owned(),
+        Overall::Vacuous | Overall::Unknown => {
+            let subject = if assessment.runs == 1 { "the run" } else { "some runs" };
+            let undecided = assessment.checks.iter().filter(|check| check.undecided > 0);
+            format!("{subject} neither confirmed nor refuted {}", list_guarantees(undecided))
+        }
+    };
+
+    if explanation.is_empty() { overall.label().to_owned() } else { format!("{}: {explanation}", overall.label()) }
+}
+
+/// The guarantees that share a basis, and the words around them.
+struct Clause<'a> {
+    assessment: &'a Assessment,
+    basis: Basis,
+    guarantees: String,
+    is_plural: bool,
+}
+
+impl Clause<'_> {
+    fn own_guarantee(&self) -> String {
+        format!("its {} of {}", if self.is_plural { "guarantees" } else { "guarantee" }, self.guarantees)
+    }
+
+    /// Returns the guarantees, followed by the reason why the design need not keep them.
+    fn without_promise(&self) -> String {
+        let reason = match self.basis {
+            Basis::RacyClients => "no store guarantees to clients that read and write back without a lock".to_owned(),
+            Basis::UncoveredFaults => {
+                format!("the design does not guarantee under {} faults", list(&self.assessment.uncovered_faults))
+            }
+            _ => "the design does not guarantee".to_owned(),
+        };
+        format!("{}, which {reason}", self.guarantees)
+    }
+}
+
+fn describe_by_basis<'a>(
+    assessment: &Assessment,
+    checks: impl Iterator<Item = &'a Check>,
+    describe: fn(&Clause<'_>) -> String,
+) -> String {
+    let mut checks: Vec<&Check> = checks.collect();
+    checks.sort_by_key(|check| check.basis);
+
+    let to_text = |group: &[&Check]| {
+        let guarantees = list_guarantees(group.iter().copied());
+        describe(&Clause { assessment, basis: group[0].basis, guarantees, is_plural: group.len() > 1 })
+    };
+    checks.chunk_by(|a, b| a.basis == b.basis).map(to_text).collect::<Vec<_>>().join("; ")
+}
+
+fn describe_pass(clause: &Clause<'_>) -> String {
+    let runs = if clause.assessment.runs == 1 { "this run" } else { "these runs" };
+    match clause.basis {
+        Basis::Guaranteed => format!("the design kept {}", clause.own_guarantee()),
+        Basis::Configured => format!("the system passed the checks for {}", clause.guarantees),
+        Basis::DeliberateBug => format!("{runs} kept {}, but the variant has a deliberate bug", clause.guarantees),
+        _ => format!("{runs} kept {}", clause.without_promise()),
+    }
+}
+
+fn describe_violation(clause: &Clause<'_>) -> String {
+    let run = if clause.assessment.runs == 1 { "the run" } else { "a run" };
+    match clause.basis {
+        Basis::Guaranteed | Basis::DeliberateBug => format!("the design broke {}", clause.own_guarantee()),
+        Basis::Configured => format!("the system failed the check for {}", clause.guarantees),
+        _ => format!("{run} violated {}", clause.without_promise()),
+    }
+}
+
+fn list_guarantees<'a>(checks: impl Iterator<Item = &'a Check>) -> String {
+    let mut names: Vec<&String> = Vec::new();
+    for check in checks {
+        if !names.contains(&&check.guarantee) {
+            names.push(&check.guarantee);
+        }
+    }
+    list(names)
+}
+
+/// Lists names that can come from an untrusted file.
+fn list<'a>(names: impl IntoIterator<Item = &'a String>) -> String {
+    format_list(&names.into_iter().map(|name| truncate(name)).collect::<Vec<_>>())
+}
+
+fn is_linearizability(check: &Check) -> bool {
+    check.guarantee == model::name(Level::Linearizable)
+}
+
+/// Returns a consistency model as an adjective, and any other guarantee as it is.
+fn label(guarantee: &str) -> String {
+    let level = model::MODELS.into_iter().find(|level| model::name(*level) == guarantee);
+    capitalize(&truncate(level.map_or(guarantee, |level| level.description())))
+}
+
+/// The runs that checked one guarantee, on any basis.
+#[derive(Default)]
+struct Total {
+    kept: u64,
+    violated: u64,
+    undecided: u64,
+}
+
+impl Total {
+    fn runs(&self) -> u64 {
+        self.kept.saturating_add(self.violated).saturating_add(self.undecided)
+    }
+}
+
+fn total(assessment: &Assessment, guarantee: &str) -> Total {
+    let checks = assessment.all_checks().filter(|check| check.guarantee == guarantee);
+    checks.fold(Total::default(), |total, check| Total {
+        kept: total.kept.saturating_add(check.kept),
+        violated: total.violated.saturating_add(check.violated),
+        undecided: total.undecided.saturating_add(check.undecided),
+    })
+}
+
+/// Returns yes or no. With several runs, it adds the number of runs that checked the guarantee.
+fn describe_result(total: &Total, run_count: u64) -> String {
+    let result = match total {
+        Total { violated: 1.., .. } => "no",
+        Total { kept: 1.., .. } => "yes",
+        _ => return "inconclusive".to_owned(),
+    };
+    if run_count == 1 {
+        return result.to_owned();
+    }
+
+    let matching_runs = if total.violated > 0 { total.violated } else { total.kept };
+    if matching_runs == total.runs() {
+        format!("{result} in {}", format_count(matching_runs, "run"))
+    } else {
+        format!("{result} in {matching_runs} of {}", format_count(total.runs(), "run"))
+    }
+}
+
+fn describe_linearizability(assessment: &Assessment, counts: &Counts) -> String {
+    let total = total(assessment, model::name(Level::Linearizable));
+    if total.runs() == 0 {
+        return format!("unknown: {} cannot test this", workloads(assessment));
+    }
+
+    let result = describe_result(&total, assessment.runs);
+    if total.violated == 0 {
+        return result;
+    }
+
+    let mut anomalies = Vec::new();
+    if counts.stale_reads > 0 {
+        anomalies.push(format_count(counts.stale_reads, "stale read"));
+    }
+    if counts.aliases_given_twice > 0 {
+        anomalies.push(format!("{} of {} aliases given twice", counts.aliases_given_twice, counts.contested_aliases));
+    }
+
+    let details = if anomalies.is_empty() { String::new() } else { format!(": {}", format_list(&anomalies)) };
+    format!("{result}{details}{}", if assessment.allows_all_violations() { ALLOWED } else { "" })
+}
+
+fn describe_lost_writes(assessment: &Assessment, counts: &Counts) -> String {
+    if counts.runs_with_counted_writes == 0 {
+        return format!("unknown: {} cannot count them", workloads(assessment));
+    }
+    if counts.counted_writes == 0 {
+        return "unknown: no acknowledged write had a final read".to_owned();
+    }
+
+    let writes = format_count(counts.counted_writes, "write");
+    let count = match (counts.lost_writes, assessment.runs) {
+        (0, _) => return format!("none found among {writes}"),
+        (lost, 1) => lost.to_string(),
+        (lost, _) => format!("{lost} of {writes}"),
+    };
+    format!("{count}{}", if assessment.allows_all_violations() { ALLOWED } else { "" })
+}
+
+fn workloads(assessment: &Assessment) -> &'static str {
+    if assessment.runs == 1 { "this workload" } else { "the workloads of these runs" }
+}
+
+/// Reports whether porcupine-rs confirmed the verdicts on linearizability. Returns `None` if it checked none.
+pub fn describe_cross_checks(checks: CrossChecks, run_count: u64) -> Option<String> {
+    let in_runs = |count| if run_count == 1 { String::new() } else { format!(" in {}", format_count(count, "run")) };
+
+    let mut parts = Vec::new();
+    if checks.disagreed > 0 {
+        parts.push(format!("disagrees{}", in_runs(checks.disagreed)));
+    }
+    if checks.agreed > 0 {
+        parts.push(format!("agrees{}", in_runs(checks.agreed)));
+    }
+    if checks.reached_bound > 0 {
+        parts.push(format!("reached its step limit{}, so netsplit's checker decided", in_runs(checks.reached_bound)));
+    }
+    (!parts.is_empty()).then(|| format!("{PORCUPINE} {}", parts.join(" and ")))
+}

@@ -1,0 +1,190 @@
+//! Explains, step by step, why no valid order of the operations exists.
+//!
+//! A checker's evidence normally contains the explanation. For linearizability, this module rebuilds the explanation
+//! from the operations, adding timestamps and real-time ordering constraints: an operation that starts after another
+//! operation completes must take effect after it (Herlihy & Wing 1990).
+
+use std::time::Duration;
+
+use netsplit_checker::{Evidence, Operation, Outcome};
+use netsplit_runtime::system::Level;
+
+use super::formatting;
+use crate::facts::context::ReportContext;
+
+/// Returns the steps of the explanation. Each step refers to operations as `#index`.
+pub(crate) fn explanation_steps(
+    context: &ReportContext<'_>,
+    checker: &str,
+    evidence: &Evidence,
+    operations: &[&Operation<'_>],
+) -> Vec<String> {
+    let culprit = evidence.culprit.and_then(|index| context.operation(index));
+    let add_op = operations.iter().find(|operation| operation.f() == "add");
+    match culprit {
+        Some(read_op) if checker == "set-full" && read_op.f() == "read" => match add_op {
+            Some(add_op) if matches!(add_op.outcome(), Outcome::Ok(_)) => {
+                explain_missing_element(context, add_op, read_op)
+            }
+            _ => evidence.steps.clone(),
+        },
+        Some(culprit) if checker == "linearizable" && operations.len() > 1 => {
+            explain_linearizability_violation(evidence, operations, culprit)
+        }
+        Some(culprit) if !evidence.legal.is_empty() => {
+            let mut steps: Vec<String> = evidence.steps.iter().take(MAX_STEPS).cloned().collect();
+            if evidence.steps.len() > MAX_STEPS {
+                steps.push(format!(
+                    "Omitted: {}.",
+                    formatting::format_count(evidence.steps.len() - MAX_STEPS, "similar step")
+                ));
+            }
+            steps.push(format_conclusion(evidence, culprit));
+            steps
+        }
+        _ => evidence.steps.clone(),
+    }
+}
+
+/// The maximum number of a checker's steps that are shown before the conclusion. The counter checker produces a step
+/// for every increment.
+const MAX_STEPS: usize = 8;
+
+/// Explains an acknowledged `add_op` whose element is missing from a later `read_op`.
+fn explain_missing_element(
+    context: &ReportContext<'_>,
+    add_op: &Operation<'_>,
+    read_op: &Operation<'_>,
+) -> Vec<String> {
+    let ack_time = add_op.completion.map_or(add_op.invocation.time, |event| event.time);
+    let (element, read_start) = (formatting::truncate(&add_op.invocation.value.to_string()), read_op.invocation.time);
+    let allows_stale_reads = matches!(context.case.checked_level(), Level::Eventual | Level::Causal | Level::Timeline);
+    let has_settled = read_start >= Duration::from_millis(context.case.settled_ms());
+    let start_condition = if allows_stale_reads || has_settled {
+        "starts after the cluster has settled".to_owned()
+    } else {
+        format!("starts after {}", formatting::format_timestamp(ack_time))
+    };
+    let mut steps = vec![
+        describe_operation(add_op),
+        format!("Therefore every read that {start_condition} must include {element}."),
+    ];
+    let overlapping_faults: Vec<_> = context
+        .faults()
+        .filter(|fault| fault.is_effective && fault.start_time < read_start && fault.end_time > add_op.invocation.time)
+        .collect();
+    // Prefer the last fault that started after the acknowledgment.
+    let relevant_fault =
+        overlapping_faults.iter().rev().find(|fault| fault.start_time >= ack_time).or(overlapping_faults.last());
+    if let Some(fault) = relevant_fault {
+        let other_faults = match overlapping_faults.len() - 1 {
+            0 => String::new(),
+            other_count => format!(
+                " ({} also occurred between the write and the read)",
+                formatting::format_count(other_count, "other fault")
+            ),
+        };
+        let (from, to) = (formatting::format_timestamp(fault.start_time), formatting::format_timestamp(fault.end_time));
+        steps.push(format!(
+            "A fault was active from {from} to {to}: {}{other_faults}.",
+            formatting::truncate(&fault.label)
+        ));
+    }
+    steps.push(describe_operation(read_op));
+    steps.push(format!(
+        "Read #{} started {} #{} was acknowledged, but its result does not include {element}.",
+        read_op.index(),
+        formatting::format_delay(read_start.saturating_sub(ack_time)),
+        add_op.index()
+    ));
+    steps
+}
+
+/// Explains a linearizability violation. Lists each operation with its real-time ordering constraints, and concludes
+/// with why `culprit` is invalid.
+fn explain_linearizability_violation(
+    evidence: &Evidence,
+    operations: &[&Operation<'_>],
+    culprit: &Operation<'_>,
+) -> Vec<String> {
+    let mut steps: Vec<String> = operations
+        .iter()
+        .map(|operation| format!("{}{}", describe_operation(operation), describe_predecessors(operation, operations)))
+        .collect();
+    steps.push(format_conclusion(evidence, culprit));
+    steps
+}
+
+/// Describes an operation's request and outcome, for example `#2: At 0.120 s, process 4 sent write "k2" "x". The
+/// response from n1 at 0.125 s was ok.`
+fn describe_operation(operation: &Operation<'_>) -> String {
+    let request = formatting::truncate(&formatting::format_request(operation));
+    let node = operation.invocation.node.as_deref().unwrap_or("the system");
+    let start_time = formatting::format_timestamp(operation.invocation.time);
+    let outcome_text = match (operation.outcome(), operation.completion) {
+        (Outcome::Ok(_), Some(event)) => {
+            let response = formatting::format_response(operation)
+                .map_or_else(|| "ok".to_owned(), |response| formatting::truncate(&response));
+            format!("The response from {node} at {} was {response}.", formatting::format_timestamp(event.time))
+        }
+        (Outcome::Fail, Some(event)) => {
+            format!("It failed at {} and had no effect.", formatting::format_timestamp(event.time))
+        }
+        _ => "Its outcome is unknown, so it may take effect at any later time, or never.".to_owned(),
+    };
+    // After a redirect, the history names the node that responded, not the node that first received the request.
+    let destination = if formatting::is_ok(operation) { String::new() } else { format!(" to {node}") };
+    format!(
+        "#{}: At {start_time}, process {} sent {request}{destination}. {outcome_text}",
+        operation.index(),
+        operation.process()
+    )
+}
+
+/// Returns a sentence that names the operations that `operation` must take effect after, or an empty string if there
+/// are none. Predecessors that are implied by transitivity are omitted.
+fn describe_predecessors(operation: &Operation<'_>, operations: &[&Operation<'_>]) -> String {
+    let precedes = |a: &Operation<'_>, b: &Operation<'_>| {
+        a.completed_at.is_some_and(|end| end < b.invoked_at) && has_known_outcome(a)
+    };
+    let predecessors: Vec<&&Operation<'_>> =
+        operations.iter().filter(|candidate| precedes(candidate, operation)).collect();
+    let direct_predecessors: Vec<String> = predecessors
+        .iter()
+        .filter(|earlier| !predecessors.iter().any(|later| precedes(earlier, later)))
+        .map(|candidate| format!("#{}", candidate.index()))
+        .collect();
+    match direct_predecessors.as_slice() {
+        [] => String::new(),
+        [predecessor] => {
+            format!(" It started after {predecessor} completed, so it must take effect after {predecessor}.")
+        }
+        predecessor_names => {
+            let predecessor_names = formatting::format_list(predecessor_names);
+            format!(" It started after {predecessor_names} completed, so it must take effect after them.")
+        }
+    }
+}
+
+/// Returns whether the operation's outcome is known. Only then is its completion an upper bound on when it took effect.
+fn has_known_outcome(operation: &Operation<'_>) -> bool {
+    !matches!(operation.outcome(), Outcome::Info)
+}
+
+/// Returns the final step, which states that no valid order explains `culprit`.
+fn format_conclusion(evidence: &Evidence, culprit: &Operation<'_>) -> String {
+    let index = culprit.index();
+    let legal_values: Vec<String> = evidence.legal.iter().take(8).map(|value| formatting::truncate(value)).collect();
+    match (legal_values.is_empty(), formatting::format_response(culprit)) {
+        (false, Some(response)) if culprit.f() == "read" => format!(
+            "The other operations allow only this result for #{index}: {}. Its actual result was {}, so no \
+             valid order exists.",
+            legal_values.join(" or "),
+            formatting::truncate(&response)
+        ),
+        _ => format!(
+            "No valid order of these operations explains #{index} ({}).",
+            formatting::truncate(&formatting::format_request_and_response(culprit))
+        ),
+    }
+}

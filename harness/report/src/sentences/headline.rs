@@ -1,0 +1,182 @@
+//! The title of a report, its Observed line, and the result of each checker.
+
+use std::time::Duration;
+
+use netsplit_checker::{Evidence, Verdict};
+
+use super::{anomaly, assessment_text, formatting};
+use crate::facts::classification::AnomalyClass;
+use crate::facts::context::ReportContext;
+use crate::judge::{CheckerResult, Overall};
+use crate::recording::StuckNode;
+
+/// Returns the title of the HTML page.
+pub(crate) fn title(context: &ReportContext<'_>) -> String {
+    format!("{}: {}", context.results.overall.label(), context.run_label())
+}
+
+/// Returns the heading of the report, such as `Lost write: redis-failover dropped an acknowledged write`.
+pub(crate) fn heading(context: &ReportContext<'_>) -> String {
+    let results = context.results;
+    let outcome = match (results.overall, context.counterexample()) {
+        (Overall::Invalid, Some((_, evidence))) => return anomaly::title(context, evidence),
+        (Overall::Invalid, None) => "violation".to_owned(),
+        (Overall::Liveness, _) => {
+            format!("{} failed to recover", formatting::format_count(results.stuck.len(), "node"))
+        }
+        (Overall::Valid, _) => "no violation found".to_owned(),
+        (Overall::Vacuous, _) => "inconclusive (vacuous run)".to_owned(),
+        (Overall::Unknown, _) => "inconclusive (checker could not decide)".to_owned(),
+    };
+    let families = if context.has_violation() { context.case.families_in_plan() } else { context.fault_families() };
+    let families: Vec<String> = families.into_iter().map(formatting::truncate).collect();
+    let fault_condition = if families.iter().all(|family| family == "none") {
+        "without any fault".to_owned()
+    } else {
+        format!(
+            "under {}",
+            formatting::format_list(&families.into_iter().filter(|family| family != "none").collect::<Vec<_>>())
+        )
+    };
+    let heading = format!("{}: {outcome} {fault_condition}", context.case.system.name);
+    if results.overall != Overall::Valid {
+        return heading;
+    }
+    format!("{heading}, checked for {}", assessment_text::guarantees(context.assessment()))
+}
+
+/// Returns the CSS class and the text of the verdict badge. It also says if an anomaly is not a bug.
+pub(crate) fn badge(context: &ReportContext<'_>) -> (&'static str, String) {
+    let overall = context.results.overall;
+    if context.exceeds_guarantee() {
+        return ("beyond", format!("not {}, allowed by its guarantee", context.case.checked_level().description()));
+    }
+    let is_stuck_outside = overall == Overall::Liveness && context.is_outside_guarantees();
+    match AnomalyClass::of_run(context).or(is_stuck_outside.then_some(AnomalyClass::OutsideClaim)) {
+        Some(AnomalyClass::OutsideClaim) => ("beyond", format!("{}, outside its guarantees", overall.label())),
+        Some(AnomalyClass::TradeOff) => ("beyond", format!("{}, a known trade-off", overall.label())),
+        Some(AnomalyClass::Bug) | None => (overall.as_str(), overall.label().to_owned()),
+    }
+}
+
+/// Returns the `Observed` line, which summarizes the outcome of the run.
+pub(crate) fn observed_line(context: &ReportContext<'_>) -> String {
+    let results = context.results;
+    match results.overall {
+        Overall::Invalid => match context.counterexample() {
+            Some((_, evidence)) => describe_violation(context, evidence),
+            None => "A guarantee was violated".to_owned(),
+        },
+        Overall::Liveness => {
+            let stuck_nodes = formatting::format_count(results.stuck.len(), "node");
+            if results.effects.is_empty() {
+                format!("{stuck_nodes} did not respond to the final reads, although no fault was injected")
+            } else {
+                let recovery_timeout = formatting::format_duration(context.case.recovery_wait(results.simulated));
+                format!("{stuck_nodes} failed to recover within {recovery_timeout} after all faults were healed")
+            }
+        }
+        Overall::Unknown => "A checker could not decide whether the guarantee holds".to_owned(),
+        Overall::Vacuous => {
+            "No violation was found, but the run was vacuous: it could not have revealed a violation".to_owned()
+        }
+        Overall::Valid => {
+            let effective_fault_count = results.effects.iter().filter(|effect| effect.is_effective()).count();
+            let fault_suffix = match effective_fault_count {
+                0 => String::new(),
+                effective_fault_count => {
+                    format!(" under {}", formatting::format_count(effective_fault_count, "effective fault"))
+                }
+            };
+            format!(
+                "No violation was found in {}{fault_suffix}",
+                formatting::format_count(context.operations.len(), "operation")
+            )
+        }
+    }
+}
+
+/// Describes a violation in complete sentences, without the final period.
+pub(crate) fn describe_violation(context: &ReportContext<'_>, evidence: &Evidence) -> String {
+    anomaly::description(context, evidence)
+}
+
+/// Returns the reasons for the verdict, with one line for each checker and for each node that failed to recover.
+pub(crate) fn verdict_reasons(context: &ReportContext<'_>) -> Vec<String> {
+    let results = context.results;
+    let mut reasons: Vec<String> = results.verdicts.iter().map(format_verdict).collect();
+    // A checker's own reason is already in its line. Any other reason comes first, because it explains theirs.
+    let is_listed = |reason: &str| {
+        let mut own_reasons = results.verdicts.iter().filter_map(|result| match &result.verdict {
+            Verdict::Valid { vacuous } => vacuous.as_deref(),
+            _ => None,
+        });
+        own_reasons.any(|own_reason| reason.ends_with(own_reason))
+    };
+    if let Some(reason) =
+        results.vacuous.as_ref().filter(|reason| results.overall != Overall::Invalid && !is_listed(reason))
+    {
+        reasons.insert(0, format!("The run is inconclusive: {reason}."));
+    }
+    if results.overall != Overall::Valid {
+        let rows = assessment_text::standard_rows(context.assessment());
+        reasons.extend(rows.into_iter().map(|(label, result)| format!("{label}: {result}.")));
+    }
+    reasons.extend(results.stuck.iter().take(50).map(describe_unrecovered_node));
+    reasons.extend(
+        context
+            .case
+            .describe_slow_disks()
+            .filter(|_| !results.stuck.is_empty())
+            .map(|disks| slow_disk_note(&disks, context)),
+    );
+    reasons
+}
+
+/// Explains that slow disks stay slow until the end of the run. This note is shown when nodes failed to recover.
+fn slow_disk_note(disk_description: &str, context: &ReportContext<'_>) -> String {
+    let leader_note =
+        ". A leader that waits for its disk sends its heartbeats late, so it can lose its leadership repeatedly";
+    let leader_note = if context.case.system.leads { leader_note } else { "" };
+    format!("Slow disks are never healed: {disk_description} until the end of the run{leader_note}.")
+}
+
+/// Formats a checker's verdict as one sentence.
+fn format_verdict(result: &CheckerResult) -> String {
+    let description = match &result.verdict {
+        Verdict::Valid { vacuous: None } => "valid".to_owned(),
+        Verdict::Valid { vacuous: Some(reason) } => format!("inconclusive, because {reason}"),
+        Verdict::Unknown(cause) => format!("inconclusive, because it could not decide: {cause}"),
+        Verdict::Invalid(evidence) => {
+            let mut anomaly_names: Vec<String> = Vec::new();
+            for evidence in evidence {
+                let anomaly_name = formatting::truncate(&evidence.anomaly);
+                if !anomaly_names.contains(&anomaly_name) && anomaly_names.len() < 6 {
+                    anomaly_names.push(anomaly_name);
+                }
+            }
+            format!(
+                "invalid, {} ({})",
+                formatting::format_count(evidence.len(), "violation"),
+                formatting::format_list(&anomaly_names)
+            )
+        }
+    };
+    format!("Checker {}: {description}.", result.checker)
+}
+
+/// The maximum length of a failure reason, in characters. It leaves room for a process's last request and the reason
+/// for its exit.
+pub(crate) const MAX_REASON_CHARS: usize = 300;
+
+fn describe_unrecovered_node(failure: &StuckNode) -> String {
+    let last_response = failure.last_answer_ms.map_or_else(
+        || "No request to it ever succeeded".to_owned(),
+        |ms| format!("Its last successful response was at {}", formatting::format_timestamp(Duration::from_millis(ms))),
+    );
+    let reason = formatting::truncate_to(failure.reason.trim_end(), MAX_REASON_CHARS);
+    format!(
+        "Node {} failed to recover: it did not complete the final reads. {last_response}. The last request failed: {reason}.",
+        failure.node
+    )
+}

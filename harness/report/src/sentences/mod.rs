@@ -1,0 +1,31 @@
+//! Puts the facts of a run into English. This layer has no markup.
+//!
+//! | Module | Purpose |
+//! |---|---|
+//! | [`headline`], [`summary`] | The title, the first sentence and the lines of the summary |
+//! | [`guarantee`], [`assessment_text`] | The checked guarantee, and the scope of the verdict |
+//! | [`anomaly`], [`explanation`], [`unrecovered`] | The violation |
+//! | [`fault_text`], [`trigger`] | The faults, and which of them the failure needs |
+//! | [`cause`] | The steps that led to the violation, and the flaw of the design |
+//! | [`account`], [`protocol_trace`], [`transaction_trace`], [`child_trace`] | The steps of a simulated system |
+//! | [`programs`] | The steps, rules and logs of real programs |
+//! | [`fixes`] | The fix, and its result on this run |
+//! | [`formatting`] | Times, operations and values |
+
+pub(crate) mod account;
+pub(crate) mod anomaly;
+pub mod assessment_text;
+pub(crate) mod cause;
+mod child_trace;
+pub(crate) mod explanation;
+pub(crate) mod fault_text;
+pub(crate) mod fixes;
+pub mod formatting;
+pub(crate) mod guarantee;
+pub(crate) mod headline;
+pub(crate) mod programs;
+pub(crate) mod protocol_trace;
+pub(crate) mod summary;
+pub(crate) mod transaction_trace;
+pub(crate) mod trigger;
+mod unrecovered;

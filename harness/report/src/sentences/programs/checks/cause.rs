@@ -1,0 +1,251 @@
+//! Builds the `Cause` line of a failed check.
+//!
+//! netsplit cannot look inside a real program, so the line lists recorded facts in chronological order: the operations
+//! and the requests between services that mention the offending row, and the faults.
+
+use std::time::Duration;
+
+use netsplit_checker::{Operation, Outcome};
+use netsplit_diagnosis::checks::describe::code;
+use netsplit_diagnosis::records::checks::{CheckKind, Mismatch};
+
+use super::statements::{self, Statement};
+use super::{FailedCheck, disagreement};
+use crate::facts::context::{FaultWindow, ReportContext};
+use crate::facts::message_trace::DeliveryOutcome;
+use crate::sentences::formatting::{self, format_timestamp};
+use crate::sentences::programs;
+
+/// The maximum number of faults that the line describes.
+const MAX_FAULTS: usize = 2;
+
+/// The maximum number of operations that the line describes one by one.
+const MAX_OPERATIONS: usize = 3;
+
+/// The maximum number of writes that the line lists as the last ones before a violation.
+const MAX_RECENT_WRITES: usize = 6;
+
+/// The maximum number of requests that are compared with all other requests.
+const MAX_CANDIDATES: usize = 100;
+
+/// A timestamp and a sentence.
+pub(super) type Fact = (Duration, String);
+
+/// Returns the `Cause` line, or `None` if there are no facts.
+pub(super) fn cause_line(context: &ReportContext<'_>, check: FailedCheck<'_>) -> Option<String> {
+    let operations: Vec<&Operation<'_>> =
+        check.evidence.operations.iter().filter_map(|index| context.operation(*index)).collect();
+    let statements = statements::find(context, check);
+    let mut facts = disagreement::request_facts(context, check, &statements);
+    if let Some((write, value)) = disagreement::find_last_write(context, &operations, check) {
+        let (time, sentence) = describe_operation(write);
+        facts.push((time, format!("{sentence} It sent {}, which only one of the queries returned.", code(value))));
+        facts.extend(concurrency_fact(context, &operations, check, Some(write.index())));
+        facts.extend(fault_facts(context, check, &[write]));
+    } else {
+        facts.extend(operation_facts(context, &operations, check));
+        facts.extend(fault_facts(context, check, &operations));
+    }
+    let repetition = matches!(check.mismatch(), Mismatch::Duplicates(_)).then(|| repeated_request(&statements, check));
+    facts.extend(
+        repetition
+            .flatten()
+            .or_else(|| lost_request(&statements))
+            .or_else(|| matches!(check.mismatch(), Mismatch::Ids { .. }).then(|| last_request(&statements, check))?),
+    );
+    if matches!(check.mismatch(), Mismatch::Ids { .. }) {
+        facts.extend(last_handover(&statements::find_in_both_directions(context, check, &[]), check));
+    }
+    facts.sort_by_key(|(at, _)| *at);
+    (!facts.is_empty()).then(|| facts.into_iter().map(|(_, sentence)| sentence).collect::<Vec<_>>().join(" "))
+}
+
+/// Describes the operations if there are few, and names two acknowledged operations that overlapped.
+fn operation_facts(context: &ReportContext<'_>, operations: &[&Operation<'_>], check: FailedCheck<'_>) -> Vec<Fact> {
+    let mut facts: Vec<Fact> = Vec::new();
+    if operations.len() <= MAX_OPERATIONS {
+        facts.extend(operations.iter().map(|operation| describe_operation(operation)));
+    }
+    facts
+        .extend(concurrency_fact(context, operations, check, None).or_else(|| writes_before_violation(context, check)));
+    facts
+}
+
+/// Names two acknowledged operations that overlapped and that are not both reads. If `required_index` is given, one of
+/// them is the operation with that index.
+fn concurrency_fact(
+    context: &ReportContext<'_>,
+    operations: &[&Operation<'_>],
+    check: FailedCheck<'_>,
+    required_index: Option<u64>,
+) -> Option<Fact> {
+    // Operations that ended while the rule still held did not break it by overlapping.
+    let last_held_at = check.violation.last_held_at.unwrap_or_default();
+    let acknowledged = || {
+        let operations = operations.iter().copied();
+        operations.filter(|operation| formatting::is_ok(operation) && context.end_time(operation) > last_held_at)
+    };
+    let overlaps = |earlier: &Operation<'_>, later: &Operation<'_>| {
+        earlier.index() < later.index() && earlier.completion.is_some_and(|end| end.index > later.index())
+    };
+    let write_count = |(earlier, later): &(&Operation<'_>, &Operation<'_>)| {
+        usize::from(may_write(context, earlier)) + usize::from(may_write(context, later))
+    };
+    let pairs = acknowledged().flat_map(|later| acknowledged().map(move |earlier| (earlier, later)));
+    // Two reads cannot conflict. `max_by_key` returns the last of the best pairs.
+    let (earlier, later) = pairs
+        .filter(|(earlier, later)| required_index.is_none_or(|index| [earlier.index(), later.index()].contains(&index)))
+        .filter(|pair| overlaps(pair.0, pair.1) && write_count(pair) > 0)
+        .max_by_key(write_count)?;
+    let other_count = acknowledged()
+        .filter(|other| other.index() != earlier.index() && overlaps(other, later) && may_write(context, other))
+        .count();
+    let others = (other_count > 0).then(|| format!(" So did {}.", formatting::format_count(other_count, "more write")));
+    let sentence = format!(
+        "#{} ({}) and #{} ({}) both involve {}. They ran concurrently at {} and succeeded.{}",
+        earlier.index(),
+        code(earlier.f()),
+        later.index(),
+        code(later.f()),
+        code(&check.evidence.key),
+        format_timestamp(later.invocation.time),
+        others.unwrap_or_default()
+    );
+    Some((later.invocation.time, sentence))
+}
+
+/// Names the writes that ran between the last successful evaluation of an `always` rule and its violation.
+fn writes_before_violation(context: &ReportContext<'_>, check: FailedCheck<'_>) -> Option<Fact> {
+    let last_held_at = check.violation.last_held_at.filter(|_| check.record.kind == CheckKind::Always)?;
+    let writes: Vec<String> = (context.operations.iter())
+        .filter(|operation| may_write(context, operation) && !matches!(operation.outcome(), Outcome::Fail))
+        .filter(|operation| {
+            context.end_time(operation) > last_held_at && operation.invocation.time <= check.violation.at
+        })
+        .map(|operation| format!("#{} ({})", operation.index(), code(operation.f())))
+        .collect();
+    let sentence =
+        format!("Between the last evaluation that held and the violation, {} ran.", formatting::format_list(&writes));
+    (1..=MAX_RECENT_WRITES).contains(&writes.len()).then_some((check.violation.at, sentence))
+}
+
+/// Returns `false` if the operation is known to be read-only.
+pub(super) fn may_write(context: &ReportContext<'_>, operation: &Operation<'_>) -> bool {
+    let action = context.case.plan.cluster.as_ref().and_then(|cluster| cluster.application.actions.get(operation.f()));
+    match action {
+        Some(action) => action.all_steps().iter().any(|step| step.get.is_none() && step.head.is_none()),
+        None => operation.f() != "read",
+    }
+}
+
+fn describe_operation(operation: &Operation<'_>) -> Fact {
+    let (name, start_time) = (format!("#{} ({})", operation.index(), code(operation.f())), operation.invocation.time);
+    match (operation.outcome(), operation.completion) {
+        (Outcome::Ok(_), Some(end)) => {
+            (end.time, format!("{name} was acknowledged at {}.", format_timestamp(end.time)))
+        }
+        (Outcome::Fail, Some(end)) => {
+            (end.time, format!("{name} was refused or failed at {}.", format_timestamp(end.time)))
+        }
+        _ => (start_time, format!("{name} started at {}, and its outcome is unknown.", format_timestamp(start_time))),
+    }
+}
+
+/// Describes the effective faults before the violation. With many faults, only those near the operations are described.
+fn fault_facts(context: &ReportContext<'_>, check: FailedCheck<'_>, operations: &[&Operation<'_>]) -> Vec<Fact> {
+    let mut faults: Vec<FaultWindow> =
+        context.faults().filter(|fault| fault.is_effective && fault.start_time <= check.violation.at).collect();
+    if faults.len() > MAX_FAULTS {
+        let Some(first_operation) = operations.first() else { return Vec::new() };
+        faults.retain(|fault| fault.end_time >= first_operation.invocation.time);
+    }
+    let mut facts: Vec<Fact> = faults
+        .iter()
+        .take(MAX_FAULTS)
+        .filter_map(|fault| programs::cause::describe_fault(context, fault, &[]))
+        .collect();
+    facts.extend(faults.get(MAX_FAULTS).map(|fault| {
+        (fault.start_time, format!("{} followed.", formatting::format_count(faults.len() - MAX_FAULTS, "more fault")))
+    }));
+    facts
+}
+
+pub(super) fn has_arrived(outcome: DeliveryOutcome) -> bool {
+    matches!(outcome, DeliveryOutcome::Arrived(_) | DeliveryOutcome::Delayed(_))
+}
+
+fn is_same_request(first: &Statement<'_>, second: &Statement<'_>) -> bool {
+    (first.to, &first.text) == (second.to, &second.text)
+}
+
+/// Describes a request that reached the node of the check twice, which can explain a duplicate on that node.
+fn repeated_request(statements: &[Statement<'_>], check: FailedCheck<'_>) -> Option<Fact> {
+    let node = check.violation.observation.node.as_deref()?;
+    let delivered: Vec<&Statement<'_>> =
+        statements.iter().filter(|statement| statement.to == node && has_arrived(statement.outcome)).collect();
+    let (first, second) = delivered.iter().enumerate().take(MAX_CANDIDATES).find_map(|(position, second)| {
+        Some((delivered[..position].iter().find(|first| is_same_request(first, second))?, second))
+    })?;
+    let sentence = format!(
+        "{} sent {} to {} at {}, and {} sent the same request again at {}.",
+        first.from,
+        code(&first.text),
+        first.to,
+        format_timestamp(first.sent_at),
+        second.from,
+        format_timestamp(second.sent_at)
+    );
+    let is_response_lost = first.response.as_ref().is_some_and(|(_, outcome)| !has_arrived(*outcome));
+    let response_note =
+        is_response_lost.then(|| format!(" The response to the first request never reached {}.", first.from));
+    Some((second.sent_at, sentence + &response_note.unwrap_or_default()))
+}
+
+/// Describes the last request that a fault kept from its receiver, unless the same request arrived later.
+fn lost_request(statements: &[Statement<'_>]) -> Option<Fact> {
+    let was_repeated = |position: usize| {
+        let (lost, later_statements) = (&statements[position], &statements[position + 1..]);
+        later_statements.iter().any(|later| has_arrived(later.outcome) && is_same_request(lost, later))
+    };
+    let is_lost = |position: &usize| statements[*position].outcome == DeliveryOutcome::Lost;
+    let position =
+        (0..statements.len()).rev().filter(is_lost).take(MAX_CANDIDATES).find(|position| !was_repeated(*position))?;
+    let Statement { sent_at, from, to, text, .. } = &statements[position];
+    let sentence =
+        format!("{from} sent {} to {to} at {}, but a fault blocked it.", code(text), format_timestamp(*sent_at));
+    Some((*sent_at, sentence))
+}
+
+/// Describes the last response that gave the offending ID to a service which had not seen it, such as a worker.
+fn last_handover(statements: &[Statement<'_>], check: FailedCheck<'_>) -> Option<Fact> {
+    let mut in_order: Vec<&Statement<'_>> = statements.iter().collect();
+    in_order.sort_by_key(|statement| statement.returned_at.unwrap_or(statement.sent_at));
+    let mut informed = std::collections::BTreeSet::new();
+    in_order.retain(|statement| informed.insert(statement.from) && statement.returned_at.is_some());
+    let Statement { from, to, text, response, returned_at, .. } = in_order.last()?;
+    let time = (*returned_at)?;
+    let ending = if !has_arrived(response.as_ref()?.1) {
+        ", but that response never arrived".to_owned()
+    } else if statements.iter().any(|later| later.from == *from && later.returned_at.is_none()) {
+        String::new()
+    } else {
+        format!(", and no later request of {from} mentions it")
+    };
+    let id = code(&check.evidence.key);
+    Some((
+        time,
+        format!("At {}, {to} returned {id} to {from} in response to {}{ending}.", format_timestamp(time), code(text)),
+    ))
+}
+
+/// Describes the last request that mentions the offending ID, which shows how far the work got.
+fn last_request(statements: &[Statement<'_>], check: FailedCheck<'_>) -> Option<Fact> {
+    let Statement { sent_at, from, to, text, .. } = statements.last()?;
+    let sentence = format!(
+        "The last recorded request between services that mentions {} went from {from} to {to} at {}: {}.",
+        code(&check.evidence.key),
+        format_timestamp(*sent_at),
+        code(text)
+    );
+    Some((*sent_at, sentence))
+}

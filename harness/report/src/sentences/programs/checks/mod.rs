@@ -1,0 +1,237 @@
+//! The parts of a report that describe an application's checks: the title, the summary lines and the table of rules.
+//!
+//! | Module | Purpose |
+//! |---|---|
+//! | `cause` | Builds the `Cause` line from recorded facts. |
+//! | `disagreement` | Traces the values on which two queries disagree. |
+//! | `statements` | Finds the requests between services that mention the offending row. |
+
+mod cause;
+mod disagreement;
+mod statements;
+
+use netsplit_checker::Evidence;
+use netsplit_core::config::application::checks::{Check, Condition};
+use netsplit_diagnosis::activity::{ActionCounts, Activity};
+use netsplit_diagnosis::checks::describe::{self, code};
+use netsplit_diagnosis::checks::{checker_name, find_violation};
+use netsplit_diagnosis::records::checks::{CheckKind, CheckRecord, CheckViolation, Mismatch};
+
+use crate::facts::context::ReportContext;
+use crate::rendering::document::{Block, Section};
+use crate::rendering::table::captioned::CaptionedTable;
+use crate::sentences::formatting;
+
+/// The maximum number of rows in the table of rules.
+const MAX_RULES: usize = 250;
+
+/// The maximum number of messages that the diagram labels, and the maximum length of the request in a label.
+const MAX_HOPS: usize = 6;
+const MAX_LABEL_CHARS: usize = 24;
+
+/// A message between two services that carries the offending row.
+pub(crate) struct Hop<'a> {
+    pub(crate) sent_at: std::time::Duration,
+    pub(crate) from: &'a str,
+    pub(crate) to: &'a str,
+    pub(crate) label: String,
+}
+
+/// A failed check, together with the evidence that reports it.
+#[derive(Clone, Copy)]
+pub(crate) struct FailedCheck<'a> {
+    record: &'a CheckRecord,
+    violation: &'a CheckViolation,
+    evidence: &'a Evidence,
+}
+
+impl<'a> FailedCheck<'a> {
+    /// Returns the failed check that `evidence` reports, or `None` if it reports another kind of finding.
+    pub(crate) fn from_evidence(context: &ReportContext<'a>, evidence: &Evidence) -> Option<FailedCheck<'a>> {
+        let (checker, evidence) = context.results.evidence().find(|(_, candidate)| *candidate == evidence)?;
+        let (record, violation) = find_violation(context.recording, checker, evidence)?;
+        Some(FailedCheck { record, violation, evidence })
+    }
+
+    /// Returns the finding that the report describes in full, if that finding is a failed check.
+    pub(crate) fn first(context: &ReportContext<'a>) -> Option<FailedCheck<'a>> {
+        FailedCheck::from_evidence(context, context.counterexample()?.1)
+    }
+
+    /// Returns a title such as `Broken rule: shop violated "stock is never negative"`.
+    pub(crate) fn title(self, context: &ReportContext<'_>) -> String {
+        let name = formatting::truncate(&self.record.name);
+        let asserting_node = self
+            .violation
+            .observation
+            .node
+            .as_deref()
+            .filter(|_| self.record.is_assertion && context.has_several_services());
+        let system = asserting_node.unwrap_or(context.subject());
+        match self.record.kind {
+            CheckKind::Unreachable => format!("Failed assertion: {system} reached \"{name}\""),
+            _ if self.record.is_assertion => format!("Failed assertion: {system} violated \"{name}\""),
+            CheckKind::Eventually if self.violation.last_held_at.is_none() => {
+                format!("Broken rule: {system} did not satisfy \"{name}\" in time")
+            }
+            _ => format!("Broken rule: {system} violated \"{name}\""),
+        }
+    }
+
+    /// Returns the `Expected` line.
+    pub(crate) fn expected_line(self, context: &ReportContext<'_>) -> String {
+        let subject = formatting::capitalize(&describe::subject(self.record));
+        let application = context.case.plan.cluster.as_ref().map(|cluster| &cluster.application);
+        let mut checks = application.into_iter().flat_map(netsplit_core::config::application::Application::checks);
+        let is_this_check =
+            |kind, name| !self.record.is_assertion && (kind, name) == (self.record.kind, &*self.record.name);
+        let Some((kind, _, check)) = checks.find(|(kind, name, _)| is_this_check(*kind, *name)) else {
+            return match self.record.kind {
+                CheckKind::Unreachable => format!("{subject} is never reached."),
+                _ if !self.record.is_assertion => "Every test command exits with status 0.".to_owned(),
+                _ => format!("{subject} is true whenever a program reaches it."),
+            };
+        };
+        let when = if kind == CheckKind::Eventually {
+            let limit = describe::format_seconds(check.time_limit(context.case.plan.largest_clock_step()));
+            format!("within {limit} {}", describe::after_main_phase(has_faults(context)))
+        } else {
+            "throughout the run".to_owned()
+        };
+        format!("{subject} holds {when}: {}.", describe_condition(check))
+    }
+
+    /// Returns the `Observed` line, without the final period.
+    pub(crate) fn observed_line(self, context: &ReportContext<'_>) -> String {
+        describe::violation(context.recording.checks(), self.record, self.violation, has_faults(context))
+    }
+
+    /// Returns the `Cause` line, or `None` if the recording shows nothing beyond the violation itself.
+    pub(crate) fn cause_line(self, context: &ReportContext<'_>) -> Option<String> {
+        cause::cause_line(context, self)
+    }
+
+    /// Returns the section with the requests between services that mention the offending row, if there are any.
+    pub(crate) fn statements_section(self, context: &ReportContext<'_>) -> Option<Section> {
+        statements::section(context, self)
+    }
+
+    /// Returns the first and the last messages between services that carry the offending row.
+    pub(crate) fn trail<'c>(self, context: &ReportContext<'c>) -> Vec<Hop<'c>> {
+        let mut hops: Vec<Hop<'c>> = Vec::new();
+        for statement in statements::find_in_both_directions(context, self, &[]) {
+            let command: String =
+                statement.text.split(' ').take(2).collect::<Vec<_>>().join(" ").chars().take(MAX_LABEL_CHARS).collect();
+            let hop = match statement.returned_at {
+                Some(sent_at) => {
+                    Hop { sent_at, from: statement.to, to: statement.from, label: format!("reply to {command}") }
+                }
+                None => Hop { sent_at: statement.sent_at, from: statement.from, to: statement.to, label: command },
+            };
+            if statement.returned_at.is_none()
+                || !hops.iter().any(|other| other.to == hop.to && other.label == hop.label)
+            {
+                hops.push(hop);
+            }
+        }
+        hops.sort_by_key(|hop| hop.sent_at);
+        if hops.len() > MAX_HOPS {
+            hops.drain(MAX_HOPS / 2..hops.len() - MAX_HOPS / 2);
+        }
+        hops
+    }
+
+    fn mismatch(self) -> &'a Mismatch {
+        &self.violation.observation.mismatch
+    }
+}
+
+fn has_faults(context: &ReportContext<'_>) -> bool {
+    !context.case.schedule.is_empty()
+}
+
+/// Describes the condition of a check as a clause.
+fn describe_condition(check: &Check) -> String {
+    let subject = match (&check.run, check.is_http()) {
+        (Some(_), _) => "its command",
+        (None, true) => "its request",
+        (None, false) => "its query",
+    };
+    let predicate = match check.condition() {
+        Condition::NoRows => "returns no rows".to_owned(),
+        Condition::SomeRows => "returns at least one row".to_owned(),
+        Condition::Equals(value) => {
+            format!("returns {}", code(&value.as_str().map_or_else(|| value.to_string(), str::to_owned)))
+        }
+        Condition::InRange { min, max } => {
+            let limits = [min.map(|min| format!("at least {min}")), max.map(|max| format!("at most {max}"))];
+            format!("returns values that are {}", limits.into_iter().flatten().collect::<Vec<_>>().join(" and "))
+        }
+        Condition::Unique => "returns no value more than once".to_owned(),
+        Condition::SameAs(_) if check.allow_missing => {
+            "returns nothing, or the same result as a second query".to_owned()
+        }
+        Condition::SameAs(_) => "returns the same result as a second query".to_owned(),
+        Condition::Contains(action) => {
+            let deletions =
+                if check.deleted_by.iter().flatten().next().is_some() { " or of a deleted object" } else { "" };
+            format!(
+                "returns the ID of every acknowledged {} operation, and no ID of a refused operation{deletions}",
+                code(action)
+            )
+        }
+        Condition::Succeeds if check.run.is_some() => format!("exits with status {}", check.status.unwrap_or(0)),
+        Condition::Succeeds => {
+            check.status.map_or_else(|| "returns a 2xx status".to_owned(), |status| format!("returns status {status}"))
+        }
+    };
+    let scope = if check.for_each.is_some() { "for each key, " } else { "" };
+    format!("{scope}{subject} {predicate}")
+}
+
+/// Returns the table of all checks and assertions, or `None` if the run has none.
+pub(crate) fn rules_section(context: &ReportContext<'_>) -> Option<Section> {
+    let mut records: Vec<&CheckRecord> = context.recording.checks().records.iter().collect();
+    records.sort_by_key(|record| (record.violation.is_none(), record.inconclusive.is_none()));
+    let mut table =
+        CaptionedTable::new_text("Rules and assertions", &["name", "kind", "evaluations", "sample", "result"]);
+    for record in records {
+        let (name, kind) = (formatting::truncate(&record.name), checker_name(record.kind).to_owned());
+        table.add_row([
+            name,
+            kind,
+            record.evaluation_count.to_string(),
+            record.sample.as_deref().map(formatting::truncate).unwrap_or_default(),
+            describe_result(context, record),
+        ]);
+    }
+    (!table.is_empty()).then(|| Section::new("rules", "Rules", vec![Block::Table(table.truncated(MAX_RULES))]))
+}
+
+/// Returns the table of the actions' outcomes, or `None` if the run has no actions.
+pub(crate) fn actions_section(context: &ReportContext<'_>) -> Option<Section> {
+    let mut table =
+        CaptionedTable::new_text("Outcomes of each action", &[&["name"][..], &ActionCounts::LABELS].concat());
+    for (name, counts) in Activity::from_run(context.case, context.recording).actions {
+        table.add_row(std::iter::once(name).chain(counts.values().map(|count| count.to_string())));
+    }
+    (!table.is_empty()).then(|| Section::new("actions", "Actions", vec![Block::Table(table)]))
+}
+
+fn describe_result(context: &ReportContext<'_>, record: &CheckRecord) -> String {
+    if let Some(violation) = &record.violation {
+        return format!("failed at {}", formatting::format_timestamp(violation.at));
+    }
+    match (record.kind, record.held_since) {
+        _ if record.inconclusive.is_some() => "inconclusive".to_owned(),
+        (CheckKind::Sometimes | CheckKind::Reachable, _) if record.last_held_at.is_some() => "observed".to_owned(),
+        (CheckKind::Sometimes | CheckKind::Reachable, _) => "not observed in this run".to_owned(),
+        (CheckKind::Eventually, Some(since)) => {
+            let delay = describe::format_seconds(since.saturating_sub(context.recording.checks().faults_ended_at));
+            format!("held {delay} {}", describe::after_main_phase(has_faults(context)))
+        }
+        (_, Some(_)) => "held at every evaluation".to_owned(),
+        (_, None) if record.is_assertion => "not reached".to_owned(),
+        (_, None) => "undecided when the run ended".to_owned(),
+    }
+}

@@ -1,0 +1,12 @@
+//! Explains the runs of real programs. They report no state, so only their requests, faults and logs are known.
+//!
+//! | Module | Purpose |
+//! |---|---|
+//! | [`cause`] | The steps that led to a wrong result or a crash |
+//! | [`checks`] | An application's rules, and the steps that broke one |
+//! | [`log_format`], [`log_relevance`] | Format and rank log lines. |
+
+pub(crate) mod cause;
+pub(crate) mod checks;
+mod log_format;
+pub(crate) mod log_relevance;

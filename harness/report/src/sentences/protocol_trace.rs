@@ -1,0 +1,142 @@
+//! Describes the protocol steps and the changes of leader that led to a counterexample, based on the nodes' reports.
+
+use std::collections::{BTreeMap, BTreeSet};
+use std::time::Duration;
+
+use netsplit_checker::Operation;
+use netsplit_checker::finding::Finding;
+use netsplit_runtime::annotations::{ProtocolEvent, ProtocolStep};
+use netsplit_runtime::node::monitor::Invariant;
+use netsplit_runtime::node::monitor::states::StateChange;
+
+use super::formatting::{format_count, format_list, format_timestamp};
+use super::{anomaly, transaction_trace};
+use crate::facts::account::scene::find_violation;
+use crate::facts::context::ReportContext;
+
+/// The maximum number of sentences about each kind of step. The most recent sentences are kept.
+const MAX_SENTENCES: usize = 2;
+
+/// The operations of the counterexample, and the time at which the last of them ended.
+pub(crate) struct Scope<'s, 'a> {
+    pub(crate) operations: Vec<&'s Operation<'a>>,
+    pub(crate) end: Duration,
+    /// The item on which nodes contradicted each other, such as the ID of a transaction.
+    pub(crate) item: Option<&'a str>,
+}
+
+impl<'s, 'a> Scope<'s, 'a> {
+    /// Returns `None` if the run has no counterexample that consists of operations or names an item.
+    fn new(context: &'s ReportContext<'a>) -> Option<Scope<'s, 'a>> {
+        let (_, evidence) = context.counterexample()?;
+        if let Some(violation) = find_violation(context, evidence)
+            && let Invariant::Agreed(_, item) | Invariant::Kept(_, _, item) = &violation.invariant
+        {
+            return Some(Scope { operations: Vec::new(), end: violation.second.at, item: Some(item) });
+        }
+
+        let mut indexes: BTreeSet<u64> = evidence.operations.iter().copied().chain(evidence.culprit).collect();
+        indexes.extend(anomaly::typed_finding(context, evidence).into_iter().flat_map(Finding::supporting_operations));
+        let operations: Vec<_> = indexes.into_iter().filter_map(|index| context.operation(index)).collect();
+        let end = operations.iter().map(|operation| context.end_time(operation)).max()?;
+        Some(Scope { operations, end, item: None })
+    }
+}
+
+/// A sentence and the time to which it refers.
+pub(crate) type TimedSentence = (Duration, String);
+
+/// Describes the reported protocol steps that concern the counterexample.
+pub(crate) fn describe_steps(context: &ReportContext<'_>) -> Vec<TimedSentence> {
+    let Some(scope) = Scope::new(context) else { return Vec::new() };
+    let events = &context.recording.contents.annotations.protocol_events;
+    let events = &events[..events.partition_point(|event| event.at <= scope.end)];
+    [
+        transaction_trace::describe(context, &scope).unwrap_or_default(),
+        keep_most_recent(describe_ignored_logs(events)),
+        keep_most_recent(describe_stand_ins(context, &scope)),
+        describe_dropped_hints(context, &scope).into_iter().collect(),
+    ]
+    .concat()
+}
+
+/// Returns whether the nodes reported more than one period of leadership before the counterexample ended.
+pub(crate) fn has_failover(context: &ReportContext<'_>) -> bool {
+    let end = Scope::new(context).map_or(context.end, |scope| scope.end);
+    let leaderships = context.states().iter().filter(|state| state.at <= end).filter_map(|state| {
+        let StateChange::Role(text) = &state.says else { return None };
+        let role = context.recording.typed_role(text)?;
+        role.is_leader.then_some((&state.node, role.term))
+    });
+    leaderships.collect::<BTreeSet<_>>().len() > 1
+}
+
+fn keep_most_recent<T>(mut sentences: Vec<T>) -> Vec<T> {
+    sentences.split_off(sentences.len().saturating_sub(MAX_SENTENCES))
+}
+
+/// Describes each recovery that ignored the end of a log.
+fn describe_ignored_logs(events: &[ProtocolEvent]) -> Vec<TimedSentence> {
+    let mut previous_sizes: BTreeMap<&str, usize> = BTreeMap::new();
+    let sentences = events.iter().filter_map(|event| {
+        let ProtocolStep::IgnoredLogTail { bytes } = event.step else { return None };
+        let (time, node) = (format_timestamp(event.at), &event.node);
+        let sentence = match previous_sizes.insert(node, bytes).filter(|previous_size| *previous_size < bytes) {
+            None => format!("At {time}, {node} restarted, found an unreadable record in its log and left it there."),
+            Some(previous_size) => format!(
+                "At {time}, {node} restarted again, stopped reading at an unreadable record and ignored the {} that \
+                 it had appended since its previous start.",
+                format_count(bytes - previous_size, "byte")
+            ),
+        };
+        Some((event.at, sentence))
+    });
+    sentences.collect()
+}
+
+/// Names the replicas that a node stood in for during each operation of the counterexample.
+fn describe_stand_ins(context: &ReportContext<'_>, scope: &Scope<'_, '_>) -> Vec<TimedSentence> {
+    let sentences = scope.operations.iter().filter_map(|operation| {
+        let steps =
+            context.protocol_steps().filter(|(event, _)| event.at <= context.end_time(operation).min(scope.end));
+        let replicas = steps.filter_map(|(event, index)| match &event.step {
+            ProtocolStep::StoodIn(replica) if index == Some(operation.index()) => Some(&**replica),
+            _ => None,
+        });
+        let replicas: Vec<&str> = replicas.collect::<BTreeSet<_>>().into_iter().collect();
+        let node = operation.invocation.node.as_deref().filter(|_| !replicas.is_empty())?;
+        let sentence = format!(
+            "During #{}, {node} got no result from {}, and counted a stand-in reply for each toward the quorum.",
+            operation.index(),
+            format_list(&replicas)
+        );
+        Some((operation.invocation.time, sentence))
+    });
+    sentences.collect()
+}
+
+/// Names the replicas whose hints were dropped by the node that served a lost write.
+fn describe_dropped_hints(context: &ReportContext<'_>, scope: &Scope<'_, '_>) -> Option<TimedSentence> {
+    scope.operations.iter().filter(|operation| operation.f() != "read").find_map(|write| {
+        let node = write.invocation.node.as_deref()?;
+        let mut drop_times: BTreeMap<&str, Duration> = BTreeMap::new();
+        let mut stand_ins = BTreeSet::new();
+        for (event, index) in
+            context.protocol_steps().filter(|(event, _)| &*event.node == node && event.at <= scope.end)
+        {
+            match &event.step {
+                ProtocolStep::StoodIn(replica) if index == Some(write.index()) => {
+                    stand_ins.insert(replica);
+                }
+                ProtocolStep::DroppedHints(replica) if stand_ins.contains(replica) => {
+                    drop_times.entry(replica).or_insert(event.at);
+                }
+                _ => {}
+            }
+        }
+        let at = *drop_times.values().max()?;
+        let time = format_timestamp(at);
+        let replicas = format_list(&drop_times.into_keys().collect::<Vec<_>>());
+        Some((at, format!("By {time}, {node} had dropped writes that it held for {replicas} after a failed delivery.")))
+    })
+}

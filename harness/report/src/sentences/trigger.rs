@@ -1,0 +1,181 @@
+//! Describes the trigger of a failure, based on experiments that repeat the run with one fault removed or weakened.
+
+use std::time::Duration;
+
+use netsplit_runtime::system::Level;
+
+use super::formatting;
+use crate::facts::context::{FaultWindow, ReportContext};
+use crate::judge::Overall;
+use crate::judge::experiment::{Change, Experiment};
+use crate::judge::signature::Signature;
+use crate::rendering::document::Block;
+use crate::rendering::table::captioned::CaptionedTable;
+use crate::rerun_command::Launcher;
+
+/// Maximum number of faults that the `Trigger` line describes.
+const MAX_FAULTS: usize = 4;
+/// Maximum length of the description of one fault.
+const MAX_CLAUSE_CHARS: usize = 160;
+
+/// Returns the `Trigger` line of a failing run.
+pub(crate) fn trigger(context: &ReportContext<'_>) -> String {
+    let faults: Vec<FaultWindow> = context.faults().collect();
+    let (disks_text, dead_nodes_text) = (describe_slow_disks(context), describe_dead_nodes(context));
+    let faults = if !faults.is_empty() {
+        Some(describe_trigger_faults(context, &faults))
+    } else if disks_text.is_none() && dead_nodes_text.is_none() {
+        Some("No fault is needed. This run fails without any injected fault.".to_owned())
+    } else {
+        None
+    };
+    [faults, disks_text, dead_nodes_text].into_iter().flatten().collect::<Vec<_>>().join(" ")
+}
+
+/// Returns a sentence that names the nodes that the test stops permanently, or `None` if there are no such nodes.
+fn describe_dead_nodes(context: &ReportContext<'_>) -> Option<String> {
+    let (dead_nodes, stop_time) = (&context.case.dead, formatting::format_timestamp(context.heal_time()));
+    (!dead_nodes.is_empty())
+        .then(|| format!("The test stopped {} permanently at {stop_time}.", formatting::format_list(dead_nodes)))
+}
+
+/// Describes the run's slow disks. Returns `None` if there are no slow disks, or if the failure also occurs with normal
+/// disks.
+fn describe_slow_disks(context: &ReportContext<'_>) -> Option<String> {
+    let disk_description = context.case.describe_slow_disks()?;
+    Some(match context.results.experiments.iter().find(|experiment| experiment.change == Change::UsualDisks) {
+        Some(experiment) if experiment.shows => return None,
+        Some(experiment) => {
+            format!("Disks are slow: {disk_description}. With normal disks, {}.", describe_outcome(context, experiment))
+        }
+        None => format!("Disks are slow: {disk_description}. Normal disks were not tested."),
+    })
+}
+
+/// Describes the faults without which the failure did not occur. No other fault is presented as a trigger.
+fn describe_trigger_faults(context: &ReportContext<'_>, faults: &[FaultWindow]) -> String {
+    let find_removal_experiment = |fault: &FaultWindow| {
+        context
+            .results
+            .experiments
+            .iter()
+            .find(|experiment| experiment.step == Some(fault.step_id) && experiment.change == Change::Without)
+    };
+    let needed_faults: Vec<(&FaultWindow, &Experiment)> = faults
+        .iter()
+        .filter_map(|fault| Some((fault, find_removal_experiment(fault).filter(|experiment| !experiment.shows)?)))
+        .collect();
+    let untested_note =
+        match faults.iter().filter(|fault| fault.is_effective && find_removal_experiment(fault).is_none()).count() {
+            0 => String::new(),
+            count => format!(" Not tested: {}.", formatting::format_count(count, "other fault")),
+        };
+    if !needed_faults.is_empty() {
+        return describe_needed_faults(context, &needed_faults) + &untested_note;
+    }
+    let families: Vec<String> = context.case.families_in_plan().into_iter().map(formatting::truncate).collect();
+    let families_suffix =
+        if families.is_empty() { String::new() } else { format!(" ({})", formatting::format_list(&families)) };
+    let fault_summary = format!("The run has {}{families_suffix}.", formatting::format_count(faults.len(), "fault"));
+    let open_question = if faults.len() == 1 { "whether it is needed" } else { "which of them are needed" };
+    match faults.iter().filter_map(find_removal_experiment).count() {
+        0 if context.case.is_nondeterministic() => {
+            format!("{fault_summary} It is unknown {open_question}, because this run cannot be replayed.")
+        }
+        0 => {
+            let command = Launcher::for_system(context.case.system.name).command("shrink");
+            format!("{fault_summary} It is not yet known {open_question}. Run `{command}` to find out.")
+        }
+        run_count => format!(
+            "{fault_summary} The violation still occurred in {} with one fault removed.{untested_note}",
+            formatting::format_count(run_count, "run")
+        ),
+    }
+}
+
+/// Describes the needed faults, and the result of the run without each of them.
+fn describe_needed_faults(context: &ReportContext<'_>, needed_faults: &[(&FaultWindow, &Experiment)]) -> String {
+    let describe_fault = |(fault, _): &(&FaultWindow, &Experiment)| {
+        let clause = formatting::truncate_to(&fault.clause, MAX_CLAUSE_CHARS);
+        format!(
+            "From {} to {}, {clause}.",
+            formatting::format_timestamp(fault.start_time),
+            formatting::format_timestamp(fault.end_time)
+        )
+    };
+    let mut sentences: Vec<String> = needed_faults.iter().take(MAX_FAULTS).map(describe_fault).collect();
+    if needed_faults.len() > MAX_FAULTS {
+        sentences.push(format!(
+            "The failure also needs {}.",
+            formatting::format_count(needed_faults.len() - MAX_FAULTS, "later fault")
+        ));
+    }
+    let outcome_texts: Vec<String> =
+        needed_faults.iter().map(|(_, experiment)| describe_outcome(context, experiment)).collect();
+    sentences.push(match outcome_texts.as_slice() {
+        [result] => format!("Without this fault, {result}."),
+        [result, rest @ ..] if rest.iter().all(|other| other == result) => {
+            format!("If any one of these faults is removed, {result}.")
+        }
+        _ => "If any one of these faults is removed, this failure does not occur.".to_owned(),
+    });
+    sentences.join(" ")
+}
+
+/// Describes the outcome of an experiment as a clause, such as `no write is lost`.
+fn describe_outcome(context: &ReportContext<'_>, experiment: &Experiment) -> String {
+    if experiment.shows {
+        return "the violation still occurs".to_owned();
+    }
+    let anomaly = context.counterexample().map_or("stuck", |(_, evidence)| evidence.anomaly.as_str());
+    match (anomaly, experiment.overall) {
+        // The run has several anomalies. The experiment checked for only one, which may not be the anomaly in the
+        // counterexample.
+        (_, Overall::Invalid | Overall::Liveness)
+            if Signature::from_results(context.case, context.results).len() > 1 =>
+        {
+            "at least one of the violations disappears".to_owned()
+        }
+        (_, Overall::Unknown) => "this violation is not found".to_owned(),
+        // Nodes that do not respond can neither confirm nor rule out data loss.
+        (_, Overall::Liveness) => "nodes fail to recover instead".to_owned(),
+        (_, Overall::Invalid) => "a different violation occurs".to_owned(),
+        ("lost", _) => "no write is lost".to_owned(),
+        // A weaker guarantee allows stale reads in a valid run.
+        ("stale-read", _) if context.case.checked_level() == Level::Linearizable => "no read is stale".to_owned(),
+        ("stuck", _) => "all nodes recover".to_owned(),
+        (_, Overall::Valid | Overall::Vacuous) => "no violation occurs".to_owned(),
+    }
+}
+
+/// Returns a table of the experiments and their outcomes, or `None` if no experiments were run.
+pub(crate) fn blocks(context: &ReportContext<'_>) -> Option<Vec<Block>> {
+    let experiments = &context.results.experiments;
+    if experiments.is_empty() {
+        return None;
+    }
+    let mut table = CaptionedTable::new_text("Experiments", &["change", "result"]);
+    for experiment in experiments {
+        let fault = context.faults().find(|fault| Some(fault.step_id) == experiment.step);
+        let fault_name = fault.map(|fault| formatting::truncate(&fault.label)).unwrap_or_default();
+        let change_text = match &experiment.change {
+            Change::UsualDisks => "all disks have normal speed".to_owned(),
+            Change::Without => format!("fault removed: {fault_name}"),
+            Change::Shorter { lasts_ms } => {
+                format!(
+                    "fault shortened to {}: {fault_name}",
+                    formatting::format_timestamp(Duration::from_millis(*lasts_ms))
+                )
+            }
+            Change::LetsPass { from, to, sent_ms } => {
+                let sent_time = formatting::format_timestamp(Duration::from_millis(*sent_ms));
+                format!(
+                    "the link between {from} and {to} fails only after the message sent at {sent_time}: {fault_name}"
+                )
+            }
+        };
+        table.add_row([change_text, describe_outcome(context, experiment)]);
+    }
+    let note = "Each experiment repeats the run with one change. The operations and the seed stay the same.";
+    Some(vec![Block::Text(note.to_owned()), Block::Table(table)])
+}
