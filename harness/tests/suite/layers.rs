@@ -119,6 +119,21 @@ fn module_imports_have_no_cycles() {
 }
 
 #[test]
+fn each_layer_of_a_report_uses_only_the_layers_before_it() {
+    let imports = import_graph("report");
+    assert!(imports["rendering"].contains("sentences") && imports["sentences"].contains("facts"), "{imports:?}");
+
+    // The crate's root re-exports these parts of the later layers.
+    let sentences = ["sentences", "formatting", "format_count", "assessment_text"];
+    let rendering = ["rendering", "layout", "table", "escaped_for_markdown"];
+    for (layer, later_parts) in [("facts", [sentences, rendering].concat()), ("sentences", rendering.to_vec())] {
+        for part in later_parts {
+            assert!(!imports[layer].contains(part), "`{layer}` must not import `{part}`");
+        }
+    }
+}
+
+#[test]
 fn generic_code_does_not_import_the_maelstrom_module() {
     let root = Path::new(env!("CARGO_MANIFEST_DIR"));
     let exempt_paths = [root.join("src/cli"), root.join("src/compat.rs")];

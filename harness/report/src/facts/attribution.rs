@@ -13,13 +13,12 @@ use netsplit_checker::{Evidence, History, Value, Verdict};
 use netsplit_runtime::catalog::DeliberateBug;
 use netsplit_runtime::system::System;
 
-use super::account::scene::find_violation;
 use super::classification::{AnomalyClass, preset_with_same_flaw};
-use super::context::ReportContext;
+use super::context::{ReportContext, is_ok};
+use super::counterexample::{find_violation, has_failover};
 use super::{step_conditions, unclaimed_faults};
 use crate::judge::{CheckerResult, Overall, check_run};
 use crate::plan::case::Case;
-use crate::sentences::{formatting, protocol_trace};
 use crate::simulate;
 
 /// The role of a deliberate bug in a violation.
@@ -53,36 +52,6 @@ impl Attribution {
         let (_, evidence) = context.counterexample()?;
         Some(test_bug(context, evidence, system, bug).unwrap_or(Attribution::Untested))
     }
-
-    /// Returns the sentences for the `Cause` line.
-    pub(crate) fn describe(&self, context: &ReportContext<'_>) -> String {
-        match self {
-            Attribution::Confirmed(system, bug) => {
-                let is_inherited = system.name != context.case.system.name;
-                let origin = if is_inherited { format!(", as in {}", system.name) } else { String::new() };
-                match AnomalyClass::of_variant(system.name) {
-                    AnomalyClass::Bug => format!("This variant has a deliberate bug{origin}: {}.", bug.description),
-                    class => format!("This is {}{origin}: {}.", class.description(), bug.description),
-                }
-            }
-            Attribution::NoFailover => {
-                "The primary did not change before the violation, so this variant's flaw was not involved.".to_owned()
-            }
-            Attribution::ControlFails(control) => format!(
-                "This variant's flaw is not confirmed as the cause, because the same plan also fails on {}, which does \
-                 not have the flaw.",
-                control.name
-            ),
-            Attribution::NeedsFaults(families) => format!(
-                "This variant's flaw is not confirmed as the cause. The violation disappears without the {} faults, \
-                 which can cause a violation on their own.",
-                formatting::format_list(families)
-            ),
-            Attribution::Untested => {
-                "This variant's flaw is not confirmed as the cause, because a control run gave no result.".to_owned()
-            }
-        }
-    }
 }
 
 /// Tests the bug of `system`, on which the violation occurs. Returns `None` if an experiment has no result.
@@ -93,8 +62,7 @@ fn test_bug(
     bug: &'static DeliberateBug,
 ) -> Option<Attribution> {
     let failure = system.story.failures.first()?;
-    if failure.steps.iter().any(|step| step_conditions::needs_failover(step)) && !protocol_trace::has_failover(context)
-    {
+    if failure.steps.iter().any(|step| step_conditions::needs_failover(step)) && !has_failover(context) {
         return Some(Attribution::NoFailover);
     }
     let control = context.case.on_variant(failure.variant?).ok()?;
@@ -169,7 +137,7 @@ fn rerun(context: &ReportContext<'_>, evidence: &Evidence, case: &Case) -> Optio
 fn is_acknowledged(history: &History, value: &Value) -> bool {
     let operations = history.operations().unwrap_or_default();
     let mut writes = operations.iter().filter(|operation| operation.f() != "read");
-    writes.any(|write| write.invocation.value == *value && formatting::is_ok(write))
+    writes.any(|write| write.invocation.value == *value && is_ok(write))
 }
 
 /// Returns the arguments of the writes in `evidence`, in sorted order.

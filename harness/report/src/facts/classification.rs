@@ -9,10 +9,10 @@ use netsplit_runtime::system::parameters::Parameters;
 
 use super::attribution::Attribution;
 use super::context::ReportContext;
+use super::failure_modes;
 use super::unclaimed_faults;
 use crate::judge::signature::Signature;
 use crate::plan::case::Case;
-use crate::rendering::sections::mechanism;
 
 /// What an anomaly says about a system.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -80,15 +80,6 @@ impl AnomalyClass {
         let finding = Signature { system, checker: checker.to_owned(), anomaly: evidence.anomaly.clone() };
         Some(AnomalyClass::of_finding(context, &finding))
     }
-
-    /// Returns a phrase that can follow "This is".
-    pub fn description(self) -> &'static str {
-        match self {
-            AnomalyClass::Bug => "a bug",
-            AnomalyClass::TradeOff => "a known cost of the design",
-            AnomalyClass::OutsideClaim => "the result of a fault that the design does not claim to tolerate",
-        }
-    }
 }
 
 /// Returns the preset that has the flaw of the run's parameters. If only the parameters of a preset are given, it is that
@@ -104,7 +95,7 @@ pub(crate) fn preset_with_same_flaw(context: &ReportContext<'_>) -> Option<&'sta
     }
 
     let (_, evidence) = context.counterexample().filter(|_| !given.is_empty())?;
-    let causes = mechanism::possible_causes(context, case.system.story.explanations(&evidence.anomaly));
+    let causes = failure_modes::possible_causes(context, case.system.story.explanations(&evidence.anomaly));
     let [only_cause] = causes.as_slice() else { return None };
     let names = design.presets.iter().map(|(name, _)| *name).chain([design.system]);
     let mut presets = names.filter_map(|name| case.registry.system(name).ok());

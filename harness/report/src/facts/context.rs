@@ -1,4 +1,4 @@
-//! The data that a report is generated from, including the run's operations by index and its faults with their times.
+//! The data that a report is generated from, including the run's operations by index.
 
 use std::cell::OnceCell;
 use std::collections::BTreeMap;
@@ -16,13 +16,11 @@ use netsplit_runtime::node::monitor::states::{NodeState, StateChange};
 
 use super::account::Account;
 use super::attribution::Attribution;
+use super::fix_result::FixResult;
 use super::message_trace;
 use crate::judge::{Overall, Results};
 use crate::plan::case::Case;
 use crate::recording::Recording;
-use crate::sentences::fault_text::{self, FaultText};
-use crate::sentences::fixes::FixResult;
-use crate::sentences::formatting;
 use crate::{Frequency, Report};
 
 /// The data about a run that all sections of a report share.
@@ -53,27 +51,10 @@ pub struct ReportContext<'a> {
     pub fix_result: OnceCell<Option<FixResult>>,
     /// Maps the history index of each invocation to the position of its operation in `operations`.
     positions_by_index: BTreeMap<u64, usize>,
-    logins: Logins,
+    pub(crate) logins: Logins,
     pub(crate) attribution: OnceCell<Option<Attribution>>,
     findings: OnceCell<Vec<Finding>>,
     states: OnceCell<Vec<NodeState>>,
-}
-
-/// A fault of the run, with its time span and description.
-#[derive(Clone)]
-pub(crate) struct FaultWindow {
-    /// The ID of the fault's step in the schedule.
-    pub(crate) step_id: u32,
-    /// The time at which the fault started.
-    pub(crate) start_time: Duration,
-    /// The time at which the fault was healed.
-    pub(crate) end_time: Duration,
-    /// A noun phrase, such as `crash of n1`.
-    pub(crate) label: String,
-    /// A clause that is true from `start_time` to `end_time`, such as `n1 was paused`.
-    pub(crate) clause: String,
-    /// Whether the fault had any effect.
-    pub(crate) is_effective: bool,
 }
 
 impl<'a> ReportContext<'a> {
@@ -136,11 +117,6 @@ impl<'a> ReportContext<'a> {
         self.attribution.get_or_init(|| Attribution::for_run(self)).as_ref()
     }
 
-    /// Formats the request of an operation. An action also shows whose login it uses, as in `buy (login 2): POST /buy`.
-    pub(crate) fn format_request(&self, operation: &Operation<'_>) -> String {
-        crate::sentences::formatting::format_request_with_login(operation, self.logins.find(operation))
-    }
-
     /// Returns the operation whose invocation has this history index.
     pub(crate) fn operation(&self, index: u64) -> Option<&Operation<'a>> {
         self.positions_by_index.get(&index).map(|&position| &self.operations[position])
@@ -159,29 +135,6 @@ impl<'a> ReportContext<'a> {
     pub(crate) fn missed_write(&self, evidence: &Evidence) -> Option<&Operation<'a>> {
         let other_indices = evidence.operations.iter().filter(|index| Some(**index) != evidence.culprit);
         other_indices.filter_map(|&index| self.operation(index)).find(|write| !write.invocation.value.is_nil())
-    }
-
-    /// Returns the faults of the run in the order in which they started.
-    pub(crate) fn faults(&self) -> impl Iterator<Item = FaultWindow> {
-        let from_millis = Duration::from_millis;
-        self.results.effects.iter().map(move |effect| {
-            let step = self.case.schedule.iter().find(|step| step.id == effect.step);
-            // Fall back to the recorded description if the fault found no target or the run could not be repeated.
-            let FaultText { label, clause } =
-                step.and_then(|step| fault_text::describe(self, step)).unwrap_or_else(|| FaultText {
-                    label: effect.fault.clone(),
-                    clause: format!("this fault was active: {}", effect.fault),
-                });
-            let (from, to) = effect.window_ms;
-            FaultWindow {
-                step_id: effect.step,
-                start_time: from_millis(from),
-                end_time: from_millis(to),
-                label,
-                clause,
-                is_effective: effect.is_effective(),
-            }
-        })
     }
 
     /// Returns the parents of the state with this index in the recording.
@@ -256,26 +209,6 @@ impl<'a> ReportContext<'a> {
         self.case.plan.cluster.as_ref().is_some_and(|cluster| cluster.file.is_some() && cluster.services().len() > 1)
     }
 
-    /// Returns the name of the whole system in a sentence. The default name of an application is that of one service,
-    /// which may not be at fault.
-    pub(crate) fn subject(&self) -> &'static str {
-        let name = self.case.system.name;
-        let is_default_name = self.case.plan.cluster.as_ref().is_some_and(|cluster| cluster.name.is_none());
-        if is_default_name && self.has_several_services() { "the application" } else { name }
-    }
-
-    /// Returns a label that identifies the run, such as `redis · register · crash · seed 7`.
-    pub fn run_label(&self) -> String {
-        let plan = &self.case.plan;
-        format!(
-            "{} · {} · {} · seed {}",
-            plan.system_name(),
-            plan.workload,
-            formatting::truncate(&plan.nemesis.replace(',', "+")),
-            plan.seed
-        )
-    }
-
     /// Returns the time by which all faults are healed.
     pub(crate) fn heal_time(&self) -> Duration {
         Duration::from_millis(self.case.length_ms)
@@ -285,4 +218,9 @@ impl<'a> ReportContext<'a> {
     pub(crate) fn counterexample(&self) -> Option<(&'a str, &'a Evidence)> {
         self.results.evidence().next()
     }
+}
+
+/// Returns whether the operation completed with `ok`. A rejected request also completes with `ok`.
+pub fn is_ok(operation: &Operation<'_>) -> bool {
+    matches!(operation.outcome(), Outcome::Ok(_))
 }

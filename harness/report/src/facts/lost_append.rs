@@ -6,18 +6,17 @@ use std::time::Duration;
 
 use netsplit_checker::{Evidence, Operation, Value};
 
-use super::context::ReportContext;
-use super::survivors;
-use crate::sentences::{formatting, transaction_trace};
+use super::context::{ReportContext, is_ok};
+use super::{survivors, transactions};
 
 /// The prefixes of the anomaly names of dependency cycles.
 const CYCLE_NAMES: [&str; 5] = ["G0", "G1c", "G-single", "G-nonadjacent", "G2-item"];
 
 /// An append of a committed transaction that no node has and no other transaction has read.
 pub(crate) struct LostAppend<'h> {
-    writer: u64,
-    key: &'h Value,
-    element: &'h Value,
+    pub(crate) writer: u64,
+    pub(crate) key: &'h Value,
+    pub(crate) element: &'h Value,
 }
 
 impl<'h> LostAppend<'h> {
@@ -34,12 +33,6 @@ impl<'h> LostAppend<'h> {
         appends.find(|append| cycle.iter().any(|other| append.conflicts_with(other)) && append.is_lost(context))
     }
 
-    /// Returns a sentence without the final period.
-    pub(crate) fn describe(&self) -> String {
-        let [element, key] = [self.element, self.key].map(|value| formatting::truncate(&value.to_string()));
-        format!("#{} committed, but its append of {element} to {key} was lost", self.writer)
-    }
-
     /// Returns whether `other` is another transaction that reads or appends to the same key.
     fn conflicts_with(&self, other: &Operation<'_>) -> bool {
         let mut steps =
@@ -49,7 +42,7 @@ impl<'h> LostAppend<'h> {
 
     /// Returns the list that `reader` read from the key, unless `reader` is the writer.
     fn list_read_by(&self, reader: &Operation<'h>) -> Option<&'h [Value]> {
-        if reader.index() == self.writer || !formatting::is_ok(reader) {
+        if reader.index() == self.writer || !is_ok(reader) {
             return None;
         }
         let (_, list) = micro_operations(&reader.completion?.value, "r").find(|(key, _)| *key == self.key)?;
@@ -66,7 +59,7 @@ impl<'h> LostAppend<'h> {
         // Without one of these facts, the append could merely be late.
         let settle_time = Duration::from_millis(context.case.settled_ms());
         reads().any(|(reader, _)| reader.invocation.time >= settle_time)
-            || transaction_trace::was_aborted_by_a_participant(context, self.writer)
+            || transactions::was_aborted_by_a_participant(context, self.writer)
             || self.is_overtaken(context)
     }
 

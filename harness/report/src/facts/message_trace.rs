@@ -6,6 +6,7 @@
 use std::collections::{BTreeMap, BTreeSet, VecDeque};
 use std::time::Duration;
 
+use netsplit_core::text::format_count;
 use netsplit_nemesis::Step;
 use netsplit_runtime::net::contents::MessageContents;
 use netsplit_runtime::net::message_log::{Message, MessageEvent};
@@ -14,7 +15,6 @@ use netsplit_runtime::net::message_text;
 use super::context::ReportContext;
 use super::protocol_decoders::ConnectionDecoders;
 use crate::recording::Recording;
-use crate::sentences::formatting;
 
 /// The delivery outcome of a message.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -106,7 +106,7 @@ impl TracedMessage<'_> {
         if !self.texts.is_empty() {
             return self.texts.join(MESSAGE_SEPARATOR);
         }
-        message_text::format_message(self.content).unwrap_or_else(|| formatting::format_count(self.size_bytes, "byte"))
+        message_text::format_message(self.content).unwrap_or_else(|| format_count(self.size_bytes, "byte"))
     }
 }
 

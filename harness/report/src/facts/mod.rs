@@ -3,18 +3,23 @@
 //! | Module | Purpose |
 //! |---|---|
 //! | [`context`] | The run, and the results that several parts of a report share |
-//! | [`replicas`], [`message_trace`] | The states, messages and transactions over time |
+//! | [`counterexample`] | The operations of a finding |
+//! | [`replicas`], [`message_trace`], [`transactions`] | The states, messages and transactions over time |
 //! | [`protocol_decoders`] | Decodes the network messages of real programs. |
 //! | [`account`] | The recorded events that led to an anomaly |
 //! | [`survivors`], [`lost_append`] | Decide whether a missed write is lost. |
 //! | [`attribution`], [`classification`] | Decide whether the anomaly is a bug or a trade-off. |
-//! | [`step_conditions`], [`unclaimed_faults`] | Select the failure mode that matches the run. |
+//! | [`failure_modes`], [`step_conditions`], [`unclaimed_faults`] | Select the failure mode that matches the run. |
+//! | [`fix_result`] | Repeats the run on the variant that has the fix. |
 //! | [`plan_command`] | Reconstructs the command that generates the run's plan. |
 
 pub mod account;
 pub(crate) mod attribution;
 pub(crate) mod classification;
 pub mod context;
+pub(crate) mod counterexample;
+pub(crate) mod failure_modes;
+pub(crate) mod fix_result;
 pub(crate) mod lost_append;
 pub mod message_trace;
 pub(crate) mod plan_command;
@@ -22,4 +27,5 @@ mod protocol_decoders;
 pub mod replicas;
 pub(crate) mod step_conditions;
 pub(crate) mod survivors;
+pub(crate) mod transactions;
 pub(crate) mod unclaimed_faults;

@@ -5,9 +5,8 @@ use std::time::Duration;
 use netsplit_checker::{Evidence, Value};
 
 use super::account::operations::text;
-use super::context::ReportContext;
+use super::context::{ReportContext, is_ok};
 use super::replicas::{FOREVER, Replica, contains_word};
-use crate::sentences::formatting;
 
 /// Returns whether a node still had the write that the anomalous read missed. The evidence is a state that a node
 /// reported, or a final read at another node.
@@ -18,7 +17,7 @@ pub(crate) fn is_value_held_elsewhere(context: &ReportContext<'_>, evidence: &Ev
     let final_reads = context
         .operations
         .iter()
-        .filter(|read| read.invocation.time >= settle_time && read.invocation.key == *key && formatting::is_ok(read));
+        .filter(|read| read.invocation.time >= settle_time && read.invocation.key == *key && is_ok(read));
     let mut final_values = final_reads.filter_map(|read| Some(&read.completion?.value));
     final_values.any(|result| result == value || result.as_list().is_some_and(|elements| elements.contains(value)))
         || is_stored_at_end(context, &Value::Nil, value)

@@ -4,11 +4,13 @@ use netsplit_diagnosis::violation_time::ViolationTime;
 
 use super::document::{Block, Chapter, Section};
 use super::figures::{availability, clocks, convergence_chart, latency, rates};
-use super::sections::{counterexample, frequency, glossary, mechanism, model, run_setup, statistics};
+use super::sections::{
+    counterexample, experiments, frequency, glossary, mechanism, model, rules, run_setup, statistics,
+};
 use crate::facts::context::ReportContext;
 use crate::rerun_command::Launcher;
-use crate::sentences::programs::checks::{self, FailedCheck};
-use crate::sentences::{headline, trigger};
+use crate::sentences::headline;
+use crate::sentences::programs::checks::FailedCheck;
 
 /// Returns all chapters that follow the summary. Only the first chapter and the chapter with the replay command are
 /// initially expanded.
@@ -24,22 +26,24 @@ pub(crate) fn chapters(context: &ReportContext<'_>) -> Vec<Chapter> {
         let visible_count =
             counterexample_sections.iter().take(visible_count).take_while(|section| section.id != "others").count();
         let mut visible_sections: Vec<Section> = counterexample_sections.drain(..visible_count).collect();
-        visible_sections.extend(FailedCheck::first(context).and_then(|check| check.statements_section(context)));
+        visible_sections
+            .extend(FailedCheck::first(context).and_then(|check| rules::statements_section(context, check)));
         chapters.push(Chapter::expanded("what", "What happened", visible_sections));
         chapters.push(Chapter::collapsed("steps", "Step by step", counterexample_sections));
-        detail_sections.extend(checks::rules_section(context));
-        detail_sections.extend(checks::actions_section(context));
+        detail_sections.extend(rules::rules_section(context));
+        detail_sections.extend(rules::actions_section(context));
         detail_sections.extend([verdicts_section, charts_section.collapsed()]);
     } else {
         let sections = [
             Some(verdicts_section),
-            checks::rules_section(context),
-            checks::actions_section(context),
+            rules::rules_section(context),
+            rules::actions_section(context),
             Some(charts_section),
         ];
         chapters.push(Chapter::expanded("what", "What happened", sections.into_iter().flatten().collect()));
     }
-    let experiments_section = trigger::blocks(context).map(|blocks| Section::new("why", "Which faults matter", blocks));
+    let experiments_section =
+        experiments::blocks(context).map(|blocks| Section::new("why", "Which faults matter", blocks));
     let cause_sections = [experiments_section, mechanism::section(context), model::section(context)];
     let title = if context.has_violation() { "Cause and fix" } else { "Design and guarantee" };
     chapters.push(Chapter::collapsed("cause", title, cause_sections.into_iter().flatten().collect()));

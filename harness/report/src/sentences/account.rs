@@ -7,7 +7,7 @@ use std::time::Duration;
 use netsplit_runtime::annotations::Role;
 use netsplit_runtime::annotations::storage::StoredValue;
 
-use super::formatting::{format_list, format_timestamp, strip_url_hosts, truncate_to};
+use super::formatting::{format_count, format_list, format_timestamp, strip_url_hosts, truncate_to};
 use super::protocol_trace::TimedSentence;
 use crate::facts::account::scene::client_key;
 use crate::facts::account::{Account, Fact, FactKind, Holder, Obstacle, Origin, Reading};
@@ -376,11 +376,22 @@ pub(crate) fn shorten(text: &str) -> String {
 
 /// Formats a value with its version. A node's own description, such as `2 visits`, gets no quotes.
 fn quote(value: &StoredValue) -> String {
-    let text = shorten(&value.text);
+    let text = describe_value(value);
     let mut parts = vec![if text.contains([' ', '[']) { text } else { format!("\"{text}\"") }];
     parts.extend(value.version.as_ref().map(|version| format!("({version})")));
     if !value.siblings.is_empty() {
         parts.push(format!("next to \"{}\"", shorten(&value.siblings.join("\", \""))));
     }
     parts.join(" ")
+}
+
+/// Returns a value without its version, or a count in words.
+pub(crate) fn describe_value(value: &StoredValue) -> String {
+    let shares: Vec<String> = value.visits_by_node.iter().map(|(node, share)| format!("{share} at {node}")).collect();
+    match value.visits {
+        0 => shorten(&value.text),
+        count if !value.text.is_empty() => format!("a count of {count}"),
+        count if shares.is_empty() => format_count(count, "visit"),
+        count => shorten(&format!("{} ({})", format_count(count, "visit"), shares.join(", "))),
+    }
 }

@@ -12,8 +12,8 @@ use netsplit_runtime::node::monitor::{Invariant, Observation, Violation};
 use super::formatting;
 use super::programs::checks::FailedCheck;
 use crate::facts::account::operations::{MissedWrite, seen_value};
-use crate::facts::account::scene::find_violation;
 use crate::facts::context::ReportContext;
+use crate::facts::counterexample::{find_violation, is_stale_at_every_node, typed_finding};
 use crate::facts::lost_append::LostAppend;
 use crate::judge::invariants;
 
@@ -188,23 +188,6 @@ fn has_unknown_outcome(context: &ReportContext<'_>, evidence: &Evidence) -> bool
     operations.any(|operation| operation.outcome() == netsplit_checker::Outcome::Info)
 }
 
-/// Returns whether a stale read is a final read, and the final reads at all other nodes returned the same value.
-pub(crate) fn is_stale_at_every_node(context: &ReportContext<'_>, evidence: &Evidence) -> bool {
-    let is_final = |read: &&netsplit_checker::Operation<'_>| {
-        formatting::is_ok(read) && read.invocation.time.as_millis() >= context.case.settled_ms().into()
-    };
-    let Some(culprit) = evidence.culprit.and_then(|index| context.operation(index)).filter(is_final) else {
-        return false;
-    };
-    let final_reads =
-        || context.operations.iter().filter(is_final).filter(|read| read.invocation.key == culprit.invocation.key);
-    let nodes = context.case.client_facing_nodes();
-    evidence.anomaly == "stale-read"
-        && nodes.len() > 1
-        && final_reads().all(|read| read.outcome() == culprit.outcome())
-        && nodes.iter().all(|node| final_reads().any(|read| read.invocation.node.as_deref() == Some(node)))
-}
-
 /// Returns whether the anomalous read found no value, although an earlier read in `evidence` returned a value.
 pub(crate) fn found_no_value_after_a_read(context: &ReportContext<'_>, evidence: &Evidence) -> bool {
     let read_response =
@@ -240,7 +223,7 @@ pub(crate) fn description(context: &ReportContext<'_>, evidence: &Evidence) -> S
     if let Some(finding) = typed_finding(context, evidence) {
         let description = finding.describe(&finding_context(context));
         return match LostAppend::find(context, evidence) {
-            Some(append) => format!("{}. {description}", append.describe()),
+            Some(append) => format!("{}. {description}", describe_lost_append(&append)),
             None => description,
         };
     }
@@ -314,15 +297,6 @@ fn is_node_invariant(context: &ReportContext<'_>, evidence: &Evidence) -> bool {
         .any(|(checker, candidate)| std::ptr::eq(candidate, evidence) && is_invariant_checker(checker))
 }
 
-/// Returns the typed form of `evidence`. The steps are not compared, because a deployment may add steps.
-pub(crate) fn typed_finding<'s>(context: &'s ReportContext<'_>, evidence: &Evidence) -> Option<&'s Finding> {
-    context.findings().iter().find(|finding| {
-        let Evidence { anomaly, summary, operations, key, .. } = finding.evidence();
-        (anomaly, summary, operations, key)
-            == (&evidence.anomaly, &evidence.summary, &evidence.operations, &evidence.key)
-    })
-}
-
 /// Returns the context for rendering a finding: the run's operations and the workload's terms for its objects. Real
 /// programs use the generic terms.
 fn finding_context<'s>(report_context: &'s ReportContext<'_>) -> Context<'s> {
@@ -341,4 +315,10 @@ fn finding_context<'s>(report_context: &'s ReportContext<'_>) -> Context<'s> {
         "children" => context.with_object("process").with_element("job"),
         _ => context,
     }
+}
+
+/// Returns a sentence without the final period.
+fn describe_lost_append(append: &LostAppend<'_>) -> String {
+    let [element, key] = [append.element, append.key].map(|value| formatting::truncate(&value.to_string()));
+    format!("#{} committed, but its append of {element} to {key} was lost", append.writer)
 }

@@ -1,11 +1,11 @@
 //! The `Cause` line: what the recording shows, followed by the flaw of the design.
 
-use super::{child_trace, programs, protocol_trace};
+use super::{child_trace, formatting, programs, protocol_trace};
 use crate::facts::account::FactKind;
 use crate::facts::attribution::Attribution;
 use crate::facts::classification::AnomalyClass;
 use crate::facts::context::ReportContext;
-use crate::rendering::sections::mechanism;
+use crate::facts::failure_modes;
 
 /// Returns the line, or `None` if nothing is known about the cause.
 pub(crate) fn cause_line(context: &ReportContext<'_>) -> Option<String> {
@@ -42,7 +42,7 @@ fn describe_flaw(context: &ReportContext<'_>, has_events: bool) -> Option<String
     }
 
     let class = AnomalyClass::of_run(context);
-    let cause = mechanism::find_cause(context);
+    let cause = failure_modes::find_cause(context);
     let gives_up = context.case.system.gives_up;
     match (class, cause) {
         // A buggy variant gives up the guarantee that its bug breaks, which does not explain an allowed anomaly.
@@ -62,4 +62,47 @@ fn describe_flaw(context: &ReportContext<'_>, has_events: bool) -> Option<String
         _ => {}
     }
     (!sentences.is_empty()).then(|| sentences.join(" "))
+}
+
+impl Attribution {
+    /// Returns the sentences for the `Cause` line.
+    pub(crate) fn describe(&self, context: &ReportContext<'_>) -> String {
+        match self {
+            Attribution::Confirmed(system, bug) => {
+                let is_inherited = system.name != context.case.system.name;
+                let origin = if is_inherited { format!(", as in {}", system.name) } else { String::new() };
+                match AnomalyClass::of_variant(system.name) {
+                    AnomalyClass::Bug => format!("This variant has a deliberate bug{origin}: {}.", bug.description),
+                    class => format!("This is {}{origin}: {}.", class.description(), bug.description),
+                }
+            }
+            Attribution::NoFailover => {
+                "The primary did not change before the violation, so this variant's flaw was not involved.".to_owned()
+            }
+            Attribution::ControlFails(control) => format!(
+                "This variant's flaw is not confirmed as the cause, because the same plan also fails on {}, which does \
+                 not have the flaw.",
+                control.name
+            ),
+            Attribution::NeedsFaults(families) => format!(
+                "This variant's flaw is not confirmed as the cause. The violation disappears without the {} faults, \
+                 which can cause a violation on their own.",
+                formatting::format_list(families)
+            ),
+            Attribution::Untested => {
+                "This variant's flaw is not confirmed as the cause, because a control run gave no result.".to_owned()
+            }
+        }
+    }
+}
+
+impl AnomalyClass {
+    /// Returns a phrase that can follow "This is".
+    pub fn description(self) -> &'static str {
+        match self {
+            AnomalyClass::Bug => "a bug",
+            AnomalyClass::TradeOff => "a known cost of the design",
+            AnomalyClass::OutsideClaim => "the result of a fault that the design does not claim to tolerate",
+        }
+    }
 }

@@ -2,21 +2,64 @@
 //!
 //! Histories record the `Display` form of a fault, which is part of the digest. Reports use the texts in this module.
 
+use std::time::Duration;
+
 use netsplit_nemesis::{Delay, DiskFaultKind, Fault, MessageFault, Skew, Step, Target};
 
 use super::formatting;
 use crate::facts::context::ReportContext;
 
-/// Two descriptions of one fault.
-pub(crate) struct FaultText {
-    /// A noun phrase for figures and tables, such as `partition of n1 from n3 and n4`.
+/// A fault of the run, with its time span and description.
+#[derive(Clone)]
+pub(crate) struct FaultWindow {
+    /// The ID of the fault's step in the schedule.
+    pub(crate) step_id: u32,
+    /// The time at which the fault started.
+    pub(crate) start_time: Duration,
+    /// The time at which the fault was healed.
+    pub(crate) end_time: Duration,
+    /// A noun phrase, such as `crash of n1`.
     pub(crate) label: String,
-    /// A clause that holds while the fault is active, such as `n1 was partitioned from n3 and n4`.
+    /// A clause that is true from `start_time` to `end_time`, such as `n1 was paused`.
     pub(crate) clause: String,
+    /// Whether the fault had any effect.
+    pub(crate) is_effective: bool,
+}
+
+impl ReportContext<'_> {
+    /// Returns the faults of the run in the order in which they started.
+    pub(crate) fn faults(&self) -> impl Iterator<Item = FaultWindow> {
+        let from_millis = Duration::from_millis;
+        self.results.effects.iter().map(move |effect| {
+            let step = self.case.schedule.iter().find(|step| step.id == effect.step);
+            // Fall back to the recorded description if the fault found no target or the run could not be repeated.
+            let FaultText { label, clause } = step.and_then(|step| describe(self, step)).unwrap_or_else(|| FaultText {
+                label: effect.fault.clone(),
+                clause: format!("this fault was active: {}", effect.fault),
+            });
+            let (from, to) = effect.window_ms;
+            FaultWindow {
+                step_id: effect.step,
+                start_time: from_millis(from),
+                end_time: from_millis(to),
+                label,
+                clause,
+                is_effective: effect.is_effective(),
+            }
+        })
+    }
+}
+
+/// Two descriptions of one fault.
+struct FaultText {
+    /// A noun phrase for figures and tables, such as `partition of n1 from n3 and n4`.
+    label: String,
+    /// A clause that holds while the fault is active, such as `n1 was partitioned from n3 and n4`.
+    clause: String,
 }
 
 /// Describes a step. Returns `None` if the step selects its hosts at run time and the recording does not name them.
-pub(crate) fn describe(context: &ReportContext<'_>, step: &Step) -> Option<FaultText> {
+fn describe(context: &ReportContext<'_>, step: &Step) -> Option<FaultText> {
     let targets = step.fault.targets();
     let hosts = crate::facts::message_trace::target_hosts(context, step);
     if hosts.is_empty() && !targets.is_empty() {

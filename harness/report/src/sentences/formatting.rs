@@ -7,6 +7,7 @@ use netsplit_core::config::application::action_record::{ActionRecord, is_respons
 pub use netsplit_core::text::format_count;
 use netsplit_runtime::clients::shortener::UNEXPECTED_RESPONSE;
 
+pub use crate::facts::context::is_ok;
 pub use crate::recording::format_timestamp;
 
 /// The maximum number of characters of a value in a table cell.
@@ -101,11 +102,6 @@ pub(crate) fn outcome(operation: &Operation<'_>) -> &'static str {
         Outcome::Fail => "fail",
         Outcome::Info => "info",
     }
-}
-
-/// Returns whether the operation completed with `ok`. A rejected request also completes with `ok`.
-pub fn is_ok(operation: &Operation<'_>) -> bool {
-    matches!(operation.outcome(), Outcome::Ok(_))
 }
 
 /// Returns the CSS class for the operation's outcome: `ok`, `fail` or `info`.

@@ -8,6 +8,7 @@ use super::formatting;
 use super::programs::checks::FailedCheck;
 use crate::facts::classification::AnomalyClass;
 use crate::facts::context::ReportContext;
+use crate::facts::failure_modes::deliberate_bug;
 use crate::judge::Overall;
 
 /// Returns the guarantee of the checker that failed. If no checker failed, returns the guarantee of the workload's first
@@ -62,7 +63,7 @@ pub(crate) fn expected_line(context: &ReportContext<'_>) -> String {
     if is_trade_off && context.case.settings().has_known_design {
         return format!("{meaning} ({name}). This test asks for more than {} guarantees.", system.name);
     }
-    if crate::rendering::sections::mechanism::deliberate_bug(context).is_some() {
+    if deliberate_bug(context).is_some() {
         return format!("{meaning} ({name}).");
     }
 

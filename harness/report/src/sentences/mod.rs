@@ -10,7 +10,7 @@
 //! | [`account`], [`protocol_trace`], [`transaction_trace`], [`child_trace`] | The steps of a simulated system |
 //! | [`programs`] | The steps, rules and logs of real programs |
 //! | [`fixes`] | The fix, and its result on this run |
-//! | [`formatting`] | Times, operations and values |
+//! | [`formatting`], [`labels`] | Times, operations and the name of the run |
 
 pub(crate) mod account;
 pub(crate) mod anomaly;
@@ -23,9 +23,10 @@ pub(crate) mod fixes;
 pub mod formatting;
 pub(crate) mod guarantee;
 pub(crate) mod headline;
+mod labels;
 pub(crate) mod programs;
 pub(crate) mod protocol_trace;
 pub(crate) mod summary;
-pub(crate) mod transaction_trace;
+mod transaction_trace;
 pub(crate) mod trigger;
 mod unrecovered;

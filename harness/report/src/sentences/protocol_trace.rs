@@ -1,47 +1,18 @@
-//! Describes the protocol steps and the changes of leader that led to a counterexample, based on the nodes' reports.
+//! Describes the protocol steps that led to a counterexample, based on the nodes' reports.
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::time::Duration;
 
-use netsplit_checker::Operation;
-use netsplit_checker::finding::Finding;
 use netsplit_runtime::annotations::{ProtocolEvent, ProtocolStep};
-use netsplit_runtime::node::monitor::Invariant;
-use netsplit_runtime::node::monitor::states::StateChange;
 
 use super::formatting::{format_count, format_list, format_timestamp};
-use super::{anomaly, transaction_trace};
-use crate::facts::account::scene::find_violation;
+use super::transaction_trace;
 use crate::facts::context::ReportContext;
+use crate::facts::counterexample::Scope;
+use crate::facts::transactions;
 
 /// The maximum number of sentences about each kind of step. The most recent sentences are kept.
 const MAX_SENTENCES: usize = 2;
-
-/// The operations of the counterexample, and the time at which the last of them ended.
-pub(crate) struct Scope<'s, 'a> {
-    pub(crate) operations: Vec<&'s Operation<'a>>,
-    pub(crate) end: Duration,
-    /// The item on which nodes contradicted each other, such as the ID of a transaction.
-    pub(crate) item: Option<&'a str>,
-}
-
-impl<'s, 'a> Scope<'s, 'a> {
-    /// Returns `None` if the run has no counterexample that consists of operations or names an item.
-    fn new(context: &'s ReportContext<'a>) -> Option<Scope<'s, 'a>> {
-        let (_, evidence) = context.counterexample()?;
-        if let Some(violation) = find_violation(context, evidence)
-            && let Invariant::Agreed(_, item) | Invariant::Kept(_, _, item) = &violation.invariant
-        {
-            return Some(Scope { operations: Vec::new(), end: violation.second.at, item: Some(item) });
-        }
-
-        let mut indexes: BTreeSet<u64> = evidence.operations.iter().copied().chain(evidence.culprit).collect();
-        indexes.extend(anomaly::typed_finding(context, evidence).into_iter().flat_map(Finding::supporting_operations));
-        let operations: Vec<_> = indexes.into_iter().filter_map(|index| context.operation(index)).collect();
-        let end = operations.iter().map(|operation| context.end_time(operation)).max()?;
-        Some(Scope { operations, end, item: None })
-    }
-}
 
 /// A sentence and the time to which it refers.
 pub(crate) type TimedSentence = (Duration, String);
@@ -51,24 +22,16 @@ pub(crate) fn describe_steps(context: &ReportContext<'_>) -> Vec<TimedSentence> 
     let Some(scope) = Scope::new(context) else { return Vec::new() };
     let events = &context.recording.contents.annotations.protocol_events;
     let events = &events[..events.partition_point(|event| event.at <= scope.end)];
+    let transaction = transactions::find_partial(context, &scope);
     [
-        transaction_trace::describe(context, &scope).unwrap_or_default(),
+        transaction
+            .map(|transaction| transaction_trace::describe(context, &transaction, scope.end))
+            .unwrap_or_default(),
         keep_most_recent(describe_ignored_logs(events)),
         keep_most_recent(describe_stand_ins(context, &scope)),
         describe_dropped_hints(context, &scope).into_iter().collect(),
     ]
     .concat()
-}
-
-/// Returns whether the nodes reported more than one period of leadership before the counterexample ended.
-pub(crate) fn has_failover(context: &ReportContext<'_>) -> bool {
-    let end = Scope::new(context).map_or(context.end, |scope| scope.end);
-    let leaderships = context.states().iter().filter(|state| state.at <= end).filter_map(|state| {
-        let StateChange::Role(text) = &state.says else { return None };
-        let role = context.recording.typed_role(text)?;
-        role.is_leader.then_some((&state.node, role.term))
-    });
-    leaderships.collect::<BTreeSet<_>>().len() > 1
 }
 
 fn keep_most_recent<T>(mut sentences: Vec<T>) -> Vec<T> {

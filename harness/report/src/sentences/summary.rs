@@ -5,8 +5,8 @@ use netsplit_diagnosis::recovery;
 use super::programs::checks::FailedCheck;
 use super::{assessment_text, cause, fixes, formatting, guarantee, headline, trigger, unrecovered};
 use crate::facts::context::ReportContext;
+use crate::facts::failure_modes;
 use crate::judge::Overall;
-use crate::rendering::sections::mechanism;
 
 /// The label and the text of a summary line.
 pub(crate) type SummaryLine = (&'static str, String);
@@ -57,7 +57,7 @@ fn capitalize_result(result: &str) -> String {
 /// marker comment instead of its line number.
 pub(crate) fn lines_for_file(context: &ReportContext<'_>) -> Vec<SummaryLine> {
     let mut lines = lines(context);
-    if let Some(bug) = mechanism::deliberate_bug(context)
+    if let Some(bug) = failure_modes::deliberate_bug(context)
         && let Some((_, location)) = lines.iter_mut().find(|(label, _)| *label == CODE_LABEL)
     {
         *location = format!("{}, at the comment that names {}", bug.path, bug.system);
@@ -105,17 +105,17 @@ fn explanation_lines(context: &ReportContext<'_>) -> Vec<SummaryLine> {
     lines.extend(unrecovered::error_line(context).map(|error| ("Error", error)));
     lines.extend(cause::cause_line(context).map(|cause| ("Cause", cause)));
 
-    let bug = mechanism::deliberate_bug(context);
-    let known_cause = mechanism::find_cause(context);
+    let bug = failure_modes::deliberate_bug(context);
+    let known_cause = failure_modes::find_cause(context);
     lines.extend(bug.map(|bug| (CODE_LABEL, format!("{}:{}", bug.path, bug.line))));
-    let failure = known_cause.map(|known_cause| known_cause.failure).or_else(|| mechanism::failure_of_bug(context));
+    let failure = known_cause.map(|known_cause| known_cause.failure).or_else(|| failure_modes::failure_of_bug(context));
     lines.extend(failure.map(|failure| ("Fix", fixes::fix_line(context, failure))));
     lines
 }
 
 /// Returns the relative URL of the deliberate bug's file, if the report is written inside a copy of the repository.
 pub(crate) fn code_url(context: &ReportContext<'_>) -> Option<String> {
-    let bug = mechanism::deliberate_bug(context)?;
+    let bug = failure_modes::deliberate_bug(context)?;
     let directory = std::path::absolute(context.directory?).ok()?;
     if directory.components().any(|part| part == std::path::Component::ParentDir) {
         return None;

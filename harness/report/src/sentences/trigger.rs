@@ -1,16 +1,13 @@
 //! Describes the trigger of a failure, based on experiments that repeat the run with one fault removed or weakened.
 
-use std::time::Duration;
-
 use netsplit_runtime::system::Level;
 
+use super::fault_text::FaultWindow;
 use super::formatting;
-use crate::facts::context::{FaultWindow, ReportContext};
+use crate::facts::context::ReportContext;
 use crate::judge::Overall;
 use crate::judge::experiment::{Change, Experiment};
 use crate::judge::signature::Signature;
-use crate::rendering::document::Block;
-use crate::rendering::table::captioned::CaptionedTable;
 use crate::rerun_command::Launcher;
 
 /// Maximum number of faults that the `Trigger` line describes.
@@ -123,7 +120,7 @@ fn describe_needed_faults(context: &ReportContext<'_>, needed_faults: &[(&FaultW
 }
 
 /// Describes the outcome of an experiment as a clause, such as `no write is lost`.
-fn describe_outcome(context: &ReportContext<'_>, experiment: &Experiment) -> String {
+pub(crate) fn describe_outcome(context: &ReportContext<'_>, experiment: &Experiment) -> String {
     if experiment.shows {
         return "the violation still occurs".to_owned();
     }
@@ -146,36 +143,4 @@ fn describe_outcome(context: &ReportContext<'_>, experiment: &Experiment) -> Str
         ("stuck", _) => "all nodes recover".to_owned(),
         (_, Overall::Valid | Overall::Vacuous) => "no violation occurs".to_owned(),
     }
-}
-
-/// Returns a table of the experiments and their outcomes, or `None` if no experiments were run.
-pub(crate) fn blocks(context: &ReportContext<'_>) -> Option<Vec<Block>> {
-    let experiments = &context.results.experiments;
-    if experiments.is_empty() {
-        return None;
-    }
-    let mut table = CaptionedTable::new_text("Experiments", &["change", "result"]);
-    for experiment in experiments {
-        let fault = context.faults().find(|fault| Some(fault.step_id) == experiment.step);
-        let fault_name = fault.map(|fault| formatting::truncate(&fault.label)).unwrap_or_default();
-        let change_text = match &experiment.change {
-            Change::UsualDisks => "all disks have normal speed".to_owned(),
-            Change::Without => format!("fault removed: {fault_name}"),
-            Change::Shorter { lasts_ms } => {
-                format!(
-                    "fault shortened to {}: {fault_name}",
-                    formatting::format_timestamp(Duration::from_millis(*lasts_ms))
-                )
-            }
-            Change::LetsPass { from, to, sent_ms } => {
-                let sent_time = formatting::format_timestamp(Duration::from_millis(*sent_ms));
-                format!(
-                    "the link between {from} and {to} fails only after the message sent at {sent_time}: {fault_name}"
-                )
-            }
-        };
-        table.add_row([change_text, describe_outcome(context, experiment)]);
-    }
-    let note = "Each experiment repeats the run with one change. The operations and the seed stay the same.";
-    Some(vec![Block::Text(note.to_owned()), Block::Table(table)])
 }

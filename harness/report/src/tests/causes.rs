@@ -5,6 +5,7 @@ use std::collections::BTreeMap;
 use crate::Report;
 use crate::facts::account::{self, FactKind};
 use crate::facts::context::ReportContext;
+use crate::facts::failure_modes::find_cause;
 use crate::facts::message_trace::host_name;
 use crate::judge::Overall;
 use crate::pipeline::Trial;
@@ -12,7 +13,6 @@ use crate::plan::Plan;
 use crate::plan::case::Case;
 use crate::recording::Recording;
 use crate::registry::Registry;
-use crate::rendering::sections::mechanism::find_cause;
 use crate::tests::failing_run::find_failing_run;
 use crate::tests::shared_runs::GALLERY;
 

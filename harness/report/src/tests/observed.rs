@@ -7,12 +7,12 @@ use netsplit_checker::{Operation, Outcome};
 use crate::Report;
 use crate::capsule::Capsule;
 use crate::facts::context::ReportContext;
+use crate::facts::counterexample;
 use crate::pipeline::Trial;
 use crate::plan::Config;
 use crate::plan::case::Case;
 use crate::registry::Registry;
 use crate::rendering::document::{TextFragment, split_references};
-use crate::rendering::sections::counterexample;
 use crate::sentences::headline;
 use crate::tests::shared_runs::GALLERY;
 

@@ -7,7 +7,6 @@ use super::*;
 use crate::facts::context::ReportContext;
 use crate::pipeline::Trial;
 use crate::plan::Config;
-use crate::rendering::sections::counterexample;
 use crate::sentences::{anomaly, programs};
 use netsplit_programs::servers::BUILT_IN_CLUSTERS;
 
@@ -49,12 +48,6 @@ fn no_value_is_called_the_newest_after_concurrent_writes() {
         let acknowledgment = format!("At 0.140 s, when n1 acknowledged #{index}, n2 had it.");
         assert_eq!(cause, acknowledgment + " At 0.200 s, #4 consulted only n1, which held \"old\".");
     }
-}
-
-#[test]
-fn operations_that_a_description_mentions_are_found() {
-    let text = "Snapshot #20 shows \"a#1\", which #12 created. Swaps #16, #17 (#18) and #19.";
-    assert_eq!(counterexample::mentioned_indices(text).collect::<Vec<_>>(), [20, 12, 16, 17, 18, 19]);
 }
 
 #[test]

@@ -15,13 +15,13 @@ use netsplit_runtime::node::monitor::{Invariant, Violation};
 use super::operations::{includes, is_read, precedes, seen_value, written_value};
 use super::requests::result_for_key;
 use super::restarts::{add_broken_promise, add_restarts, is_recovered};
-use super::scene::{Aspect, find_violation, names_key, reported_keys};
+use super::scene::{Aspect, names_key, reported_keys};
 use super::{Account, Fact, FactKind, Scene};
 use crate::facts::context::ReportContext;
+use crate::facts::counterexample::{counterexample_operations, find_violation};
 use crate::facts::message_trace::DeliveryOutcome;
 use crate::facts::replicas::{ValueCopy, contains_word};
-use crate::rendering::sections::counterexample::counterexample_operations;
-use crate::sentences::transaction_trace;
+use crate::facts::transactions;
 
 const COUNT_ANOMALIES: [&str; 3] = ["above-upper-bound", "below-lower-bound", "inexact-final-read"];
 
@@ -44,7 +44,7 @@ pub(super) fn trace<'r>(context: &ReportContext<'r>, evidence: &Evidence) -> Opt
     }
     if let Some(Invariant::Agreed(_, id) | Invariant::Kept(_, _, id)) = violation.map(|violation| &violation.invariant)
     {
-        operations.extend(transaction_trace::find_client_operation(context, id));
+        operations.extend(transactions::find_client_operation(context, id));
     }
 
     let period = find_period(context, &operations, violation)?;

@@ -7,9 +7,10 @@ use netsplit_checker::Evidence;
 use netsplit_runtime::annotations::storage::LogEntry;
 use netsplit_runtime::node::monitor::{Invariant, Violation};
 
-use super::scene::{Aspect, find_violation};
+use super::scene::Aspect;
 use super::{Account, FactKind, Holder, Origin, Scene};
 use crate::facts::context::ReportContext;
+use crate::facts::counterexample::find_violation;
 use crate::facts::replicas::Replica;
 
 /// Returns the account of a lost log entry, or `None` if the anomaly is of another kind.

@@ -10,11 +10,10 @@ use super::lineage::CausedMessage;
 use super::operations::{MissedWrite, expected_value, is_read, precedes};
 use super::scene::{self, Aspect, is_copy_of};
 use super::{Account, FactKind, Holder, Obstacle, Origin, Reading, Scene};
-use crate::facts::context::ReportContext;
+use crate::facts::context::{ReportContext, is_ok};
 use crate::facts::message_trace::{self, DeliveryOutcome};
 use crate::facts::replicas::{Durability, FOREVER, Replica, ValueCopy, contains_word};
 use crate::plan::CLIENTS;
-use crate::sentences::formatting::is_ok;
 
 /// Returns the account of a missed write, or `None` if the anomaly is of another kind.
 pub(super) fn trace<'r>(context: &ReportContext<'r>, evidence: &Evidence) -> Option<Account<'r>> {

@@ -2,11 +2,10 @@
 
 use netsplit_checker::{Evidence, Operation, Outcome, Value};
 
-use crate::facts::context::ReportContext;
+use crate::facts::context::{ReportContext, is_ok};
+use crate::facts::counterexample::counterexample_operations;
 use crate::facts::lost_append::micro_operations;
 use crate::facts::replicas::contains_word;
-use crate::rendering::sections::counterexample::counterexample_operations;
-use crate::sentences::formatting::is_ok;
 
 /// The anomalies that can be a missed write. The writes of other anomalies, such as increments, have no unique values.
 const MISSED_WRITE_ANOMALIES: [&str; 5] = ["lost", "stale-read", "non-linearizable", "lost-update", "overwritten"];

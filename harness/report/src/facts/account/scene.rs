@@ -3,11 +3,10 @@
 use std::collections::BTreeSet;
 use std::time::Duration;
 
-use netsplit_checker::{Evidence, Operation};
+use netsplit_checker::Operation;
 use netsplit_runtime::annotations::Role;
 use netsplit_runtime::annotations::storage::{LogEntry, StoredValue};
 use netsplit_runtime::causes::Parents;
-use netsplit_runtime::node::monitor::Violation;
 use netsplit_runtime::node::monitor::states::StateChange;
 
 use super::Origin;
@@ -16,9 +15,7 @@ use super::operations::{includes, text, written_value};
 use crate::facts::context::ReportContext;
 use crate::facts::message_trace::{TracedMessage, host_name};
 use crate::facts::replicas::{Replica, ValueCopy, contains_word};
-use crate::judge::invariants;
 use crate::plan::CLIENTS;
-use crate::sentences::formatting::format_count;
 
 /// The part of a link that an anomaly concerns.
 #[derive(Clone, Copy, PartialEq, Eq)]
@@ -101,20 +98,15 @@ impl<'s, 'r> Scene<'s, 'r> {
 }
 
 impl Aspect {
-    /// Reduces a value to this aspect. A count of zero is like no value.
+    /// Reduces a value to this aspect. A count of zero is like no value, and the visits of a link have no text.
     fn select(self, value: &StoredValue) -> Option<StoredValue> {
         if self == Aspect::Value {
             return Some(value.without_visits());
         }
         let count = value.text.parse().unwrap_or(value.visits);
-        let shares: Vec<String> =
-            value.visits_by_node.iter().map(|(node, share)| format!("{share} at {node}")).collect();
-        let mut selected = StoredValue::new(match (value.visits, shares.is_empty()) {
-            (0, _) => format!("a count of {count}"),
-            (_, true) => format_count(count, "visit"),
-            (_, false) => format!("{} ({})", format_count(count, "visit"), shares.join(", ")),
-        });
+        let mut selected = StoredValue::new(if value.visits == 0 { value.text.as_str() } else { "" });
         selected.visits = count;
+        selected.visits_by_node.clone_from(&value.visits_by_node);
         (count > 0).then_some(selected)
     }
 }
@@ -153,12 +145,4 @@ pub(super) fn reported_keys(context: &ReportContext<'_>, is_match: impl Fn(&str,
 pub(super) fn keys_of_write(context: &ReportContext<'_>, key: &str, value: &str) -> BTreeSet<String> {
     let keys = reported_keys(context, |stored_key, _| stored_key == key || client_key(stored_key) == key);
     if keys.is_empty() { reported_keys(context, |_, stored_value| contains_word(stored_value, value)) } else { keys }
-}
-
-/// Returns the contradiction between nodes that `evidence` describes, if it describes one.
-pub(crate) fn find_violation<'r>(context: &ReportContext<'r>, evidence: &Evidence) -> Option<&'r Violation> {
-    context.recording.contradictions.iter().find(|violation| {
-        let verdict = invariants::violation_to_result(violation).verdict;
-        matches!(verdict, netsplit_checker::Verdict::Invalid(all) if all.iter().any(|own| own.summary == evidence.summary))
-    })
 }

@@ -1,18 +1,16 @@
 //! The report sections that present counterexamples. The first counterexample is shown in full, the next few are
 //! collapsed, and the rest are only counted.
 
-use std::collections::BTreeSet;
-
-use netsplit_checker::finding::Finding;
 use netsplit_checker::{Evidence, Operation};
 
 use super::{events, order_picker};
 use crate::facts::context::ReportContext;
+use crate::facts::counterexample::counterexample_operations;
 use crate::rendering::document::{Block, LinkScope, Section};
 use crate::rendering::figures::account::CAPTION;
 use crate::rendering::figures::{space_time, timeline};
 use crate::rendering::table::captioned::{AttributedRow, CaptionedTable};
-use crate::sentences::{anomaly, explanation, formatting, headline};
+use crate::sentences::{explanation, formatting, headline};
 
 /// The maximum number of counterexamples in a report, including the first.
 const MAX_COUNTEREXAMPLES: usize = 5;
@@ -186,27 +184,6 @@ impl<'s, 'a> Counterexample<'s, 'a> {
         }
         shown_steps
     }
-}
-
-/// Returns the operations that `evidence` lists, its anomalous operation, and the supporting operations of its finding.
-pub(crate) fn counterexample_operations<'s, 'a>(
-    context: &'s ReportContext<'a>,
-    evidence: &Evidence,
-) -> Vec<&'s Operation<'a>> {
-    let supporting_indices =
-        anomaly::typed_finding(context, evidence).map(Finding::supporting_operations).unwrap_or_default();
-    let mut indices: BTreeSet<u64> =
-        evidence.operations.iter().copied().chain(evidence.culprit).chain(supporting_indices).collect();
-    // The description of a torn swap names concurrent swaps that the evidence does not list.
-    if evidence.anomaly == "torn-swap" {
-        indices.extend(mentioned_indices(&anomaly::description(context, evidence)));
-    }
-    indices.into_iter().filter_map(|index| context.operation(index)).collect()
-}
-
-/// Returns the indices of the operations that `text` refers to as `#index`.
-pub(crate) fn mentioned_indices(text: &str) -> impl Iterator<Item = u64> {
-    text.split([' ', '(']).filter_map(|word| word.strip_prefix('#')?.trim_end_matches([',', '.', ')']).parse().ok())
 }
 
 /// Returns a table with one row for each of `operations`.

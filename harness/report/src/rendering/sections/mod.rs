@@ -1,12 +1,14 @@
 //! The sections that follow the summary of a report.
 
-pub(crate) mod counterexample;
+pub(super) mod counterexample;
 mod events;
+pub(super) mod experiments;
 pub(super) mod frequency;
 pub(super) mod glossary;
-pub(crate) mod mechanism;
+pub(super) mod mechanism;
 pub(crate) mod model;
 mod node_states;
 mod order_picker;
+pub(super) mod rules;
 pub(super) mod run_setup;
 pub(super) mod statistics;

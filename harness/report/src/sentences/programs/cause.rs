@@ -16,9 +16,10 @@ use netsplit_nemesis::{CLIENTS, Step};
 use netsplit_runtime::net::message_log::{Message, MessageEvent};
 
 use super::log_format;
-use crate::facts::context::{FaultWindow, ReportContext};
+use crate::facts::context::ReportContext;
 use crate::facts::message_trace;
 use crate::recording::{NodeFailure, log};
+use crate::sentences::fault_text::FaultWindow;
 use crate::sentences::formatting;
 
 /// The maximum number of faults that the line describes.

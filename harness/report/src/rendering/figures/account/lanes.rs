@@ -13,10 +13,10 @@ use crate::facts::account::{Account, FactKind};
 use crate::facts::context::ReportContext;
 use crate::facts::message_trace::host_name;
 use crate::facts::replicas::{Durability, Replica, ValueCopy, contains_word};
+use crate::facts::transactions;
 use crate::plan::CLIENTS;
-use crate::sentences::account::{describe_role, describe_stop, shorten};
+use crate::sentences::account::{describe_role, describe_stop, describe_value, shorten};
 use crate::sentences::formatting::{self, truncate_to};
-use crate::sentences::transaction_trace;
 
 /// A larger cluster shows only the replicas that the account mentions.
 const MAX_REPLICAS: usize = 7;
@@ -192,7 +192,7 @@ fn replica_lane(context: &ReportContext<'_>, account: &Account<'_>, replica: &Re
 /// Shows the latest step that a replica took in the transactions of the account.
 fn transaction_row(context: &ReportContext<'_>, account: &Account<'_>, replica: &Replica<'_>) -> Vec<Bar> {
     let mut bars: Vec<Bar> = Vec::new();
-    for (at, index, step) in transaction_trace::steps_at(context, &replica.name) {
+    for (at, index, step) in transactions::steps_at(context, &replica.name) {
         if !account.operations.contains(&index) {
             continue;
         }
@@ -229,7 +229,7 @@ fn value_bar(account: &Account<'_>, replica: &Replica<'_>, copy: &ValueCopy<'_>)
     let mut words = Vec::new();
     words.extend(account.names_keys.then(|| format!("{}:", client_key(copy.key))));
     words.extend(value.is_cached.then(|| "cached".to_owned()));
-    words.push(shorten(&account.abridge(value).text));
+    words.push(describe_value(&account.abridge(value)));
     words.extend(value.version.as_ref().map(|version| format!("({version})")));
     words.extend(value.siblings.iter().map(|sibling| format!("+ {}", shorten(sibling))));
 

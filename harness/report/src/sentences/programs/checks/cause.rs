@@ -11,8 +11,9 @@ use netsplit_diagnosis::records::checks::{CheckKind, Mismatch};
 
 use super::statements::{self, Statement};
 use super::{FailedCheck, disagreement};
-use crate::facts::context::{FaultWindow, ReportContext};
+use crate::facts::context::ReportContext;
 use crate::facts::message_trace::DeliveryOutcome;
+use crate::sentences::fault_text::FaultWindow;
 use crate::sentences::formatting::{self, format_timestamp};
 use crate::sentences::programs;
 

@@ -1,4 +1,4 @@
-//! The parts of a report that describe an application's checks: the title, the summary lines and the table of rules.
+//! The parts of a report that describe an application's checks: the title and the summary lines.
 //!
 //! | Module | Purpose |
 //! |---|---|
@@ -8,22 +8,16 @@
 
 mod cause;
 mod disagreement;
-mod statements;
+pub(crate) mod statements;
 
 use netsplit_checker::Evidence;
 use netsplit_core::config::application::checks::{Check, Condition};
-use netsplit_diagnosis::activity::{ActionCounts, Activity};
 use netsplit_diagnosis::checks::describe::{self, code};
-use netsplit_diagnosis::checks::{checker_name, find_violation};
+use netsplit_diagnosis::checks::find_violation;
 use netsplit_diagnosis::records::checks::{CheckKind, CheckRecord, CheckViolation, Mismatch};
 
 use crate::facts::context::ReportContext;
-use crate::rendering::document::{Block, Section};
-use crate::rendering::table::captioned::CaptionedTable;
 use crate::sentences::formatting;
-
-/// The maximum number of rows in the table of rules.
-const MAX_RULES: usize = 250;
 
 /// The maximum number of messages that the diagram labels, and the maximum length of the request in a label.
 const MAX_HOPS: usize = 6;
@@ -42,7 +36,7 @@ pub(crate) struct Hop<'a> {
 pub(crate) struct FailedCheck<'a> {
     record: &'a CheckRecord,
     violation: &'a CheckViolation,
-    evidence: &'a Evidence,
+    pub(crate) evidence: &'a Evidence,
 }
 
 impl<'a> FailedCheck<'a> {
@@ -109,11 +103,6 @@ impl<'a> FailedCheck<'a> {
     /// Returns the `Cause` line, or `None` if the recording shows nothing beyond the violation itself.
     pub(crate) fn cause_line(self, context: &ReportContext<'_>) -> Option<String> {
         cause::cause_line(context, self)
-    }
-
-    /// Returns the section with the requests between services that mention the offending row, if there are any.
-    pub(crate) fn statements_section(self, context: &ReportContext<'_>) -> Option<Section> {
-        statements::section(context, self)
     }
 
     /// Returns the first and the last messages between services that carry the offending row.
@@ -189,36 +178,8 @@ fn describe_condition(check: &Check) -> String {
     format!("{scope}{subject} {predicate}")
 }
 
-/// Returns the table of all checks and assertions, or `None` if the run has none.
-pub(crate) fn rules_section(context: &ReportContext<'_>) -> Option<Section> {
-    let mut records: Vec<&CheckRecord> = context.recording.checks().records.iter().collect();
-    records.sort_by_key(|record| (record.violation.is_none(), record.inconclusive.is_none()));
-    let mut table =
-        CaptionedTable::new_text("Rules and assertions", &["name", "kind", "evaluations", "sample", "result"]);
-    for record in records {
-        let (name, kind) = (formatting::truncate(&record.name), checker_name(record.kind).to_owned());
-        table.add_row([
-            name,
-            kind,
-            record.evaluation_count.to_string(),
-            record.sample.as_deref().map(formatting::truncate).unwrap_or_default(),
-            describe_result(context, record),
-        ]);
-    }
-    (!table.is_empty()).then(|| Section::new("rules", "Rules", vec![Block::Table(table.truncated(MAX_RULES))]))
-}
-
-/// Returns the table of the actions' outcomes, or `None` if the run has no actions.
-pub(crate) fn actions_section(context: &ReportContext<'_>) -> Option<Section> {
-    let mut table =
-        CaptionedTable::new_text("Outcomes of each action", &[&["name"][..], &ActionCounts::LABELS].concat());
-    for (name, counts) in Activity::from_run(context.case, context.recording).actions {
-        table.add_row(std::iter::once(name).chain(counts.values().map(|count| count.to_string())));
-    }
-    (!table.is_empty()).then(|| Section::new("actions", "Actions", vec![Block::Table(table)]))
-}
-
-fn describe_result(context: &ReportContext<'_>, record: &CheckRecord) -> String {
+/// Returns the result of a rule, for its row in the table of rules.
+pub(crate) fn describe_result(context: &ReportContext<'_>, record: &CheckRecord) -> String {
     if let Some(violation) = &record.violation {
         return format!("failed at {}", formatting::format_timestamp(violation.at));
     }

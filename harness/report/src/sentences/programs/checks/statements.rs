@@ -8,15 +8,6 @@ use netsplit_nemesis::CLIENTS;
 use super::FailedCheck;
 use crate::facts::context::ReportContext;
 use crate::facts::message_trace::{self, DeliveryOutcome, SearchTerms, TracedMessage, host_name};
-use crate::rendering::document::{Block, Section};
-use crate::rendering::table::captioned::CaptionedTable;
-use crate::sentences::formatting;
-
-/// The maximum number of rows in the table.
-const MAX_ROWS: usize = 30;
-
-/// The number of rows at the start that a long table keeps. The remaining rows come from the end.
-const LEADING_ROWS: usize = 10;
 
 /// The number of characters that are kept at the start and at the end of a long request. The parameters of a prepared
 /// statement come last.
@@ -26,21 +17,21 @@ const KEPT_CHARS: [usize; 2] = [120, 70];
 const MAX_PACKET_GAP: Duration = Duration::from_millis(5);
 
 /// A request from one service to another.
-pub(super) struct Statement<'a> {
+pub(crate) struct Statement<'a> {
     /// The time at which the request was sent.
-    pub(super) sent_at: Duration,
+    pub(crate) sent_at: Duration,
     /// The node that sent the request.
-    pub(super) from: &'a str,
+    pub(crate) from: &'a str,
     /// The node that the request was sent to.
-    pub(super) to: &'a str,
+    pub(crate) to: &'a str,
     /// The decoded request.
-    pub(super) text: String,
+    pub(crate) text: String,
     /// Whether and when the request arrived.
-    pub(super) outcome: DeliveryOutcome,
+    pub(crate) outcome: DeliveryOutcome,
     /// The decoded start of the response, and whether it arrived.
-    pub(super) response: Option<(String, DeliveryOutcome)>,
+    pub(crate) response: Option<(String, DeliveryOutcome)>,
     /// The time of the response, if only the response mentions the row. A worker gets its jobs in this way.
-    pub(super) returned_at: Option<Duration>,
+    pub(crate) returned_at: Option<Duration>,
 }
 
 /// The packets of a request and the first packet of its response.
@@ -50,12 +41,12 @@ struct Exchange<'m, 'a> {
 }
 
 /// Returns the requests up to the violation that mention the offending row, in the order in which they were sent.
-pub(super) fn find<'a>(context: &ReportContext<'a>, check: FailedCheck<'_>) -> Vec<Statement<'a>> {
+pub(crate) fn find<'a>(context: &ReportContext<'a>, check: FailedCheck<'_>) -> Vec<Statement<'a>> {
     find_with_values(context, check, &[])
 }
 
 /// Returns the requests of [`find`] that also mention one of `values`, or all of those requests if `values` is empty.
-pub(super) fn find_with_values<'a>(
+pub(crate) fn find_with_values<'a>(
     context: &ReportContext<'a>,
     check: FailedCheck<'_>,
     values: &[String],
@@ -66,7 +57,7 @@ pub(super) fn find_with_values<'a>(
 }
 
 /// Like [`find_with_values`], but also returns the requests whose response mentions the row.
-pub(super) fn find_in_both_directions<'a>(
+pub(crate) fn find_in_both_directions<'a>(
     context: &ReportContext<'a>,
     check: FailedCheck<'_>,
     values: &[String],
@@ -139,49 +130,4 @@ fn abbreviate(text: &str) -> String {
         return characters.into_iter().collect();
     }
     characters[..head].iter().chain(&['…']).chain(&characters[characters.len() - tail..]).collect()
-}
-
-/// Returns the section that lists the requests, or `None` if no request mentions the offending row.
-pub(super) fn section(context: &ReportContext<'_>, check: FailedCheck<'_>) -> Option<Section> {
-    let mut statements = find_in_both_directions(context, check, &[]);
-    // A service that keeps reading a list gets the row every time.
-    let mut readers = BTreeSet::new();
-    statements.retain(|statement| {
-        statement.returned_at.is_none() || readers.insert((statement.from, statement.text.clone()))
-    });
-    statements.sort_by_key(|statement| statement.returned_at.unwrap_or(statement.sent_at));
-    let total_count = statements.len();
-    // Polling repeats the same requests after the workload has ended.
-    let mut late_requests = BTreeSet::new();
-    statements.retain(|statement| {
-        let Statement { sent_at, from, to, text, .. } = statement;
-        *sent_at < context.heal_time() || late_requests.insert((*from, *to, text.clone()))
-    });
-    if statements.len() > MAX_ROWS {
-        statements.drain(LEADING_ROWS..statements.len() - (MAX_ROWS - LEADING_ROWS));
-    }
-    let caption = format!("Requests that mention {}", formatting::truncate(&check.evidence.key));
-    let mut table = CaptionedTable::new_text(caption, &["time", "from", "to", "request and response"]);
-    for Statement { sent_at, from, to, text, outcome, response, returned_at } in &statements {
-        let delay = returned_at.map(|time| format!(" (at {})", formatting::format_timestamp(time))).unwrap_or_default();
-        let response = response.as_ref().map(|(text, outcome)| {
-            format!(" → {}{delay}{}", formatting::truncate(text.trim_start_matches("→ ")), delivery_note(*outcome))
-        });
-        let exchange = format!("{text}{}{}", delivery_note(*outcome), response.unwrap_or_default());
-        table.add_row([formatting::format_timestamp(*sent_at), (*from).to_owned(), (*to).to_owned(), exchange]);
-    }
-    let omitted_count = total_count - statements.len();
-    let note = (omitted_count > 0)
-        .then(|| Block::Note(format!("Not shown: {}.", formatting::format_count(omitted_count, "other request"))));
-    let blocks = std::iter::once(Block::Table(table)).chain(note).collect();
-    (total_count > 0).then(|| Section::new("statements", "Requests between services", blocks))
-}
-
-fn delivery_note(outcome: DeliveryOutcome) -> String {
-    match outcome {
-        DeliveryOutcome::Arrived(_) => String::new(),
-        DeliveryOutcome::Delayed(at) => format!(" (delayed until {})", formatting::format_timestamp(at)),
-        DeliveryOutcome::Lost => " (lost)".to_owned(),
-        DeliveryOutcome::Unread => " (not delivered)".to_owned(),
-    }
 }

@@ -1,0 +1,93 @@
+//! The operations and the time span of a checker's finding.
+
+use std::collections::BTreeSet;
+use std::time::Duration;
+
+use netsplit_checker::finding::Finding;
+use netsplit_checker::{Evidence, Operation};
+use netsplit_runtime::node::monitor::states::StateChange;
+use netsplit_runtime::node::monitor::{Invariant, Violation};
+
+use super::context::{ReportContext, is_ok};
+use crate::judge::invariants;
+
+/// Returns the typed form of `evidence`. The steps are not compared, because a deployment may add steps.
+pub(crate) fn typed_finding<'s>(context: &'s ReportContext<'_>, evidence: &Evidence) -> Option<&'s Finding> {
+    context.findings().iter().find(|finding| {
+        let Evidence { anomaly, summary, operations, key, .. } = finding.evidence();
+        (anomaly, summary, operations, key)
+            == (&evidence.anomaly, &evidence.summary, &evidence.operations, &evidence.key)
+    })
+}
+
+/// Returns the contradiction between nodes that `evidence` describes, if it describes one.
+pub(crate) fn find_violation<'r>(context: &ReportContext<'r>, evidence: &Evidence) -> Option<&'r Violation> {
+    context.recording.contradictions.iter().find(|violation| {
+        let verdict = invariants::violation_to_result(violation).verdict;
+        matches!(verdict, netsplit_checker::Verdict::Invalid(all) if all.iter().any(|own| own.summary == evidence.summary))
+    })
+}
+
+/// Returns the operations that `evidence` lists, its anomalous operation, and the supporting operations of its finding.
+pub(crate) fn counterexample_operations<'s, 'a>(
+    context: &'s ReportContext<'a>,
+    evidence: &Evidence,
+) -> Vec<&'s Operation<'a>> {
+    let supporting_indices = typed_finding(context, evidence).map(Finding::supporting_operations).unwrap_or_default();
+    let indices: BTreeSet<u64> =
+        evidence.operations.iter().copied().chain(evidence.culprit).chain(supporting_indices).collect();
+    indices.into_iter().filter_map(|index| context.operation(index)).collect()
+}
+
+/// Returns whether a stale read is a final read, and the final reads at all other nodes returned the same value.
+pub(crate) fn is_stale_at_every_node(context: &ReportContext<'_>, evidence: &Evidence) -> bool {
+    let is_final =
+        |read: &&Operation<'_>| is_ok(read) && read.invocation.time.as_millis() >= context.case.settled_ms().into();
+    let Some(culprit) = evidence.culprit.and_then(|index| context.operation(index)).filter(is_final) else {
+        return false;
+    };
+    let final_reads =
+        || context.operations.iter().filter(is_final).filter(|read| read.invocation.key == culprit.invocation.key);
+    let nodes = context.case.client_facing_nodes();
+    evidence.anomaly == "stale-read"
+        && nodes.len() > 1
+        && final_reads().all(|read| read.outcome() == culprit.outcome())
+        && nodes.iter().all(|node| final_reads().any(|read| read.invocation.node.as_deref() == Some(node)))
+}
+
+/// The operations of the counterexample, and the time at which the last of them ended.
+pub(crate) struct Scope<'s, 'a> {
+    pub(crate) operations: Vec<&'s Operation<'a>>,
+    pub(crate) end: Duration,
+    /// The item on which nodes contradicted each other, such as the ID of a transaction.
+    pub(crate) item: Option<&'a str>,
+}
+
+impl<'s, 'a> Scope<'s, 'a> {
+    /// Returns `None` if the run has no counterexample that consists of operations or names an item.
+    pub(crate) fn new(context: &'s ReportContext<'a>) -> Option<Scope<'s, 'a>> {
+        let (_, evidence) = context.counterexample()?;
+        if let Some(violation) = find_violation(context, evidence)
+            && let Invariant::Agreed(_, item) | Invariant::Kept(_, _, item) = &violation.invariant
+        {
+            return Some(Scope { operations: Vec::new(), end: violation.second.at, item: Some(item) });
+        }
+
+        let mut indexes: BTreeSet<u64> = evidence.operations.iter().copied().chain(evidence.culprit).collect();
+        indexes.extend(typed_finding(context, evidence).into_iter().flat_map(Finding::supporting_operations));
+        let operations: Vec<_> = indexes.into_iter().filter_map(|index| context.operation(index)).collect();
+        let end = operations.iter().map(|operation| context.end_time(operation)).max()?;
+        Some(Scope { operations, end, item: None })
+    }
+}
+
+/// Returns whether the nodes reported more than one period of leadership before the counterexample ended.
+pub(crate) fn has_failover(context: &ReportContext<'_>) -> bool {
+    let end = Scope::new(context).map_or(context.end, |scope| scope.end);
+    let leaderships = context.states().iter().filter(|state| state.at <= end).filter_map(|state| {
+        let StateChange::Role(text) = &state.says else { return None };
+        let role = context.recording.typed_role(text)?;
+        role.is_leader.then_some((&state.node, role.term))
+    });
+    leaderships.collect::<BTreeSet<_>>().len() > 1
+}
