@@ -161,6 +161,15 @@ fn a_dead_minority_stays_a_minority() {
 }
 
 #[test]
+fn a_ping_that_moves_to_another_node_counts_for_that_node() {
+    let dir = tempfile::tempdir().unwrap();
+    let arguments = "run ping-pong-volatile --nemesis crash --seed 1001 --duration 8s --out runs";
+    let output = run_expecting_exit(1, netsplit().current_dir(dir.path()).args(arguments.split(' '))).stdout;
+
+    assert!(!output.contains("No fault is needed") && output.contains("producer.rs"), "{output}");
+}
+
+#[test]
 fn a_lost_write_is_not_shrunk_to_a_late_read() {
     let config = Config {
         system: "supervisor-no-handoff".into(),

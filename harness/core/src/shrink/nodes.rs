@@ -75,7 +75,7 @@ pub fn node_permutations(nodes: &[String]) -> Vec<Vec<String>> {
 pub fn permute_nodes(plan: &Plan, order: &[String]) -> Plan {
     let rename_map: RenameMap<'_> = plan.nodes.iter().zip(order).collect();
     let mut permuted_plan = plan.clone();
-    permuted_plan.scripts.iter_mut().flatten().for_each(|planned| rename(&mut planned.node, &rename_map));
+    rename_in_requests(&mut permuted_plan, &rename_map);
     permuted_plan.schedule.iter_mut().for_each(|step| step.fault = rename_fault_nodes(&step.fault, &rename_map));
     permuted_plan
 }
@@ -86,6 +86,17 @@ type RenameMap<'n> = BTreeMap<&'n String, &'n String>;
 fn rename(name: &mut String, rename_map: &RenameMap<'_>) {
     if let Some(new_name) = rename_map.get(name).copied() {
         name.clone_from(new_name);
+    }
+}
+
+/// Renames the nodes of the requests, and the keys that name a node. A ping counts only for the node that receives it.
+fn rename_in_requests(plan: &mut Plan, rename_map: &RenameMap<'_>) {
+    for planned in plan.scripts.iter_mut().flatten() {
+        rename(&mut planned.node, rename_map);
+    }
+    let ops = plan.scripts.iter_mut().flatten().map(|planned| &mut planned.op).chain(&mut plan.finale);
+    for key in ops.filter_map(|op| op.key.as_mut()) {
+        rename(key, rename_map);
     }
 }
 
@@ -127,9 +138,7 @@ fn find_replacement<'p>(plan: &'p Plan, node: &str) -> Option<&'p String> {
 fn without_node_reassigning_requests(plan: &Plan, node: &str) -> Plan {
     let replacement_node = find_replacement(plan, node).expect("only replaceable nodes are removed").clone();
     let mut plan = plan.clone();
-    for planned_op in plan.scripts.iter_mut().flatten().filter(|planned_op| planned_op.node == node) {
-        planned_op.node.clone_from(&replacement_node);
-    }
+    rename_in_requests(&mut plan, &RenameMap::from([(&node.to_owned(), &replacement_node)]));
     let has_final_reads = plan.finale_nodes.iter().any(|name| name == node);
     if has_final_reads && !plan.finale_nodes.contains(&replacement_node) {
         plan.finale_nodes.push(replacement_node);
