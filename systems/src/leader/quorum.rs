@@ -4,6 +4,8 @@ use std::sync::Arc;
 use std::sync::atomic::{AtomicU64, Ordering};
 use std::time::Duration;
 
+use netsplit_runtime::causes::Parents;
+
 use super::voter::{Checkpoint, Voter};
 use super::{JobRun, Reply, Request};
 use crate::net::peers::{Peers, request_all};
@@ -74,12 +76,13 @@ impl QuorumClient {
     pub(super) async fn request_majority(&self, request: &Request) -> Result<Checkpoint, QuorumError> {
         let mut replies = request_all(&self.voter_ids, |voter| {
             let (quorum, request) = (self.clone(), request.clone());
-            async move { quorum.send_to_voter(&voter, request).await }
+            async move { Some((quorum.send_to_voter(&voter, request).await?, Parents::current())) }
         });
         let (mut ack_count, mut latest_checkpoint, mut error) =
             (0, Checkpoint::default(), QuorumError::TooFewResponses);
         while ack_count < self.majority_size {
-            match replies.recv().await {
+            let reply = replies.recv().await.inspect(|(_, parents)| parents.resume());
+            match reply.map(|(reply, _)| reply) {
                 Some(Reply::Granted | Reply::Stored) => ack_count += 1,
                 Some(Reply::Loaded(checkpoint)) => {
                     ack_count += 1;

@@ -4,6 +4,7 @@
 use std::sync::{Arc, Mutex, MutexGuard};
 use std::time::Duration;
 
+use netsplit_runtime::causes::Parents;
 use rand::Rng;
 use rand_chacha::ChaCha8Rng;
 use tokio::sync::mpsc;
@@ -99,6 +100,7 @@ impl Supervisor {
                 }
             }
             self.reject_until_election(&mut requests).await;
+            Parents::of_timer("election timer").resume();
         }
     }
 

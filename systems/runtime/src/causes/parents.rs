@@ -42,7 +42,7 @@ pub enum Wakeup {
 /// `election timeout`.
 pub async fn sleep(name: &'static str, duration: Duration) {
     tokio::time::sleep(duration).await;
-    update_current(|current| Parents { message: None, wakeup: Some(Wakeup::Timer(name)), ..current });
+    Parents::of_timer(name).resume();
 }
 
 impl Parents {
@@ -54,6 +54,11 @@ impl Parents {
     /// Returns the parents of a process that has just started.
     pub fn of_start() -> Parents {
         Parents { wakeup: Some(Wakeup::Start), ..Parents::default() }
+    }
+
+    /// Returns the parents of work that starts because the timer `name` has fired.
+    pub fn of_timer(name: &'static str) -> Parents {
+        Parents { wakeup: Some(Wakeup::Timer(name)), ..Parents::default() }
     }
 
     /// Returns the parents of the current task.
@@ -98,8 +103,8 @@ impl Parents {
         update_current(|current| Parents { message: self.message, wakeup: None, ..current });
     }
 
-    /// Restores what the current task was reacting to before it waited for its disk.
-    pub(crate) fn resume(self) {
+    /// Makes the current task react to the message or the wakeup in `self`, which it has waited for or got from another task.
+    pub fn resume(self) {
         update_current(|current| Parents { message: self.message, wakeup: self.wakeup, ..current });
     }
 
