@@ -17,7 +17,7 @@
 //! let mut findings = Vec::new();
 //! linearizable::claim().check_with_findings(&history, &mut findings);
 //! let context = Context::default().with_object("alias");
-//! assert_eq!(findings[0].title(&context).predicate, "gave the same alias to two clients");
+//! assert_eq!(findings[0].title(&context).predicate, "gave the same alias away twice");
 //! ```
 
 mod context;

@@ -134,7 +134,7 @@ impl Anomaly for RegisterAnomaly {
                 Title::new("Inconsistent reads", "disagreed about which concurrent write won")
             }
             RegisterAnomaly::DoubleClaim(_) => {
-                Title::new("Double claim", format!("gave the same {} to two clients", context.object_noun("key")))
+                Title::new("Double claim", format!("gave the same {} away twice", context.object_noun("key")))
             }
             RegisterAnomaly::IgnoredWrite { .. } => {
                 Title::new("Lost update", "let a compare-and-set overwrite a newer write")
@@ -174,7 +174,7 @@ impl Anomaly for RegisterAnomaly {
             RegisterAnomaly::DoubleClaim([first_write, second_write]) => format!(
                 "{}. {}. {}. One of the two claims should have been rejected",
                 if first_write.observed_by.is_none() && second_write.observed_by.is_none() {
-                    format!("Two clients both won {object}")
+                    format!("Two claims both won {object}")
                 } else {
                     format!("Two claims of {object} both took effect")
                 },

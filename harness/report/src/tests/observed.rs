@@ -126,8 +126,8 @@ fn reads_that_disagree_are_described_with_both_concurrent_writes() {
 #[test]
 fn a_double_claim_is_reported_as_two_clients_winning_one_alias() {
     let (title, observed_line) = check_seeded_run("tables-local-lock", "claim", "none", 1706);
-    assert_eq!(title, "Double claim: tables-local-lock gave the same alias to two clients");
-    assert!(observed_line.starts_with("Two clients both won alias "), "{observed_line}");
+    assert_eq!(title, "Double claim: tables-local-lock gave the same alias away twice");
+    assert!(observed_line.starts_with("Two claims both won alias "), "{observed_line}");
 }
 
 #[test]
