@@ -100,16 +100,25 @@ impl Report<'_> {
     }
 
     /// Returns the summary as pairs of a label and a short text. The summary covers the expected behavior, the observed
-    /// behavior, the cause and the fix.
+    /// behavior, the cause and the fix. Each step of the cause is on its own line.
     #[doc(hidden)]
     pub fn summary(&self) -> Vec<(&'static str, String)> {
-        summary::lines(&ReportContext::new(self))
+        let context = ReportContext::new(self);
+        let lines = summary::lines(&context, context.account().as_ref());
+        lines.iter().map(|line| (line.label, line.plain_lines().join("\n"))).collect()
     }
 
-    /// Returns the `Cause` line.
+    /// Returns the cause as one paragraph.
     #[doc(hidden)]
     pub fn cause(&self) -> Option<String> {
-        cause::cause_line(&ReportContext::new(self))
+        let context = ReportContext::new(self);
+        cause::Cause::new(&context, context.account().as_ref()).paragraph()
+    }
+
+    /// Renders the figure of the account next to the numbered cause. It needs the style sheet of [`layout::Page`].
+    #[doc(hidden)]
+    pub fn cause_figure(&self) -> Option<maud::Markup> {
+        page::cause_html(&ReportContext::new(self))
     }
 
     /// Returns the title, such as `Lost write: redis-failover dropped an acknowledged write`.

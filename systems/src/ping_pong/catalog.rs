@@ -19,7 +19,17 @@ pub const PING_PONG: System = System {
         mechanism: "Each node has a producer and a consumer. The producer stores its ping count on disk and \
                     broadcasts the total. The consumer keeps the highest count from each producer, which makes it a \
                     grow-only counter. Counts are exchanged again whenever a node starts or reconnects.",
-        failures: &[],
+        failures: &[FailureMode {
+            anomalies: &["below-lower-bound", "went-back"],
+            steps: &[
+                "[if allowed] A node answers a read from its own counts, so that it never waits for a peer.",
+                "[if crash] After a restart, it does so before it has asked its peers for their counts again. [else] It \
+                 acknowledges a ping before its peers have the new count.",
+            ],
+            remedy: "Ask the producer for its count during every read.",
+            variant: None,
+            cost: "A round trip per read, and no answer while the producer is unreachable.",
+        }],
     },
     start: |node| start(node, Durability { persist_producer: true, persist_consumer: false }),
 };

@@ -149,7 +149,7 @@ impl NameRegistry for Registry {
         let peers: Vec<Arc<str>> = self.roster.visible_peer_states().into_iter().map(|(peer, _)| peer).collect();
         let view = if peers.is_empty() { "no other node".to_owned() } else { peers.join(", ") };
         self.state_log
-            .report_decision(Some(name), format!("was in contact with {view}, and knew of no holder of the name"));
+            .report_decision(Some(name), format!("had contact with {view}, and knew of no holder of the name"));
         self.roster.update_local(|local| local.insert(name.to_owned(), process.to_owned()));
         self.state_log.record_value(name, Some(process.to_owned()));
         Ok(RegistrationOutcome::Granted)

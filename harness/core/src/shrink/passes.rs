@@ -7,6 +7,8 @@ use netsplit_workloads::{Op, Script, Workload};
 
 use super::ddmin::ddmin;
 use super::{Search, Size, actions, heuristics, nodes, times};
+use crate::judge::claims::is_trade_off;
+use crate::model;
 use crate::pipeline::Trial;
 use crate::plan::Plan;
 use crate::simulate::SimulationError;
@@ -91,7 +93,11 @@ pub fn trim_end(search: &mut Search<'_>) -> Result<(), SimulationError> {
     let workload = search.workload();
     let plan = search.plan().clone();
     if !plan.finale.is_empty() {
-        search.try_candidates(std::iter::once(Plan { finale: Vec::new(), quiet_ms: 0, ..plan }))?;
+        // The report of an anomaly that the system allows also shows when the replicas agreed again.
+        let case = &search.trial.case;
+        let is_allowed = is_trade_off(case.system.name) || !model::implies(case.claimed_level(), case.checked_level());
+        let quiet_ms = if is_allowed { plan.quiet_ms } else { 0 };
+        search.try_candidates(std::iter::once(Plan { finale: Vec::new(), quiet_ms, ..plan }))?;
     }
     loop {
         let plan = search.plan().clone();

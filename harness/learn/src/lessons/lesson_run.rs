@@ -56,7 +56,7 @@ pub(super) struct LessonRun {
     pub(super) notes: Vec<Option<&'static str>>,
     pub(super) questions: Vec<QuizQuestion>,
     /// The cause of the run's anomaly and its figure, as in a report.
-    pub(super) account: Option<(String, maud::Markup)>,
+    pub(super) account: Option<maud::Markup>,
 }
 
 impl LessonRun {
@@ -77,7 +77,7 @@ impl LessonRun {
         let report = Report { case: &case, recording: &recording, results: &results, replay: "", frequency: None };
         let context = ReportContext::new(&report);
         let playback = Playback::new(lesson, &context);
-        let account = context.account().and_then(|account| Some((report.cause()?, account.figure(&context))));
+        let account = report.cause_figure();
         let find_event = |search_start: usize, sentence: &str| {
             (search_start..playback.events.len()).find(|event_index| playback.events[*event_index].says == sentence)
         };

@@ -45,11 +45,10 @@ pub(crate) fn render_html(lessons: &[Lesson], lesson_index: usize, runs: &[Lesso
             p { "Each run below repeats the scenario with one change." }
             @for run in &runs[1..] { h3 { (run.scenario.label) } (render_transcript(lesson, run)) }
         }
-        @if let Some((cause, figure)) = &runs[0].account {
+        @if let Some(figure) = &runs[0].account {
             details {
                 summary { "Show the cause in one picture" }
-                p { (cause) }
-                div.scroll tabindex="0" role="group" aria-label="Scrollable figure" { (figure) }
+                (figure)
             }
         }
         section.idea { h2 { "Key points" } @for text in lesson.key_points { p { (render_with_definitions(text)) } } }

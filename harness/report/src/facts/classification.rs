@@ -4,6 +4,7 @@
 use netsplit_core::judge::claims::is_trade_off;
 use netsplit_core::judge::guarantee::Guarantee;
 use netsplit_core::variant::split_name;
+use netsplit_runtime::catalog::Catalog;
 use netsplit_runtime::system::System;
 use netsplit_runtime::system::parameters::Parameters;
 
@@ -98,7 +99,12 @@ pub(crate) fn preset_with_same_flaw(context: &ReportContext<'_>) -> Option<&'sta
     let causes = failure_modes::possible_causes(context, case.system.story.explanations(&evidence.anomaly));
     let [only_cause] = causes.as_slice() else { return None };
     let names = design.presets.iter().map(|(name, _)| *name).chain([design.system]);
-    let mut presets = names.filter_map(|name| case.registry.system(name).ok());
-    presets
-        .find(|preset| preset.story.failures.first().is_some_and(|failure| failure.remedy == only_cause.failure.remedy))
+    let has_remedy = |preset: &&System| {
+        preset.story.failures.first().is_some_and(|failure| failure.remedy == only_cause.failure.remedy)
+    };
+    let preset = names.filter_map(|name| case.registry.system(name).ok()).find(has_remedy);
+
+    // Parameters can also select the code of a variant that is not a preset, and then they share its failure mode.
+    let mut variants = Catalog::linked().bugs.iter().filter_map(|bug| case.registry.system(bug.system).ok());
+    preset.or_else(|| variants.find(|variant| variant.story.failures.first() == Some(only_cause.failure)))
 }

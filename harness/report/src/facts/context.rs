@@ -53,6 +53,7 @@ pub struct ReportContext<'a> {
     positions_by_index: BTreeMap<u64, usize>,
     pub(crate) logins: Logins,
     pub(crate) attribution: OnceCell<Option<Attribution>>,
+    pub(super) is_write_lost: OnceCell<bool>,
     findings: OnceCell<Vec<Finding>>,
     states: OnceCell<Vec<NodeState>>,
 }
@@ -82,6 +83,7 @@ impl<'a> ReportContext<'a> {
             positions_by_index,
             logins: Logins::from_plan(report.case),
             attribution: OnceCell::new(),
+            is_write_lost: OnceCell::new(),
             findings: OnceCell::new(),
             states: OnceCell::new(),
         }
@@ -142,11 +144,11 @@ impl<'a> ReportContext<'a> {
         self.recording.contents.annotations.causes.states.get(index).copied().unwrap_or_default()
     }
 
-    /// Returns the protocol steps that the nodes reported, each with the operation for which the node took it.
-    pub(crate) fn protocol_steps(&self) -> impl Iterator<Item = (&'a ProtocolEvent, Option<u64>)> + use<'a> {
+    /// Returns the protocol steps that the nodes reported, each with its parents.
+    pub(crate) fn protocol_steps(&self) -> impl Iterator<Item = (&'a ProtocolEvent, Parents)> + use<'a> {
         let annotations = &self.recording.contents.annotations;
-        let operation = |index: usize| annotations.causes.steps.get(index)?.operation;
-        annotations.protocol_events.iter().enumerate().map(move |(index, event)| (event, operation(index)))
+        let parents = |index: usize| annotations.causes.steps.get(index).copied().unwrap_or_default();
+        annotations.protocol_events.iter().enumerate().map(move |(index, event)| (event, parents(index)))
     }
 
     /// Returns the times at which the test stopped a node, in ascending order.

@@ -5,9 +5,10 @@ use std::collections::BTreeSet;
 use netsplit_runtime::catalog::DeliberateBug;
 use netsplit_runtime::system::description::FailureMode;
 
+use super::account::is_lost_write;
 use super::attribution::Attribution;
 use super::context::ReportContext;
-use super::counterexample::{has_failover, is_stale_at_every_node};
+use super::counterexample::has_failover;
 use super::unclaimed_faults::DUPLICATION_FAMILY;
 use super::{step_conditions, unclaimed_faults};
 use crate::judge::Overall;
@@ -40,6 +41,9 @@ pub(crate) fn possible_causes(
     if has_failover(context) {
         injected_families.insert(step_conditions::FAILOVER);
     }
+    if context.exceeds_guarantee() {
+        injected_families.insert(step_conditions::ALLOWED);
+    }
 
     let select_step = |step: &&str| step_conditions::select_alternative(step, &injected_families).map(str::to_owned);
     let to_cause = |failure: &'static FailureMode| {
@@ -67,8 +71,8 @@ fn candidate_failures(context: &ReportContext<'_>) -> Vec<&'static FailureMode> 
         // No guarantee was violated, but nodes may still have failed to recover.
         return if context.results.overall == Overall::Liveness { generic_failures } else { Vec::new() };
     };
-    // A write that no node returns in the end is lost, so a replication delay does not explain it.
-    let anomaly = if is_stale_at_every_node(context, evidence) { "lost" } else { &evidence.anomaly };
+    // A replication delay does not explain a write that is lost.
+    let anomaly = if is_lost_write(context, evidence) { "lost" } else { &evidence.anomaly };
     let duplication_failures = unclaimed_faults::duplication_failure(context).into_iter();
     let system = match context.attribution() {
         // The failure modes of a buggy variant describe its bug, which an allowed anomaly does not need.

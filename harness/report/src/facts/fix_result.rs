@@ -2,6 +2,7 @@
 
 use netsplit_checker::{History, Operation};
 use netsplit_runtime::catalog::DeliberateBug;
+use netsplit_runtime::system::System;
 use netsplit_runtime::system::description::FailureMode;
 
 use super::context::{ReportContext, is_ok};
@@ -35,10 +36,14 @@ impl FixResult {
     }
 }
 
-/// Returns the name of the variant that has the fix. Returns `None` if there is no such variant or it is not
-/// registered.
+/// Returns the name of the variant that has the fix. Returns `None` if there is no such variant, or if it cannot run the
+/// workload.
 pub(crate) fn fixed_variant(context: &ReportContext<'_>, failure: &FailureMode) -> Option<&'static str> {
-    failure.variant.filter(|name| context.case.has_variant(name))
+    let has_workload = |system: &System| context.case.workload.needs.iter().all(|need| system.offers.contains(need));
+    let is_usable = |name: &&str| {
+        context.case.has_variant(name) && context.case.registry.system(name).ok().is_none_or(has_workload)
+    };
+    failure.variant.filter(is_usable)
 }
 
 /// Returns the result of running the same operations and faults on the fixed variant. The result is computed once per

@@ -83,6 +83,11 @@ impl TracedMessage<'_> {
         has_match.then(|| self.text())
     }
 
+    /// Returns the recorded part of the payload.
+    pub(crate) fn content(&self) -> &[u8] {
+        self.content
+    }
+
     /// Returns whether the recorded part of the payload has `word`.
     pub(crate) fn mentions(&self, word: &str) -> bool {
         super::replicas::contains_word(self.content, word)

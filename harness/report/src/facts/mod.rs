@@ -8,6 +8,7 @@
 //! | [`protocol_decoders`] | Decodes the network messages of real programs. |
 //! | [`account`] | The recorded events that led to an anomaly |
 //! | [`survivors`], [`lost_append`] | Decide whether a missed write is lost. |
+//! | [`orders`] | Tests the orders in which operations could have taken effect. |
 //! | [`attribution`], [`classification`] | Decide whether the anomaly is a bug or a trade-off. |
 //! | [`failure_modes`], [`step_conditions`], [`unclaimed_faults`] | Select the failure mode that matches the run. |
 //! | [`fix_result`] | Repeats the run on the variant that has the fix. |
@@ -22,6 +23,7 @@ pub(crate) mod failure_modes;
 pub(crate) mod fix_result;
 pub(crate) mod lost_append;
 pub mod message_trace;
+pub(crate) mod orders;
 pub(crate) mod plan_command;
 mod protocol_decoders;
 pub mod replicas;

@@ -39,6 +39,8 @@ pub struct Replica<'r> {
     pub outages: Vec<Outage>,
     /// Whether the host reports its values. Otherwise, it may hold anything.
     pub is_reporting: bool,
+    /// The parents of each role, in the same order.
+    pub(crate) role_parents: Vec<Parents>,
     disk_writes: Option<&'r [DiskWrite]>,
 }
 
@@ -106,6 +108,7 @@ impl<'r> Replica<'r> {
         let mut replica = Replica {
             copies: Vec::new(),
             roles: Vec::new(),
+            role_parents: Vec::new(),
             log: Vec::new(),
             outages: find_outages(context, &name),
             is_reporting: storage.reporting_hosts.contains(name.as_str()),
@@ -122,8 +125,8 @@ impl<'r> Replica<'r> {
             match &state.says {
                 StateChange::Role(text) => {
                     let untyped_role = || Role { name: text.clone(), is_leader: false, term: None };
-                    replica
-                        .set_role(state.at, context.recording.typed_role(text).cloned().unwrap_or_else(untyped_role));
+                    let role = context.recording.typed_role(text).cloned().unwrap_or_else(untyped_role);
+                    replica.set_role(state.at, role, context.parents_of_state(index));
                 }
                 StateChange::Holds(key, text) if is_wanted(key) => {
                     let value = storage.values.get(&index).cloned().or_else(|| text.as_ref().map(StoredValue::new));
@@ -144,7 +147,7 @@ impl<'r> Replica<'r> {
         at..next_outage.map_or(FOREVER, |outage| outage.period.start.max(at))
     }
 
-    fn set_role(&mut self, at: Duration, role: Role) {
+    fn set_role(&mut self, at: Duration, role: Role, parents: Parents) {
         if let Some((period, current_role)) = self.roles.last_mut().filter(|(period, _)| at < period.end) {
             if *current_role == role {
                 return;
@@ -152,6 +155,7 @@ impl<'r> Replica<'r> {
             period.end = at;
         }
         self.roles.push((self.until_stop(at), role));
+        self.role_parents.push(parents);
     }
 
     /// `latest_copies` has the position in `copies` of each key's latest value.

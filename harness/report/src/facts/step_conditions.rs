@@ -15,6 +15,9 @@ use netsplit_nemesis::family::Family;
 /// The entry among the fault families of a run that represents a recorded change of leadership.
 pub(crate) const FAILOVER: &str = "failover";
 
+/// The entry among the fault families of a run whose anomaly is allowed by the system's own guarantee.
+pub(crate) const ALLOWED: &str = "allowed";
+
 /// The kind of fault that an alternative needs.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 enum Condition {
@@ -29,6 +32,7 @@ enum Condition {
     Skew,
     Duplication,
     Failover,
+    Allowed,
 }
 
 impl Condition {
@@ -43,6 +47,7 @@ impl Condition {
             "skew" => Condition::Skew,
             "duplication" => Condition::Duplication,
             FAILOVER => Condition::Failover,
+            ALLOWED => Condition::Allowed,
             _ => return None,
         })
     }
@@ -52,6 +57,7 @@ impl Condition {
         match self {
             Condition::Always => true,
             Condition::Failover => families.contains(FAILOVER),
+            Condition::Allowed => families.contains(ALLOWED),
             _ => {
                 families.iter().filter_map(|name| Family::from_name(name)).any(|family| met_by(family).contains(&self))
             }

@@ -5,6 +5,7 @@ use std::time::Duration;
 
 use netsplit_checker::Operation;
 use netsplit_runtime::annotations::{ProtocolEvent, ProtocolStep, TransactionStep};
+use netsplit_runtime::causes::Parents;
 use netsplit_runtime::node::monitor::states::{NodeState, StateChange};
 
 use super::context::ReportContext;
@@ -17,6 +18,8 @@ pub(crate) struct Transaction<'e> {
     /// The operation for which a node took the first step.
     operation: Option<u64>,
     pub(crate) steps: Vec<(TransactionStep, &'e ProtocolEvent)>,
+    /// The parents of each step, in the same order.
+    parents: Vec<Parents>,
 }
 
 impl<'e> Transaction<'e> {
@@ -109,26 +112,39 @@ pub(crate) fn find_client_operation<'s, 'a>(context: &'s ReportContext<'a>, id: 
     group_by_transaction(context, Duration::MAX).get(id)?.client_operation(context)
 }
 
-/// Returns the steps of a node in order, each with the index of its client operation.
-pub(crate) fn steps_at(context: &ReportContext<'_>, node: &str) -> Vec<(Duration, u64, TransactionStep)> {
+/// A step of one node in the transaction of a client operation.
+pub(crate) struct NodeStep {
+    pub(crate) at: Duration,
+    pub(crate) operation: u64,
+    pub(crate) kind: TransactionStep,
+    pub(crate) parents: Parents,
+}
+
+/// Returns the steps of a node in order.
+pub(crate) fn steps_at(context: &ReportContext<'_>, node: &str) -> Vec<NodeStep> {
     let mut steps = Vec::new();
     for transaction in group_by_transaction(context, Duration::MAX).values() {
-        if let Some(operation) = transaction.client_operation(context) {
-            let own_steps = transaction.steps.iter().filter(|(_, event)| *event.node == *node);
-            steps.extend(own_steps.map(|(step, event)| (event.at, operation.index(), *step)));
+        let Some(operation) = transaction.operation else { continue };
+        for ((kind, event), parents) in transaction.steps.iter().zip(&transaction.parents) {
+            if *event.node == *node {
+                steps.push(NodeStep { at: event.at, operation, kind: *kind, parents: *parents });
+            }
         }
     }
-    steps.sort_by_key(|(at, ..)| *at);
+    steps.sort_by_key(|step| step.at);
     steps
 }
 
 /// Returns the transactions with their steps up to the time `end`.
 fn group_by_transaction<'e>(context: &ReportContext<'e>, end: Duration) -> BTreeMap<&'e str, Transaction<'e>> {
     let mut transactions: BTreeMap<&str, Transaction<'_>> = BTreeMap::new();
-    for (event, operation) in context.protocol_steps().take_while(|(event, _)| event.at <= end) {
+    for (event, parents) in context.protocol_steps().take_while(|(event, _)| event.at <= end) {
         if let ProtocolStep::Transaction { id, coordinator, step } = &event.step {
-            let new_transaction = Transaction { id, coordinator, operation, steps: Vec::new() };
-            transactions.entry(id).or_insert(new_transaction).steps.push((*step, event));
+            let new_transaction =
+                Transaction { id, coordinator, operation: parents.operation, steps: Vec::new(), parents: Vec::new() };
+            let transaction = transactions.entry(id).or_insert(new_transaction);
+            transaction.steps.push((*step, event));
+            transaction.parents.push(parents);
         }
     }
     transactions

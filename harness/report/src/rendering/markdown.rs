@@ -4,8 +4,11 @@ use netsplit_checker::escape::is_unprintable;
 
 use super::document::{Block, Section};
 use super::outline;
+use super::sections::counterexample::TimelinePlace;
 use super::table::captioned::CaptionedTable;
 use crate::facts::context::ReportContext;
+use crate::sentences::summary::SummaryLine;
+use crate::sentences::value_names::{Part, ValueNames};
 use crate::sentences::{headline, summary};
 use crate::untrusted;
 
@@ -14,14 +17,8 @@ pub(crate) fn render(context: &ReportContext<'_>) -> String {
     let mut out = MarkdownWriter::default();
     out.write_paragraph(&format!("# {}", escaped(&headline::heading(context))));
     out.write_paragraph(&format!("**{}** · {}", headline::badge(context).1, escaped(&context.run_label())));
-    let line = |(label, line): summary::SummaryLine| match (label == summary::CODE_LABEL)
-        .then(|| summary::code_url(context))
-    {
-        Some(Some(url)) => format!("- **{label}**: [{}]({url})", escaped(&line)),
-        _ => format!("- **{label}**: {}", escaped(&line)),
-    };
-    out.write_paragraph(&summary::lines_for_file(context).into_iter().map(line).collect::<Vec<_>>().join("\n"));
-    for chapter in outline::chapters(context) {
+    out.write_paragraph(&summary_list(context).join("\n"));
+    for chapter in outline::chapters(context, TimelinePlace::Section) {
         out.write_paragraph(&format!("## {}", chapter.title));
         if chapter.is_collapsed {
             let titles: Vec<&str> = chapter.sections.iter().map(|section| section.title.as_str()).collect();
@@ -36,6 +33,34 @@ pub(crate) fn render(context: &ReportContext<'_>) -> String {
         }
     }
     out.0
+}
+
+/// Returns the lines of the summary's list.
+fn summary_list(context: &ReportContext<'_>) -> Vec<String> {
+    let account = context.account();
+    let names = account.as_ref().map(|account| ValueNames::new(context, account)).unwrap_or_default();
+    let with_names = |text: &str| -> String {
+        let to_markdown = |part| match part {
+            Part::Text(text) => escaped(text),
+            Part::Value(named) => format!("**{}**", named.name),
+        };
+        names.split(text).into_iter().map(to_markdown).collect()
+    };
+
+    let mut lines = Vec::new();
+    for SummaryLine { label, text, steps } in summary::lines_for_file(context, account.as_ref()) {
+        let url = if label == summary::CODE_LABEL { summary::code_url(context) } else { None };
+        let text = url.map_or_else(|| with_names(&text), |url| format!("[{}]({url})", escaped(&text)));
+        lines.push(format!("- **{label}**: {text}").trim_end().to_owned());
+        lines.extend((1..).zip(steps).map(|(number, step)| format!("  {number}. {}", with_names(&step.text))));
+    }
+
+    let values: Vec<String> =
+        names.all().iter().map(|named| format!("**{}** = {}", named.name, escaped(&named.value))).collect();
+    if !values.is_empty() {
+        lines.push(format!("- **Values**: {}", values.join(", ")));
+    }
+    lines
 }
 
 /// Builds Markdown text from paragraphs that are separated by blank lines.

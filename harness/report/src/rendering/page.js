@@ -64,3 +64,10 @@ for (const drawing of document.querySelectorAll("svg.zoomable")) {
   button("all", "Show all", () => 1);
   drawing.closest("figure").prepend(tools);
 }
+
+// A timeline is wider than a phone, so it starts at the anomalous operation.
+for (const culprit of document.querySelectorAll("svg a.culprit")) {
+  const frame = culprit.closest(".scroll");
+  const overflow = culprit.getBoundingClientRect().right - frame.getBoundingClientRect().right;
+  if (overflow > 0) frame.scrollLeft += overflow + 8;
+}

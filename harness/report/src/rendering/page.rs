@@ -4,12 +4,16 @@
 use maud::{Markup, html};
 
 use super::document::{Block, Chapter, LinkScope, Section, TextFragment, Tile, split_references};
+use super::figures::account;
 use super::layout::Page;
 use super::outline;
-use super::sections::counterexample;
+use super::sections::counterexample::{self, TimelinePlace};
 use super::table::Table;
 use super::table::captioned::CaptionedTable;
+use crate::facts::account::Account;
 use crate::facts::context::ReportContext;
+use crate::sentences::summary::SummaryLine;
+use crate::sentences::value_names::{Part, ValueNames};
 use crate::sentences::{headline, summary};
 
 /// The scripts of the HTML report. They show an operation where the text refers to it, step through the events, and
@@ -19,29 +23,91 @@ pub const SCRIPTS: &[&str] = &[include_str!("page.js"), include_str!("moments.js
 /// Renders the complete HTML report.
 pub(crate) fn html(context: &ReportContext<'_>) -> String {
     let page = Page { title: &headline::title(context), style: "", scripts: SCRIPTS, allows_forms: false };
-    let chapters = html! { @for chapter in outline::chapters(context) { (chapter_html(&chapter)) } };
-    page.render(Some("report"), &header_html(context), &chapters)
+    let account = context.account();
+    let lead = headline::lead(context, account.as_ref());
+    let timeline_place = match (&account, &lead) {
+        (Some(_), _) => TimelinePlace::Collapsed,
+        (None, Some(_)) => TimelinePlace::Top,
+        (None, None) => TimelinePlace::Section,
+    };
+
+    let header = header_html(context, account.as_ref(), lead.as_deref());
+    let chapters = html! { @for chapter in outline::chapters(context, timeline_place) { (chapter_html(&chapter)) } };
+    page.render(Some("report"), &header, &chapters)
 }
 
-fn header_html(context: &ReportContext<'_>) -> Markup {
+/// Renders the figure of the account next to its cause, for another page.
+pub(crate) fn cause_html(context: &ReportContext<'_>) -> Option<Markup> {
+    let account = context.account()?;
+    let cause = summary::lines(context, Some(&account)).into_iter().find(|line| !line.steps.is_empty())?;
+    let sentences = SentenceStyle { names: ValueNames::new(context, &account), scope: LinkScope::default() };
+
+    Some(html! {
+        div.overview {
+            (account::render_with_caption(context, &account, &sentences.names, &cause.steps))
+            div { (sentences.line_html(&cause)) }
+        }
+    })
+}
+
+fn header_html(context: &ReportContext<'_>, account: Option<&Account<'_>>, lead: Option<&str>) -> Markup {
     let (class, verdict) = headline::badge(context);
-    // The summary links to the operations of the first counterexample.
-    let scope = counterexample::first_link_scope(context);
-    let link_prefix_for = |index| scope.operations.contains(&index).then(|| scope.prefix.clone());
+    let lines = summary::lines_for_file(context, account);
+    let steps = lines.iter().map(|line| line.steps.as_slice()).find(|steps| !steps.is_empty()).unwrap_or_default();
+    let sentences = SentenceStyle {
+        names: account.map(|account| ValueNames::new(context, account)).unwrap_or_default(),
+        scope: counterexample::first_link_scope(context),
+    };
+
     html! {
         p.run { span class=(format!("badge {class}")) { (verdict) } " " (context.run_label()) }
         h1 { (headline::heading(context)) }
-        dl.summary {
-            @for (label, line) in summary::lines_for_file(context) {
-                dt { (label) }
-                dd {
-                    @if label != summary::CODE_LABEL {
-                        (render_with_code(&line, link_prefix_for))
-                    } @else if let Some(url) = summary::code_url(context) {
-                        a href=(url) { code { (line) } }
-                    } @else {
-                        code { (line) }
+        @if let Some(lead) = lead { p.opening { (sentences.html(lead)) } }
+        div.overview[account.is_some()] {
+            @if let Some(account) = account {
+                (account::render_with_caption(context, account, &sentences.names, steps))
+            } @else if let Some(timeline) = lead.and_then(|_| counterexample::first_timeline(context, steps)) {
+                (block_html(&timeline, &sentences.scope))
+            }
+            dl.summary {
+                @for line in &lines {
+                    dt { (line.label) }
+                    dd {
+                        @if line.label != summary::CODE_LABEL {
+                            (sentences.line_html(line))
+                        } @else if let Some(url) = summary::code_url(context) {
+                            a href=(url) { code { (line.text) } }
+                        } @else {
+                            code { (line.text) }
+                        }
                     }
+                }
+            }
+        }
+    }
+}
+
+/// Renders the sentences of the summary, with named values and with links to the operations in `scope`.
+struct SentenceStyle {
+    names: ValueNames,
+    scope: LinkScope,
+}
+
+impl SentenceStyle {
+    fn line_html(&self, line: &SummaryLine) -> Markup {
+        html! {
+            (self.html(&line.text))
+            @if !line.steps.is_empty() { ol.cause { @for step in &line.steps { li { (self.html(&step.text)) } } } }
+        }
+    }
+
+    fn html(&self, text: &str) -> Markup {
+        let link_prefix_for = |index| self.scope.operations.contains(&index).then(|| self.scope.prefix.clone());
+        html! {
+            @for part in self.names.split(text) {
+                @match part {
+                    Part::Text(text) => (render_with_code(text, link_prefix_for)),
+                    Part::Value(named) => (account::render_chip(named)),
                 }
             }
         }

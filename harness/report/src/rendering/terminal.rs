@@ -6,6 +6,7 @@ use textwrap::{Options, WordSeparator, WordSplitter, wrap};
 
 use super::document::{Block, Section, TextFragment, split_references};
 use super::outline;
+use super::sections::counterexample::TimelinePlace;
 use super::table::Table;
 use super::table::captioned::CaptionedTable;
 use crate::facts::context::ReportContext;
@@ -38,10 +39,13 @@ pub(crate) fn render(context: &ReportContext<'_>, options: TerminalOptions) -> S
     let verdict = writer.styled(&verdict_style(overall), overall.label());
     writer.buffer.replace_range(..overall.label().len(), &verdict);
     writer.write_heading(&headline::heading(context));
-    for (name, line) in summary::lines(context) {
-        writer.write_paragraph(&format!("{name:<9} {line}"), "", "          ");
+    for line in summary::lines(context, context.account().as_ref()) {
+        for (position, text) in line.plain_lines().iter().enumerate() {
+            let label = if position == 0 { line.label } else { "" };
+            writer.write_paragraph(text, &format!("{label:<10}"), "          ");
+        }
     }
-    let sections = outline::chapters(context).into_iter().flat_map(|chapter| chapter.sections);
+    let sections = outline::chapters(context, TimelinePlace::Section).into_iter().flat_map(|chapter| chapter.sections);
     for Section { id, title, blocks, is_collapsed: is_folded } in sections {
         if !is_folded && !OMITTED_SECTIONS.contains(&id) {
             writer.write_heading(&title);

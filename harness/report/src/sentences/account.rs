@@ -8,7 +8,7 @@ use netsplit_runtime::annotations::Role;
 use netsplit_runtime::annotations::storage::StoredValue;
 
 use super::formatting::{format_count, format_list, format_timestamp, strip_url_hosts, truncate_to};
-use super::protocol_trace::TimedSentence;
+use super::step::Step;
 use crate::facts::account::scene::client_key;
 use crate::facts::account::{Account, Fact, FactKind, Holder, Obstacle, Origin, Reading};
 use crate::facts::replicas::{Durability, contains_word};
@@ -17,18 +17,24 @@ const MAX_VALUE_CHARS: usize = 60;
 const MAX_ITEMS: usize = 3;
 
 impl Account<'_> {
-    /// Returns one sentence for each fact for which `is_wanted` returns true.
-    pub(crate) fn sentences(&self, is_wanted: impl Fn(&FactKind) -> bool) -> Vec<TimedSentence> {
-        self.facts
-            .iter()
-            .filter(|fact| is_wanted(&fact.kind))
-            .map(|fact| (self.sort_time(fact), self.sentence(fact)))
-            .collect()
+    /// Returns one step for each fact for which `is_wanted` returns true.
+    pub(crate) fn steps(&self, is_wanted: impl Fn(&FactKind) -> bool) -> Vec<Step> {
+        let to_step = |fact: &Fact| {
+            let host = match &fact.kind {
+                FactKind::Consulted { readings, .. } => readings.last().map_or(&fact.hosts[0], |reading| &reading.host),
+                _ => &fact.hosts[0],
+            };
+            Step {
+                is_first_of_instant: self.precedes_change(fact),
+                ..Step::on_host(fact.at, host, self.sentence(fact))
+            }
+        };
+        self.facts.iter().filter(|fact| is_wanted(&fact.kind)).map(to_step).collect()
     }
 
-    /// A read of a value that changed at the same instant came before that change.
-    fn sort_time(&self, fact: &Fact) -> Duration {
-        let FactKind::Consulted { readings, .. } = &fact.kind else { return fact.at };
+    /// Returns whether the fact is a read of a value that changed at the same instant.
+    fn precedes_change(&self, fact: &Fact) -> bool {
+        let FactKind::Consulted { readings, .. } = &fact.kind else { return false };
         let precedes_change = |reading: &Reading| {
             let mut copies =
                 self.replicas.iter().filter(|replica| replica.name == reading.host).flat_map(|replica| &replica.copies);
@@ -39,13 +45,13 @@ impl Account<'_> {
                     && !copy.period.is_empty()
             })
         };
-        fact.at.saturating_sub(Duration::from_nanos(readings.iter().any(precedes_change).into()))
+        readings.iter().any(precedes_change)
     }
 
     fn sentence(&self, fact: &Fact) -> String {
         let hosts = format_hosts(&fact.hosts);
         let subject = self.subject();
-        let when = format!("{} {}", if fact.at == fact.until { "At" } else { "By" }, format_timestamp(fact.until));
+        let when = describe_time(fact);
         let restarted = |family: &str| format!("{when}, {hosts} {}, and later restarted", describe_stop(family));
         match &fact.kind {
             FactKind::Acknowledged { write, operation, holders } if write == operation => {
@@ -66,6 +72,12 @@ impl Account<'_> {
             FactKind::Rejected { offered, kept } => {
                 format!("{when}, {hosts} {}.", describe_rejection(&subject, offered, kept))
             }
+            FactKind::Ignored { sender } => {
+                format!("{when}, {subject} reached {hosts} from {sender}, but was not stored there.")
+            }
+            FactKind::Reconnected => {
+                format!("{when}, the partition ended, but {subject} did not reach {hosts} in time.")
+            }
             FactKind::Undelivered(Obstacle::Down) => format!("{hosts} missed {subject} while down."),
             FactKind::Undelivered(Obstacle::Partition) => format!("The partition kept {subject} from {hosts}."),
             FactKind::Undelivered(Obstacle::Loss) => format!("The network lost {subject} on its way to {hosts}."),
@@ -80,11 +92,11 @@ impl Account<'_> {
                 format!("{when}, {hosts} discarded {subject}{}.", describe_sender(origin))
             }
             FactKind::Replaced { by: Some(value), origin } => {
-                let author = origin.operation.map(|index| format!(" from #{index}")).unwrap_or_default();
+                let author = origin.operation.map(|index| format!("#{index}'s value ")).unwrap_or_default();
                 let version = self.missed_version().unwrap_or_default();
                 let value = &self.abridge(value);
                 format!(
-                    "{when}, {hosts} replaced {subject}{version} with {}{author}{}.",
+                    "{when}, {hosts} replaced {subject}{version} with {author}{}{}.",
                     quote(value),
                     describe_sender(origin)
                 )
@@ -123,6 +135,18 @@ impl Account<'_> {
                     self.key_suffix(key)
                 )
             }
+            FactKind::Agreed { value, since, is_final, claim } => {
+                let agreement = self.describe_agreement(fact, value, *since, *is_final);
+                agreement + &claim.map(|index| format!(" Claim #{index} kept the alias.")).unwrap_or_default()
+            }
+            FactKind::StillCached => {
+                format!(
+                    "The run does not show when that entry expired, because {hosts} reported no later change of it."
+                )
+            }
+            FactKind::StillDiffered => {
+                format!("{hosts} still disagreed when the run ended at {}.", format_timestamp(fact.at))
+            }
             FactKind::Decided(text) => format!("{when}, {hosts} {text}."),
             FactKind::Duplicated { sender, operation } => {
                 format!(
@@ -139,12 +163,26 @@ impl Account<'_> {
     }
 
     /// Returns the name of the missed write or log entry.
-    pub(crate) fn subject(&self) -> String {
-        let name = self.facts.iter().find_map(|fact| match fact.kind {
-            FactKind::Acknowledged { write, .. } => Some(format!("#{write}")),
-            _ => None,
-        });
-        name.unwrap_or_else(|| "the entry".to_owned())
+    fn subject(&self) -> String {
+        self.missed_write.map_or_else(|| "the entry".to_owned(), |index| format!("#{index}"))
+    }
+
+    /// Says on which value the replicas agreed after an allowed anomaly.
+    fn describe_agreement(&self, fact: &Fact, value: &StoredValue, since: Duration, is_final: bool) -> String {
+        let time = format_timestamp(since);
+        let hosts = format_hosts(&fact.hosts);
+        let text = quote_text(&self.abridge(value));
+        let mut sentences = vec![match (fact.hosts.len(), is_final) {
+            (1, _) => format!("By {time}, no cache differed from {hosts}, which held {text}."),
+            (_, true) => format!("From {time} until the run ended, {hosts} agreed on {text}."),
+            (_, false) => format!("By {time}, {hosts} agreed on {text}."),
+        }];
+
+        if let Some(missed) = self.missed_value.as_ref().filter(|missed| value.siblings.contains(missed)) {
+            let missed = quote_text(&StoredValue::new(missed));
+            sentences.push(format!("{missed} remained only as a sibling, which a redirect ignores."));
+        }
+        sentences.join(" ")
     }
 
     /// Returns the version of the missed write in parentheses, with a leading space.
@@ -259,8 +297,15 @@ impl Account<'_> {
 
     fn describe_reading(&self, reading: &Reading) -> String {
         let is_reporting = self.replicas.iter().any(|replica| replica.name == reading.host && replica.is_reporting);
-        let absence = if is_reporting { "no value" } else { "nothing that it reported" };
-        let value = reading.value.as_ref().map_or(absence.to_owned(), |value| quote(&self.abridge(value)))
+        let absence = match (is_reporting, self.is_about_counts) {
+            (true, true) => "a count of 0",
+            (true, false) => "no value",
+            (false, _) => "nothing that it reported",
+        };
+        let value = reading
+            .value
+            .as_ref()
+            .map_or(absence.to_owned(), |value| quote(&self.abridge(value)) + &describe_siblings(value))
             + &self.key_suffix(&reading.key);
         let mut entries =
             self.replicas.iter().filter(|replica| replica.name == reading.host).flat_map(|replica| &replica.log);
@@ -281,11 +326,10 @@ impl Account<'_> {
             (Some(value), Some(previous)) if value.visits > 0 => {
                 format!("went from {} to {}", quote(&previous.value), quote(value))
             }
-            (Some(value), _) => format!("stored {}", quote(value)),
+            (Some(value), _) => format!("stored {}{}", quote(value), describe_siblings(value)),
             (None, Some(previous)) => format!("removed {}", quote(&previous.value)),
             (None, None) => "removed the value".to_owned(),
         };
-        let operation = origin.operation.map(|index| format!("during #{index}, ")).unwrap_or_default();
         let followers = match followers {
             [] => String::new(),
             _ => format!(", and {} did so by {}", format_hosts(followers), format_timestamp(fact.until)),
@@ -293,26 +337,29 @@ impl Account<'_> {
         let mut earlier_facts = self.facts.iter().take_while(|other| !std::ptr::eq(*other, fact));
         let is_same_step = |other: &Fact| {
             other.hosts[0] == *host
-                && matches!(&other.kind, FactKind::Changed { origin: earlier, .. } if (earlier.operation, &earlier.sender) == (origin.operation, &origin.sender))
+                && matches!(&other.kind, FactKind::Changed { key: other_key, origin: earlier, .. } if (other_key.as_str(), earlier.operation) == (key, origin.operation))
         };
-        let is_repeat = origin.operation.is_some()
-            && value.is_some_and(|value| value.visits > 0)
-            && earlier_facts.any(is_same_step);
-        let sender = match (&origin.sender, origin.delayed_since) {
-            (Some(sender), None) if is_repeat => format!(" after {sender} sent the same increment again"),
-            (Some(sender), Some(at)) if is_repeat => {
-                format!(
-                    " after another message with the same increment, which {sender} had sent at {}",
-                    format_timestamp(at)
-                )
-            }
-            _ => describe_sender(origin),
+        let operation = match origin.operation {
+            Some(index) if origin.is_belated => format!("for #{index}, which had already completed, "),
+            Some(index) if earlier_facts.any(is_same_step) => format!("again during #{index}, "),
+            Some(index) => format!("during #{index}, "),
+            None => String::new(),
         };
+        let sender = describe_sender(origin);
         format!(
             "At {}, {operation}{host} {action}{}{sender}{followers}.",
             format_timestamp(fact.at),
             self.key_suffix(key)
         )
+    }
+}
+
+fn describe_time(fact: &Fact) -> String {
+    let start = format_timestamp(fact.at);
+    if fact.at == fact.until {
+        format!("At {start}")
+    } else {
+        format!("Between {start} and {}", format_timestamp(fact.until))
     }
 }
 
@@ -374,15 +421,25 @@ pub(crate) fn shorten(text: &str) -> String {
     truncate_to(&strip_url_hosts(text), MAX_VALUE_CHARS)
 }
 
-/// Formats a value with its version. A node's own description, such as `2 visits`, gets no quotes.
+/// Formats a value with its version.
 fn quote(value: &StoredValue) -> String {
+    quote_text(value) + &value.version.as_ref().map(|version| format!(" ({version})")).unwrap_or_default()
+}
+
+/// Formats a value without its version. A node's own description, such as `2 visits`, gets no quotes.
+fn quote_text(value: &StoredValue) -> String {
     let text = describe_value(value);
-    let mut parts = vec![if text.contains([' ', '[']) { text } else { format!("\"{text}\"") }];
-    parts.extend(value.version.as_ref().map(|version| format!("({version})")));
-    if !value.siblings.is_empty() {
-        parts.push(format!("next to \"{}\"", shorten(&value.siblings.join("\", \""))));
+    if text.contains([' ', '[']) { text } else { format!("\"{text}\"") }
+}
+
+/// Returns a phrase with a leading comma about the concurrent values that a replica also keeps.
+fn describe_siblings(value: &StoredValue) -> String {
+    let siblings: Vec<String> = value.siblings.iter().map(|sibling| quote_text(&StoredValue::new(sibling))).collect();
+    match siblings.len() {
+        0 => String::new(),
+        1 => format!(", with {} as a sibling", siblings[0]),
+        _ => format!(", with {} as siblings", format_list(&siblings)),
     }
-    parts.join(" ")
 }
 
 /// Returns a value without its version, or a count in words.

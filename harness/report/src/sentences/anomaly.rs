@@ -1,9 +1,9 @@
 //! The title and description of a violation, in the workload's own terms.
 //!
-//! Checkers provide both through a typed [`Finding`]. For evidence without a finding, the title comes from the
+//! Checkers provide both through a typed `Finding`. For evidence without a finding, the title comes from the
 //! anomaly's stable name and the description is the checker's summary.
 
-use netsplit_checker::finding::{Context, Finding};
+use netsplit_checker::finding::Context;
 use netsplit_checker::{Evidence, Operation};
 use netsplit_diagnosis::recovery::RecoveryAnalysis;
 use netsplit_diagnosis::{exits, monotonic};
@@ -11,7 +11,8 @@ use netsplit_runtime::node::monitor::{Invariant, Observation, Violation};
 
 use super::formatting;
 use super::programs::checks::FailedCheck;
-use crate::facts::account::operations::{MissedWrite, seen_value};
+use crate::facts::account::is_lost_by_all_replicas;
+use crate::facts::account::operations::{MissedWrite, seen_value, unnamed_stale_read};
 use crate::facts::context::ReportContext;
 use crate::facts::counterexample::{find_violation, is_stale_at_every_node, typed_finding};
 use crate::facts::lost_append::LostAppend;
@@ -131,10 +132,13 @@ pub(crate) fn title(context: &ReportContext<'_>, evidence: &Evidence) -> String 
     if LostAppend::find(context, evidence).is_some() {
         return format!("Lost write: {system_name} lost an append of a committed transaction");
     }
-    if is_stale_at_every_node(context, evidence) {
+    let is_lost = is_lost_by_all_replicas(context, evidence);
+    if is_stale_at_every_node(context, evidence)
+        || is_lost && context.account().is_some_and(|account| account.is_kept_as_sibling())
+    {
         return format!("Lost write: no node of {system_name} returns the latest write");
     }
-    if is_lost_by_all_replicas(context, evidence) {
+    if is_lost {
         return format!("Lost write: {system_name} kept no copy of an acknowledged write");
     }
     if unnamed_stale_read(context, evidence).is_some() {
@@ -165,22 +169,6 @@ pub(crate) fn title(context: &ReportContext<'_>, evidence: &Evidence) -> String 
         }
         None => format!("{}: {system_name} failed a check", formatting::capitalize(&anomaly.replace('-', " "))),
     }
-}
-
-/// Returns whether an operation that seems merely stale missed a write of which the account finds no copy.
-fn is_lost_by_all_replicas(context: &ReportContext<'_>, evidence: &Evidence) -> bool {
-    let is_described = context.counterexample().is_some_and(|(_, first)| std::ptr::eq(first, evidence));
-    let seems_stale = evidence.anomaly == "stale-read" || unnamed_stale_read(context, evidence).is_some();
-    is_described && seems_stale && context.account().is_some_and(|account| account.is_write_lost)
-}
-
-/// Recognizes a stale read that the checker could only call not linearizable. The operation returned a value from before
-/// an acknowledged write, and nothing else can have restored that value.
-fn unnamed_stale_read<'r>(context: &ReportContext<'r>, evidence: &Evidence) -> Option<MissedWrite<'r>> {
-    if !typed_finding(context, evidence).is_some_and(Finding::is_fallback) {
-        return None;
-    }
-    MissedWrite::find(context, evidence).filter(|missed| missed.is_stale_read(context))
 }
 
 fn has_unknown_outcome(context: &ReportContext<'_>, evidence: &Evidence) -> bool {

@@ -1,36 +1,56 @@
-//! The `Cause` line: what the recording shows, followed by the flaw of the design.
+//! The `Cause` line: the flaw of the design, and what the recording shows.
 
+use super::programs::checks::FailedCheck;
+use super::step::{self, Step};
 use super::{child_trace, formatting, programs, protocol_trace};
-use crate::facts::account::FactKind;
+use crate::facts::account::{Account, FactKind};
 use crate::facts::attribution::Attribution;
 use crate::facts::classification::AnomalyClass;
 use crate::facts::context::ReportContext;
 use crate::facts::failure_modes;
 
-/// Returns the line, or `None` if nothing is known about the cause.
-pub(crate) fn cause_line(context: &ReportContext<'_>) -> Option<String> {
-    let events = describe_events(context);
-    let flaw = describe_flaw(context, events.is_some());
-    let sentences: Vec<String> =
-        events.or_else(|| programs::cause::cause_line(context)).into_iter().chain(flaw).collect();
-    (!sentences.is_empty()).then(|| sentences.join(" "))
+/// Why a violation happened.
+#[derive(Default)]
+pub(crate) struct Cause {
+    /// The sentences about the design: its flaw, or its reason for allowing the anomaly.
+    pub(crate) flaw: Option<String>,
+    /// The recorded events, in chronological order.
+    pub(crate) steps: Vec<Step>,
 }
 
-/// Describes the account and the protocol steps that the nodes reported, in chronological order.
-pub(crate) fn describe_events(context: &ReportContext<'_>) -> Option<String> {
-    let mut sentences = protocol_trace::describe_steps(context);
-    sentences.extend(child_trace::describe_placement(context));
-    if let Some(account) = context.account() {
+impl Cause {
+    pub(crate) fn new(context: &ReportContext<'_>, account: Option<&Account<'_>>) -> Cause {
+        if let Some(check) = FailedCheck::first(context) {
+            return Cause { flaw: None, steps: check.cause_steps(context) };
+        }
+
+        let steps = reported_steps(context, account);
+        let flaw = describe_flaw(context, !steps.is_empty());
+        Cause { flaw, steps: if steps.is_empty() { programs::cause::steps(context) } else { steps } }
+    }
+
+    /// Returns the steps and the flaw as one paragraph, or `None` if nothing is known about the cause.
+    pub(crate) fn paragraph(self) -> Option<String> {
+        let sentences: Vec<String> = self.steps.into_iter().map(|step| step.text).chain(self.flaw).collect();
+        (!sentences.is_empty()).then(|| sentences.join(" "))
+    }
+}
+
+/// Describes the account and the protocol steps that the nodes reported.
+fn reported_steps(context: &ReportContext<'_>, account: Option<&Account<'_>>) -> Vec<Step> {
+    let mut steps = protocol_trace::describe_steps(context);
+    steps.extend(child_trace::describe_placement(context));
+    if let Some(account) = account {
         // The steps of a protocol already say how the replicas changed.
-        let has_steps = !sentences.is_empty();
+        let has_protocol = !steps.is_empty();
         let is_decision = |kind: &FactKind| matches!(kind, FactKind::Decided(_));
         let is_change = |kind: &FactKind| matches!(kind, FactKind::Changed { .. });
         // A decision precedes the steps and changes that it causes at the same instant.
-        sentences.splice(..0, account.sentences(is_decision));
-        sentences.extend(account.sentences(|kind| !(is_decision(kind) || has_steps && is_change(kind))));
+        steps.splice(..0, account.steps(is_decision));
+        steps.extend(account.steps(|kind| !(is_decision(kind) || has_protocol && is_change(kind))));
     }
-    sentences.sort_by_key(|(at, _)| *at);
-    sentences.into_iter().map(|(_, sentence)| sentence).reduce(|text, next| format!("{text} {next}"))
+    step::sort(&mut steps);
+    steps
 }
 
 /// Names the flaw. The typical course of a failure is a substitute for the events, if the nodes reported none.
@@ -47,6 +67,9 @@ fn describe_flaw(context: &ReportContext<'_>, has_events: bool) -> Option<String
     match (class, cause) {
         // A buggy variant gives up the guarantee that its bug breaks, which does not explain an allowed anomaly.
         _ if context.exceeds_guarantee() && context.case.applicable_claim().weakened => {}
+        (Some(class @ AnomalyClass::TradeOff), Some(cause)) if has_events && attribution.is_none() => {
+            sentences.push(format!("This is {}. {}", class.description(), cause.steps.join(" ")));
+        }
         (Some(class @ AnomalyClass::TradeOff), _) if has_events && attribution.is_none() && !gives_up.is_empty() => {
             sentences.push(format!("This is {}, which gives up {gives_up}.", class.description()));
         }

@@ -5,7 +5,7 @@ use std::time::Duration;
 use netsplit_runtime::annotations::{PlacementChange, PlacementEvent};
 
 use super::formatting;
-use super::protocol_trace::TimedSentence;
+use super::step::Step;
 use crate::facts::context::ReportContext;
 
 /// The maximum number of events to describe.
@@ -15,7 +15,7 @@ const MAX_EVENTS: usize = 4;
 const PREDICTABLE_FAMILIES: &[&str] = &["partition", "one-way", "flapping", "slow", "pause", "crash", "power-loss"];
 
 /// Describes where the child process of the counterexample ran. Other workloads have no such process.
-pub(crate) fn describe_placement(context: &ReportContext<'_>) -> Vec<TimedSentence> {
+pub(crate) fn describe_placement(context: &ReportContext<'_>) -> Vec<Step> {
     let Some((_, evidence)) = context.counterexample() else { return Vec::new() };
     let child = evidence.key.trim_matches('"');
     let culprit = evidence.culprit.and_then(|index| context.operation(index));
@@ -38,7 +38,7 @@ fn describe_events(
     child: &str,
     write_time: Option<Duration>,
     stayed_up: impl Fn(&str, Duration, Duration) -> bool,
-) -> Vec<TimedSentence> {
+) -> Vec<Step> {
     let describe = |(position, event): (usize, &PlacementEvent)| {
         let node = &event.node;
         let is_running = |peer: &str| {
@@ -69,12 +69,12 @@ fn describe_events(
             }
             PlacementChange::Stopped => return None,
         };
-        Some((event.at, format!("At {}, {clause}.", formatting::format_timestamp(event.at))))
+        Some(Step::on_host(event.at, node, format!("At {}, {clause}.", formatting::format_timestamp(event.at))))
     };
-    let sentences: Vec<(Duration, String)> = events.iter().enumerate().filter_map(describe).collect();
+    let sentences: Vec<Step> = events.iter().enumerate().filter_map(describe).collect();
     // The last two events before a write show the instances that may have received it.
     let first = match write_time {
-        Some(write_time) => sentences.partition_point(|(at, _)| *at <= write_time).saturating_sub(2),
+        Some(write_time) => sentences.partition_point(|step| step.at <= write_time).saturating_sub(2),
         None => sentences.len().saturating_sub(MAX_EVENTS),
     };
     sentences.into_iter().skip(first).take(MAX_EVENTS).collect()
@@ -100,7 +100,7 @@ mod tests {
             change,
         });
         let sentences = describe_events(&events, "c2", Some(Duration::from_millis(2585)), |_, _, _| stayed_up);
-        sentences.into_iter().map(|(_, sentence)| sentence).collect::<Vec<_>>().join(" ")
+        sentences.into_iter().map(|step| step.text).collect::<Vec<_>>().join(" ")
     }
 
     #[test]

@@ -11,6 +11,7 @@ use netsplit_runtime::system::Level;
 
 use super::formatting;
 use crate::facts::context::ReportContext;
+use crate::facts::orders::LegalOrder;
 
 /// Returns the steps of the explanation. Each step refers to operations as `#index`.
 pub(crate) fn explanation_steps(
@@ -187,4 +188,14 @@ fn format_conclusion(evidence: &Evidence, culprit: &Operation<'_>) -> String {
             formatting::truncate(&formatting::format_request_and_response(culprit))
         ),
     }
+}
+
+/// Describes the order that the timeline marks.
+pub(crate) fn describe_legal_order(order: &LegalOrder) -> String {
+    let names: Vec<String> = order.operations.iter().map(|index| format!("#{index}")).collect();
+    format!(
+        "A longest legal order of these operations is {}. The result of #{} is impossible after it.",
+        names.join(", "),
+        order.blocked
+    )
 }

@@ -1,14 +1,22 @@
-//! The title of a report, its Observed line, and the result of each checker.
+//! The title of a report, its first sentence, its Observed line, and the result of each checker.
 
 use std::time::Duration;
 
-use netsplit_checker::{Evidence, Verdict};
+use netsplit_checker::{Evidence, Operation, Verdict};
 
-use super::{anomaly, assessment_text, formatting};
+use super::programs::checks::FailedCheck;
+use super::{anomaly, assessment_text, formatting, guarantee};
+use crate::facts::account::Account;
+use crate::facts::account::operations::{MissedWrite, seen_value};
 use crate::facts::classification::AnomalyClass;
 use crate::facts::context::ReportContext;
+use crate::facts::counterexample::{counterexample_operations, typed_finding};
 use crate::judge::{CheckerResult, Overall};
 use crate::recording::StuckNode;
+
+/// The first sentence only counts the operations of a larger counterexample.
+const MAX_NAMED_OPERATIONS: usize = 5;
+const MAX_NAMED_VALUES: usize = 2;
 
 /// Returns the title of the HTML page.
 pub(crate) fn title(context: &ReportContext<'_>) -> String {
@@ -43,6 +51,67 @@ pub(crate) fn heading(context: &ReportContext<'_>) -> String {
         return heading;
     }
     format!("{heading}, checked for {}", assessment_text::guarantees(context.assessment()))
+}
+
+/// Returns the one sentence that introduces the first figure, or `None` if no figure shows the violation at a glance.
+pub(crate) fn lead(context: &ReportContext<'_>, account: Option<&Account<'_>>) -> Option<String> {
+    let (_, evidence) = context.counterexample().filter(|_| FailedCheck::first(context).is_none())?;
+    let is_plain = typed_finding(context, evidence).is_some() && evidence.operations.len() <= MAX_NAMED_OPERATIONS;
+    if account.is_none() && !is_plain {
+        return None;
+    }
+    if evidence.operations.is_empty() {
+        return account.map(|_| {
+            format!("{}.", formatting::capitalize(&formatting::truncate_to(&evidence.summary, MAX_REASON_CHARS)))
+        });
+    }
+
+    let culprit = evidence.culprit.and_then(|index| context.operation(index));
+    // A write that merely overlaps another was not clearly missed.
+    let missed = MissedWrite::find(context, evidence);
+    let missed = missed.filter(|missed| evidence.anomaly != "non-linearizable" || missed.is_stale_read(context));
+    let sentence = match (missed, culprit.and_then(describe_plain_read)) {
+        (Some(MissedWrite { write, value, observer, .. }), _) => {
+            let name = name_operation(&observer);
+            let observation = describe_plain_read(&observer).unwrap_or_else(|| format!("{name} did not see it"));
+            let value =
+                if value.parse::<i64>().is_ok() { value } else { format!("\"{}\"", formatting::truncate(&value)) };
+            format!("Operation #{} wrote {value}, but {observation}.", write.index())
+        }
+        (None, Some(observation)) if (1..=MAX_NAMED_VALUES).contains(&evidence.legal.len()) => {
+            let legal_values = formatting::truncate(&evidence.legal.join(" or "));
+            format!("{}, but the other operations allow only {legal_values}.", formatting::capitalize(&observation))
+        }
+        (None, Some(observation)) => {
+            format!("{}, which violates {}.", formatting::capitalize(&observation), guarantee::for_run(context).name)
+        }
+        (None, None) => {
+            let operations = counterexample_operations(context, evidence);
+            let names: Vec<String> = operations.iter().map(|operation| format!("#{}", operation.index())).collect();
+            let subject = if names.len() > MAX_NAMED_OPERATIONS {
+                format!("{} operations", names.len())
+            } else {
+                formatting::format_list(&names)
+            };
+            format!("The results of {subject} violate {}.", guarantee::for_run(context).name)
+        }
+    };
+    Some(formatting::strip_url_hosts(&sentence))
+}
+
+/// Returns a phrase such as `read #4 at n1`.
+fn name_operation(operation: &Operation<'_>) -> String {
+    let function = if operation.f() == "txn" { "transaction".to_owned() } else { formatting::truncate(operation.f()) };
+    let node = operation.invocation.node.as_deref().map(|node| format!(" at {node}")).unwrap_or_default();
+    format!("{function} #{}{node}", operation.index())
+}
+
+/// Returns a clause such as `read #4 at n1 returned 0`, if the operation is a read of a single value.
+fn describe_plain_read(read: &Operation<'_>) -> Option<String> {
+    let value =
+        seen_value(read).filter(|value| read.f() == "read" && value.as_list().is_none() && value.as_map().is_none())?;
+    let result = if value.is_nil() { "no value".to_owned() } else { formatting::truncate(&value.to_string()) };
+    Some(format!("{} returned {result}", name_operation(read)))
 }
 
 /// Returns the CSS class and the text of the verdict badge. It also says if an anomaly is not a bug.

@@ -6,11 +6,11 @@
 //! | [`guarantee`], [`assessment_text`] | The checked guarantee, and the scope of the verdict |
 //! | [`anomaly`], [`explanation`], [`unrecovered`] | The violation |
 //! | [`fault_text`], [`trigger`] | The faults, and which of them the failure needs |
-//! | [`cause`] | The steps that led to the violation, and the flaw of the design |
+//! | [`cause`], [`step`] | The steps that led to the violation, and the flaw of the design |
 //! | [`account`], [`protocol_trace`], [`transaction_trace`], [`child_trace`] | The steps of a simulated system |
 //! | [`programs`] | The steps, rules and logs of real programs |
 //! | [`fixes`] | The fix, and its result on this run |
-//! | [`formatting`], [`labels`] | Times, operations and the name of the run |
+//! | [`formatting`], [`labels`], [`value_names`] | Times, operations, and the names of the run and its values |
 
 pub(crate) mod account;
 pub(crate) mod anomaly;
@@ -25,8 +25,10 @@ pub(crate) mod guarantee;
 pub(crate) mod headline;
 mod labels;
 pub(crate) mod programs;
-pub(crate) mod protocol_trace;
+mod protocol_trace;
+pub(crate) mod step;
 pub(crate) mod summary;
 mod transaction_trace;
 pub(crate) mod trigger;
 mod unrecovered;
+pub(crate) mod value_names;

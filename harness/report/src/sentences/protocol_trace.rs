@@ -6,6 +6,7 @@ use std::time::Duration;
 use netsplit_runtime::annotations::{ProtocolEvent, ProtocolStep};
 
 use super::formatting::{format_count, format_list, format_timestamp};
+use super::step::Step;
 use super::transaction_trace;
 use crate::facts::context::ReportContext;
 use crate::facts::counterexample::Scope;
@@ -14,11 +15,8 @@ use crate::facts::transactions;
 /// The maximum number of sentences about each kind of step. The most recent sentences are kept.
 const MAX_SENTENCES: usize = 2;
 
-/// A sentence and the time to which it refers.
-pub(crate) type TimedSentence = (Duration, String);
-
 /// Describes the reported protocol steps that concern the counterexample.
-pub(crate) fn describe_steps(context: &ReportContext<'_>) -> Vec<TimedSentence> {
+pub(crate) fn describe_steps(context: &ReportContext<'_>) -> Vec<Step> {
     let Some(scope) = Scope::new(context) else { return Vec::new() };
     let events = &context.recording.contents.annotations.protocol_events;
     let events = &events[..events.partition_point(|event| event.at <= scope.end)];
@@ -39,7 +37,7 @@ fn keep_most_recent<T>(mut sentences: Vec<T>) -> Vec<T> {
 }
 
 /// Describes each recovery that ignored the end of a log.
-fn describe_ignored_logs(events: &[ProtocolEvent]) -> Vec<TimedSentence> {
+fn describe_ignored_logs(events: &[ProtocolEvent]) -> Vec<Step> {
     let mut previous_sizes: BTreeMap<&str, usize> = BTreeMap::new();
     let sentences = events.iter().filter_map(|event| {
         let ProtocolStep::IgnoredLogTail { bytes } = event.step else { return None };
@@ -52,18 +50,18 @@ fn describe_ignored_logs(events: &[ProtocolEvent]) -> Vec<TimedSentence> {
                 format_count(bytes - previous_size, "byte")
             ),
         };
-        Some((event.at, sentence))
+        Some(Step::on_host(event.at, node, sentence))
     });
     sentences.collect()
 }
 
 /// Names the replicas that a node stood in for during each operation of the counterexample.
-fn describe_stand_ins(context: &ReportContext<'_>, scope: &Scope<'_, '_>) -> Vec<TimedSentence> {
+fn describe_stand_ins(context: &ReportContext<'_>, scope: &Scope<'_, '_>) -> Vec<Step> {
     let sentences = scope.operations.iter().filter_map(|operation| {
         let steps =
             context.protocol_steps().filter(|(event, _)| event.at <= context.end_time(operation).min(scope.end));
-        let replicas = steps.filter_map(|(event, index)| match &event.step {
-            ProtocolStep::StoodIn(replica) if index == Some(operation.index()) => Some(&**replica),
+        let replicas = steps.filter_map(|(event, parents)| match &event.step {
+            ProtocolStep::StoodIn(replica) if parents.operation == Some(operation.index()) => Some(&**replica),
             _ => None,
         });
         let replicas: Vec<&str> = replicas.collect::<BTreeSet<_>>().into_iter().collect();
@@ -73,22 +71,22 @@ fn describe_stand_ins(context: &ReportContext<'_>, scope: &Scope<'_, '_>) -> Vec
             operation.index(),
             format_list(&replicas)
         );
-        Some((operation.invocation.time, sentence))
+        Some(Step::on_host(operation.invocation.time, node, sentence))
     });
     sentences.collect()
 }
 
 /// Names the replicas whose hints were dropped by the node that served a lost write.
-fn describe_dropped_hints(context: &ReportContext<'_>, scope: &Scope<'_, '_>) -> Option<TimedSentence> {
+fn describe_dropped_hints(context: &ReportContext<'_>, scope: &Scope<'_, '_>) -> Option<Step> {
     scope.operations.iter().filter(|operation| operation.f() != "read").find_map(|write| {
         let node = write.invocation.node.as_deref()?;
         let mut drop_times: BTreeMap<&str, Duration> = BTreeMap::new();
         let mut stand_ins = BTreeSet::new();
-        for (event, index) in
+        for (event, parents) in
             context.protocol_steps().filter(|(event, _)| &*event.node == node && event.at <= scope.end)
         {
             match &event.step {
-                ProtocolStep::StoodIn(replica) if index == Some(write.index()) => {
+                ProtocolStep::StoodIn(replica) if parents.operation == Some(write.index()) => {
                     stand_ins.insert(replica);
                 }
                 ProtocolStep::DroppedHints(replica) if stand_ins.contains(replica) => {
@@ -100,6 +98,8 @@ fn describe_dropped_hints(context: &ReportContext<'_>, scope: &Scope<'_, '_>) ->
         let at = *drop_times.values().max()?;
         let time = format_timestamp(at);
         let replicas = format_list(&drop_times.into_keys().collect::<Vec<_>>());
-        Some((at, format!("By {time}, {node} had dropped writes that it held for {replicas} after a failed delivery.")))
+        let sentence =
+            format!("By {time}, {node} had dropped writes that it held for {replicas} after a failed delivery.");
+        Some(Step::on_host(at, node, sentence))
     })
 }

@@ -2,20 +2,44 @@
 
 use netsplit_diagnosis::recovery;
 
+use super::cause::Cause;
 use super::programs::checks::FailedCheck;
-use super::{assessment_text, cause, fixes, formatting, guarantee, headline, trigger, unrecovered};
+use super::step::Step;
+use super::{assessment_text, fixes, formatting, guarantee, headline, trigger, unrecovered};
+use crate::facts::account::Account;
 use crate::facts::context::ReportContext;
 use crate::facts::failure_modes;
 use crate::judge::Overall;
 
-/// The label and the text of a summary line.
-pub(crate) type SummaryLine = (&'static str, String);
+/// An entry of the summary.
+pub(crate) struct SummaryLine {
+    pub(crate) label: &'static str,
+    /// The text, which may be empty if there are steps.
+    pub(crate) text: String,
+    /// The numbered list that follows the text.
+    pub(crate) steps: Vec<Step>,
+}
+
+impl SummaryLine {
+    /// Returns the text and the numbered steps, each on its own line.
+    pub(crate) fn plain_lines(&self) -> Vec<String> {
+        let steps = (1..).zip(&self.steps).map(|(number, step)| format!("{number}. {}", step.text));
+        std::iter::once(self.text.clone()).filter(|text| !text.is_empty()).chain(steps).collect()
+    }
+}
+
+const CAUSE_LABEL: &str = "Cause";
 
 /// The label of the line that gives the location of a deliberate bug.
 pub(crate) const CODE_LABEL: &str = "Code";
 
 /// Returns all summary lines that apply to the run.
-pub(crate) fn lines(context: &ReportContext<'_>) -> Vec<SummaryLine> {
+pub(crate) fn lines(context: &ReportContext<'_>, account: Option<&Account<'_>>) -> Vec<SummaryLine> {
+    let mut cause = if context.has_violation() { Cause::new(context, account) } else { Cause::default() };
+    for step in &mut cause.steps {
+        step.text = formatting::strip_url_hosts(&step.text);
+    }
+
     let observed = headline::observed_line(context);
     let starts_with_node = context.case.nodes.iter().any(|node| observed.split([' ', '\'']).next() == Some(node));
     let observed_text = format!("{}.", if starts_with_node { observed } else { formatting::capitalize(&observed) });
@@ -28,22 +52,27 @@ pub(crate) fn lines(context: &ReportContext<'_>) -> Vec<SummaryLine> {
         Overall::Valid if !context.case.applicable_claim().weakened => {
             lines.push(("Trade-off", format!("This design gives up {}.", context.case.system.gives_up)));
         }
-        Overall::Invalid | Overall::Liveness => lines.extend(explanation_lines(context)),
+        Overall::Invalid | Overall::Liveness => lines.extend(explanation_lines(context, &cause)),
         Overall::Valid | Overall::Vacuous | Overall::Unknown => {}
     }
     let recovery_time = recovery::describe_recovery_time(context.case, context.recording, context.results);
     lines.extend(recovery_time.map(|text| ("Recovery", format!("{}.", formatting::capitalize(&text)))));
     let guesses = netsplit_diagnosis::guesses::describe_all(context.recording);
     lines.extend(guesses.into_iter().map(|guess| ("Guess", format!("{guess}."))));
-    lines.into_iter().map(|(label, text)| (label, formatting::strip_url_hosts(&text))).collect()
+
+    let to_line = |(label, text): (&'static str, String)| {
+        let steps = if label == CAUSE_LABEL { cause.steps.clone() } else { Vec::new() };
+        SummaryLine { label, text: formatting::strip_url_hosts(&text), steps }
+    };
+    lines.into_iter().map(to_line).collect()
 }
 
 /// Returns the lines about the limits of a pass.
-fn assessment_lines(context: &ReportContext<'_>) -> Vec<SummaryLine> {
+fn assessment_lines(context: &ReportContext<'_>) -> Vec<(&'static str, String)> {
     let assessment = context.assessment();
     let to_line = |(label, result): (&'static str, String)| (label, format!("{}.", capitalize_result(&result)));
 
-    let mut lines: Vec<SummaryLine> = assessment_text::standard_rows(assessment).into_iter().map(to_line).collect();
+    let mut lines: Vec<_> = assessment_text::standard_rows(assessment).into_iter().map(to_line).collect();
     lines.extend(assessment_text::excluded_faults(assessment).map(|sentence| ("Limit", sentence)));
     lines
 }
@@ -55,15 +84,15 @@ fn capitalize_result(result: &str) -> String {
 
 /// Returns the summary lines for a report file. A file outlives changes to the source code, so it locates a bug by its
 /// marker comment instead of its line number.
-pub(crate) fn lines_for_file(context: &ReportContext<'_>) -> Vec<SummaryLine> {
-    let mut lines = lines(context);
+pub(crate) fn lines_for_file(context: &ReportContext<'_>, account: Option<&Account<'_>>) -> Vec<SummaryLine> {
+    let mut lines = lines(context, account);
     if let Some(bug) = failure_modes::deliberate_bug(context)
-        && let Some((_, location)) = lines.iter_mut().find(|(label, _)| *label == CODE_LABEL)
+        && let Some(line) = lines.iter_mut().find(|line| line.label == CODE_LABEL)
     {
-        *location = format!("{}, at the comment that names {}", bug.path, bug.system);
+        line.text = format!("{}, at the comment that names {}", bug.path, bug.system);
     }
-    if let Some((_, trigger)) = lines.iter_mut().find(|(label, _)| *label == "Trigger") {
-        trigger.extend(describe_removed_nodes(context));
+    if let Some(trigger) = lines.iter_mut().find(|line| line.label == "Trigger") {
+        trigger.text.extend(describe_removed_nodes(context));
     }
     lines
 }
@@ -96,14 +125,15 @@ fn describe_quorums(context: &ReportContext<'_>) -> Option<String> {
 }
 
 /// Returns the lines that explain a failure.
-fn explanation_lines(context: &ReportContext<'_>) -> Vec<SummaryLine> {
+fn explanation_lines(context: &ReportContext<'_>, cause: &Cause) -> Vec<(&'static str, String)> {
     let mut lines = vec![("Trigger", trigger::trigger(context))];
-    if let Some(check) = FailedCheck::first(context) {
-        lines.extend(check.cause_line(context).map(|cause| ("Cause", cause)));
+    lines.extend(unrecovered::error_line(context).map(|error| ("Error", error)));
+    if cause.flaw.is_some() || !cause.steps.is_empty() {
+        lines.push((CAUSE_LABEL, cause.flaw.clone().unwrap_or_default()));
+    }
+    if FailedCheck::first(context).is_some() {
         return lines;
     }
-    lines.extend(unrecovered::error_line(context).map(|error| ("Error", error)));
-    lines.extend(cause::cause_line(context).map(|cause| ("Cause", cause)));
 
     let bug = failure_modes::deliberate_bug(context);
     let known_cause = failure_modes::find_cause(context);

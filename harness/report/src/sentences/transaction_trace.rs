@@ -7,17 +7,13 @@ use netsplit_runtime::annotations::TransactionStep;
 use netsplit_runtime::node::monitor::Invariant;
 
 use super::formatting::{format_list, format_timestamp};
-use super::protocol_trace::TimedSentence;
+use super::step::Step;
 use crate::facts::context::ReportContext;
 use crate::facts::counterexample::find_violation;
 use crate::facts::transactions::Transaction;
 
 /// Describes the steps up to the time `end`.
-pub(super) fn describe(
-    context: &ReportContext<'_>,
-    transaction: &Transaction<'_>,
-    end: Duration,
-) -> Vec<TimedSentence> {
+pub(super) fn describe(context: &ReportContext<'_>, transaction: &Transaction<'_>, end: Duration) -> Vec<Step> {
     let participants = transaction.participants();
     let prepare_time = transaction.events(TransactionStep::Prepared).map(|event| event.at).max().unwrap_or_default();
     let name = match transaction.client_operation(context) {
@@ -30,8 +26,9 @@ pub(super) fn describe(
         format_list(&participants),
         format_timestamp(prepare_time)
     );
-    let event_sentence = |at, node: &str, action| (at, format!("At {}, {node} {action}.", format_timestamp(at)));
-    let mut sentences = vec![(prepare_time, introduction)];
+    let event_sentence =
+        |at, node: &str, action| Step::on_host(at, node, format!("At {}, {node} {action}.", format_timestamp(at)));
+    let mut sentences = vec![Step::on_host(prepare_time, transaction.coordinator, introduction)];
     for (step, event) in &transaction.steps {
         let action = match step {
             TransactionStep::Prepared => continue,
@@ -58,7 +55,11 @@ pub(super) fn describe(
                 .iter()
                 .all(|step| transaction.time_of(node, *step).is_none())
         {
-            sentences.push((end, format!("{node} had not applied its part by {}.", format_timestamp(end))));
+            sentences.push(Step::on_host(
+                end,
+                node,
+                format!("{node} had not applied its part by {}.", format_timestamp(end)),
+            ));
         }
     }
     sentences

@@ -4,6 +4,7 @@ use netsplit_runtime::system::Level;
 
 use super::fault_text::FaultWindow;
 use super::formatting;
+use crate::facts::account::is_lost_write;
 use crate::facts::context::ReportContext;
 use crate::judge::Overall;
 use crate::judge::experiment::{Change, Experiment};
@@ -124,7 +125,11 @@ pub(crate) fn describe_outcome(context: &ReportContext<'_>, experiment: &Experim
     if experiment.shows {
         return "the violation still occurs".to_owned();
     }
-    let anomaly = context.counterexample().map_or("stuck", |(_, evidence)| evidence.anomaly.as_str());
+    let anomaly = match context.counterexample() {
+        Some((_, evidence)) if is_lost_write(context, evidence) => "lost",
+        Some((_, evidence)) => &evidence.anomaly,
+        None => "stuck",
+    };
     match (anomaly, experiment.overall) {
         // The run has several anomalies. The experiment checked for only one, which may not be the anomaly in the
         // counterexample.

@@ -49,6 +49,13 @@ fn is_value(text: &str, value: &StoredValue) -> bool {
     }
 }
 
+/// Like [`is_value`], but for any version.
+fn has_value(text: &str, value: &StoredValue) -> bool {
+    let mut value = value.clone();
+    value.version = None;
+    is_value(text, &value)
+}
+
 impl Oracle<'_, '_> {
     /// Returns the times at which the history says that the nemesis stopped a host.
     fn stops(&self, host: &str) -> impl Iterator<Item = Duration> {
@@ -255,6 +262,26 @@ impl Oracle<'_, '_> {
                         before.iter().all(|before| held(stop).is_some_and(|text| is_value(text, before)))
                     }),
                 )
+            }
+            FactKind::Ignored { .. } => {
+                ("ignored", self.has_message(MessageEvent::Deliver, host, at, until) && !self.serves_write(host, at))
+            }
+            FactKind::Agreed { value, since, is_final, .. } => {
+                let holds = |at| self.values(host, at).values().any(|text| has_value(text, value));
+                ("agreed", holds(*since) && holds(at) && (!is_final || holds(self.context.end)))
+            }
+            FactKind::StillCached => {
+                ("still cached", self.values(host, at).values().any(|text| text.contains("a copy of")))
+            }
+            FactKind::StillDiffered => {
+                let differs = |other: &String| self.values(other, at) != self.values(host, at);
+                ("still differed", at == self.context.end && fact.hosts.iter().any(differs))
+            }
+            FactKind::Reconnected => {
+                let mut events = self.context.recording.history.events.iter();
+                let is_healed =
+                    events.any(|event| event.f.starts_with("heal") && event.time.abs_diff(at).as_millis() <= 5);
+                ("reconnected", is_healed && !self.has_write(host, at))
             }
             FactKind::Overlooked => ("overlooked", self.has_write(host, at)),
             FactKind::Conflicted { key, value, .. } => {

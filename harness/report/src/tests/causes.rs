@@ -138,7 +138,7 @@ fn a_summary_names_the_deciding_event() {
         ("wall-clock-pause", "leader/voter.rs"),
         (
             "delayed-original",
-            "a count of 3 after another message with the same increment, which n2 had sent at 5.530 s",
+            "again during #4, redis went from a count of 2 to a count of 3 after a late message that n2 had sent at 5.530 s",
         ),
         ("repeated-create", "started later but did not see it"),
         ("repeated-create", "as in quorum-lww"),
@@ -146,7 +146,13 @@ fn a_summary_names_the_deciding_event() {
     ] {
         let Trial { case, recording, results } = &run_plan(name);
         let report = Report { case, recording, results, replay: "", frequency: None };
-        let text: String = report.summary().into_iter().map(|(_, line)| line).chain([report.heading()]).collect();
+        let text: String = report
+            .summary()
+            .into_iter()
+            .map(|(_, line)| line)
+            .chain([report.heading()])
+            .chain(report.cause())
+            .collect();
         assert!(text.contains(expected), "{name}: {text}");
     }
 }

@@ -84,7 +84,8 @@ fn every_buggy_variant_has_a_location_and_a_fix_that_leads_to_a_correct_implemen
         assert!(sample.report().summary().iter().all(|(label, _)| *label != "Code"), "the bug is not confirmed");
         let mut context = ReportContext::new(&sample.report());
         context.attribution = Some(Attribution::Confirmed(sample.case.system, bug)).into();
-        let summary: BTreeMap<_, _> = crate::sentences::summary::lines(&context).into_iter().collect();
+        let summary: BTreeMap<_, _> =
+            crate::sentences::summary::lines(&context, None).into_iter().map(|line| (line.label, line.text)).collect();
         assert_eq!(summary["Code"], format!("{}:{}", bug.path, bug.line));
         let fix = &summary["Fix"];
         let fix_parts = ["The correct implementation", "The variant", " for this fix, and"]

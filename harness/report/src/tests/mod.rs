@@ -1,5 +1,7 @@
 //! Tests that render a small sample run in every report format.
 
+mod account_figure;
+mod allowed;
 mod attribution;
 mod causes;
 mod classes;

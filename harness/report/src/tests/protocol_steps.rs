@@ -11,7 +11,7 @@ use crate::facts::context::ReportContext;
 use crate::pipeline::Trial;
 use crate::plan::case::Case;
 use crate::registry::Registry;
-use crate::sentences::cause;
+use crate::sentences::cause::Cause;
 use crate::{Report, untrusted};
 
 fn parse_time(seconds: &str) -> Duration {
@@ -65,7 +65,7 @@ fn sentences_about_protocol_steps_match_the_recording() {
         let Trial { case, recording, results } =
             &Trial::run(Case::from_plan(plan, &Registry::builtin()).unwrap()).unwrap();
         let context = ReportContext::new(&Report { case, recording, results, replay: "", frequency: None });
-        let text = cause::describe_events(&context).unwrap();
+        let text = Cause { flaw: None, ..Cause::new(&context, context.account().as_ref()) }.paragraph().unwrap();
         checked_kinds.extend(text.split(". ").filter_map(|sentence| check_sentence(&context, sentence)));
     }
     assert_eq!(checked_kinds, BTreeSet::from(["applied", "coordinated", "elected", "restarted", "stood in"]));

@@ -17,6 +17,7 @@ use crate::plan::case::Case;
 use crate::recording::log;
 use crate::registry::Registry;
 use crate::sentences::formatting;
+use crate::sentences::value_names::ValueNames;
 
 #[path = "account_oracle.rs"]
 pub(super) mod account_oracle;
@@ -102,8 +103,13 @@ fn statements_about_time_and_node_state_match_the_recording() {
         println!("checking {}", context.run_label());
         let account = context.account().expect("the nodes report their state");
         checked_kinds.extend(account_oracle::check(&context, &account).unwrap());
-        for (_, sentence) in account.sentences(|_| true) {
-            assert!(markdown.contains(&crate::escaped_for_markdown(&sentence)), "{sentence}");
+        let names = ValueNames::new(&context, &account);
+        let with_values = names.all().iter().fold(markdown.clone(), |text, named| {
+            let value = format!("\"{}\"", crate::formatting::strip_url_hosts(&named.value));
+            text.replace(&format!("**{}**", named.name), &crate::escaped_for_markdown(&value))
+        });
+        for step in account.steps(|_| true) {
+            assert!(with_values.contains(&crate::escaped_for_markdown(&step.text)), "{}", step.text);
         }
         check_faults(&context, &mut checked_kinds);
         check_event_rows(&context, &markdown, &mut checked_kinds);

@@ -45,8 +45,8 @@ fn stale_read_after_two_writes(second_write_ms: u64) -> SampleRun {
 fn no_value_is_called_the_newest_after_concurrent_writes() {
     for (second_write_ms, index) in [(130, 2), (110, 1)] {
         let cause = summary_line(&stale_read_after_two_writes(second_write_ms), "Cause").unwrap();
-        let acknowledgment = format!("At 0.140 s, when n1 acknowledged #{index}, n2 had it.");
-        assert_eq!(cause, acknowledgment + " At 0.200 s, #4 consulted only n1, which held \"old\".");
+        let acknowledgment = format!("1. At 0.140 s, when n1 acknowledged #{index}, n2 had it.");
+        assert_eq!(cause, acknowledgment + "\n2. At 0.200 s, #4 consulted only n1, which held \"old\".");
     }
 }
 
@@ -62,7 +62,7 @@ fn a_stale_read_is_blamed_on_a_partition_only_if_the_partition_spans_the_read() 
         let fault = Fault::Cut { sides: vec![vec!["n1".into()], vec!["n2".into()]], kind: CutKind::Drop };
         sample.case.plan.schedule = vec![Step { id: 1, at_ms: 125, lasts_ms: end_ms - 125, mid_sync: false, fault }];
         sample.results.effects[0].window_ms = (125, end_ms);
-        programs::cause::cause_line(&ReportContext::new(&sample.report())).unwrap()
+        program_cause(&sample)
     };
     let conclusion = "During #4, n2 could not reach n1, which had already acknowledged the newer value in #2.";
     assert!(cause(300).ends_with(conclusion), "{}", cause(300));
@@ -89,7 +89,7 @@ fn a_node_that_relied_on_an_unreachable_peer_responded_from_its_own_state() {
         };
         let messages = delivery_times_ms.iter().map(delivery_from_n2).collect();
         sample.recording.record = MessageLog { hosts: vec!["n1".into(), "n2".into()], messages };
-        programs::cause::cause_line(&ReportContext::new(&sample.report())).unwrap()
+        program_cause(&sample)
     };
     let text = cause(&[135, 310]);
     assert!(text.contains("n1 served read #4 (response received at 0.220 s)."), "{text}");
@@ -165,7 +165,36 @@ fn the_cause_for_a_built_in_server_names_the_last_leader_and_a_timeout() {
     let lines =
         [("0.010", "n1", "a1 became leader"), ("0.050", "n2", "b2 became leader"), ("0.135", "n1", "timed out")];
     sample.recording.log = lines.map(|(time, node, text)| format!("    {time}s {node}  INFO {text}\n")).concat();
-    let cause = programs::cause::cause_line(&ReportContext::new(&sample.report())).unwrap();
+    let cause = program_cause(&sample);
     assert!(cause.starts_with("n2 logged at 0.050 s that it had become the leader. "), "{cause}");
     assert!(cause.contains("n1 logged `timed out` at 0.135 s, while #2 was in progress."), "{cause}");
+}
+
+fn program_cause(sample: &SampleRun) -> String {
+    let steps = programs::cause::steps(&ReportContext::new(&sample.report()));
+    steps.into_iter().map(|step| step.text).collect::<Vec<_>>().join(" ")
+}
+
+#[test]
+fn a_cause_names_the_faults_between_the_last_good_read_and_the_first_bad_read() {
+    let mut events = vec![(100, 1, Kind::Invoke, "write", "a".into()), (110, 1, Kind::Ok, "write", "a".into())];
+    for (time, result) in [(1000, Value::from("a")), (1400, Value::Nil), (1900, Value::Nil)] {
+        events.extend([(time, 1, Kind::Invoke, "read", Value::Nil), (time + 10, 1, Kind::Ok, "read", result)]);
+    }
+    let history = build_history(&events);
+    let evidence = Evidence { anomaly: "lost".into(), operations: vec![0, 6], culprit: Some(6), ..Evidence::default() };
+    let results = build_results(&history, Overall::Invalid, Verdict::Invalid(vec![evidence]));
+    let mut sample = SampleRun::new(history, results);
+    sample.case.plan.cluster = Some(BUILT_IN_CLUSTERS[0].cluster());
+
+    let effect = sample.results.effects.remove(0);
+    for (id, at_ms) in (0..).zip([200, 400, 600, 800, 1200, 1600]) {
+        let fault = Fault::Crash { hosts: vec!["n1".to_owned().into()] };
+        sample.case.plan.schedule.push(Step { id, at_ms, lasts_ms: 50, mid_sync: false, fault });
+        sample.results.effects.push(Effect { step: id, window_ms: (at_ms, at_ms + 50), ..effect.clone() });
+    }
+
+    let cause = program_cause(&sample);
+    let (_, turn) = cause.split_once("The last good read, #2,").expect(&cause);
+    assert!(turn.split_once("The first bad read, #4,").expect(&cause).0.contains("killed at 1.200 s"), "{cause}");
 }

@@ -21,11 +21,10 @@ pub const CRDT: System = System {
                     timestamp wins, and the other updates are kept as siblings.",
         failures: &[
             FailureMode {
-                anomalies: &["stale-read", "non-linearizable"],
+                anomalies: &["stale-read", "non-linearizable", "below-lower-bound", "went-back"],
                 steps: &[
-                    "One node applies a write to its local replica and acknowledges it.",
-                    "[if partition] Another node has not yet pulled the write, or is partitioned. It returns the old URL. \
-                 [else] Another node has not yet pulled the write. It returns the old URL.",
+                    "[if allowed] A node serves every request from its own replica, so that it never waits for a peer.",
+                    "It learns of a peer's write only when it next pulls that peer's changes.",
                 ],
                 remedy: "Use a majority quorum for every read and write.",
                 variant: Some("quorum"),
@@ -34,13 +33,24 @@ pub const CRDT: System = System {
             FailureMode {
                 anomalies: &["lost"],
                 steps: &[
-                    "Two nodes write the same link before either has pulled the other's write.",
-                    "When the replicas merge, the write with the highest timestamp wins on every node. If a clock is wrong, \
-                 this can be the earlier write. The other write remains only as a sibling.",
+                    "[if allowed] A node accepts a write without asking its peers, and takes the timestamp from its own clock.",
+                    "[if skew] When replicas merge, the highest timestamp wins, so a wrong clock lets an earlier write beat a \
+                     later one.",
                 ],
                 remedy: "Order the writes with version numbers from a majority quorum, instead of with clocks.",
                 variant: Some("quorum"),
                 cost: "Two round trips per write, and no service on the minority side of a partition.",
+            },
+            FailureMode {
+                anomalies: &["lost-update"],
+                steps: &[
+                    "[if allowed] A node checks only its own replica before it accepts a claim, so that it never waits for a \
+                     peer.",
+                    "When replicas merge, the claim with the highest timestamp wins, and the other claim is silently lost.",
+                ],
+                remedy: "Decide each claim in one place, or by consensus.",
+                variant: Some("raft"),
+                cost: "A round trip to a majority for each claim, and no claims on the minority side of a partition.",
             },
         ],
     },

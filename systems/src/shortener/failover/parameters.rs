@@ -83,9 +83,20 @@ const WITH_REPLICA_READS: System = System {
         mechanism: "One primary executes every write immediately and replicates its log. Every node serves reads from \
                     its own copy. When a majority of the sentinels agree that the primary is down, they promote a \
                     replica and start a new epoch.",
-        ..REDIS_FAILOVER.story
+        failures: &[REDIS_FAILOVER.story.failures[0], LAGGING_REPLICA],
     },
     ..REDIS_FAILOVER
+};
+
+const LAGGING_REPLICA: FailureMode = FailureMode {
+    anomalies: &["stale-read", "non-linearizable"],
+    steps: &[
+        "The primary acknowledges a write before every replica has applied it.",
+        "A replica serves a read from its own copy, without asking the primary.",
+    ],
+    remedy: "Read from the primary (`reads=primary`). A failover can still cause stale reads.",
+    variant: Some(REDIS_FAILOVER.name),
+    cost: "One round trip to the primary per read, and no reads while it is unreachable.",
 };
 
 /// Source: the Redis documentation, "Safety of replication when master has persistence turned off".
@@ -103,6 +114,7 @@ const UNSYNCED_WRITES: FailureMode = FailureMode {
 };
 
 const UNSYNCED_FAILURES: &[FailureMode] = &[REDIS_FAILOVER.story.failures[0], UNSYNCED_WRITES];
+const UNSYNCED_REPLICA_FAILURES: &[FailureMode] = &[REDIS_FAILOVER.story.failures[0], UNSYNCED_WRITES, LAGGING_REPLICA];
 const UNSYNCED_WAITING_FAILURES: &[FailureMode] = &[REDIS_WAIT.story.failures[0], UNSYNCED_WRITES];
 
 pub(crate) const DESIGN: Design = Design {
@@ -162,7 +174,11 @@ fn describe_unsynced_writes(system: &mut System, config: VariantConfig) {
     } else {
         "durability: a failover or a power loss can lose acknowledged writes"
     };
-    system.story.failures = if config.replicas_to_wait_for > 0 { UNSYNCED_WAITING_FAILURES } else { UNSYNCED_FAILURES };
+    system.story.failures = match (config.reads_from_replicas, config.replicas_to_wait_for) {
+        (true, _) => UNSYNCED_REPLICA_FAILURES,
+        (false, 0) => UNSYNCED_FAILURES,
+        (false, _) => UNSYNCED_WAITING_FAILURES,
+    };
 }
 
 impl VariantConfig {

@@ -16,10 +16,10 @@ use super::operations::{includes, is_read, precedes, seen_value, written_value};
 use super::requests::result_for_key;
 use super::restarts::{add_broken_promise, add_restarts, is_recovered};
 use super::scene::{Aspect, names_key, reported_keys};
-use super::{Account, Fact, FactKind, Scene};
+use super::{Account, Fact, FactKind, Obstacle, Reading, Scene};
 use crate::facts::context::ReportContext;
 use crate::facts::counterexample::{counterexample_operations, find_violation};
-use crate::facts::message_trace::DeliveryOutcome;
+use crate::facts::message_trace::{self, DeliveryOutcome};
 use crate::facts::replicas::{ValueCopy, contains_word};
 use crate::facts::transactions;
 
@@ -55,7 +55,7 @@ pub(super) fn trace<'r>(context: &ReportContext<'r>, evidence: &Evidence) -> Opt
     let names_keys =
         scene.keys.iter().filter(|key| context.operations.iter().any(|operation| concerns_key(operation, key))).count()
             > 1;
-    let mut account = Account { names_keys, ..Account::default() };
+    let mut account = Account { names_keys, is_about_counts: is_count, ..Account::default() };
     let last_change = first_excess(&scene).unwrap_or(*period.end());
     account.add_incidents(&scene, *period.start(), last_change);
     // A reported decision is the turning point, so the changes after it add nothing.
@@ -81,13 +81,16 @@ pub(super) fn trace<'r>(context: &ReportContext<'r>, evidence: &Evidence) -> Opt
     let is_reader = |operation: &&Operation<'_>| written_value(operation).is_none() && !read_keys(operation).is_empty();
     let readers: Vec<&Operation<'r>> = operations.iter().copied().filter(is_reader).collect();
     for reader in last(&readers, MAX_READERS) {
-        account.add_consultation(&scene, reader, read_keys(reader));
+        let readings = account.add_consultation(&scene, reader, read_keys(reader));
+        if let ([reading], Aspect::Count) = (readings.as_slice(), aspect) {
+            add_missed_increment(&mut account, &scene, reading);
+        }
     }
 
     for replica in &mut scene.replicas {
         replica.log.clear();
     }
-    Some(Account { replicas: scene.replicas, ..account })
+    Some(account.with_scene(scene))
 }
 
 fn last<T>(items: &[T], count: usize) -> &[T] {
@@ -237,9 +240,16 @@ fn add_changes<'r>(account: &mut Account<'r>, scene: &Scene<'_, 'r>, period: &Ra
         if has_decision && has_client_keys && origin.operation.is_none() {
             continue;
         }
-        origin
-            .operation
-            .take_if(|index| scene.context.operation(*index).is_none_or(|own| scene.context.end_time(own) < at));
+        // A task can outlive its operation and work for others, unless it handles a duplicate of that operation.
+        let is_over = |index: u64| scene.context.operation(index).is_none_or(|own| scene.context.end_time(own) < at);
+        let is_duplicated = |index: u64| {
+            account
+                .facts
+                .iter()
+                .any(|fact| matches!(fact.kind, FactKind::Duplicated { operation, .. } if operation == index))
+        };
+        origin.operation.take_if(|index| is_over(*index) && !is_duplicated(*index));
+        origin.is_belated = origin.operation.is_some_and(is_over);
 
         for change in group {
             account.add_effect(scene, change.parents, change.host, key, change.at);
@@ -251,6 +261,32 @@ fn add_changes<'r>(account: &mut Account<'r>, scene: &Scene<'_, 'r>, period: &Ra
             kind: FactKind::Changed { key: key.to_owned(), value: value.cloned(), origin },
         });
     }
+}
+
+/// Adds why the replica of `reading` lacked the last increment, if that replica had never stored it.
+fn add_missed_increment<'r>(account: &mut Account<'r>, scene: &Scene<'_, 'r>, reading: &Reading) {
+    let last_change = account.facts.iter().rev().find_map(|fact| match &fact.kind {
+        FactKind::Changed { value: Some(value), origin, .. } if fact.at <= reading.at => Some((fact, value, origin)),
+        _ => None,
+    });
+    let Some(((change, value, origin), replica)) = last_change.zip(scene.replica(&reading.host)) else { return };
+    let Some(operation) = origin.operation else { return };
+
+    let first_copy = replica.copies.iter().find(|copy| copy.key == reading.key && copy.value.visits >= value.visits);
+    let is_cut_off = |holder: &String| message_trace::is_partitioned(scene.context, holder, &replica.name, change.at);
+    let obstacle = match first_copy {
+        Some(copy) if copy.period.start <= reading.at => return,
+        _ if replica.outage_at(change.at).is_some() => Obstacle::Down,
+        _ if change.hosts.iter().all(is_cut_off) => Obstacle::Partition,
+        Some(_) => Obstacle::Delay,
+        None => return,
+    };
+    let at = change.until.min(reading.at);
+    account.missed_write = Some(operation);
+    account.facts.insert(
+        account.facts.len() - 1,
+        Fact { at, until: at, hosts: vec![replica.name.clone()], kind: FactKind::Undelivered(obstacle) },
+    );
 }
 
 /// Adds two operations that both moved the same value away from a key. The later one cannot have seen the earlier one.

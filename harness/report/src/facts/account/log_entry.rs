@@ -57,5 +57,5 @@ pub(super) fn trace<'r>(context: &ReportContext<'r>, evidence: &Evidence) -> Opt
         let lacks_write = at >= commit.at && entry_at(leader, at).is_none();
         account.add(at, &leader.name, FactKind::Elected { role: role.clone(), lacks_write });
     }
-    Some(Account { replicas: scene.replicas, ..account })
+    Some(account.with_scene(scene))
 }

@@ -7,10 +7,11 @@ use netsplit_runtime::annotations::storage::{StoredValue, Version};
 use netsplit_runtime::node::monitor::states::StateChange;
 
 use super::lineage::CausedMessage;
-use super::operations::{MissedWrite, expected_value, is_read, precedes};
+use super::operations::{MissedWrite, expected_value, is_read, precedes, seen_value, written_value};
 use super::scene::{self, Aspect, is_copy_of};
 use super::{Account, FactKind, Holder, Obstacle, Origin, Reading, Scene};
 use crate::facts::context::{ReportContext, is_ok};
+use crate::facts::counterexample::counterexample_operations;
 use crate::facts::message_trace::{self, DeliveryOutcome};
 use crate::facts::replicas::{Durability, FOREVER, Replica, ValueCopy, contains_word};
 use crate::plan::CLIENTS;
@@ -24,8 +25,18 @@ pub(super) fn trace<'r>(context: &ReportContext<'r>, evidence: &Evidence) -> Opt
         replica.log.retain(|(_, entry)| entry.values().any(|(_, value)| *value == missed.value));
     }
 
-    let account = trace_outranked_write(&scene, &missed).or_else(|| trace_copies(&scene, &missed))?;
-    Some(Account { replicas: scene.replicas, ..account })
+    let mut account = trace_outranked_write(&scene, &missed).or_else(|| trace_copies(&scene, &missed))?;
+
+    // Unless the write clearly came last, the contradiction also needs the other operations that saw a value.
+    let needs_all_readers = evidence.anomaly == "non-linearizable" && !missed.is_stale_read(context);
+    for operation in counterexample_operations(context, evidence) {
+        let is_needed = needs_all_readers || evidence.culprit == Some(operation.index());
+        let is_reader = seen_value(operation).is_some() && written_value(operation).is_none();
+        if is_needed && is_reader && !account.operations.contains(&operation.index()) {
+            account.add_consultation(&scene, operation, &scene.keys);
+        }
+    }
+    Some(account.with_scene(scene))
 }
 
 /// Explains a write that lost to an older write because of its version number. The writer itself missed the older write.
@@ -52,6 +63,7 @@ fn trace_outranked_write<'r>(scene: &Scene<'_, 'r>, missed: &MissedWrite<'r>) ->
 
 fn trace_copies<'r>(scene: &Scene<'_, 'r>, missed: &MissedWrite<'r>) -> Option<Account<'r>> {
     let mut account = Account { missed_value: Some(missed.value.clone()), ..Account::default() };
+    account.missed_write = Some(missed.write.index());
     account.names_keys = missed.observer.f() == "txn";
     let write_visit = account.add_operation(scene, &missed.write)?;
     let witness_visit = account.add_operation(scene, &missed.witness)?;
@@ -88,6 +100,7 @@ fn trace_copies<'r>(scene: &Scene<'_, 'r>, missed: &MissedWrite<'r>) -> Option<A
         tracer.add_cache_fill(&mut account, reading);
     }
 
+    tracer.add_misdated_write(&mut account);
     account.is_write_lost = tracer.is_write_lost(&account);
     account.add_incidents(scene, tracer.write_time, read_time);
     account.facts.extend(consultation);
@@ -245,6 +258,29 @@ impl<'t, 'r> Tracer<'t, 'r> {
         account.add(at, &replica.name, FactKind::Replaced { by: value.cloned(), origin });
     }
 
+    /// Adds an earlier write that won with a higher timestamp, which only a wrong clock allows.
+    fn add_misdated_write(&self, account: &mut Account<'r>) {
+        let winner = account.facts.iter().find_map(|fact| match &fact.kind {
+            FactKind::Replaced { by: Some(value), .. } | FactKind::Rejected { kept: value, .. } => Some(value.clone()),
+            _ => None,
+        });
+        let Some(winner) = winner.filter(|value| matches!(value.version, Some(Version::Timestamp(_)))) else { return };
+        let [author] = self.scene.authors(&self.missed.key, &winner)[..] else { return };
+
+        let copies =
+            self.scene.replicas.iter().flat_map(|replica| replica.copies.iter().map(move |copy| (replica, copy)));
+        let first_copy =
+            copies.filter(|(_, copy)| copy.value.text == winner.text).min_by_key(|(_, copy)| copy.period.start);
+        let own_copies = self.scene.replicas.iter().flat_map(|replica| self.copies(replica));
+        let has_won_by_time = own_copies.into_iter().all(|copy| copy.value.version < winner.version);
+        if let Some((replica, copy)) = first_copy.filter(|_| has_won_by_time && precedes(author, &self.missed.write)) {
+            let origin = Origin { operation: Some(author.index()), ..Origin::default() };
+            let kind = FactKind::Changed { key: copy.key.to_owned(), value: Some(copy.value.clone()), origin };
+            account.add(copy.period.start, &replica.name, kind);
+            account.add_operation(self.scene, author);
+        }
+    }
+
     /// Adds the replicas that still had the write. Shortly after the acknowledgment, that goes without saying.
     fn add_overlooked_copies(&self, account: &mut Account<'r>, readings: &[Reading]) {
         if self.read_time < self.ack_time + Duration::from_secs(1) {
@@ -291,8 +327,37 @@ impl<'t, 'r> Tracer<'t, 'r> {
             return;
         }
 
-        if let Some(obstacle) = self.find_obstacle(replica, message, deadline) {
-            account.add(self.ack_time.min(self.read_time), &replica.name, FactKind::Undelivered(obstacle));
+        let Some(obstacle) = self.find_obstacle(replica, message, deadline) else { return };
+        account.add(self.ack_time.min(self.read_time), &replica.name, FactKind::Undelivered(obstacle));
+        if obstacle == Obstacle::Delay || !replica.is_reporting {
+            return;
+        }
+
+        let messages = self.scene.messages.iter().filter(carries_write);
+        let mut arrivals = messages.filter_map(|message| Some((message.arrival_time()?, message)));
+        if let Some((at, message)) = arrivals.find(|(at, _)| *at <= deadline) {
+            account.add(at, &replica.name, FactKind::Ignored { sender: self.scene.sender(message).to_owned() });
+            account.add_message(Some(message));
+        } else if obstacle == Obstacle::Partition && self.scene.elections(deadline).is_empty() {
+            self.add_reconnection(account, replica, deadline);
+        }
+    }
+
+    /// Adds the end of the last partition between a replica and the holders of the write, if that was before `deadline`.
+    fn add_reconnection(&self, account: &mut Account<'r>, replica: &Replica<'r>, deadline: Duration) {
+        let context = self.scene.context;
+        let holders = || self.scene.replicas.iter().filter(|holder| !self.copies_before_anomaly(holder).is_empty());
+        let is_cut_off =
+            |at| holders().any(|holder| message_trace::is_partitioned(context, &holder.name, &replica.name, at));
+
+        let ends = context.case.schedule.iter().map(|step| Duration::from_millis(step.ends_ms()));
+        let last_end = ends
+            .filter(|end| {
+                (self.ack_time..deadline).contains(end) && is_cut_off(end.saturating_sub(Duration::from_millis(1)))
+            })
+            .max();
+        if let Some(at) = last_end.filter(|_| !is_cut_off(deadline)) {
+            account.add(at, &replica.name, FactKind::Reconnected);
         }
     }
 

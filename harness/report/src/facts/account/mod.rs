@@ -20,10 +20,12 @@
 //! | `missed_write`, `log_entry` | Trace the copies of a write, or of a committed log entry. |
 //! | `changes`, `restarts` | List how the replicas changed, for all other anomalies. |
 //! | `incidents` | Finds decisions of nodes and duplicated messages, for any anomaly. |
+//! | `ending` | Finds when the replicas agree again, if the design allows the anomaly. |
 
 mod changes;
+mod ending;
 mod incidents;
-mod lineage;
+pub(crate) mod lineage;
 mod log_entry;
 mod missed_write;
 pub(crate) mod operations;
@@ -31,15 +33,19 @@ mod requests;
 mod restarts;
 pub(crate) mod scene;
 
+use std::ops::RangeInclusive;
 use std::time::Duration;
 
+use netsplit_checker::Evidence;
+use netsplit_core::judge::claims::is_trade_off;
 use netsplit_runtime::annotations::Role;
 use netsplit_runtime::annotations::storage::{StoredValue, Version};
 use netsplit_runtime::causes::{MessageId, Parents};
 
 use super::context::ReportContext;
+use super::counterexample::is_stale_at_every_node;
 use super::replicas::{Durability, Replica};
-use lineage::CausedMessage;
+use lineage::{CausedMessage, Lineage};
 use scene::Scene;
 
 /// The facts that led to the first anomaly of a run.
@@ -48,6 +54,8 @@ use scene::Scene;
 pub struct Account<'r> {
     /// The value of the missed write, if the anomaly is a missed write.
     pub missed_value: Option<String>,
+    /// The operation of the missed write.
+    pub(crate) missed_write: Option<u64>,
     /// The facts in chronological order.
     pub facts: Vec<Fact>,
     /// Whether the missed write was acknowledged, and the hosts reported that none of them kept it.
@@ -58,10 +66,14 @@ pub struct Account<'r> {
     pub(crate) replicas: Vec<Replica<'r>>,
     /// Whether the operations have several keys, so that a value needs the name of its key.
     pub(crate) names_keys: bool,
+    /// Whether the values are counts, so that a missing value is a count of zero.
+    pub(crate) is_about_counts: bool,
     /// The operations that the facts mention.
     pub(crate) operations: Vec<u64>,
     /// The messages that the facts rest on.
     pub(crate) messages: Vec<CausedMessage<'r>>,
+    /// All messages of the run.
+    pub(crate) lineage: Lineage<'r>,
 }
 
 /// A claim that a message caused a change. Without the message, the change would not happen at that time.
@@ -105,6 +117,10 @@ pub enum FactKind {
     Replicated,
     /// The hosts received it as `offered`, but kept their own value.
     Rejected { offered: StoredValue, kept: StoredValue },
+    /// A message from `sender` brought it to the host after all, but the host did not store it.
+    Ignored { sender: String },
+    /// The partition ended, but no message brought it to the hosts before they were consulted.
+    Reconnected,
     /// It did not reach the hosts in time.
     Undelivered(Obstacle),
     /// A fault of this family stopped the hosts while they had it, and they did not get it back before the anomaly.
@@ -149,6 +165,13 @@ pub enum FactKind {
     Duplicated { sender: String, operation: u64 },
     /// The network lost a message with this value, on its way to the host. A later message may have replaced it.
     Dropped { sender: String, value: String, resent_at: Option<Duration> },
+    /// After the anomaly, the hosts had the same value, and no cache had another. That had been so `since` a time, and
+    /// `is_final` if it lasted until the run ended. `claim` is the operation that claimed the key with this value.
+    Agreed { value: StoredValue, since: Duration, is_final: bool, claim: Option<u64> },
+    /// The hosts reported no change of their outdated cache entries after the anomaly. An expiry is not a change.
+    StillCached,
+    /// The hosts did not agree between the anomaly and the end of the run.
+    StillDiffered,
 }
 
 /// A host that has a write.
@@ -185,6 +208,8 @@ pub struct Origin {
     pub sender: Option<String>,
     /// The time at which the peer sent that message, if it arrived late.
     pub delayed_since: Option<Duration>,
+    /// Whether the operation had already completed.
+    pub(crate) is_belated: bool,
 }
 
 /// What a replica held under a key when an operation consulted it.
@@ -214,7 +239,56 @@ impl<'r> Account<'r> {
             .or_else(|| changes::trace(context, evidence))?;
         account.facts.sort_by_key(|fact| fact.at);
         account.operations.sort_unstable();
+        // The loss of every copy is an ending in itself.
+        let has_ended = account.is_write_lost && !account.is_kept_as_sibling();
+        if !has_ended && (context.exceeds_guarantee() || is_trade_off(context.case.system.name)) {
+            account.facts.extend(ending::find(context, &account));
+        }
         (!account.facts.is_empty()).then_some(account)
+    }
+
+    /// Returns the time from the first to the last of the facts, operations and messages.
+    pub(crate) fn period(&self, context: &ReportContext<'_>) -> RangeInclusive<Duration> {
+        let operations = self.operations.iter().filter_map(|index| context.operation(*index));
+        let events = operations.flat_map(|operation| [Some(operation.invocation), operation.completion]).flatten();
+
+        let mut times: Vec<Duration> = events.map(|event| event.time).collect();
+        times.extend(self.facts.iter().flat_map(|fact| [fact.at, fact.until]));
+        times.extend(self.messages.iter().map(|message| message.sent_at));
+        times.iter().copied().min().unwrap_or_default()..=times.iter().copied().max().unwrap_or_default()
+    }
+
+    /// Returns what the operations found at the replicas that they consulted.
+    pub(crate) fn readings(&self) -> impl Iterator<Item = &Reading> {
+        self.facts.iter().flat_map(|fact| match &fact.kind {
+            FactKind::Consulted { readings, .. } => readings.as_slice(),
+            _ => &[],
+        })
+    }
+
+    /// Returns the time by which the hosts had lost or rejected every copy that the account follows.
+    pub fn loss_time(&self) -> Option<Duration> {
+        let losses = self.facts.iter().filter(|fact| {
+            matches!(
+                fact.kind,
+                FactKind::Stopped { .. }
+                    | FactKind::Replaced { .. }
+                    | FactKind::Rejected { .. }
+                    | FactKind::Forgot { .. }
+            )
+        });
+        losses.map(|fact| fact.until).max()
+    }
+
+    /// Returns whether a replica had the missed write next to the value that it returned.
+    pub(crate) fn is_kept_as_sibling(&self) -> bool {
+        let mut siblings = self.readings().flat_map(|reading| &reading.value).flat_map(|value| &value.siblings);
+        siblings.any(|sibling| Some(sibling) == self.missed_value.as_ref())
+    }
+
+    /// Keeps the parts of the scene that sentences and figures need.
+    fn with_scene(self, scene: Scene<'_, 'r>) -> Account<'r> {
+        Account { replicas: scene.replicas, lineage: scene.messages, ..self }
     }
 
     /// Shows a message in the figure and in the table of events.
@@ -242,4 +316,20 @@ impl<'r> Account<'r> {
             None => self.facts.push(Fact { at, until: at, hosts: vec![host.to_owned()], kind }),
         }
     }
+}
+
+/// Returns whether an operation that seems merely stale missed a write of which the account finds no copy.
+pub(crate) fn is_lost_by_all_replicas(context: &ReportContext<'_>, evidence: &Evidence) -> bool {
+    let is_described = context.counterexample().is_some_and(|(_, first)| std::ptr::eq(first, evidence));
+    let seems_stale = evidence.anomaly == "stale-read" || operations::unnamed_stale_read(context, evidence).is_some();
+    is_described
+        && seems_stale
+        && *context.is_write_lost.get_or_init(|| Account::new(context).is_some_and(|account| account.is_write_lost))
+}
+
+/// Returns whether the evidence shows a lost write, although a checker may call it a stale read.
+pub(crate) fn is_lost_write(context: &ReportContext<'_>, evidence: &Evidence) -> bool {
+    evidence.anomaly == "lost"
+        || is_stale_at_every_node(context, evidence)
+        || is_lost_by_all_replicas(context, evidence)
 }

@@ -1,9 +1,10 @@
 //! What an operation wrote and what it saw, according to the history alone.
 
+use netsplit_checker::finding::Finding;
 use netsplit_checker::{Evidence, Operation, Outcome, Value};
 
 use crate::facts::context::{ReportContext, is_ok};
-use crate::facts::counterexample::counterexample_operations;
+use crate::facts::counterexample::{counterexample_operations, typed_finding};
 use crate::facts::lost_append::micro_operations;
 use crate::facts::replicas::contains_word;
 
@@ -195,11 +196,20 @@ pub(crate) fn seen_value<'r>(operation: &Operation<'r>) -> Option<&'r Value> {
 }
 
 /// Returns whether `whole` is the value `part`, or a collection that has it.
-pub(super) fn includes(whole: &Value, part: &str) -> bool {
+pub(crate) fn includes(whole: &Value, part: &str) -> bool {
     contains_word(whole.to_string(), part)
 }
 
 /// Returns a value as a node would report it, without quotes.
 pub(crate) fn text(value: &Value) -> String {
     value.as_text().map_or_else(|| value.to_string(), str::to_owned)
+}
+
+/// Recognizes a stale read that the checker could only call not linearizable. The operation returned a value from before
+/// an acknowledged write, and nothing else can have restored that value.
+pub(crate) fn unnamed_stale_read<'r>(context: &ReportContext<'r>, evidence: &Evidence) -> Option<MissedWrite<'r>> {
+    if !typed_finding(context, evidence).is_some_and(Finding::is_fallback) {
+        return None;
+    }
+    MissedWrite::find(context, evidence).filter(|missed| missed.is_stale_read(context))
 }

@@ -85,8 +85,8 @@ impl<'r> Scene<'_, 'r> {
         let reads = &self.context.recording.contents.annotations.storage.quorum_reads;
         let read = reads.iter().find(|read| read.key == key && read.parents.operation == Some(operation))?;
         let is_stand_in = |replica: &str| {
-            self.context.protocol_steps().any(|(event, own_operation)| {
-                own_operation == Some(operation)
+            self.context.protocol_steps().any(|(event, parents)| {
+                parents.operation == Some(operation)
                     && event.at <= read.end
                     && matches!(&event.step, ProtocolStep::StoodIn(absent) if **absent == *replica)
             })

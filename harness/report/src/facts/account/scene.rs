@@ -75,6 +75,7 @@ impl<'s, 'r> Scene<'s, 'r> {
             operation: parents.operation,
             sender: message.map(|message| self.sender(message).to_owned()),
             delayed_since: message.filter(|message| message.is_late).map(|message| message.sent_at),
+            is_belated: false,
         }
     }
 

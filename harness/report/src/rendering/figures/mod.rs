@@ -8,5 +8,6 @@ pub(super) mod convergence_chart;
 pub(super) mod latency;
 mod log_marks;
 pub(super) mod rates;
+mod shapes;
 pub(super) mod space_time;
 pub(super) mod timeline;

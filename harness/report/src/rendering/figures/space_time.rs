@@ -11,6 +11,7 @@ use netsplit_nemesis::Step;
 use super::axis::{Axis, LINE_HEIGHT, LabelLayout, PLOT_LEFT, PLOT_RIGHT, WIDTH, text_width};
 use super::log_marks::{self, LogMark};
 use super::timeline;
+use crate::facts::account::lineage::related_log_indexes;
 use crate::facts::context::ReportContext;
 use crate::facts::message_trace::{self, DeliveryOutcome, TracedMessage, host_name, target_hosts};
 use crate::plan::CLIENTS;
@@ -195,10 +196,17 @@ fn select_messages<'a>(
         let route = (traced.sent_at, host_name(context, traced.from), host_name(context, traced.to));
         trail.iter().find(|hop| (hop.sent_at, hop.from, hop.to) == route && !traced.is_connection_attempt())
     };
-    let is_in_counterexample: Vec<bool> = visible_messages
-        .iter()
-        .map(|traced| find_hop(traced).is_some() || calls.iter().any(|call| call.includes_message(context, traced)))
-        .collect();
+    // The messages of real programs have no recorded parents, so only their times can tell.
+    let has_parents =
+        !context.recording.contents.annotations.causes.messages.is_empty() && context.case.cluster.is_none();
+    let log_indexes = related_log_indexes(context, operations);
+    let is_related = |traced: &TracedMessage<'_>| {
+        if has_parents {
+            return log_indexes.contains(&traced.log_index);
+        }
+        find_hop(traced).is_some() || calls.iter().any(|call| call.includes_message(context, traced))
+    };
+    let is_in_counterexample: Vec<bool> = visible_messages.iter().map(is_related).collect();
     let client_process_of = |traced: &TracedMessage<'_>| {
         let involves_client = [traced.from, traced.to].iter().any(|&time| host_name(context, time) == CLIENTS);
         calls.iter().find(|call| involves_client && call.includes_message(context, traced)).map(|call| call.process)

@@ -8,9 +8,13 @@ use maud::{Markup, html};
 use netsplit_checker::{Evidence, Operation, Value};
 
 use super::axis::{Axis, LINE_HEIGHT, LabelLayout, PLOT_LEFT, PLOT_RIGHT, WIDTH, text_width};
+use super::shapes::{BADGE_SIZE, cross, render_badge};
 use crate::facts::context::ReportContext;
+use crate::facts::orders::LegalOrder;
 use crate::rendering::document::LinkScope;
 use crate::sentences::formatting;
+use crate::sentences::step::Step;
+use crate::sentences::value_names::ValueNames;
 
 /// The maximum number of lanes, unless the counterexample itself needs more. The caption states how many operations are
 /// omitted.
@@ -36,6 +40,14 @@ struct Bar<'s, 'a> {
     label: Option<(String, u64, u64)>,
 }
 
+/// What a timeline marks in addition to the operations.
+pub(crate) struct Marks<'m> {
+    pub(crate) legal_order: Option<&'m LegalOrder>,
+    pub(crate) names: &'m ValueNames,
+    /// The steps of the cause, whose numbers appear below the axis.
+    pub(crate) steps: &'m [Step],
+}
+
 /// Returns the timeline and its caption. The timeline includes at most `max_other_operations` operations that are not
 /// part of the counterexample, and the caption states how many are omitted.
 pub(crate) fn render_figure(
@@ -44,16 +56,18 @@ pub(crate) fn render_figure(
     operations: &[&Operation<'_>],
     scope: &LinkScope,
     max_other_operations: usize,
+    marks: &Marks<'_>,
 ) -> (Markup, String) {
     let axis = Axis::covering(required_spans(context, operations));
     let (visible_operations, omitted_count) = select_operations(context, &axis, operations, max_other_operations);
     let top = 8 + axis.label_line_count(context) * LINE_HEIGHT;
-    let lanes = layout_lanes(&axis, &visible_operations, &scope.operations, top + 6);
+    let lanes = layout_lanes(&axis, &visible_operations, &scope.operations, marks.names, top + 6);
     let bottom = lanes.last().map_or(top, |lane| lane.top + lane.height) + 4;
     let id = format!("{}-timeline", scope.prefix);
     let heal_time = context.heal_time();
+    let (badges, badge_height) = render_step_numbers(context, &axis, marks.steps, bottom + 22);
     let svg_markup = html! {
-        svg.zoomable viewBox=(format!("0 0 {WIDTH} {}", bottom + 22)) role="group" aria-labelledby=(format!("{id}-title")) aria-describedby=(format!("{id}-desc")) {
+        svg.zoomable viewBox=(format!("0 0 {WIDTH} {}", bottom + 22 + badge_height)) role="group" aria-labelledby=(format!("{id}-title")) aria-describedby=(format!("{id}-desc")) {
             title id=(format!("{id}-title")) { "Timeline of the operations" }
             desc id=(format!("{id}-desc")) {
                 "Each row is a process, and each bar is an operation from invocation to completion. " (axis.describe())
@@ -65,10 +79,16 @@ pub(crate) fn render_figure(
                 line.heal x1=(axis.x(heal_time)) y1="4" x2=(axis.x(heal_time)) y2=(bottom) { title { "end of the main phase" } }
             }
             @for lane in &lanes { (render_lane(context, &axis, evidence, scope, lane)) }
+            @if let Some(order) = marks.legal_order { (render_legal_order(context, &axis, &lanes, order)) }
+            (badges)
         }
     };
     let mut caption =
         format!("{} {}", axis.describe(), legend(context, &axis, &visible_operations, operations.len()).join(" "));
+    if marks.legal_order.is_some() {
+        caption
+            .push_str(" The blue line is a longest legal order, and the red line leads to a step that cannot follow.");
+    }
     caption.push_str(&formatting::omission_note(omitted_count, "other operation"));
     (svg_markup, caption)
 }
@@ -169,6 +189,7 @@ fn layout_lanes<'s, 'a>(
     axis: &Axis,
     visible_operations: &[&'s Operation<'a>],
     counterexample_indices: &BTreeSet<u64>,
+    names: &ValueNames,
     top: u64,
 ) -> Vec<Lane<'s, 'a>> {
     let mut operations_by_process: BTreeMap<u64, Vec<&'s Operation<'a>>> = BTreeMap::new();
@@ -182,7 +203,7 @@ fn layout_lanes<'s, 'a>(
             .into_iter()
             .map(|operation| {
                 let label = counterexample_indices.contains(&operation.index()).then(|| {
-                    let label = operation_label(operation);
+                    let label = operation_label(operation, names);
                     let x = label_x(axis, operation, &label);
                     let label_line = label_layout.place(x, x + text_width(&label));
                     (label, x, label_line)
@@ -197,13 +218,12 @@ fn layout_lanes<'s, 'a>(
     operations_by_process.into_iter().map(lane).collect()
 }
 
-fn operation_label(operation: &Operation<'_>) -> String {
+fn operation_label(operation: &Operation<'_>, names: &ValueNames) -> String {
+    let text = names.all().iter().fold(formatting::format_request_and_response(operation), |text, named| {
+        text.replace(&format!("\"{}\"", named.value), named.name)
+    });
     let node = operation.invocation.node.as_deref().map_or_else(String::new, |node| format!(" at {node}"));
-    format!(
-        "#{} {}{node}",
-        operation.index(),
-        formatting::truncate_to(&formatting::format_request_and_response(operation), MAX_LABEL_CHARS)
-    )
+    format!("#{} {}{node}", operation.index(), formatting::truncate_to(&text, MAX_LABEL_CHARS))
 }
 
 /// Returns the x position of a label. The label starts above the start of its bar, unless it would extend past the edge
@@ -239,8 +259,45 @@ fn render_lane(
                 }
             } @else {
                 rect class=(format!("bar {class} around")) x=(x) y=(bar_top) width=(width) height=(BAR_HEIGHT) rx="2" {
-                    title { (operation_label(operation)) ", " (formatting::outcome(operation)) }
+                    title { (operation_label(operation, &ValueNames::default())) ", " (formatting::outcome(operation)) }
                 }
+            }
+        }
+    }
+}
+
+/// Draws the numbers of the steps below `top`. Also returns their height.
+fn render_step_numbers(context: &ReportContext<'_>, axis: &Axis, steps: &[Step], top: u64) -> (Markup, u64) {
+    let mut layout = LabelLayout::default();
+    let badges = html! {
+        @for (number, step) in (1..).zip(steps).filter(|(_, step)| step.at <= context.end) {
+            @let x = axis.x(step.at);
+            @let line = layout.place(x - BADGE_SIZE / 2, x + BADGE_SIZE / 2 - 6);
+            (render_badge(number, x, top + line * BADGE_SIZE + BADGE_SIZE / 2))
+        }
+    };
+    (badges, layout.line_count() * BADGE_SIZE)
+}
+
+/// Connects a point in each operation of the order, as Porcupine does (Athalye, github.com/anishathalye/porcupine).
+fn render_legal_order(context: &ReportContext<'_>, axis: &Axis, lanes: &[Lane<'_, '_>], order: &LegalOrder) -> Markup {
+    let mut points: Vec<(u64, u64)> = Vec::new();
+    for operation in order.operations.iter().chain([&order.blocked]).filter_map(|index| context.operation(*index)) {
+        let Some(lane) = lanes.iter().find(|lane| lane.process == operation.process()) else { continue };
+        let previous_x = points.last().map_or(0, |(x, _)| *x);
+        let x = (axis.x(operation.invocation.time).max(previous_x) + 10).min(axis.x(context.end_time(operation)));
+        points.push((x, lane.top + lane.height - 5 - BAR_HEIGHT / 2));
+    }
+    let [legal_points @ .., (blocked_x, blocked_y)] = points.as_slice() else { return html! {} };
+    let coordinates: Vec<String> = legal_points.iter().map(|(x, y)| format!("{x},{y}")).collect();
+
+    html! {
+        g.legal {
+            polyline points=(coordinates.join(" ")) {}
+            @for (x, y) in legal_points { circle cx=(x) cy=(y) r="4" {} }
+            @if let Some((x, y)) = legal_points.last() {
+                line.blocked x1=(x) y1=(y) x2=(blocked_x) y2=(blocked_y) {}
+                path.blocked d=(cross(*blocked_x, *blocked_y)) {}
             }
         }
     }

@@ -6,10 +6,12 @@ use netsplit_checker::{Evidence, Operation};
 use super::{events, order_picker};
 use crate::facts::context::ReportContext;
 use crate::facts::counterexample::counterexample_operations;
+use crate::facts::orders::{LegalOrder, OrderChecker};
 use crate::rendering::document::{Block, LinkScope, Section};
-use crate::rendering::figures::account::CAPTION;
 use crate::rendering::figures::{space_time, timeline};
 use crate::rendering::table::captioned::{AttributedRow, CaptionedTable};
+use crate::sentences::step::Step;
+use crate::sentences::value_names::ValueNames;
 use crate::sentences::{explanation, formatting, headline};
 
 /// The maximum number of counterexamples in a report, including the first.
@@ -44,20 +46,30 @@ struct Counterexample<'s, 'a> {
     link_scope: LinkScope,
 }
 
+/// Where a page shows the timeline of the first counterexample.
+#[derive(Clone, Copy, PartialEq, Eq)]
+pub(crate) enum TimelinePlace {
+    /// It is the first figure, above the summary.
+    Top,
+    /// It is collapsed, because the figure of the replicas explains more.
+    Collapsed,
+    /// It follows the summary.
+    Section,
+}
+
+/// Returns the timeline of the first counterexample, with the numbers of `steps`.
+pub(crate) fn first_timeline(context: &ReportContext<'_>, steps: &[Step]) -> Option<Block> {
+    let (checker, evidence) = context.counterexample()?;
+    let counterexample = Counterexample::new(context, 1, checker, evidence, FIRST_COUNTEREXAMPLE_LIMITS);
+    counterexample.timeline(counterexample.legal_order().as_ref(), &ValueNames::default(), steps)
+}
+
 /// Returns the sections that describe the counterexamples. A run without a counterexample has no such sections.
-pub(crate) fn sections(context: &ReportContext<'_>) -> Vec<Section> {
+pub(crate) fn sections(context: &ReportContext<'_>, timeline_place: TimelinePlace) -> Vec<Section> {
     let Some((checker, evidence)) = context.counterexample() else { return Vec::new() };
     let first_counterexample = Counterexample::new(context, 1, checker, evidence, FIRST_COUNTEREXAMPLE_LIMITS);
     let with_scope = |blocks| vec![Block::Scoped(first_counterexample.link_scope.clone(), blocks)];
-    let mut counterexample_blocks = first_counterexample.overview_blocks();
-    if let Some(account) = context.account() {
-        // The replicas explain more than the clients do, so their figure takes the first place.
-        if let Some(timeline) = counterexample_blocks.iter().position(|block| matches!(block, Block::Figure(..))) {
-            let timeline = counterexample_blocks.remove(timeline);
-            counterexample_blocks.push(Block::OptionalFigure("Timeline of the clients", Box::new(timeline)));
-        }
-        counterexample_blocks.insert(0, Block::Figure(account.figure(context), CAPTION.to_owned()));
-    }
+    let mut counterexample_blocks = first_counterexample.overview_blocks(timeline_place);
     counterexample_blocks
         .push(Block::Note(format!("The {checker} checker found this anomaly: {}.", anomaly_heading(evidence))));
     let [title, explanation_title] = section_titles(evidence);
@@ -115,7 +127,7 @@ fn other_violations_section(context: &ReportContext<'_>) -> Option<Section> {
         let counterexample = Counterexample::new(context, index + 1, checker, evidence, OTHER_COUNTEREXAMPLE_LIMITS);
         let mut counterexample_blocks =
             vec![Block::Text(format!("Checker {checker}: {}.", headline::describe_violation(context, evidence)))];
-        counterexample_blocks.extend(counterexample.overview_blocks());
+        counterexample_blocks.extend(counterexample.overview_blocks(TimelinePlace::Section));
         counterexample_blocks.push(Block::Steps(counterexample.steps()));
         blocks.push(Block::Details(
             format!("{}. {}", index + 1, anomaly_heading(evidence)),
@@ -150,24 +162,51 @@ impl<'s, 'a> Counterexample<'s, 'a> {
     }
 
     /// Returns the timeline and the table of operations, or only the summary if the counterexample has no operations.
-    fn overview_blocks(&self) -> Vec<Block> {
+    fn overview_blocks(&self, timeline_place: TimelinePlace) -> Vec<Block> {
         if self.operations.is_empty() {
             return vec![Block::Text(formatting::truncate_to(&self.evidence.summary, MAX_STEP_CHARS))];
         }
+
         let mut table = operations_table(self.context, self.evidence, &self.operations);
         table.omitted_rows = self.omitted_count;
+        let mut blocks = vec![match self.operations.len() {
+            ..=MAX_EXPANDED_ROWS => Block::Table(table),
+            row_count => Block::LongDetails(format!("Table of {row_count} operations"), vec![Block::Table(table)]),
+        }];
+
+        let legal_order = self.legal_order();
+        blocks.extend(legal_order.as_ref().map(|order| Block::Note(explanation::describe_legal_order(order))));
+        let account = (timeline_place == TimelinePlace::Collapsed).then(|| self.context.account()).flatten();
+        let names = account.map(|account| ValueNames::new(self.context, &account)).unwrap_or_default();
+        match (timeline_place, self.timeline(legal_order.as_ref(), &names, &[])) {
+            (TimelinePlace::Section, Some(timeline)) => blocks.insert(0, timeline),
+            (TimelinePlace::Collapsed, Some(timeline)) => {
+                blocks.push(Block::OptionalFigure("Timeline of the clients", Box::new(timeline)));
+            }
+            (TimelinePlace::Top, _) | (_, None) => {}
+        }
+        blocks
+    }
+
+    fn legal_order(&self) -> Option<LegalOrder> {
+        let checker = OrderChecker::new(self.context, self.checker).filter(|_| self.omitted_count == 0)?;
+        checker.longest_legal_order(&self.operations, self.evidence.culprit)
+    }
+
+    fn timeline(&self, legal_order: Option<&LegalOrder>, names: &ValueNames, steps: &[Step]) -> Option<Block> {
+        if self.operations.is_empty() {
+            return None;
+        }
+
         let (figure, caption) = timeline::render_figure(
             self.context,
             self.evidence,
             &self.operations,
             &self.link_scope,
             self.limits.context_operations,
+            &timeline::Marks { legal_order, names, steps },
         );
-        let table = match self.operations.len() {
-            ..=MAX_EXPANDED_ROWS => Block::Table(table),
-            row_count => Block::LongDetails(format!("Table of {row_count} operations"), vec![Block::Table(table)]),
-        };
-        vec![Block::Figure(figure, caption), table]
+        Some(Block::Figure(figure, caption))
     }
 
     /// Returns the steps of the explanation, truncated to the limits.

@@ -13,6 +13,7 @@ use netsplit_checker::{Evidence, Operation, Value};
 use serde::Serialize;
 
 use super::node_states;
+use crate::facts::account::lineage::related_log_indexes;
 use crate::facts::account::operations::written_value;
 use crate::facts::context::ReportContext;
 use crate::facts::message_trace::{self, DeliveryOutcome, SearchTerms, TracedMessage, host_name};
@@ -355,12 +356,7 @@ fn related_messages<'r>(
         return messages.filter_map(|message| message.text_mentioning(&terms).map(|text| (message, text))).collect();
     }
 
-    let indexes: BTreeSet<u64> = operations.iter().map(|operation| operation.index()).collect();
-    let sent_messages = context.recording.contents.annotations.causes.messages.iter();
-    let own_messages =
-        sent_messages.filter(|sent| sent.parents.operation.is_some_and(|index| indexes.contains(&index)));
-    let mut log_indexes: BTreeSet<usize> = own_messages.map(|sent| sent.log_index).collect();
-    log_indexes.extend(context.account().iter().flat_map(|account| &account.messages).map(|message| message.log_index));
+    let log_indexes = related_log_indexes(context, operations);
 
     // A batch or a datagram can carry a write without having its operation as a parent.
     let values: Vec<String> =

@@ -1,17 +1,11 @@
 //! Lists every order in which the counterexample's operations could have taken effect, and explains why each order is
 //! invalid. The reader can try the orders interactively.
-//!
-//! To test an order, this module runs the run's checker on a history in which the operations execute sequentially in
-//! that order.
-
-use std::time::Duration;
 
 use maud::{Markup, html};
-use netsplit_checker::{Checker, Event, Evidence, History, Operation, Outcome, Verdict};
-use netsplit_runtime::system::Level;
-use netsplit_workloads::ConsistencyGuarantee;
+use netsplit_checker::{Evidence, Operation};
 
-use crate::facts::context::ReportContext;
+use crate::facts::context::{ReportContext, is_ok};
+use crate::facts::orders::{MISSING_WRITE_ANOMALIES, OrderChecker};
 use crate::rendering::document::Block;
 use crate::rendering::table::captioned::CaptionedTable;
 use crate::sentences::formatting;
@@ -19,10 +13,6 @@ use crate::sentences::formatting;
 /// The maximum number of operations to permute. Four operations already have 24 orders, and a reader would not try
 /// more.
 const MAX_OPERATIONS: usize = 4;
-
-/// Anomalies that mean that a read returned a value that was never written. A counterexample may omit writes that its
-/// reads observed, so these anomalies can be false positives here.
-const MISSING_WRITE_ANOMALIES: &[&str] = &["garbage-read", "never-written", "phantom", "thin-air-read", "unexpected"];
 
 /// An order of the operations, given as indices into the operation list, and the reason why the order is invalid.
 struct InvalidOrder {
@@ -33,19 +23,14 @@ struct InvalidOrder {
 /// Returns the interactive figure and a table of all orders. Returns `None` if ordering alone does not explain the
 /// violation.
 pub(crate) fn blocks(context: &ReportContext<'_>, checker: &str, operations: &[&Operation<'_>]) -> Option<Vec<Block>> {
-    let is_applicable = (2..=MAX_OPERATIONS).contains(&operations.len())
-        && context.case.checked_level() == Level::Linearizable
-        && operations.iter().all(|operation| matches!(operation.outcome(), Outcome::Ok(_)));
-    if !is_applicable {
+    if !(2..=MAX_OPERATIONS).contains(&operations.len()) || !operations.iter().all(|operation| is_ok(operation)) {
         return None;
     }
-    let guarantee = ConsistencyGuarantee { level: Level::Linearizable, settled_from: u64::MAX };
-    let checker =
-        (context.case.workload.checkers)(guarantee).into_iter().find(|candidate| candidate.name() == checker)?;
+    let checker = OrderChecker::new(context, checker)?;
     let orders: Vec<InvalidOrder> = permutations(operations.len())
         .into_iter()
         .map(|indices| {
-            Some(InvalidOrder { rejection_reason: explain_rejection(checker.as_ref(), operations, &indices)?, indices })
+            Some(InvalidOrder { rejection_reason: explain_rejection(&checker, operations, &indices)?, indices })
         })
         .collect::<Option<_>>()?;
     let mut table = CaptionedTable::new_text("Why each order is invalid", &["order", "problem"]);
@@ -67,7 +52,7 @@ pub(crate) fn blocks(context: &ReportContext<'_>, checker: &str, operations: &[&
 }
 
 /// Returns the reason why this order is invalid, or `None` if no reason is found.
-fn explain_rejection(checker: &dyn Checker, operations: &[&Operation<'_>], indices: &[usize]) -> Option<String> {
+fn explain_rejection(checker: &OrderChecker, operations: &[&Operation<'_>], indices: &[usize]) -> Option<String> {
     let ordered_operations: Vec<&Operation<'_>> = indices.iter().map(|&index| operations[index]).collect();
     for (position, earlier) in ordered_operations.iter().enumerate() {
         let completed_first = |later: &&&Operation<'_>| later.completed_at.is_some_and(|end| end < earlier.invoked_at);
@@ -76,15 +61,7 @@ fn explain_rejection(checker: &dyn Checker, operations: &[&Operation<'_>], indic
             return Some(format!("#{later} completed before #{earlier} started, so #{earlier} cannot come first."));
         }
     }
-    let Verdict::Invalid(evidence) = checker.check(&sequential_history(&ordered_operations)) else { return None };
-    evidence.iter().find_map(|evidence| describe_evidence(&ordered_operations, evidence))
-}
-
-/// Builds a history in which each operation starts after the previous operation has completed.
-fn sequential_history(operations: &[&Operation<'_>]) -> History {
-    let events = operations.iter().flat_map(|operation| [Some(operation.invocation), operation.completion]).flatten();
-    let renumber = |(index, event): (u64, &Event)| Event { index, time: Duration::from_millis(index), ..event.clone() };
-    History { events: (0..).zip(events).map(renumber).collect() }
+    checker.check(&ordered_operations).iter().find_map(|evidence| describe_evidence(&ordered_operations, evidence))
 }
 
 /// Describes the evidence, using the operation indices of the original run. Returns `None` if the evidence may not

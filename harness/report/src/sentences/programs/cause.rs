@@ -12,15 +12,17 @@ use netsplit_checker::{Evidence, Operation};
 use netsplit_diagnosis::crashes;
 use netsplit_diagnosis::records::node_errors::CRASH_ERROR_KIND;
 use netsplit_diagnosis::stack_trace::StackTrace;
-use netsplit_nemesis::{CLIENTS, Step};
+use netsplit_nemesis::{CLIENTS, Step as FaultStep};
 use netsplit_runtime::net::message_log::{Message, MessageEvent};
 
 use super::log_format;
+use super::turn::Turn;
 use crate::facts::context::ReportContext;
 use crate::facts::message_trace;
 use crate::recording::{NodeFailure, log};
 use crate::sentences::fault_text::FaultWindow;
 use crate::sentences::formatting;
+use crate::sentences::step::{self, Step};
 
 /// The maximum number of faults that the line describes.
 const MAX_FAULTS: usize = 3;
@@ -44,16 +46,22 @@ const RETRY_PHRASES: &[&str] = &["timed out", "retry"];
 const UNSYNCED_BYTES_KEY: &str = "unsynced bytes lost";
 
 /// A timestamp and a sentence. Facts are sorted by timestamp.
-type Fact = (Duration, String);
+pub(super) type Fact = (Duration, String);
 
-/// Returns the `Cause` line. Returns `None` for a simulated system, or if the recording shows nothing beyond the
-/// violation itself.
-pub(crate) fn cause_line(context: &ReportContext<'_>) -> Option<String> {
-    let (_, evidence) = context.counterexample().filter(|_| !context.case.settings().has_known_design)?;
-    let mut facts =
-        if evidence.anomaly == CRASH_ERROR_KIND { crash_facts(context)? } else { violation_facts(context, evidence)? };
-    facts.sort_by_key(|(at, _)| *at);
-    Some(facts.into_iter().map(|(_, sentence)| sentence).collect::<Vec<_>>().join(" "))
+/// Returns the steps. There are none for a simulated system, or if the recording shows nothing beyond the violation.
+pub(crate) fn steps(context: &ReportContext<'_>) -> Vec<Step> {
+    let facts = match context.counterexample().filter(|_| !context.case.settings().has_known_design) {
+        Some((_, evidence)) if evidence.anomaly == CRASH_ERROR_KIND => crash_facts(context),
+        Some((_, evidence)) => violation_facts(context, evidence),
+        None => None,
+    };
+    to_steps(facts.unwrap_or_default())
+}
+
+pub(super) fn to_steps(facts: Vec<Fact>) -> Vec<Step> {
+    let mut steps: Vec<Step> = facts.into_iter().map(|(at, text)| Step::new(at, text)).collect();
+    step::sort(&mut steps);
+    steps
 }
 
 /// Returns whether the evidence is a write whose loss is detected only at the end of the run, such as a job that is
@@ -103,7 +111,10 @@ fn violation_facts(context: &ReportContext<'_>, evidence: &Evidence) -> Option<V
 
     let span_end =
         successful_operations.iter().map(|operation| context.end_time(operation)).fold(window_end, Duration::max);
-    let FaultSelection { faults, omitted_count } = select_faults(context, &evidence_operations, span_end);
+    let turn = evidence.culprit.and_then(|culprit| Turn::find(context, context.operation(culprit)?, &operations));
+    facts.extend(turn.iter().flat_map(|turn| turn.facts(context, &evidence.operations)));
+    let FaultSelection { faults, omitted_count } =
+        select_faults(context, &evidence_operations, span_end, turn.as_ref());
     facts.extend(faults.iter().filter_map(|fault| describe_fault(context, fault, &nodes)));
     if omitted_count > 0 {
         let omitted_faults = formatting::format_count(omitted_count, "other fault");
@@ -138,6 +149,8 @@ struct FaultSelection {
 /// The way in which a fault is connected to a counterexample. Closer connections sort first.
 #[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
 enum Connection {
+    /// The fault was active between the last good read and the first bad read.
+    DuringTurn,
     /// A power loss discarded data. Any host may have held a copy of a write.
     DiscardedData,
     /// The fault stopped the node of an operation, or a service behind the nodes. Its effect can outlast the fault.
@@ -147,7 +160,12 @@ enum Connection {
 }
 
 /// Selects the faults that are most closely connected to `operations`, among those that started by `span_end`.
-fn select_faults(context: &ReportContext<'_>, operations: &[&Operation<'_>], span_end: Duration) -> FaultSelection {
+fn select_faults(
+    context: &ReportContext<'_>,
+    operations: &[&Operation<'_>],
+    span_end: Duration,
+    turn: Option<&Turn<'_, '_>>,
+) -> FaultSelection {
     let mut faults: Vec<FaultWindow> =
         context.faults().filter(|fault| fault.is_effective && fault.start_time <= span_end).collect();
     // In a shrunk run with few faults, every fault is necessary, even a fault that ended before the first operation.
@@ -158,7 +176,11 @@ fn select_faults(context: &ReportContext<'_>, operations: &[&Operation<'_>], spa
     faults.retain(|fault| operations.iter().any(|operation| operation.invocation.time <= fault.end_time));
     let count_in_span = faults.len();
 
-    let connection = |fault: &FaultWindow| find_connection(context, fault, operations);
+    let connection = |fault: &FaultWindow| {
+        let connection = find_connection(context, fault, operations);
+        let is_during_turn = turn.is_some_and(|turn| turn.overlaps(context, fault));
+        if is_during_turn && connection.is_some() { Some(Connection::DuringTurn) } else { connection }
+    };
     if faults.iter().any(|fault| connection(fault).is_some()) {
         faults.retain(|fault| connection(fault).is_some());
         faults.sort_by_cached_key(connection);
@@ -200,7 +222,7 @@ fn find_connection(
 }
 
 /// Returns the number of unsynced bytes that a power loss discarded, unless it discarded none.
-fn discarded_bytes(context: &ReportContext<'_>, step: &Step) -> Option<u64> {
+fn discarded_bytes(context: &ReportContext<'_>, step: &FaultStep) -> Option<u64> {
     let bytes = *context.recording.impacts.get(&step.id)?.counts.get(UNSYNCED_BYTES_KEY)?;
     (bytes > 0).then_some(bytes)
 }
@@ -363,7 +385,7 @@ pub(crate) fn describe_fault(context: &ReportContext<'_>, fault: &FaultWindow, n
 /// Returns the node that a fault separates from the most hosts, and a list of these hosts. Ties go to the earlier node.
 fn most_isolated_node<'n>(
     context: &ReportContext<'_>,
-    step: &Step,
+    step: &FaultStep,
     targets: &[String],
     nodes: &[&'n str],
 ) -> Option<(&'n str, String)> {

@@ -3,6 +3,7 @@
 //! | Module | Purpose |
 //! |---|---|
 //! | [`cause`] | The steps that led to a wrong result or a crash |
+//! | [`turn`] | The last good read and the first bad read |
 //! | [`checks`] | An application's rules, and the steps that broke one |
 //! | [`log_format`], [`log_relevance`] | Format and rank log lines. |
 
@@ -10,3 +11,4 @@ pub(crate) mod cause;
 pub(crate) mod checks;
 mod log_format;
 pub(crate) mod log_relevance;
+mod turn;

@@ -1,244 +1,258 @@
-//! Decides what the figure shows: a lane of labeled bars for the faults, the clients and each replica.
+//! Decides what the lane of each replica shows: a track of labeled bars for its role, its log and each of its keys.
 
 use std::collections::BTreeSet;
-use std::ops::Range;
+use std::ops::{Range, RangeInclusive};
 use std::time::Duration;
 
-use netsplit_checker::{Operation, Outcome, Value};
 use netsplit_runtime::annotations::TransactionStep;
+use netsplit_runtime::annotations::storage::Version;
+use netsplit_runtime::causes::Parents;
 
-use crate::facts::account::operations::{is_read, text};
 use crate::facts::account::scene::client_key;
 use crate::facts::account::{Account, FactKind};
 use crate::facts::context::ReportContext;
 use crate::facts::message_trace::host_name;
-use crate::facts::replicas::{Durability, Replica, ValueCopy, contains_word};
+use crate::facts::replicas::{Durability, Replica, ValueCopy};
 use crate::facts::transactions;
-use crate::plan::CLIENTS;
 use crate::sentences::account::{describe_role, describe_stop, describe_value, shorten};
-use crate::sentences::formatting::{self, truncate_to};
+use crate::sentences::value_names::ValueNames;
 
 /// A larger cluster shows only the replicas that the account mentions.
-const MAX_REPLICAS: usize = 7;
-/// A longer series shows only its first and last values.
-const MAX_VALUES_IN_SERIES: usize = 4;
-const MAX_LABEL_CHARS: usize = 44;
+const MAX_REPLICAS: usize = 5;
+const MAX_MENTIONED_REPLICAS: usize = 12;
+/// In a longer track, the changes that no fact mentions are merged.
+const MAX_BARS_IN_TRACK: usize = 3;
 
+/// The bars of one host. The bars of a track do not overlap.
 pub(super) struct Lane {
     pub(super) name: String,
-    pub(super) rows: Vec<Vec<Bar>>,
+    pub(super) tracks: Vec<Vec<Bar>>,
+    /// The periods in which the host was down, each with the name of its fault.
+    pub(super) outages: Vec<(Range<Duration>, &'static str)>,
 }
 
 #[derive(Clone)]
 pub(super) struct Bar {
     pub(super) period: Range<Duration>,
     pub(super) label: String,
+    /// The version of the value, if it decides a conflict.
+    pub(super) version: Option<Version>,
     pub(super) kind: BarKind,
+    /// The parents of the change that started the bar.
+    pub(super) parents: Parents,
     /// The end of the bar's first part, in which a value was not on disk.
     pub(super) volatile_until: Option<Duration>,
 }
 
-#[derive(Clone, Copy, PartialEq, Eq)]
+#[derive(Clone, PartialEq, Eq)]
 pub(super) enum BarKind {
-    Fault,
-    Outage,
     /// A term as the leader, or a stage of a transaction.
     Role,
-    Operation {
-        is_anomalous: bool,
-    },
-    Value {
-        is_missed: bool,
-    },
+    /// A value or a log entry. Bars with the same text have the same color.
+    Value(String),
+    /// The absence of a value after its removal.
+    Removal,
+    /// Several changes that the account does not mention.
+    Summary,
 }
 
 impl Bar {
-    fn new(period: Range<Duration>, label: &str, kind: BarKind) -> Bar {
-        Bar { period, label: truncate_to(label, MAX_LABEL_CHARS), kind, volatile_until: None }
+    fn new(period: Range<Duration>, label: String, kind: BarKind, parents: Parents) -> Bar {
+        Bar { period, label, version: None, kind, parents, volatile_until: None }
+    }
+
+    pub(super) fn label_and_version(&self) -> (String, Option<Version>) {
+        (self.label.clone(), self.version.clone())
     }
 }
 
-/// Returns the lanes from top to bottom, limited to `window`.
-pub(super) fn build(context: &ReportContext<'_>, account: &Account<'_>, window: &Range<Duration>) -> Vec<Lane> {
-    let mut lanes = vec![client_lane(context, account)];
-    lanes.extend(shown_replicas(context, account).into_iter().map(|replica| replica_lane(context, account, replica)));
-    lanes.push(fault_lane(context));
-
-    for lane in &mut lanes {
-        for row in &mut lane.rows {
-            for bar in &mut *row {
-                bar.period = bar.period.start.max(window.start)..bar.period.end.min(window.end);
-                // Every value is briefly not on disk. That matters only if something happened in the meantime.
-                let start = bar.period.start;
-                bar.volatile_until.take_if(|end| {
-                    *end < bar.period.end
-                        && account.facts.iter().all(|fact| {
-                            fact.at < start || matches!(fact.kind, FactKind::Changed { .. }) || fact.at >= *end
-                        })
-                });
-            }
-            row.retain(|bar| !bar.period.is_empty());
-            row.sort_by_key(|bar| bar.period.start);
-            abridge(row);
+/// Returns the lanes, with the bars that overlap `window`.
+pub(super) fn build(
+    context: &ReportContext<'_>,
+    account: &Account<'_>,
+    names: &ValueNames,
+    window: &RangeInclusive<Duration>,
+) -> Vec<Lane> {
+    let overlaps_window = |period: &Range<Duration>| period.start <= *window.end() && *window.start() < period.end;
+    let to_lane = |replica: &Replica<'_>| {
+        let mut tracks = vec![role_track(replica), transaction_track(context, account, replica)];
+        tracks.push(log_track(account, names, replica));
+        for key in replica.copies.iter().map(|copy| copy.key).collect::<BTreeSet<_>>() {
+            tracks.push(value_track(account, names, replica, key));
         }
-        lane.rows.retain(|row| !row.is_empty());
-    }
-    lanes.retain(|lane| !lane.rows.is_empty() || account.replicas.iter().any(|replica| replica.name == lane.name));
-    lanes
-}
 
-/// Shortens each long series of values. Faults, and the arrival and loss of the missed write, always remain.
-fn abridge(row: &mut Vec<Bar>) {
-    let mut shown = Vec::new();
-    for series in row.chunk_by(|a, b| a.kind == b.kind && matches!(a.kind, BarKind::Value { .. })) {
-        match series {
-            [first, middle @ .., last] if series.len() > MAX_VALUES_IN_SERIES => {
-                let summary =
-                    Bar::new(first.period.end..last.period.start, &format!("{} more", middle.len()), first.kind);
-                let volatile_until = middle.iter().map_while(|bar| bar.volatile_until).last();
-                shown.extend([first.clone(), Bar { volatile_until, ..summary }, last.clone()]);
-            }
-            _ => shown.extend_from_slice(series),
+        for track in &mut tracks {
+            track.retain(|bar| overlaps_window(&bar.period) && !bar.period.is_empty());
+            track.retain(|bar| bar.kind != BarKind::Removal || window.contains(&bar.period.start));
+            track.iter_mut().for_each(|bar| hide_brief_volatility(account, bar));
+            abridge(account, &replica.name, track);
         }
-    }
-    *row = shown;
+        tracks.retain(|track| !track.is_empty());
+
+        let outages = replica.outages.iter().filter(|outage| overlaps_window(&outage.period));
+        let outages = outages.map(|outage| (outage.period.clone(), describe_stop(outage.family))).collect();
+        Lane { name: replica.name.clone(), tracks, outages }
+    };
+    shown_replicas(context, account).into_iter().map(to_lane).collect()
 }
 
 fn shown_replicas<'a, 'r>(context: &ReportContext<'_>, account: &'a Account<'r>) -> Vec<&'a Replica<'r>> {
     let endpoints = account.messages.iter().flat_map(|message| [message.from, message.to]);
     let mut mentioned: BTreeSet<&str> = endpoints.map(|host| host_name(context, host)).collect();
     mentioned.extend(account.facts.iter().flat_map(|fact| &fact.hosts).map(String::as_str));
-    let is_shown =
-        |replica: &&Replica<'_>| account.replicas.len() <= MAX_REPLICAS || mentioned.contains(replica.name.as_str());
-    account.replicas.iter().filter(is_shown).take(2 * MAX_REPLICAS).collect()
-}
-
-/// Puts bars into as few rows as possible.
-fn stack(name: &str, bars: impl Iterator<Item = Bar>) -> Lane {
-    let mut rows: Vec<Vec<Bar>> = Vec::new();
-    for bar in bars {
-        match rows.iter_mut().find(|row| row.last().is_none_or(|last| last.period.end <= bar.period.start)) {
-            Some(row) => row.push(bar),
-            None => rows.push(vec![bar]),
+    mentioned.extend(account.readings().map(|reading| reading.host.as_str()));
+    for fact in &account.facts {
+        if let FactKind::Acknowledged { holders, .. } | FactKind::Committed { holders, .. } = &fact.kind {
+            mentioned.extend(holders.iter().map(|holder| holder.host.as_str()));
         }
     }
-    Lane { name: name.to_owned(), rows }
-}
 
-/// The lanes of the replicas show the faults that stop a process.
-fn fault_lane(context: &ReportContext<'_>) -> Lane {
-    let is_outage = |id| context.case.schedule.iter().any(|step| step.id == id && step.fault.stops_processes());
-    let faults = context.faults().filter(|fault| !is_outage(fault.step_id));
-    stack("faults", faults.map(|fault| Bar::new(fault.start_time..fault.end_time, &fault.label, BarKind::Fault)))
-}
-
-pub(super) fn operation_period(context: &ReportContext<'_>, operation: &Operation<'_>) -> Range<Duration> {
-    operation.invocation.time..operation.completion.map_or(context.end, |completion| completion.time)
-}
-
-fn client_lane(context: &ReportContext<'_>, account: &Account<'_>) -> Lane {
-    let culprit = context.counterexample().and_then(|(_, evidence)| evidence.culprit);
-    let bars = account.operations.iter().filter_map(|index| context.operation(*index)).map(|operation| {
-        let kind = BarKind::Operation { is_anomalous: Some(operation.index()) == culprit };
-        Bar::new(operation_period(context, operation), &operation_label(operation), kind)
-    });
-    stack(CLIENTS, bars)
-}
-
-/// Returns a label such as `#4 read → …/a`. It omits the key and compound values, which the summary describes.
-fn operation_label(operation: &Operation<'_>) -> String {
-    let is_simple = |value: &&Value| value.as_list().is_none() && value.as_map().is_none();
-    let describe = |value: &Value| match value.as_list() {
-        _ if value.is_nil() => Some("nothing".to_owned()),
-        Some([]) => Some("nothing".to_owned()),
-        Some([only]) if is_simple(&only) => Some(shorten(&text(only))),
-        _ => is_simple(&value).then(|| shorten(&text(value))),
+    let is_shown = |replica: &&Replica<'_>| {
+        let has_state = !replica.copies.is_empty() || !replica.log.is_empty();
+        mentioned.contains(replica.name.as_str()) || (has_state && account.replicas.len() <= MAX_REPLICAS)
     };
-    let argument = &operation.invocation.value;
-    let argument = argument.as_list().filter(|_| operation.f() == "cas").and_then(<[Value]>::last).unwrap_or(argument);
-    let result = match operation.outcome() {
-        Outcome::Ok(result) if result.as_refused().is_some() => Some("rejected".to_owned()),
-        Outcome::Ok(result) => describe(result).filter(|_| is_read(operation)),
-        Outcome::Fail => Some("failed".to_owned()),
-        Outcome::Info => Some("unknown".to_owned()),
-    };
-
-    let mut words = vec![format!("#{}", operation.index()), formatting::truncate(operation.f())];
-    words.extend(describe(argument).filter(|_| !argument.is_nil() && !is_read(operation)));
-    words.extend(result.map(|result| format!("→ {result}")));
-    words.join(" ")
+    account.replicas.iter().filter(is_shown).take(MAX_MENTIONED_REPLICAS).collect()
 }
 
-fn replica_lane(context: &ReportContext<'_>, account: &Account<'_>, replica: &Replica<'_>) -> Lane {
-    let terms = replica.roles.iter().filter(|(_, role)| role.is_leader);
-    let mut rows =
-        vec![terms.map(|(period, role)| Bar::new(period.clone(), &describe_role(role), BarKind::Role)).collect()];
-    rows.push(transaction_row(context, account, replica));
-    rows.push(log_row(account, replica));
+/// Every value is briefly not on disk. That matters only if something happened in the meantime.
+fn hide_brief_volatility(account: &Account<'_>, bar: &mut Bar) {
+    let Some(end) = bar.volatile_until.filter(|end| *end < bar.period.end) else { return };
+    let mut facts = account.facts.iter().filter(|fact| (bar.period.start..end).contains(&fact.at));
+    if !facts.any(|fact| matches!(fact.kind, FactKind::Acknowledged { .. } | FactKind::Committed { .. })) {
+        bar.volatile_until = None;
+    }
+}
 
-    for key in replica.copies.iter().map(|copy| copy.key).collect::<BTreeSet<_>>() {
-        let copies = replica.copies.iter().filter(|copy| copy.key == key);
-        rows.push(copies.map(|copy| value_bar(account, replica, copy)).collect());
+/// Merges the neighboring bars of a long track, unless a fact mentions their start, their end or their value.
+fn abridge(account: &Account<'_>, host: &str, track: &mut Vec<Bar>) {
+    if track.len() <= MAX_BARS_IN_TRACK {
+        return;
     }
 
-    let outages = replica
-        .outages
-        .iter()
-        .map(|outage| Bar::new(outage.period.clone(), describe_stop(outage.family), BarKind::Outage));
-    rows.last_mut().expect("the lane has a row for the log").extend(outages);
-    Lane { name: replica.name.clone(), rows }
+    let is_mentioned = |bar: &Bar| {
+        let mut facts = account.facts.iter().filter(|fact| fact.hosts.iter().any(|other| other == host));
+        let mut readings = account.readings().filter(|reading| reading.host == host);
+        let is_missed = matches!(&bar.kind, BarKind::Value(text) if account.missed_value.as_ref() == Some(text));
+        is_missed
+            || facts.any(|fact| bar.period.start <= fact.until && fact.at <= bar.period.end)
+            || readings.any(|reading| bar.period.contains(&reading.at))
+    };
+    let mut shown = Vec::new();
+    for series in track.chunk_by(|a, b| !is_mentioned(a) && !is_mentioned(b) && a.period.end == b.period.start) {
+        match series {
+            [first, .., last] => {
+                let label = format!("{} changes", series.len());
+                shown.push(Bar::new(first.period.start..last.period.end, label, BarKind::Summary, Parents::default()));
+            }
+            _ => shown.extend_from_slice(series),
+        }
+    }
+    *track = shown;
+}
+
+fn role_track(replica: &Replica<'_>) -> Vec<Bar> {
+    let terms = replica.roles.iter().zip(&replica.role_parents).filter(|((_, role), _)| role.is_leader);
+    terms
+        .map(|((period, role), parents)| Bar::new(period.clone(), describe_role(role), BarKind::Role, *parents))
+        .collect()
 }
 
 /// Shows the latest step that a replica took in the transactions of the account.
-fn transaction_row(context: &ReportContext<'_>, account: &Account<'_>, replica: &Replica<'_>) -> Vec<Bar> {
+fn transaction_track(context: &ReportContext<'_>, account: &Account<'_>, replica: &Replica<'_>) -> Vec<Bar> {
     let mut bars: Vec<Bar> = Vec::new();
-    for (at, index, step) in transactions::steps_at(context, &replica.name) {
-        if !account.operations.contains(&index) {
+    for step in transactions::steps_at(context, &replica.name) {
+        if !account.operations.contains(&step.operation) {
             continue;
         }
-        let verb = match step {
-            TransactionStep::Prepared => "voted for",
-            TransactionStep::DecidedToCommit => "committed",
-            TransactionStep::Applied => "applied",
-            TransactionStep::Aborted => "aborted",
+
+        let verb = match step.kind {
+            TransactionStep::Prepared => "votes for",
+            TransactionStep::DecidedToCommit => "commits",
+            TransactionStep::Applied => "applies",
+            TransactionStep::Aborted => "aborts",
         };
         if let Some(previous) = bars.last_mut() {
-            previous.period.end = previous.period.end.min(at);
+            previous.period.end = previous.period.end.min(step.at);
         }
-        bars.push(Bar::new(replica.until_stop(at), &format!("{verb} #{index}"), BarKind::Role));
+        let label = format!("{verb} #{}", step.operation);
+        bars.push(Bar::new(replica.until_stop(step.at), label, BarKind::Role, step.parents));
     }
     bars
 }
 
-fn log_row(account: &Account<'_>, replica: &Replica<'_>) -> Vec<Bar> {
-    let committed_term = account.facts.iter().find_map(|fact| match fact.kind {
-        FactKind::Committed { term, .. } => Some(term),
-        _ => None,
-    });
+fn log_track(account: &Account<'_>, names: &ValueNames, replica: &Replica<'_>) -> Vec<Bar> {
     let bars = replica.log.iter().map(|(period, entry)| {
-        let label = format!("log entry {}, term {}", entry.index, entry.term);
-        let is_missed = committed_term.is_none_or(|term| term == entry.term);
+        let (label, text) = match &account.missed_value {
+            Some(value) => (format!("log: {}", name_of(names, value)), value.clone()),
+            None => (format!("entry {}, term {}", entry.index, entry.term), entry.term.to_string()),
+        };
         let volatile_until = replica.entry_write(entry).map(|write| write.synced_at.unwrap_or(period.end));
-        Bar { volatile_until, ..Bar::new(period.clone(), &label, BarKind::Value { is_missed }) }
+        Bar { volatile_until, ..Bar::new(period.clone(), label, BarKind::Value(text), entry.parents) }
     });
     bars.collect()
 }
 
-fn value_bar(account: &Account<'_>, replica: &Replica<'_>, copy: &ValueCopy<'_>) -> Bar {
-    let value = &copy.value;
-    let mut words = Vec::new();
-    words.extend(account.names_keys.then(|| format!("{}:", client_key(copy.key))));
-    words.extend(value.is_cached.then(|| "cached".to_owned()));
-    words.push(describe_value(&account.abridge(value)));
-    words.extend(value.version.as_ref().map(|version| format!("({version})")));
-    words.extend(value.siblings.iter().map(|sibling| format!("+ {}", shorten(sibling))));
+fn value_track(account: &Account<'_>, names: &ValueNames, replica: &Replica<'_>, key: &str) -> Vec<Bar> {
+    let copies: Vec<&ValueCopy<'_>> = replica.copies.iter().filter(|copy| copy.key == key).collect();
+    let prefix = if account.names_keys { format!("{}: ", shorten(client_key(key))) } else { String::new() };
 
-    let volatile_until = match replica.durability(copy, copy.period.start) {
-        Durability::Synced | Durability::Unknown => None,
-        Durability::Memory | Durability::Unsynced => {
-            Some(replica.disk_write(copy).and_then(|write| write.synced_at).unwrap_or(copy.period.end))
+    let mut bars = Vec::new();
+    for (position, copy) in copies.iter().enumerate() {
+        let label = prefix.clone() + &value_label(account, names, copy);
+        let kind =
+            BarKind::Value(if copy.value.visits > 0 { describe_value(&copy.value) } else { copy.value.text.clone() });
+        let volatile_until = match replica.durability(copy, copy.period.start) {
+            Durability::Synced | Durability::Unknown => None,
+            Durability::Memory | Durability::Unsynced => {
+                Some(replica.disk_write(copy).and_then(|write| write.synced_at).unwrap_or(copy.period.end))
+            }
+        };
+        let version = copy.value.version.clone().filter(|version| decides_conflict(account, version));
+        bars.push(Bar { version, volatile_until, ..Bar::new(copy.period.clone(), label, kind, copy.stored_by) });
+
+        let next_start = copies.get(position + 1).map_or(Duration::MAX, |next| next.period.start);
+        if replica.outage_at(copy.period.end).is_none() {
+            bars.push(Bar::new(
+                copy.period.end..next_start,
+                format!("{prefix}no value"),
+                BarKind::Removal,
+                copy.ended_by,
+            ));
         }
+    }
+    bars
+}
+
+fn decides_conflict(account: &Account<'_>, version: &Version) -> bool {
+    let is_missed = || {
+        let mut copies = account.replicas.iter().flat_map(|replica| &replica.copies);
+        copies.any(|copy| {
+            copy.value.version.as_ref() == Some(version) && account.missed_value.as_ref() == Some(&copy.value.text)
+        })
     };
-    let is_missed = account.missed_value.as_ref().is_some_and(|missed| contains_word(&value.text, missed));
-    Bar { volatile_until, ..Bar::new(copy.period.clone(), &words.join(" "), BarKind::Value { is_missed }) }
+    account.facts.iter().any(|fact| match &fact.kind {
+        FactKind::Rejected { kept: winner, .. } | FactKind::Replaced { by: Some(winner), .. } => {
+            winner.version.as_ref() == Some(version) || is_missed()
+        }
+        FactKind::Outranked { lower, higher, .. } => version == lower || version == higher,
+        _ => false,
+    })
+}
+
+fn value_label(account: &Account<'_>, names: &ValueNames, copy: &ValueCopy<'_>) -> String {
+    let value = account.abridge(&copy.value);
+    let mut words = Vec::new();
+    words.extend(value.is_cached.then(|| "cached".to_owned()));
+    words.push(match value.visits {
+        0 => name_of(names, &value.text),
+        count if !value.text.is_empty() => format!("count {count}"),
+        _ => describe_value(&value),
+    });
+    words.extend(value.siblings.iter().map(|sibling| format!("+ {}", name_of(names, sibling))));
+    words.join(" ")
+}
+
+/// Returns the short name of a value, or else its text.
+pub(super) fn name_of(names: &ValueNames, value: &str) -> String {
+    names.get(value).map_or_else(|| shorten(value), |named| named.name.to_owned())
 }

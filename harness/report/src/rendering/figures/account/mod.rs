@@ -1,251 +1,154 @@
-//! Draws an account as a space-time diagram, with one lane for each replica (Kleppmann, "Designing Data-Intensive
-//! Applications", chapter 5).
+//! Draws an account as a space-time diagram (Lamport 1978), in which time runs downward. It therefore fits on a phone, and
+//! next to the numbered steps on a wide screen.
+//!
+//! | Module | Purpose |
+//! |---|---|
+//! | `lanes`, `labels` | Decide what the figure shows. |
+//! | `diagram`, `rows` | Place it. |
 
+mod diagram;
+mod labels;
 mod lanes;
-mod scale;
+mod rows;
 
 use std::collections::BTreeSet;
-use std::ops::Range;
-use std::time::Duration;
 
 use maud::{Markup, html};
 
-use super::axis::LabelLayout;
-use crate::facts::account::{Account, FactKind};
+use super::shapes::{BADGE_SIZE, arrowhead, cross, render_badge};
+use crate::facts::account::Account;
 use crate::facts::context::ReportContext;
-use crate::facts::message_trace::{self, TracedMessage, host_name};
-use crate::plan::CLIENTS;
 use crate::sentences::formatting::{format_timestamp, truncate};
-use lanes::{Bar, BarKind, Lane};
-use scale::{LEFT, Scale};
+use crate::sentences::step::Step;
+use crate::sentences::value_names::{NamedValue, ValueNames};
+use diagram::{Arrow, ArrowEnd, Cut, Diagram, Label, MARGIN, Strip};
+use rows::{LINE_HEIGHT, Phase, Rows};
 
-const ROW_HEIGHT: u64 = 21;
-const BAR_HEIGHT: u64 = 19;
-const LANE_GAP: u64 = 22;
-const MAX_MESSAGES: usize = 40;
-
-/// The figure's only caption.
-pub(crate) const CAPTION: &str = "What each replica held. Time runs to the right, not to scale.";
-
-/// Returns a slight overestimate of the width of a label with its padding.
-fn label_width(label: &str) -> u64 {
-    label.chars().count() as u64 * 13 / 2 + 12
-}
-
-struct Figure<'a, 'r> {
-    context: &'a ReportContext<'r>,
-    account: &'a Account<'a>,
-    window: Range<Duration>,
-    /// Each lane with its range of y coordinates.
-    lanes: Vec<(Lane, Range<u64>)>,
-    scale: Scale,
-    bottom: u64,
-}
+const CAPTION: &str = "Time runs downward, not to scale. A colored bar is a value that a host holds.";
 
 impl Account<'_> {
     /// Renders the account as an SVG element. It needs the style sheet of a report.
     pub fn figure(&self, context: &ReportContext<'_>) -> Markup {
-        Figure::new(context, self).render()
+        let (diagram, rows) = diagram::build(context, self, &ValueNames::default(), &[]);
+        render(&diagram, &rows)
     }
 }
 
-impl<'a, 'r> Figure<'a, 'r> {
-    fn new(context: &'a ReportContext<'r>, account: &'a Account<'a>) -> Figure<'a, 'r> {
-        let operations = account.operations.iter().filter_map(|index| context.operation(*index));
-        let periods = operations.map(|operation| lanes::operation_period(context, operation));
-        let mut times: BTreeSet<Duration> = periods.flat_map(|period| [period.start, period.end]).collect();
-        times.extend(account.facts.iter().flat_map(|fact| [fact.at, fact.until]));
-        times.extend(account.messages.iter().take(MAX_MESSAGES).map(|message| message.sent_at));
-
-        let margin = Duration::from_micros(1);
-        let start = times.first().copied().unwrap_or_default().saturating_sub(margin);
-        let window = start..times.last().copied().unwrap_or_default() + margin;
-        times.extend(
-            account.messages.iter().take(MAX_MESSAGES).map(|message| end_time(context, message).min(window.end)),
-        );
-
-        times.extend([window.start, window.end]);
-
-        let mut bottom = 4;
-        let mut labels = Vec::new();
-        let mut placed_lanes = Vec::new();
-        for lane in lanes::build(context, account, &window) {
-            for bar in lane.rows.iter().flatten() {
-                labels.push((bar.period.clone(), label_width(&bar.label)));
-                times.extend(bar.volatile_until.filter(|time| bar.period.contains(time)));
-            }
-            let height = ROW_HEIGHT * (lane.rows.len() as u64).max(1) + BAR_HEIGHT - ROW_HEIGHT;
-            placed_lanes.push((lane, bottom..bottom + height));
-            bottom += height + LANE_GAP;
-        }
-        let scale = Scale::new(times, &labels);
-        Figure { context, account, window, lanes: placed_lanes, scale, bottom: bottom.saturating_sub(LANE_GAP) + 6 }
-    }
-
-    fn bars(&self) -> impl Iterator<Item = &Bar> {
-        self.lanes.iter().flat_map(|(lane, _)| &lane.rows).flatten()
-    }
-
-    fn lane_of(&self, host: &str) -> Option<&Range<u64>> {
-        self.lanes.iter().find(|(lane, _)| lane.name == host).map(|(_, span)| span)
-    }
-
-    fn render(&self) -> Markup {
-        let placed_bars = || {
-            let rows = self
-                .lanes
-                .iter()
-                .flat_map(|(lane, span)| (0..).map(|row| span.start + row * ROW_HEIGHT).zip(&lane.rows));
-            rows.flat_map(|(y, row)| row.iter().map(move |bar| (bar, y)))
-        };
-        html! {
-            svg.account viewBox=(format!("0 0 {} {}", self.scale.width, self.bottom + 42)) role="img" aria-label=(CAPTION) {
-                @for bar in self.bars().filter(|bar| bar.kind == BarKind::Fault) {
-                    (self.render_rect("band", &bar.period, 0, self.bottom))
-                }
-                (self.render_times())
-                @for (lane, span) in &self.lanes {
-                    text.name x=(LEFT - 8) y=(span.start.midpoint(span.end) + 4) text-anchor="end" { (lane.name) }
-                    (self.render_rect("strip", &self.window, span.start, span.end - span.start))
-                }
-                @for (bar, y) in placed_bars() { (self.render_bar(bar, y)) }
-                @for message in self.account.messages.iter().take(MAX_MESSAGES) { (self.render_message(message).unwrap_or_default()) }
-                @for (bar, y) in placed_bars() { text.label x=(self.scale.x(bar.period.start) + 6) y=(y + 14) { (bar.label) } }
-                @for (x, y) in self.consultations() { circle.consulted cx=(x) cy=(y) r="4.5" {} }
-                (self.render_legend())
-            }
-        }
-    }
-
-    fn render_rect(&self, class: &str, period: &Range<Duration>, y: u64, height: u64) -> Markup {
-        let x = self.scale.x(period.start);
-        html! { rect class=(class) x=(x) y=(y) width=(self.scale.x(period.end) - x) height=(height) rx="4" {} }
-    }
-
-    fn render_bar(&self, bar: &Bar, y: u64) -> Markup {
-        let class = match bar.kind {
-            BarKind::Fault | BarKind::Outage => "fault",
-            BarKind::Role => "term",
-            BarKind::Operation { is_anomalous: true } => "request anomalous",
-            BarKind::Operation { is_anomalous: false } => "request",
-            BarKind::Value { is_missed: true } => "copy wanted",
-            BarKind::Value { is_missed: false } => "copy",
-        };
-        html! {
-            (self.render_rect(class, &bar.period, y, BAR_HEIGHT))
-            @if let Some(period) = volatile_period(bar) { (self.render_rect("volatile", &period, y, BAR_HEIGHT)) }
-        }
-    }
-
-    /// Draws an arrow between two lanes. A message that never arrived ends in a cross.
-    fn render_message(&self, message: &TracedMessage<'_>) -> Option<Markup> {
-        let from = self.lane_of(host_name(self.context, message.from))?;
-        let to = self.lane_of(host_name(self.context, message.to))?;
-        let end = end_time(self.context, message);
-        let has_arrived = message.arrival_time().is_some();
-        let shortfall = if has_arrived && end < self.window.end { 0 } else { LANE_GAP / 2 };
-        let [y1, y2] =
-            if from.start < to.start { [from.end, to.start - shortfall] } else { [from.start, to.end + shortfall] };
-        let x1 = self.scale.x(message.sent_at);
-        let x2 = self.scale.x(end);
-        Some(html! {
-            g.message.lost[!has_arrived] {
-                title { (truncate(&message.text())) }
-                line x1=(x1) y1=(y1) x2=(x2) y2=(y2) {}
-                @if has_arrived { path d=(arrowhead([x1, y1], [x2, y2])) {} }
-                @if let Some(label) = self.message_label(message) {
-                    text x=(x2 + 6) y=(if y1 < y2 { y2 - 3 } else { y2 + 11 }) { (label) }
-                }
-                @if !has_arrived { path d=(format!("M{x2} {y2}m-4 -4l8 8m0 -8l-8 8")) {} }
-            }
-        })
-    }
-
-    /// Labels a message between replicas if it carries the missed write, or if it triggers a fact.
-    fn message_label(&self, message: &TracedMessage<'_>) -> Option<String> {
-        let ends @ [_, receiver] = [message.from, message.to].map(|host| host_name(self.context, host));
-        if ends.contains(&CLIENTS) {
-            return None;
-        }
-        let mut facts = self.account.facts.iter().filter(|fact| {
-            message.arrival_time().is_some_and(|at| (fact.at..=fact.until).contains(&at))
-                && fact.hosts.iter().any(|host| host == receiver)
-        });
-        let label = facts.find_map(|fact| match &fact.kind {
-            FactKind::Rejected { offered, .. } => {
-                Some(format!("{} ({})", self.account.subject(), offered.version.as_ref()?))
-            }
-            FactKind::Invalidated => Some("invalidate".to_owned()),
-            FactKind::Duplicated { operation, .. } => Some(format!("#{operation} again")),
-            _ => None,
-        });
-        label.or_else(|| message.mentions(self.account.missed_value.as_ref()?).then(|| self.account.subject()))
-    }
-
-    /// Returns the points at which an operation read a replica.
-    fn consultations(&self) -> BTreeSet<(u64, u64)> {
-        let readings = self.account.facts.iter().flat_map(|fact| match &fact.kind {
-            FactKind::Consulted { readings, .. } => readings.as_slice(),
-            _ => &[],
-        });
-        readings.filter_map(|reading| Some((self.scale.x(reading.at), self.lane_of(&reading.host)?.end))).collect()
-    }
-
-    /// Labels the times that the sentences mention, as far as they fit.
-    fn render_times(&self) -> Markup {
-        let mut layout = LabelLayout::default();
-        html! {
-            @for time in self.account.facts.iter().map(|fact| fact.until) {
-                @let label = format_timestamp(time);
-                @let x = self.scale.x(time);
-                @let half_width = label_width(&label) / 2 - 6;
-                @let center = x.clamp(half_width, self.scale.width - half_width);
-                @if layout.place(center - half_width, center + half_width) == 0 {
-                    line.grid x1=(x) y1="0" x2=(x) y2=(self.bottom) {}
-                    text.tick x=(center) y=(self.bottom + 12) text-anchor="middle" { (label) }
-                }
-            }
-        }
-    }
-
-    fn render_legend(&self) -> Markup {
-        let swatch = |class: &str| html! { rect class=(class) width="18" height="11" rx="3" {} };
-        let mut entries = Vec::new();
-        if self.bars().any(|bar| bar.kind == BarKind::Value { is_missed: true }) {
-            entries.push((swatch("copy wanted"), format!("has {}", self.account.subject())));
-        }
-        if self.bars().any(|bar| volatile_period(bar).is_some()) {
-            entries.push((swatch("volatile"), "not on disk".to_owned()));
-        }
-        if !self.consultations().is_empty() {
-            entries.push((html! { circle.consulted cx="12" cy="6" r="4.5" {} }, "consulted".to_owned()));
-        }
-        html! {
-            @for (column, (symbol, meaning)) in (0..).zip(entries) {
-                g transform=(format!("translate({} {})", LEFT + 120 * column, self.bottom + 26)) {
-                    (symbol) text.tick x="24" y="10" { (meaning) }
-                }
+/// Renders the figure with the numbers of `steps`, and a caption that explains its symbols and names.
+pub(crate) fn render_with_caption(
+    context: &ReportContext<'_>,
+    account: &Account<'_>,
+    names: &ValueNames,
+    steps: &[Step],
+) -> Markup {
+    let (diagram, rows) = diagram::build(context, account, names, steps);
+    html! {
+        figure {
+            (render(&diagram, &rows))
+            figcaption {
+                (CAPTION)
+                @if diagram.strips.iter().any(|strip| strip.class == "volatile") { " A dashed outline means that it is not on disk." }
+                @if account.replicas.iter().flat_map(|replica| &replica.copies).any(|copy| !copy.value.siblings.is_empty()) { " A plus sign adds a sibling." }
+                @if !diagram.readings.is_empty() { " A ring is a read." }
+                @for named in names.all() { br; (render_chip(named)) " " (truncate(&named.value)) }
             }
         }
     }
 }
 
-/// Returns the path of a triangle at the end of a line. Integers make it the same on every platform.
-fn arrowhead(start: [u64; 2], tip: [u64; 2]) -> String {
-    let [dx, dy] = [0, 1].map(|axis| start[axis].cast_signed() - tip[axis].cast_signed());
-    let length = (dx * dx + dy * dy).isqrt().max(1);
-    let [x, y] = tip.map(u64::cast_signed);
-    let corner = |side: i64| format!("{} {}", x + (8 * dx + side * dy) / length, y + (8 * dy - side * dx) / length);
-    format!("M{x} {y}L{}L{}z", corner(3), corner(-3))
+/// Renders the name of a value in its color.
+pub(crate) fn render_chip(named: &NamedValue) -> Markup {
+    html! { span class=(format!("chip hue{}", named.position)) title=(truncate(&named.value)) { (named.name) } }
 }
 
-fn volatile_period(bar: &Bar) -> Option<Range<Duration>> {
-    Some(bar.period.start..bar.volatile_until?.min(bar.period.end)).filter(|period| !period.is_empty())
+fn render(diagram: &Diagram, rows: &Rows) -> Markup {
+    html! {
+        svg.account viewBox=(format!("0 0 {} {}", diagram.width, rows.bottom + 8)) role="img" aria-label=(CAPTION) {
+            @for (name, x) in &diagram.columns {
+                text.name x=(x) y="14" text-anchor="middle" { (name) }
+                line.lifeline x1=(x) y1=(rows.top - 4) x2=(x) y2=(rows.bottom) {}
+            }
+            (render_margin(diagram, rows))
+            @for strip in &diagram.strips { (render_strip(rows, strip)) }
+            @for cut in &diagram.cuts { (render_cut(rows, cut)) }
+            @for arrow in &diagram.arrows { (render_arrow(rows, arrow)) }
+            @for label in &diagram.labels { (render_label(rows, label)) }
+            @for (x, moment) in &diagram.readings { circle.consulted cx=(x) cy=(rows.top_of(*moment)) r="4" {} }
+        }
+    }
 }
 
-/// Returns when a message arrived, or when it should have arrived.
-fn end_time(context: &ReportContext<'_>, message: &TracedMessage<'_>) -> Duration {
-    message
-        .arrival_time()
-        .unwrap_or_else(|| message.sent_at + message_trace::latency(context, message.from, message.to))
+/// Draws the numbers of the steps, each with its time and a line to its host.
+fn render_margin(diagram: &Diagram, rows: &Rows) -> Markup {
+    let mut labeled_times = BTreeSet::new();
+    html! {
+        @for (number, step) in (1..).zip(&diagram.numbers) {
+            @let y = rows.top_of(step.moment) + step.offset + LINE_HEIGHT / 2;
+            @let (at, _) = step.moment;
+            (render_badge(number, BADGE_SIZE / 2, y))
+            @if labeled_times.insert(at) { text.tick x=(BADGE_SIZE + 3) y=(y + 4) { (format_timestamp(at)) } }
+            @if let Some(x) = step.host_x { line.guide x1=(MARGIN) y1=(y) x2=(x) y2=(y) {} }
+        }
+    }
+}
+
+fn render_strip(rows: &Rows, strip: &Strip) -> Markup {
+    let (_, phase) = strip.moments.start;
+    let top = if phase == Phase::Send { rows.bottom_of(strip.moments.start) } else { rows.top_of(strip.moments.start) };
+    let height = rows.top_of(strip.moments.end).saturating_sub(top).max(2);
+    html! { rect class=(strip.class) x=(strip.left) y=(top) width=(strip.width) height=(height) rx="2" {} }
+}
+
+/// Draws a partition as a zigzag line.
+fn render_cut(rows: &Rows, cut: &Cut) -> Markup {
+    let [top, bottom] = [cut.moments.start, cut.moments.end].map(|moment| rows.top_of(moment));
+    let teeth = "l6 5l-6 5".repeat(usize::try_from((bottom - top) / 10).unwrap_or_default());
+    html! { path.cut d=(format!("M{} {top}{teeth}", cut.x - 3)) {} }
+}
+
+fn render_label(rows: &Rows, label: &Label) -> Markup {
+    // An arrow starts at the bottom of its row, and a bar at the top.
+    let top = match label.moment {
+        (_, Phase::Send) => rows.bottom_of(label.moment) - LINE_HEIGHT - label.offset,
+        _ => rows.top_of(label.moment) + label.offset,
+    };
+    html! {
+        g class=(label.class) {
+            rect x=(label.left) y=(top) width=(label.width) height=(LINE_HEIGHT - 2) rx="5" {}
+            text x=(label.left + label.width / 2) y=(top + 12) text-anchor="middle" { (label.text) }
+        }
+    }
+}
+
+/// Draws a message. A partition stops it at the cut, or holds it there until the cut ends.
+fn render_arrow(rows: &Rows, arrow: &Arrow) -> Markup {
+    let start = [arrow.from_x, rows.bottom_of(arrow.sent)];
+    let stop_x = arrow.cut.as_ref().map_or(arrow.from_x.midpoint(arrow.to_x), |cut| cut.x);
+    let cut_top = arrow.cut.as_ref().map_or(0, |cut| rows.bottom_of(cut.moments.start));
+    let stop = [stop_x, start[1].max(cut_top) + 4];
+    let points = match arrow.end {
+        ArrowEnd::Arrival(moment) => {
+            let tip = [arrow.to_x, rows.top_of(moment).max(start[1])];
+            if arrow.cut.is_some() {
+                vec![start, stop, [stop_x, tip[1].saturating_sub(4)], tip]
+            } else {
+                vec![start, tip]
+            }
+        }
+        ArrowEnd::Late => vec![start, stop, [stop_x, rows.bottom]],
+        ArrowEnd::Lost => vec![start, stop],
+    };
+    let coordinates: Vec<String> = points.iter().map(|[x, y]| format!("{x},{y}")).collect();
+
+    html! {
+        g.message.lost[arrow.end == ArrowEnd::Lost].anomalous[arrow.is_anomalous] {
+            title { (truncate(&arrow.title)) }
+            polyline points=(coordinates.join(" ")) {}
+            @match (arrow.end, points.as_slice()) {
+                (ArrowEnd::Arrival(_), [.., last_bend, tip]) => path d=(arrowhead(*last_bend, *tip)) {},
+                (ArrowEnd::Lost, _) => path d=(cross(stop[0], stop[1])) {},
+                _ => {},
+            }
+        }
+    }
 }

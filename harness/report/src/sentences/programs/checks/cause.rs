@@ -3,8 +3,6 @@
 //! netsplit cannot look inside a real program, so the line lists recorded facts in chronological order: the operations
 //! and the requests between services that mention the offending row, and the faults.
 
-use std::time::Duration;
-
 use netsplit_checker::{Operation, Outcome};
 use netsplit_diagnosis::checks::describe::code;
 use netsplit_diagnosis::records::checks::{CheckKind, Mismatch};
@@ -16,6 +14,8 @@ use crate::facts::message_trace::DeliveryOutcome;
 use crate::sentences::fault_text::FaultWindow;
 use crate::sentences::formatting::{self, format_timestamp};
 use crate::sentences::programs;
+use crate::sentences::programs::cause::Fact;
+use crate::sentences::step::Step;
 
 /// The maximum number of faults that the line describes.
 const MAX_FAULTS: usize = 2;
@@ -29,11 +29,8 @@ const MAX_RECENT_WRITES: usize = 6;
 /// The maximum number of requests that are compared with all other requests.
 const MAX_CANDIDATES: usize = 100;
 
-/// A timestamp and a sentence.
-pub(super) type Fact = (Duration, String);
-
-/// Returns the `Cause` line, or `None` if there are no facts.
-pub(super) fn cause_line(context: &ReportContext<'_>, check: FailedCheck<'_>) -> Option<String> {
+/// Returns the steps of the `Cause` line.
+pub(super) fn steps(context: &ReportContext<'_>, check: FailedCheck<'_>) -> Vec<Step> {
     let operations: Vec<&Operation<'_>> =
         check.evidence.operations.iter().filter_map(|index| context.operation(*index)).collect();
     let statements = statements::find(context, check);
@@ -57,8 +54,7 @@ pub(super) fn cause_line(context: &ReportContext<'_>, check: FailedCheck<'_>) ->
     if matches!(check.mismatch(), Mismatch::Ids { .. }) {
         facts.extend(last_handover(&statements::find_in_both_directions(context, check, &[]), check));
     }
-    facts.sort_by_key(|(at, _)| *at);
-    (!facts.is_empty()).then(|| facts.into_iter().map(|(_, sentence)| sentence).collect::<Vec<_>>().join(" "))
+    programs::cause::to_steps(facts)
 }
 
 /// Describes the operations if there are few, and names two acknowledged operations that overlapped.

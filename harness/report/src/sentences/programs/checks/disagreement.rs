@@ -6,10 +6,11 @@ use netsplit_diagnosis::checks::request_mentions;
 use netsplit_diagnosis::records::checks::Mismatch;
 
 use super::FailedCheck;
-use super::cause::{Fact, has_arrived, may_write};
+use super::cause::{has_arrived, may_write};
 use super::statements::{self, Statement};
 use crate::facts::context::ReportContext;
 use crate::sentences::formatting::format_timestamp;
+use crate::sentences::programs::cause::Fact;
 
 /// Returns the last write among `operations` that sent a value on which the queries disagree, and that value. Returns
 /// `None` if there is no such write, or if the check failed in another way.

@@ -18,6 +18,7 @@ use netsplit_diagnosis::records::checks::{CheckKind, CheckRecord, CheckViolation
 
 use crate::facts::context::ReportContext;
 use crate::sentences::formatting;
+use crate::sentences::step::Step;
 
 /// The maximum number of messages that the diagram labels, and the maximum length of the request in a label.
 const MAX_HOPS: usize = 6;
@@ -100,9 +101,9 @@ impl<'a> FailedCheck<'a> {
         describe::violation(context.recording.checks(), self.record, self.violation, has_faults(context))
     }
 
-    /// Returns the `Cause` line, or `None` if the recording shows nothing beyond the violation itself.
-    pub(crate) fn cause_line(self, context: &ReportContext<'_>) -> Option<String> {
-        cause::cause_line(context, self)
+    /// Returns the steps of the `Cause` line. There are none if the recording shows nothing beyond the violation.
+    pub(crate) fn cause_steps(self, context: &ReportContext<'_>) -> Vec<Step> {
+        cause::steps(context, self)
     }
 
     /// Returns the first and the last messages between services that carry the offending row.

@@ -1,0 +1,25 @@
+//! Small shapes that several figures use.
+
+use maud::{Markup, html};
+
+/// The width and the height of the space for a step's number.
+pub(super) const BADGE_SIZE: u64 = 18;
+
+/// Draws the number of a step of the cause, centered at a point.
+pub(super) fn render_badge(number: usize, x: u64, y: u64) -> Markup {
+    html! { g.number { circle cx=(x) cy=(y) r="8" {} text x=(x) y=(y + 4) text-anchor="middle" { (number) } } }
+}
+
+/// Returns the path of a cross.
+pub(super) fn cross(x: u64, y: u64) -> String {
+    format!("M{x} {y}m-4 -4l8 8m0 -8l-8 8")
+}
+
+/// Returns the path of a triangle at the end of a line.
+pub(super) fn arrowhead(start: [u64; 2], tip: [u64; 2]) -> String {
+    let [dx, dy] = [0, 1].map(|axis| start[axis].cast_signed() - tip[axis].cast_signed());
+    let length = (dx * dx + dy * dy).isqrt().max(1);
+    let [x, y] = tip.map(u64::cast_signed);
+    let corner = |side: i64| format!("{} {}", x + (7 * dx + side * dy) / length, y + (7 * dy - side * dx) / length);
+    format!("M{x} {y}L{}L{}z", corner(3), corner(-3))
+}

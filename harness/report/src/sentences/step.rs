@@ -1,0 +1,29 @@
+//! One sentence of a cause.
+
+use std::time::Duration;
+
+/// A sentence about an event. A report numbers the steps, and repeats the numbers in its first figure.
+#[derive(Clone, Debug)]
+pub(crate) struct Step {
+    pub(crate) at: Duration,
+    /// The host on which the event happened, if there is one.
+    pub(crate) host: Option<String>,
+    pub(crate) text: String,
+    /// Whether the event came before the other events of the same instant.
+    pub(super) is_first_of_instant: bool,
+}
+
+impl Step {
+    pub(super) fn new(at: Duration, text: String) -> Step {
+        Step { at, host: None, text, is_first_of_instant: false }
+    }
+
+    pub(super) fn on_host(at: Duration, host: &str, text: String) -> Step {
+        Step { host: Some(host.to_owned()), ..Step::new(at, text) }
+    }
+}
+
+/// Sorts steps by time. Other steps of the same instant keep their order.
+pub(super) fn sort(steps: &mut [Step]) {
+    steps.sort_by_key(|step| (step.at, !step.is_first_of_instant));
+}
