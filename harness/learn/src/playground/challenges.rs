@@ -1,9 +1,9 @@
-//! The challenges. A challenge is solved if the run of its design has the anomaly that it asks for.
+//! The challenges. A challenge is solved if the run of its design has had the anomaly that it asks for.
 
 use super::run::DesignRun;
 use super::scenario::Scenario;
 use super::{BadRequest, Playground, plan};
-use crate::measure::anomaly::{DUPLICATE_ALIAS, LOST_WRITE, STALE_READ};
+use crate::measure::anomaly::{Anomaly, DUPLICATE_ALIAS, LOST_WRITE, STALE_READ};
 
 pub(super) struct Challenge {
     /// The name in an address.
@@ -43,12 +43,16 @@ impl Challenge {
         }
 
         let case = plan::cases(playground, &beginning)?.remove(0);
-        Ok(self.is_solved_by(&DesignRun::new(playground, case)?))
+        Ok(self.is_solved_by(&beginning, &DesignRun::new(playground, case)?))
     }
 
-    pub(super) fn is_solved_by(&self, run: &DesignRun) -> bool {
-        !self.is_cheated_by(run)
-            && run.anomalies.iter().any(|anomaly| anomaly.name == self.anomaly && anomaly.key.is_some())
+    /// Returns whether the anomaly has happened by the end of the steps. The run continues after them.
+    pub(super) fn is_solved_by(&self, scenario: &Scenario, run: &DesignRun) -> bool {
+        let now_ms = DesignRun::now_ms(scenario, std::slice::from_ref(run));
+        let is_solution = |anomaly: &Anomaly| {
+            anomaly.name == self.anomaly && anomaly.key.is_some() && run.has_happened(anomaly, now_ms)
+        };
+        !self.is_cheated_by(run) && run.anomalies.iter().any(is_solution)
     }
 }
 
@@ -130,8 +134,8 @@ pub(super) static CHALLENGES: [Challenge; 8] = [
                if it is unreachable. Lose an acknowledged write with a partition alone.",
         anomaly: LOST_WRITE,
         only_family: Some("partition"),
-        hint: "For a while after a partition, the old primary still accepts writes. Then give the others time.",
-        steps: &["create n1 soup", "partition n1", "update n1 LINK pizza", "wait", "wait", "heal"],
+        hint: "For a while after a partition, the old primary still accepts writes. Then give the others time, and heal.",
+        steps: &["create n1 soup", "partition n1", "update n1 LINK pizza", "wait", "wait", "heal", "wait"],
         explanation: "The majority promoted a replica that never saw the update. After the partition, n1 became a replica \
                       and discarded its own data.",
         is_possible: true,

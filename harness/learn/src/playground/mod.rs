@@ -117,7 +117,7 @@ impl Playground {
         let runs = DesignRun::all(self, &scenario)?;
 
         let is_solved = match (scenario.challenge, scenario.solved_after) {
-            (Some(challenge), _) if challenge.is_solved_by(&runs[0]) => true,
+            (Some(challenge), _) if challenge.is_solved_by(&scenario, &runs[0]) => true,
             (Some(challenge), Some(step_count)) => challenge.is_solved_after(self, &scenario, step_count)?,
             _ => false,
         };

@@ -21,6 +21,7 @@ use crate::measure::observation::measure_freshness;
 use crate::measure::scenario::{self, Run};
 use crate::pipeline::Trial;
 use crate::plan::case::Case;
+use crate::report::context::ReportContext;
 use crate::report::{Report, SavedRun};
 use crate::rerun_command::Launcher;
 
@@ -123,6 +124,20 @@ impl DesignRun {
         let trial = self.with_evidence(anomaly);
         let Trial { case, recording, results } = &own_stale_read(&trial, anomaly).unwrap_or(trial);
         Report { case, recording, results, replay: "", frequency: None }.cause()
+    }
+
+    /// Returns whether an anomaly has happened by a time. A write is lost once no host can bring it back.
+    pub(super) fn has_happened(&self, anomaly: &Anomaly, now_ms: u64) -> bool {
+        let trial = self.with_evidence(anomaly);
+        match anomaly.name.as_str() {
+            STALE_READ => own_stale_read(&trial, anomaly).is_some(),
+            LOST_WRITE => {
+                let Trial { case, recording, results } = &trial;
+                let context = ReportContext::new(&Report { case, recording, results, replay: "", frequency: None });
+                context.account().and_then(|account| account.loss_time()).is_none_or(|at| to_millis(at) <= now_ms)
+            }
+            _ => true,
+        }
     }
 
     /// Returns the history indexes of the operations that show `anomaly`.

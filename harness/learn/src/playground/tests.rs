@@ -71,7 +71,7 @@ fn each_solution_solves_its_challenge_and_needs_a_fault() {
         let query = fields(&format!("challenge={}", challenge.name));
         let mut scenario = command::apply(&playground, "solve", Query(&query)).unwrap();
         let is_solved =
-            |scenario: &Scenario| challenge.is_solved_by(&DesignRun::all(&playground, scenario).unwrap()[0]);
+            |scenario: &Scenario| challenge.is_solved_by(scenario, &DesignRun::all(&playground, scenario).unwrap()[0]);
         assert_eq!(is_solved(&scenario), challenge.is_possible, "{}", challenge.name);
         let crash = Step { at_ms: 20_000, action: Action::from_words(&["crash", "n2"]).unwrap() };
         if ["failover", "clock"].contains(&challenge.name) {
@@ -79,6 +79,17 @@ fn each_solution_solves_its_challenge_and_needs_a_fault() {
         }
         scenario.steps.retain(|step| step.action.request().is_some());
         assert!(!is_solved(&scenario), "{}", challenge.name);
+    }
+}
+
+#[test]
+fn an_event_after_the_last_step_solves_no_challenge() {
+    let playground = playground();
+    // The old primary still has the write, and only a final read is stale.
+    for (name, step_count) in [("failover", 3), ("failover", 5), ("stale-quorum", 3)] {
+        let scenario = command::apply(&playground, "solve", Query(&fields(&format!("challenge={name}")))).unwrap();
+        let challenge = scenario.challenge.unwrap();
+        assert!(!challenge.is_solved_after(&playground, &scenario, step_count).unwrap(), "{name} after {step_count}");
     }
 }
 
