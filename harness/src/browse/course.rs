@@ -1,4 +1,4 @@
-//! The course section of the index page: six lessons, followed by exercises with answers.
+//! The course section of the index page: six lessons, followed by exercises, the playground and the programming exercises.
 
 use std::path::Path;
 
@@ -52,6 +52,10 @@ pub(super) fn render_header() -> Markup {
             "You step through a run, predict the outcome, and then change one thing to see whether the outcome differs."
         }
         p.lead { "The lessons assume no prior knowledge and take about ten minutes each." }
+        p.lead {
+            "Then try the " a href="#exercises" { "exercises" } ", the " a href="#playground" { "playground" } " and the "
+            a href="#programming" { "programming exercises" } "."
+        }
     }
 }
 
@@ -74,6 +78,12 @@ pub(super) fn render_section() -> Markup {
                 }
             }
         }
+        h2 #playground { "Break a cluster yourself" }
+        p { "The playground opens in your browser. Crash nodes, cut links and solve its challenges:" }
+        pre.command { code { "netsplit playground --open" } }
+        h2 #programming { "Write your own server" }
+        p { "The programming exercises are a ping counter and a link shortener. Create a starter, and let netsplit grade each stage:" }
+        pre.command { code { "netsplit new --exercise shortener\ncd shortener\nnetsplit grade" } }
         h2 #teachers { "For teachers" }
         ul {
             li { "Each lesson is a self-contained HTML file that works offline, on a phone and in print. You can share this directory or a single file." }
