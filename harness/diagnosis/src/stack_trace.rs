@@ -3,6 +3,7 @@
 //! The supported runtimes are Python, Rust, Go, Java, Node.js, Erlang and Elixir. Other runtimes are recognized if they
 //! print an error followed by indented `at` lines, as .NET does.
 
+use std::collections::BTreeMap;
 use std::ops::Range;
 use std::time::Duration;
 
@@ -13,6 +14,9 @@ const MAX_TRACE_AGE: Duration = Duration::from_secs(2);
 
 /// The maximum delay between a simulation step and the time at which its output is copied to the log.
 pub(super) const LOG_DELAY: Duration = Duration::from_millis(10);
+
+/// The maximum number of traces that are collected from a log. Each takes a pass over the output.
+const MAX_TRACES: usize = 200;
 
 /// The maximum number of lines that are shown. The middle of a longer trace is omitted.
 const MAX_TRACE_LINES: usize = 20;
@@ -55,8 +59,32 @@ impl StackTrace {
         StackTrace::find_last(&lines.map(|line| line.text).collect::<Vec<_>>())
     }
 
+    /// Returns the traces that each node printed, whether or not it survived them. A node's latest trace comes first.
+    pub fn all(run_log: &str) -> Vec<StackTrace> {
+        let mut outputs: BTreeMap<&str, Vec<&str>> = BTreeMap::new();
+        for line in log::parse_lines(run_log) {
+            outputs.entry(line.host).or_default().push(line.text);
+        }
+
+        let mut traces = Vec::new();
+        for mut output in outputs.into_values() {
+            while let Some(trace) = StackTrace::find_last(&output).filter(|_| traces.len() < MAX_TRACES) {
+                output.truncate(output.len() - trace.lines_to_end);
+                traces.push(trace);
+            }
+        }
+        traces
+    }
+
+    /// Returns the innermost frame for which `is_wanted` returns true.
+    pub fn innermost_frame(&self, is_wanted: impl Fn(&str) -> bool) -> Option<&str> {
+        let is_python = self.lines.iter().any(|line| line.ends_with(PYTHON_HEADER));
+        let mut frames = self.lines.iter().map(|line| line.trim()).filter(|line| is_wanted(line));
+        if is_python { frames.next_back() } else { frames.next() }
+    }
+
     /// Returns the last trace in `output`, which has no blank lines.
-    pub(super) fn find_last(output: &[&str]) -> Option<StackTrace> {
+    pub fn find_last(output: &[&str]) -> Option<StackTrace> {
         let matches = [
             find_python_trace(output),
             find_rust_trace(output),

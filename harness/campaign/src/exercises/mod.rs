@@ -193,6 +193,8 @@ pub struct StageResult {
     pub run_dir: Option<PathBuf>,
     /// The scenario of the first finding.
     pub scenario: Option<&'static Scenario>,
+    /// Whether the stage failed before any run, because the server did not start.
+    pub is_start_failure: bool,
 }
 
 impl StageResult {
@@ -216,6 +218,9 @@ impl StageResult {
             signatures: outcome.findings.iter().map(|finding| finding.signature.to_string()).collect(),
             run_dir: finding.and_then(|finding| finding.folder.as_ref()).map(PathBuf::from),
             scenario,
+            is_start_failure: finding.is_none()
+                && runs.valid == 0
+                && outcome.unfinished.iter().any(|runs| runs.kind == "not-run"),
         }
     }
 
@@ -225,7 +230,7 @@ impl StageResult {
     }
 
     fn without_run(stage: &'static Stage, status: StageStatus) -> StageResult {
-        StageResult { stage, status, signatures: Vec::new(), run_dir: None, scenario: None }
+        StageResult { stage, status, signatures: Vec::new(), run_dir: None, scenario: None, is_start_failure: false }
     }
 }
 

@@ -59,7 +59,11 @@ impl Stage {
                 Failure::Unfinished(SimulationError::Programs(error @ ProgramError::Engine(_))) => {
                     StageStatus::NotRun(error.to_string())
                 }
-                Failure::Unfinished(error) => StageStatus::Failed(error.to_string()),
+                Failure::Unfinished(error) => {
+                    let is_start_failure = matches!(error, SimulationError::Programs(ProgramError::NotReady { .. }));
+                    let result = StageResult::without_run(self, StageStatus::Failed(error.to_string()));
+                    return Ok((StageResult { is_start_failure, ..result }, None));
+                }
             },
             Err(_) => return Err(CampaignError::Stopped(format!("interrupted in the stage {}", self.name))),
         };
@@ -82,6 +86,7 @@ impl Stage {
             signatures: signatures.iter().map(ToString::to_string).collect(),
             run_dir: Some(PathBuf::from(FAILED_RUN_DIR)),
             scenario,
+            is_start_failure: false,
         })
     }
 }

@@ -5,6 +5,7 @@ use std::path::Path;
 use netsplit_campaign::exercises::{Scenario, StageResult, StageStatus};
 use textwrap::{Options, WordSplitter, wrap};
 
+use super::exception;
 use crate::cli::explain;
 use crate::cli::output::{self, print_important};
 use crate::pipeline::Trial;
@@ -17,18 +18,26 @@ const DEFAULT_COLUMNS: usize = 120;
 const SUMMARY_LINES: usize = 11;
 
 /// The parts of the report's summary to print, and the maximum number of lines of each.
-const SUMMARY_PARTS: [(&str, usize); 4] = [("Observed", 4), ("Error", 2), ("Cause", 6), ("Expected", 2)];
+const SUMMARY_PARTS: [(&str, usize); 5] =
+    [("Exception", 2), ("Observed", 4), ("Error", 2), ("Cause", 6), ("Expected", 2)];
 
 /// A longer word, such as the URL of a torn write, is shortened.
 const MAX_WORD_CHARS: usize = 100;
 
 /// Prints the cause of a failure, the rule to reread, and the path of the report. `trial` is the failed run, if any.
-pub(super) fn print(result: &StageResult, trial: Option<&Trial>, stage_dir: &Path) {
+pub(super) fn print(result: &StageResult, trial: Option<&Trial>, config: &Path, stage_dir: &Path) {
     let stage = result.stage.name;
     print_important(&format!("\nThe first failure, in the stage {stage}:"));
 
     if let Some(Trial { case, recording, results }) = trial {
-        let summary = Report { case, recording, results, replay: "", frequency: None }.summary();
+        let report = Report { case, recording, results, replay: "", frequency: None };
+        let mut summary = report.summary();
+        // A paragraph needs fewer lines than the numbered steps.
+        summary.retain(|(label, _)| *label != "Cause");
+        summary.extend(report.cause().map(|cause| ("Cause", cause)));
+        let exception = exception::describe(&recording.log, &exception::list_project_files(config));
+        summary.extend(exception.map(|exception| ("Exception", exception)));
+
         let mut lines_left = SUMMARY_LINES;
         for (label, max_lines) in SUMMARY_PARTS {
             if let Some((_, text)) = summary.iter().find(|(name, _)| *name == label) {

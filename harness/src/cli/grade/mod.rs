@@ -1,5 +1,6 @@
 //! `netsplit grade`: runs the campaign of each stage of an exercise, and reports which stages a student's server passes.
 
+mod exception;
 mod failure;
 
 use std::collections::BTreeSet;
@@ -91,6 +92,14 @@ pub(super) fn grade(arguments: &Arguments, registry: &Registry) -> Result<u8, Cl
     let mut results: Vec<StageResult> = Vec::new();
     let mut first_failed_run = None;
     for (stage, config_name) in stages.into_iter().zip(config_names) {
+        if let Some(first) = results.first().filter(|first| first.is_start_failure) {
+            let reason = format!("the stage {} could not start", first.stage.name);
+            let result = StageResult::not_run(stage, reason);
+            print_result(&result);
+            results.push(result);
+            continue;
+        }
+
         let stage_config = path.with_file_name(config_name);
         write_file(&stage_config, &stage.derive_config(exercise, &student_config))?;
 
@@ -108,13 +117,14 @@ pub(super) fn grade(arguments: &Arguments, registry: &Registry) -> Result<u8, Cl
 
     let first_failure = results.iter().find(|result| has_failed(result));
     if let Some(result) = first_failure {
-        failure::print(result, first_failed_run.as_ref(), &arguments.out.join(result.stage.name));
+        failure::print(result, first_failed_run.as_ref(), path, &arguments.out.join(result.stage.name));
     }
 
     let passed_count = results.iter().filter(|result| result.status == StageStatus::Passed).count();
     print_info(&format!("\nStages passed: {passed_count} of {}\nJUnit  {}", results.len(), junit_path.display()));
     let is_incomplete = results.iter().any(|result| matches!(result.status, StageStatus::NotRun(_)));
-    Ok(if is_incomplete { EXIT_HARNESS_FAILURE } else { u8::from(first_failure.is_some()) })
+    let has_start_failure = results.first().is_some_and(|first| first.is_start_failure);
+    Ok(if is_incomplete && !has_start_failure { EXIT_HARNESS_FAILURE } else { u8::from(first_failure.is_some()) })
 }
 
 fn announce_real_time(stages: &[&Stage]) {

@@ -133,3 +133,28 @@ fn a_ping_counter_with_the_api_is_the_same_service_as_the_example() {
     let output = run_to_completion(netsplit().args(arguments).current_dir(dir.path().join("project"))).stdout;
     assert!(output.contains("is a real program") && !output.contains("different service"), "{output}");
 }
+
+/// Grades a ping counter, and returns the output as one line.
+fn grade_ping_counter(solution: &str, stages: &[&str]) -> String {
+    let dir = create_project(PING_PONG.0, solution);
+    let mut command = netsplit();
+    command.args(["grade", "--jobs", "1", "--no-shrink"]).args(stages).current_dir(dir.path().join("project"));
+    run_expecting_exit(1, &mut command).combined_output().split_whitespace().collect::<Vec<_>>().join(" ")
+}
+
+#[test]
+fn a_server_that_does_not_start_ends_the_grading_with_its_line() {
+    let output = grade_ping_counter("\ndef ping(:\n", &[]);
+
+    assert!(output.contains("SyntaxError") && output.contains("stages.py\", line 2"), "{output}");
+    assert!(output.contains("not run disk") && output.contains("not run crdt"), "{output}");
+}
+
+#[test]
+fn a_failure_starts_with_the_exception_of_the_student() {
+    let solution = format!("{}\nMemory.count = lambda self, node: len(None)\n", PING_PONG.1);
+    let output = grade_ping_counter(&solution, &["--stage", "memory"]);
+
+    let line = solution.lines().count();
+    assert!(output.contains(&format!("memory: Exception stages.py, line {line}, in <lambda>: TypeError")), "{output}");
+}

@@ -7,6 +7,7 @@ use std::path::PathBuf;
 
 use console::strip_ansi_codes;
 use netsplit_core::recording::log::with_host;
+use netsplit_diagnosis::stack_trace::StackTrace;
 use netsplit_programs::program_output::LineBuffer;
 use netsplit_runtime::annotations::OutputLine;
 
@@ -29,6 +30,9 @@ const CHUNK_BYTES: usize = 8 << 10;
 /// The number of log lines that are quoted to explain an exit.
 const EXIT_REASON_LINES: usize = 3;
 
+/// The number of lines that are searched for a stack trace after an exit.
+const MAX_TRACE_LINES: usize = 60;
+
 /// The number of later lines, excluding backtraces, after which an error line no longer counts as the reason for an
 /// exit.
 const MAX_REASON_AGE_LINES: usize = 200;
@@ -48,6 +52,10 @@ pub(super) struct LogFile {
     logged_lines: usize,
     buffer: LineBuffer,
     recent_lines: VecDeque<String>,
+    /// The last lines, which may hold a stack trace.
+    trace_lines: VecDeque<String>,
+    /// The innermost frame of the stack trace that preceded the most recent exit.
+    error_location: Option<String>,
     /// The last error line, the line after it and the latest line, together with the number of lines since the error.
     /// The latest line is kept because the error may be a harmless startup warning.
     error_context: (Vec<String>, usize),
@@ -68,6 +76,8 @@ impl LogFile {
             logged_lines: 0,
             buffer: LineBuffer::new(MAX_LINE_BYTES),
             recent_lines: no_recent_lines,
+            trace_lines: VecDeque::new(),
+            error_location: None,
             error_context: reason,
             last_exit: no_exit,
             lines: Vec::new(),
@@ -162,6 +172,10 @@ impl LogFile {
             error_lines.truncate(EXIT_REASON_LINES - 1);
             error_lines.push(line.clone());
         }
+        self.trace_lines.push_back(line.clone());
+        if self.trace_lines.len() > MAX_TRACE_LINES {
+            self.trace_lines.pop_front();
+        }
         self.recent_lines.push_back(line);
         if self.recent_lines.len() > EXIT_REASON_LINES {
             self.recent_lines.pop_front();
@@ -176,6 +190,9 @@ impl LogFile {
         self.record_line(node, &partial_line);
         let status_text = if status < 0 { format!("signal {}", -status) } else { format!("status {status}") };
         let output = self.last_lines();
+        let trace_lines: Vec<&str> = self.trace_lines.iter().map(String::as_str).collect();
+        self.error_location = StackTrace::find_last(&trace_lines).and_then(|trace| trace.location);
+        self.trace_lines.clear();
         self.recent_lines.clear();
         self.error_context = Default::default();
         let reason = if output.is_empty() {
@@ -207,7 +224,8 @@ impl LogFile {
         if output.is_empty() {
             format!("The program {state} and printed nothing.")
         } else {
-            format!("The program {state}. Its last output was: \"{output}\".")
+            let location = self.error_location.as_ref().map(|frame| format!(" ({frame})")).unwrap_or_default();
+            format!("The program {state}. Its last output was: \"{output}\"{location}.")
         }
     }
 
