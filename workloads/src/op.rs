@@ -197,6 +197,14 @@ pub fn read_all_keys(scripts: &[Script]) -> Vec<Op> {
     keys(scripts).iter().map(|key| Op::on(key, "read", &[])).collect()
 }
 
+/// Returns the operations of all scripts in the order of their planned times.
+#[doc(hidden)]
+pub fn in_planned_order(scripts: &mut [Script]) -> impl Iterator<Item = &mut Op> {
+    let mut planned_ops: Vec<&mut PlannedOp> = scripts.iter_mut().flatten().collect();
+    planned_ops.sort_by_key(|planned_op| planned_op.at_ms);
+    planned_ops.into_iter().map(|planned_op| &mut planned_op.op)
+}
+
 /// Returns the distinct keys of all scripts, sorted.
 pub fn keys(scripts: &[Script]) -> Vec<String> {
     let mut keys: Vec<String> = scripts.iter().flatten().filter_map(|planned_op| planned_op.op.key.clone()).collect();

@@ -7,6 +7,7 @@
 //! A comparison writes its own scripts for this workload. They also create new links, claim aliases, and read without
 //! counting a click.
 
+use std::collections::BTreeMap;
 use std::sync::Arc;
 
 use futures::FutureExt;
@@ -19,7 +20,7 @@ use netsplit_runtime::system::Offer;
 use rand::Rng;
 use rand_chacha::ChaCha8Rng;
 
-use crate::op::{DEFAULT_ROTATION, create_link_ops, generate_scripts, read_all_keys};
+use crate::op::{DEFAULT_ROTATION, create_link_ops, generate_scripts, in_planned_order, read_all_keys};
 use crate::register::{read_link, write_response_to_value};
 use crate::{Invocation, Op, Script, Workload, WorkloadShape, over_http};
 
@@ -68,11 +69,30 @@ pub fn initial_url(link_index: usize) -> String {
     format!("https://example.com/{link_index}")
 }
 
+/// Returns whether `url` is the initial URL of a link that the setup can create.
+pub fn is_initial_url(url: &str) -> bool {
+    url.rsplit('/').next().and_then(|index| index.parse().ok()).is_some_and(|index| url == initial_url(index))
+}
+
+/// Adapts scripts to a service that cannot change a link. Each update creates a new link instead, and the later reads
+/// of the old link go to the new one.
+pub fn replace_updates_with_new_links(scripts: &mut [Script]) {
+    let mut successors = BTreeMap::new();
+    for op in in_planned_order(scripts) {
+        if op.f == "write" {
+            let new_key = short_code(op.arg(0));
+            successors.insert(op.key.replace(new_key.clone()), new_key);
+            "create".clone_into(&mut op.f);
+        } else if op.f == "read"
+            && let Some(key) = successors.get(&op.key)
+        {
+            op.key = Some(key.clone());
+        }
+    }
+}
+
 /// Returns the operations that create every link used in the scripts, except for new links and aliases.
 pub(crate) fn setup(scripts: &[Script]) -> Vec<Op> {
-    let is_initial_url = |url: &str| {
-        url.rsplit('/').next().and_then(|index| index.parse().ok()).is_some_and(|index| url == initial_url(index))
-    };
     let is_new_link = |op: &Op| op.f == "claim" || op.f == "create" && !is_initial_url(op.arg(0));
     let other_ops = scripts.iter().flatten().filter(|planned_op| !is_new_link(&planned_op.op));
     create_link_ops(&[other_ops.cloned().collect()], initial_url)

@@ -7,6 +7,7 @@ use crate::measure::figures::{DOWNTIME, FAILED_RUNS, RPO, RTO, STALE_AGE};
 use crate::measure::scorecard::{Guarantee, Staleness};
 use crate::measure::service::{Partition, Side, Stop, Stopped};
 use crate::measure::situation::Situation;
+use crate::report::formatting::format_list;
 use crate::terms::{format_pause, regions_with_data_loss};
 
 /// Returns a predicate for each cost, such as `needs a majority`.
@@ -57,7 +58,11 @@ fn consistency_costs(card: &Scorecard) -> Vec<String> {
         _ => {}
     }
     costs.extend(card.has_duplicate_alias.then(|| "gives aliases twice".into()));
-    let name = |feature: &Offer| if *feature == Offer::Claim { "aliases" } else { "click counts" };
+    let name = |feature: &Offer| match feature {
+        Offer::Retarget => "updates",
+        Offer::Claim => "aliases",
+        _ => "click counts",
+    };
     let features: Vec<&str> = card.missing_features.iter().map(name).collect();
     costs.extend((!features.is_empty()).then(|| format!("has no {}", features.join(" or "))));
     costs
@@ -71,7 +76,7 @@ fn availability_costs(card: &Scorecard) -> Vec<String> {
     let downtime = card.value(&DOWNTIME).unwrap_or(0.0);
     let rto = card.value(&RTO).unwrap_or(0.0);
     let mut costs: Vec<String> = Vec::new();
-    costs.extend(card.partition.and_then(describe_partition));
+    costs.extend(card.partition.and_then(|partition| describe_partition(partition, &card.needed_hosts)));
     if downtime.is_infinite() {
         costs.push(describe_stop(&card.host_stop, "host"));
     }
@@ -85,7 +90,7 @@ fn availability_costs(card: &Scorecard) -> Vec<String> {
     costs
 }
 
-fn describe_partition(partition: Partition) -> Option<String> {
+fn describe_partition(partition: Partition, needed_hosts: &[String]) -> Option<String> {
     let purpose = match partition.reads.cmp(&partition.writes) {
         _ if partition.reads.min(partition.writes) != Side::All => "",
         std::cmp::Ordering::Less => " to write",
@@ -96,6 +101,7 @@ fn describe_partition(partition: Partition) -> Option<String> {
         Side::MajorityAndSome => Some(format!("can fail{purpose} on the minority side of a partition")),
         Side::Majority => Some(format!("needs a majority{purpose}")),
         Side::Redis => Some(format!("must reach Redis{purpose}")),
+        Side::NeededHosts => Some(format!("must reach {}{purpose}", format_list(needed_hosts))),
         Side::Leader => Some(format!("must reach its leader{purpose}")),
         Side::Some | Side::None => Some(format!("can fail{purpose} on both sides of a partition")),
     }

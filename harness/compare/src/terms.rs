@@ -10,10 +10,11 @@ use crate::measure::figure_text::{format_estimate, format_value};
 use crate::measure::figures::{
     AVAILABLE_SHARE, DOWNTIME, DUPLICATE_ALIASES, Figure, LOST_WRITES, READS_SERVED, RPO, RTO, STALE_AGE, STALE_READS,
 };
-use crate::measure::scorecard::{Guarantee, Staleness};
+use crate::measure::scorecard::{APPLICATION, Guarantee, SHORTENER, Staleness};
 use crate::measure::service::{Partition, Side, Stop, Stopped};
 use crate::measure::situation::Situation;
 use crate::measure::situation_table::SituationRow;
+use crate::report::formatting::format_list;
 
 /// The text of a cell whose count is zero, although a checker reported the anomaly.
 pub(crate) const SEEN: &str = "seen";
@@ -120,6 +121,10 @@ pub(crate) fn duplicate_aliases(card: &Scorecard) -> TableCell {
 }
 
 pub(crate) fn partition(card: &Scorecard) -> TableCell {
+    let needed_side = match &card.needed_hosts[..] {
+        [host] => format!("{host}'s side"),
+        hosts => format!("side with {}", format_list(hosts)),
+    };
     let describe = |side| match side {
         // With regions, a node gets requests only if it is the nearest for some clients.
         Side::All if !card.regions.is_empty() => "all clients",
@@ -127,6 +132,7 @@ pub(crate) fn partition(card: &Scorecard) -> TableCell {
         Side::MajorityAndSome => "majority or more",
         Side::Majority => "majority",
         Side::Redis => "Redis's side",
+        Side::NeededHosts => &needed_side,
         Side::Leader => "leader's side",
         Side::Some => "some requests",
         Side::None => "nobody",
@@ -182,6 +188,22 @@ fn pause(estimate: Option<Estimate>, Stop { requests, places, is_partial_elsewhe
 pub(crate) fn latency(card: &Scorecard, figure: &Figure) -> TableCell {
     let Some(estimate) = card.estimate(figure, None) else { return TableCell::not_measured() };
     TableCell::new(format_estimate(figure, estimate), estimate.value.is_infinite())
+}
+
+/// Returns the cell of a figure that was not measured, with the reason. A figure without a `situation` uses all runs.
+pub(crate) fn gap(card: &Scorecard, situation: Option<&Situation>) -> TableCell {
+    let reason = match situation {
+        _ if card.guarantee == Guarantee::Unchecked => "no valid run",
+        Some(Situation::Partition) if card.hosts == 1 => "one host",
+        Some(situation) if situation.is_loss_of_hosts() => "no failure measured",
+        _ if card.service == APPLICATION => "needs [links]",
+        Some(Situation::Partition) if card.regions.is_empty() && card.nodes < 3 => "no minority",
+        Some(Situation::Partition) if !card.regions.is_empty() => "uses [discover]",
+        Some(Situation::PowerLoss) if card.service == SHORTENER => "not claimed",
+        _ if card.service == SHORTENER => "too few requests",
+        _ => "other workload",
+    };
+    TableCell::plain(format!("{} ({reason})", TableCell::NOT_MEASURED))
 }
 
 /// Names a situation as the heading of a row.

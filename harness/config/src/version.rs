@@ -26,7 +26,8 @@ pub const CONTAINER_FORMAT: u32 = 8;
 #[doc(hidden)]
 pub const RETRY_FORMAT: u32 = 9;
 
-/// The first plan format whose simulated hosts have the TCP of Linux.
+/// The first plan format whose simulated hosts have the TCP of Linux, and whose actions accept every status as a
+/// refusal or a redirect.
 #[doc(hidden)]
 pub const KERNEL_FORMAT: u32 = 10;
 

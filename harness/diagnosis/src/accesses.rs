@@ -32,12 +32,14 @@ pub(super) struct Accesses<'h> {
 impl<'h> Accesses<'h> {
     pub(super) fn from_operations(operations: &[Operation<'h>]) -> Accesses<'h> {
         let mut accesses = Accesses::default();
+        let mut new_links = Vec::new();
         for &operation in operations {
             let (key, request) = (&operation.invocation.key, &operation.invocation.value);
             let response = if let Outcome::Ok(value) = operation.outcome() { Some(value) } else { None };
             let access = |key, value| Access { operation, key, value };
             match operation.f() {
                 "write" | "cas" | "add" | "enqueue" => accesses.writes.push(access(key, list_items(request).last())),
+                "create" | "claim" => new_links.push(access(key, Some(request))),
                 "increment" => accesses.writes.push(access(key, None)),
                 "read" | "dequeue" | "drain" => accesses.reads.push(access(key, response)),
                 "txn" => {
@@ -50,6 +52,10 @@ impl<'h> Accesses<'h> {
                 }
                 _ => {}
             }
+        }
+        // The initial target of a link would hide that no update has any effect.
+        if accesses.writes.is_empty() {
+            accesses.writes = new_links;
         }
         accesses
     }

@@ -5,7 +5,7 @@
 //!
 //! | Modules | Question |
 //! |---|---|
-//! | `misconfiguration`, `actions`, [`activity`], [`guesses`] | Does the test work as its author intended? |
+//! | `misconfiguration`, `link_requests`, `actions`, [`activity`], [`guesses`] | Does the test work as its author intended? |
 //! | [`crashes`], `crash_loops`, [`exits`], [`server_errors`], `node_errors` | Did a program fail? |
 //! | `disturbances` | Does a fault excuse that? |
 //! | [`checks`], [`monotonic`], `observed_updates` | Did the rules hold? |
@@ -24,6 +24,7 @@ pub mod debug_options;
 mod disturbances;
 pub mod exits;
 pub mod guesses;
+mod link_requests;
 pub mod logins;
 mod misconfiguration;
 pub mod monotonic;

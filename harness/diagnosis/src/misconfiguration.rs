@@ -14,6 +14,7 @@ use netsplit_core::recording::{Recording, log};
 use netsplit_core::untrusted::sanitize;
 use netsplit_nemesis::CLIENTS;
 use netsplit_runtime::net::message_log::MessageEvent;
+use netsplit_runtime::system::Offer;
 
 use crate::accesses::{Access, Accesses};
 use crate::disturbances::Disturbances;
@@ -47,7 +48,13 @@ pub(super) fn find_misconfiguration(case: &Case, recording: &Recording, has_viol
         accesses: Accesses::from_operations(&operations),
         disturbances: Disturbances::from_run(case, recording),
         recording,
+        has_links: case.workload.needs.contains(&Offer::Links),
     };
+    if analysis.has_links
+        && let Some(reason) = crate::link_requests::find_mistake(case, recording, &operations, &analysis.disturbances)
+    {
+        return Some(reason);
+    }
     analysis.diagnose_failed_writes().or_else(|| analysis.diagnose_unobserved_writes()).or_else(|| {
         if has_violation { analysis.diagnose_unformed_cluster() } else { analysis.diagnose_unreadable_final_reads() }
     })
@@ -100,6 +107,8 @@ struct RunAnalysis<'r> {
     accesses: Accesses<'r>,
     disturbances: Disturbances,
     recording: &'r Recording,
+    /// Whether the requests are those of `[links]`.
+    has_links: bool,
 }
 
 impl RunAnalysis<'_> {
@@ -129,17 +138,21 @@ impl RunAnalysis<'_> {
         if self.accesses.observed_writes().next().is_some() {
             return None;
         }
-        if let Some((_, error)) = reads.iter().find_map(|read| self.parse_failure(read)) {
+        if let Some((_, error)) = reads.iter().find_map(|read| self.parse_failure(read)).filter(|_| !self.has_links) {
             return Some(format!(
                 "no read returned a written value: {error}. Check the `value` key of the read request"
             ));
         }
         let last_read =
             reads.iter().rev().find_map(|read| read.operation.completion.filter(|event| event.kind == Kind::Ok))?;
+        let advice = if self.has_links {
+            "Check the URL of `links.resolve`, the captured `code`, and the name of the field that has `{url}`"
+        } else {
+            "Check that reads and writes use the same location, and that the `value` key of the read request is correct"
+        };
         self.has_observable_writes(MIN_WRITES, |_, _| true).then(|| {
             format!(
-                "no read returned a written value. The last read returned {}. Check that reads and writes use \
-                 the same location, and that the `value` key of the read request is correct",
+                "no read returned a written value. The last read returned {}. {advice}",
                 sanitize(&last_read.value.to_string(), 100)
             )
         })

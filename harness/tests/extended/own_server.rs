@@ -28,6 +28,7 @@ mod rule_reports;
 mod scenarios;
 mod secrets;
 mod services;
+mod shorteners;
 mod shrinking;
 mod verdicts;
 

@@ -6,6 +6,7 @@ use std::ops::Range;
 
 use netsplit_campaign::jobs::{Jobs, JobsError};
 use netsplit_checker::History;
+use netsplit_core::config::application::action_record::ACTIONS_WORKLOAD;
 use netsplit_core::judge::assessment::DISAGREEMENT;
 use netsplit_nemesis::power::POWER_LOSS;
 use netsplit_nemesis::uneven_disks::{BUSY_DISKS, UNEVEN_DISKS};
@@ -204,7 +205,8 @@ impl Experiment {
         }
 
         let workload = write_only_workload(&self.compared_system);
-        ObjectKind::from_workload(workload).is_some().then_some(workload)
+        // The rules of an application decide whether it has lost data.
+        (ObjectKind::from_workload(workload).is_some() || workload == ACTIONS_WORKLOAD).then_some(workload)
     }
 
     /// Returns the long partitions. If the hosts are in several regions, each region in turn is isolated.
@@ -218,9 +220,12 @@ impl Experiment {
 
     /// Returns the scenarios that read and update keys at planned times, each with its group.
     fn probes(&self) -> Vec<(Scenario, Group)> {
-        let mut probes = vec![(Scenario::Overwrites, Group::Overwrites)];
-        if self.sample.node_kind().unsupported_reason("skew").is_none() {
-            probes.push((Scenario::SkewedOverwrites, Group::Overwrites));
+        let mut probes = Vec::new();
+        if !requests::lacks_updates(&self.sample) {
+            probes.push((Scenario::Overwrites, Group::Overwrites));
+            if self.sample.node_kind().unsupported_reason("skew").is_none() {
+                probes.push((Scenario::SkewedOverwrites, Group::Overwrites));
+            }
         }
         if !self.settings.is_detailed {
             return probes;
@@ -382,10 +387,20 @@ impl Experiment {
             return Some(Run { short_fault: Some(self.settings.fault_length()), ..run.clone() });
         }
 
-        // The usual length outlasts the timeouts of an example. The services of an application do not replace each other.
-        let has_substitute = self.placement.nodes.iter().any(|(node, _)| !run.scenario.hosts().contains(node));
-        let may_fail_over = has_substitute && !self.compared_system.is_example() && !self.sample.runs_actions();
+        // The usual length outlasts the timeouts of an example.
+        let may_fail_over = self.has_substitute(run.scenario.hosts()) && !self.compared_system.is_example();
         may_fail_over.then(|| Run { is_extended: true, ..run.clone() })
+    }
+
+    /// Returns whether another host could take over from `failed_hosts`. An application's only database has no such host.
+    fn has_substitute(&self, failed_hosts: &[String]) -> bool {
+        let is_only_server = |host: &String| {
+            let image_of = |host: &str| self.sample.plan.cluster.as_ref()?.service_definition(host)?.image.as_ref();
+            image_of(host).is_some()
+                && self.sample.nodes.iter().all(|other| other == host || image_of(other) != image_of(host))
+        };
+        let has_other_node = self.placement.nodes.iter().any(|(node, _)| !failed_hosts.contains(node));
+        has_other_node && !self.sample.runs_actions() && !failed_hosts.iter().all(is_only_server)
     }
 
     fn observe(&self, run: &Run, number: usize, save: Save<'_>) -> Result<Observation, MeasureError> {

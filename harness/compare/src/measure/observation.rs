@@ -6,6 +6,7 @@ use std::time::Duration;
 
 use netsplit_checker::{History, Kind, Operation};
 use netsplit_core::judge::assessment::CrossChecks;
+use netsplit_nemesis::idle_periods::IDLE_PERIODS;
 use netsplit_workloads::retarget::RETARGET;
 
 use super::anomaly::{self, Anomaly};
@@ -17,7 +18,7 @@ use super::metrics::freshness::{self, Freshness};
 use super::metrics::latency::{self, Latencies, RequestKind};
 use super::metrics::pause::Pause;
 use super::metrics::region_fault::missed_existing_link;
-use super::metrics::{Tally, aliases, served_at};
+use super::metrics::{Tally, aliases, is_write, served_at};
 use super::probe_results::ProbeResults;
 use super::regions::Placement;
 use super::requests;
@@ -105,7 +106,7 @@ impl<'a> CompletedRun<'a> {
         }
         let requests_of = |region| {
             let is_selected = |request: &&Operation<'_>| {
-                request.f() != "create" && self.clients.of(request.process()) == Some(region)
+                (request.f() == "read" || is_write(request)) && self.clients.of(request.process()) == Some(region)
             };
             operations.iter().filter(is_selected).copied().collect()
         };
@@ -130,6 +131,8 @@ pub(crate) struct Timeline {
     pub(crate) final_reads_from: Duration,
     /// The period and the description of each fault.
     pub(crate) faults: Vec<(Range<Duration>, String)>,
+    /// Whether the run has a fault, a slow disk or idle periods. A nemesis can generate none in a short run.
+    pub(crate) is_disturbed: bool,
     /// The requests of the main phase. They are kept only for the first seed and the failovers, which the charts show.
     pub(crate) requests: Vec<Request>,
 }
@@ -290,6 +293,7 @@ impl Timeline {
         Timeline {
             final_reads_from: Duration::from_millis(case.settled_ms()),
             faults: results.effects.iter().map(|effect| (to_period(effect.window_ms), effect.fault.clone())).collect(),
+            is_disturbed: !case.families_in_plan().is_empty() || case.nemesis.contains(IDLE_PERIODS.name),
             requests: operations
                 .iter()
                 .filter_map(to_request)

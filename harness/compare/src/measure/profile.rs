@@ -4,6 +4,8 @@ use std::collections::{BTreeMap, BTreeSet};
 
 use netsplit_core::judge::assessment::CrossChecks;
 use netsplit_nemesis::NONE;
+use netsplit_nemesis::partition::PARTITION;
+use netsplit_nemesis::power::POWER_LOSS;
 use netsplit_report::AnomalyClass;
 use netsplit_runtime::system::Level;
 
@@ -221,7 +223,7 @@ impl Profile {
         ends.any(|(requests, writes)| requests.total.hits > 0 && writes.runs > 0 && writes.total.hits == 0)
     }
 
-    pub(super) fn partition_range(&self, metric: fn(&Observation) -> Ratio) -> PlacementRange {
+    pub(super) fn partition_range(&self, metric: impl Fn(&Observation) -> Ratio) -> PlacementRange {
         self.placement_range(|observation| (observation.run.workload == self.workload).then(|| metric(observation)))
     }
 
@@ -293,6 +295,15 @@ impl Profile {
     /// Returns the latencies without faults. See [`Latencies::of_kind`] for `kind`.
     pub(crate) fn latency(&self, kind: Option<RequestKind>) -> Distribution {
         Distribution::from_runs(self.runs_without_faults().map(|observation| observation.latencies.of_kind(kind)))
+    }
+
+    /// Returns whether a run with a verdict had the faults of `nemesis`.
+    pub(crate) fn has_faced(&self, nemesis: &str) -> bool {
+        self.observations.iter().any(|Observation { run, timeline, .. }| match run.scenario {
+            Scenario::Partition { .. } => nemesis == PARTITION.name,
+            Scenario::Blackout => nemesis == POWER_LOSS.name,
+            _ => run.scenario.nemesis() == nemesis && timeline.is_disturbed,
+        })
     }
 
     /// Returns the runs of [`Scenario::NoFaults`].

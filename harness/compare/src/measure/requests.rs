@@ -8,7 +8,7 @@ use netsplit_runtime::clients::shortener::short_code;
 use netsplit_runtime::node::rng::labeled_rng;
 use netsplit_runtime::system::{Level, Offer, System};
 use netsplit_workloads::op::{generate_scripts, read_all_keys};
-use netsplit_workloads::retarget::{RETARGET, WITHOUT_CLICK, initial_url};
+use netsplit_workloads::retarget::{RETARGET, WITHOUT_CLICK, initial_url, replace_updates_with_new_links};
 use netsplit_workloads::{Op, PlannedOp, Script, WorkloadShape};
 use rand::Rng;
 
@@ -103,16 +103,34 @@ impl Mix {
         plan.scripts[0].iter_mut().for_each(|request| request.at_ms += plan.start_ms);
         // Without faults, no request comes close to its timeout, and fewer clients open fewer connections.
         assign_clients(plan, if self == Mix::Latency { plan.deadline_ms / 4 } else { plan.deadline_ms });
-        let mut without_claims = plan.scripts.clone();
-        for script in &mut without_claims {
-            script.retain(|request| request.op.f != "claim");
-        }
+        let without_claims = without_claims(&plan.scripts);
         plan.setup = (RETARGET.setup)(&without_claims);
         plan.finale = read_all_keys(&without_claims);
         if !system.offers.contains(&Offer::Claim) {
             plan.scripts = without_claims;
         }
     }
+}
+
+/// Returns whether the run has the requests of a link shortener, but its system cannot change a link.
+pub(super) fn lacks_updates(case: &Case) -> bool {
+    case.workload.name == RETARGET.name && !case.system.offers.contains(&Offer::Retarget)
+}
+
+/// Replaces the updates of a plan with new links, which the final reads then include.
+pub(super) fn replace_updates(plan: &mut Plan) {
+    replace_updates_with_new_links(&mut plan.scripts);
+    if !plan.finale.is_empty() {
+        plan.finale = read_all_keys(&without_claims(&plan.scripts));
+    }
+}
+
+fn without_claims(scripts: &[Script]) -> Vec<Script> {
+    let mut scripts = scripts.to_vec();
+    for script in &mut scripts {
+        script.retain(|request| request.op.f != "claim");
+    }
+    scripts
 }
 
 /// Gives each request to a client that uses only the request's node and has sent nothing for `spacing_ms`.
@@ -148,7 +166,7 @@ pub(crate) fn kind_of(case: &Case, request: &Operation<'_>) -> RequestKind {
         "read" if case.workload.name == RETARGET.name && request.invocation.value.is_nil() => RequestKind::Click,
         "read" => RequestKind::Read,
         "claim" => RequestKind::Claim,
-        "create" if case.workload.name == RETARGET.name => RequestKind::Other,
+        "create" if case.workload.name == RETARGET.name && !lacks_updates(case) => RequestKind::Other,
         _ => RequestKind::Write,
     }
 }

@@ -183,12 +183,36 @@ impl Scenario {
         }
     }
 
-    /// Returns partitions that together put every host on the minority side, including the leader, whichever node that
-    /// is. A cluster of fewer than three nodes has no minority, and neither do the services of an application.
+    /// Returns the long partitions. Actions get none, because their requests can go to any service.
     pub(super) fn partitions(case: &Case) -> Vec<Scenario> {
+        if case.runs_actions() {
+            return Vec::new();
+        }
+        [Scenario::minority_partitions(case), Scenario::service_partitions(case)].concat()
+    }
+
+    /// Returns a partition for each host of an application that does not serve clients, such as its database.
+    fn service_partitions(case: &Case) -> Vec<Scenario> {
+        let Some(cluster) = case.plan.cluster.as_ref().filter(|cluster| cluster.is_application()) else {
+            return Vec::new();
+        };
+        let nodes = case.client_facing_nodes();
+        let mut hosts = case.cluster().hosts();
+        hosts.retain(|host| !nodes.contains(host) && !cluster.is_job_node(host));
+
+        // Two nodes have no minority, but one of them can lose the other hosts.
+        if nodes.len() == 2 && !hosts.is_empty() {
+            hosts.push(nodes[0].clone());
+        }
+        hosts.into_iter().map(|host| Scenario::Partition { minority: vec![host] }).collect()
+    }
+
+    /// Returns partitions that together put every host on the minority side, including the leader, whichever node that
+    /// is. A cluster of fewer than three nodes has no minority.
+    fn minority_partitions(case: &Case) -> Vec<Scenario> {
         let nodes = case.client_facing_nodes();
         let minority_size = nodes.len().saturating_sub(1) / 2;
-        if minority_size == 0 || case.runs_actions() {
+        if minority_size == 0 {
             return Vec::new();
         }
         // Supporting hosts, such as Redis or the Sentinels, are spread over the sites of the nodes.
@@ -338,6 +362,9 @@ impl Run {
         } else {
             self.plan_requests(&mut case, &placement, compared_system, settings)
         };
+        if requests::lacks_updates(&case) {
+            requests::replace_updates(&mut case.plan);
+        }
         if settings.regions.is_some() && !is_stress && !compared_system.is_real() {
             conditions::shorten_setup(&mut case);
         }

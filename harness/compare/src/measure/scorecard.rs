@@ -16,7 +16,7 @@ use super::observation::Observation;
 use super::profile::Profile;
 use super::requests::is_shortener;
 use super::scenario::Scenario;
-use super::service::{Partition, Stop};
+use super::service::{Partition, READS, Stop, WRITES, needed_hosts};
 use super::situation::Situation;
 use super::situation_table::{self, SituationRow};
 use super::statistics::Ratio;
@@ -80,6 +80,8 @@ pub struct Scorecard {
     pub(crate) label: String,
     pub(crate) service: &'static str,
     pub(crate) nodes: usize,
+    /// The number of nodes and supporting hosts.
+    pub(crate) hosts: usize,
     pub(crate) is_real: bool,
     /// The names of the regions, if there are several.
     pub(crate) regions: Vec<String>,
@@ -98,6 +100,8 @@ pub struct Scorecard {
     /// The features of a link shortener that the design lacks.
     pub(crate) missing_features: Vec<Offer>,
     pub(crate) partition: Option<Partition>,
+    /// The hosts of an application that a node must reach to serve its reads and writes.
+    pub(crate) needed_hosts: Vec<String>,
     /// The details of an infinite downtime.
     pub(crate) host_stop: Stop,
     /// The details of an infinite RTO.
@@ -133,6 +137,7 @@ impl Scorecard {
             label: profile.label().to_owned(),
             service: profile.service(),
             nodes: profile.nodes,
+            hosts: profile.hosts,
             is_real: compared_system.is_real(),
             regions: all_regions.iter().filter(|_| has_regions).map(|region| region.name.clone()).collect(),
             estimates,
@@ -148,8 +153,12 @@ impl Scorecard {
             guarantee: guarantee(profile, durability, staleness),
             durability,
             staleness,
-            missing_features: [Offer::Claim, Offer::Count].into_iter().filter(|offer| profile.lacks(*offer)).collect(),
+            missing_features: [Offer::Retarget, Offer::Claim, Offer::Count]
+                .into_iter()
+                .filter(|offer| profile.lacks(*offer))
+                .collect(),
             partition: Partition::of(profile),
+            needed_hosts: needed_hosts(profile, &[READS, WRITES]),
             host_stop: Stop::of(profile.host_failures(), host_name),
             region_stop: Stop::of(profile.region_failures(None), region_name),
             pair_stop: Stop::of(double_failures, |run| format!("the pair {}", run.run.scenario.hosts().join("+"))),
@@ -217,18 +226,22 @@ impl Profile {
         match self.workload {
             _ if is_shortener(&self.compared_system) => SHORTENER,
             "ping" => PING_COUNTER,
-            "actions" => "application",
+            "actions" => APPLICATION,
             workload => workload,
         }
     }
 
-    /// Returns whether the system is a link shortener without `feature`.
+    /// Returns whether the system is a link shortener without `feature`. `[links]` does not say whether clicks are counted.
     pub(crate) fn lacks(&self, feature: Offer) -> bool {
-        is_shortener(&self.compared_system) && !self.compared_system.system.offers.contains(&feature)
+        let has_links =
+            self.compared_system.registry.cluster().is_some_and(|config| config.application.links.is_some());
+        let is_unknown = has_links && feature == Offer::Count;
+        is_shortener(&self.compared_system) && !self.compared_system.system.offers.contains(&feature) && !is_unknown
     }
 }
 
 pub(crate) const SHORTENER: &str = "shortener";
+pub(crate) const APPLICATION: &str = "application";
 pub(crate) const PING_COUNTER: &str = "ping counter";
 
 fn has_anomaly(run: &Observation, name: &str) -> bool {

@@ -5,10 +5,12 @@ use std::collections::BTreeMap;
 use netsplit_runtime::system::System;
 
 use super::figures::AVAILABLE_SHARE;
+use super::metrics::availability::Availability;
 use super::metrics::outage::Downtime;
 use super::metrics::pause::Pause;
 use super::observation::Observation;
 use super::profile::{PlacementRange, Profile};
+use super::scenario::Scenario;
 use super::statistics::fraction;
 
 /// The nodes that serve one kind of request in every long partition, from best to worst.
@@ -20,6 +22,8 @@ pub(crate) enum Side {
     Majority,
     /// The nodes that can reach the Redis server.
     Redis,
+    /// The nodes that can reach the [`needed_hosts`] of an application.
+    NeededHosts,
     /// The nodes that can reach a leader that is not replaced.
     Leader,
     /// Requests fail on both sides, but not all of them.
@@ -63,17 +67,42 @@ impl Partition {
     pub(super) fn of(profile: &Profile) -> Option<Partition> {
         let system = profile.compared_system.system;
         let overall = Side::classify(profile.majority_availability(), profile.minority_availability(), system)?;
-        let majority_reads = profile.partition_range(|run| run.read_availability.majority);
-        let minority_reads = profile.partition_range(|run| run.read_availability.minority);
-        Some(Partition {
-            reads: Side::classify(majority_reads, minority_reads, system).unwrap_or(overall),
-            writes: Side::classify(profile.majority_writes(), profile.minority_writes(), system).unwrap_or(overall),
-        })
+        let classify = |requests: Requests| {
+            if !needed_hosts(profile, &[requests]).is_empty() {
+                return Side::NeededHosts;
+            }
+            let majority = profile.partition_range(|run| requests(run).majority);
+            let minority = profile.partition_range(|run| requests(run).minority);
+            Side::classify(majority, minority, system).unwrap_or(overall)
+        };
+        Some(Partition { reads: classify(READS), writes: classify(WRITES) })
     }
 
     pub(crate) fn worst(self) -> Side {
         self.reads.max(self.writes)
     }
+}
+
+/// Selects the availability of one kind of request.
+type Requests = fn(&Observation) -> Availability;
+
+pub(super) const READS: Requests = |run| run.read_availability;
+pub(super) const WRITES: Requests = |run| run.write_availability;
+
+/// Returns the hosts that serve no clients, and whose isolation alone makes one of these kinds of requests fail.
+pub(super) fn needed_hosts(profile: &Profile, kinds: &[Requests]) -> Vec<String> {
+    let mut hosts = Vec::new();
+    for observation in &profile.observations {
+        let Scenario::Partition { minority } = &observation.run.scenario else { continue };
+        let [host] = &minority[..] else { continue };
+
+        let serves_clients = profile.placement.nodes.iter().any(|(node, _)| node == host);
+        let fails = |requests: &Requests| fraction(requests(observation).majority).is_some_and(|s| s < AVAILABLE_SHARE);
+        if profile.compared_system.is_real() && !serves_clients && kinds.iter().any(fails) && !hosts.contains(host) {
+            hosts.push(host.clone());
+        }
+    }
+    hosts
 }
 
 /// The requests that fail until the end of a failure, from least to most severe.

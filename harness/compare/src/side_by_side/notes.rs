@@ -26,15 +26,26 @@ pub fn title(profiles: &[Profile], cards: &[Scorecard], settings: &Settings) -> 
         || profiles.iter().flat_map(|profile| &profile.observations).map(|observation| &observation.run.scenario);
     let partition = scenarios().any(|scenario| matches!(scenario, Scenario::Partition { .. })).then_some("partition");
     let blackout = scenarios().any(|scenario| *scenario == Scenario::Blackout).then_some("power-loss");
+    let columns = profiles.iter().zip(cards).filter(|(_, card)| !overview::is_aside(card, cards));
+    let columns: Vec<&Profile> = columns.map(|(profile, _)| profile).collect();
+
     let mut faults: Vec<String> = Vec::new();
     for nemesis in partition.into_iter().chain(settings.nemeses.iter().map(String::as_str)).chain(blackout) {
-        if nemesis != "none" && !faults.contains(&describe_nemesis(nemesis)) {
-            faults.push(describe_nemesis(nemesis));
-        }
+        faults.extend(describe_coverage(nemesis, &columns).filter(|fault| !faults.contains(fault)));
     }
     let faults = if faults.is_empty() { "no random faults".to_owned() } else { faults.join(", ") };
     let subject = describe_subject(cards, settings);
     format!("{}{} ({faults})", subject[..1].to_uppercase(), &subject[1..])
+}
+
+/// Names a fault, and the columns that did not get it. Returns `None` if no column got it.
+fn describe_coverage(nemesis: &str, columns: &[&Profile]) -> Option<String> {
+    let spared: Vec<&str> = columns.iter().filter(|column| !column.has_faced(nemesis)).map(|c| c.label()).collect();
+    if nemesis == "none" || spared.len() == columns.len() {
+        return None;
+    }
+    let exceptions = if spared.is_empty() { String::new() } else { format!(" except for {}", spared.join(" and ")) };
+    Some(describe_nemesis(nemesis) + &exceptions)
 }
 
 /// Names the service and its size, and the latency if all links have the same range.
@@ -87,9 +98,13 @@ pub fn notes(profiles: &[Profile], settings: &Settings) -> Vec<String> {
     }
     notes.extend(profiles.iter().filter_map(|profile| describe_other_requests(profile, profiles)));
     let has_regions = settings.regions.is_some();
-    if !has_regions && profiles.iter().any(|profile| profile.nodes < 3 || profile.workload == "actions") {
+    let has_partitions = |profile: &Profile| {
+        profile.observations.iter().any(|run| matches!(run.run.scenario, Scenario::Partition { .. }))
+    };
+    if !profiles.iter().all(has_partitions) {
         notes.push(
-            "Availability in a partition is not measured for applications or for fewer than three nodes.".to_owned(),
+            "Availability in a partition is not measured for actions, or for fewer than three nodes without other services."
+                .to_owned(),
         );
     }
     if !has_regions && profiles.iter().any(|profile| profile.nodes > 2 && profile.nodes.is_multiple_of(2)) {

@@ -6,36 +6,46 @@ use crate::cell::TableCell;
 use crate::measure::Scorecard;
 use crate::measure::figures::{Figure, MEAN_LATENCY, READ_P50, REDIRECT_P50, WRITE_P50};
 use crate::measure::scorecard::{PING_COUNTER, SHORTENER};
+use crate::measure::situation::Situation;
 use crate::report::format_count;
 use crate::terms;
 
-/// The name of a row, its definition, and its cell for a design.
-type Row = (&'static str, &'static str, fn(&Scorecard) -> TableCell);
+/// The name of a row, its definition, the only situation that it describes, and its cell for a design.
+type Row = (&'static str, &'static str, Option<Situation>, fn(&Scorecard) -> TableCell);
 
 const ROWS: [Row; 7] = [
     (
         "Guarantee",
         "The consistency model that the design claims, unless a checker refuted it. Linearizable means that every read sees \
          all completed writes. Eventual means that the nodes agree some time after the last write.",
+        None,
         terms::guarantee,
     ),
-    ("Lost writes", "The acknowledged writes that no node returned after the faults had ended.", terms::lost_writes),
+    (
+        "Lost writes",
+        "The acknowledged writes that no node returned after the faults had ended.",
+        None,
+        terms::lost_writes,
+    ),
     (
         "Stale reads",
         "How long a read without faults still missed a completed write. “Rare” and “under faults” mean that only other \
          runs had such a read.",
+        None,
         terms::stale_reads,
     ),
-    ("Alias given twice", "Whether several users got an alias that they raced for.", terms::duplicate_aliases),
+    ("Alias given twice", "Whether several users got an alias that they raced for.", None, terms::duplicate_aliases),
     (
         "Up in a partition",
         "The nodes at which at least 90% of the reads and of the updates succeeded in every long partition.",
+        Some(Situation::Partition),
         terms::partition,
     ),
-    ("One host fails", crate::measure::metrics::pause::DEFINITION, terms::host_failure),
+    ("One host fails", crate::measure::metrics::pause::DEFINITION, Some(Situation::NodeLoss), terms::host_failure),
     (
         "One region fails",
         "The same pause after the loss of all hosts of a region. This is the RTO.",
+        Some(Situation::RegionLoss),
         terms::region_failure,
     ),
 ];
@@ -71,8 +81,11 @@ pub fn overview(cards: &[Scorecard]) -> Summary {
         summary.add_row("Nodes", "", cards.iter().map(|card| TableCell::plain(card.nodes.to_string())));
     }
 
-    for (name, definition, to_cell) in ROWS {
-        summary.add_row(name, definition, cards.iter().map(|card| to_cell(card)));
+    // A link shortener is expected to have every row that needs no regions.
+    let has_shortener = cards.iter().any(|card| card.service == SHORTENER);
+    for (name, definition, situation, to_cell) in ROWS {
+        let is_expected = has_shortener && situation != Some(Situation::RegionLoss);
+        summary.add_row(name, definition, explained_cells(&cards, situation.as_ref(), is_expected, to_cell));
     }
 
     add_named_rows(&mut summary, &cards);
@@ -83,16 +96,38 @@ pub fn overview(cards: &[Scorecard]) -> Summary {
     } else {
         ("Read (median)", "The median latency of a plain read without faults.")
     };
-    summary.add_row(name, definition, cards.iter().map(|card| terms::latency(card, read_figure)));
-    let cells = cards.iter().map(|card| terms::latency(card, &WRITE_P50));
-    summary.add_row("Write (median)", "The median latency of an update without faults.", cells);
+    let mut add_latency = |name, definition, figure| {
+        let cells = explained_cells(&cards, None, has_shortener, |card| terms::latency(card, figure));
+        summary.add_row(name, definition, cells);
+    };
+    add_latency(name, definition, read_figure);
+    let definition = "The median latency of an update without faults, or of a new link if the design has no updates.";
+    add_latency("Write (median)", definition, &WRITE_P50);
 
     let has_only_other_requests = |card: &&Scorecard| card.value(&READ_P50).or(card.value(&WRITE_P50)).is_none();
     if cards.iter().any(has_only_other_requests) {
-        let cells = cards.iter().map(|card| terms::latency(card, &MEAN_LATENCY));
-        summary.add_row("Latency (mean)", "The mean latency of all requests without faults.", cells);
+        add_latency("Latency (mean)", "The mean latency of all requests without faults.", &MEAN_LATENCY);
     }
     summary
+}
+
+/// Returns the cells of a row, with the reason for each gap. A row that has only gaps and is not expected gets no reasons,
+/// so that the table omits it.
+pub(super) fn explained_cells(
+    cards: &[&Scorecard],
+    situation: Option<&Situation>,
+    is_expected: bool,
+    to_cell: impl Fn(&Scorecard) -> TableCell,
+) -> std::vec::IntoIter<TableCell> {
+    let mut cells: Vec<TableCell> = cards.iter().map(|card| to_cell(card)).collect();
+    let is_shown = is_expected || cells.iter().any(|cell| *cell != TableCell::not_measured());
+
+    for (cell, card) in cells.iter_mut().zip(cards) {
+        if is_shown && *cell == TableCell::not_measured() {
+            *cell = terms::gap(card, situation);
+        }
+    }
+    cells.into_iter()
 }
 
 /// Names what is compared, as in `a link shortener on 5 nodes`.

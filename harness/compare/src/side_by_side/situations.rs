@@ -1,5 +1,6 @@
 //! Presents the table of situations: in full on the page and with `--detailed`, and otherwise the rows that the user named.
 
+use super::overview::explained_cells;
 use super::summary::Summary;
 use crate::cell::TableCell;
 use crate::measure::Scorecard;
@@ -57,9 +58,9 @@ fn add_rows(summary: &mut Summary, cards: &[&Scorecard], to_cell: fn(&Scorecard,
     rows.dedup_by_key(|row| row.index);
 
     for SituationRow { situation, .. } in rows {
-        let cells = cards
-            .iter()
-            .map(|card| card.during(situation).map_or_else(TableCell::not_measured, |row| to_cell(card, row)));
+        let cells = explained_cells(cards, Some(situation), false, |card| {
+            card.during(situation).map_or_else(TableCell::not_measured, |row| to_cell(card, row))
+        });
         summary.add_row(&terms::heading(cards[0], situation), "", cells);
     }
 }

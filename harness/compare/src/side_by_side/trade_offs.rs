@@ -11,12 +11,18 @@ use crate::report::formatting::format_list;
 /// A design is the fastest if its medians are at most this share of every other design's.
 const FASTEST_SHARE: f64 = 0.8;
 
-/// Returns one sentence for each design. A design without a column comes last.
+/// The limit of the latencies of a real program, which a reader could otherwise take for a benchmark.
+const LATENCY_LIMIT: &str = "Latencies count network and disk time, and exclude computation.";
+
+/// Returns one sentence for each design. A design without a column follows the others.
 pub fn trade_offs(cards: &[Scorecard]) -> Vec<String> {
     let (aside, columns): (Vec<&Scorecard>, Vec<&Scorecard>) = cards.iter().partition(|card| is_aside(card, cards));
     let mut sentences: Vec<String> = columns.iter().map(|card| describe(&card.label, card, &columns)).collect();
     for card in aside {
         sentences.push(describe(&format!("{} (a replicated counter)", card.label), card, &[]));
+    }
+    if cards.iter().any(|card| card.is_real) {
+        sentences.push(LATENCY_LIMIT.to_owned());
     }
     sentences
 }

@@ -10,6 +10,7 @@ pub mod command;
 pub mod database_client;
 pub mod faults;
 mod known_servers;
+pub mod links;
 pub mod lookup;
 pub mod recovery;
 pub mod request;
@@ -58,6 +59,9 @@ pub struct Application {
     /// The HTTP API of the example systems that the server implements. It enables the workloads of that API.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub api: Option<Api>,
+    /// The requests of a link shortener that has its own API. They enable the same workloads as `api`.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub links: Option<Box<links::Links>>,
     /// The nodes that must serve requests while one node is down or isolated.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub availability: Option<RequiredAvailability>,
@@ -167,6 +171,7 @@ impl Application {
         "fault_commands",
         "fault_targets",
         "kind",
+        "links",
         "local_network",
         "login_paths",
         "never_crash",
@@ -179,6 +184,12 @@ impl Application {
         "versions",
         "wait_for_setup_complete",
     ];
+
+    /// Returns whether the config has actions or `[links]`, whose requests imitate the users of an application.
+    #[doc(hidden)]
+    pub fn has_user_requests(&self) -> bool {
+        !self.actions.is_empty() || self.links.is_some()
+    }
 
     /// Returns whether the config sets none of the keys.
     pub fn is_empty(&self) -> bool {

@@ -3,7 +3,6 @@
 use serde::{Deserialize, Serialize};
 
 use super::Application;
-use super::action_record::ACTIONS_WORKLOAD;
 use super::calls::ObservedCall;
 use super::recovery::RecoverySettings;
 use crate::ProgramCluster;
@@ -63,8 +62,8 @@ impl ProgramCluster {
         });
         let is_replicated = self.nodes > 1 && (lists_peers || self.leader.is_some() || self.discover.is_some());
         let has_services = !self.also.is_empty() || !self.application.services.is_empty();
-        let has_actions = self.workloads().iter().any(|workload| workload.name == ACTIONS_WORKLOAD);
-        if (has_services || has_actions) && !is_replicated { ConfigKind::Application } else { ConfigKind::Server }
+        let has_users = self.application.has_user_requests();
+        if (has_services || has_users) && !is_replicated { ConfigKind::Application } else { ConfigKind::Server }
     }
 
     /// Enables the recovery checks and the acceleration of clock polling if the config describes an application. Other

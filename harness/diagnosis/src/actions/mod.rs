@@ -161,6 +161,13 @@ impl<'r> ActionOutcomes<'r> {
     }
 
     fn describe_refusals(&self, name: &str, completions: &[Completion<'_>]) -> Option<String> {
+        let is_failing =
+            |completion: &Completion<'_>| completion.record.refused && completion.record.status >= Some(500);
+        // A listed 5xx response that only faults have caused can also come from a service that has not recovered.
+        let fails_routinely = completions.iter().any(|completion| completion.is_undisturbed && is_failing(completion));
+        let is_suspect = |completion: &Completion<'_>| {
+            completion.record.is_unexpected_refusal() || is_failing(completion) && !fails_routinely
+        };
         let responses = |node: Option<&str>| -> Vec<refusals::Response> {
             let is_selected = |completion: &&Completion<'_>| {
                 completion.is_response() && (node.is_none() || completion.event.node.as_deref() == node)
@@ -170,13 +177,13 @@ impl<'r> ActionOutcomes<'r> {
                     refusals::Response {
                         is_conflict: self.is_conflict(completion),
                         number: record.number,
-                        refusal: record.is_unexpected_refusal().then(|| record.status.unwrap_or_default()),
+                        refusal: is_suspect(completion).then(|| record.status.unwrap_or_default()),
                         epoch: self.disturbances.epoch(event.time),
                     }
                 });
             responses.collect()
         };
-        let last_refusal = completions.iter().rfind(|completion| completion.record.is_unexpected_refusal());
+        let last_refusal = completions.iter().rfind(|completion| is_suspect(completion));
         let refusing_node = self.case.nodes.iter().find(|node| refusals::is_refused_for_good(&responses(Some(node))));
         let (problem, example) = if let Some(node) = refusing_node {
             (format!("{node} kept refusing the action `{name}` until the end of the run"), last_refusal?)
@@ -188,10 +195,12 @@ impl<'r> ActionOutcomes<'r> {
         } else {
             return None;
         };
-        Some(format!(
-            "{problem}: {}. This is a bug unless the response is expected, in which case list it in `refused` or `ok`",
-            example.describe()
-        ))
+        let advice = if is_failing(example) {
+            "`refused` lists this response, but it never occurred without a fault"
+        } else {
+            "This is a bug unless the response is expected, in which case list it in `refused` or `ok`"
+        };
+        Some(format!("{problem}: {}. {advice}", example.describe()))
     }
 
     /// Describes an action that often failed before the first fault, for example because the server closed the

@@ -20,7 +20,7 @@ use crate::suggestions::{
 };
 use crate::untrusted::{self, sanitize};
 use crate::view::ClusterView;
-use crate::workloads::validation::apply_default_login;
+use crate::workloads::validation::{accept_selected_redirects, apply_default_login};
 
 /// The maximum size of a config file, in bytes.
 const MAX_FILE_BYTES: u64 = 1 << 20;
@@ -153,6 +153,7 @@ fn parse_with(
     let mut cluster = ProgramCluster::deserialize(Deserializer::from(table)).map_err(locate_error)?;
     cluster.application = application;
     crate::application::actions::declare_ports(&mut cluster);
+    crate::application::actions::choose_link_service(&mut cluster);
     crate::application::services::complete(&mut cluster, &document)
         .map_err(|(offset, reason)| (line_at(offset), sanitize(&reason, MAX_REASON_CHARS)))?;
     for family in cluster.tolerates.iter_mut().flatten() {
@@ -183,6 +184,7 @@ fn parse_with(
             sanitize(&error.reason, MAX_REASON_CHARS),
         )
     })?;
+    accept_selected_redirects(&mut cluster);
     Ok(cluster)
 }
 
@@ -266,6 +268,9 @@ fn explain_parse_error(message: &str) -> String {
             valid_keys.extend(compose::KEYS);
             valid_keys.extend(LOGIN_KEYS);
             unknown_name_message(("key", "keys"), name, &valid_keys)
+        }
+        Some(NameError::UnknownKey { name: "code", valid_names }) if valid_names.contains(&"capture") => {
+            "unknown key `code`; to take the code from the response, write `capture = { code = \"/code\" }`".into()
         }
         Some(NameError::UnknownKey { name, valid_names: valid_keys }) => match find_misplaced_key(name, &valid_keys) {
             Some(key) => format!(

@@ -30,7 +30,7 @@ impl ClusterView<'_> {
 
     fn find_workload_error(&self) -> Option<ValidationError> {
         if self.workloads().is_empty() {
-            let hint = "add [actions.NAME], [registers] with `read` and `write`, or [set], [counter], [lists], [transactions] or [client]";
+            let hint = "add [actions.NAME], [links], [registers] with `read` and `write`, or [set], [counter], [lists], [transactions] or [client]";
             return Some(new_error("", format!("the config defines no workload; {hint}")));
         }
         let names: Vec<&str> = self.workloads().iter().map(|workload| workload.name).collect();
@@ -39,7 +39,9 @@ impl ClusterView<'_> {
         {
             return Some(new_error(
                 "does",
-                format!("the workload `{name}` is defined twice; remove it from `does`, or remove its table or `api`"),
+                format!(
+                    "the workload `{name}` is defined twice; remove it from `does`, or remove its table, `[links]` or `api`"
+                ),
             ));
         }
         if let Some(service_name) =

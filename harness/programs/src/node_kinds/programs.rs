@@ -17,7 +17,7 @@ use netsplit_runtime::node::rng::labeled_rng;
 use netsplit_workloads::load::KeyDistribution;
 use netsplit_workloads::{Client, Script, Workload, WorkloadShape};
 
-use crate::application::actions::{self, ACTIONS};
+use crate::application::actions::{self, ACTIONS, links};
 use crate::config::NO_REPLAY_REASON;
 use crate::node_kinds::InstalledPrograms;
 use crate::view::{ClusterView, RunContext};
@@ -83,13 +83,14 @@ impl NodeKind for ProgramNodes<'_> {
             .then(|| format!("`{family}` faults are not supported with --real-time; choose another nemesis"))
     }
 
-    fn timing(&self, _rate: u32, _clients: usize, _has_setup: bool) -> Timing {
+    fn timing(&self, _rate: u32, _clients: usize, has_setup: bool) -> Timing {
         let ProgramCluster { start, quiet, deadline, .. } = *self.0;
         // A server that is slow to converge may need several attempts before a member can rejoin.
         let recovery = quiet.saturating_mul(3).clamp(MIN_RECOVERY_TIME, Duration::from_mins(1));
         let stall_timeout = self.0.application.recovery.as_ref().map(RecoverySettings::stall_timeout);
+        let creates_links = has_setup && self.0.application.links.is_some();
         Timing {
-            startup_time: start,
+            startup_time: if creates_links { start.saturating_add(links::SETUP_TIME) } else { start },
             settle_time: quiet,
             recovery_time: stall_timeout.unwrap_or(recovery),
             request_timeout: deadline,
@@ -121,10 +122,12 @@ impl NodeKind for ProgramNodes<'_> {
     fn create_client(&self, workload: &Workload, run: &ClientRun<'_>, net: Net) -> Box<dyn Client> {
         if workload.name == ACTIONS.name {
             actions::create_client(&self.0, run, net)
-        } else if self.0.api_workloads().iter().any(|enabled| enabled.name == workload.name) {
-            (workload.client)(net.with_http_port(self.0.port), run.request_timeout)
-        } else {
+        } else if self.0.example_workloads().iter().all(|enabled| enabled.name != workload.name) {
             self.0.create_client(workload.name, run, &net)
+        } else if self.0.application.links.is_some() {
+            links::create_client(&self.0, workload, run, net)
+        } else {
+            (workload.client)(net.with_http_port(self.0.port), run.request_timeout)
         }
     }
 

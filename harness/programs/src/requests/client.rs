@@ -15,6 +15,7 @@ use netsplit_runtime::net::call::CallError;
 use netsplit_runtime::net::http::Client as HttpClient;
 use netsplit_runtime::net::{Net, message_log};
 use serde_json::Value as Json;
+use url::Url;
 
 use super::conventions::Sender;
 use super::cookies::CookieJar;
@@ -50,6 +51,8 @@ pub(crate) struct HttpResponse {
     pub(crate) body: Bytes,
     /// The redirects that were followed before this response.
     pub(crate) redirects: Vec<HttpResponse>,
+    /// Whether the response is a redirect to a host that is not a service of the application.
+    pub(crate) leaves_application: bool,
 }
 
 impl HttpResponse {
@@ -170,7 +173,9 @@ impl ServiceClient {
                 error => error,
             })?;
             let Some(next_hop) = hop.redirected(&response, directory) else {
-                return Ok(HttpResponse { redirects, ..response });
+                let is_service = |url: Url| directory.resolve_authority("", url.authority()).is_ok();
+                let leaves_application = response.location().is_some_and(|url| !is_service(url));
+                return Ok(HttpResponse { redirects, leaves_application, ..response });
             };
             if redirects.len() == MAX_REDIRECTS {
                 return Err(CallError::Lost(format!("more than {MAX_REDIRECTS} redirects")));
@@ -209,6 +214,7 @@ impl ServiceClient {
             headers: head.headers,
             body,
             redirects: Vec::new(),
+            leaves_application: false,
         })
     }
 }

@@ -5,7 +5,7 @@
 
 use std::ops::RangeInclusive;
 
-use netsplit_core::config::{ClientVersion, EVIDENCE_FORMAT};
+use netsplit_core::config::{ClientVersion, EVIDENCE_FORMAT, KERNEL_FORMAT};
 
 use super::outcome::ResponseClass::{self, Ok as Success, Refused, Unknown};
 use super::protocol::sql::Columns;
@@ -16,6 +16,9 @@ pub(crate) enum Sender {
     Format4Table,
     Table,
     Format6Action,
+    /// Like [`Sender::Action`], whose column it shares. However, it never accepts a 307 or a 308 as a success, or a 5xx
+    /// as a refusal.
+    Format9Action,
     /// An action, a setup or a check.
     Action,
 }
@@ -48,15 +51,17 @@ impl Sender {
     }
 
     pub(crate) fn for_action(plan_format: u32) -> Sender {
-        if plan_format >= EVIDENCE_FORMAT { Sender::Action } else { Sender::Format6Action }
+        match plan_format {
+            KERNEL_FORMAT.. => Sender::Action,
+            EVIDENCE_FORMAT.. => Sender::Format9Action,
+            _ => Sender::Format6Action,
+        }
     }
 
     /// Returns the meaning of a status that the config does not list.
     pub(crate) fn classify_status(self, status: u16) -> ResponseClass {
-        STATUSES
-            .iter()
-            .find(|(range, _)| range.contains(&status))
-            .map_or(Unknown, |(_, classes)| classes[self as usize])
+        let column = if self == Sender::Action { Sender::Format9Action } else { self } as usize;
+        STATUSES.iter().find(|(range, _)| range.contains(&status)).map_or(Unknown, |(_, classes)| classes[column])
     }
 
     /// Returns the headers that the client adds where they apply, in the order in which it sends them.
@@ -64,7 +69,7 @@ impl Sender {
         match self {
             Sender::Format4Table => &["host", "content-type", CONFIGURED_HEADERS],
             Sender::Table => &["host", "content-type", "content-length", CONFIGURED_HEADERS, "authorization", "cookie"],
-            Sender::Format6Action | Sender::Action => &[
+            Sender::Format6Action | Sender::Format9Action | Sender::Action => &[
                 CONFIGURED_HEADERS,
                 "content-type",
                 "authorization",
@@ -80,14 +85,14 @@ impl Sender {
     pub(super) fn sql_columns(self) -> Columns {
         match self {
             Sender::Format4Table | Sender::Table => Columns::First,
-            Sender::Format6Action | Sender::Action => Columns::All,
+            Sender::Format6Action | Sender::Format9Action | Sender::Action => Columns::All,
         }
     }
 
-    /// Returns whether the plan has the current format. Only such a plan lets cookies expire, notices every kind of
+    /// Returns whether the plan has a recent format. Only such a plan lets cookies expire, notices every kind of
     /// lost login, and looks for failures in redirects and in successful responses.
     pub(crate) fn is_current(self) -> bool {
-        matches!(self, Sender::Table | Sender::Action)
+        matches!(self, Sender::Table | Sender::Format9Action | Sender::Action)
     }
 }
 

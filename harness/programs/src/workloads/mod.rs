@@ -186,11 +186,14 @@ impl ClusterView<'_> {
         let actions = (!self.application.actions.is_empty()).then_some(&crate::application::actions::ACTIONS);
         let test_commands = self.application.test_commands.as_ref().map(|_| &test_commands::WORKLOAD);
         let other_workloads = self.definitions().map(|definition| &definition.workload);
-        actions.into_iter().chain(test_commands).chain(self.api_workloads()).chain(other_workloads).collect()
+        actions.into_iter().chain(test_commands).chain(self.example_workloads()).chain(other_workloads).collect()
     }
 
-    /// Returns the workloads of the example systems that the config's `api` enables. They bring their own clients.
-    pub(crate) fn api_workloads(&self) -> Vec<&'static Workload> {
+    /// Returns the workloads of the example systems that the config's `[links]` or `api` enables.
+    pub(crate) fn example_workloads(&self) -> Vec<&'static Workload> {
+        if let Some(links) = &self.application.links {
+            return crate::application::actions::links::workloads(links);
+        }
         match self.application.api {
             Some(Api::Shortener) => vec![&RETARGET, &CLAIM, &SET],
             Some(Api::ShortenerWithoutAliases) => vec![&RETARGET, &SET],

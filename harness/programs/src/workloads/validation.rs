@@ -60,6 +60,18 @@ pub(crate) fn apply_default_login(cluster: &mut ProgramCluster, defaults: &Login
     has_non_http_request
 }
 
+/// Adds the redirect statuses to `ok` of each read that selects the `Location` header, unless it lists them otherwise.
+pub(crate) fn accept_selected_redirects(cluster: &mut ProgramCluster) {
+    visit_requests(cluster, |_, intent, request| {
+        if !intent.is_read() || !request.header.as_ref().is_some_and(|name| name.eq_ignore_ascii_case("location")) {
+            return;
+        }
+        let mut listed = [&request.ok[..], &request.refused, &request.options().unknown_outcome.statuses].concat();
+        listed.extend(request.none_statuses());
+        request.ok.extend([301, 302, 303, 307, 308].into_iter().filter(|status| !listed.contains(status)));
+    });
+}
+
 impl ClusterView<'_> {
     /// Validates all requests in the config, and returns the first error.
     pub(crate) fn validate_requests(&self) -> Result<(), RequestError> {

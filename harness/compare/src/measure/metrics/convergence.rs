@@ -5,7 +5,7 @@ use std::time::Duration;
 
 use netsplit_checker::{Operation, Outcome, Value};
 
-use super::{group_by_key, is_acknowledged};
+use super::{group_by_key, is_acknowledged, is_write};
 use crate::measure::estimate::{Estimate, to_ms};
 
 /// Measures a run that polls every node from `healed_at` on. Only a key whose writes were all acknowledged counts,
@@ -13,7 +13,7 @@ use crate::measure::estimate::{Estimate, to_ms};
 /// nodes.
 pub(crate) fn measure(operations: &[Operation<'_>], healed_at: Duration, node_count: usize) -> Option<Estimate> {
     let has_settled_writes = |operations: &Vec<Operation<'_>>| {
-        let mut writes = operations.iter().filter(|operation| operation.f() == "write").peekable();
+        let mut writes = operations.iter().filter(|operation| is_write(operation)).peekable();
         writes.peek().is_some() && writes.all(is_acknowledged)
     };
     let keys = group_by_key(operations).into_iter().filter(has_settled_writes);

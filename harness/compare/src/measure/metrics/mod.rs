@@ -16,8 +16,17 @@ use std::time::Duration;
 use netsplit_checker::Operation;
 use netsplit_core::config::application::action_record::is_success;
 pub use netsplit_core::judge::counts::{Tally, aliases, freshness, group_by_key, is_acknowledged};
+use netsplit_workloads::retarget::is_initial_url;
 
 /// Returns the time at which the system served a request. A refusal, such as "this alias is taken", counts.
 pub fn served_at(operation: &Operation<'_>) -> Option<Duration> {
     operation.completion.filter(|completion| is_success(completion)).map(|completion| completion.time)
+}
+
+/// Returns whether a request of a probe is an update, or the new link that replaces it. The setup does not count.
+pub(crate) fn is_write(request: &Operation<'_>) -> bool {
+    match request.f() {
+        "create" => !request.invocation.value.as_text().is_some_and(is_initial_url),
+        name => name == "write",
+    }
 }

@@ -6,7 +6,7 @@ use std::time::Duration;
 use netsplit_checker::{Operation, Outcome, Value};
 use netsplit_workloads::Op;
 
-use super::{group_by_key, is_acknowledged, served_at};
+use super::{group_by_key, is_acknowledged, is_write, served_at};
 use crate::measure::estimate::{Estimate, to_ms};
 use crate::measure::statistics::Ratio;
 
@@ -45,7 +45,7 @@ impl DataLoss {
 pub(crate) fn data_loss(operations: &[Operation<'_>], loss: &Range<Duration>, setup: &[Op]) -> DataLoss {
     let mut data_loss = DataLoss::default();
     for operations in group_by_key(operations) {
-        let writes: Vec<&Operation<'_>> = operations.iter().filter(|operation| operation.f() == "write").collect();
+        let writes: Vec<&Operation<'_>> = operations.iter().filter(|operation| is_write(operation)).collect();
         let [write] = writes[..] else { continue };
         let Some(acknowledged_at) = served_at(write).filter(|_| is_acknowledged(write)) else { continue };
         // Other keys have earlier reads, or none at all.

@@ -10,7 +10,7 @@ use std::time::Duration;
 use netsplit_campaign::statistics::wilson_interval;
 use netsplit_checker::{Operation, Outcome};
 
-use super::{group_by_key, is_acknowledged};
+use super::{group_by_key, is_acknowledged, is_write};
 use crate::measure::estimate::{Estimate, to_ms};
 use crate::measure::statistics::{Ratio, fraction, to_f64};
 
@@ -33,7 +33,7 @@ pub(crate) struct AgedRead {
 pub(crate) fn aged_reads(operations: &[Operation<'_>], final_reads_from: Duration) -> Vec<AgedRead> {
     let mut aged_reads = Vec::new();
     for operations in group_by_key(operations) {
-        let writes: Vec<&Operation<'_>> = operations.iter().filter(|operation| operation.f() == "write").collect();
+        let writes: Vec<&Operation<'_>> = operations.iter().filter(|operation| is_write(operation)).collect();
         for read in operations.iter().filter(|read| read.f() == "read" && read.invocation.time < final_reads_from) {
             let Outcome::Ok(value) = read.outcome() else { continue };
             let precedes =
@@ -56,7 +56,7 @@ pub(crate) fn missed_own_writes(operations: &[Operation<'_>]) -> Ratio {
     for operation in operations {
         let Some(previous) = previous_by_process.insert(operation.process(), operation) else { continue };
         let follows_own_write =
-            previous.f() == "write" && is_acknowledged(previous) && previous.invocation.key == operation.invocation.key;
+            is_write(previous) && is_acknowledged(previous) && previous.invocation.key == operation.invocation.key;
         if let (true, "read", Outcome::Ok(value)) = (follows_own_write, operation.f(), operation.outcome()) {
             missed.record(*value != previous.invocation.value);
         }

@@ -24,6 +24,8 @@ fn card(label: &str, figures: &[(Figure, f64)]) -> Scorecard {
         label: label.to_owned(),
         service: SHORTENER,
         nodes: 3,
+        hosts: 3,
+        needed_hosts: Vec::new(),
         is_real: false,
         regions: vec!["a".to_owned(), "b".to_owned()],
         estimates: figures.iter().map(|(figure, value)| ((figure.key, None), Estimate::exact(*value))).collect(),

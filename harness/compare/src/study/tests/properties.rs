@@ -103,6 +103,8 @@ fn random_card(rng: &mut ChaCha8Rng, label: &str) -> Scorecard {
         label: label.to_owned(),
         service: SHORTENER,
         nodes: 3,
+        hosts: 3,
+        needed_hosts: Vec::new(),
         is_real: false,
         situations: [(Situation::NodeLoss, DOWNTIME), (Situation::RegionLoss, RTO)]
             .map(|(situation, pause)| row(situation, &DOWNTIME, estimates[&(pause.key, None)]))

@@ -260,11 +260,23 @@ impl RecoveryPhase<'_> {
     async fn send_probe(&mut self, node: &str, op: &Op) -> bool {
         let client = &mut self.clients[0];
         client.history_writer = SharedHistory::default();
+        let mut setup = Vec::new();
+        // The operation may only lack its object, such as a link that the plan does not use.
         if !client.client.prepare(op).await {
-            return true;
+            setup = (self.case.workload.setup)(&[vec![PlannedOp { at_ms: 0, node: node.to_owned(), op: op.clone() }]]);
+            if setup.is_empty() {
+                return true;
+            }
         }
+
         let started_at = now();
-        let error = client.invoke(&Arc::from(node), op).await.err().map(|error| sanitize(&error, MAX_ERROR_CHARS));
+        let invoke_all = async {
+            for op in setup.iter().chain([op]) {
+                client.invoke(&Arc::from(node), op).await?;
+            }
+            Ok::<(), String>(())
+        };
+        let error = invoke_all.await.err().map(|error| sanitize(&error, MAX_ERROR_CHARS));
         let has_failed = error.is_some();
         let event = RecoveryEvent::Probe { node: node.to_owned(), operation: op.f.clone(), started_at, error };
         event.record(&self.history);

@@ -48,7 +48,9 @@ pub(super) struct ActionClient {
     state: Rc<RunState>,
     requests: ServiceClient,
     /// The record of the current operation, or of the last one.
-    record: ActionRecord,
+    pub(super) record: ActionRecord,
+    /// The last attempt of the last step that was performed.
+    pub(super) last_attempt: Option<Attempt>,
     /// The node that received the last attempt.
     last_node: Option<Arc<str>>,
     /// Whether the last attempt suggests that the client is not logged in.
@@ -61,6 +63,8 @@ pub(super) struct ActionClient {
 #[derive(Clone, Copy, PartialEq, Eq)]
 enum Purpose {
     Action,
+    /// A request of `[links]`, whose client examines the response further.
+    Link,
     Setup,
     /// A client setup that runs again, because it failed or because the login was lost.
     RepeatedSetup,
@@ -143,21 +147,11 @@ impl Client for ActionClient {
                 self.start_record(action, &planned);
                 login_result.map_err(|error| CallError::NotSent(format!("`[client_setup]` failed: {error}")))?;
                 let purpose = if op.f == SETUP { Purpose::Setup } else { Purpose::Action };
-                let sessions = [session, state.session(SETUP_CLIENT)];
-                let generations = sessions.each_ref().map(|session| session.generation.get());
-                let result = self.perform(action, &planned, purpose, node).await;
+                let result = self.perform_with_login(action, &planned, purpose, node).await;
                 match purpose {
                     Purpose::Setup if result.is_ok() => drop(state.pending_setups.borrow_mut().remove(&planned.number)),
                     Purpose::Setup => state.has_setup_failed.set(true),
-                    _ if !self.shows_logout => {}
-                    _ if state.sender.is_current() => {
-                        sessions[0].expire(generations[0]);
-                        // The action may have used a token from `[setup]`.
-                        if !action.imports.is_empty() {
-                            sessions[1].expire(generations[1]);
-                        }
-                    }
-                    _ => sessions[0].is_logged_in.set(false),
+                    _ => {}
                 }
                 state.export(action, &planned, result?);
             }
@@ -172,6 +166,7 @@ impl ActionClient {
             requests: ServiceClient::new(net, state.sender),
             state,
             record: ActionRecord::default(),
+            last_attempt: None,
             last_node: None,
             shows_logout: false,
             attempted_setups: BTreeSet::new(),
@@ -200,6 +195,54 @@ impl ActionClient {
             values: own_values.into_iter().map(|(name, value)| (name, shorten(&value))).collect(),
             ..ActionRecord::default()
         };
+    }
+
+    /// Logs in if that is necessary, and performs a request of `[links]`.
+    pub(super) async fn perform_link_request(
+        &mut self,
+        request: &Definition,
+        op: &PlannedAction,
+        node: &Arc<str>,
+    ) -> Result<Values, CallError> {
+        let login_result = self.log_in(&self.state.session(op.client), node).await;
+        self.last_node = None;
+        self.last_attempt = None;
+        login_result
+            .map_err(|error| CallError::NotSent(format!("the setup failed: {} -> {error}", self.record.request)))?;
+
+        if self.initial_values(request, op).is_none() {
+            let names = Vec::from_iter(request.imports.iter().map(String::as_str)).join("` and `");
+            return Err(CallError::NotSent(format!("`[setup]` did not capture `{names}`; correct its `capture`")));
+        }
+        self.start_record(request, op);
+        self.perform_with_login(request, op, Purpose::Link, node).await
+    }
+
+    /// Performs an action, and ends the logins that it used if the application rejects them.
+    async fn perform_with_login(
+        &mut self,
+        action: &Definition,
+        op: &PlannedAction,
+        purpose: Purpose,
+        node: &Arc<str>,
+    ) -> Result<Values, CallError> {
+        let sessions = [op.client, SETUP_CLIENT].map(|client| self.state.session(client));
+        let generations = sessions.each_ref().map(|session| session.generation.get());
+        let result = self.perform(action, op, purpose, node).await;
+        if purpose == Purpose::Setup || !self.shows_logout {
+            return result;
+        }
+
+        if self.state.sender.is_current() {
+            sessions[0].expire(generations[0]);
+            // The action may have used a token from `[setup]`.
+            if !action.imports.is_empty() {
+                sessions[1].expire(generations[1]);
+            }
+        } else {
+            sessions[0].is_logged_in.set(false);
+        }
+        result
     }
 
     /// Performs the client's setup, unless the client is logged in.
@@ -320,18 +363,21 @@ impl ActionClient {
                 _ => false,
             };
             if attempt.handling != Handling::Acknowledged && !is_tolerated {
-                return Err(self.finish_with_error(attempt, &execution));
+                let error = self.finish_with_error(&attempt, &execution);
+                self.last_attempt = Some(attempt);
+                return Err(error);
             }
             // A setup that has failed in this way shows later, when its data or its login is missing.
             if purpose == Purpose::Action && step.rules.may_be_error_page(&attempt) {
                 record_guess(&Subject::Action(action.name.clone()), Assumption::PageIsSuccess);
             }
             self.capture_values(step, &attempt, &mut execution);
+            self.last_attempt = Some(attempt);
         }
         Ok(execution.values)
     }
 
-    fn finish_with_error(&mut self, attempt: Attempt, execution: &Execution<'_>) -> CallError {
+    fn finish_with_error(&mut self, attempt: &Attempt, execution: &Execution<'_>) -> CallError {
         self.shows_logout = attempt.shows_logout;
         let is_current = self.state.sender.is_current();
         self.record.listed = attempt.is_listed && is_current;
@@ -340,7 +386,7 @@ impl ActionClient {
         }
         self.record.refused = attempt.handling != Handling::Failed;
         self.record.unexpected = attempt.handling == Handling::UnexpectedRefusal;
-        let reason = self.record.format_response().unwrap_or(attempt.description);
+        let reason = self.record.format_response().unwrap_or_else(|| attempt.description.clone());
         match attempt.effect {
             Effect::None if execution.may_have_effect => {
                 CallError::Lost(format!("{reason} (an earlier request may have taken effect)"))
@@ -391,7 +437,10 @@ impl ActionClient {
             let has_response = attempt.reply.is_some() || attempt.handling != Handling::Failed;
             self.record.response = Some(attempt.description.clone()).filter(|text| has_response && !text.is_empty());
             let default_retries = if is_request && is_starting(&self.state) { SETUP_RETRIES } else { 0 };
-            let is_retryable = attempt.handling == Handling::Failed || attempt.status == Some(429) && is_request;
+            let is_unavailable =
+                attempt.handling == Handling::ExpectedRefusal && matches!(attempt.status, Some(502..=504));
+            let is_retryable =
+                attempt.handling == Handling::Failed || is_request && (is_unavailable || attempt.status == Some(429));
             if !is_retryable || self.record.attempts > step.retries.unwrap_or(default_retries) {
                 return attempt;
             }

@@ -2,7 +2,7 @@
 //!
 //! A name refers to the first of these that defines it:
 //!
-//! 1. A built-in value, the action's own `values`, or a capture in one of its earlier steps.
+//! 1. A built-in value, a value of a link, the action's own `values`, or a capture in one of its earlier steps.
 //! 2. A value or a capture of `[client_setup]`.
 //! 3. The top-level `[values]` table.
 //! 4. A value or a capture of `[setup]` or another action.
@@ -38,6 +38,8 @@ const MAX_REPEAT: u32 = 1000;
 /// The setup tables and the actions of a config, keyed by the name of their operations.
 pub(super) struct Definitions {
     pub(super) actions: BTreeMap<String, Definition>,
+    /// The requests of `[links]`, by their keys.
+    pub(super) links: BTreeMap<&'static str, Definition>,
     pub(super) login_pages: LoginPages,
 }
 
@@ -52,6 +54,8 @@ pub(super) struct Definition {
     /// Whether a step appears to delete something.
     pub(super) is_deletion: bool,
     pub(super) built_in_values: BTreeSet<&'static str>,
+    /// The names of the link's values that a request of `[links]` uses.
+    pub(super) given_values: BTreeSet<String>,
     /// The ranges and choices that have no name.
     pub(super) generators: Vec<Placeholder>,
     /// The action's own `values`, and the top-level values that it uses.
@@ -67,16 +71,19 @@ impl Definitions {
     pub(super) fn parse(cluster: &ProgramCluster, nodes: &[String]) -> Result<Definitions, ValidationError> {
         let (application, mut actions) = (&cluster.application, BTreeMap::new());
         check_top_level(cluster)?;
-        if application.all_actions().next().is_some() {
+        let mut links = BTreeMap::new();
+        if application.all_actions().next().is_some() || application.links.is_some() {
             let directory = ServiceDirectory::new(cluster, nodes);
             for (name, action) in application.all_actions() {
                 let path =
                     if [SETUP, CLIENT_SETUP].contains(&name) { name.to_owned() } else { format!("actions.{name}") };
-                let builder = Builder { application, name, action, path, definition: Definition::default() };
-                actions.insert(name.to_owned(), builder.build(&directory)?);
+                actions.insert(name.to_owned(), Definition::parse(&path, action, BTreeSet::new(), &directory)?);
+            }
+            if let Some(table) = &application.links {
+                links = super::links::parse_requests(table, &directory)?;
             }
         }
-        let definitions = Definitions { actions, login_pages: find_login_pages(application) };
+        let definitions = Definitions { actions, links, login_pages: find_login_pages(application) };
         definitions.check_imports()?;
         Ok(definitions)
     }
@@ -102,6 +109,24 @@ impl Definitions {
 }
 
 impl Definition {
+    /// Parses the action at `path` of the config file. The caller provides the values with the `given_names`.
+    pub(super) fn parse(
+        path: &str,
+        action: &Action,
+        given_names: BTreeSet<String>,
+        directory: &Arc<ServiceDirectory>,
+    ) -> Result<Definition, ValidationError> {
+        let builder = Builder {
+            application: &directory.cluster.application,
+            name: path.strip_prefix("actions.").unwrap_or(path),
+            action,
+            path: path.to_owned(),
+            given_names,
+            definition: Definition::default(),
+        };
+        builder.build(directory)
+    }
+
     /// Returns the placeholders that name the accessed object, such as the placeholders in the path of a URL.
     pub(super) fn object_placeholders(&self) -> impl Iterator<Item = &Placeholder> {
         let names = self.steps.iter().filter_map(|step| match &step.task {
@@ -116,8 +141,9 @@ fn check_top_level(cluster: &ProgramCluster) -> Result<(), ValidationError> {
     let Application { actions, values, setup, client_setup, .. } = &cluster.application;
     let dependent_keys =
         [(SETUP, setup.is_some()), (CLIENT_SETUP, client_setup.is_some()), ("values", !values.is_empty())];
-    if actions.is_empty() && !cluster.application.has_checks() && ClusterView(cluster).request_tables().next().is_none()
-    {
+    let has_requests =
+        cluster.application.has_user_requests() || ClusterView(cluster).request_tables().next().is_some();
+    if !has_requests && !cluster.application.has_checks() {
         return dependent_keys.iter().find(|(_, is_set)| *is_set).map_or(Ok(()), |(key, _)| {
             Err(new_error(key, format!("`[{key}]` has no effect without actions; add an `[actions.NAME]` table")))
         });
@@ -208,6 +234,7 @@ struct Builder<'c> {
     action: &'c Action,
     /// The location of the action in the config file, such as `actions.checkout`.
     path: String,
+    given_names: BTreeSet<String>,
     definition: Definition,
 }
 
@@ -325,6 +352,10 @@ impl Builder<'_> {
             self.definition.built_in_values.insert(built_in_name);
             return Ok(());
         }
+        if self.given_names.contains(name) {
+            self.definition.given_values.insert(name.to_owned());
+            return Ok(());
+        }
         let provides_name = |action: &Action| exported_names(action).any(|exported_name| exported_name == name);
         if self.definition.named_values.contains_key(name)
             || self.definition.steps.iter().any(|step| step.captures.contains_key(name))
@@ -346,7 +377,8 @@ impl Builder<'_> {
             return Err(format!("`{{{name}}}` is used before `{provider}` provides it; capture it in an earlier step"));
         }
         let other_names = self.application.all_actions().flat_map(|(_, action)| exported_names(action));
-        let known_names = other_names.chain(self.application.values.keys()).map(String::as_str).chain(BUILT_IN_VALUES);
+        let other_names = other_names.chain(self.application.values.keys()).chain(&self.given_names);
+        let known_names = other_names.map(String::as_str).chain(BUILT_IN_VALUES);
         Err(format!(
             "unknown placeholder `{{{name}}}`{}; define it in `values` or `capture`, or write `{{{{{name}}}}}` for \
              literal braces",

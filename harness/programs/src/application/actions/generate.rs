@@ -15,11 +15,10 @@ use netsplit_workloads::{Op, PlannedOp, Script, WorkloadShape};
 use rand::Rng;
 use rand::seq::SliceRandom;
 use rand_chacha::ChaCha8Rng;
-use serde_json::Value as Json;
 
 use super::carried_values::CarriedValues;
 use super::definition::{Definition, Definitions};
-use super::random_values::{RandomNumbers, generate_uuid, generate_values, select};
+use super::random_values::{RandomNumbers, generate_built_in_values, generate_values, select};
 use super::run_state::SETUP_CLIENT;
 use super::step::{Step, Task};
 use crate::requests::template::Source;
@@ -278,17 +277,8 @@ impl<'d> Generator<'d> {
         {
             planned.client = provider.client;
         }
-        for &built_in_name in &action.built_in_values {
-            let value: Json = match built_in_name {
-                "unique" => (self.unique_base + planned.number).to_string().into(),
-                "uuid" => generate_uuid(&mut self.rng).into(),
-                "client" => planned.client.into(),
-                // The setup has the first numbers, so they are also its repetition indices.
-                _ => planned.number.into(),
-            };
-            planned.values.insert(built_in_name.to_owned(), value);
-        }
-        planned.values = generate_values(action, planned.values, &mut choices.numbers, &mut self.rng);
+        let built_in_values = generate_built_in_values(action, &planned, self.unique_base, &mut self.rng);
+        planned.values = generate_values(action, built_in_values, &mut choices.numbers, &mut self.rng);
         // The shrinker keeps operations with the same key together, so an action has the key of its provider.
         let object_value = action.object_placeholders().find_map(|placeholder| planned.values.get(&placeholder.key));
         let object_key = object_value.map(|value| to_plain_text(value).chars().take(MAX_KEY_CHARS).collect());

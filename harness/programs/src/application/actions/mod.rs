@@ -7,6 +7,7 @@
 //! | `carried_values` | Keeps the values of a regression test when a placeholder changes. |
 //! | `client`, `run_state` | Perform the operations, and keep the logins and the captured values. |
 //! | `login` | Finds the steps that log in, and lends logins to checks and tables. |
+//! | `links` | Performs the shortener workloads with the actions of a `[links]` table. |
 //! | `outcome`, `capture` | Interpret a response. |
 
 mod capture;
@@ -14,6 +15,7 @@ mod carried_values;
 mod client;
 mod definition;
 mod generate;
+pub(crate) mod links;
 mod login;
 mod outcome;
 mod random_values;
@@ -40,7 +42,7 @@ use crate::placeholder_client::placeholder_client;
 use crate::view::ValidationError;
 use netsplit_core::config::ProgramCluster;
 
-/// The default of `request_timeout` for a config with actions. A web request often makes several calls in sequence.
+/// The default of `request_timeout` for actions and links. A web request often makes several calls in sequence.
 const DEFAULT_REQUEST_TIMEOUT: Duration = Duration::from_secs(5);
 
 /// The `actions` workload. Its operations depend on the config, so the deployment generates them. It has no checkers,
@@ -62,9 +64,23 @@ pub(crate) fn find_error(cluster: &ProgramCluster) -> Option<ValidationError> {
     Definitions::parse(cluster, &cluster.all_nodes()).err()
 }
 
+/// Makes the service in the URL of `links.resolve` the default of `client_service`.
+pub(crate) fn choose_link_service(cluster: &mut ProgramCluster) {
+    let find_service = || {
+        let keys = cluster.application.links.as_ref()?.resolve.all_steps().last()?.request();
+        let authority = split_url(keys.urls().next()?.1).0.or(keys.service.as_deref())?;
+        cluster.find_service(authority.split(':').next()?)
+    };
+    if let Some(service) = find_service().filter(|_| !cluster.application.services.is_empty()) {
+        cluster.application.client_service.get_or_insert(service.name);
+    }
+}
+
 /// Declares the port in an action's URL for a service that declares none, so that the run waits until it listens.
 pub(crate) fn declare_ports(cluster: &mut ProgramCluster) {
-    let steps = cluster.application.all_actions().flat_map(|(_, action)| action.all_steps());
+    let link_requests = cluster.application.links.iter().flat_map(|links| links.requests().map(|(_, request)| request));
+    let actions = cluster.application.all_actions().map(|(_, action)| action).chain(link_requests);
+    let steps = actions.flat_map(|action| action.all_steps());
     let find_port = |url: &str| {
         let (host, port) = split_url(url).0?.split_once(':')?;
         Some((cluster.find_service(host)?.name, port.parse().ok()?))
@@ -77,11 +93,14 @@ pub(crate) fn declare_ports(cluster: &mut ProgramCluster) {
     }
 }
 
-/// Fills in the request timeout and the ids of the actions, unless the config file `document` sets them. The config
-/// must be valid.
+/// Fills in the request timeout, the rate of links and the ids of the actions, unless the config file `document` sets
+/// them. The config must be valid.
 pub(crate) fn apply_defaults(cluster: &mut ProgramCluster, document: &DeTable<'_>) {
-    if cluster.application.actions.is_empty() {
+    if !cluster.application.has_user_requests() {
         return;
+    }
+    if cluster.application.actions.is_empty() {
+        cluster.rate.get_or_insert(links::DEFAULT_RATE);
     }
     if !document.contains_key("request_timeout") && !document.contains_key("deadline") {
         cluster.deadline = DEFAULT_REQUEST_TIMEOUT;

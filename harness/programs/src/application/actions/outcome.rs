@@ -87,6 +87,11 @@ impl Attempt {
             is_listed: false,
         }
     }
+
+    pub(super) fn http_response(&self) -> Option<&HttpResponse> {
+        let Some(Reply::Service(Response::Http(response))) = &self.reply else { return None };
+        Some(response)
+    }
 }
 
 type Classification = (Effect, Handling);
@@ -228,7 +233,11 @@ impl OutcomeRules {
             Some(page) => Some(format!("redirected to the login page {page}")),
             None => response.describe_detour().filter(|_| sender.is_current()),
         };
-        let default_meaning = match sender.classify_status(status) {
+        // These statuses ask for the request to be repeated, which does not matter for a read or for another site.
+        let is_final_redirect =
+            matches!(status, 307 | 308) && (response.method.is_safe() || response.leaves_application);
+        let equivalent_status = if is_final_redirect && sender == Sender::Action { 302 } else { status };
+        let default_meaning = match sender.classify_status(equivalent_status) {
             ResponseClass::Ok if detour.is_some() || sender.is_current() && self.reports_error(&response) => {
                 UNACKNOWLEDGED
             }
@@ -250,7 +259,8 @@ impl OutcomeRules {
         });
         let listed = self.find_match(None, &texts).or(by_status);
         let (effect, handling) = match listed.unwrap_or(default_meaning) {
-            // A 5xx response never shows that the application works.
+            meaning @ (_, Handling::ExpectedRefusal) if sender == Sender::Action => meaning,
+            // No other 5xx response shows that the application works.
             meaning if status >= 500 && meaning != ACKNOWLEDGED => (meaning.0, Handling::Failed),
             meaning => meaning,
         };
@@ -276,7 +286,7 @@ impl OutcomeRules {
     /// Returns whether a write counts as acknowledged only because of the status of a page. A web framework shows a form
     /// with mistakes again, with status 200.
     pub(super) fn may_be_error_page(&self, attempt: &Attempt) -> bool {
-        let Some(Reply::Service(Response::Http(response))) = &attempt.reply else { return false };
+        let Some(response) = attempt.http_response() else { return false };
         let knows_pages = attempt.is_listed || self.matchers.iter().any(|(list, _)| !list.texts.is_empty());
         let answers_write = !response.method.is_safe() && response.redirects.is_empty() && response.status == 200;
         answers_write && !knows_pages && is_html_page(&response.text())

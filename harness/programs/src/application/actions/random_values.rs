@@ -2,6 +2,7 @@
 
 use std::collections::BTreeMap;
 
+use netsplit_core::config::application::action_record::PlannedAction;
 use rand::Rng;
 use rand_chacha::ChaCha8Rng;
 use serde_json::Value as Json;
@@ -76,6 +77,23 @@ pub(super) fn generate_values(
     }
     values.extend(action.generators.iter().filter_map(|part| generate(part, number_for(None, Some(part)))));
     values
+}
+
+/// Returns the built-in values that an operation uses. `{unique}` is `unique_base` plus the number of the operation.
+pub(super) fn generate_built_in_values(
+    action: &Definition,
+    op: &PlannedAction,
+    unique_base: u32,
+    rng: &mut ChaCha8Rng,
+) -> Values {
+    let mut generate = |name| match name {
+        "unique" => Json::from((unique_base + op.number).to_string()),
+        "uuid" => generate_uuid(rng).into(),
+        "client" => op.client.into(),
+        // The setup has the first numbers, so they are also its repetition indices.
+        _ => op.number.into(),
+    };
+    action.built_in_values.iter().map(|name| ((*name).to_owned(), generate(*name))).collect()
 }
 
 /// Returns the key and the value that `random_number` selects for a range or a choice.

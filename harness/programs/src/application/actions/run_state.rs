@@ -13,6 +13,7 @@ use tokio::sync::Mutex;
 
 use super::definition::{Definition, Definitions, constant_values};
 use super::generate::generate_phases;
+use super::links::KnownLinks;
 use crate::requests::conventions::Sender;
 use crate::requests::{CookieJar, Values};
 
@@ -39,6 +40,7 @@ pub(super) struct RunState {
     /// The repetitions that have yet to run because they are not in the plan. The first request performs them.
     pub(super) unplanned_setups: RefCell<VecDeque<PlannedAction>>,
     pub(super) lent_login_count: Cell<usize>,
+    pub(super) links: KnownLinks,
     /// The captured values in the URL of each deletion that may have had an effect, keyed by the number of its operation.
     pub(super) deletions: RefCell<BTreeMap<u32, Values>>,
     /// The paths that netsplit takes for logins, although the config does not list them.
@@ -116,6 +118,7 @@ impl RunState {
             setups: all(SETUP),
             unplanned_setups: RefCell::new(unplanned(SETUP).into()),
             lent_login_count: Cell::new(0),
+            links: KnownLinks::default(),
             constants: constant_values(&cluster.application),
             definitions: Definitions::parse(cluster, run.nodes).ok().expect("the config was validated"),
             start_time: run.start_time,

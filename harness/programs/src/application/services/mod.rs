@@ -50,7 +50,7 @@ pub(crate) fn insert_defaults(table: &mut Spanned<DeTable<'_>>, document: &DeTab
 pub(crate) fn complete(cluster: &mut ProgramCluster, document: &DeTable<'_>) -> Result<(), KeyError> {
     let offset = |key: &str| document.get_key_value(key).map(|(key, _)| key.span().start);
     cluster.application.dns_server =
-        !cluster.application.services.is_empty() || !cluster.application.actions.is_empty();
+        !cluster.application.services.is_empty() || cluster.application.has_user_requests();
     if cluster.application.services.is_empty() {
         return match offset("compose").filter(|_| offset("command").is_none()) {
             Some(offset) => Err((offset, "the Compose file has no service to start; check its `profiles`".into())),

@@ -1,0 +1,319 @@
+//! Performs the operations of the shortener workloads with the requests of a `[links]` table.
+//!
+//! A plan names a link by a *key*, but the service chooses its code. The clients learn the code from the first
+//! acknowledged `create` of the key, and skip the other operations on the key until then. A `create` with an unknown
+//! outcome therefore never takes effect in the history.
+//!
+//! The checkers treat a refusal as a read, but a real service does not return the current target with it. The client
+//! therefore resolves the link within the same operation. A refusal that this read does not confirm is a `fail`.
+
+use std::cell::{Cell, RefCell};
+use std::collections::{BTreeMap, BTreeSet};
+use std::rc::Rc;
+use std::sync::Arc;
+
+use futures::future::{LocalBoxFuture, try_join_all};
+use netsplit_checker::Value;
+use netsplit_core::config::ProgramCluster;
+use netsplit_core::config::application::action_record::PlannedAction;
+use netsplit_core::config::request_config::Matchers;
+use netsplit_core::deployment::ClientRun;
+use netsplit_core::recording::error_kinds::{ErrorKind, record_error_kind};
+use netsplit_runtime::net::Net;
+use netsplit_runtime::net::call::CallError;
+use netsplit_runtime::node::rng::labeled_rng;
+use netsplit_runtime::system::Offer;
+use netsplit_workloads::{Client, Invocation, Op, Workload};
+
+use super::definition::{CODE, URL};
+use super::urls::{alias_for, find_code, find_target};
+use crate::application::actions::client::ActionClient;
+use crate::application::actions::outcome::{Attempt, Effect, Handling};
+use crate::application::actions::random_values::{RandomNumbers, generate_built_in_values, generate_values};
+use crate::application::actions::run_state::{RunState, SETUP_CLIENT};
+use crate::requests::conventions::find_listed;
+use crate::requests::outcome::ResponseClass;
+use crate::requests::values::{excerpt, to_plain_text};
+use crate::requests::{HttpResponse, Values};
+
+/// The statuses with which services usually refuse an alias that is taken.
+const TAKEN_STATUSES: [i64; 3] = [400, 409, 422];
+
+/// The statuses that mean that a link does not exist.
+const MISSING_STATUSES: [i64; 2] = [404, 410];
+
+/// The number of links that the read of a set resolves at once.
+const CONCURRENT_LOOKUPS: usize = 8;
+
+/// The value of `{unique}` minus the number of the request.
+const UNIQUE_BASE: u32 = 100_000_000;
+
+/// What the clients of a run know about the links.
+#[derive(Default)]
+pub(in crate::application::actions) struct KnownLinks {
+    /// The code and the other values of each created link, by its key.
+    by_key: RefCell<BTreeMap<String, Values>>,
+    sent_targets: RefCell<BTreeSet<String>>,
+    request_count: Cell<u32>,
+}
+
+/// Creates a client for one script of a run.
+pub(crate) fn create_client(
+    cluster: &ProgramCluster,
+    workload: &Workload,
+    run: &ClientRun<'_>,
+    net: Net,
+) -> Box<dyn Client> {
+    let state = RunState::current(cluster, run);
+    Box::new(LinkClient {
+        actions: ActionClient::new(state.clone(), net.clone()),
+        state,
+        net,
+        none: cluster.application.links.as_ref().expect("the config has `[links]`").none.clone(),
+        keys_are_aliases: workload.needs.contains(&Offer::Claim),
+        first_node: None,
+    })
+}
+
+struct LinkClient {
+    actions: ActionClient,
+    state: Rc<RunState>,
+    net: Net,
+    /// The config key `links.none`.
+    none: Matchers,
+    keys_are_aliases: bool,
+    /// The node that received the first request of the current operation.
+    first_node: Option<Arc<str>>,
+}
+
+impl Client for LinkClient {
+    fn prepare<'a>(&'a mut self, op: &'a Op) -> LocalBoxFuture<'a, bool> {
+        // The service would give another code to a link that is created again.
+        let is_repeated = op.f == "create" && self.find_link(op.key()).is_some();
+        Box::pin(std::future::ready(!is_repeated && self.can_send("", op)))
+    }
+
+    fn can_send(&self, _node: &str, op: &Op) -> bool {
+        op.key.is_none() || ["create", "claim"].contains(&op.f.as_str()) || self.find_link(op.key()).is_some()
+    }
+
+    fn ended_at(&self) -> Option<Arc<str>> {
+        self.first_node.clone()
+    }
+
+    fn invoke<'a>(&'a mut self, node: &'a Arc<str>, op: &'a Op) -> Invocation<'a> {
+        self.first_node = None;
+        Box::pin(async move {
+            match (op.f.as_str(), self.find_link(op.key())) {
+                ("create" | "add", _) => self.create(node, op).await,
+                ("claim", _) => self.claim(node, op).await,
+                ("read", Some(link)) => Ok(self.resolve(node, link).await?.unwrap_or(Value::Nil)),
+                ("read", None) if op.key.is_none() => self.read_set(node, op).await,
+                ("write", Some(link)) => self.change("update", node, op, link).await,
+                ("delete", Some(link)) => self.change("delete", node, op, link).await,
+                (name, _) => Err(CallError::NotSent(format!("`{name}` needs a link that has been created"))),
+            }
+        })
+    }
+}
+
+fn with_code(code: String) -> Values {
+    Values::from([(CODE.to_owned(), code.into())])
+}
+
+fn code_of(values: &Values) -> String {
+    find_code(&to_plain_text(&values[CODE])).to_owned()
+}
+
+impl LinkClient {
+    /// Returns the values that name a link, or `None` if its code is not known.
+    fn find_link(&self, key: &str) -> Option<Values> {
+        if self.keys_are_aliases {
+            return Some(with_code(alias_for(key)));
+        }
+        self.state.links.by_key.borrow().get(key).cloned()
+    }
+
+    async fn create(&mut self, node: &Arc<str>, op: &Op) -> Result<Value, CallError> {
+        // A service that does not choose the codes gets this one.
+        let unused_code = format!("c{:05}", self.state.links.request_count.get());
+        let mut link = self.write("create", node, op, with_code(unused_code)).await?;
+
+        link.extend(with_code(code_of(&link)));
+        link.retain(|name, _| name == CODE || self.state.definitions.links["create"].exports.contains(name));
+        // An element of a set has no key.
+        let key = op.key.as_deref().unwrap_or(op.arg(0));
+        self.state.links.by_key.borrow_mut().entry(key.to_owned()).or_insert(link);
+        Ok(op.value())
+    }
+
+    async fn claim(&mut self, node: &Arc<str>, op: &Op) -> Result<Value, CallError> {
+        let alias = alias_for(op.key());
+        let refusal = match self.write("claim", node, op, with_code(alias.clone())).await {
+            Ok(link) if code_of(&link).eq_ignore_ascii_case(&alias) => return Ok(op.value()),
+            Ok(link) => CallError::Refused(format!("`links.claim` got the code {} instead of {alias}", code_of(&link))),
+            Err(error) if self.is_refusal(&error, &TAKEN_STATUSES) => error,
+            Err(error) => return Err(error),
+        };
+
+        match self.resolve(node, with_code(alias)).await {
+            Ok(Some(target)) => Ok(Value::refused(target)),
+            _ => Err(refusal),
+        }
+    }
+
+    /// Updates or deletes a link.
+    async fn change(&mut self, key: &str, node: &Arc<str>, op: &Op, link: Values) -> Result<Value, CallError> {
+        let refusal = match self.write(key, node, op, link.clone()).await {
+            Ok(_) => return Ok(op.value()),
+            Err(error) if self.is_refusal(&error, &MISSING_STATUSES) => error,
+            Err(error) => return Err(error),
+        };
+
+        match self.resolve(node, link).await {
+            Ok(None) => Ok(Value::refused(Value::Nil)),
+            _ => Err(refusal),
+        }
+    }
+
+    /// Returns whether the last request had no effect, and its response is expected or has one of `statuses`.
+    fn is_refusal(&self, error: &CallError, statuses: &[i64]) -> bool {
+        let is_expected = |attempt: &Attempt| {
+            attempt.handling == Handling::ExpectedRefusal || attempt.status.is_some_and(|s| statuses.contains(&s))
+        };
+        matches!(error, CallError::Refused(_)) && self.actions.last_attempt.as_ref().is_some_and(is_expected)
+    }
+
+    /// Sends the request `key` with the target of `op`. Returns its values if the response confirms the write.
+    async fn write(&mut self, key: &str, node: &Arc<str>, op: &Op, mut values: Values) -> Result<Values, CallError> {
+        self.state.links.sent_targets.borrow_mut().insert(op.arg(0).to_owned());
+        values.insert(URL.to_owned(), op.arg(0).into());
+
+        let values = self.send(key, node, values).await.map_err(|error| {
+            self.explain(key, error, "Correct the request, or list the response in its `ok`, `refused` or `unknown`")
+        })?;
+
+        let step = self.state.definitions.links[key].steps.last().expect("an action has a step");
+        let may_be_error_page = self.actions.last_attempt.as_ref().is_some_and(|a| step.rules.may_be_error_page(a));
+        let advice = if let Some(name) = &self.actions.record.missing_capture {
+            format!("The response has no `{name}`. Correct `capture.{name}`, or list the response in `refused`")
+        } else if may_be_error_page && step.captures.is_empty() {
+            "A page can also report an error. List a text of the page in `ok`, or an error in `refused`".to_owned()
+        } else {
+            return Ok(values);
+        };
+        Err(record_error_kind(ErrorKind::Unreadable, CallError::Lost(self.describe_with(key, &advice))))
+    }
+
+    /// Returns the target of a link, or `None` if the link does not exist.
+    async fn resolve(&mut self, node: &Arc<str>, link: Values) -> Result<Option<Value>, CallError> {
+        let result = self.send("resolve", node, link).await;
+
+        if let Some(attempt) = &self.actions.last_attempt
+            && let Some(response) = attempt.http_response()
+        {
+            let captured_url = result.as_ref().ok().and_then(|values| values.get(URL)).map(to_plain_text);
+            let target = captured_url.as_deref().or(redirect_location(response)).and_then(find_target);
+            if let Some(target) = target.filter(|target| self.state.links.sent_targets.borrow().contains(target)) {
+                return Ok(Some(target.as_str().into()));
+            }
+            if self.shows_missing_link(response, attempt.is_listed) {
+                return Ok(None);
+            }
+        }
+
+        let error = result.err().unwrap_or_else(|| CallError::Lost(String::new()));
+        let advice = "If the response means that the link does not exist, list it in `links.none`. If its body has \
+                      the target, set `capture.url`";
+        Err(self.explain("resolve", error, advice))
+    }
+
+    fn shows_missing_link(&self, response: &HttpResponse, is_listed: bool) -> bool {
+        let listing = (ResponseClass::None, &self.none.texts[..], &self.none.statuses[..]);
+        let texts = [redirect_location(response).unwrap_or_default(), &response.text()];
+        find_listed(&[listing], Some(response.status), &texts).is_some()
+            || !is_listed && MISSING_STATUSES.contains(&response.status.into())
+    }
+
+    /// Returns the targets of those links of a set that exist.
+    async fn read_set(&self, node: &Arc<str>, op: &Op) -> Result<Value, CallError> {
+        let links: Vec<Values> = op.string_args().into_iter().filter_map(|url| self.find_link(url)).collect();
+        let resolve_all = async |links: &[Values]| {
+            let mut client = self.with_own_connections();
+            let mut targets = Vec::new();
+            for link in links {
+                targets.extend(client.resolve(node, link.clone()).await?);
+            }
+            Ok::<_, CallError>(targets)
+        };
+
+        let shares = links.chunks(links.len().div_ceil(CONCURRENT_LOOKUPS).max(1));
+        Ok(Value::list(try_join_all(shares.map(resolve_all)).await?.concat()))
+    }
+
+    fn with_own_connections(&self) -> LinkClient {
+        LinkClient {
+            actions: ActionClient::new(self.state.clone(), self.net.clone()),
+            state: self.state.clone(),
+            net: self.net.clone(),
+            none: self.none.clone(),
+            keys_are_aliases: self.keys_are_aliases,
+            first_node: None,
+        }
+    }
+
+    /// Sends the request `key`. All requests use one login, because only its owner may change a link.
+    async fn send(&mut self, key: &str, node: &Arc<str>, given_values: Values) -> Result<Values, CallError> {
+        let state = self.state.clone();
+        let request = &state.definitions.links[key];
+        state.links.request_count.update(|count| count + 1);
+
+        let number = state.links.request_count.get();
+        let client = state.clients_with_setup().first().copied().unwrap_or(SETUP_CLIENT);
+        let mut planned = PlannedAction { number, client, ..PlannedAction::default() };
+        let rng = &mut labeled_rng(number.into(), "links");
+        let built_in_values = generate_built_in_values(request, &planned, UNIQUE_BASE, rng);
+        planned.values = generate_values(request, built_in_values, &mut RandomNumbers::new(), rng);
+        planned.values.extend(given_values);
+
+        let result = self.actions.perform_link_request(request, &planned, node).await;
+        self.first_node = self.first_node.take().or(self.actions.ended_at());
+        result
+    }
+
+    /// Classifies the error of the last request. Adds `advice` if the config does not explain the response.
+    fn explain(&self, key: &str, error: CallError, advice: &str) -> CallError {
+        let attempt = self.actions.last_attempt.as_ref().filter(|attempt| {
+            attempt.handling == Handling::Acknowledged
+                || !attempt.is_listed && attempt.handling != Handling::ExpectedRefusal
+        });
+        let Some((attempt, response)) = attempt.and_then(|attempt| Some((attempt, attempt.http_response()?))) else {
+            return error;
+        };
+
+        let advice = match response.status {
+            status @ 500.. => return record_error_kind(ErrorKind::ServerError(status), error),
+            429 => "Raise the rate limit of the service, or turn it off",
+            _ if attempt.shows_logout => "Log in with `[setup]`, or send credentials in `headers`",
+            _ => advice,
+        };
+        let has_no_effect = attempt.effect == Effect::None && matches!(error, CallError::Refused(_));
+        let to_error = if has_no_effect { CallError::Refused } else { CallError::Lost };
+        record_error_kind(ErrorKind::Unreadable, to_error(self.describe_with(key, advice)))
+    }
+
+    /// Describes the last request and its response, followed by `advice`.
+    fn describe_with(&self, key: &str, advice: &str) -> String {
+        let record = &self.actions.record;
+        let response = self.actions.last_attempt.as_ref().and_then(Attempt::http_response);
+        let response = match response.and_then(redirect_location) {
+            Some(location) => format!("a redirect to {}", excerpt(location)),
+            None => record.display_response().unwrap_or_default(),
+        };
+        format!("`links.{key}`: {} -> {response}. {advice}", record.display_request())
+    }
+}
+
+fn redirect_location(response: &HttpResponse) -> Option<&str> {
+    response.header("location").filter(|_| (300..400).contains(&response.status))
+}

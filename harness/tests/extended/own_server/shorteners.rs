@@ -1,0 +1,175 @@
+//! Tests real link shorteners: with `[links]`, with actions, and with a request table.
+
+use std::collections::BTreeMap;
+
+use super::{Project, require_package};
+use crate::markdown::repo_root;
+use crate::program::{netsplit, run_expecting_exit};
+
+const LINKS: &str = "[links]
+create = { post = '/', json.url = '{url}', capture = { code = '/code', id = '/id' } }
+claim = { post = '/', json = { url = '{url}', alias = '{code}' }, refused = 'already in use' }
+resolve = { get = '/{code}' }
+update = { put = '/{id}', json.url = '{url}' }
+delete = { delete = '/{id}' }";
+
+const LOGIN: &str = "[setup]\npost = '/login'\ncapture.token = '/token'";
+
+fn project(habits: &str, tables: &str) -> Project {
+    let program = "name = 'mine'\nnodes = 1\nport = 80\ncommand = '/usr/bin/python3 -I -S shorteners.py'";
+    Project::new(&format!("{program}\nstartup_timeout = '1s'\nenvironment.HABITS = '{habits}'\n{tables}"))
+        .with_file("shorteners.py", include_str!("shorteners.py"))
+}
+
+/// Returns the config of a service that can only create and resolve links.
+fn minimal(create_keys: &str, resolve_keys: &str) -> String {
+    format!("[links]\ncreate = {{ {create_keys} }}\nresolve = {{ get = '/{{code}}'{resolve_keys} }}")
+}
+
+#[test]
+fn a_correct_shortener_passes_every_workload_and_its_capsule_replays() {
+    let project = project("", LINKS);
+    for (workload, write) in [("retarget", "write"), ("claim", "claim"), ("set", "add"), ("lifecycle", "delete")] {
+        let run = project.run_with_args(0, &format!("--workload {workload}"));
+        assert!(run.count_events("ok", write) > 2, "{workload}");
+        assert!(run.events.iter().all(|event| event["type"] != "fail" && event["type"] != "info"), "{workload}");
+    }
+    run_expecting_exit(0, &mut project.netsplit("replay runs/latest/capsule.json"));
+}
+
+#[test]
+fn each_habit_of_a_real_shortener_has_a_config_that_passes() {
+    let form = "post = '/', form.url = '{url}'";
+    for (habits, workload, config) in [
+        ("text", "retarget", minimal(&format!("{form}, capture.code = '{{value}}'"), "")),
+        ("rewrites", "set", minimal(&format!("{form}, capture.code = 'header:Location'"), "")),
+        (
+            "page",
+            "retarget",
+            minimal(&format!("{form}, capture.code = '/code'"), r#", capture.url = 'href="{value}"'"#),
+        ),
+        ("", "retarget", minimal(&format!("{form}, form.alias = '{{code}}'"), "")),
+        ("error-page", "lifecycle", format!("{LINKS}\nnone = '/404'")),
+        ("other-code", "claim", LINKS.to_owned()),
+        (
+            "login",
+            "set",
+            minimal(&format!("{form}, capture.code = '/code', headers.X-Token = '{{token}}'"), "") + "\n" + LOGIN,
+        ),
+    ] {
+        let run = project(habits, &config).run_with_args(0, &format!("--workload {workload}"));
+        assert!(run.events.iter().all(|event| event["type"] != "fail" && event["type"] != "info"), "{habits}");
+    }
+}
+
+#[test]
+fn a_config_that_does_not_fit_the_service_is_inconclusive_and_names_the_fix() {
+    for (habits, workload, config, fix) in [
+        ("error-page", "lifecycle", LINKS.to_owned(), "list it in `links.none`"),
+        ("page", "retarget", LINKS.to_owned(), "set `capture.url`"),
+        ("text", "retarget", LINKS.to_owned(), "Correct `capture.code`"),
+        ("login", "retarget", LINKS.to_owned(), "Log in with `[setup]`"),
+        ("rate-limit", "set", LINKS.to_owned(), "Raise the rate limit"),
+        ("", "set", LINKS.replace("get = '/", "get = '/wrong/"), "Check the URL of `links.resolve`"),
+        ("", "retarget", LINKS.replace("put = '/", "put = '/wrong/"), "no read returned a written value"),
+        ("", "retarget", LINKS.replace("post = '/'", "port = 81, post = '/'"), "did not create 3 of 3 links"),
+    ] {
+        project(habits, &config).run_with_args(2, &format!("--workload {workload}")).assert_output_contains(fix);
+    }
+}
+
+#[test]
+fn each_workload_finds_the_bug_of_its_operation() {
+    project("replaces-alias", LINKS).run_with_args(1, "--workload claim");
+    project("keeps-deleted", LINKS).run_with_args(1, "--workload lifecycle");
+
+    let power_loss = "at = '2s'\nfor = '200ms'\npower-loss = 'n1'";
+    project("", LINKS).with_fault(power_loss).run_with_args(0, "--workload set");
+    project("no-sync", LINKS).with_fault(power_loss).run_with_args(1, "--workload set");
+}
+
+#[test]
+fn a_link_that_is_lost_behind_an_unlisted_response_is_never_a_pass() {
+    let project = project("no-sync error-page", LINKS).with_fault("at = '2s'\nfor = '200ms'\npower-loss = 'n1'");
+    project.run_with_args(2, "--workload set").assert_output_contains("list it in `links.none`");
+}
+
+#[test]
+fn an_action_accepts_any_redirect_and_any_status_of_a_listed_refusal() {
+    let claim = "[actions.claim]\npost = '/'\njson = { url = 'https://example.com/', alias = 'alias{1..9}' }";
+    let visit = "capture.code = '/code'\n[actions.visit]\nget = '/{code}'";
+    for refusal in ["'already in use'", "500"] {
+        let run = project("", &format!("{claim}\nrefused = {refusal}\n{visit}")).run(0);
+        assert!(run.count_events("fail", "claim") > 9 && run.count_events("ok", "visit") > 9, "{refusal}");
+    }
+}
+
+#[test]
+fn a_read_that_selects_the_location_header_expects_a_redirect() {
+    let registers = "[registers]\nwrite = { put = '/{key}', body = 'url=https://example.com/{value}' }
+        read = { get = '/{key}', header = 'Location', value = 'example.com/{value}' }";
+    assert_eq!(project("", registers).run(0).count_events("fail", "read"), 0);
+}
+
+/// Returns the first cell of each row of the table in the output of `compare`.
+fn first_column(output: &str) -> BTreeMap<&str, &str> {
+    let table = output.split("\n\n").find(|part| part.contains("\nGuarantee")).expect("there is a table");
+    let rows = table.lines().filter(|line| !line.starts_with(' ')).filter_map(|line| line.split_once("  "));
+    rows.map(|(name, cells)| (name, cells.trim().split("  ").next().unwrap_or_default())).collect()
+}
+
+#[test]
+fn a_shortener_without_updates_gets_a_column_that_explains_its_gaps() {
+    let project = project("no-sync", &minimal("post = '/', json.url = '{url}', capture.code = '/code'", ""));
+    let mut compare = project.netsplit("compare ./netsplit.toml --nemeses none --duration 2s --jobs 1");
+    let output = run_expecting_exit(0, &mut compare).stdout;
+
+    let column = first_column(&output);
+    assert!(column["Lost writes"].contains(" of ") && column["Write (median)"].ends_with(" ms"), "{output}");
+    assert_eq!([column["Stale reads"], column["Up in a partition"]], ["none seen", "– (one host)"], "{output}");
+    assert!(output.contains("(power loss)") && output.matches("computation").count() == 1, "{output}");
+}
+
+#[test]
+fn a_title_names_the_column_that_did_not_get_a_fault() {
+    let actions = "[actions.add]\npost = '/'\njson.url = 'https://example.com/'\ncapture.code = '/code'";
+    let project = project("", actions);
+    let mut compare = project.netsplit("compare ./netsplit.toml redis --nemeses none --duration 2s --jobs 1");
+    let output = run_expecting_exit(0, &mut compare).stdout;
+
+    let title = output.split_whitespace().collect::<Vec<_>>().join(" ");
+    assert!(title.contains("(partitions except for mine, power loss)"), "{output}");
+    assert_eq!(first_column(&output)["Lost writes"], "– (needs [links])");
+}
+
+#[test]
+fn each_setting_of_the_example_changes_exactly_its_own_cells() {
+    require_package("/usr/bin/redis-server", "redis-server");
+    let out_dir = tempfile::tempdir().unwrap();
+    let compare = |setting: &str| {
+        let mut command = netsplit();
+        command.args("compare ./netsplit.toml --nemeses partition --duration 8s --out".split(' ')).arg(out_dir.path());
+        command.current_dir(repo_root().join("harness/examples/shortener")).env("XDG_STATE_HOME", out_dir.path());
+        run_expecting_exit(0, command.env(setting, "off")).stdout
+    };
+
+    let correct_output = compare("NO_SETTING");
+    let correct = first_column(&correct_output);
+    let facts = ["Guarantee", "Lost writes", "Stale reads", "Alias given twice", "Up in a partition", "One host fails"];
+    assert_eq!(
+        facts.map(|row| correct[row]),
+        ["linearizable", "none", "none", "never", "db's side", "down if db fails"]
+    );
+
+    for (setting, expected_rows) in [
+        ("SYNCHRONOUS_COMMIT", ["Guarantee", "Lost writes"]),
+        ("CHECK_CACHE", ["Guarantee", "Stale reads"]),
+        ("ATOMIC_CLAIMS", ["Guarantee", "Alias given twice"]),
+    ] {
+        let output = compare(setting);
+        let column = first_column(&output);
+        // A refuted guarantee turns `none` and `never` into `none seen`.
+        let has_changed = |row: &&str| column[row] != correct[row] && column[row] != "none seen";
+        assert_eq!(facts.into_iter().filter(has_changed).collect::<Vec<_>>(), expected_rows, "{output}");
+    }
+}
