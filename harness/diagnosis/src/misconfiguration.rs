@@ -146,7 +146,8 @@ impl RunAnalysis<'_> {
         let last_read =
             reads.iter().rev().find_map(|read| read.operation.completion.filter(|event| event.kind == Kind::Ok))?;
         let advice = if self.has_links {
-            "Check the URL of `links.resolve`, the captured `code`, and the name of the field that has `{url}`"
+            "Check the URL of `links.resolve`, the captured `code`, and the name of the field that has `{url}`. If a \
+             cache keeps old targets, set `settle_time` above its lifetime"
         } else {
             "Check that reads and writes use the same location, and that the `value` key of the read request is correct"
         };

@@ -1,9 +1,6 @@
 services:
   web:
-    image: python:3
-    command: python3 app.py
-    working_dir: /app
-    volumes: [".:/app"]
+    build: .
     expose: [8000]
     deploy: { replicas: 2 }
     depends_on: [db, cache]

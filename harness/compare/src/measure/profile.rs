@@ -299,6 +299,10 @@ impl Profile {
 
     /// Returns whether a run with a verdict had the faults of `nemesis`.
     pub(crate) fn has_faced(&self, nemesis: &str) -> bool {
+        // The partitions of a single host only cut off its clients.
+        if nemesis == PARTITION.name && self.hosts == 1 {
+            return false;
+        }
         self.observations.iter().any(|Observation { run, timeline, .. }| match run.scenario {
             Scenario::Partition { .. } => nemesis == PARTITION.name,
             Scenario::Blackout => nemesis == POWER_LOSS.name,

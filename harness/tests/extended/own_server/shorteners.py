@@ -14,6 +14,7 @@ journal = open("/tmp/links", "a+")  # noqa: SIM115
 os.fsync(os.open("/tmp", os.O_RDONLY))
 journal.seek(0)
 links: dict[str, str] = dict(json.loads(line) for line in journal if line.endswith("\n"))
+has_restarted = bool(links)
 
 
 def store(code: str, url: str) -> None:
@@ -57,6 +58,8 @@ def handle(method: str, path: str, headers: dict[str, str], body: str) -> Respon
         return 401, {}, ""
     if "rate-limit" in HABITS and len(links) > 5:
         return 429, {}, ""
+    if f"stuck-{method}" in HABITS and has_restarted:
+        return 503, {}, ""
 
     fields = json.loads(body) if body.startswith("{") else dict(parse_qsl(body))
     if method == "POST":

@@ -2,7 +2,7 @@
 
 use std::collections::BTreeMap;
 
-use super::{Project, require_package};
+use super::{Project, RunOutput, require_package};
 use crate::markdown::repo_root;
 use crate::program::{netsplit, run_expecting_exit};
 
@@ -26,13 +26,20 @@ fn minimal(create_keys: &str, resolve_keys: &str) -> String {
     format!("[links]\ncreate = {{ {create_keys} }}\nresolve = {{ get = '/{{code}}'{resolve_keys} }}")
 }
 
+/// Asserts that every request got a definite response, once the server was listening.
+#[track_caller]
+fn assert_no_errors(run: &RunOutput) {
+    let mut events = run.events.iter().skip_while(|event| event["type"] != "ok");
+    assert_eq!(events.find_map(|event| event["error"].as_str()), None, "{}", run.output);
+}
+
 #[test]
 fn a_correct_shortener_passes_every_workload_and_its_capsule_replays() {
     let project = project("", LINKS);
     for (workload, write) in [("retarget", "write"), ("claim", "claim"), ("set", "add"), ("lifecycle", "delete")] {
         let run = project.run_with_args(0, &format!("--workload {workload}"));
         assert!(run.count_events("ok", write) > 2, "{workload}");
-        assert!(run.events.iter().all(|event| event["type"] != "fail" && event["type"] != "info"), "{workload}");
+        assert_no_errors(&run);
     }
     run_expecting_exit(0, &mut project.netsplit("replay runs/latest/capsule.json"));
 }
@@ -57,8 +64,7 @@ fn each_habit_of_a_real_shortener_has_a_config_that_passes() {
             minimal(&format!("{form}, capture.code = '/code', headers.X-Token = '{{token}}'"), "") + "\n" + LOGIN,
         ),
     ] {
-        let run = project(habits, &config).run_with_args(0, &format!("--workload {workload}"));
-        assert!(run.events.iter().all(|event| event["type"] != "fail" && event["type"] != "info"), "{habits}");
+        assert_no_errors(&project(habits, &config).run_with_args(0, &format!("--workload {workload}")));
     }
 }
 
@@ -68,7 +74,7 @@ fn a_config_that_does_not_fit_the_service_is_inconclusive_and_names_the_fix() {
         ("error-page", "lifecycle", LINKS.to_owned(), "list it in `links.none`"),
         ("page", "retarget", LINKS.to_owned(), "set `capture.url`"),
         ("text", "retarget", LINKS.to_owned(), "Correct `capture.code`"),
-        ("login", "retarget", LINKS.to_owned(), "Log in with `[setup]`"),
+        ("login", "retarget", LINKS.to_owned(), "Check the login in `[setup]`"),
         ("rate-limit", "set", LINKS.to_owned(), "Raise the rate limit"),
         ("", "set", LINKS.replace("get = '/", "get = '/wrong/"), "Check the URL of `links.resolve`"),
         ("", "retarget", LINKS.replace("put = '/", "put = '/wrong/"), "no read returned a written value"),
@@ -92,6 +98,22 @@ fn each_workload_finds_the_bug_of_its_operation() {
 fn a_link_that_is_lost_behind_an_unlisted_response_is_never_a_pass() {
     let project = project("no-sync error-page", LINKS).with_fault("at = '2s'\nfor = '200ms'\npower-loss = 'n1'");
     project.run_with_args(2, "--workload set").assert_output_contains("list it in `links.none`");
+}
+
+#[test]
+fn updates_that_never_work_again_are_a_failure_to_recover() {
+    let crash = "at = '7s'\nfor = '200ms'\ncrash = 'n1'";
+    project("stuck-PUT", LINKS)
+        .with_fault(crash)
+        .run_with_args(1, "--workload retarget")
+        .assert_output_contains("not-recovered");
+}
+
+#[test]
+fn a_listed_server_error_that_only_follows_a_fault_is_no_recovery() {
+    let actions = "[actions.add]\npost = '/'\njson.url = 'https://example.com/'\nrefused = 503";
+    let project = project("stuck-POST", actions).with_fault("at = '2s'\nfor = '200ms'\ncrash = 'n1'");
+    project.run(2).assert_output_contains("never occurred without a fault");
 }
 
 #[test]

@@ -211,7 +211,7 @@ impl ActionClient {
             .map_err(|error| CallError::NotSent(format!("the setup failed: {} -> {error}", self.record.request)))?;
 
         if self.initial_values(request, op).is_none() {
-            let names = Vec::from_iter(request.imports.iter().map(String::as_str)).join("` and `");
+            let names = request.imports.iter().map(String::as_str).collect::<Vec<_>>().join("` and `");
             return Err(CallError::NotSent(format!("`[setup]` did not capture `{names}`; correct its `capture`")));
         }
         self.start_record(request, op);

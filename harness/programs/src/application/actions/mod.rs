@@ -27,6 +27,7 @@ mod tests;
 use std::time::Duration;
 
 use netsplit_core::config::application::action_record::ACTIONS_WORKLOAD;
+use netsplit_core::config::application::actions::Action;
 use netsplit_core::config::application::request::split_url;
 use netsplit_core::config::application::service::Port;
 use netsplit_workloads::Workload;
@@ -80,7 +81,7 @@ pub(crate) fn choose_link_service(cluster: &mut ProgramCluster) {
 pub(crate) fn declare_ports(cluster: &mut ProgramCluster) {
     let link_requests = cluster.application.links.iter().flat_map(|links| links.requests().map(|(_, request)| request));
     let actions = cluster.application.all_actions().map(|(_, action)| action).chain(link_requests);
-    let steps = actions.flat_map(|action| action.all_steps());
+    let steps = actions.flat_map(Action::all_steps);
     let find_port = |url: &str| {
         let (host, port) = split_url(url).0?.split_once(':')?;
         Some((cluster.find_service(host)?.name, port.parse().ok()?))

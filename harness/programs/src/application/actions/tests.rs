@@ -246,6 +246,25 @@ fn a_redirect_or_a_body_can_show_that_a_request_was_not_acknowledged() {
 }
 
 #[test]
+fn only_a_new_plan_accepts_a_final_307_and_a_listed_500() {
+    use Handling::{Acknowledged, ExpectedRefusal, Failed, UnexpectedRefusal};
+    let rules = OutcomeRules::parse(&toml::from_str("refused = 'taken'").unwrap(), true, None).unwrap();
+    for (method, status, body, leaves_application, expected) in [
+        ("GET", 307, "", false, [UnexpectedRefusal, Acknowledged]),
+        ("POST", 308, "", true, [UnexpectedRefusal, Acknowledged]),
+        ("POST", 307, "", false, [UnexpectedRefusal, UnexpectedRefusal]),
+        ("POST", 500, "taken", false, [Failed, ExpectedRefusal]),
+        ("POST", 500, "broken", false, [Failed, Failed]),
+    ] {
+        let response =
+            HttpResponse { method: method.parse().unwrap(), leaves_application, ..http_response(status, body) };
+        let classify =
+            |format| rules.classify_request(Ok(Response::Http(response.clone())), &[], Sender::for_action(format));
+        assert_eq!([9, 10].map(|format| classify(format).handling), expected, "{method} {status} {body}");
+    }
+}
+
+#[test]
 fn captures_find_values_in_every_kind_of_response() {
     let mut redirect = http_response(303, "");
     redirect.headers.insert("location", "/orders/7".parse().unwrap());

@@ -294,7 +294,7 @@ impl LinkClient {
         let advice = match response.status {
             status @ 500.. => return record_error_kind(ErrorKind::ServerError(status), error),
             429 => "Raise the rate limit of the service, or turn it off",
-            _ if attempt.shows_logout => "Log in with `[setup]`, or send credentials in `headers`",
+            _ if attempt.shows_logout => "Check the login in `[setup]` and the credentials in `headers`",
             _ => advice,
         };
         let has_no_effect = attempt.effect == Effect::None && matches!(error, CallError::Refused(_));

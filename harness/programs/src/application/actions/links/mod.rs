@@ -13,7 +13,7 @@ mod definition;
 mod tests;
 mod urls;
 
-use std::collections::BTreeSet;
+use std::collections::BTreeMap;
 use std::time::Duration;
 
 use netsplit_core::config::application::links::Links;
@@ -35,6 +35,9 @@ pub(super) const DEFAULT_RATE: u32 = 20;
 
 /// The time in which the clients create the links that exist from the start.
 pub(crate) const SETUP_TIME: Duration = Duration::from_secs(5);
+
+/// About half of the operations on a link, so that its reads can fill a cache before the delete.
+const OPERATIONS_BEFORE_DELETE: usize = 10;
 
 static RETARGET_WITHOUT_UPDATES: Workload = Workload {
     about: "create links, and read each link soon afterward",
@@ -69,16 +72,17 @@ pub(crate) fn workloads(links: &Links) -> Vec<&'static Workload> {
 /// link, so the outcome of a later update or delete would not show whether the link existed.
 fn generate_single_lifecycles(rng: &mut ChaCha8Rng, shape: &WorkloadShape) -> Vec<Script> {
     let mut scripts = (LIFECYCLE.generate)(rng, shape);
-    let mut created = BTreeSet::new();
-    let mut deleted = BTreeSet::new();
+    let mut counts: BTreeMap<String, usize> = BTreeMap::new();
 
     for op in in_planned_order(&mut scripts) {
         let key = op.key().to_owned();
-        match op.f.as_str() {
-            "claim" if created.insert(key.clone()) => "create".clone_into(&mut op.f),
-            "delete" if created.contains(&key) && deleted.insert(key.clone()) => {}
-            _ => *op = Op::on(&key, "read", &[]),
-        }
+        let count = counts.entry(key.clone()).or_default();
+        *op = match *count {
+            0 => Op::on(&key, "create", &[&format!("https://example.com/{key}")]),
+            OPERATIONS_BEFORE_DELETE => Op::on(&key, "delete", &[]),
+            _ => Op::on(&key, "read", &[]),
+        };
+        *count += 1;
     }
     scripts
 }
