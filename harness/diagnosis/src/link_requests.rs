@@ -1,4 +1,4 @@
-//! Detects the requests of a `[links]` table that do not fit the service. The client's errors say what to change.
+//! Detects the requests of a `[links]` table that do not fit the service. The client's errors name the fix.
 
 use std::time::Duration;
 

@@ -40,11 +40,12 @@ pub fn title(profiles: &[Profile], cards: &[Scorecard], settings: &Settings) -> 
 
 /// Names a fault, and the columns that did not get it. Returns `None` if no column got it.
 fn describe_coverage(nemesis: &str, columns: &[&Profile]) -> Option<String> {
-    let spared: Vec<&str> = columns.iter().filter(|column| !column.has_faced(nemesis)).map(|c| c.label()).collect();
-    if nemesis == "none" || spared.len() == columns.len() {
+    let unaffected: Vec<&str> = columns.iter().filter(|column| !column.has_faced(nemesis)).map(|c| c.label()).collect();
+    if nemesis == "none" || unaffected.len() == columns.len() {
         return None;
     }
-    let exceptions = if spared.is_empty() { String::new() } else { format!(" except for {}", spared.join(" and ")) };
+    let exceptions =
+        if unaffected.is_empty() { String::new() } else { format!(" except for {}", unaffected.join(" and ")) };
     Some(describe_nemesis(nemesis) + &exceptions)
 }
 

@@ -120,10 +120,10 @@ pub(super) fn explained_cells(
     to_cell: impl Fn(&Scorecard) -> TableCell,
 ) -> std::vec::IntoIter<TableCell> {
     let mut cells: Vec<TableCell> = cards.iter().map(|card| to_cell(card)).collect();
-    let is_shown = is_expected || cells.iter().any(|cell| *cell != TableCell::not_measured());
+    let has_row = is_expected || cells.iter().any(|cell| *cell != TableCell::not_measured());
 
     for (cell, card) in cells.iter_mut().zip(cards) {
-        if is_shown && *cell == TableCell::not_measured() {
+        if has_row && *cell == TableCell::not_measured() {
             *cell = terms::gap(card, situation);
         }
     }

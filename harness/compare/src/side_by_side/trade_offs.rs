@@ -14,7 +14,7 @@ const FASTEST_SHARE: f64 = 0.8;
 /// The limit of the latencies of a real program, which a reader could otherwise take for a benchmark.
 const LATENCY_LIMIT: &str = "Latencies count network and disk time, and exclude computation.";
 
-/// Returns one sentence for each design. A design without a column follows the others.
+/// Returns one sentence for each design. A design without a column comes last, before the limit of the latencies.
 pub fn trade_offs(cards: &[Scorecard]) -> Vec<String> {
     let (aside, columns): (Vec<&Scorecard>, Vec<&Scorecard>) = cards.iter().partition(|card| is_aside(card, cards));
     let mut sentences: Vec<String> = columns.iter().map(|card| describe(&card.label, card, &columns)).collect();

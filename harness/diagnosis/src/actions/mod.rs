@@ -160,10 +160,16 @@ impl<'r> ActionOutcomes<'r> {
         !completion.is_ok() && completion.record.status == Some(409) && !self.is_listed(completion)
     }
 
+    /// Returns whether the response has a 5xx status that `refused` lists as a number. A listed text would name a reason.
+    fn is_refusal_by_server_error(&self, Completion { event, record, .. }: &Completion<'_>) -> bool {
+        let action = self.case.plan.cluster.iter().filter_map(|cluster| cluster.application.actions.get(&*event.f));
+        let mut statuses = action.flat_map(Action::all_steps).flat_map(|step| &step.refused.statuses);
+        record.refused && statuses.any(|status| *status >= 500 && record.status == Some((*status).into()))
+    }
+
     fn describe_refusals(&self, name: &str, completions: &[Completion<'_>]) -> Option<String> {
-        let is_failing =
-            |completion: &Completion<'_>| completion.record.refused && completion.record.status >= Some(500);
-        // A listed 5xx response that only faults have caused can also come from a service that has not recovered.
+        let is_failing = |completion: &Completion<'_>| self.is_refusal_by_server_error(completion);
+        // Such a status that only faults have caused can also come from a service that has not recovered.
         let fails_routinely = completions.iter().any(|completion| completion.is_undisturbed && is_failing(completion));
         let is_suspect = |completion: &Completion<'_>| {
             completion.record.is_unexpected_refusal() || is_failing(completion) && !fails_routinely
@@ -196,7 +202,7 @@ impl<'r> ActionOutcomes<'r> {
             return None;
         };
         let advice = if is_failing(example) {
-            "`refused` lists this response, but it never occurred without a fault"
+            "`refused` lists this status, but it never occurred without a fault"
         } else {
             "This is a bug unless the response is expected, in which case list it in `refused` or `ok`"
         };

@@ -32,8 +32,14 @@ pub(super) struct Column {
 }
 
 impl Column {
+    /// Returns whether a Compose file sets the number of nodes.
+    fn has_fixed_nodes(&self) -> bool {
+        self.system.registry.cluster().is_some_and(|cluster| !cluster.has_command_nodes())
+    }
+
     pub(super) fn plan(&self, first_seed: u64, settings: &Settings) -> Result<Experiment, CliError> {
-        let settings = Settings { nodes: self.nodes.or(settings.nodes), ..settings.clone() };
+        let common_nodes = settings.nodes.filter(|_| !self.has_fixed_nodes());
+        let settings = Settings { nodes: self.nodes.or(common_nodes), ..settings.clone() };
         Experiment::plan_from(first_seed, self.system.clone(), &settings)
             .map_err(|error| CliError::usage(format!("{}{}: {error}", self.location, self.system.label)))
     }
@@ -113,6 +119,8 @@ pub(super) fn warn_about_ignored_flags(columns: &[Column], study: &Study, settin
     };
     if columns.iter().all(overrides_nodes) {
         ignored_flags::warn(&["--nodes"], ignored_flags::NODES_IN_NAME);
+    } else if columns.iter().all(Column::has_fixed_nodes) {
+        ignored_flags::warn(&["--nodes"], "to a Compose file, which sets the `replicas` of each service");
     }
 
     let is_maelstrom =

@@ -48,7 +48,7 @@ const CONCURRENT_LOOKUPS: usize = 8;
 /// The value of `{unique}` minus the number of the request.
 const UNIQUE_BASE: u32 = 100_000_000;
 
-/// What the clients of a run know about the links.
+/// The state that the clients of a run share.
 #[derive(Default)]
 pub(in crate::application::actions) struct KnownLinks {
     /// The code and the other values of each created link, by its key.

@@ -8,7 +8,7 @@ const TARGET_HOST: &str = "example.com/";
 /// The length to which an alias is padded, because many services reject a shorter alias.
 const MIN_ALIAS_LENGTH: usize = 6;
 
-/// Returns the alias that stands for a key of a workload. Every such key ends with a digit.
+/// Returns the alias for a key of a workload. Every such key ends with a digit.
 pub(super) fn alias_for(key: &str) -> String {
     format!("{key:x<MIN_ALIAS_LENGTH$}")
 }
