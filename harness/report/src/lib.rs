@@ -3,9 +3,9 @@
 //!
 //! The crate has three layers, and each uses only the layers before it:
 //!
-//! 1. [`facts`] finds what happened, as data.
-//! 2. [`sentences`] puts it into English.
-//! 3. [`rendering`] arranges it, and draws the figures.
+//! 1. [`facts`] finds the events and their causes, as data.
+//! 2. [`sentences`] puts them into English.
+//! 3. [`rendering`] arranges the text and the figures.
 //!
 //! Rendering is deterministic: the same run always produces the same bytes. All data from a history is untrusted and
 //! must be escaped. `maud` escapes HTML and SVG, while [`markdown`] and [`terminal`] do their own escaping.

@@ -1,4 +1,5 @@
-//! The course section of the index page: six lessons, followed by exercises, the playground and the programming exercises.
+//! The course section of the index page: six lessons, followed by exercises, the playground and the programming
+//! exercises.
 
 use std::path::Path;
 
@@ -53,8 +54,8 @@ pub(super) fn render_header() -> Markup {
         }
         p.lead { "The lessons assume no prior knowledge and take about ten minutes each." }
         p.lead {
-            "Then try the " a href="#exercises" { "exercises" } ", the " a href="#playground" { "playground" } " and the "
-            a href="#programming" { "programming exercises" } "."
+            "Then try the " a href="#exercises" { "exercises" } ", the " a href="#playground" { "playground" }
+            " and the " a href="#programming" { "programming exercises" } "."
         }
     }
 }
@@ -82,7 +83,10 @@ pub(super) fn render_section() -> Markup {
         p { "The playground opens in your browser. Crash nodes, cut links and solve its challenges:" }
         pre.command { code { "netsplit playground --open" } }
         h2 #programming { "Write your own server" }
-        p { "The programming exercises are a ping counter and a link shortener. Create a starter, and let netsplit grade each stage:" }
+        p {
+            "The programming exercises are a ping counter and a link shortener. "
+            "Create a starter, and let netsplit grade each stage:"
+        }
         pre.command { code { "netsplit new --exercise shortener\ncd shortener\nnetsplit grade" } }
         h2 #teachers { "For teachers" }
         ul {

@@ -22,13 +22,13 @@ pub const PING_PONG: System = System {
         failures: &[FailureMode {
             anomalies: &["below-lower-bound", "went-back"],
             steps: &[
-                "[if allowed] A node answers a read from its own counts, so that it never waits for a peer.",
-                "[if crash] After a restart, it does so before it has asked its peers for their counts again. [else] It \
-                 acknowledges a ping before its peers have the new count.",
+                "[if allowed] A node serves a read from its own counts, so that it never waits for a peer.",
+                "[if crash] After a restart, it does so before it has fetched the counts of its peers again. [else] \
+                 It acknowledges a ping before its peers have the new count.",
             ],
-            remedy: "Ask the producer for its count during every read.",
+            remedy: "Fetch the producer's count during every read.",
             variant: None,
-            cost: "A round trip per read, and no answer while the producer is unreachable.",
+            cost: "A round trip per read, and no response while the producer is unreachable.",
         }],
     },
     start: |node| start(node, Durability { persist_producer: true, persist_consumer: false }),

@@ -392,7 +392,8 @@ impl Experiment {
         may_fail_over.then(|| Run { is_extended: true, ..run.clone() })
     }
 
-    /// Returns whether another host could take over from `failed_hosts`. An application's only database has no such host.
+    /// Returns whether another host could take over from `failed_hosts`. An application's only database has no such
+    /// host.
     fn has_substitute(&self, failed_hosts: &[String]) -> bool {
         let is_only_server = |host: &String| {
             let image_of = |host: &str| self.sample.plan.cluster.as_ref()?.service_definition(host)?.image.as_ref();

@@ -231,7 +231,8 @@ impl Profile {
         }
     }
 
-    /// Returns whether the system is a link shortener without `feature`. `[links]` does not say whether clicks are counted.
+    /// Returns whether the system is a link shortener without `feature`. `[links]` does not say whether clicks are
+    /// counted.
     pub(crate) fn lacks(&self, feature: Offer) -> bool {
         let has_links =
             self.compared_system.registry.cluster().is_some_and(|config| config.application.links.is_some());

@@ -111,8 +111,8 @@ pub fn overview(cards: &[Scorecard]) -> Summary {
     summary
 }
 
-/// Returns the cells of a row, with the reason for each gap. A row that has only gaps and is not expected gets no reasons,
-/// so that the table omits it.
+/// Returns the cells of a row, with the reason for each gap. A row that has only gaps and is not expected gets no
+/// reasons, so that the table omits it.
 pub(super) fn explained_cells(
     cards: &[&Scorecard],
     situation: Option<&Situation>,

@@ -160,7 +160,8 @@ impl<'r> ActionOutcomes<'r> {
         !completion.is_ok() && completion.record.status == Some(409) && !self.is_listed(completion)
     }
 
-    /// Returns whether the response has a 5xx status that `refused` lists as a number. A listed text would name a reason.
+    /// Returns whether the response has a 5xx status that `refused` lists as a number. A listed text would name a
+    /// reason.
     fn is_refusal_by_server_error(&self, Completion { event, record, .. }: &Completion<'_>) -> bool {
         let action = self.case.plan.cluster.iter().filter_map(|cluster| cluster.application.actions.get(&*event.f));
         let mut statuses = action.flat_map(Action::all_steps).flat_map(|step| &step.refused.statuses);

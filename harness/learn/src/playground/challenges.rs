@@ -1,4 +1,4 @@
-//! The challenges. A challenge is solved if the run of its design has had the anomaly that it asks for.
+//! The challenges. A challenge is solved if the run of its design has had the requested anomaly.
 
 use super::run::DesignRun;
 use super::scenario::Scenario;
@@ -134,7 +134,8 @@ pub(super) static CHALLENGES: [Challenge; 8] = [
                if it is unreachable. Lose an acknowledged write with a partition alone.",
         anomaly: LOST_WRITE,
         only_family: Some("partition"),
-        hint: "For a while after a partition, the old primary still accepts writes. Then give the others time, and heal.",
+        hint: "For a while after a partition, the old primary still accepts writes. Let the other nodes take over, \
+               and heal.",
         steps: &["create n1 soup", "partition n1", "update n1 LINK pizza", "wait", "wait", "heal", "wait"],
         explanation: "The majority promoted a replica that never saw the update. After the partition, n1 became a replica \
                       and discarded its own data.",

@@ -36,8 +36,8 @@ impl FixResult {
     }
 }
 
-/// Returns the name of the variant that has the fix. Returns `None` if there is no such variant, or if it cannot run the
-/// workload.
+/// Returns the name of the variant that has the fix. Returns `None` if there is no such variant, or if it cannot run
+/// the workload.
 pub(crate) fn fixed_variant(context: &ReportContext<'_>, failure: &FailureMode) -> Option<&'static str> {
     let has_workload = |system: &System| context.case.workload.needs.iter().all(|need| system.offers.contains(need));
     let is_usable = |name: &&str| {

@@ -1,4 +1,4 @@
-//! What happened in a run, as data. This layer has no sentences and no markup.
+//! The events of a run and their causes, as data. This layer has no sentences and no markup.
 //!
 //! | Module | Purpose |
 //! |---|---|

@@ -335,9 +335,11 @@ impl Account<'_> {
             _ => format!(", and {} did so by {}", format_hosts(followers), format_timestamp(fact.until)),
         };
         let mut earlier_facts = self.facts.iter().take_while(|other| !std::ptr::eq(*other, fact));
-        let is_same_step = |other: &Fact| {
-            other.hosts[0] == *host
-                && matches!(&other.kind, FactKind::Changed { key: other_key, origin: earlier, .. } if (other_key.as_str(), earlier.operation) == (key, origin.operation))
+        let is_same_step = |other: &Fact| match &other.kind {
+            FactKind::Changed { key: other_key, origin: earlier, .. } => {
+                other.hosts[0] == *host && other_key == key && earlier.operation == origin.operation
+            }
+            _ => false,
         };
         let operation = match origin.operation {
             Some(index) if origin.is_belated => format!("for #{index}, which had already completed, "),

@@ -1,4 +1,4 @@
-//! The `Cause` line: the flaw of the design, and what the recording shows.
+//! The `Cause` line: the flaw of the design, and the recorded steps.
 
 use super::programs::checks::FailedCheck;
 use super::step::{self, Step};

@@ -1,4 +1,5 @@
-//! Describes the fix for a failure, and its result on the same run. The report does not recommend a variant that also fails.
+//! Describes the fix for a failure, and its result on the same run. The report does not recommend a variant that also
+//! fails.
 
 use netsplit_runtime::system::description::FailureMode;
 

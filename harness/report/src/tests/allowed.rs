@@ -29,7 +29,7 @@ fn each_anomaly_has_its_own_reason_and_its_ending() {
         ("ping-pong-stale-read", "before its peers have the new count", "agreed on a count of 1"),
         ("crdt-stale-read", "only when it next pulls", "agreed on \"…/11/123\""),
         ("crdt-double-claim", "before it accepts a claim", "Claim #2 kept the alias"),
-        ("crdt-lost", "a wrong clock", "From 1.145 s until the run ended"),
+        ("crdt-lost", "clock skew", "From 1.145 s until the run ended"),
     ] {
         let cause = cause_of(name);
         assert!(cause.contains(reason) && cause.contains(ending), "{name}: {cause}");

@@ -1,4 +1,5 @@
-//! Finds an exception that the student's code raised. A server often survives it, and only returns a wrong result later.
+//! Finds an exception that the student's code raised. A server often survives it, and only returns a wrong result
+//! later.
 
 use std::collections::BTreeMap;
 use std::path::Path;
@@ -41,7 +42,8 @@ fn find_project_line(trace: &StackTrace, project_files: &[String]) -> Option<Str
     find_in(&|name| *name != LIBRARY_FILE).or_else(|| find_in(&|name| *name == LIBRARY_FILE))
 }
 
-/// Returns the position of a file name that a line number follows. The standard library may have a file of that name too.
+/// Returns the position of a file name that a line number follows. The standard library may have a file of that name
+/// too.
 fn find_file_name(frame: &str, name: &str) -> Option<usize> {
     let is_whole = |start: &usize| {
         (*start == 0 || frame[..*start].ends_with(['/', '"', '(', ' ']))

@@ -43,7 +43,7 @@ pub const REDIS_CACHE: System = System {
                 "A client updates a link through one node, which broadcasts the update.",
                 "[if partition] Another node has not yet received the update, or is partitioned. It serves a read from \
                  its cache. [else] Another node has not yet received the update. It serves a read from its cache.",
-                "It asks Redis again only when a read finds that the cached entry has expired.",
+                "It queries Redis again only when a read finds that the cached entry has expired.",
             ],
             remedy: "Read from Redis on every request.",
             variant: Some("redis"),

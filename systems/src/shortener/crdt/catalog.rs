@@ -33,9 +33,10 @@ pub const CRDT: System = System {
             FailureMode {
                 anomalies: &["lost"],
                 steps: &[
-                    "[if allowed] A node accepts a write without asking its peers, and takes the timestamp from its own clock.",
-                    "[if skew] When replicas merge, the highest timestamp wins, so a wrong clock lets an earlier write beat a \
-                     later one.",
+                    "[if allowed] A node accepts a write without contacting its peers, and takes the timestamp from \
+                     its own clock.",
+                    "[if skew] When replicas merge, the highest timestamp wins, so clock skew lets an earlier write \
+                     beat a later one.",
                 ],
                 remedy: "Order the writes with version numbers from a majority quorum, instead of with clocks.",
                 variant: Some("quorum"),
@@ -44,8 +45,8 @@ pub const CRDT: System = System {
             FailureMode {
                 anomalies: &["lost-update"],
                 steps: &[
-                    "[if allowed] A node checks only its own replica before it accepts a claim, so that it never waits for a \
-                     peer.",
+                    "[if allowed] A node checks only its own replica before it accepts a claim, so that it never \
+                     waits for a peer.",
                     "When replicas merge, the claim with the highest timestamp wins, and the other claim is silently lost.",
                 ],
                 remedy: "Decide each claim in one place, or by consensus.",

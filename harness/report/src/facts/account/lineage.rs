@@ -45,7 +45,8 @@ impl CausedMessage<'_> {
     }
 }
 
-/// Returns the nested enum variants at the start of a JSON value. Unlike the name of a field, theirs have a capital letter.
+/// Returns the nested enum variants at the start of a JSON value. Unlike the name of a field, theirs have a capital
+/// letter.
 fn name_variants(mut json: &str) -> Option<String> {
     let mut names = Vec::new();
     while let Some((name, rest)) = json.trim_start_matches('{').strip_prefix('"').and_then(|rest| rest.split_once('"'))

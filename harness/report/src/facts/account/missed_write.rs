@@ -258,7 +258,7 @@ impl<'t, 'r> Tracer<'t, 'r> {
         account.add(at, &replica.name, FactKind::Replaced { by: value.cloned(), origin });
     }
 
-    /// Adds an earlier write that won with a higher timestamp, which only a wrong clock allows.
+    /// Adds an earlier write that won with a higher timestamp, which only clock skew allows.
     fn add_misdated_write(&self, account: &mut Account<'r>) {
         let winner = account.facts.iter().find_map(|fact| match &fact.kind {
             FactKind::Replaced { by: Some(value), .. } | FactKind::Rejected { kept: value, .. } => Some(value.clone()),
@@ -343,7 +343,8 @@ impl<'t, 'r> Tracer<'t, 'r> {
         }
     }
 
-    /// Adds the end of the last partition between a replica and the holders of the write, if that was before `deadline`.
+    /// Adds the end of the last partition between a replica and the holders of the write, if that was before
+    /// `deadline`.
     fn add_reconnection(&self, account: &mut Account<'r>, replica: &Replica<'r>, deadline: Duration) {
         let context = self.scene.context;
         let holders = || self.scene.replicas.iter().filter(|holder| !self.copies_before_anomaly(holder).is_empty());

@@ -258,7 +258,7 @@ impl<'r> Account<'r> {
         times.iter().copied().min().unwrap_or_default()..=times.iter().copied().max().unwrap_or_default()
     }
 
-    /// Returns what the operations found at the replicas that they consulted.
+    /// Returns the values that the operations found at the replicas that they consulted.
     pub(crate) fn readings(&self) -> impl Iterator<Item = &Reading> {
         self.facts.iter().flat_map(|fact| match &fact.kind {
             FactKind::Consulted { readings, .. } => readings.as_slice(),

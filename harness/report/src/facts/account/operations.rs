@@ -205,8 +205,8 @@ pub(crate) fn text(value: &Value) -> String {
     value.as_text().map_or_else(|| value.to_string(), str::to_owned)
 }
 
-/// Recognizes a stale read that the checker could only call not linearizable. The operation returned a value from before
-/// an acknowledged write, and nothing else can have restored that value.
+/// Recognizes a stale read that the checker could only call not linearizable. The operation returned a value from
+/// before an acknowledged write, and nothing else can have restored that value.
 pub(crate) fn unnamed_stale_read<'r>(context: &ReportContext<'r>, evidence: &Evidence) -> Option<MissedWrite<'r>> {
     if !typed_finding(context, evidence).is_some_and(Finding::is_fallback) {
         return None;

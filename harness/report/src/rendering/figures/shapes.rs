@@ -5,7 +5,7 @@ use maud::{Markup, html};
 /// The width and the height of the space for a step's number.
 pub(super) const BADGE_SIZE: u64 = 18;
 
-/// Draws the number of a step of the cause, centered at a point.
+/// Renders the number of a step of the cause, centered at a point.
 pub(super) fn render_badge(number: usize, x: u64, y: u64) -> Markup {
     html! { g.number { circle cx=(x) cy=(y) r="8" {} text x=(x) y=(y + 4) text-anchor="middle" { (number) } } }
 }

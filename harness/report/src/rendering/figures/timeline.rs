@@ -40,7 +40,7 @@ struct Bar<'s, 'a> {
     label: Option<(String, u64, u64)>,
 }
 
-/// What a timeline marks in addition to the operations.
+/// The marks on a timeline, in addition to the operations.
 pub(crate) struct Marks<'m> {
     pub(crate) legal_order: Option<&'m LegalOrder>,
     pub(crate) names: &'m ValueNames,
@@ -266,7 +266,7 @@ fn render_lane(
     }
 }
 
-/// Draws the numbers of the steps below `top`. Also returns their height.
+/// Renders the numbers of the steps below `top`. Also returns their height.
 fn render_step_numbers(context: &ReportContext<'_>, axis: &Axis, steps: &[Step], top: u64) -> (Markup, u64) {
     let mut layout = LabelLayout::default();
     let badges = html! {

@@ -15,8 +15,8 @@ use netsplit_diagnosis::stack_trace::StackTrace;
 use netsplit_nemesis::{CLIENTS, Step as FaultStep};
 use netsplit_runtime::net::message_log::{Message, MessageEvent};
 
-use super::log_format;
 use super::turn::Turn;
+use super::{Fact, log_format};
 use crate::facts::context::ReportContext;
 use crate::facts::message_trace;
 use crate::recording::{NodeFailure, log};
@@ -44,9 +44,6 @@ const RETRY_PHRASES: &[&str] = &["timed out", "retry"];
 
 /// The key of the fault impact counter for bytes that a power loss discarded.
 const UNSYNCED_BYTES_KEY: &str = "unsynced bytes lost";
-
-/// A timestamp and a sentence. Facts are sorted by timestamp.
-pub(super) type Fact = (Duration, String);
 
 /// Returns the steps. There are none for a simulated system, or if the recording shows nothing beyond the violation.
 pub(crate) fn steps(context: &ReportContext<'_>) -> Vec<Step> {

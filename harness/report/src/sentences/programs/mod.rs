@@ -12,3 +12,8 @@ pub(crate) mod checks;
 mod log_format;
 pub(crate) mod log_relevance;
 mod turn;
+
+use std::time::Duration;
+
+/// A timestamp and a sentence. Facts are sorted by timestamp.
+type Fact = (Duration, String);

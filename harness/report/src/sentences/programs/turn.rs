@@ -2,7 +2,7 @@
 
 use netsplit_checker::{Operation, Outcome, Value};
 
-use super::cause::Fact;
+use super::Fact;
 use crate::facts::account::operations::{includes, precedes, written_value};
 use crate::facts::context::{ReportContext, is_ok};
 use crate::sentences::fault_text::FaultWindow;

@@ -59,7 +59,7 @@ pub(super) struct Arrow {
     pub(super) to_x: u64,
     pub(super) sent: Moment,
     pub(super) end: ArrowEnd,
-    /// The cut that stopped or held up the message.
+    /// The partition that stopped or held up the message.
     pub(super) cut: Option<Cut>,
     pub(super) is_anomalous: bool,
     /// The decoded message.
@@ -221,7 +221,8 @@ impl<'a> Builder<'a, '_> {
         start <= *self.window.end() && *self.window.start() < end
     }
 
-    /// Adds the faults that do not stop a process. A partition is a cut, and any other fault shades its hosts.
+    /// Adds the faults that do not stop a process. A partition is a line between lanes, and any other fault shades its
+    /// hosts.
     fn add_faults(&mut self) {
         for fault in self.context.faults() {
             let step = self.context.case.schedule.iter().find(|step| step.id == fault.step_id);

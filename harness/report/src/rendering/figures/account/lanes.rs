@@ -1,4 +1,4 @@
-//! Decides what the lane of each replica shows: a track of labeled bars for its role, its log and each of its keys.
+//! Builds the lane of each replica: a track of labeled bars for its role, its log and each of its keys.
 
 use std::collections::BTreeSet;
 use std::ops::{Range, RangeInclusive};

@@ -1,9 +1,9 @@
-//! Draws an account as a space-time diagram (Lamport 1978), in which time runs downward. It therefore fits on a phone, and
-//! next to the numbered steps on a wide screen.
+//! Renders an account as a space-time diagram (Lamport 1978), in which time runs downward. It therefore fits on a
+//! phone, and next to the numbered steps on a wide screen.
 //!
 //! | Module | Purpose |
 //! |---|---|
-//! | `lanes`, `labels` | Decide what the figure shows. |
+//! | `lanes`, `labels` | Select the content of the figure. |
 //! | `diagram`, `rows` | Place it. |
 
 mod diagram;
@@ -42,13 +42,16 @@ pub(crate) fn render_with_caption(
     steps: &[Step],
 ) -> Markup {
     let (diagram, rows) = diagram::build(context, account, names, steps);
+    let has_volatile_value = diagram.strips.iter().any(|strip| strip.class == "volatile");
+    let mut copies = account.replicas.iter().flat_map(|replica| &replica.copies);
+    let has_siblings = copies.any(|copy| !copy.value.siblings.is_empty());
     html! {
         figure {
             (render(&diagram, &rows))
             figcaption {
                 (CAPTION)
-                @if diagram.strips.iter().any(|strip| strip.class == "volatile") { " A dashed outline means that it is not on disk." }
-                @if account.replicas.iter().flat_map(|replica| &replica.copies).any(|copy| !copy.value.siblings.is_empty()) { " A plus sign adds a sibling." }
+                @if has_volatile_value { " A dashed outline means that it is not on disk." }
+                @if has_siblings { " A plus sign adds a sibling." }
                 @if !diagram.readings.is_empty() { " A ring is a read." }
                 @for named in names.all() { br; (render_chip(named)) " " (truncate(&named.value)) }
             }
@@ -78,7 +81,7 @@ fn render(diagram: &Diagram, rows: &Rows) -> Markup {
     }
 }
 
-/// Draws the numbers of the steps, each with its time and a line to its host.
+/// Renders the numbers of the steps, each with its time and a line to its host.
 fn render_margin(diagram: &Diagram, rows: &Rows) -> Markup {
     let mut labeled_times = BTreeSet::new();
     html! {
@@ -99,7 +102,7 @@ fn render_strip(rows: &Rows, strip: &Strip) -> Markup {
     html! { rect class=(strip.class) x=(strip.left) y=(top) width=(strip.width) height=(height) rx="2" {} }
 }
 
-/// Draws a partition as a zigzag line.
+/// Renders a partition as a zigzag line.
 fn render_cut(rows: &Rows, cut: &Cut) -> Markup {
     let [top, bottom] = [cut.moments.start, cut.moments.end].map(|moment| rows.top_of(moment));
     let teeth = "l6 5l-6 5".repeat(usize::try_from((bottom - top) / 10).unwrap_or_default());
@@ -120,7 +123,7 @@ fn render_label(rows: &Rows, label: &Label) -> Markup {
     }
 }
 
-/// Draws a message. A partition stops it at the cut, or holds it there until the cut ends.
+/// Renders a message. It ends at the line of a partition, or waits there until the partition heals.
 fn render_arrow(rows: &Rows, arrow: &Arrow) -> Markup {
     let start = [arrow.from_x, rows.bottom_of(arrow.sent)];
     let stop_x = arrow.cut.as_ref().map_or(arrow.from_x.midpoint(arrow.to_x), |cut| cut.x);

@@ -1,5 +1,6 @@
-//! The vertical scale of the figure. Each moment has a row that is as high as its labels need, so no two labels overlap.
-//! The scale keeps the order of events but not their distances: a message takes 10 ms and an outage takes seconds.
+//! The vertical scale of the figure. Each moment has a row that is as high as its labels need, so no two labels
+//! overlap. The scale keeps the order of events but not their distances: a message takes 10 ms and an outage takes
+//! seconds.
 
 use std::collections::BTreeMap;
 use std::time::Duration;

@@ -7,14 +7,14 @@ use netsplit_checker::{Operation, Outcome};
 use netsplit_diagnosis::checks::describe::code;
 use netsplit_diagnosis::records::checks::{CheckKind, Mismatch};
 
-use super::statements::{self, Statement};
+use super::statements::{self, Statement, has_arrived, may_write};
 use super::{FailedCheck, disagreement};
 use crate::facts::context::ReportContext;
 use crate::facts::message_trace::DeliveryOutcome;
 use crate::sentences::fault_text::FaultWindow;
 use crate::sentences::formatting::{self, format_timestamp};
 use crate::sentences::programs;
-use crate::sentences::programs::cause::Fact;
+use crate::sentences::programs::Fact;
 use crate::sentences::step::Step;
 
 /// The maximum number of faults that the line describes.
@@ -126,15 +126,6 @@ fn writes_before_violation(context: &ReportContext<'_>, check: FailedCheck<'_>) 
     (1..=MAX_RECENT_WRITES).contains(&writes.len()).then_some((check.violation.at, sentence))
 }
 
-/// Returns `false` if the operation is known to be read-only.
-pub(super) fn may_write(context: &ReportContext<'_>, operation: &Operation<'_>) -> bool {
-    let action = context.case.plan.cluster.as_ref().and_then(|cluster| cluster.application.actions.get(operation.f()));
-    match action {
-        Some(action) => action.all_steps().iter().any(|step| step.get.is_none() && step.head.is_none()),
-        None => operation.f() != "read",
-    }
-}
-
 fn describe_operation(operation: &Operation<'_>) -> Fact {
     let (name, start_time) = (format!("#{} ({})", operation.index(), code(operation.f())), operation.invocation.time);
     match (operation.outcome(), operation.completion) {
@@ -165,10 +156,6 @@ fn fault_facts(context: &ReportContext<'_>, check: FailedCheck<'_>, operations: 
         (fault.start_time, format!("{} followed.", formatting::format_count(faults.len() - MAX_FAULTS, "more fault")))
     }));
     facts
-}
-
-pub(super) fn has_arrived(outcome: DeliveryOutcome) -> bool {
-    matches!(outcome, DeliveryOutcome::Arrived(_) | DeliveryOutcome::Delayed(_))
 }
 
 fn is_same_request(first: &Statement<'_>, second: &Statement<'_>) -> bool {

@@ -6,11 +6,10 @@ use netsplit_diagnosis::checks::request_mentions;
 use netsplit_diagnosis::records::checks::Mismatch;
 
 use super::FailedCheck;
-use super::cause::{has_arrived, may_write};
-use super::statements::{self, Statement};
+use super::statements::{self, Statement, has_arrived, may_write};
 use crate::facts::context::ReportContext;
 use crate::sentences::formatting::format_timestamp;
-use crate::sentences::programs::cause::Fact;
+use crate::sentences::programs::Fact;
 
 /// Returns the last write among `operations` that sent a value on which the queries disagree, and that value. Returns
 /// `None` if there is no such write, or if the check failed in another way.

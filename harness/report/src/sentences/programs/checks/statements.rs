@@ -3,6 +3,7 @@
 use std::collections::{BTreeMap, BTreeSet};
 use std::time::Duration;
 
+use netsplit_checker::Operation;
 use netsplit_nemesis::CLIENTS;
 
 use super::FailedCheck;
@@ -130,4 +131,17 @@ fn abbreviate(text: &str) -> String {
         return characters.into_iter().collect();
     }
     characters[..head].iter().chain(&['…']).chain(&characters[characters.len() - tail..]).collect()
+}
+
+/// Returns `false` if the operation is known to be read-only.
+pub(super) fn may_write(context: &ReportContext<'_>, operation: &Operation<'_>) -> bool {
+    let action = context.case.plan.cluster.as_ref().and_then(|cluster| cluster.application.actions.get(operation.f()));
+    match action {
+        Some(action) => action.all_steps().iter().any(|step| step.get.is_none() && step.head.is_none()),
+        None => operation.f() != "read",
+    }
+}
+
+pub(super) fn has_arrived(outcome: DeliveryOutcome) -> bool {
+    matches!(outcome, DeliveryOutcome::Arrived(_) | DeliveryOutcome::Delayed(_))
 }
