@@ -272,9 +272,10 @@ fn the_majority_of_etcd_is_fully_available_if_it_has_the_leader() {
 #[test]
 fn each_report_describes_its_own_anomaly_and_a_cause_that_fits_it() {
     let (dir, _) = compare("crdt raft-no-fsync tables --nemeses clock-step --seeds 1 --nodes 3");
+    // The steps of a cause are indented below its first line.
     let line = |name: &str, start: &str| {
         let report = std::fs::read_to_string(dir.path().join(name).join("report.md")).unwrap();
-        report.lines().find(|line| line.starts_with(start)).unwrap().to_owned()
+        report.replace("\n  ", " ").lines().find(|line| line.starts_with(start)).unwrap().to_owned()
     };
     for (name, start, expected) in [
         ("crdt-lost", "- **Cause**", "had a lower version (timestamp"),

@@ -7,6 +7,7 @@ use std::sync::{Arc, Mutex, MutexGuard};
 use std::time::Duration;
 
 use serde::{Deserialize, Serialize};
+use tokio::time::Instant;
 
 use super::{LeaseClock, Reply, Request, SafetyRules};
 use crate::node::disk::{Disk, DiskError};
@@ -36,6 +37,14 @@ struct Lease {
     /// The lease holder, or `None` after a restart.
     leader: Option<Arc<str>>,
     expires_at: Duration,
+    /// The time at which the lease expires on an accurate clock. Only reports use it.
+    true_expiry: Instant,
+}
+
+impl Lease {
+    fn new(leader: Option<Arc<str>>, clock: &LeaseClock, duration: Duration) -> Lease {
+        Lease { leader, expires_at: clock.now() + duration, true_expiry: Instant::now() + duration }
+    }
 }
 
 /// A handle to one node's voter. Clones share the same state.
@@ -66,7 +75,7 @@ impl Voter {
         if !rules.persists_promised_token {
             durable_state.promised = 0;
         }
-        let lease = Lease { leader: None, expires_at: lease_clock.now() + lease_duration };
+        let lease = Lease::new(None, &lease_clock, lease_duration);
         let (request_lock, state) = (Arc::default(), Arc::new(Mutex::new((durable_state, lease))));
         Ok(Voter {
             request_lock,
@@ -135,7 +144,17 @@ impl Voter {
         if is_held_by_other_node || token <= promised_token {
             return Ok(Reply::Refused { promised: promised_token });
         }
+        self.report_early_expiry(from);
         self.grant(from, token).await
+    }
+
+    /// Reports if `candidate` gets the lease only because this voter's clock has run ahead.
+    fn report_early_expiry(&self, candidate: &Arc<str>) {
+        let Lease { leader, true_expiry, .. } = self.lock_state().1.clone();
+        if let Some(holder) = leader.filter(|holder| holder != candidate && Instant::now() < true_expiry) {
+            let decision = format!("let the lease of {holder} expire early, because the wall clock had run ahead");
+            self.state_log.report_decision(None, decision);
+        }
     }
 
     /// Renews the lease unless the token is outdated. The sender already won a majority, so this voter may grant the
@@ -155,7 +174,7 @@ impl Voter {
         let mut state = self.lock_state();
         let (DurableState { promised: promised_token, .. }, lease) = &mut *state;
         if *promised_token == token && lease.leader.as_ref() == Some(from) {
-            lease.expires_at = self.lease_clock.now();
+            *lease = Lease::new(lease.leader.take(), &self.lease_clock, Duration::ZERO);
         }
         Reply::Granted
     }
@@ -198,8 +217,7 @@ impl Voter {
 
     async fn grant(&self, from: &Arc<str>, token: u64) -> Result<Reply, DiskError> {
         self.persist(DurableState { promised: token, ..self.durable_state() }).await?;
-        self.lock_state().1 =
-            Lease { leader: Some(from.clone()), expires_at: self.lease_clock.now() + self.lease_duration };
+        self.lock_state().1 = Lease::new(Some(from.clone()), &self.lease_clock, self.lease_duration);
         Ok(Reply::Granted)
     }
 

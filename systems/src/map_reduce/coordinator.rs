@@ -106,7 +106,7 @@ impl MapReduceNode {
                 _ => {}
             }
             if is_retry && !missing_chunks.is_empty() {
-                self.report_retry(&job, "assigned chunks again, because a reducer lacked them");
+                self.report_retry(&job, "assigned chunks again, because a reducer did not list them as received");
             }
             is_retry = true;
             join_all(missing_chunks.iter().map(|&chunk| self.assign_chunk(&job, chunk, &chunks[chunk as usize]))).await;

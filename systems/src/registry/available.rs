@@ -148,8 +148,8 @@ impl NameRegistry for Registry {
 
         let peers: Vec<Arc<str>> = self.roster.visible_peer_states().into_iter().map(|(peer, _)| peer).collect();
         let view = if peers.is_empty() { "no other node".to_owned() } else { peers.join(", ") };
-        self.state_log
-            .report_decision(Some(name), format!("had contact with {view}, and knew of no holder of the name"));
+        let decision = format!("saw the registrations of {view}, found no holder, and gave the name to \"{process}\"");
+        self.state_log.report_decision(Some(name), decision);
         self.roster.update_local(|local| local.insert(name.to_owned(), process.to_owned()));
         self.state_log.record_value(name, Some(process.to_owned()));
         Ok(RegistrationOutcome::Granted)

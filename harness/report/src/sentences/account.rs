@@ -153,6 +153,19 @@ impl Account<'_> {
                     "{when}, {hosts} received a second copy of the request that {sender} had forwarded for #{operation}."
                 )
             }
+            FactKind::Resent { sender, operation } => {
+                format!("{when}, {sender} had no response from {hosts}, and sent its request for #{operation} again.")
+            }
+            FactKind::LoggedTwice { operation, indexes: [first, second] } => {
+                format!("{when}, {hosts} had #{operation} in the log twice, as entries {first} and {second}.")
+            }
+            FactKind::Uncounted { operation, logs } => {
+                let log_sentence = match logs.as_slice() {
+                    [] => String::new(),
+                    _ => format!(" Only {} had it in the log.", format_hosts(logs)),
+                };
+                format!("{when}, {hosts} acknowledged #{operation}, but no host had counted it.{log_sentence}")
+            }
             FactKind::Dropped { sender, value, resent_at } => {
                 let retry = resent_at
                     .map(|at| format!(", and it was sent again at {}", format_timestamp(at)))

@@ -21,8 +21,9 @@ pub(super) fn describe(context: &ReportContext<'_>, transaction: &Transaction<'_
         None => format!("transaction {}", transaction.id),
     };
     let introduction = format!(
-        "{} coordinated {name}, and the participants {} had prepared to vote yes by {}.",
+        "{} coordinated {name}, and the {} {} had prepared to vote yes by {}.",
         transaction.coordinator,
+        if participants.len() == 1 { "participant" } else { "participants" },
         format_list(&participants),
         format_timestamp(prepare_time)
     );

@@ -5,6 +5,7 @@ use netsplit_runtime::system::Level;
 use super::fault_text::FaultWindow;
 use super::formatting;
 use crate::facts::account::is_lost_write;
+use crate::facts::account::operations::is_read;
 use crate::facts::context::ReportContext;
 use crate::judge::Overall;
 use crate::judge::experiment::{Change, Experiment};
@@ -130,6 +131,8 @@ pub(crate) fn describe_outcome(context: &ReportContext<'_>, experiment: &Experim
         Some((_, evidence)) => &evidence.anomaly,
         None => "stuck",
     };
+    let culprit = context.counterexample().and_then(|(_, evidence)| context.operation(evidence.culprit?));
+    let is_about_read = culprit.is_some_and(is_read) && context.case.checked_level() == Level::Linearizable;
     match (anomaly, experiment.overall) {
         // The run has several anomalies. The experiment checked for only one, which may not be the anomaly in the
         // counterexample.
@@ -144,7 +147,7 @@ pub(crate) fn describe_outcome(context: &ReportContext<'_>, experiment: &Experim
         (_, Overall::Invalid) => "a different violation occurs".to_owned(),
         ("lost", _) => "no write is lost".to_owned(),
         // A weaker guarantee allows stale reads in a valid run.
-        ("stale-read", _) if context.case.checked_level() == Level::Linearizable => "no read is stale".to_owned(),
+        ("stale-read", _) if is_about_read => "no read is stale".to_owned(),
         ("stuck", _) => "all nodes recover".to_owned(),
         (_, Overall::Valid | Overall::Vacuous) => "no violation occurs".to_owned(),
     }

@@ -307,6 +307,17 @@ impl Oracle<'_, '_> {
                 ("decided", storage.decisions.iter().any(|decision| *decision.node == *host && decision.text == *text))
             }
             FactKind::Duplicated { .. } => ("duplicated", self.has_message(MessageEvent::Deliver, host, at, until)),
+            FactKind::Resent { sender, .. } => {
+                let events = [MessageEvent::Send, MessageEvent::Lose];
+                ("resent", sender != host && events.iter().any(|event| self.has_message(*event, host, at, until)))
+            }
+            FactKind::LoggedTwice { indexes, .. } => {
+                let log = self.log(host, until);
+                let writes =
+                    indexes.map(|index| log.iter().find(|entry| entry.index == index).map(|entry| &entry.write));
+                ("logged twice", writes[0].is_some() && writes[0] == writes[1])
+            }
+            FactKind::Uncounted { operation, .. } => ("uncounted", self.is_running(*operation, host, at)),
             other => {
                 let was_sent = [MessageEvent::Send, MessageEvent::Lose]
                     .iter()

@@ -14,6 +14,7 @@ mod protocol_steps;
 mod rejected_operations;
 pub(crate) mod shared_runs;
 mod statements;
+mod steps;
 mod summary;
 mod terminal;
 mod trigger;

@@ -264,6 +264,9 @@ impl Coordinator {
     /// later.
     fn broadcast_decision<'o>(&self, owners: impl Iterator<Item = &'o Arc<str>>, txn: &Txn, should_commit: bool) {
         for owner in owners {
+            if should_commit && *owner != self.shard_router.node_id {
+                self.shard_router.reporter.report_promise(txn);
+            }
             let (shard_router, owner, request) =
                 (self.shard_router.clone(), owner.clone(), Request::End(txn.clone(), should_commit));
             spawn(async move {

@@ -69,10 +69,14 @@ impl MonitorReporter {
     /// Reports the decision that this node is announcing as coordinator.
     pub(super) fn report_decision(&self, txn: &Txn, is_commit: bool) {
         if is_commit {
-            self.monitor.record_acknowledged(&self.node_id, DECISION_LABEL, &txn.to_string(), (1, 0));
             self.report_step(txn, TransactionStep::DecidedToCommit);
         }
         self.report_outcome(txn, is_commit);
+    }
+
+    /// Reports that this node has told another node to commit. It must remember that decision after a crash.
+    pub(super) fn report_promise(&self, txn: &Txn) {
+        self.monitor.record_acknowledged(&self.node_id, DECISION_LABEL, &txn.to_string(), (1, 0));
     }
 
     /// Records a step of the transaction, so that a report can describe the step.

@@ -148,7 +148,7 @@ pub const REDIS_RESEND: System = System {
 pub(crate) const REDIS_RESEND_FLAW: Flaw = Flaw {
     variant: &REDIS_RESEND,
     correct_system: "redis",
-    description: "a node sends a command again when Redis does not respond in time",
+    description: "a node sends a command again when it gets no response from Redis",
     source: source_file!("shortener/redis/mod.rs"),
     triggers: &[Trigger { workload: "counter", nemesis: "slow", anomalies: bugs::OVERCOUNTS }],
 };

@@ -12,14 +12,15 @@ use netsplit_runtime::causes::Parents;
 use netsplit_runtime::node::monitor::states::StateChange;
 use netsplit_runtime::node::monitor::{Invariant, Violation};
 
+use super::increments::{add_missed_increment, add_uncounted_increment};
 use super::operations::{includes, is_read, precedes, seen_value, written_value};
 use super::requests::result_for_key;
 use super::restarts::{add_broken_promise, add_restarts, is_recovered};
 use super::scene::{Aspect, names_key, reported_keys};
-use super::{Account, Fact, FactKind, Obstacle, Reading, Scene};
+use super::{Account, Fact, FactKind, Scene};
 use crate::facts::context::ReportContext;
 use crate::facts::counterexample::{counterexample_operations, find_violation};
-use crate::facts::message_trace::{self, DeliveryOutcome};
+use crate::facts::message_trace::DeliveryOutcome;
 use crate::facts::replicas::{ValueCopy, contains_word};
 use crate::facts::transactions;
 
@@ -68,6 +69,10 @@ pub(super) fn trace<'r>(context: &ReportContext<'r>, evidence: &Evidence) -> Opt
         add_broken_promise(&mut account, &scene, violation);
     }
     add_elections(&mut account, &scene, *period.end());
+    account.add_retry(&scene, &operations, *period.end());
+    if is_count && evidence.anomaly != "above-upper-bound" {
+        add_uncounted_increment(&mut account, &scene, &operations);
+    }
 
     let operations = last(&operations, MAX_OPERATIONS);
     for operation in operations {
@@ -261,32 +266,6 @@ fn add_changes<'r>(account: &mut Account<'r>, scene: &Scene<'_, 'r>, period: &Ra
             kind: FactKind::Changed { key: key.to_owned(), value: value.cloned(), origin },
         });
     }
-}
-
-/// Adds why the replica of `reading` lacked the last increment, if that replica had never stored it.
-fn add_missed_increment<'r>(account: &mut Account<'r>, scene: &Scene<'_, 'r>, reading: &Reading) {
-    let last_change = account.facts.iter().rev().find_map(|fact| match &fact.kind {
-        FactKind::Changed { value: Some(value), origin, .. } if fact.at <= reading.at => Some((fact, value, origin)),
-        _ => None,
-    });
-    let Some(((change, value, origin), replica)) = last_change.zip(scene.replica(&reading.host)) else { return };
-    let Some(operation) = origin.operation else { return };
-
-    let first_copy = replica.copies.iter().find(|copy| copy.key == reading.key && copy.value.visits >= value.visits);
-    let is_cut_off = |holder: &String| message_trace::is_partitioned(scene.context, holder, &replica.name, change.at);
-    let obstacle = match first_copy {
-        Some(copy) if copy.period.start <= reading.at => return,
-        _ if replica.outage_at(change.at).is_some() => Obstacle::Down,
-        _ if change.hosts.iter().all(is_cut_off) => Obstacle::Partition,
-        Some(_) => Obstacle::Delay,
-        None => return,
-    };
-    let at = change.until.min(reading.at);
-    account.missed_write = Some(operation);
-    account.facts.insert(
-        account.facts.len() - 1,
-        Fact { at, until: at, hosts: vec![replica.name.clone()], kind: FactKind::Undelivered(obstacle) },
-    );
 }
 
 /// Adds two operations that both moved the same value away from a key. The later one cannot have seen the earlier one.

@@ -1,9 +1,12 @@
-//! Finds the unusual events that can belong to any account: decisions that nodes reported, and duplicated requests.
+//! Finds the unusual events that can belong to any account: decisions that nodes reported, and repeated requests.
 
 use std::collections::BTreeSet;
 use std::time::Duration;
 
-use super::operations::is_read;
+use netsplit_checker::Operation;
+
+use super::lineage::CausedMessage;
+use super::operations::{is_read, written_value};
 use super::scene::names_key;
 use super::{Account, FactKind, Scene};
 
@@ -56,4 +59,55 @@ impl<'r> Account<'r> {
             self.add_message(Some(request));
         }
     }
+
+    /// Adds the first of the `operations` whose write a node repeated until `end`.
+    pub(super) fn add_retry(&mut self, scene: &Scene<'_, 'r>, operations: &[&Operation<'r>], end: Duration) {
+        for write in operations.iter().filter(|operation| !is_read(operation)) {
+            if let Some((at, host, indexes)) = find_second_entry(scene, write).filter(|(at, ..)| *at <= end) {
+                return self.add(at, host, FactKind::LoggedTwice { operation: write.index(), indexes });
+            }
+            if let Some(request) = find_resent_request(scene, write).filter(|request| request.sent_at <= end) {
+                let kind = FactKind::Resent { sender: scene.sender(request).to_owned(), operation: write.index() };
+                self.add(request.sent_at, scene.receiver(request), kind);
+                return self.add_message(Some(request));
+            }
+        }
+    }
+}
+
+/// Returns when a log first had the value of a write twice, the host of that log, and the indexes of both entries.
+fn find_second_entry<'s>(scene: &'s Scene<'_, '_>, write: &Operation<'_>) -> Option<(Duration, &'s str, [u64; 2])> {
+    // A repeated write can be refused because of its own first entry.
+    let value = written_value(write).or_else(|| write.invocation.value.as_text().map(str::to_owned))?;
+    let repeats = scene.replicas.iter().filter_map(|replica| {
+        let entries = replica.log.iter().filter(|(_, entry)| entry.values().any(|(_, logged)| *logged == value));
+        entries.clone().find_map(|(period, second)| {
+            let mut earlier = entries.clone().filter(|(_, first)| first.index < second.index);
+            let (_, first) = earlier.find(|(first_period, _)| first_period.contains(&period.start))?;
+            Some((period.start, replica.name.as_str(), [first.index, second.index]))
+        })
+    });
+    repeats.min()
+}
+
+/// Returns a request for a write that repeats an earlier request, which had arrived but had got no response.
+fn find_resent_request<'s, 'r>(scene: &'s Scene<'_, 'r>, write: &Operation<'_>) -> Option<&'s CausedMessage<'r>> {
+    let is_request = |message: &&CausedMessage<'_>| {
+        let (_, is_from_initiator) = message.connection;
+        let is_own = message.parents.operation == Some(write.index()) && !message.is_duplicate;
+        is_own && is_from_initiator && Some(scene.sender(message)) == write.invocation.node.as_deref()
+    };
+    let requests: Vec<_> = scene.messages.iter().filter(is_request).collect();
+
+    let repeats = |second: &CausedMessage<'r>, first: &CausedMessage<'r>| {
+        let response_time = scene.messages.response_to(first).and_then(|response| response.arrival_time());
+        first.sent_at < second.sent_at
+            && first.to == second.to
+            && first.kind().is_some_and(|kind| second.kind() == Some(kind))
+            && first.arrival_time().is_some()
+            && response_time.is_none_or(|at| at > second.sent_at)
+    };
+    let is_about_key = |message: &CausedMessage<'_>| scene.keys.iter().any(|key| message.mentions(key));
+    let candidates = requests.iter().copied().filter(|request| is_about_key(request));
+    candidates.clone().find(|second| candidates.clone().any(|first| repeats(second, first)))
 }

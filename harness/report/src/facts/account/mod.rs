@@ -19,12 +19,14 @@
 //! | `requests` | Follows an operation to the replicas that it consulted. |
 //! | `missed_write`, `log_entry` | Trace the copies of a write, or of a committed log entry. |
 //! | `changes`, `restarts` | List how the replicas changed, for all other anomalies. |
-//! | `incidents` | Finds decisions of nodes and duplicated messages, for any anomaly. |
+//! | `increments` | Finds why a count lacks an increment. |
+//! | `incidents` | Finds decisions of nodes and repeated requests, for any anomaly. |
 //! | `ending` | Finds when the replicas agree again, if the design allows the anomaly. |
 
 mod changes;
 mod ending;
 mod incidents;
+mod increments;
 pub(crate) mod lineage;
 mod log_entry;
 mod missed_write;
@@ -163,6 +165,12 @@ pub enum FactKind {
     Decided(String),
     /// The network delivered a request about the key to the host twice.
     Duplicated { sender: String, operation: u64 },
+    /// The sender got no response to a request that the host had received, and sent the request again.
+    Resent { sender: String, operation: u64 },
+    /// The host had the operation in its log twice, at these indexes.
+    LoggedTwice { operation: u64, indexes: [u64; 2] },
+    /// The host acknowledged an increment for which no host had stored a count. Exactly `logs` had its log entry.
+    Uncounted { operation: u64, logs: Vec<String> },
     /// The network lost a message with this value, on its way to the host. A later message may have replaced it.
     Dropped { sender: String, value: String, resent_at: Option<Duration> },
     /// After the anomaly, the hosts had the same value, and no cache had another. That had been so `since` a time, and

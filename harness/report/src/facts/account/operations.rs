@@ -26,12 +26,15 @@ impl<'r> MissedWrite<'r> {
     /// Returns the latest write that the anomalous operation of `evidence` missed.
     pub(crate) fn find(context: &ReportContext<'r>, evidence: &Evidence) -> Option<MissedWrite<'r>> {
         let operations = counterexample_operations(context, evidence);
-        if let Some(append) = MissedWrite::between_transactions(&operations, &operations) {
+        let all_operations: Vec<&Operation<'r>> = context.operations.iter().collect();
+        // Two conflicting versions of a list do not include the transaction that appended the missing element.
+        let list = (evidence.anomaly == "incompatible-order").then_some(evidence.key.as_str());
+        let writers = if list.is_some() { &all_operations } else { &operations };
+        if let Some(append) = MissedWrite::between_transactions(writers, &operations, list) {
             return Some(append);
         }
         // A cycle can result from a lost append that only a later transaction reveals.
-        let all_operations: Vec<&Operation<'r>> = context.operations.iter().collect();
-        let lost_append = MissedWrite::between_transactions(&operations, &all_operations);
+        let lost_append = MissedWrite::between_transactions(&operations, &all_operations, None);
         if let Some(append) = lost_append.filter(|append| precedes(&append.write, &append.observer)) {
             return Some(append);
         }
@@ -96,11 +99,16 @@ impl<'r> MissedWrite<'r> {
         Some(MissedWrite { write, key: self.key.clone(), value, witness, observer: self.write })
     }
 
-    /// Finds an append that a transaction did not see, although the writer committed first.
-    fn between_transactions(writers: &[&Operation<'r>], readers: &[&Operation<'r>]) -> Option<MissedWrite<'r>> {
+    /// Finds an append that a transaction did not see, although the writer committed first. `list` limits the keys.
+    fn between_transactions(
+        writers: &[&Operation<'r>],
+        readers: &[&Operation<'r>],
+        list: Option<&str>,
+    ) -> Option<MissedWrite<'r>> {
         let mut candidates = Vec::new();
         for &&write in writers.iter().filter(|write| is_ok(write)) {
-            for (key, element) in micro_operations(&write.invocation.value, "append") {
+            let appends = micro_operations(&write.invocation.value, "append");
+            for (key, element) in appends.filter(|(key, _)| list.is_none_or(|list| contains_word(list, &text(key)))) {
                 let observers = readers.iter().filter(|other| other.index() != write.index() && is_ok(other));
                 for &&observer in observers.filter(|observer| may_miss(observer, &write, key, element)) {
                     candidates.push(MissedWrite {

@@ -143,6 +143,15 @@ impl<'r> Scene<'_, 'r> {
     }
 }
 
+/// Removes the visits that only spread the operation's own value to several replicas.
+fn without_replication<'r>(mut visits: Vec<Visit<'r>>, operation: &Operation<'_>) -> Vec<Visit<'r>> {
+    if let Some(value) = written_value(operation).filter(|_| visits.len() > 1) {
+        let calls = visits.split_off(1);
+        visits.extend(calls.into_iter().filter(|call| !call.is_about(&value)));
+    }
+    visits
+}
+
 /// Returns what an operation or a transaction found under a key.
 pub(super) fn result_for_key<'r>(operation: &Operation<'r>, key: &str) -> Option<&'r Value> {
     let Outcome::Ok(result) = operation.outcome() else { return expected_value(operation) };
@@ -204,7 +213,7 @@ impl<'r> Account<'r> {
         let mut readings_by_time: BTreeMap<Duration, Vec<Reading>> = BTreeMap::new();
         for key in keys {
             let quorum = scene.quorum(&visit, key, operation.index());
-            let mut sources = quorum.unwrap_or_else(|| scene.sources(&visit, key, 0));
+            let mut sources = quorum.unwrap_or_else(|| without_replication(scene.sources(&visit, key, 0), operation));
             // A transaction that contacts several replicas locks and writes there, but reads locally.
             if operation.invocation.value.as_list().is_some() && sources.iter().any(|source| source.host == visit.host)
             {

@@ -1,5 +1,7 @@
 //! The report section that describes the test setup: the system, the workload, and each fault with its effects.
 
+use netsplit_workloads::retarget::RETARGET;
+
 use crate::facts::context::ReportContext;
 use crate::judge::total_operations;
 use crate::rendering::document::Block;
@@ -49,6 +51,14 @@ pub(crate) fn blocks(context: &ReportContext<'_>) -> Vec<Block> {
 }
 
 /// Returns a table of the run's settings and size.
+/// Describes the workload, including the claims that a comparison adds to `retarget`.
+fn describe_workload(context: &ReportContext<'_>) -> String {
+    let workload = context.case.workload;
+    let has_added_claims =
+        workload.name == RETARGET.name && context.operations.iter().any(|operation| operation.f() == "claim");
+    format!("{}: {}{}", workload.name, workload.about, if has_added_claims { ", and claim new aliases" } else { "" })
+}
+
 fn setup_table(context: &ReportContext<'_>) -> CaptionedTable {
     let (case, results) = (context.case, context.results);
     let effective_count = results.effects.iter().filter(|effect| effect.is_effective()).count();
@@ -57,7 +67,7 @@ fn setup_table(context: &ReportContext<'_>) -> CaptionedTable {
         |name: &str, value: String| table.add_row([name.to_owned(), formatting::truncate_to(&value, 300)]);
     add_row("system", format!("{}: {}", case.system.name, case.system.about));
     add_row("trade-off", format!("gives up {}", case.system.gives_up));
-    add_row("workload", format!("{}: {}", case.workload.name, case.workload.about));
+    add_row("workload", describe_workload(context));
     add_row("nemesis", case.nemesis.replace(',', "+"));
     add_row("faults (planned, effective)", format!("{}, {effective_count}", results.effects.len()));
     if let Some(disks) = case.describe_slow_disks() {

@@ -53,6 +53,7 @@ pub(crate) fn render_with_caption(
                 @if has_volatile_value { " A dashed outline means that it is not on disk." }
                 @if has_siblings { " A plus sign adds a sibling." }
                 @if !diagram.readings.is_empty() { " A ring is a read." }
+                @if !names.all().is_empty() { " Values:" }
                 @for named in names.all() { br; (render_chip(named)) " " (truncate(&named.value)) }
             }
         }
