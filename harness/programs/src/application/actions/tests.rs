@@ -166,7 +166,7 @@ fn a_response_has_a_definite_outcome_only_if_it_proves_it() {
         (http(409, ""), Effect::None, Handling::ExpectedRefusal),
         (http(404, ""), Effect::None, Handling::ExpectedRefusal),
         (http(422, ""), Effect::None, Handling::UnexpectedRefusal),
-        (http(503, ""), Effect::None, Handling::Failed),
+        (http(503, ""), Effect::None, Handling::ExpectedRefusal),
         (http(202, ""), Effect::Unknown, Handling::Failed),
         (http(408, ""), Effect::Unknown, Handling::Failed),
         (http(500, ""), Effect::Unknown, Handling::Failed),
@@ -248,12 +248,13 @@ fn a_redirect_or_a_body_can_show_that_a_request_was_not_acknowledged() {
 #[test]
 fn only_a_new_plan_accepts_a_final_307_and_a_listed_500() {
     use Handling::{Acknowledged, ExpectedRefusal, Failed, UnexpectedRefusal};
-    let rules = OutcomeRules::parse(&toml::from_str("refused = 'taken'").unwrap(), true, None).unwrap();
+    let rules = OutcomeRules::parse(&toml::from_str("refused = [503, 'taken']").unwrap(), true, None).unwrap();
     for (method, status, body, leaves_application, expected) in [
         ("GET", 307, "", false, [UnexpectedRefusal, Acknowledged]),
         ("POST", 308, "", true, [UnexpectedRefusal, Acknowledged]),
         ("POST", 307, "", false, [UnexpectedRefusal, UnexpectedRefusal]),
         ("POST", 500, "taken", false, [Failed, ExpectedRefusal]),
+        ("POST", 503, "", false, [Failed, ExpectedRefusal]),
         ("POST", 500, "broken", false, [Failed, Failed]),
     ] {
         let response =
