@@ -387,7 +387,7 @@ impl Experiment {
             return Some(Run { short_fault: Some(self.settings.fault_length()), ..run.clone() });
         }
 
-        // The usual length outlasts the timeouts of an example.
+        // The default length outlasts the timeouts of an example.
         let may_fail_over = self.has_substitute(run.scenario.hosts()) && !self.compared_system.is_example();
         may_fail_over.then(|| Run { is_extended: true, ..run.clone() })
     }
