@@ -80,7 +80,7 @@ fn clicks_on_the_diagram_solve_every_possible_challenge_and_each_capsule_replays
         "create:n1 power-off:redis",
         "partition:n3 claim:n1 claim:n3",
         "partition:n1 ping:n1 crash:n1",
-        "create:n1 cut:n1-n2 cut:n1-n3 update:n1 wait wait heal",
+        "create:n1 cut:n1-n2 cut:n1-n3 update:n1 wait wait heal wait",
         "create:n1 skew:n3 update:n3 update:n1",
         stale_read,
     ];

@@ -38,7 +38,8 @@ fn a_lost_disk_is_not_a_known_cost_of_a_parameter() {
 fn a_replica_receives_a_write_before_it_replaces_it_at_the_same_instant() {
     let arguments = ["compare", "crdt", "--nemeses", "clock-step", "--nodes", "2", "--seeds", "1"];
     let report = stored_report(0, &arguments, "results/compare/crdt-lost");
-    let cause = report.lines().find(|line| line.contains("**Cause**")).expect(&report);
+    let (_, summary) = report.split_once("**Cause**").expect(&report);
+    let (cause, _) = summary.split_once("\n- ").expect(summary);
     assert!(cause.find("n2 received").expect(cause) < cause.find("n2 replaced").expect(cause), "{cause}");
 }
 

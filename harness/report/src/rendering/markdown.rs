@@ -42,7 +42,7 @@ fn summary_list(context: &ReportContext<'_>) -> Vec<String> {
     let with_names = |text: &str| -> String {
         let to_markdown = |part| match part {
             Part::Text(text) => escaped(text),
-            Part::Value(named) => format!("**{}**", named.name),
+            Part::Value(value) => format!("**{}**", value.name),
         };
         names.split(text).into_iter().map(to_markdown).collect()
     };

@@ -48,6 +48,7 @@ impl Account<'_> {
         readings.iter().any(precedes_change)
     }
 
+    #[expect(clippy::too_many_lines, reason = "one sentence for each kind of fact")]
     fn sentence(&self, fact: &Fact) -> String {
         let hosts = format_hosts(&fact.hosts);
         let subject = self.subject();

@@ -102,6 +102,10 @@ pub fn verdict(assessment: &Assessment, overall: Overall) -> String {
         }
         Overall::Liveness => "the system did not resume its work after the faults ended".to_owned(),
         Overall::Vacuous | Overall::Unknown if assessment.checks.is_empty() => "nothing was checked".to_owned(),
+        // The reason is not a checker, but for example a config that does not fit the service.
+        Overall::Vacuous | Overall::Unknown if assessment.checks.iter().all(|check| check.undecided == 0) => {
+            String::new()
+        }
         Overall::Vacuous | Overall::Unknown => {
             let subject = if assessment.runs == 1 { "the run" } else { "some runs" };
             let undecided = assessment.checks.iter().filter(|check| check.undecided > 0);

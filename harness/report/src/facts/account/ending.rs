@@ -59,9 +59,9 @@ fn find_disagreement(context: &ReportContext<'_>, replicas: &[&Replica<'_>]) -> 
     let (caches, stores): (Vec<&Replica<'_>>, Vec<&Replica<'_>>) =
         replicas.iter().partition(|replica| is_cache(replica));
     let (hosts, kind) = match agreeing_holders(&stores, context.end).as_deref() {
-        Some([(_, stored), ..]) => {
+        Some([(_, agreed), ..]) => {
             let is_outdated =
-                |cache: &&Replica<'_>| cache.copies_at(context.end).any(|copy| !is_same(&copy.value, &stored.value));
+                |cache: &&Replica<'_>| cache.copies_at(context.end).any(|copy| !is_same(&copy.value, &agreed.value));
             (caches.into_iter().filter(is_outdated).collect(), FactKind::StillCached)
         }
         _ => (replicas.to_vec(), FactKind::StillDiffered),

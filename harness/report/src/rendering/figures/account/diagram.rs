@@ -154,7 +154,7 @@ pub(super) fn build<'a>(
     (builder.diagram, builder.rows.finish(HEADER_HEIGHT))
 }
 
-impl<'a> Builder<'a, '_> {
+impl Builder<'_, '_> {
     fn x_of(&self, host: &str) -> Option<u64> {
         self.diagram.columns.iter().find(|(name, _)| name == host).map(|(_, x)| *x)
     }

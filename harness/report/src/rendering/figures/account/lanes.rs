@@ -84,7 +84,9 @@ pub(super) fn build(
         for track in &mut tracks {
             track.retain(|bar| overlaps_window(&bar.period) && !bar.period.is_empty());
             track.retain(|bar| bar.kind != BarKind::Removal || window.contains(&bar.period.start));
-            track.iter_mut().for_each(|bar| hide_brief_volatility(account, bar));
+            for bar in track.iter_mut() {
+                hide_brief_volatility(account, bar);
+            }
             abridge(account, &replica.name, track);
         }
         tracks.retain(|track| !track.is_empty());
