@@ -258,13 +258,15 @@ pub(super) fn verify_replay(path: &Path, capsule: &Capsule, trial: &Trial) -> Re
     if trial.results.digest == capsule.digest && trial.results.overall == capsule.verdict {
         return portability::verify_contents(path, &trial.recording);
     }
-    if trial.results.digest == capsule.digest && capsule.plan.cluster.is_some() && capsule.plan.format < PROGRAMS_FORMAT
-    {
+    if trial.results.digest == capsule.digest && capsule.plan.format < PROGRAMS_FORMAT {
         warn(&format!(
             "warning: the run is the same, but the version that recorded it judged it {}",
             capsule.verdict.label()
         ));
         return portability::verify_contents(path, &trial.recording);
+    }
+    if trial.results.digest == capsule.digest {
+        return Err(CliError::internal("the replay differs from the recorded run only in its verdict".to_owned()));
     }
     if trial.results.overall == capsule.verdict && has_revised_protocol(&trial.case) {
         warn(
