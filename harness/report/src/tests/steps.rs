@@ -44,6 +44,7 @@ fn a_cause_has_the_step_that_triggered_the_bug() {
 fn a_write_does_not_consult_the_replicas_to_which_it_only_sends_its_value() {
     let cause = cause_of("tables-local-lock");
     assert!(cause.contains("#1 consulted only n3, which held no value"), "{cause}");
+    assert!(cause.contains("n1 and n2 replaced #0 with #1's value"), "{cause}");
 }
 
 #[test]

@@ -194,9 +194,14 @@ impl<'t, 'r> Tracer<'t, 'r> {
         );
     }
 
+    /// Returns the time of the anomaly. Two concurrent operations conflict only once the write is acknowledged too.
+    fn anomaly_time(&self) -> Duration {
+        self.read_time.max(self.ack_time)
+    }
+
     fn copies_before_anomaly(&self, replica: &Replica<'r>) -> Vec<ValueCopy<'r>> {
         let mut copies = self.copies(replica);
-        copies.retain(|copy| copy.period.start <= self.read_time.max(self.ack_time));
+        copies.retain(|copy| copy.period.start <= self.anomaly_time());
         copies
     }
 
@@ -205,7 +210,7 @@ impl<'t, 'r> Tracer<'t, 'r> {
         let copies = self.copies_before_anomaly(replica);
         let (Some(first), Some(last)) = (copies.first(), copies.last()) else { return };
         let period = first.period.start..last.period.end;
-        if period.end <= self.read_time && !period.contains(&self.ack_time) {
+        if period.end <= self.anomaly_time() && !period.contains(&self.ack_time) {
             account.add(period.start, &replica.name, FactKind::Replicated);
         }
     }
@@ -217,7 +222,7 @@ impl<'t, 'r> Tracer<'t, 'r> {
         account.add_effect(self.scene, first.stored_by, &replica.name, first.key, first.period.start);
 
         let end = last.period.end;
-        if end > self.read_time {
+        if end > self.anomaly_time() {
             // A new leader can remove an entry from the log of a node that has already applied it.
             if let Some((period, _)) = replica.log.last().filter(|(period, _)| period.end <= self.read_time) {
                 account.add(period.end, &replica.name, FactKind::Unlogged);
@@ -225,7 +230,7 @@ impl<'t, 'r> Tracer<'t, 'r> {
             return;
         }
         if let Some(outage) = replica.outage_at(end) {
-            let has_restarted = outage.period.end <= self.read_time;
+            let has_restarted = outage.period.end <= self.anomaly_time();
             let kind =
                 FactKind::Stopped { family: outage.family, durability: self.durability(replica, end), has_restarted };
             account.add(end, &replica.name, kind);
