@@ -38,7 +38,10 @@ impl Cause {
 
 /// Describes the account and the protocol steps that the nodes reported.
 fn reported_steps(context: &ReportContext<'_>, account: Option<&Account<'_>>) -> Vec<Step> {
-    let mut steps = protocol_trace::describe_steps(context);
+    // The steps of one transaction cannot show how two of them conflicted.
+    let mut facts = account.iter().flat_map(|account| &account.facts);
+    let has_conflict = facts.any(|fact| matches!(fact.kind, FactKind::Conflicted { .. }));
+    let mut steps = if has_conflict { Vec::new() } else { protocol_trace::describe_steps(context) };
     steps.extend(child_trace::describe_placement(context));
     if let Some(account) = account {
         // The steps of a protocol already say how the replicas changed.

@@ -33,7 +33,8 @@ fn the_figure_follows_one_sentence_and_explains_every_change_and_step() {
         assert!(!figure.contains("cause not recorded"), "{name} has a change without an arrow or a timer");
         assert!(!steps.contains("&quot;…/"), "{name} has a value without a name: {steps}");
 
-        let has_partition = trial.case.schedule.iter().any(|step| step.fault.family() == "partition");
+        let has_partition =
+            trial.case.schedule.iter().any(|step| ["partition", "flapping"].contains(&step.fault.family()));
         assert!(has_partition || !figure.contains("class=\"cut\""), "{name}");
         assert!(!steps.contains("The partition kept") || figure.contains("class=\"cut\""), "{name}");
     }

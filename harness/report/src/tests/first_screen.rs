@@ -81,6 +81,8 @@ fn every_buggy_variant_has_a_location_and_a_fix_that_leads_to_a_correct_implemen
         sample.case.system = registry.system(system_name).unwrap();
         // No variant can run this plan, so the test does not simulate anything.
         sample.case.plan.workload = "unknown".into();
+        sample.case.workload =
+            Box::leak(Box::new(netsplit_workloads::Workload { needs: &[], ..*sample.case.workload }));
         assert!(sample.report().summary().iter().all(|(label, _)| *label != "Code"), "the bug is not confirmed");
         let mut context = ReportContext::new(&sample.report());
         context.attribution = Some(Attribution::Confirmed(sample.case.system, bug)).into();
