@@ -4,7 +4,7 @@ use netsplit_checker::escape::is_unprintable;
 
 use super::document::{Block, Section};
 use super::outline;
-use super::sections::counterexample::TimelinePlace;
+use super::sections::counterexample::TimelinePosition;
 use super::table::captioned::CaptionedTable;
 use crate::facts::context::ReportContext;
 use crate::sentences::summary::SummaryLine;
@@ -18,7 +18,7 @@ pub(crate) fn render(context: &ReportContext<'_>) -> String {
     out.write_paragraph(&format!("# {}", escaped(&headline::heading(context))));
     out.write_paragraph(&format!("**{}** · {}", headline::badge(context).1, escaped(&context.run_label())));
     out.write_paragraph(&summary_list(context).join("\n"));
-    for chapter in outline::chapters(context, TimelinePlace::Section) {
+    for chapter in outline::chapters(context, TimelinePosition::Section) {
         out.write_paragraph(&format!("## {}", chapter.title));
         if chapter.is_collapsed {
             let titles: Vec<&str> = chapter.sections.iter().map(|section| section.title.as_str()).collect();

@@ -4,7 +4,7 @@ use netsplit_diagnosis::violation_time::ViolationTime;
 
 use super::document::{Block, Chapter, Section};
 use super::figures::{availability, clocks, convergence_chart, latency, rates};
-use super::sections::counterexample::TimelinePlace;
+use super::sections::counterexample::TimelinePosition;
 use super::sections::{
     counterexample, experiments, frequency, glossary, mechanism, model, rules, run_setup, statistics,
 };
@@ -15,11 +15,11 @@ use crate::sentences::programs::checks::FailedCheck;
 
 /// Returns all chapters that follow the summary. Only the first chapter and the chapter with the replay command are
 /// initially expanded.
-pub(crate) fn chapters(context: &ReportContext<'_>, timeline_place: TimelinePlace) -> Vec<Chapter> {
+pub(crate) fn chapters(context: &ReportContext<'_>, timeline_position: TimelinePosition) -> Vec<Chapter> {
     let verdicts_section =
         Section::new("verdicts", "Checker results", vec![Block::List(headline::verdict_reasons(context))]);
     let charts_section = Section::new("overview", "Charts of the whole run", chart_blocks(context));
-    let mut counterexample_sections = counterexample::sections(context, timeline_place);
+    let mut counterexample_sections = counterexample::sections(context, timeline_position);
     let (mut chapters, mut detail_sections) = (Vec::new(), Vec::new());
     if let Some((_, evidence)) = context.counterexample() {
         // Without operations there is no timeline, so the explanation takes its place.

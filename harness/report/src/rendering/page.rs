@@ -7,7 +7,7 @@ use super::document::{Block, Chapter, LinkScope, Section, TextFragment, Tile, sp
 use super::figures::account;
 use super::layout::Page;
 use super::outline;
-use super::sections::counterexample::{self, TimelinePlace};
+use super::sections::counterexample::{self, TimelinePosition};
 use super::table::Table;
 use super::table::captioned::CaptionedTable;
 use crate::facts::account::Account;
@@ -25,14 +25,14 @@ pub(crate) fn html(context: &ReportContext<'_>) -> String {
     let page = Page { title: &headline::title(context), style: "", scripts: SCRIPTS, allows_forms: false };
     let account = context.account();
     let lead = headline::lead(context, account.as_ref());
-    let timeline_place = match (&account, &lead) {
-        (Some(_), _) => TimelinePlace::Collapsed,
-        (None, Some(_)) => TimelinePlace::Top,
-        (None, None) => TimelinePlace::Section,
+    let timeline_position = match (&account, &lead) {
+        (Some(_), _) => TimelinePosition::Collapsed,
+        (None, Some(_)) => TimelinePosition::Top,
+        (None, None) => TimelinePosition::Section,
     };
 
     let header = header_html(context, account.as_ref(), lead.as_deref());
-    let chapters = html! { @for chapter in outline::chapters(context, timeline_place) { (chapter_html(&chapter)) } };
+    let chapters = html! { @for chapter in outline::chapters(context, timeline_position) { (chapter_html(&chapter)) } };
     page.render(Some("report"), &header, &chapters)
 }
 

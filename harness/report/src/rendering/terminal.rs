@@ -6,7 +6,7 @@ use textwrap::{Options, WordSeparator, WordSplitter, wrap};
 
 use super::document::{Block, Section, TextFragment, split_references};
 use super::outline;
-use super::sections::counterexample::TimelinePlace;
+use super::sections::counterexample::TimelinePosition;
 use super::table::Table;
 use super::table::captioned::CaptionedTable;
 use crate::facts::context::ReportContext;
@@ -45,7 +45,8 @@ pub(crate) fn render(context: &ReportContext<'_>, options: TerminalOptions) -> S
             writer.write_paragraph(text, &format!("{label:<10}"), "          ");
         }
     }
-    let sections = outline::chapters(context, TimelinePlace::Section).into_iter().flat_map(|chapter| chapter.sections);
+    let sections =
+        outline::chapters(context, TimelinePosition::Section).into_iter().flat_map(|chapter| chapter.sections);
     for Section { id, title, blocks, is_collapsed: is_folded } in sections {
         if !is_folded && !OMITTED_SECTIONS.contains(&id) {
             writer.write_heading(&title);

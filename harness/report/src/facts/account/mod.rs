@@ -301,7 +301,7 @@ impl<'r> Account<'r> {
 
     /// Shows a message in the figure and in the table of events.
     fn add_message(&mut self, message: Option<&CausedMessage<'r>>) {
-        let new_message = message.filter(|message| self.messages.iter().all(|shown| shown.id != message.id));
+        let new_message = message.filter(|message| self.messages.iter().all(|known| known.id != message.id));
         self.messages.extend(new_message.cloned());
     }
 

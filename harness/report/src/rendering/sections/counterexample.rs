@@ -48,7 +48,7 @@ struct Counterexample<'s, 'a> {
 
 /// Where a page shows the timeline of the first counterexample.
 #[derive(Clone, Copy, PartialEq, Eq)]
-pub(crate) enum TimelinePlace {
+pub(crate) enum TimelinePosition {
     /// It is the first figure, above the summary.
     Top,
     /// It is collapsed, because the figure of the replicas explains more.
@@ -65,11 +65,11 @@ pub(crate) fn first_timeline(context: &ReportContext<'_>, steps: &[Step]) -> Opt
 }
 
 /// Returns the sections that describe the counterexamples. A run without a counterexample has no such sections.
-pub(crate) fn sections(context: &ReportContext<'_>, timeline_place: TimelinePlace) -> Vec<Section> {
+pub(crate) fn sections(context: &ReportContext<'_>, timeline_position: TimelinePosition) -> Vec<Section> {
     let Some((checker, evidence)) = context.counterexample() else { return Vec::new() };
     let first_counterexample = Counterexample::new(context, 1, checker, evidence, FIRST_COUNTEREXAMPLE_LIMITS);
     let with_scope = |blocks| vec![Block::Scoped(first_counterexample.link_scope.clone(), blocks)];
-    let mut counterexample_blocks = first_counterexample.overview_blocks(timeline_place);
+    let mut counterexample_blocks = first_counterexample.overview_blocks(timeline_position);
     counterexample_blocks
         .push(Block::Note(format!("The {checker} checker found this anomaly: {}.", anomaly_heading(evidence))));
     let [title, explanation_title] = section_titles(evidence);
@@ -127,7 +127,7 @@ fn other_violations_section(context: &ReportContext<'_>) -> Option<Section> {
         let counterexample = Counterexample::new(context, index + 1, checker, evidence, OTHER_COUNTEREXAMPLE_LIMITS);
         let mut counterexample_blocks =
             vec![Block::Text(format!("Checker {checker}: {}.", headline::describe_violation(context, evidence)))];
-        counterexample_blocks.extend(counterexample.overview_blocks(TimelinePlace::Section));
+        counterexample_blocks.extend(counterexample.overview_blocks(TimelinePosition::Section));
         counterexample_blocks.push(Block::Steps(counterexample.steps()));
         blocks.push(Block::Details(
             format!("{}. {}", index + 1, anomaly_heading(evidence)),
@@ -162,7 +162,7 @@ impl<'s, 'a> Counterexample<'s, 'a> {
     }
 
     /// Returns the timeline and the table of operations, or only the summary if the counterexample has no operations.
-    fn overview_blocks(&self, timeline_place: TimelinePlace) -> Vec<Block> {
+    fn overview_blocks(&self, timeline_position: TimelinePosition) -> Vec<Block> {
         if self.operations.is_empty() {
             return vec![Block::Text(formatting::truncate_to(&self.evidence.summary, MAX_STEP_CHARS))];
         }
@@ -176,14 +176,14 @@ impl<'s, 'a> Counterexample<'s, 'a> {
 
         let legal_order = self.legal_order();
         blocks.extend(legal_order.as_ref().map(|order| Block::Note(explanation::describe_legal_order(order))));
-        let account = (timeline_place == TimelinePlace::Collapsed).then(|| self.context.account()).flatten();
+        let account = (timeline_position == TimelinePosition::Collapsed).then(|| self.context.account()).flatten();
         let names = account.map(|account| ValueNames::new(self.context, &account)).unwrap_or_default();
-        match (timeline_place, self.timeline(legal_order.as_ref(), &names, &[])) {
-            (TimelinePlace::Section, Some(timeline)) => blocks.insert(0, timeline),
-            (TimelinePlace::Collapsed, Some(timeline)) => {
+        match (timeline_position, self.timeline(legal_order.as_ref(), &names, &[])) {
+            (TimelinePosition::Section, Some(timeline)) => blocks.insert(0, timeline),
+            (TimelinePosition::Collapsed, Some(timeline)) => {
                 blocks.push(Block::OptionalFigure("Timeline of the clients", Box::new(timeline)));
             }
-            (TimelinePlace::Top, _) | (_, None) => {}
+            (TimelinePosition::Top, _) | (_, None) => {}
         }
         blocks
     }

@@ -39,8 +39,8 @@ fn describe_result(account: &Account<'_>, names: &ValueNames, result: &Value) ->
         (Some(items), _) => items.iter().collect(),
         (_, Some(entries)) => {
             let copies = account.replicas.iter().flat_map(|replica| &replica.copies);
-            let is_shown = |key: &Value| copies.clone().any(|copy| client_key(copy.key) == text(key));
-            entries.iter().filter(|(key, _)| is_shown(key)).map(|(_, value)| value).collect()
+            let has_copy = |key: &Value| copies.clone().any(|copy| client_key(copy.key) == text(key));
+            entries.iter().filter(|(key, _)| has_copy(key)).map(|(_, value)| value).collect()
         }
         (None, None) => return name(result),
     };
@@ -66,11 +66,11 @@ pub(super) fn message(account: &Account<'_>, names: &ValueNames, message: &Cause
         _ => "reply".to_owned(),
     };
 
-    let mut words = vec![truncate_to(&kind, MAX_KIND_CHARS)];
-    words.extend((!values.is_empty()).then(|| values.join(", ")));
-    words.extend(rejected_version(account, message).map(|version| format!("({version})")));
-    words.extend(message.is_duplicate.then(|| "(duplicate)".to_owned()));
-    words.join(" ")
+    let mut parts = vec![truncate_to(&kind, MAX_KIND_CHARS)];
+    parts.extend((!values.is_empty()).then(|| values.join(", ")));
+    parts.extend(rejected_version(account, message).map(|version| format!("({version})")));
+    parts.extend(message.is_duplicate.then(|| "(duplicate)".to_owned()));
+    parts.join(" ")
 }
 
 /// Returns the version of the missed write, if the message offered it to replicas and none stored it.

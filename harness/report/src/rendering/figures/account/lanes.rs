@@ -109,11 +109,11 @@ fn shown_replicas<'a, 'r>(context: &ReportContext<'_>, account: &'a Account<'r>)
         }
     }
 
-    let is_shown = |replica: &&Replica<'_>| {
+    let needs_lane = |replica: &&Replica<'_>| {
         let has_state = !replica.copies.is_empty() || !replica.log.is_empty();
         mentioned.contains(replica.name.as_str()) || (has_state && account.replicas.len() <= MAX_REPLICAS)
     };
-    account.replicas.iter().filter(is_shown).take(MAX_MENTIONED_REPLICAS).collect()
+    account.replicas.iter().filter(needs_lane).take(MAX_MENTIONED_REPLICAS).collect()
 }
 
 /// Every value is briefly not on disk. That matters only if something happened in the meantime.
@@ -139,17 +139,22 @@ fn abridge(account: &Account<'_>, host: &str, track: &mut Vec<Bar>) {
             || facts.any(|fact| bar.period.start <= fact.until && fact.at <= bar.period.end)
             || readings.any(|reading| bar.period.contains(&reading.at))
     };
-    let mut shown = Vec::new();
+    let mut merged_bars = Vec::new();
     for series in track.chunk_by(|a, b| !is_mentioned(a) && !is_mentioned(b) && a.period.end == b.period.start) {
         match series {
             [first, .., last] => {
                 let label = format!("{} changes", series.len());
-                shown.push(Bar::new(first.period.start..last.period.end, label, BarKind::Summary, Parents::default()));
+                merged_bars.push(Bar::new(
+                    first.period.start..last.period.end,
+                    label,
+                    BarKind::Summary,
+                    Parents::default(),
+                ));
             }
-            _ => shown.extend_from_slice(series),
+            _ => merged_bars.extend_from_slice(series),
         }
     }
-    *track = shown;
+    *track = merged_bars;
 }
 
 fn role_track(replica: &Replica<'_>) -> Vec<Bar> {
@@ -243,15 +248,15 @@ fn decides_conflict(account: &Account<'_>, version: &Version) -> bool {
 
 fn value_label(account: &Account<'_>, names: &ValueNames, copy: &ValueCopy<'_>) -> String {
     let value = account.abridge(&copy.value);
-    let mut words = Vec::new();
-    words.extend(value.is_cached.then(|| "cached".to_owned()));
-    words.push(match value.visits {
+    let mut parts = Vec::new();
+    parts.extend(value.is_cached.then(|| "cached".to_owned()));
+    parts.push(match value.visits {
         0 => name_of(names, &value.text),
         count if !value.text.is_empty() => format!("count {count}"),
         _ => describe_value(&value),
     });
-    words.extend(value.siblings.iter().map(|sibling| format!("+ {}", name_of(names, sibling))));
-    words.join(" ")
+    parts.extend(value.siblings.iter().map(|sibling| format!("+ {}", name_of(names, sibling))));
+    parts.join(" ")
 }
 
 /// Returns the short name of a value, or else its text.
