@@ -22,6 +22,9 @@ const BUSY_LOOP_SYSCALLS: u64 = 20_000;
 /// The maximum number of system calls that the notice lists.
 const MAX_LISTED_SYSCALLS: usize = 3;
 
+/// The system calls with which a file watcher polls for changes.
+const FILE_POLLING_SYSCALLS: [&str; 5] = ["stat", "lstat", "newfstatat", "statx", "getdents64"];
+
 /// Measures how fast simulated time advances.
 pub(super) struct SlowdownMonitor {
     last_sample_at: Instant,
@@ -68,6 +71,19 @@ fn detect_slowdown(intervals: &[(Duration, Duration)]) -> Option<(Duration, Dura
     })
 }
 
+/// Returns a sentence to append to the notice if most system calls poll files, and otherwise an empty string.
+fn advise(syscall_counts: &[(&str, u64)]) -> &'static str {
+    let count_calls = |polls_files: bool| -> u64 {
+        let calls = syscall_counts.iter().filter(|(name, _)| FILE_POLLING_SYSCALLS.contains(name) == polls_files);
+        calls.map(|(_, count)| count).sum()
+    };
+    if count_calls(true) > count_calls(false) {
+        ". If it watches its files, as `--reload` does, remove that option from its `command`"
+    } else {
+        ""
+    }
+}
+
 #[expect(clippy::disallowed_methods, reason = "the progress notice is not part of the run")]
 fn now() -> Instant {
     Instant::now()
@@ -101,9 +117,10 @@ impl ProgramsState {
         // This depends on the real machine, so it must not go to the log, which has to be identical for identical runs.
         notice::emit(&format!(
             "simulated time is advancing slowly: {} in {real_elapsed} s of real time (now at {}). The busiest node is \
-             {name}, with {total_calls} system calls in the last {interval} s ({syscall_percentages})",
+             {name}, with {total_calls} system calls in the last {interval} s ({syscall_percentages}){}",
             format_timestamp(sim_elapsed),
-            format_timestamp(sim_time)
+            format_timestamp(sim_time),
+            advise(syscall_counts)
         ));
     }
 }
@@ -124,5 +141,11 @@ mod tests {
         assert_eq!(detect(&[9000, 500, 500, 500, 500, 500]), None);
         assert_eq!(detect(&[9000, 500, 500, 500, 500, 500, 500]), Some((30, 3000)));
         assert_eq!(detect(&[2000; 20]), None);
+    }
+
+    #[test]
+    fn suspects_a_file_watcher_only_if_most_calls_poll_files() {
+        assert!(advise(&[("newfstatat", 45), ("close", 40), ("getdents64", 15)]).contains("--reload"));
+        assert_eq!(advise(&[("sched_yield", 60), ("newfstatat", 40)]), "");
     }
 }
