@@ -20,7 +20,7 @@ use crate::suggestions::{
 };
 use crate::untrusted::{self, sanitize};
 use crate::view::ClusterView;
-use crate::workloads::validation::{accept_selected_redirects, apply_default_login};
+use crate::workloads::validation::apply_default_login;
 
 /// The maximum size of a config file, in bytes.
 const MAX_FILE_BYTES: u64 = 1 << 20;
@@ -184,7 +184,6 @@ fn parse_with(
             sanitize(&error.reason, MAX_REASON_CHARS),
         )
     })?;
-    accept_selected_redirects(&mut cluster);
     Ok(cluster)
 }
 

@@ -51,7 +51,7 @@ pub(crate) struct HttpResponse {
     pub(crate) body: Bytes,
     /// The redirects that were followed before this response.
     pub(crate) redirects: Vec<HttpResponse>,
-    /// Whether the response is a redirect to a host that is not a service of the application.
+    /// Whether the response is a redirect to a host that is not a node or a service of the application.
     pub(crate) leaves_application: bool,
 }
 

@@ -134,6 +134,11 @@ impl Requester {
         self.connections.follows_pages = true;
     }
 
+    /// Lets a read that selects the `Location` header take its value from a redirect that leaves the cluster.
+    pub(crate) fn accept_outside_redirects(&mut self) {
+        self.connections.cluster_routes = Some(self.routes.clone());
+    }
+
     pub(crate) fn version(&self) -> ClientVersion {
         self.connections.version
     }

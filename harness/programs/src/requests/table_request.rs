@@ -21,7 +21,7 @@ use super::protocol::sql::QueryFailure;
 use super::protocol::{http, redis, sql};
 use super::redirects::Hop;
 use super::requester::RequestArgs;
-use super::route::{AttemptError, RedirectTarget};
+use super::route::{AttemptError, RedirectTarget, Routes};
 use super::target::Target;
 use super::template::{Scope, TemplateParser};
 use super::values::{decode_list, excerpt, unreadable_response_error};
@@ -79,6 +79,8 @@ pub(super) struct Connections {
     pub(super) allows_deferred_writes: bool,
     /// Whether a list is read from all of its pages. Older plan formats read only the first.
     pub(super) follows_pages: bool,
+    /// The nodes that a redirect can name. Older plan formats never treat a redirect as leaving the cluster.
+    pub(super) cluster_routes: Option<Rc<Routes>>,
     pub(super) credentials: Option<Credentials>,
     /// Whether a node has rejected the credentials. All copies share the flag.
     pub(super) is_logged_out: Rc<Cell<bool>>,
@@ -93,6 +95,7 @@ impl Connections {
             version: ClientVersion::Current,
             allows_deferred_writes: false,
             follows_pages: false,
+            cluster_routes: None,
             credentials: None,
             is_logged_out: Rc::default(),
         }
@@ -103,6 +106,7 @@ impl Connections {
         Connections {
             client: ServiceClient::new(self.client.net.clone(), Sender::for_table(self.version)),
             timeout,
+            cluster_routes: self.cluster_routes.clone(),
             credentials: self.credentials.clone(),
             is_logged_out: self.is_logged_out.clone(),
             ..*self
@@ -130,7 +134,14 @@ impl Connections {
                 return Err(CallError::Lost(format!("redirected to the login page {}", excerpt(&page))));
             }
         }
-        Ok(response)
+
+        let redirect_host = http::redirect_target(&response).and_then(|target| target.host);
+        let leaves_application = self
+            .cluster_routes
+            .as_ref()
+            .zip(redirect_host)
+            .is_some_and(|(routes, host)| routes.resolve_node(&host).is_none());
+        Ok(HttpResponse { leaves_application, ..response })
     }
 
     /// Reads a list and follows its links to further pages. A partial list would look like lost writes.

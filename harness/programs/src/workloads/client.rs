@@ -4,8 +4,8 @@ use std::collections::BTreeSet;
 use std::sync::Arc;
 use std::time::Duration;
 
-use netsplit_core::config::EVIDENCE_FORMAT;
 use netsplit_core::config::application::Application;
+use netsplit_core::config::{EVIDENCE_FORMAT, KERNEL_FORMAT};
 use netsplit_core::deployment::ClientRun;
 use netsplit_runtime::net::Net;
 use netsplit_runtime::net::call::CallError;
@@ -70,6 +70,9 @@ impl ClusterView<'_> {
             Requester::new(net, self.port, run.request_timeout).with_routes(Routes::new(self, run.nodes, version));
         if run.plan_format >= EVIDENCE_FORMAT {
             requester.follow_pages();
+        }
+        if run.plan_format >= KERNEL_FORMAT {
+            requester.accept_outside_redirects();
         }
         let Application { setup, client_setup, values, .. } = &self.application;
         let has_login =

@@ -60,20 +60,6 @@ pub(crate) fn apply_default_login(cluster: &mut ProgramCluster, defaults: &Login
     has_non_http_request
 }
 
-/// Lets each read that selects the `Location` header accept redirects, unless it lists their statuses otherwise. A read
-/// with its own `ok` keeps following the other redirects, such as those to a leader.
-pub(crate) fn accept_selected_redirects(cluster: &mut ProgramCluster) {
-    visit_requests(cluster, |_, intent, request| {
-        let selects_location = request.header.as_ref().is_some_and(|name| name.eq_ignore_ascii_case("location"));
-        if !intent.is_read() || !selects_location || !request.ok.is_empty() {
-            return;
-        }
-        let mut listed = [&request.refused[..], &request.options().unknown_outcome.statuses].concat();
-        listed.extend(request.none_statuses());
-        request.ok.extend([301, 302, 303, 307, 308].into_iter().filter(|status| !listed.contains(status)));
-    });
-}
-
 impl ClusterView<'_> {
     /// Validates all requests in the config, and returns the first error.
     pub(crate) fn validate_requests(&self) -> Result<(), RequestError> {

@@ -17,16 +17,24 @@ use crate::requests::values::{excerpt, parse_embedded_json};
 const PRINTED_NULLS: &[&str] = &["None", "nil", "<nil>", "undefined"];
 
 /// Returns the meaning of a status that the config does not list.
-fn classify_status(status: u16, interpreter: &ResponseInterpreter<'_>) -> ResponseClass {
+fn classify_status(response: &HttpResponse, interpreter: &ResponseInterpreter<'_>) -> ResponseClass {
     let is_read = interpreter.purpose.is_read();
-    match status {
+    let selects_location =
+        interpreter.request.header.as_ref().is_some_and(|name| name.eq_ignore_ascii_case("location"));
+    match response.status {
+        301..=303 | 307 | 308 if is_read && selects_location && response.leaves_application => ResponseClass::Ok,
         404 | 410 if is_read && interpreter.request.none.is_none() => ResponseClass::None,
         200..=299 if interpreter.purpose == RequestPurpose::Ready => ResponseClass::Ok,
         // A partial list would look like lost writes.
         206 if is_read => ResponseClass::Unknown,
         429 if is_read => ResponseClass::Refused,
-        _ => Sender::for_table(interpreter.version).classify_status(status),
+        status => Sender::for_table(interpreter.version).classify_status(status),
     }
+}
+
+/// Returns the target of `response` if it is a redirect.
+pub(crate) fn redirect_target(response: &HttpResponse) -> Option<RedirectTarget> {
+    response.header("location").filter(|_| (300..400).contains(&response.status)).map(RedirectTarget::parse)
 }
 
 /// Decides the outcome of a request from its response.
@@ -36,8 +44,8 @@ pub(crate) fn interpret(interpreter: &ResponseInterpreter<'_>, response: &HttpRe
     let text = response.text();
     let reason = format!("{status} {}", excerpt(&text));
     let configured_class = interpreter.configured_class(Some(status), &text);
-    let class = configured_class.unwrap_or_else(|| classify_status(status, interpreter));
-    let location = response.header("location").filter(|_| (300..400).contains(&status)).map(RedirectTarget::parse);
+    let class = configured_class.unwrap_or_else(|| classify_status(response, interpreter));
+    let location = redirect_target(response);
     if status >= 500 && configured_class.is_none() {
         record_error_kind(ErrorKind::ServerError(status), CallError::Lost(reason.clone()));
     }
