@@ -59,8 +59,9 @@ impl Pause {
         let success_time = |request: &Operation<'_>| served_at(request).filter(|_| !is_useless(request));
         let measure_stream = |requests: &[Operation<'_>]| {
             let outage = outage::measure_with(requests, failure, key_cycle(interval), &success_time)?;
-            // The route around the failure can be slower, which delays the first response without any pause.
-            let usual_gap = interval + slowest_late_response(requests, failure) * 3 / 2;
+            // The route around the failure can be slower, which delays the first response without any pause. A new
+            // connection doubles that delay.
+            let usual_gap = interval + slowest_late_response(requests, failure) * 2;
             Some(Outage { downtime: without_usual_gaps(&outage, usual_gap), ..outage })
         };
         for requests in regions {
@@ -161,6 +162,20 @@ mod tests {
         assert_eq!(slower_route.estimate(), Estimate::exact(0.0));
         let held_requests = measure(|_, ms| Some(if (2000..2300).contains(&ms) { 2310 - ms } else { 10 }));
         assert_eq!(held_requests.estimate(), Estimate::new(310.0, 210.0, 310.0));
+    }
+
+    #[test]
+    fn opening_a_connection_is_not_a_pause() {
+        let pause = measure(|_, ms| {
+            Some(if ms == 3050 {
+                60
+            } else if ms == 2950 {
+                10
+            } else {
+                30
+            })
+        });
+        assert_eq!(pause.estimate(), Estimate::exact(0.0));
     }
 
     #[test]
