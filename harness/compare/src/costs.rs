@@ -17,6 +17,9 @@ pub(crate) fn of_design(card: &Scorecard) -> Vec<String> {
 
 fn consistency_costs(card: &Scorecard) -> Vec<String> {
     let durability = card.durability;
+    let has_unnamed_failure = card.value(&FAILED_RUNS).is_some_and(|share| share > 0.0)
+        && !card.incidents.has_crash
+        && !card.incidents.has_failed_recovery;
     let mut costs: Vec<String> = Vec::new();
     match &card.guarantee {
         Guarantee::Refuted { .. } => costs.push("BREAKS ITS GUARANTEE".into()),
@@ -28,7 +31,7 @@ fn consistency_costs(card: &Scorecard) -> Vec<String> {
         Guarantee::Holds { excluded_faults, .. } if !excluded_faults.is_empty() => {
             costs.push(format!("guarantees nothing under {}", excluded_faults.join(" or ")));
         }
-        _ if card.value(&FAILED_RUNS).is_some_and(|share| share > 0.0) => costs.push("failed some runs".into()),
+        _ if has_unnamed_failure => costs.push("failed some runs".into()),
         Guarantee::Holds { needs_clocks: true, .. } if !durability.needs_clocks => {
             costs.push("relies on clocks".into());
         }
@@ -76,6 +79,8 @@ fn availability_costs(card: &Scorecard) -> Vec<String> {
     let downtime = card.value(&DOWNTIME).unwrap_or(0.0);
     let rto = card.value(&RTO).unwrap_or(0.0);
     let mut costs: Vec<String> = Vec::new();
+    costs.extend(card.incidents.has_crash.then(|| "can crash".into()));
+    costs.extend(card.incidents.has_failed_recovery.then(|| "can fail to recover".into()));
     costs.extend(card.partition.and_then(|partition| describe_partition(partition, &card.needed_hosts)));
     if downtime.is_infinite() {
         costs.push(describe_stop(&card.host_stop, "host"));

@@ -116,6 +116,7 @@ pub(crate) fn duplicate_aliases(card: &Scorecard) -> TableCell {
         _ if card.missing_features.contains(&Offer::Claim) => weakness("no aliases"),
         _ if card.has_duplicate_alias => weakness("if claims race"),
         Some(_) => TableCell::plain(if card.guarantees(Property::UniqueAliases) { "never" } else { NONE_SEEN }),
+        None if card.service == SHORTENER && card.guarantee != Guarantee::Unchecked => gap_with("no alias granted"),
         None => TableCell::not_measured(),
     }
 }
@@ -195,6 +196,7 @@ pub(crate) fn gap(card: &Scorecard, situation: Option<&Situation>) -> TableCell 
     let reason = match situation {
         _ if card.guarantee == Guarantee::Unchecked => "no valid run",
         Some(Situation::Partition) if card.hosts == 1 => "one host",
+        _ if card.incidents.has_inconclusive_run && card.service == SHORTENER => "inconclusive",
         Some(situation) if situation.is_loss_of_hosts() => "no failure measured",
         _ if card.service == APPLICATION => "needs [links]",
         Some(Situation::Partition) if card.regions.is_empty() && card.nodes < 3 => "no minority",
@@ -203,6 +205,10 @@ pub(crate) fn gap(card: &Scorecard, situation: Option<&Situation>) -> TableCell 
         _ if card.service == SHORTENER => "too few requests",
         _ => "other workload",
     };
+    gap_with(reason)
+}
+
+fn gap_with(reason: &str) -> TableCell {
     TableCell::plain(format!("{} ({reason})", TableCell::NOT_MEASURED))
 }
 

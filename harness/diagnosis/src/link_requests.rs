@@ -1,8 +1,9 @@
 //! Detects the requests of a `[links]` table that do not fit the service. The client's errors name the fix.
 
+use std::collections::BTreeMap;
 use std::time::Duration;
 
-use netsplit_checker::{Event, Operation};
+use netsplit_checker::{Event, Operation, Outcome, Value};
 use netsplit_core::judge::counts::is_acknowledged;
 use netsplit_core::plan::case::Case;
 use netsplit_core::recording::Recording;
@@ -13,6 +14,9 @@ use crate::disturbances::Disturbances;
 
 /// The number of unexplained responses before the first fault that rules out a rare error of the service.
 const MIN_RESPONSES: usize = 3;
+
+/// The number of reads that must miss a link. A shrunk run of a lost link has fewer reads.
+const MIN_MISSES: usize = 5;
 
 const MAX_ERROR_CHARS: usize = 700;
 
@@ -41,7 +45,43 @@ pub(super) fn find_mistake(
         })
     };
 
-    early_response.or_else(final_response).or_else(|| find_missing_link(case, operations))
+    early_response
+        .or_else(final_response)
+        .or_else(|| find_missing_link(case, operations))
+        .or_else(|| find_unresolved_links(operations, disturbances))
+}
+
+/// Reports that no link ever resolved, although several reads followed an acknowledged link before any fault.
+fn find_unresolved_links(operations: &[Operation<'_>], disturbances: &Disturbances) -> Option<String> {
+    let found_nothing = |value: &Value| value.is_nil() || value.as_list().is_some_and(<[Value]>::is_empty);
+    let mut reads = operations.iter().filter(|operation| operation.f() == "read");
+    if reads.any(|read| matches!(read.outcome(), Outcome::Ok(value) if !found_nothing(value))) {
+        return None;
+    }
+
+    // The position of the acknowledgment of each link that has not been deleted.
+    let mut links = BTreeMap::new();
+    let mut miss_count = 0;
+    for operation in operations {
+        let key = &operation.invocation.key;
+        let (Outcome::Ok(_), Some(completion)) = (operation.outcome(), operation.completion) else { continue };
+        if !disturbances.is_undisturbed_until(completion.time) {
+            break;
+        }
+        match operation.f() {
+            "read" if key.is_nil() => miss_count += operation.invocation.value.as_list().map_or(0, <[Value]>::len),
+            "read" => miss_count += usize::from(links.get(key).is_some_and(|index| *index < operation.index())),
+            "delete" => drop(links.remove(key)),
+            _ if is_acknowledged(operation) => drop(links.insert(key, completion.index)),
+            _ => {}
+        }
+    }
+
+    (miss_count >= MIN_MISSES).then(|| {
+        "`links.resolve` found none of the links that were created. Check the URL of `links.resolve`, and that \
+         `capture.code` selects the code of the short URL"
+            .to_owned()
+    })
 }
 
 /// Describes the first link that the setup did not create. The clients skip all operations on such a link.

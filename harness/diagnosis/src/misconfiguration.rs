@@ -79,10 +79,10 @@ pub(super) fn most_frequent_log_error(run_log: &str) -> String {
     for line in log::parse_lines(run_log) {
         // Remove digits, because timestamps and addresses differ between otherwise identical lines.
         let normalized_line = line.text.to_lowercase().replace(|c: char| c.is_ascii_digit(), "");
-        // A keyword inside a name, such as `add_error_column`, reports nothing.
+        // A keyword inside a name, such as `add_error_column` or `web/errors.py`, reports nothing.
         let prose = normalized_line
             .split([' ', '"', '=', ':'])
-            .filter(|word| !word.contains('_'))
+            .filter(|word| !word.contains(['_', '/']))
             .collect::<Vec<_>>()
             .join(" ");
         // Redis logs this warning at every start, because a node's limit on descriptors is fixed.
@@ -127,10 +127,13 @@ impl RunAnalysis<'_> {
             && self.disturbances.is_undisturbed_until(first_completion.time);
         // The recorded error ends with a space if the response has no body.
         let error = first_completion.error.as_deref().filter(|_| all_writes_failed)?.trim_end();
-        Some(format!(
-            "no write was acknowledged. The first write failed: {error}. Check that the nodes form a cluster, \
-             and that the write request and its `ok` key are correct"
-        ))
+        // The errors of `[links]` include their own advice.
+        let advice = if self.has_links {
+            ""
+        } else {
+            ". Check that the nodes form a cluster, and that the write request and its `ok` key are correct"
+        };
+        Some(format!("no write was acknowledged. The first write failed: {error}{advice}"))
     }
 
     fn diagnose_unobserved_writes(&self) -> Option<String> {
@@ -146,8 +149,8 @@ impl RunAnalysis<'_> {
         let last_read =
             reads.iter().rev().find_map(|read| read.operation.completion.filter(|event| event.kind == Kind::Ok))?;
         let advice = if self.has_links {
-            "Check the URL of `links.resolve`, the captured `code`, and the name of the field that has `{url}`. If a \
-             cache keeps old targets, set `settle_time` above its lifetime"
+            "Links keep their first target. If a cache keeps it, set `settle_time` above the cache's lifetime. \
+             Otherwise, check the URL of `links.update` and the name of its field that has `{url}`"
         } else {
             "Check that reads and writes use the same location, and that the `value` key of the read request is correct"
         };

@@ -23,6 +23,10 @@ pub const STALE_READ: &str = "stale-read";
 pub const LOST_WRITE: &str = "lost";
 /// Several clients got the same alias.
 pub const DUPLICATE_ALIAS: &str = "double-claim";
+/// A node of a real program exited by itself.
+pub(crate) const CRASH: &str = "crashed";
+/// The service did not resume after the faults had ended.
+pub(crate) const FAILED_RECOVERY: &str = "stuck";
 
 /// How an anomaly relates to the system's guarantee.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize)]

@@ -171,16 +171,16 @@ fn measure_stale_age(
     operations: &[Operation<'_>],
     freshness: &Freshness,
 ) -> Estimate {
-    let CompletedRun { run, settings, .. } = *completed_run;
+    let CompletedRun { run, trial, settings, .. } = *completed_run;
     let age = anomaly_age::oldest_stale_read(operations, freshness);
 
-    // The standard mix reads each link only briefly, so it cannot show where the staleness ends.
-    let is_open = !age.is_zero() && (settings.traffic.is_none() || age > run.fault_length(settings) / 2);
-    if is_open && !run.scenario.hosts().is_empty() {
-        Estimate::more_than(to_ms(age))
-    } else {
-        Estimate::exact(to_ms(age))
-    }
+    // Only later reads that are fresh show where the staleness ends. The standard mix reads each link only briefly.
+    let observable_age = match (run.scenario.hosts(), settings.traffic) {
+        ([], _) => anomaly_age::observable_age(operations, Duration::from_millis(trial.case.settled_ms())),
+        (_, Some(_)) => run.fault_length(settings),
+        (_, None) => Duration::ZERO,
+    };
+    if age > observable_age / 2 { Estimate::more_than(to_ms(age)) } else { Estimate::exact(to_ms(age)) }
 }
 
 fn measure_loss(completed_run: &CompletedRun<'_>, operations: &[Operation<'_>], freshness: &Freshness) -> Option<Loss> {

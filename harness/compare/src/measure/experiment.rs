@@ -281,7 +281,14 @@ impl Experiment {
 
     /// Executes the runs, and passes the number and the history of each run to `save`.
     pub fn run(&self, jobs: &Jobs<'_>, save: Save<'_>) -> Result<Profile, JobsError<MeasureError>> {
-        let observations = self.observe_all(&self.runs, 0, jobs, save)?;
+        let mut observations = self.observe_all(&self.runs, 0, jobs, save)?;
+
+        // A fault can hide the symptoms of a wrong setup, which would then look like anomalies.
+        let healthy_runs = observations.iter().filter(|observation| observation.run.scenario == Scenario::NoFaults);
+        if healthy_runs.map(|observation| observation.inconclusive_reason.is_some()).min() == Some(true) {
+            observations = observations.into_iter().map(Observation::into_inconclusive).collect();
+        }
+
         Ok(Profile {
             compared_system: self.compared_system.clone(),
             settings: self.settings.clone(),

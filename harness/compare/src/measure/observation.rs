@@ -39,6 +39,8 @@ pub struct Observation {
     /// The stale reads and the lost writes.
     pub freshness: Freshness,
     pub(crate) duplicate_aliases: Tally,
+    /// The error of the first claim of an alias that failed.
+    pub(crate) claim_error: Option<String>,
     pub(crate) availability: Availability,
     pub(crate) read_availability: Availability,
     pub(crate) write_availability: Availability,
@@ -152,10 +154,13 @@ pub(crate) struct Request {
 
 impl Observation {
     pub(super) fn new(completed_run: &CompletedRun<'_>, history: &History) -> Observation {
-        let CompletedRun { run, trial, .. } = *completed_run;
+        let CompletedRun { run, trial, settings, clients, .. } = *completed_run;
         let results = &trial.results;
         let operations = history.operations().unwrap_or_default();
-        let mut observation = Observation::empty(completed_run, &operations);
+        let is_charted = run.has_first_seed || run.short_fault.is_some();
+        let timeline = Timeline::new(trial, if is_charted { &operations } else { &[] });
+        let clients = if settings.regions.is_some() { clients.clone() } else { ClientRegions::default() };
+        let mut observation = Observation::empty(run.clone(), timeline, clients);
         observation.probed_anomalies = find_probed_anomalies(run, trial, &operations);
 
         // These scenarios have no verdict.
@@ -183,20 +188,26 @@ impl Observation {
         observation
     }
 
-    /// Returns an observation with a timeline and no metrics.
-    fn empty(completed_run: &CompletedRun<'_>, operations: &[Operation<'_>]) -> Observation {
-        let CompletedRun { run, trial, settings, clients, .. } = *completed_run;
+    /// Discards the metrics and the findings, because the test setup is wrong.
+    pub(super) fn into_inconclusive(self) -> Observation {
         Observation {
-            run: run.clone(),
-            timeline: Timeline::new(
-                trial,
-                if run.has_first_seed || run.short_fault.is_some() { operations } else { &[] },
-            ),
+            verdict: self.verdict.map(|_| Overall::Vacuous),
+            inconclusive_reason: self.inconclusive_reason,
+            ..Observation::empty(self.run, self.timeline, self.clients)
+        }
+    }
+
+    /// Returns an observation with a timeline and no metrics.
+    fn empty(run: Run, timeline: Timeline, clients: ClientRegions) -> Observation {
+        Observation {
+            run,
+            timeline,
             verdict: None,
             inconclusive_reason: None,
             claim: None,
             freshness: Freshness::default(),
             duplicate_aliases: Tally::default(),
+            claim_error: None,
             availability: Availability::default(),
             read_availability: Availability::default(),
             write_availability: Availability::default(),
@@ -207,7 +218,7 @@ impl Observation {
             probes: ProbeResults::default(),
             experience: Experience::default(),
             cross_checks: CrossChecks::default(),
-            clients: if settings.regions.is_some() { clients.clone() } else { ClientRegions::default() },
+            clients,
         }
     }
 
@@ -230,6 +241,8 @@ impl Observation {
 
         if case.workload.name == RETARGET.name || is_attack && case.workload.name == super::attack::ALIAS_WORKLOAD {
             self.duplicate_aliases = aliases::count_duplicates(operations);
+            let mut claims = operations.iter().filter(|operation| operation.f() == "claim");
+            self.claim_error = claims.find_map(|claim| claim.completion?.error.as_deref().map(str::to_owned));
         }
 
         if completed_run.shows_partition_sides() {

@@ -4,6 +4,7 @@ use std::collections::BTreeMap;
 use std::time::Duration;
 
 use netsplit_checker::Operation;
+use netsplit_core::config::ProgramCluster;
 use netsplit_runtime::clients::shortener::short_code;
 use netsplit_runtime::node::rng::labeled_rng;
 use netsplit_runtime::system::{Level, Offer, System};
@@ -68,6 +69,11 @@ pub fn is_shortener(compared_system: &ComparedSystem) -> bool {
     compared_system.supports(RETARGET.name)
 }
 
+/// Returns the `rate` of a real shortener that cannot keep up with the usual rate.
+pub(crate) fn lower_rate(config: Option<&ProgramCluster>) -> Option<u32> {
+    config?.rate.filter(|rate| *rate < DEFAULT_RATE)
+}
+
 /// A mix of requests to a link shortener.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(super) enum Mix {
@@ -81,7 +87,8 @@ impl Mix {
     /// Replaces the requests of a plan for the `retarget` workload. A system without aliases skips the claims.
     pub(super) fn apply(self, plan: &mut Plan, system: &System) {
         let length = Duration::from_millis(plan.length_ms - plan.start_ms);
-        let shape = WorkloadShape { nodes: plan.finale_nodes.clone(), clients: 1, length, rate: DEFAULT_RATE };
+        let rate = lower_rate(plan.cluster.as_ref()).unwrap_or(DEFAULT_RATE);
+        let shape = WorkloadShape { nodes: plan.finale_nodes.clone(), clients: 1, length, rate };
         let round_length = REQUESTS_PER_ROUND.max(plan.scripts.iter().map(Vec::len).sum::<usize>() / MAX_ROUNDS);
         let mut request_count = 0;
         let mut claim_count = 0;

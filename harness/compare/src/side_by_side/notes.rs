@@ -1,5 +1,6 @@
 //! Writes the text around the table: its title, its caveats and the descriptions of anomalies.
 
+use netsplit_core::untrusted::sanitize;
 use netsplit_report::AnomalyClass;
 use netsplit_runtime::catalog::DeliberateBug;
 use netsplit_runtime::node::REDIS_HOST;
@@ -9,15 +10,17 @@ use super::overview;
 use super::rows::{LOST_WRITES, STALE_READS};
 use crate::bugs::BUGS;
 use crate::judge::Overall;
-use crate::measure::anomaly::{DUPLICATE_ALIAS, LOST_WRITE, STALE_READ};
+use crate::measure::anomaly::{CRASH, DUPLICATE_ALIAS, FAILED_RECOVERY, LOST_WRITE, STALE_READ};
 use crate::measure::claim::Observed;
 use crate::measure::description::{LIMITS, describe_conditions};
-use crate::measure::requests::is_shortener;
+use crate::measure::requests::{is_shortener, lower_rate};
 use crate::measure::scenario::Scenario;
 use crate::measure::statistics::{Ratio, Share};
 use crate::measure::{Anomaly, AnomalyStatus, ComparedSystem, Example, Profile, Scorecard, Settings};
 use crate::report::format_count;
 use crate::terms::SEEN;
+
+const MAX_ERROR_CHARS: usize = 700;
 
 /// Says what is compared, and under which faults.
 pub fn title(profiles: &[Profile], cards: &[Scorecard], settings: &Settings) -> String {
@@ -68,7 +71,14 @@ pub fn grid_title(cards: &[Scorecard], settings: &Settings) -> String {
 
 /// Returns the problems that make a design's figures unreliable.
 pub fn warnings(profiles: &[Profile]) -> Vec<String> {
-    let describers = [describe_unreadable_writes, describe_failed_requests, describe_inconclusive, describe_cold_cache];
+    let describers = [
+        describe_unreadable_writes,
+        describe_failed_claims,
+        describe_failed_requests,
+        describe_inconclusive,
+        describe_cold_cache,
+        describe_local_network,
+    ];
     describers.into_iter().flat_map(|describe| profiles.iter().filter_map(describe)).collect()
 }
 
@@ -138,8 +148,10 @@ fn are_comparable(a: &Profile, b: &Profile) -> bool {
 fn describe_other_requests(profile: &Profile, profiles: &[Profile]) -> Option<String> {
     let label = profile.label();
     if profiles.len() > 1 && profile.compared_system.is_real() && is_shortener(&profile.compared_system) {
+        let rate = lower_rate(profile.compared_system.registry.cluster());
+        let rate = rate.map(|rate| format!(" at {rate} per second")).unwrap_or_default();
         return Some(format!(
-            "{label} is a real program. It gets the same mix of requests, but its own random faults."
+            "{label} is a real program. It gets the same mix of requests{rate}, but its own random faults."
         ));
     }
     if profiles.len() == 1
@@ -214,13 +226,24 @@ fn describe_cold_cache(profile: &Profile) -> Option<String> {
 fn describe_unreadable_writes(profile: &Profile) -> Option<String> {
     let Ratio { hits, all } =
         Share::from_runs(profile.runs_without_faults().map(|run| run.freshness.lost_writes.ratio)).total;
-    (all > 0 && hits == all).then(|| {
+    let label = profile.label();
+    if all > 0 && hits == all {
+        return Some(format!(
+            "{label}: no write could be read back, even without faults. Check that its reads and writes use the same keys \
+             before you trust this column."
+        ));
+    }
+    (hits > 0 && profile.compared_system.is_real()).then(|| {
         format!(
-            "{}: no write could be read back, even without faults. Check that its reads and writes use the same keys \
-             before you trust this column.",
-            profile.label()
+            "{label}: writes were lost even without faults. If a cache only hides them, set `settle_time` above its lifetime."
         )
     })
+}
+
+fn describe_failed_claims(profile: &Profile) -> Option<String> {
+    let error = profile.observations.iter().find_map(|observation| observation.claim_error.as_deref())?;
+    (profile.duplicate_aliases().total.all == 0)
+        .then(|| format!("{}: no claim of an alias succeeded: {}", profile.label(), sanitize(error, MAX_ERROR_CHARS)))
 }
 
 fn describe_small_sample(profile: &Profile) -> Option<String> {
@@ -234,7 +257,21 @@ fn describe_small_sample(profile: &Profile) -> Option<String> {
 
 fn describe_failed_requests(profile: &Profile) -> Option<String> {
     let Ratio { hits, all } = Share::from_runs(profile.runs_without_faults().map(|run| run.latencies.served)).total;
-    (hits < all).then(|| format!("{}: {} of {all} requests failed without any fault.", profile.label(), all - hits))
+    let advice = if profile.compared_system.is_real() && profile.settings.traffic.is_none() {
+        " If they timed out, the service cannot keep up. Lower the `rate` in its config, for example to 5."
+    } else {
+        ""
+    };
+    (hits < all)
+        .then(|| format!("{}: {} of {all} requests failed without any fault.{advice}", profile.label(), all - hits))
+}
+
+/// Says that the title's latency does not apply to a column.
+fn describe_local_network(profile: &Profile) -> Option<String> {
+    let is_local = profile.compared_system.registry.cluster()?.application.local_network;
+    (is_local && profile.settings.latency.is_default() && profile.settings.regions.is_none()).then(|| {
+        format!("{}: its services are only 0.1 ms apart, because its config sets `local_network`.", profile.label())
+    })
 }
 
 /// Explains why some runs of a system were inconclusive, if any were.
@@ -252,7 +289,8 @@ pub(crate) fn describe_anomaly(profile: &Profile, anomaly: &Anomaly) -> String {
         STALE_READ => "stale read",
         DUPLICATE_ALIAS => "alias given twice",
         "lost-update" => "conflicting updates",
-        "stuck" => "failure to recover",
+        FAILED_RECOVERY => "failure to recover",
+        CRASH => "crash",
         other => other,
     };
     let condition = match (&anomaly.run.scenario, anomaly.run.scenario.nemesis()) {
@@ -287,6 +325,9 @@ pub fn describe_example(profile: &Profile, anomaly: &Anomaly, example: &Example)
     }
     if anomaly.name == LOST_WRITE && example.starts_with_early_stale_read() {
         return describe_anomaly(profile, &anomaly) + "; the report starts with an earlier stale read";
+    }
+    if anomaly.name == FAILED_RECOVERY && example.trial.results.evidence().next().is_some() {
+        return describe_anomaly(profile, &anomaly) + "; the report starts with another anomaly of that run";
     }
     describe_anomaly(profile, &anomaly)
 }

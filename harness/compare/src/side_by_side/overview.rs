@@ -5,7 +5,7 @@ use super::summary::Summary;
 use crate::cell::TableCell;
 use crate::measure::Scorecard;
 use crate::measure::figures::{Figure, MEAN_LATENCY, READ_P50, REDIRECT_P50, WRITE_P50};
-use crate::measure::scorecard::{PING_COUNTER, SHORTENER};
+use crate::measure::scorecard::{Guarantee, PING_COUNTER, SHORTENER};
 use crate::measure::situation::Situation;
 use crate::report::format_count;
 use crate::terms;
@@ -64,9 +64,15 @@ fn common<T: PartialEq>(cards: &[&Scorecard], value: fn(&Scorecard) -> T) -> Opt
     cards.first().map(|card| value(card)).filter(|first| cards.iter().all(|card| value(card) == *first))
 }
 
-/// Returns the latency of a redirect if all designs have one, and otherwise that of a plain read.
+/// Returns the latency of a redirect if all measured designs have one, and otherwise that of a plain read.
 pub(super) fn read_figure(cards: &[&Scorecard]) -> &'static Figure {
-    if cards.iter().all(|card| card.value(&REDIRECT_P50).is_some()) { &REDIRECT_P50 } else { &READ_P50 }
+    let has_redirects = checked(cards).map(|card| card.value(&REDIRECT_P50).is_some()).min();
+    if has_redirects == Some(true) { &REDIRECT_P50 } else { &READ_P50 }
+}
+
+/// Returns the designs that had a conclusive run. The others must not decide which rows the table has.
+fn checked<'c>(cards: &[&'c Scorecard]) -> impl Iterator<Item = &'c Scorecard> {
+    cards.iter().copied().filter(|card| card.guarantee != Guarantee::Unchecked)
 }
 
 /// Returns the table with the facts that distinguish the designs.
@@ -104,8 +110,8 @@ pub fn overview(cards: &[Scorecard]) -> Summary {
     let definition = "The median latency of an update without faults, or of a new link if the design has no updates.";
     add_latency("Write (median)", definition, &WRITE_P50);
 
-    let has_only_other_requests = |card: &&Scorecard| card.value(&READ_P50).or(card.value(&WRITE_P50)).is_none();
-    if cards.iter().any(has_only_other_requests) {
+    let has_only_other_requests = |card: &Scorecard| card.value(&READ_P50).or(card.value(&WRITE_P50)).is_none();
+    if checked(&cards).any(has_only_other_requests) {
         add_latency("Latency (mean)", "The mean latency of all requests without faults.", &MEAN_LATENCY);
     }
     summary

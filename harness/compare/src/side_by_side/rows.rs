@@ -172,7 +172,8 @@ pub const READ_LATENCY: Row = Metric {
 /// The latency of a read that counts a click.
 pub const CLICK_LATENCY: Row = Metric {
     name: "Read + click latency",
-    method: "The same for a read that also counts a click on the link. It is a GET request, and a plain read is a HEAD request.",
+    method: "The same for a read that also counts a click on the link. It is a GET request, and a plain read is a HEAD \
+             request. With `[links]`, both reads are the `resolve` request.",
     compute_cell: |profile| {
         if profile.lacks(Offer::Count) {
             TableCell::not_supported()

@@ -27,6 +27,10 @@ use crate::recording::log;
 /// The delay before a client retries a setup operation or a final read.
 pub const RETRY_DELAY: Duration = Duration::from_millis(FINAL_READ_RETRY_MS);
 
+/// The most clients that perform the setup and the final reads of `[links]`. A burst from all clients of a comparison can
+/// exhaust the connection pool of a service that handles the workload.
+const MAX_SETUP_CLIENTS: usize = 8;
+
 /// Registers the client host, which runs one task for each script. The simulation ends when they have all finished.
 pub fn start(sim: &mut Sim<'_>, state: &RunState) {
     let net = state.hosts.net(CLIENTS);
@@ -103,9 +107,17 @@ impl ClientTask {
         self.start_time + Duration::from_millis(ms)
     }
 
+    /// Returns this client's share of the operations of the setup or of the final reads.
+    fn share<T, I: Iterator<Item = T>>(&self, plan: &Plan, operations: I) -> impl Iterator<Item = T> + use<T, I> {
+        let has_links = plan.cluster.as_ref().is_some_and(|cluster| cluster.application.links.is_some());
+        let share_count = if has_links { self.client_count.min(MAX_SETUP_CLIENTS) } else { self.client_count };
+        let index = self.index;
+        operations.skip(index).step_by(share_count).take_while(move |_| index < share_count)
+    }
+
     /// Performs this client's share of the setup. Each operation is retried until it succeeds or the main phase starts.
     pub async fn run_setup(&mut self, plan: &Plan) {
-        for (op_index, op) in plan.setup.iter().enumerate().skip(self.index).step_by(self.client_count) {
+        for (op_index, op) in self.share(plan, plan.setup.iter().enumerate()) {
             for node in plan.nodes.iter().cycle().skip(op_index) {
                 if Instant::now() + RETRY_DELAY >= self.instant_at(plan.start_ms) {
                     break;
@@ -143,8 +155,7 @@ impl ClientTask {
     /// Returns this client's share of the final reads, each with its node.
     pub fn final_reads<'p>(&self, plan: &'p Plan) -> Vec<(Arc<str>, &'p Op)> {
         let reads = plan.finale_nodes.iter().flat_map(|node| plan.finale.iter().map(move |op| (node, op)));
-        let share = reads.skip(self.index).step_by(self.client_count);
-        share.map(|(node, op)| (node.as_str().into(), op)).collect()
+        self.share(plan, reads).map(|(node, op)| (node.as_str().into(), op)).collect()
     }
 
     /// Retries each final read until it succeeds or the recovery time has passed.

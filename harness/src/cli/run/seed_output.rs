@@ -76,6 +76,7 @@ fn print_text(run: &FinishedRun, layout: Layout) {
 
     let subject = match results.evidence().next() {
         Some((_, evidence)) => evidence.anomaly.clone(),
+        None if run.assessment.guarantees().is_empty() => "no guarantee was checked".to_owned(),
         None => assessment_text::guarantees(&run.assessment),
     };
     let inputs = match layout {

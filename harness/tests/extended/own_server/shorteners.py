@@ -15,6 +15,7 @@ os.fsync(os.open("/tmp", os.O_RDONLY))
 journal.seek(0)
 links: dict[str, str] = dict(json.loads(line) for line in journal if line.endswith("\n"))
 has_restarted = bool(links)
+cache: dict[str, str] = {}
 
 
 def store(code: str, url: str) -> None:
@@ -27,7 +28,7 @@ def store(code: str, url: str) -> None:
 
 def create(fields: dict[str, str]) -> Response:
     code = fields.get("alias", "")
-    if 0 < len(code) < 5:
+    if 0 < len(code) < (9 if "long-aliases" in HABITS else 5):
         return 400, {}, "the alias is too short"
     if code in links and "replaces-alias" not in HABITS:
         if "other-code" not in HABITS:
@@ -42,6 +43,8 @@ def create(fields: dict[str, str]) -> Response:
 
 def resolve(code: str) -> Response:
     url = links.get(code)
+    if url and "endless-cache" in HABITS:
+        url = cache.setdefault(code, url)
     if not url:
         return (302, {"Location": "/404"}, "") if "error-page" in HABITS else (404, {}, "")
     if "page" in HABITS:
@@ -50,8 +53,10 @@ def resolve(code: str) -> Response:
 
 
 def handle(method: str, path: str, headers: dict[str, str], body: str) -> Response:
+    if method == "GET" and "leader" in HABITS and not path.startswith("leader/"):
+        return 307, {"Location": f"http://n1/leader/{path}"}, ""
     if method == "GET":
-        return resolve(path)
+        return resolve(path.removeprefix("leader/"))
     if path == "login":
         return 200, {}, json.dumps({"token": "secret"})
     if "login" in HABITS and headers.get("x-token") != "secret":

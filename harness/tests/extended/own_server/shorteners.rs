@@ -77,7 +77,14 @@ fn a_config_that_does_not_fit_the_service_is_inconclusive_and_names_the_fix() {
         ("login", "retarget", LINKS.to_owned(), "Check the login in `[setup]`"),
         ("rate-limit", "set", LINKS.to_owned(), "Raise the rate limit"),
         ("", "set", LINKS.replace("get = '/", "get = '/wrong/"), "Check the URL of `links.resolve`"),
-        ("", "retarget", LINKS.replace("put = '/", "put = '/wrong/"), "no read returned a written value"),
+        ("", "lifecycle", LINKS.replace("get = '/", "get = '/wrong/"), "Check the URL of `links.resolve`"),
+        (
+            "",
+            "claim",
+            LINKS.replace("'/', json = { url = '{url}', alias", "'/a', json = { url = '{url}', alais"),
+            "field that has `{code}`",
+        ),
+        ("", "retarget", LINKS.replace("put = '/", "put = '/wrong/"), "check the URL of `links.update`"),
         ("", "retarget", LINKS.replace("post = '/'", "port = 81, post = '/'"), "did not create 3 of 3 links"),
     ] {
         project(habits, &config).run_with_args(2, &format!("--workload {workload}")).assert_output_contains(fix);
@@ -127,10 +134,12 @@ fn an_action_accepts_any_redirect_and_any_status_of_a_listed_refusal() {
 }
 
 #[test]
-fn a_read_that_selects_the_location_header_expects_a_redirect() {
+fn a_read_that_selects_the_location_header_follows_only_redirects_within_the_cluster() {
     let registers = "[registers]\nwrite = { put = '/{key}', body = 'url=https://example.com/{value}' }
         read = { get = '/{key}', header = 'Location', value = 'example.com/{value}' }";
-    assert_eq!(project("", registers).run(0).count_events("fail", "read"), 0);
+    for habits in ["", "leader"] {
+        assert_no_errors(&project(habits, registers).run(0));
+    }
 }
 
 /// Returns the first cell of each row of the table in the output of `compare`.
@@ -138,6 +147,41 @@ fn first_column(output: &str) -> BTreeMap<&str, &str> {
     let table = output.split("\n\n").find(|part| part.contains("\nGuarantee")).expect("there is a table");
     let rows = table.lines().filter(|line| !line.starts_with(' ')).filter_map(|line| line.split_once("  "));
     rows.map(|(name, cells)| (name, cells.trim().split("  ").next().unwrap_or_default())).collect()
+}
+
+fn compare(habits: &str, config: &str) -> String {
+    let project = project(habits, config);
+    run_expecting_exit(0, &mut project.netsplit("compare ./netsplit.toml --nemeses none --duration 4s")).stdout
+}
+
+#[test]
+fn a_column_claims_nothing_that_its_runs_could_not_show() {
+    let output = compare("long-aliases replaces-alias endless-cache", LINKS);
+    let cells = first_column(&output);
+    assert_eq!(cells["Alias given twice"], "– (no alias granted)", "{output}");
+    assert!(cells["Stale reads"].starts_with("more than"), "{output}");
+
+    let text = output.split_whitespace().collect::<Vec<_>>().join(" ");
+    assert!(text.contains("the alias is too short") && text.contains("set `settle_time`"), "{output}");
+}
+
+#[test]
+fn a_config_that_does_not_fit_the_service_refutes_nothing_in_a_comparison() {
+    let output = compare("", &LINKS.replace("get = '/", "get = '/wrong/"));
+    let cells = first_column(&output);
+    assert_eq!([cells["Guarantee"], cells["Lost writes"]], ["not checked", "– (no valid run)"], "{output}");
+}
+
+#[test]
+fn a_comparison_keeps_to_a_lower_rate_and_creates_few_links_at_once() {
+    let project = project("", &format!("rate = 10\n{LINKS}"));
+    run_expecting_exit(0, &mut project.netsplit("compare ./netsplit.toml --nemeses none --duration 30s --out out"));
+
+    let history = project.read("out/compare-runs/1-mine-000.jsonl");
+    let count = |text: &str| history.matches(text).count();
+    let simultaneous_creates = history.lines().take_while(|event| event.contains("invoke")).count();
+    assert!(simultaneous_creates <= 8 && count(r#""ok","f":"create""#) > 8, "{history}");
+    assert!((100..200).contains(&count(r#""invoke","f":"read""#).saturating_add(count(r#""invoke","f":"write""#))));
 }
 
 #[test]

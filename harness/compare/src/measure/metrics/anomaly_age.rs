@@ -5,7 +5,7 @@ use std::time::Duration;
 use netsplit_checker::{Operation, Outcome};
 
 use super::freshness::Freshness;
-use super::{group_by_key, is_acknowledged, served_at};
+use super::{group_by_key, is_acknowledged, is_write, served_at};
 use crate::measure::estimate::{Estimate, to_ms};
 
 /// Lost writes that are further apart belong to different incidents.
@@ -31,6 +31,17 @@ pub(crate) fn oldest_stale_read(operations: &[Operation<'_>], freshness: &Freshn
         }
     }
     oldest
+}
+
+/// Returns the highest age that a stale read could have shown: the longest time from the acknowledgment of a key's first
+/// update to a read of it before `final_reads_from`.
+pub(crate) fn observable_age(operations: &[Operation<'_>], final_reads_from: Duration) -> Duration {
+    let age_of_key = |operations: &[Operation<'_>]| {
+        let updates = operations.iter().filter(|write| is_write(write) && is_acknowledged(write));
+        let reads = operations.iter().filter(|read| read.f() == "read").map(|read| read.invocation.time);
+        reads.filter(|time| *time < final_reads_from).max()?.checked_sub(updates.filter_map(served_at).min()?)
+    };
+    group_by_key(operations).iter().filter_map(|operations| age_of_key(operations)).max().unwrap_or_default()
 }
 
 /// Returns the times at which the lost writes were acknowledged, in ascending order.

@@ -150,15 +150,42 @@ impl LinkClient {
     async fn claim(&mut self, node: &Arc<str>, op: &Op) -> Result<Value, CallError> {
         let alias = alias_for(op.key());
         let refusal = match self.write("claim", node, op, with_code(alias.clone())).await {
-            Ok(link) if code_of(&link).eq_ignore_ascii_case(&alias) => return Ok(op.value()),
-            Ok(link) => CallError::Refused(format!("`links.claim` got the code {} instead of {alias}", code_of(&link))),
+            Ok(link) if code_of(&link).eq_ignore_ascii_case(&alias) => return self.confirm_claim(node, op).await,
+            Ok(link) => {
+                let advice = format!(
+                    "The code is {} instead of the alias. Check the name of the field that has `{{code}}`, and `capture.code`",
+                    excerpt(&code_of(&link))
+                );
+                CallError::Refused(self.describe_with("claim", &advice))
+            }
             Err(error) if self.is_refusal(&error, &TAKEN_STATUSES) => error,
             Err(error) => return Err(error),
         };
 
+        let was_accepted = self.actions.last_attempt.as_ref().is_some_and(|a| a.handling == Handling::Acknowledged);
         match self.resolve(node, with_code(alias)).await {
+            // The captured value was not the code.
+            Ok(Some(target)) if was_accepted && target == op.value() => Ok(target),
             Ok(Some(target)) => Ok(Value::refused(target)),
             _ => Err(refusal),
+        }
+    }
+
+    /// Checks that an accepted claim has created its alias. A service that ignores the alias would accept every claim.
+    async fn confirm_claim(&mut self, node: &Arc<str>, op: &Op) -> Result<Value, CallError> {
+        let alias = alias_for(op.key());
+        let names_alias = |response: &HttpResponse| {
+            [response.header("location").unwrap_or_default(), &response.text()].iter().any(|text| text.contains(&alias))
+        };
+        if self.actions.last_attempt.as_ref().and_then(Attempt::http_response).is_some_and(names_alias) {
+            return Ok(op.value());
+        }
+
+        let reason =
+            self.describe_with("claim", "The alias does not resolve. Check the name of the field that has `{code}`");
+        match self.resolve(node, with_code(alias)).await {
+            Ok(None) => Err(record_error_kind(ErrorKind::Unreadable, CallError::Lost(reason))),
+            _ => Ok(op.value()),
         }
     }
 

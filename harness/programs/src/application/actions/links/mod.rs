@@ -36,9 +36,6 @@ pub(super) const DEFAULT_RATE: u32 = 20;
 /// The time in which the clients create the links that exist from the start.
 pub(crate) const SETUP_TIME: Duration = Duration::from_secs(5);
 
-/// About half of the operations on a link, so that its reads can fill a cache before the delete.
-const OPERATIONS_BEFORE_DELETE: usize = 10;
-
 static RETARGET_WITHOUT_UPDATES: Workload = Workload {
     about: "create links, and read each link soon afterward",
     needs: &[Offer::Links],
@@ -72,14 +69,19 @@ pub(crate) fn workloads(links: &Links) -> Vec<&'static Workload> {
 /// link, so the outcome of a later update or delete would not show whether the link existed.
 fn generate_single_lifecycles(rng: &mut ChaCha8Rng, shape: &WorkloadShape) -> Vec<Script> {
     let mut scripts = (LIFECYCLE.generate)(rng, shape);
-    let mut counts: BTreeMap<String, usize> = BTreeMap::new();
+    let mut totals: BTreeMap<String, usize> = BTreeMap::new();
+    for request in scripts.iter().flatten() {
+        *totals.entry(request.op.key().to_owned()).or_default() += 1;
+    }
 
+    let mut counts: BTreeMap<String, usize> = BTreeMap::new();
     for op in in_planned_order(&mut scripts) {
         let key = op.key().to_owned();
         let count = counts.entry(key.clone()).or_default();
         *op = match *count {
             0 => Op::on(&key, "create", &[&format!("https://example.com/{key}")]),
-            OPERATIONS_BEFORE_DELETE => Op::on(&key, "delete", &[]),
+            // The earlier reads can fill a cache.
+            count if count == totals[&key] / 2 => Op::on(&key, "delete", &[]),
             _ => Op::on(&key, "read", &[]),
         };
         *count += 1;
