@@ -5,7 +5,7 @@ use std::path::Path;
 use crate::program::{netsplit, run_expecting_exit, run_to_completion};
 
 const SMALL_MATRIX_ARGS: [&str; 7] =
-    ["matrix", "--quick", "--seeds=1", "--systems=redis-stale-cache,redis", "--nemeses=none", "--jobs=2", "--out"];
+    ["matrix", "--quick", "--seeds=0..1", "--systems=redis-stale-cache,redis", "--nemeses=none", "--jobs=2", "--out"];
 
 /// Runs a small matrix into `out_dir`, and returns the exit code and the output.
 fn run_matrix(out_dir: &Path, flags: &[&str]) -> (i32, String) {
