@@ -3,6 +3,7 @@
 use netsplit_runtime::system::Offer;
 
 use crate::measure::Scorecard;
+use crate::measure::anomaly::{CRASH, FAILED_RECOVERY, SERVER_ERROR};
 use crate::measure::figures::{DOWNTIME, FAILED_RUNS, RPO, RTO, STALE_AGE};
 use crate::measure::scorecard::{Guarantee, Staleness};
 use crate::measure::service::{Partition, Side, Stop, Stopped};
@@ -17,9 +18,7 @@ pub(crate) fn of_design(card: &Scorecard) -> Vec<String> {
 
 fn consistency_costs(card: &Scorecard) -> Vec<String> {
     let durability = card.durability;
-    let has_unnamed_failure = card.value(&FAILED_RUNS).is_some_and(|share| share > 0.0)
-        && !card.incidents.has_crash
-        && !card.incidents.has_failed_recovery;
+    let has_unnamed_failure = card.failures.is_empty() && card.value(&FAILED_RUNS).is_some_and(|share| share > 0.0);
     let mut costs: Vec<String> = Vec::new();
     match &card.guarantee {
         Guarantee::Refuted { .. } => costs.push("BREAKS ITS GUARANTEE".into()),
@@ -79,8 +78,7 @@ fn availability_costs(card: &Scorecard) -> Vec<String> {
     let downtime = card.value(&DOWNTIME).unwrap_or(0.0);
     let rto = card.value(&RTO).unwrap_or(0.0);
     let mut costs: Vec<String> = Vec::new();
-    costs.extend(card.incidents.has_crash.then(|| "can crash".into()));
-    costs.extend(card.incidents.has_failed_recovery.then(|| "can fail to recover".into()));
+    costs.extend(card.failures.iter().map(|name| describe_failure(name)));
     costs.extend(card.partition.and_then(|partition| describe_partition(partition, &card.needed_hosts)));
     if downtime.is_infinite() {
         costs.push(describe_stop(&card.host_stop, "host"));
@@ -93,6 +91,15 @@ fn availability_costs(card: &Scorecard) -> Vec<String> {
     let pause = pause.filter(|pause| pause.value > 0.0 && pause.value.is_finite());
     costs.extend(pause.map(|pause| format!("pauses {} for a failover", format_pause(pause))));
     costs
+}
+
+fn describe_failure(anomaly_name: &str) -> String {
+    match anomaly_name {
+        CRASH => "can crash".to_owned(),
+        FAILED_RECOVERY => "can fail to recover".to_owned(),
+        SERVER_ERROR => "returns server errors without any fault".to_owned(),
+        other => format!("failed some runs ({other})"),
+    }
 }
 
 fn describe_partition(partition: Partition, needed_hosts: &[String]) -> Option<String> {

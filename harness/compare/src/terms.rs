@@ -114,6 +114,7 @@ pub(crate) fn stale_reads(card: &Scorecard) -> TableCell {
 pub(crate) fn duplicate_aliases(card: &Scorecard) -> TableCell {
     match card.value(&DUPLICATE_ALIASES) {
         _ if card.missing_features.contains(&Offer::Claim) => weakness("no aliases"),
+        _ if card.has_duplicate_alias && card.durability.has_loss => weakness("if claims race or are lost"),
         _ if card.has_duplicate_alias => weakness("if claims race"),
         Some(_) => TableCell::plain(if card.guarantees(Property::UniqueAliases) { "never" } else { NONE_SEEN }),
         None if card.service == SHORTENER && card.guarantee != Guarantee::Unchecked => gap_with("no alias granted"),
@@ -196,7 +197,7 @@ pub(crate) fn gap(card: &Scorecard, situation: Option<&Situation>) -> TableCell 
     let reason = match situation {
         _ if card.guarantee == Guarantee::Unchecked => "no valid run",
         Some(Situation::Partition) if card.hosts == 1 => "one host",
-        _ if card.incidents.has_inconclusive_run && card.service == SHORTENER => "inconclusive",
+        _ if card.has_inconclusive_run && card.service == SHORTENER => "inconclusive",
         Some(situation) if situation.is_loss_of_hosts() => "no failure measured",
         _ if card.service == APPLICATION => "needs [links]",
         Some(Situation::Partition) if card.regions.is_empty() && card.nodes < 3 => "no minority",

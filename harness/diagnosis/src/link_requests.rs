@@ -61,6 +61,7 @@ fn find_unresolved_links(operations: &[Operation<'_>], disturbances: &Disturbanc
 
     // The position of the acknowledgment of each link that has not been deleted.
     let mut links = BTreeMap::new();
+    let mut element_count = 0;
     let mut miss_count = 0;
     for operation in operations {
         let key = &operation.invocation.key;
@@ -69,7 +70,8 @@ fn find_unresolved_links(operations: &[Operation<'_>], disturbances: &Disturbanc
             break;
         }
         match operation.f() {
-            "read" if key.is_nil() => miss_count += operation.invocation.value.as_list().map_or(0, <[Value]>::len),
+            "add" => element_count += 1,
+            "read" if key.is_nil() => miss_count += element_count,
             "read" => miss_count += usize::from(links.get(key).is_some_and(|index| *index < operation.index())),
             "delete" => drop(links.remove(key)),
             _ if is_acknowledged(operation) => drop(links.insert(key, completion.index)),
@@ -95,9 +97,9 @@ fn find_missing_link(case: &Case, operations: &[Operation<'_>]) -> Option<String
         return None;
     }
 
-    let problem = format!("`links.create` did not create {missing_count} of {} links in time", case.setup.len());
+    let problem = format!("`links.create` did not create {missing_count} of {} links", case.setup.len());
     Some(match setup.iter().rev().find_map(|create| create.completion?.error.as_deref()) {
         Some(error) => format!("{problem}. The last error was: {}", sanitize(error.trim_end(), MAX_ERROR_CHARS)),
-        None => format!("{problem}. Set a longer `startup_timeout`"),
+        None => format!("{problem} in time. Set a longer `startup_timeout`"),
     })
 }

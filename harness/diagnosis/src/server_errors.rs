@@ -14,6 +14,7 @@ use netsplit_core::recording::error_kinds::ErrorKind;
 use netsplit_core::recording::{Recording, log};
 use netsplit_core::text::format_count;
 use netsplit_core::untrusted::sanitize;
+use netsplit_runtime::system::Offer;
 
 use crate::actions::{ActionOutcomes, MAX_DESCRIPTION_CHARS};
 use crate::disturbances::Disturbances;
@@ -33,7 +34,9 @@ pub(super) struct ServerError<'r> {
 
 impl ServerError<'_> {
     fn is_violation(&self, case: &Case) -> bool {
-        !is_setup(self.invocation) && (case.runs_actions() || case.recovery_settings().is_some())
+        let prepares_link =
+            case.workload.needs.contains(&Offer::Links) && self.invocation.time < Duration::from_millis(case.start_ms);
+        !is_setup(self.invocation) && !prepares_link && (case.runs_actions() || case.recovery_settings().is_some())
     }
 }
 

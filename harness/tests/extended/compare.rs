@@ -142,7 +142,7 @@ fn assert_screen_matches_oracle(out_dir: &Path, screen: &Cells) {
         assert_eq!(cell("Stale reads"), age.as_deref().unwrap_or("none"), "{system}");
 
         let has_duplicates = expected.numbers.get("aliases_duplicated").is_some_and(|count| *count > 0.0);
-        assert_eq!(cell("Alias given twice") == "if claims race", has_duplicates, "{system}");
+        assert_eq!(cell("Alias given twice").starts_with("if claims race"), has_duplicates, "{system}");
         assert_eq!(without_stop_details(cell("One host fails")), expected.cells["One host fails"], "{system}");
         for (label, column) in [("Redirect (median)", "click_p50_ms"), ("Write (median)", "write_p50_ms")] {
             assert_eq!(cell(label), format!("{} ms", expected.numbers[column]), "{system}");

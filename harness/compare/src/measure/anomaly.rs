@@ -27,6 +27,8 @@ pub const DUPLICATE_ALIAS: &str = "double-claim";
 pub(crate) const CRASH: &str = "crashed";
 /// The service did not resume after the faults had ended.
 pub(crate) const FAILED_RECOVERY: &str = "stuck";
+/// A request got a 5xx response although nothing had failed.
+pub(crate) const SERVER_ERROR: &str = "server-error";
 
 /// How an anomaly relates to the system's guarantee.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize)]

@@ -39,7 +39,7 @@ pub struct Observation {
     /// The stale reads and the lost writes.
     pub freshness: Freshness,
     pub(crate) duplicate_aliases: Tally,
-    /// The error of the first claim of an alias that failed.
+    /// The error of the first claim of an alias that failed before any fault.
     pub(crate) claim_error: Option<String>,
     pub(crate) availability: Availability,
     pub(crate) read_availability: Availability,
@@ -188,10 +188,13 @@ impl Observation {
         observation
     }
 
-    /// Discards the metrics and the findings, because the test setup is wrong.
+    /// Discards the metrics and the findings of a run with a verdict, because the test setup is wrong.
     pub(super) fn into_inconclusive(self) -> Observation {
+        if self.verdict.is_none() {
+            return self;
+        }
         Observation {
-            verdict: self.verdict.map(|_| Overall::Vacuous),
+            verdict: Some(Overall::Vacuous),
             inconclusive_reason: self.inconclusive_reason,
             ..Observation::empty(self.run, self.timeline, self.clients)
         }
@@ -241,8 +244,7 @@ impl Observation {
 
         if case.workload.name == RETARGET.name || is_attack && case.workload.name == super::attack::ALIAS_WORKLOAD {
             self.duplicate_aliases = aliases::count_duplicates(operations);
-            let mut claims = operations.iter().filter(|operation| operation.f() == "claim");
-            self.claim_error = claims.find_map(|claim| claim.completion?.error.as_deref().map(str::to_owned));
+            self.claim_error = first_claim_error(operations, &self.timeline);
         }
 
         if completed_run.shows_partition_sides() {
@@ -268,6 +270,12 @@ fn find_probed_anomalies(run: &Run, trial: &Trial, operations: &[Operation<'_>])
     let mut anomalies = anomaly::find_all(run, trial, &measure_freshness(trial, operations), &Tally::default());
     anomalies.retain(|anomaly| anomaly.name == name && anomaly.key.is_some());
     anomalies
+}
+
+fn first_claim_error(operations: &[Operation<'_>], timeline: &Timeline) -> Option<String> {
+    let first_fault_at = timeline.faults.iter().map(|(period, _)| period.start).min().unwrap_or(Duration::MAX);
+    let claims = operations.iter().filter(|operation| operation.f() == "claim").filter_map(|claim| claim.completion);
+    claims.filter(|claim| claim.time < first_fault_at).find_map(|claim| claim.error.as_deref().map(str::to_owned))
 }
 
 /// Measures the availability of one kind of request on each side of a partition.

@@ -69,7 +69,7 @@ pub fn is_shortener(compared_system: &ComparedSystem) -> bool {
     compared_system.supports(RETARGET.name)
 }
 
-/// Returns the `rate` of a real shortener that cannot keep up with the usual rate.
+/// Returns the `rate` of a real shortener that cannot keep up with the default rate.
 pub(crate) fn lower_rate(config: Option<&ProgramCluster>) -> Option<u32> {
     config?.rate.filter(|rate| *rate < DEFAULT_RATE)
 }

@@ -1,13 +1,13 @@
 //! The facts about one design. The table, the sentences and the decisions are all functions of a [`Scorecard`], so they
 //! cannot look at different runs.
 
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
 
 use netsplit_core::judge::claims::actual_claims;
 use netsplit_runtime::node::REDIS_HOST;
 use netsplit_runtime::system::{BASELINE_FAULTS, Level, Offer};
 
-use super::anomaly::{CRASH, DUPLICATE_ALIAS, FAILED_RECOVERY, LOST_WRITE, STALE_READ};
+use super::anomaly::{DUPLICATE_ALIAS, LOST_WRITE, STALE_READ};
 use super::attack::Property;
 use super::claim::{Observed, level_name};
 use super::estimate::Estimate;
@@ -64,16 +64,6 @@ pub(crate) struct Durability {
     pub(crate) needs_clocks: bool,
 }
 
-/// What went wrong in any run, apart from the values that the design returned.
-#[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
-pub(crate) struct Incidents {
-    /// Whether a node of a real program exited by itself.
-    pub(crate) has_crash: bool,
-    /// Whether the service did not resume after the faults had ended.
-    pub(crate) has_failed_recovery: bool,
-    pub(crate) has_inconclusive_run: bool,
-}
-
 /// The conditions of the measurement that the user has not chosen.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
 pub(crate) struct Defaults {
@@ -102,7 +92,9 @@ pub struct Scorecard {
     pub(crate) fault_tolerant_level: Option<Level>,
     /// Whether any run gave an alias twice, including the runs that are not counted.
     pub(crate) has_duplicate_alias: bool,
-    pub(crate) incidents: Incidents,
+    /// The names of the findings that are not about the returned values, such as a crash.
+    pub(crate) failures: BTreeSet<String>,
+    pub(crate) has_inconclusive_run: bool,
     /// The number of runs that attacked the design as the winner of a study.
     pub(crate) attack_runs: usize,
     pub(crate) guarantee: Guarantee,
@@ -142,6 +134,8 @@ impl Scorecard {
         let double_failures =
             profile.observations.iter().filter(|run| matches!(run.run.scenario, Scenario::DoubleFailure { .. }));
         let has_regions = all_regions.len() > 1;
+        let failures =
+            profile.all_anomalies().filter(|anomaly| anomaly.signature.is_some() && !anomaly.is_safety_finding());
         let durability = durability(profile);
         let staleness = staleness(profile);
         Scorecard {
@@ -156,11 +150,8 @@ impl Scorecard {
             fault_tolerant_level: compared_system.system.claim_under(&["partition", "crash"]).map(|claim| claim.level),
             has_duplicate_alias: profile.duplicate_aliases().total.hits > 0
                 || profile.observations.iter().any(|run| has_anomaly(run, DUPLICATE_ALIAS)),
-            incidents: Incidents {
-                has_crash: profile.all_anomalies().any(|anomaly| anomaly.name == CRASH),
-                has_failed_recovery: profile.all_anomalies().any(|anomaly| anomaly.name == FAILED_RECOVERY),
-                has_inconclusive_run: profile.observations.iter().any(|run| run.inconclusive_reason.is_some()),
-            },
+            failures: failures.map(|anomaly| anomaly.name.clone()).collect(),
+            has_inconclusive_run: profile.observations.iter().any(|run| run.inconclusive_reason.is_some()),
             attack_runs: profile
                 .observations
                 .iter()

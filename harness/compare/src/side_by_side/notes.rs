@@ -10,7 +10,7 @@ use super::overview;
 use super::rows::{LOST_WRITES, STALE_READS};
 use crate::bugs::BUGS;
 use crate::judge::Overall;
-use crate::measure::anomaly::{CRASH, DUPLICATE_ALIAS, FAILED_RECOVERY, LOST_WRITE, STALE_READ};
+use crate::measure::anomaly::{CRASH, DUPLICATE_ALIAS, FAILED_RECOVERY, LOST_WRITE, SERVER_ERROR, STALE_READ};
 use crate::measure::claim::Observed;
 use crate::measure::description::{LIMITS, describe_conditions};
 use crate::measure::requests::{is_shortener, lower_rate};
@@ -291,6 +291,7 @@ pub(crate) fn describe_anomaly(profile: &Profile, anomaly: &Anomaly) -> String {
         "lost-update" => "conflicting updates",
         FAILED_RECOVERY => "failure to recover",
         CRASH => "crash",
+        SERVER_ERROR => "server error",
         other => other,
     };
     let condition = match (&anomaly.run.scenario, anomaly.run.scenario.nemesis()) {

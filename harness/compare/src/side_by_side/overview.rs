@@ -70,7 +70,7 @@ pub(super) fn read_figure(cards: &[&Scorecard]) -> &'static Figure {
     if has_redirects == Some(true) { &REDIRECT_P50 } else { &READ_P50 }
 }
 
-/// Returns the designs that had a conclusive run. The others must not decide which rows the table has.
+/// Returns the designs that had a conclusive run. An unchecked design must not decide which rows the table has.
 fn checked<'c>(cards: &[&'c Scorecard]) -> impl Iterator<Item = &'c Scorecard> {
     cards.iter().copied().filter(|card| card.guarantee != Guarantee::Unchecked)
 }

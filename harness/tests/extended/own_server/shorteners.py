@@ -1,5 +1,6 @@
 """A link shortener with the habits of real ones. It is correct unless `HABITS` includes a bug."""
 
+import itertools
 import json
 import os
 import socket
@@ -16,6 +17,7 @@ journal.seek(0)
 links: dict[str, str] = dict(json.loads(line) for line in journal if line.endswith("\n"))
 has_restarted = bool(links)
 cache: dict[str, str] = {}
+write_numbers = itertools.count()
 
 
 def store(code: str, url: str) -> None:
@@ -61,6 +63,10 @@ def handle(method: str, path: str, headers: dict[str, str], body: str) -> Respon
         return 200, {}, json.dumps({"token": "secret"})
     if "login" in HABITS and headers.get("x-token") != "secret":
         return 401, {}, ""
+    if "slow-start" in HABITS and next(write_numbers) < 3:
+        return 500, {}, "no such table"
+    if "broken-update" in HABITS and method == "PUT" and next(write_numbers) % 9 == 0:
+        return 500, {}, "no such column"
     if "rate-limit" in HABITS and len(links) > 5:
         return 429, {}, ""
     if f"stuck-{method}" in HABITS and has_restarted:

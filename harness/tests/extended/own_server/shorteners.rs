@@ -86,6 +86,12 @@ fn a_config_that_does_not_fit_the_service_is_inconclusive_and_names_the_fix() {
         ),
         ("", "retarget", LINKS.replace("put = '/", "put = '/wrong/"), "check the URL of `links.update`"),
         ("", "retarget", LINKS.replace("post = '/'", "port = 81, post = '/'"), "did not create 3 of 3 links"),
+        (
+            "",
+            "set",
+            LINKS.replace("create = { post = '/'", "create = { port = 81, post = '/'"),
+            "no write was acknowledged",
+        ),
     ] {
         project(habits, &config).run_with_args(2, &format!("--workload {workload}")).assert_output_contains(fix);
     }
@@ -170,6 +176,14 @@ fn a_config_that_does_not_fit_the_service_refutes_nothing_in_a_comparison() {
     let output = compare("", &LINKS.replace("get = '/", "get = '/wrong/"));
     let cells = first_column(&output);
     assert_eq!([cells["Guarantee"], cells["Lost writes"]], ["not checked", "– (no valid run)"], "{output}");
+}
+
+#[test]
+fn a_server_error_is_a_finding_only_after_the_links_are_prepared() {
+    project("slow-start", LINKS).run_with_args(0, "--workload retarget");
+
+    let output = compare("broken-update", LINKS).split_whitespace().collect::<Vec<_>>().join(" ");
+    assert!(output.contains("returns server errors without any fault"), "{output}");
 }
 
 #[test]

@@ -7,7 +7,7 @@ use netsplit_runtime::system::Level;
 use crate::measure::Scorecard;
 use crate::measure::estimate::Estimate;
 use crate::measure::figures::{DOWNTIME, Figure, LOST_WRITES, MEAN_LATENCY, RPO, RTO, STALE_READS, WRITE_P99};
-use crate::measure::scorecard::{Defaults, Durability, Guarantee, Incidents, SHORTENER, Staleness};
+use crate::measure::scorecard::{Defaults, Durability, Guarantee, SHORTENER, Staleness};
 use crate::measure::service::Stop;
 use crate::measure::situation::Situation;
 use crate::measure::situation_table::SituationRow;
@@ -32,7 +32,8 @@ fn card(label: &str, figures: &[(Figure, f64)]) -> Scorecard {
         situations: Vec::new(),
         fault_tolerant_level: Some(Level::Linearizable),
         has_duplicate_alias: false,
-        incidents: Incidents::default(),
+        failures: [].into(),
+        has_inconclusive_run: false,
         attack_runs: 0,
         guarantee: Guarantee::Holds { name: "linearizable".into(), excluded_faults: Vec::new(), needs_clocks: false },
         durability: Durability::default(),

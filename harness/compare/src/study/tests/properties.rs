@@ -16,7 +16,7 @@ use crate::measure::figures::{
     DOWNTIME, DUPLICATE_ALIASES, FIGURES, Figure, LOST_WRITES, READ_P50, RPO, RTO, STALE_READS, Unit,
 };
 use crate::measure::follow_up::{ROUNDS, SEED_BUDGET};
-use crate::measure::scorecard::{Defaults, Durability, Guarantee, Incidents, SHORTENER, Staleness};
+use crate::measure::scorecard::{Defaults, Durability, Guarantee, SHORTENER, Staleness};
 use crate::measure::service::{Partition, Side, Stop, Stopped};
 use crate::measure::situation::Situation;
 use crate::measure::statistics::{Distribution, Ratio, fraction};
@@ -111,7 +111,8 @@ fn random_card(rng: &mut ChaCha8Rng, label: &str) -> Scorecard {
             .into(),
         fault_tolerant_level: Some(Level::Linearizable),
         has_duplicate_alias: estimates.get(&(DUPLICATE_ALIASES.key, None)).is_some_and(|share| share.value > 0.0),
-        incidents: Incidents::default(),
+        failures: [].into(),
+        has_inconclusive_run: false,
         attack_runs: 0,
         pair_stop: Stop::default(),
         regions: vec!["east".to_owned(), "west".to_owned()],
@@ -169,7 +170,7 @@ fn assert_table_agrees(card: &Scorecard) {
     let has = weaknesses(card);
     assert_eq!(!is_plain_zero(&terms::lost_writes(card).text), has["loss"], "{card:?}");
     assert_eq!(!terms::stale_reads(card).text.starts_with("none"), has["staleness"], "{card:?}");
-    assert_eq!(terms::duplicate_aliases(card).text == "if claims race", has["duplicates"], "{card:?}");
+    assert_eq!(terms::duplicate_aliases(card).text.starts_with("if claims race"), has["duplicates"], "{card:?}");
     assert_eq!(terms::partition(card).text != "all clients", has["partition"], "{card:?}");
     for (cell, figure) in [(terms::host_failure(card), DOWNTIME), (terms::region_failure(card), RTO)] {
         let ms = card.value(&figure).unwrap();
