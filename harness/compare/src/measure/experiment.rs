@@ -284,8 +284,9 @@ impl Experiment {
         let mut observations = self.observe_all(&self.runs, 0, jobs, save)?;
 
         // A fault can hide the symptoms of a wrong setup, which would then look like anomalies.
-        let healthy_runs = observations.iter().filter(|observation| observation.run.scenario == Scenario::NoFaults);
-        if healthy_runs.map(|observation| observation.inconclusive_reason.is_some()).min() == Some(true) {
+        let healthy_runs: Vec<&Observation> =
+            observations.iter().filter(|observation| observation.run.scenario == Scenario::NoFaults).collect();
+        if !healthy_runs.is_empty() && healthy_runs.iter().all(|run| run.inconclusive_reason.is_some()) {
             observations = observations.into_iter().map(Observation::into_inconclusive).collect();
         }
 

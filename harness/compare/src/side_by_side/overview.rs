@@ -66,8 +66,8 @@ fn common<T: PartialEq>(cards: &[&Scorecard], value: fn(&Scorecard) -> T) -> Opt
 
 /// Returns the latency of a redirect if all measured designs have one, and otherwise that of a plain read.
 pub(super) fn read_figure(cards: &[&Scorecard]) -> &'static Figure {
-    let has_redirects = checked(cards).map(|card| card.value(&REDIRECT_P50).is_some()).min();
-    if has_redirects == Some(true) { &REDIRECT_P50 } else { &READ_P50 }
+    let has_redirect = |card: &Scorecard| card.value(&REDIRECT_P50).is_some();
+    if checked(cards).next().is_some() && checked(cards).all(has_redirect) { &REDIRECT_P50 } else { &READ_P50 }
 }
 
 /// Returns the designs that had a conclusive run. An unchecked design must not decide which rows the table has.

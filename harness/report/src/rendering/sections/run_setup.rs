@@ -50,7 +50,6 @@ pub(crate) fn blocks(context: &ReportContext<'_>) -> Vec<Block> {
     blocks
 }
 
-/// Returns a table of the run's settings and size.
 /// Describes the workload, including the claims that a comparison adds to `retarget`.
 fn describe_workload(context: &ReportContext<'_>) -> String {
     let workload = context.case.workload;
@@ -59,6 +58,7 @@ fn describe_workload(context: &ReportContext<'_>) -> String {
     format!("{}: {}{}", workload.name, workload.about, if has_added_claims { ", and claim new aliases" } else { "" })
 }
 
+/// Returns a table of the run's settings and size.
 fn setup_table(context: &ReportContext<'_>) -> CaptionedTable {
     let (case, results) = (context.case, context.results);
     let effective_count = results.effects.iter().filter(|effect| effect.is_effective()).count();
