@@ -211,6 +211,15 @@ fn a_shortener_without_updates_gets_a_column_that_explains_its_gaps() {
 }
 
 #[test]
+fn a_comparison_warns_that_a_local_network_favors_its_column() {
+    let warning = "its services are only 0.1 ms apart";
+    for is_local in [false, true] {
+        let output = compare("", &format!("local_network = {is_local}\n{LINKS}"));
+        assert_eq!(output.contains(warning), is_local, "{output}");
+    }
+}
+
+#[test]
 fn a_title_names_the_column_that_did_not_get_a_fault() {
     let actions = "[actions.add]\npost = '/'\njson.url = 'https://example.com/'\ncapture.code = '/code'";
     let project = project("", actions);
