@@ -425,9 +425,11 @@ pub(super) fn ignores_nil_reads(model: &str, init: Option<&str>) -> bool {
 
 /// Counts the reads that returned nil. Returns `None` if there are none.
 pub(super) fn ignored_nil_reads(history: &History) -> Option<Assumption> {
-    // A nil read is a bare nil, a `[key nil]` tuple, or a read step in a transaction.
-    let is_nil_step =
-        |step: &Value| matches!(step.as_list(), Some([f, _, Value::Nil]) if matches!(f.as_text(), Some("read" | "r")));
+    // A nil read is a bare nil, a `[key nil]` tuple, or a transaction's read step whose value is nil or missing.
+    let is_nil_step = |step: &Value| match step.as_list() {
+        Some([f, _] | [f, _, Value::Nil]) => matches!(f.as_text(), Some("read" | "r")),
+        _ => false,
+    };
     let returned_nil = |event: &Event| match event.value.as_list() {
         None => event.value.is_nil(),
         Some([_, Value::Nil]) => true,

@@ -65,7 +65,7 @@ const CASES: &[(&[&str], &str, IsLegal)] = &[
         &["multi-register"],
         "txn [[write x 1] [write y 2]]; txn [[read x nil] [write y 3]] -> [[read x 1] [write y 3]]; \
          txn [[read y nil]] -> [[read y 3]]",
-        is_unchanged,
+        is_unchanged_or_unknown,
     ),
     (
         &["rw-register/strict-serializable", "rw-register(session)/serializable"],
@@ -81,6 +81,19 @@ const CASES: &[(&[&str], &str, IsLegal)] = &[
 
 fn is_unchanged(damaged: &[Value], original: &[Value]) -> bool {
     damaged == original
+}
+
+/// In `multi-register`, a read step without a value has an unknown result, which is always legal.
+fn is_unchanged_or_unknown(damaged: &[Value], original: &[Value]) -> bool {
+    let steps = |results: &[Value]| results.iter().filter_map(Value::as_list).flatten().cloned().collect::<Vec<_>>();
+    let is_legal = |(step, original): (&Value, &Value)| match (step.as_list(), original.as_list()) {
+        (Some([f, key]), Some([original_f, original_key, _])) => {
+            f.as_text() == Some("read") && (f, key) == (original_f, original_key)
+        }
+        _ => step == original,
+    };
+    let (damaged, original) = (steps(damaged), steps(original));
+    damaged.len() == original.len() && damaged.iter().zip(&original).all(is_legal)
 }
 
 /// Any number other than 0 acknowledges a conditional write.

@@ -70,10 +70,12 @@ pub(super) fn has_value(value: &Value) -> bool {
     }
 }
 
-/// Returns the last item of each step that has one of `names`.
+/// Returns the value of each step that has one of `names`. The value follows the key, except in a poll, which has no key.
 fn step_values<'v>(steps: &'v Value, names: &'v [&str]) -> impl Iterator<Item = &'v Value> {
-    steps.as_list().unwrap_or_default().iter().filter_map(|step| match step.as_list()? {
-        [name, .., value] if names.contains(&name.as_text()?) => Some(value),
-        _ => None,
+    steps.as_list().unwrap_or_default().iter().filter_map(|step| {
+        let (name, arguments) = step.as_list()?.split_first()?;
+        let name = name.as_text().filter(|name| names.contains(name))?;
+        let values = if name == "poll" { arguments } else { arguments.get(1..)? };
+        values.last()
     })
 }

@@ -104,6 +104,19 @@ fn reports_the_number_of_ignored_nil_reads() {
 }
 
 #[test]
+fn a_read_step_without_a_value_is_checked_like_a_read_of_nil() {
+    let write = "0 invoke txn [[:w :x 1]];0 ok txn [[:w :x 1]]";
+    let read = |step: &str| format!("0 invoke txn [[:r :x nil]];0 ok txn [{step}]");
+    let unknown_write = "1 invoke txn [[:w :x 1]];1 info txn [[:w :x 1]]";
+    for model in ["multi-register", "rw-register"] {
+        for start in [write.to_owned(), format!("{write};{}", read("[:r :x 1]")), unknown_write.to_owned()] {
+            let output = |step| check_output(model, None, edn_history(&format!("{start};{}", read(step))).as_bytes());
+            assert_eq!(output("[:r :x]"), output("[:r :x nil]"), "{model}: {start}");
+        }
+    }
+}
+
+#[test]
 fn a_duplicate_element_is_not_reported_as_a_cycle() {
     let template = "0 invoke txn [[:append 0 1]];0 ok txn [[:append 0 1]];0 invoke txn [[:append 0 2]];0 ok txn [[:append 0 2]];\
                 0 invoke txn [[:r 0 nil]];0 ok txn [[:r 0 SEEN]]";
