@@ -79,3 +79,21 @@ fn step_values<'v>(steps: &'v Value, names: &'v [&str]) -> impl Iterator<Item = 
         values.last()
     })
 }
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+    use crate::history::notation::parse_history;
+
+    #[test]
+    fn only_a_returned_value_shows_that_an_unknown_write_took_effect() {
+        for (step, expected) in
+            [("[r x 1]", None), ("[r x nil]", Some("no write succeeded")), ("[r x]", Some("no write succeeded"))]
+        {
+            let history = parse_history(&format!(
+                "1 invoke txn [[w x 1]]\n1 info txn [[w x 1]]\n0 invoke txn [[r x nil]]\n0 ok txn [{step}]"
+            ));
+            assert_eq!(missing_writes(&Interpretation::new("rw-register", None, &history)), expected, "{step}");
+        }
+    }
+}
