@@ -241,17 +241,25 @@ pub(super) fn resolve_registry(
 ) -> Result<Registry, CliError> {
     let Some(file) = config_file else {
         let builtin_server = registry.builtin_servers().iter().find(|server| Some(server.name) == system_name);
-        return Ok(builtin_server.map_or_else(
-            || registry.clone(),
-            |server| registry.with_cluster(&server.cluster().with_default_date(&date::today())),
-        ));
+        return Ok(match builtin_server {
+            Some(server) => registry.with_cluster(&server.cluster().with_default_date(&default_date()?)),
+            None => registry.clone(),
+        });
     };
     let (config_file, warnings) = programs::read_config(file)?;
     for warning in warnings {
         super::output::print_progress(&format!("note: {warning}"));
     }
     config_file.allow();
-    Ok(registry.with_cluster(&config_file.with_default_date(&date::today())))
+    Ok(registry.with_cluster(&config_file.with_default_date(&default_date()?)))
+}
+
+/// Returns the date on which real programs start if neither `--date` nor their config sets one.
+fn default_date() -> Result<String, CliError> {
+    let Some(value) = std::env::var_os("NETSPLIT_DATE").filter(|value| !value.is_empty()) else {
+        return Ok(date::today());
+    };
+    parse_date(&value.to_string_lossy()).map_err(|problem| CliError::usage(format!("NETSPLIT_DATE: {problem}")))
 }
 
 /// Describes how the operations of a plan with setup actions are divided. The history has the operations of all phases,
@@ -264,7 +272,7 @@ fn describe_action_phases(plan: &Plan) -> Option<String> {
     })
 }
 
-/// Validates the value of `--date`.
+/// Validates the value of `--date` or `NETSPLIT_DATE`.
 fn parse_date(text: &str) -> Result<String, String> {
     date::parse_date(text).map(|_| text.to_owned())
 }

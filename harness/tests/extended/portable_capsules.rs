@@ -11,7 +11,7 @@ use std::process::Command;
 use serde_json::Value;
 use tempfile::TempDir;
 
-use crate::program::{CommandOutput, NETSPLIT_BINARY, run_expecting_exit, run_to_completion};
+use crate::program::{CommandOutput, NETSPLIT_BINARY, START_DATE, run_expecting_exit, run_to_completion};
 
 const SOURCES: &str = concat!(env!("CARGO_MANIFEST_DIR"), "/tests/extended/portable_capsules");
 
@@ -57,6 +57,7 @@ impl Machine {
             .args(["-ec", script])
             .current_dir(self.path(dir))
             .env("SOURCES", SOURCES)
+            .env("NETSPLIT_DATE", START_DATE)
             .env("BINARY", NETSPLIT_BINARY);
         let output = run_to_completion(&mut command);
         assert_eq!(

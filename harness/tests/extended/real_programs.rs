@@ -129,8 +129,8 @@ fn postgres_standby_serves_stale_reads() {
 
 #[test]
 fn etcd_is_linearizable_and_its_serializable_reads_are_stale() {
-    assert_exit_code("etcd", "--nemesis partition --seed 0", 0);
-    assert_exit_code("etcd-serializable", "--nemesis partition --seed 0", 1);
+    assert_exit_code("etcd", "--nemesis partition --seed 0..2", 0);
+    assert_exit_code("etcd-serializable", "--nemesis partition --seed 0..2", 1);
 }
 
 #[test]

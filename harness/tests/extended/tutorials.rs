@@ -22,7 +22,7 @@ use std::{env, fs};
 use tempfile::TempDir;
 
 use crate::markdown::{Page, manual_directory, manual_pages, repo_root};
-use crate::program::{CommandOutput, NETSPLIT_BINARY, run_to_completion};
+use crate::program::{CommandOutput, NETSPLIT_BINARY, START_DATE, run_to_completion};
 
 /// A simulated shell session that keeps its working directory between commands.
 struct Shell {
@@ -47,6 +47,7 @@ impl Shell {
         let mut command = Command::new("sh");
         command.args(["-ec", &format!("trap 'pwd >\"$0\"' EXIT\n{script}")]).arg(&saved_cwd_file);
         command.env("PATH", env::join_paths(search_path).expect("the PATH is valid")).env("NETSPLIT_SRC", repo_root());
+        command.env("NETSPLIT_DATE", START_DATE);
         let output = run_to_completion(command.env("XDG_STATE_HOME", self.root.path()).current_dir(&self.working_dir));
         self.working_dir = fs::read_to_string(saved_cwd_file).expect("the shell saved its directory").trim_end().into();
         output

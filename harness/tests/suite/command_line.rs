@@ -17,6 +17,19 @@ fn old_and_new_spellings_give_the_same_plan() {
 }
 
 #[test]
+fn the_environment_sets_the_date_unless_a_flag_does() {
+    let print_plan = |exit_code: i32, date: &str, flags: &[&str]| {
+        let mut command = netsplit();
+        command.args(["plan", "examples/python-store/", "--nemesis", "none"]).args(flags).env("NETSPLIT_DATE", date);
+        run_expecting_exit(exit_code, command.current_dir(env!("CARGO_MANIFEST_DIR"))).combined_output()
+    };
+    let plan = print_plan(0, "2020-02-03", &[]);
+    assert!(plan.contains(" --date 2020-02-03 "), "{plan}");
+    assert_eq!(print_plan(0, "2021-04-05", &["--date", "2020-02-03"]), plan);
+    assert!(print_plan(64, "Monday", &[]).contains("NETSPLIT_DATE: `Monday` is not a valid date"));
+}
+
+#[test]
 fn a_positional_path_is_a_config_file() {
     let print_plan = |target: &str| run_netsplit(0, &format!("plan {target} --nemesis none --date 2027-03-01"));
     let expected_plan = print_plan("--cluster examples/python-store/netsplit.toml");

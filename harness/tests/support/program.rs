@@ -5,9 +5,14 @@ use std::process::Command;
 /// The path of the `netsplit` binary that Cargo built.
 pub(crate) const NETSPLIT_BINARY: &str = env!("CARGO_BIN_EXE_netsplit");
 
+/// The value of `NETSPLIT_DATE` in tests. Without it, a seed would give real programs a different run every day.
+pub(crate) const START_DATE: &str = "2027-01-02";
+
 /// Returns a command that runs the `netsplit` binary, with no arguments.
 pub(crate) fn netsplit() -> Command {
-    Command::new(NETSPLIT_BINARY)
+    let mut command = Command::new(NETSPLIT_BINARY);
+    command.env("NETSPLIT_DATE", START_DATE);
+    command
 }
 
 /// The exit code and the output of a finished command.

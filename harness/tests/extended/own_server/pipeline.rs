@@ -6,7 +6,7 @@ use std::process::Command;
 use serde_json::Value as Json;
 
 use super::Project;
-use crate::program::run_expecting_exit;
+use crate::program::{START_DATE, run_expecting_exit};
 
 const CONFIG: &str = "compose = 'compose.yaml'
 startup_timeout = '500ms'
@@ -55,6 +55,7 @@ fn job(project: &Project, exit_code: i32, script: &str) -> String {
     shell.args(["-ec", &format!("PATH=$PWD/.netsplit/tools/bin:$PATH; {script}")]).current_dir(project.0.path());
     shell.env_clear().env("PATH", std::env::var_os("PATH").unwrap_or_default()).env("HOME", machine.path());
     shell.env("BINARY", env!("CARGO_BIN_EXE_netsplit")).env("NETSPLIT_SEED_COUNT", "1");
+    shell.env("NETSPLIT_DATE", START_DATE);
     run_expecting_exit(exit_code, &mut shell).combined_output()
 }
 
