@@ -26,6 +26,7 @@
 //! | [`judge`] | Checking a history against a named model, and inferring which models fit a history |
 //! | [`models`] | Sequential specifications, such as register, queue and stack |
 //! | [`linearizable`] | Linearizability checking for any of these models, with several engines |
+//! | [`lost_writes`], [`stale_reads`], [`double_claims`] | The anomalies that clients notice, found in the [`data`] of a history |
 //! | [`registers`] | Weaker models for registers: sequential, causal, session guarantees, timeline and eventual |
 //! | [`txn`] | Transaction isolation based on Adya and Elle, and the bank, long fork and causal reverse tests |
 //! | [`objects`] | Specialized checkers for sets, queues, counters, logs, locks and leaders |
@@ -41,6 +42,10 @@
 mod collect_map;
 mod compat;
 #[doc(hidden)]
+pub mod data;
+#[doc(hidden)]
+pub mod double_claims;
+#[doc(hidden)]
 pub mod escape;
 mod excerpt;
 #[doc(hidden)]
@@ -51,10 +56,14 @@ pub mod history;
 pub mod judge;
 mod limits;
 pub mod linearizable;
+#[doc(hidden)]
+pub mod lost_writes;
 pub mod models;
 pub mod objects;
 pub mod registers;
 mod sort;
+#[doc(hidden)]
+pub mod stale_reads;
 pub mod txn;
 pub mod verdict;
 

@@ -8,6 +8,7 @@ use serde::{Deserialize, Serialize};
 
 #[doc(hidden)]
 pub use crate::compat::in_verdict::*;
+use crate::data::DataType;
 use crate::finding::Finding;
 use crate::linearizable::Engine;
 use crate::{CompactHistory, History, Limits};
@@ -180,6 +181,12 @@ pub trait Checker: Send + Sync {
     /// about linearizability, or if the `porcupine` feature is off.
     #[doc(hidden)]
     fn cross_check(&self, _history: &History, _verdict: &Verdict) -> Option<CrossCheck> {
+        None
+    }
+
+    /// Returns what the checker takes the operations to mean, if their writes are meant to last.
+    #[doc(hidden)]
+    fn data_type(&self) -> Option<DataType> {
         None
     }
 

@@ -23,6 +23,7 @@
 mod context;
 pub(crate) mod data;
 pub(crate) mod locks;
+mod losses;
 pub(crate) mod order;
 pub(crate) mod processes;
 pub(crate) mod registers;

@@ -20,11 +20,11 @@ pub(crate) enum ReplicaAnomaly {
     WronglyRejected { write: u64, current: Value },
 }
 
-fn format_nullable_value(value: &Value) -> String {
+pub(super) fn format_nullable_value(value: &Value) -> String {
     if value.is_nil() { "no value".to_owned() } else { format_value(value) }
 }
 
-fn describe_effect(object: &str, value: &Value) -> String {
+pub(super) fn describe_effect(object: &str, value: &Value) -> String {
     if value.is_nil() { format!("deleted {object}") } else { format!("set {object} to {}", format_value(value)) }
 }
 

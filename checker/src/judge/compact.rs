@@ -60,6 +60,10 @@ fn needs_interpretation(model: &str, init: Option<&str>, history: &CompactHistor
             history.kind(*position) == Some(kind) && Some(history.op_name_id(*position)) == op_name_id
         })
     };
+    if *verdict == Verdict::VALID && positions(Kind::Ok, "read").next().is_none() {
+        return true;
+    }
+
     let is_list = |position: usize| history.cells.is_list(history.value(position));
     if model.starts_with("set") {
         return positions(Kind::Ok, "read").any(|position| !is_list(position) && history.value(position) != NIL);

@@ -19,6 +19,8 @@ mod vacuity;
 use std::borrow::Cow;
 use std::collections::BTreeMap;
 
+#[doc(hidden)]
+pub use self::vacuity::missing_reads;
 use crate::collect_map::CollectMap;
 use crate::formats::spreadsheet::is_truncated_number;
 use crate::linearizable::{self, Options, UnknownModel};

@@ -1,9 +1,9 @@
-//! Finds histories in which nothing was written. Reads of an object that never changed agree with every model, so such
+//! Finds histories in which nothing was written or read. Reads of an object that never changed agree with every model, so such
 //! a history shows nothing about the system.
 
 use super::inference::{self, is_counter_update, returns_value};
 use super::{Interpretation, parse_initial_value};
-use crate::{Operation, Outcome, Value};
+use crate::{Event, History, Kind, Operation, Outcome, Value};
 
 /// The operations that store their argument.
 const VALUE_WRITES: [&str; 13] =
@@ -57,6 +57,20 @@ pub(super) fn missing_writes(interpretation: &Interpretation<'_>) -> Option<&'st
         return None;
     }
     Some(if writes.next().is_some() { "no write succeeded" } else { "no operation wrote a value" })
+}
+
+/// Returns a warning if the history writes values, but no read of them completed.
+#[doc(hidden)]
+pub fn missing_reads(history: &History) -> Option<&'static str> {
+    let has_read = history.events.iter().any(|event| event.kind == Kind::Ok && returns_value(&event.f));
+    let needs_read = |event: &Event| {
+        returns_value(&event.f)
+            || VALUE_WRITES.contains(&&*event.f)
+            || matches!(&*event.f, "delete")
+            || is_counter_update(&event.f)
+    };
+    let mut invocations = history.events.iter().filter(|event| event.kind == Kind::Invoke);
+    (!has_read && invocations.all(needs_read)).then_some("no read completed, so a lost write would go unnoticed")
 }
 
 /// Returns whether `value` holds anything but nil and empty strings.

@@ -9,6 +9,7 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
+use crate::data::DataType;
 use crate::finding::data::{CounterAnomaly, Updates};
 use crate::finding::{Finding, append_findings};
 use crate::history::Operation;
@@ -257,6 +258,10 @@ impl Counter {
 impl Checker for Counter {
     fn name(&self) -> &'static str {
         "counter"
+    }
+
+    fn data_type(&self) -> Option<DataType> {
+        Some(DataType::Counter)
     }
 
     /// A read outside its bounds refutes linearizability, but reads within their bounds do not prove it.

@@ -12,6 +12,7 @@
 
 use std::collections::BTreeMap;
 
+use crate::data::DataType;
 use crate::finding::locks::{IndexedToken, LockAnomaly};
 use crate::finding::{Finding, append_findings};
 use crate::history::{Operation, PairingError};
@@ -184,6 +185,10 @@ fn build_finding(anomaly_name: &str, anomaly: LockAnomaly, key: &Value, ops: &[&
 impl Checker for Fencing {
     fn name(&self) -> &'static str {
         "fencing"
+    }
+
+    fn data_type(&self) -> Option<DataType> {
+        Some(DataType::Register)
     }
 
     fn check(&self, history: &History) -> Verdict {

@@ -7,6 +7,7 @@
 
 use std::collections::BTreeSet;
 
+use crate::data::DataType;
 use crate::finding::Finding;
 use crate::history::Operation;
 use crate::objects::counter::{Counter, update_amount};
@@ -33,6 +34,10 @@ fn last_update_position(operations: &[Operation<'_>]) -> Option<usize> {
 impl Checker for PnCounter {
     fn name(&self) -> &'static str {
         "pn-counter"
+    }
+
+    fn data_type(&self) -> Option<DataType> {
+        Some(DataType::Counter)
     }
 
     fn check(&self, history: &History) -> Verdict {

@@ -11,6 +11,7 @@ use std::time::Duration;
 
 use serde::{Deserialize, Serialize};
 
+use crate::data::DataType;
 use crate::finding::data::{SetAnomaly, SetProblem};
 use crate::finding::{Finding, append_findings};
 use crate::history::{Events, Operation, OperationScratch, PairingError, Span, operation_spans};
@@ -361,6 +362,10 @@ impl Report {
 impl Checker for SetFull {
     fn name(&self) -> &'static str {
         "set-full"
+    }
+
+    fn data_type(&self) -> Option<DataType> {
+        Some(DataType::Set)
     }
 
     fn check(&self, history: &History) -> Verdict {

@@ -10,10 +10,12 @@
 use std::collections::BTreeMap;
 use std::time::Duration;
 
+use crate::data::DataType;
 use crate::finding::replicas::ReplicaAnomaly;
 use crate::finding::{Finding, append_findings};
+use crate::models::RegisterSpec;
 use crate::registers::access::{Access, decode_accesses};
-use crate::{Checker, Evidence, History, Outcome, Value, Verdict};
+use crate::{Checker, Evidence, History, Linearizable, Outcome, Value, Verdict};
 
 /// The maximum number of impossible responses that are reported.
 const MAX_REPORTED_RESPONSES: usize = 8;
@@ -57,6 +59,10 @@ impl Checker for Eventual {
         "eventual"
     }
 
+    fn data_type(&self) -> Option<DataType> {
+        (!self.ephemeral && self.initial.is_nil()).then_some(DataType::Register)
+    }
+
     fn check(&self, history: &History) -> Verdict {
         self.check_with_findings(history, &mut Vec::new())
     }
@@ -71,12 +77,18 @@ impl Checker for Eventual {
             accesses_by_key.entry(access.key).or_default().push(access);
         }
         let mut first_reads: BTreeMap<&Value, (u64, &Value)> = BTreeMap::new();
+        let mut late_writes: BTreeMap<&Value, bool> = BTreeMap::new();
         let mut violations = self.find_impossible_responses(&accesses);
         for read in accesses.iter().filter(|access| access.index >= self.settled_from) {
             let Some(observed_value) = read.observed_value() else { continue };
             let (first_index, first_value) = *first_reads.entry(read.key).or_insert((read.index, observed_value));
             let read_index = read.index;
             if first_value != observed_value {
+                let is_late = || self.has_late_write(history, &accesses_by_key[read.key]);
+                if *late_writes.entry(read.key).or_insert_with(is_late) {
+                    continue;
+                }
+
                 let find_write = |value| find_acknowledged_write(&accesses, read.key, value);
                 // The search scans the whole history, so it is limited to the first violations.
                 let writes = (violations.len() < MAX_REPORTED_RESPONSES)
@@ -111,6 +123,19 @@ fn find_acknowledged_write(accesses: &[Access<'_>], key: &Value, value: &Value) 
 }
 
 impl Eventual {
+    /// Returns whether an unfinished write explains why the final reads of a key differ. Such a write may take effect
+    /// between two reads, even on a single copy of the data.
+    fn has_late_write(&self, history: &History, accesses: &[&Access<'_>]) -> bool {
+        let is_unfinished =
+            |write: &Access<'_>| write.is_pending() || write.completion_index >= Some(self.settled_from);
+        if !accesses.iter().any(|access| access.written_value().is_some() && is_unfinished(access)) {
+            return false;
+        }
+
+        let events = history.events.iter().filter(|event| event.key == *accesses[0].key).cloned().collect();
+        Linearizable::new(RegisterSpec::new(self.initial.clone())).check(&History { events }) == Verdict::VALID
+    }
+
     /// Finds responses that no order of updates can explain, regardless of the quiet period. A replica may be stale,
     /// but it must not return a value whose write has not been invoked, or refuse a request without cause.
     fn find_impossible_responses(&self, accesses: &[Access<'_>]) -> Vec<Finding> {

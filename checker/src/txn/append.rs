@@ -11,6 +11,7 @@ use super::graph::{GraphBuilder, PROCESS, REALTIME, RW, Traversal, WR, WW};
 use super::model::{Model, Scope};
 use super::observations::Observations;
 use crate::collect_map::CollectMap;
+use crate::data::DataType;
 use crate::finding::Finding;
 use crate::finding::transactions::TransactionAnomaly;
 use crate::{Checker, Evidence, History, Value, Verdict};
@@ -31,6 +32,10 @@ impl Default for ListAppend {
 impl Checker for ListAppend {
     fn name(&self) -> &'static str {
         "list-append"
+    }
+
+    fn data_type(&self) -> Option<DataType> {
+        Some(DataType::List)
     }
 
     fn check(&self, history: &History) -> Verdict {

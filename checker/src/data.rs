@@ -1,0 +1,234 @@
+//! Decodes a history into the reads and writes of each key. [`lost_writes`](crate::lost_writes),
+//! [`stale_reads`](crate::stale_reads) and [`double_claims`](crate::double_claims) share this form.
+//!
+//! Every time in these modules is a position in the history.
+
+use std::collections::{BTreeMap, BTreeSet};
+
+use crate::models::register::CLEAR_OPERATION;
+use crate::objects::counter::update_amount;
+use crate::{Operation, Outcome, Value};
+
+/// What the operations of a workload mean.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+#[non_exhaustive]
+pub enum DataType {
+    /// Each key holds one value, such as the URL of a link. It is created, claimed, updated and deleted.
+    Register,
+    /// Each key holds a sum, such as a number of clicks or pings.
+    Counter,
+    /// Each key holds the elements that were added to it.
+    Set,
+    /// Each key holds the elements that transactions appended to it.
+    List,
+}
+
+/// The reads and writes of a history, by key.
+pub struct Data<'h> {
+    pub(crate) kind: DataType,
+    pub(crate) objects: BTreeMap<&'h Value, Object<'h>>,
+}
+
+/// The operations on one key, in the order of their invocations.
+#[derive(Default)]
+pub(crate) struct Object<'h> {
+    pub(crate) reads: Vec<Read<'h>>,
+    pub(crate) writes: Vec<Write<'h>>,
+    /// The number of claims, with any outcome.
+    pub(crate) claim_count: usize,
+    /// The positions in `writes` of each value of a register.
+    writes_by_value: BTreeMap<&'h Value, Vec<usize>>,
+}
+
+/// A successful read.
+pub(crate) struct Read<'h> {
+    pub(crate) operation: Operation<'h>,
+    pub(crate) value: &'h Value,
+    /// Whether the read began after the faults had ended and the nodes had had time to agree.
+    pub(crate) is_settled: bool,
+}
+
+/// A write that may have taken effect.
+pub(crate) struct Write<'h> {
+    pub(crate) operation: Operation<'h>,
+    /// The new value or element. A delete writes nil.
+    pub(crate) value: &'h Value,
+    /// The value that a conditional write must find. A create and a claim must find nil.
+    pub(crate) expected: Option<&'h Value>,
+    pub(crate) began_at: usize,
+    pub(crate) acknowledged_at: Option<usize>,
+    /// The time at which the write was acknowledged or read, or [`NEVER`]. A write that begins later is newer.
+    pub(crate) known_at: usize,
+}
+
+pub(crate) const NEVER: usize = usize::MAX;
+
+/// Returns whether the system confirmed that a write took effect.
+pub fn is_acknowledged(write: &Operation<'_>) -> bool {
+    matches!(write.outcome(), Outcome::Ok(response) if response.as_refused().is_none())
+}
+
+impl<'h> Data<'h> {
+    /// Decodes `operations`, and ignores those that do not belong to the data type. The final reads begin at the history
+    /// index `settled_from`.
+    pub fn new(kind: DataType, operations: &[Operation<'h>], settled_from: u64) -> Data<'h> {
+        let mut data = Data { kind, objects: BTreeMap::new() };
+        for &operation in operations {
+            let is_settled = operation.index() >= settled_from;
+            if kind == DataType::List {
+                data.add_transaction(operation, is_settled);
+            } else {
+                data.objects.entry(&operation.invocation.key).or_default().add(kind, operation, is_settled);
+            }
+        }
+
+        if kind == DataType::Register {
+            for object in data.objects.values_mut() {
+                object.index_values();
+                object.note_first_reads();
+            }
+        }
+        data
+    }
+
+    /// Returns the acknowledged writes. Creating an existing link again is not a write.
+    pub fn acknowledged_writes(&self) -> impl Iterator<Item = Operation<'h>> {
+        self.objects.values().flat_map(Object::acknowledged_writes).map(|write| write.operation)
+    }
+
+    fn add_transaction(&mut self, operation: Operation<'h>, is_settled: bool) {
+        for (key, element) in transaction_steps(&operation.invocation.value, "append") {
+            self.objects.entry(key).or_default().add_write(operation, element, None);
+        }
+
+        let Outcome::Ok(response) = operation.outcome() else { return };
+        for (key, value) in transaction_steps(response, "r") {
+            self.objects.entry(key).or_default().reads.push(Read { operation, value, is_settled });
+        }
+    }
+}
+
+/// Returns the key and the value of each step of `transaction` that has the given function.
+pub fn transaction_steps<'v>(
+    transaction: &'v Value,
+    function: &'static str,
+) -> impl Iterator<Item = (&'v Value, &'v Value)> {
+    transaction.as_list().unwrap_or_default().iter().filter_map(move |step| match step.as_list()? {
+        [name, key, value] if name.as_text() == Some(function) => Some((key, value)),
+        _ => None,
+    })
+}
+
+impl<'h> Object<'h> {
+    fn add(&mut self, kind: DataType, operation: Operation<'h>, is_settled: bool) {
+        let argument = &operation.invocation.value;
+        self.claim_count += usize::from(operation.f() == "claim");
+
+        match (kind, operation.f()) {
+            (_, "read") => {
+                if let Outcome::Ok(value) = operation.outcome() {
+                    self.reads.push(Read { operation, value: value.as_refused().unwrap_or(value), is_settled });
+                }
+            }
+            (DataType::Register, "write" | "retarget") | (DataType::Set, "add") => {
+                self.add_write(operation, argument, None);
+            }
+            (DataType::Register, "create" | "claim") => self.add_write(operation, argument, Some(&Value::Nil)),
+            (DataType::Register, "delete" | CLEAR_OPERATION) => self.add_write(operation, &Value::Nil, None),
+            (DataType::Register, "cas") => {
+                if let Some([old, new]) = argument.as_list() {
+                    self.add_write(operation, new, Some(old));
+                }
+            }
+            (DataType::Counter, _) if update_amount(&operation).is_some() => self.add_write(operation, argument, None),
+            _ => {}
+        }
+    }
+
+    fn add_write(&mut self, operation: Operation<'h>, value: &'h Value, expected: Option<&'h Value>) {
+        let acknowledged_at = if is_acknowledged(&operation) { operation.completed_at } else { None };
+        if acknowledged_at.is_some() || operation.outcome() == Outcome::Info {
+            let known_at = acknowledged_at.unwrap_or(NEVER);
+            let began_at = operation.invoked_at;
+            self.writes.push(Write { operation, value, expected, began_at, acknowledged_at, known_at });
+        }
+    }
+
+    /// Groups the writes by value. A create also succeeds if it finds its own value, so the creates of a link are one
+    /// write, unless the link can be deleted between them.
+    fn index_values(&mut self) {
+        let has_deletes = self.writes.iter().any(|write| write.value.is_nil());
+        let mut first_creates = BTreeMap::new();
+
+        for write in std::mem::take(&mut self.writes) {
+            let mut position = self.writes.len();
+            if write.operation.f() == "create" && !has_deletes {
+                position = *first_creates.entry(write.value).or_insert(position);
+            }
+
+            match self.writes.get_mut(position) {
+                Some(first) if write.known_at < first.known_at => *first = Write { began_at: first.began_at, ..write },
+                Some(_) => {}
+                None => {
+                    self.writes_by_value.entry(write.value).or_default().push(position);
+                    self.writes.push(write);
+                }
+            }
+        }
+    }
+
+    /// A read proves that the only write of its value has taken effect. Nil is also the initial value.
+    fn note_first_reads(&mut self) {
+        for read in self.reads.iter().filter(|read| !read.value.is_nil()) {
+            if let Some(&[position]) = self.writes_by_value.get(read.value).map(Vec::as_slice) {
+                let write = &mut self.writes[position];
+                write.known_at = write.known_at.min(read.completed_at());
+            }
+        }
+    }
+
+    pub(crate) fn writes_of(&self, value: &Value) -> impl Iterator<Item = &Write<'h>> + use<'_, 'h> {
+        self.writes_by_value.get(value).into_iter().flatten().map(|&position| &self.writes[position])
+    }
+
+    pub(crate) fn acknowledged_writes(&self) -> impl Iterator<Item = &Write<'h>> {
+        self.writes.iter().filter(|write| write.acknowledged_at.is_some())
+    }
+
+    /// Returns the last settled read at each node. If the history names no nodes, each process stands for a node.
+    pub(crate) fn final_reads(&self) -> Vec<&Read<'h>> {
+        let mut readers = BTreeSet::new();
+        let mut reads: Vec<&Read<'h>> = self.reads.iter().rev().filter(|read| read.is_settled).collect();
+        reads.retain(|Read { operation, .. }| {
+            readers.insert(operation.invocation.node.as_deref().ok_or(operation.process()))
+        });
+        reads.reverse();
+        reads
+    }
+
+    /// Maps the time of each acknowledged increment to the lowest value that the counter can have from then on.
+    pub(crate) fn lowest_counts(&self) -> BTreeMap<usize, i128> {
+        let amount = |write: &Write<'_>| i128::from(update_amount(&write.operation).unwrap_or(0));
+        let increments = self.acknowledged_writes().filter(|write| amount(write) > 0);
+        let mut counts: BTreeMap<usize, i128> = increments.map(|write| (write.known_at, amount(write))).collect();
+
+        // Every decrement may have taken effect.
+        let mut total: i128 = self.writes.iter().map(|write| amount(write).min(0)).sum();
+        for count in counts.values_mut() {
+            total += *count;
+            *count = total;
+        }
+        counts
+    }
+}
+
+impl Read<'_> {
+    pub(crate) fn completed_at(&self) -> usize {
+        self.operation.completed_at.expect("a successful read has completed")
+    }
+
+    /// Returns the value of a counter. A counter that does not exist is zero.
+    pub(crate) fn count(&self) -> i128 {
+        self.value.as_int().unwrap_or(0).into()
+    }
+}

@@ -1,0 +1,109 @@
+//! The finding for a write that every final read misses.
+
+use std::sync::Arc;
+
+use super::context::format_value;
+use super::replicas::{describe_effect, format_nullable_value};
+use super::{Anomaly, Context, Finding, Title};
+use crate::data::{Data, DataType};
+use crate::lost_writes::LostWrite;
+use crate::{Evidence, Value};
+
+#[derive(Debug)]
+struct Loss {
+    write: u64,
+    read: u64,
+    effect: Effect,
+}
+
+/// What the write did, and what the final read found instead.
+#[derive(Debug)]
+enum Effect {
+    Stored { value: Value, found: Value, winner: Option<(u64, Arc<str>)> },
+    Counted { lowest: i128, found: Value },
+    Added(Value),
+}
+
+impl LostWrite<'_> {
+    /// Describes the loss, which was found in `data`.
+    pub fn to_finding(&self, data: &Data<'_>) -> Finding {
+        let object = &data.objects[self.key];
+        let write = self.write.index();
+        let read = self.read.index();
+        let winner = self.winner.map(|winner| winner.index());
+        let mut operations: Vec<u64> = winner.into_iter().chain([write, read]).collect();
+
+        let effect = match data.kind {
+            DataType::Register => Effect::Stored {
+                value: self.value.clone(),
+                found: self.final_value.clone(),
+                winner: self.winner.map(|winner| (winner.index(), winner.invocation.f.clone())),
+            },
+            DataType::Counter => {
+                // Any of the increments can be the missing one.
+                operations.extend(object.acknowledged_writes().map(|write| write.operation.index()));
+                let counts = object.lowest_counts();
+                let lowest = counts.range(..self.read.invoked_at).next_back().map_or(0, |(_, count)| *count);
+                Effect::Counted { lowest, found: self.final_value.clone() }
+            }
+            DataType::Set | DataType::List => Effect::Added(self.value.clone()),
+        };
+
+        operations.sort_unstable();
+        operations.dedup();
+        let evidence = Evidence {
+            anomaly: "lost".to_owned(),
+            operations,
+            steps: vec![format!("#{write} was acknowledged"), format!("#{read} is a final read, and misses a write")],
+            culprit: Some(read),
+            key: self.key.to_key_string(),
+            ..Evidence::default()
+        };
+        Finding::new(Box::new(Loss { write, read, effect }), evidence)
+    }
+}
+
+impl Anomaly for Loss {
+    fn title(&self, _: &Context<'_>) -> Title {
+        match self.effect {
+            Effect::Stored { value: Value::Nil, .. } => Title::new("Lost write", "undid an acknowledged delete"),
+            _ => Title::new("Lost write", "dropped an acknowledged write"),
+        }
+    }
+
+    fn describe(&self, key: &str, context: &Context<'_>) -> String {
+        let write = context.format_op(self.write);
+        let read = context.format_op(self.read);
+        let object = |noun| context.format_object(noun, key);
+
+        match &self.effect {
+            Effect::Stored { value, found, winner } => {
+                let source = match winner.as_ref().map(|(index, f)| (context.format_op(*index), &**f)) {
+                    Some((winner, f @ ("claim" | "create"))) if !value.is_nil() => {
+                        format!(" from the {f} {winner}, but a {f} must not replace a value")
+                    }
+                    Some((winner, "cas")) => format!(" from the compare-and-set {winner}, which did not build on it"),
+                    Some((winner, _)) => format!(" from the earlier write {winner}"),
+                    None => String::new(),
+                };
+                format!(
+                    "Write {write} {} and was acknowledged, but every final read misses it. Read {read} returned {}{source}",
+                    describe_effect(&object("key"), value),
+                    format_nullable_value(found)
+                )
+            }
+            Effect::Counted { lowest, found } => format!(
+                "The acknowledged increments of {}, such as {write}, add up to {lowest}, but every final read is lower. \
+                 Read {read} returned {}",
+                object("counter"),
+                format_nullable_value(found)
+            ),
+            Effect::Added(element) => format!(
+                "Write {write} added {} {}{} and was acknowledged. Neither {read} nor any other final read includes it",
+                context.element_noun(),
+                format_value(element),
+                if key.is_empty() { String::new() } else { format!(" to {}", object("key")) }
+            ),
+        }
+    }
+}
