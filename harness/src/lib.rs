@@ -95,7 +95,7 @@ pub mod design {
     pub use netsplit_runtime::net::peers::Peers;
     pub use netsplit_runtime::net::{http, peers};
     pub use netsplit_runtime::node::journal::Journal;
-    pub use netsplit_runtime::system::BASELINE_FAULTS;
+    pub use netsplit_runtime::system::{BASELINE_FAULTS, LossReason};
     pub use netsplit_systems::shortener::{Links, Target, Unavailable, WriteResult, api};
 }
 

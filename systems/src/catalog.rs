@@ -2,7 +2,7 @@
 
 mod derived;
 
-use netsplit_runtime::catalog::{Catalog, TradeOffs};
+use netsplit_runtime::catalog::{Catalog, FlawedVariants};
 use netsplit_runtime::system::parameters::Design;
 
 use self::derived::Entry::{self, Correct, Flawed};
@@ -133,5 +133,5 @@ inventory::submit! {
 }
 
 inventory::submit! {
-    TradeOffs::new(&derived::TRADE_OFFS)
+    FlawedVariants(&derived::VARIANTS)
 }

@@ -88,10 +88,11 @@ pub mod words;
 
 use std::time::Duration;
 
+use netsplit_checker::data::DataType;
 use netsplit_checker::{Checker, Outcome, Value};
 use netsplit_runtime::net::Net;
 use netsplit_runtime::net::call::CallError;
-use netsplit_runtime::system::Offer;
+use netsplit_runtime::system::{Level, Offer};
 use rand_chacha::ChaCha8Rng;
 
 #[doc(hidden)]
@@ -152,6 +153,16 @@ pub struct Workload {
     /// Returns whether the checkers' models treat an operation as read-only. A read-only operation that gets no
     /// response is recorded as `fail`.
     pub pure: fn(&Op) -> bool,
+}
+
+impl Workload {
+    /// Returns what the operations mean, or `None` if they cannot reveal a lost write. A workload declares this through
+    /// its checkers, so a workload that adapts another one inherits its meaning.
+    #[doc(hidden)]
+    pub fn data_type(&self) -> Option<DataType> {
+        let checkers = (self.checkers)(ConsistencyGuarantee { level: Level::Eventual, settled_from: 0 });
+        checkers.iter().find_map(|checker| checker.data_type())
+    }
 }
 
 /// Maps the result of a call to its outcome in the history: `ok` on success, `fail` if it certainly had no effect, and

@@ -4,6 +4,7 @@
 use std::fmt;
 use std::time::Duration;
 
+use netsplit_core::system_name::SystemName;
 use serde::{Deserialize, Serialize};
 
 use super::SweepError;
@@ -36,7 +37,7 @@ impl Cell {
 
     /// Returns the name of the system, without a model.
     pub(crate) fn system_name(&self) -> &str {
-        netsplit_core::model::split(&self.system).0
+        SystemName::parse(&self.system).variant
     }
 }
 

@@ -13,7 +13,7 @@ use std::ops::{Range, RangeInclusive};
 use std::path::PathBuf;
 use std::time::Duration;
 
-use netsplit_runtime::system::Level;
+use netsplit_core::model::Model;
 use serde::{Deserialize, Deserializer};
 use toml::Spanned;
 use toml::de::{DeTable, DeValue};
@@ -134,7 +134,7 @@ impl CampaignOptions {
 
     /// Like [`CampaignOptions::parse`], but the file can also have the key `model`, whose value is returned separately.
     #[doc(hidden)]
-    pub fn parse_with_model(text: &str) -> Result<(CampaignOptions, Option<Level>), String> {
+    pub fn parse_with_model(text: &str) -> Result<(CampaignOptions, Option<Model>), String> {
         let describe = |error| format_toml_error(text, &error);
         let mut table = DeTable::parse(text).map_err(describe)?;
 
@@ -185,7 +185,7 @@ fn deserialize_seeds<'de, D: Deserializer<'de>>(deserializer: D) -> Result<Optio
 }
 
 /// Parses the value of the key `model`. The error includes the line number.
-fn parse_model(text: &str, value: &Spanned<DeValue<'_>>) -> Result<Level, String> {
+fn parse_model(text: &str, value: &Spanned<DeValue<'_>>) -> Result<Model, String> {
     let line = 1 + text[..value.span().start].matches('\n').count();
     let word = value.get_ref().as_str().ok_or_else(|| "`model` must be a string".to_owned());
     word.and_then(netsplit_core::model::parse).map_err(|reason| format!("line {line}: {reason}"))

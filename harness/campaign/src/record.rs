@@ -4,6 +4,7 @@
 
 use std::collections::BTreeSet;
 
+use netsplit_core::system_name::SystemName;
 use netsplit_diagnosis::checks::goals::Goals;
 use netsplit_diagnosis::records::node_errors::CRASH_ERROR_KIND;
 use netsplit_diagnosis::{crashes, server_errors};
@@ -151,7 +152,7 @@ pub struct RunFinding {
 impl RunFinding {
     /// Returns the signature of this finding in `system`.
     pub fn signature(&self, system: &str) -> Signature {
-        let (system, _) = netsplit_core::model::split(system);
+        let system = SystemName::parse(system).variant;
         Signature { system: system.into(), checker: self.checker.clone(), anomaly: self.anomaly.clone() }
     }
 }

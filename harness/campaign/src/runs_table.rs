@@ -4,11 +4,15 @@ use std::collections::BTreeSet;
 use std::io;
 use std::path::Path;
 
+use netsplit_checker::data::DataType;
 use netsplit_core::judge::assessment::Assessment;
-use netsplit_core::judge::counts::freshness::ObjectKind;
+use netsplit_core::notice;
 use netsplit_core::output_dir::{self, Conflict};
-use netsplit_core::{model, notice};
+use netsplit_core::registry::WORKLOADS;
+use netsplit_core::system_name::SystemName;
 use netsplit_report::table::Table;
+use netsplit_runtime::system::Offer;
+use netsplit_workloads::Workload;
 
 use crate::CampaignError;
 use crate::assessments::AssessedRecord;
@@ -64,7 +68,7 @@ impl RunsTable {
 
     /// Adds a run. A figure that the run did not measure stays empty.
     pub fn add(&mut self, cell: &Cell, seed: u64, outcome: &RunOutcome, assessment: &Assessment) {
-        let (system, _) = model::split(&cell.system);
+        let system = SystemName::parse(&cell.system).variant;
         let mut row = vec![system.to_owned(), cell.workload.clone(), cell.nemesis.replace(',', "+"), seed.to_string()];
         match outcome {
             RunOutcome::Judged(summary) => row.extend(result_cells(&cell.workload, summary, assessment)),
@@ -97,14 +101,18 @@ fn result_cells(workload: &str, summary: &RunSummary, assessment: &Assessment) -
     let anomalies: BTreeSet<&str> = summary.found.iter().map(|finding| finding.anomaly.as_str()).collect();
     let counts = assessment.counts.as_ref();
     let write_counts = counts.filter(|counts| counts.runs_with_counted_writes > 0);
-    let has_versions = matches!(ObjectKind::from_workload(workload), Some(ObjectKind::Register | ObjectKind::Counter));
-    let read_counts = write_counts.filter(|_| has_versions);
+    // The clients of a lock read only at the end.
+    let reading_workload =
+        WORKLOADS.iter().find(|known| known.name == workload && !known.needs.contains(&Offer::Locks));
+    let data_type = reading_workload.and_then(Workload::data_type);
+    let has_versions = matches!(data_type, Some(DataType::Register | DataType::Counter));
+    let read_counts = write_counts.filter(|counts| has_versions || counts.stale_reads > 0);
     [
         summary.overall.label().to_owned(),
         assessment.guarantees().join("; "),
         Vec::from_iter(anomalies).join("; "),
         read_counts.map(|counts| counts.stale_reads.to_string()).unwrap_or_default(),
-        write_counts.map(|counts| counts.lost_writes.to_string()).unwrap_or_default(),
+        assessment.lost_write_count().map(|count| count.to_string()).unwrap_or_default(),
         summary.operations.to_string(),
         summary.answered.to_string(),
         summary.faults.to_string(),

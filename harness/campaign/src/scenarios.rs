@@ -1,9 +1,9 @@
 //! Selects a campaign's scenarios: every compatible combination of system, workload and nemesis for which the system
 //! claims a guarantee.
 
-use netsplit_core::model;
+use netsplit_core::model::Model;
 use netsplit_core::selection::Selection;
-use netsplit_runtime::system::{Level, System};
+use netsplit_runtime::system::System;
 
 use super::spec::Cell;
 #[doc(hidden)]
@@ -45,7 +45,7 @@ impl ScenarioSelection {
         &self,
         registry: &Registry,
         nodes: Option<usize>,
-        model: Option<Level>,
+        model: Option<Model>,
     ) -> Result<SelectedScenarios, UnknownNameError> {
         let workloads = look_up_all(&self.workloads, |name| registry.workload(name))?;
         let requested_nemeses: Vec<String> =
@@ -69,16 +69,15 @@ impl ScenarioSelection {
                 nemeses.retain(|nemesis| is_included(nemesis));
             }
 
-            for workload in workloads.clone().unwrap_or_else(|| default_mix::rotated_workloads(registry, system)) {
+            for workload in
+                workloads.clone().unwrap_or_else(|| default_mix::workloads_for_model(registry, system, selection.model))
+            {
                 if let Err(error) = registry.check_supported(workload, system) {
                     scenarios.left_out.push(error.to_string());
                     continue;
                 }
-                if let Some(level) = selection.model.filter(|level| !model::is_testable(*level, workload)) {
-                    if workloads.is_some() {
-                        let reason = default_mix::describe_untestable_model(registry, system, workload, level);
-                        scenarios.left_out.push(reason);
-                    }
+                if let Some(model) = selection.model.filter(|model| !model.is_refutable_by(workload)) {
+                    scenarios.left_out.push(default_mix::describe_untestable_model(registry, system, workload, model));
                     continue;
                 }
                 for nemesis in &nemeses {

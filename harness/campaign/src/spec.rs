@@ -2,7 +2,7 @@
 
 use std::fmt;
 
-use netsplit_runtime::system::Level;
+use netsplit_core::model::Model;
 use serde::{Deserialize, Serialize};
 
 use super::options::{CampaignOptions, Seeds};
@@ -91,7 +91,7 @@ impl Spec {
     #[doc(hidden)]
     pub fn with_model(
         options: CampaignOptions,
-        model: Option<Level>,
+        model: Option<Model>,
         shard: Shard,
         registry: &Registry,
     ) -> Result<(Spec, Vec<String>), CampaignError> {

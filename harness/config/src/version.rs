@@ -4,7 +4,7 @@ use crate::ProgramCluster;
 
 /// The plan format of new runs.
 #[doc(hidden)]
-pub const LATEST_FORMAT: u32 = KERNEL_FORMAT;
+pub const LATEST_FORMAT: u32 = DURABILITY_FORMAT;
 
 /// The plan format of new runs of real programs.
 pub const PROGRAMS_FORMAT: u32 = LATEST_FORMAT;
@@ -30,6 +30,10 @@ pub const RETRY_FORMAT: u32 = 9;
 /// refusal or a redirect.
 #[doc(hidden)]
 pub const KERNEL_FORMAT: u32 = 10;
+
+/// The first plan format in which a create cannot undo an update, and a design needs a reason to lose a write.
+#[doc(hidden)]
+pub const DURABILITY_FORMAT: u32 = 11;
 
 /// The behavior of the clients in a plan.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]

@@ -275,10 +275,3 @@ impl crate::recording::transcript::Difference {
         Self::find_first(left, right)
     }
 }
-
-impl crate::judge::counts::Ratio {
-    #[doc(hidden)]
-    pub fn count(&mut self, hit: bool) {
-        self.record(hit);
-    }
-}

@@ -5,7 +5,7 @@ use std::time::Duration;
 
 use netsplit_runtime::node::Node;
 use netsplit_runtime::system::parameters::{self, Consequences, Domain, Parameters, Value};
-use netsplit_runtime::system::{Claim, System};
+use netsplit_runtime::system::{Claim, LossReason, System};
 
 use crate::deployment::Settings;
 use crate::variant::parse_value;
@@ -20,13 +20,14 @@ pub struct Design {
     system: System,
     parameters: Vec<parameters::Parameter>,
     claims: Option<fn(Values) -> &'static [Claim]>,
+    loss_reasons: Option<&'static [LossReason]>,
     has_initial_leader: bool,
 }
 
 impl Design {
     /// Creates a design that has only the parameters `nodes` and `timeout`.
     pub fn new(system: &System) -> Design {
-        Design { system: *system, parameters: Vec::new(), claims: None, has_initial_leader: false }
+        Design { system: *system, parameters: Vec::new(), claims: None, loss_reasons: None, has_initial_leader: false }
     }
 
     /// Declares a parameter. Panics if its name is taken or not a single word, or if its default is not a valid value.
@@ -51,6 +52,11 @@ impl Design {
     /// Replaces the system's claims with claims that depend on the parameters.
     pub fn with_claims(self, claims: fn(Values) -> &'static [Claim]) -> Design {
         Design { claims: Some(claims), ..self }
+    }
+
+    /// Declares the only reasons for which the design may lose an acknowledged write. Any other loss then fails a run.
+    pub fn with_loss_reasons(self, reasons: &'static [LossReason]) -> Design {
+        Design { loss_reasons: Some(reasons), ..self }
     }
 
     /// Declares that n1 leads at the start of every run. Otherwise, studies assume that any node can be elected.
@@ -84,7 +90,11 @@ impl Design {
         });
         let convergence_time = durations.max().unwrap_or_default();
 
-        Consequences { convergence_time, ..Consequences::new(System { claims, ..self.system }) }
+        Consequences {
+            convergence_time,
+            loss_reasons: self.loss_reasons,
+            ..Consequences::new(System { claims, ..self.system })
+        }
     }
 }
 

@@ -63,6 +63,7 @@ pub mod rerun_command;
 pub mod selection;
 pub mod shrink;
 pub mod simulate;
+pub mod system_name;
 pub mod text;
 #[doc(hidden)]
 pub mod variant;

@@ -1,29 +1,94 @@
-//! The consistency models that a run can be checked against in place of the system's own guarantee.
+//! The models that a run can be checked against in place of the system's own guarantee.
 //!
-//! A plan stores the chosen model after its system's name, as in `crdt@linearizable`, like the system's parameters.
-//! Capsules, shrinking and campaigns therefore carry it without knowing about it. The model affects only the checkers, so
-//! a seed has the same history under every model.
+//! The model affects only the checkers, so a plan has the same history under every model.
 
-use netsplit_runtime::system::Level;
-use netsplit_workloads::aba::ABA;
-use netsplit_workloads::lifecycle::LIFECYCLE;
+use netsplit_runtime::system::{Level, Offer};
 use netsplit_workloads::retarget::RETARGET;
 use netsplit_workloads::{ConsistencyGuarantee, Workload};
 
 use crate::suggestions::did_you_mean;
 
-/// The character between a system's name and its model.
-const SEPARATOR: char = '@';
-
 /// The models that a user can choose.
-pub const MODELS: [Level; 6] =
-    [Level::Linearizable, Level::Serializable, Level::Sequential, Level::Causal, Level::Timeline, Level::Eventual];
+pub const MODELS: [Model; 7] = [
+    Model::LINEARIZABLE,
+    Model::Consistency(Level::Serializable),
+    Model::Consistency(Level::Sequential),
+    Model::Consistency(Level::Causal),
+    Model::Consistency(Level::Timeline),
+    Model::Consistency(Level::Eventual),
+    Model::Durable,
+];
 
 /// The checkers that test a form of convergence if the model is eventual consistency.
 pub(crate) const CONVERGENCE_CHECKERS: [&str; 4] = ["auction", "counter", "monotonic", "set-full"];
 
-/// The workloads that store one value twice. The checker for causal consistency cannot tell which write a read saw.
-const WORKLOADS_WITH_REPEATED_VALUES: [&str; 3] = [ABA.name, LIFECYCLE.name, RETARGET.name];
+/// The checkers whose pass proves linearizability. Other checkers can only refute it.
+pub(crate) const LINEARIZABILITY_CHECKERS: [&str; 2] = ["linearizable", "list-append"];
+
+/// A guarantee that a user can ask for.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub enum Model {
+    /// A consistency model.
+    Consistency(Level),
+    /// No acknowledged write is lost, but reads may be stale.
+    Durable,
+}
+
+impl From<Level> for Model {
+    fn from(level: Level) -> Model {
+        Model::Consistency(level)
+    }
+}
+
+impl Model {
+    /// The strongest model.
+    pub const LINEARIZABLE: Model = Model::Consistency(Level::Linearizable);
+
+    /// Returns the consistency model, unless this is another guarantee.
+    pub fn level(self) -> Option<Level> {
+        match self {
+            Model::Consistency(level) => Some(level),
+            Model::Durable => None,
+        }
+    }
+
+    /// Returns the word that selects the model.
+    pub fn word(self) -> &'static str {
+        self.level().map_or("durable", word)
+    }
+
+    /// Returns the name of the model as a noun.
+    pub fn name(self) -> &'static str {
+        self.level().map_or("durability", name)
+    }
+
+    /// Returns the name of the model as an adjective.
+    pub fn description(self) -> &'static str {
+        self.level().map_or("durable", Level::description)
+    }
+
+    /// Returns whether `workload` can reveal a violation. A linearizable system passes every checker.
+    pub fn is_refutable_by(self, workload: &Workload) -> bool {
+        self == Model::LINEARIZABLE || self.is_decidable_by(workload)
+    }
+
+    /// Returns whether the checkers of `workload` test this model, instead of something weaker, stronger or unrelated.
+    pub fn is_decidable_by(self, workload: &Workload) -> bool {
+        let Some(level) = self.level() else { return workload.data_type().is_some() };
+        let checkers = (workload.checkers)(ConsistencyGuarantee { level, settled_from: 0 });
+        let has_checker = |name: &str| checkers.iter().any(|checker| checker.name() == name);
+
+        match level {
+            Level::Fifo => true,
+            Level::Linearizable => LINEARIZABILITY_CHECKERS.into_iter().any(has_checker),
+            Level::Serializable => has_checker("list-append"),
+            Level::Eventual => has_checker(word(level)) || CONVERGENCE_CHECKERS.into_iter().any(has_checker),
+            // Deletes and repeated creates store one value twice, so the checker cannot tell which write a read saw.
+            Level::Causal if workload.needs.contains(&Offer::Delete) || workload.name == RETARGET.name => false,
+            Level::Causal | Level::Sequential | Level::Timeline => has_checker(word(level)),
+        }
+    }
+}
 
 /// Returns the word that selects a model.
 pub fn word(level: Level) -> &'static str {
@@ -70,12 +135,12 @@ pub fn definition(level: Level) -> &'static str {
 }
 
 /// Parses the [`word`] of a model, or one of the forms that a verdict prints, such as `eventual consistency`.
-pub fn parse(text: &str) -> Result<Level, String> {
+pub fn parse(text: &str) -> Result<Model, String> {
     let phrase = text.to_ascii_lowercase().replace(['-', '_'], " ");
-    let is_match = |level: &Level| [word(*level), name(*level), level.description()].contains(&phrase.as_str());
+    let is_match = |model: &Model| [model.word(), model.name(), model.description()].contains(&phrase.as_str());
 
     MODELS.into_iter().find(is_match).ok_or_else(|| {
-        let words = MODELS.map(word);
+        let words = MODELS.map(Model::word);
         let text: String = text.escape_debug().take(40).collect();
         format!("unknown model `{text}`{}; choose one of {}", did_you_mean(&text, words.into_iter()), words.join(", "))
     })
@@ -89,59 +154,17 @@ pub fn implies(level: Level, other: Level) -> bool {
         || level == Level::Sequential && other == Level::Causal
 }
 
-/// Returns whether the checkers of `workload` test `level`, instead of something stronger or unrelated.
-pub fn is_testable(level: Level, workload: &Workload) -> bool {
-    let checkers = (workload.checkers)(ConsistencyGuarantee { level, settled_from: 0 });
-    let has_checker = |name: &str| checkers.iter().any(|checker| checker.name() == name);
-
-    match level {
-        // A linearizable system passes every checker, so every workload can refute this model.
-        Level::Linearizable | Level::Fifo => true,
-        Level::Serializable => has_checker("list-append"),
-        Level::Eventual => has_checker(word(level)) || CONVERGENCE_CHECKERS.into_iter().any(has_checker),
-        Level::Causal if WORKLOADS_WITH_REPEATED_VALUES.contains(&workload.name) => false,
-        Level::Causal | Level::Sequential | Level::Timeline => has_checker(word(level)),
-    }
-}
-
-/// Splits the system of a plan into its name and its model.
-pub fn split(system: &str) -> (&str, Option<Level>) {
-    let Some((name, suffix)) = system.rsplit_once(SEPARATOR) else { return (system, None) };
-
-    match MODELS.into_iter().chain([Level::Fifo]).find(|level| word(*level) == suffix) {
-        Some(level) => (name, Some(level)),
-        None => (system, None),
-    }
-}
-
-/// Returns the system of a plan, with `model` in place of any model that it had.
-pub fn join(system: &str, model: Option<Level>) -> String {
-    let (name, _) = split(system);
-    model.map_or_else(|| name.to_owned(), |level| format!("{name}{SEPARATOR}{}", word(level)))
-}
-
-/// Returns the flag that selects `model`, with a leading space, or an empty string.
-pub fn flag(model: Option<Level>) -> String {
-    model.map(|level| format!(" --model {}", word(level))).unwrap_or_default()
-}
-
 #[cfg(test)]
 mod tests {
     use super::*;
 
     #[test]
     fn every_printed_form_of_a_model_selects_it() {
-        for level in MODELS {
-            for text in [word(level), name(level), level.description(), &name(level).replace(' ', "-")] {
-                assert_eq!(parse(text), Ok(level), "{text}");
+        for model in MODELS {
+            for text in [model.word(), model.name(), model.description(), &model.name().replace(' ', "-")] {
+                assert_eq!(parse(text), Ok(model), "{text}");
             }
         }
         assert!(parse("linearisable").is_err_and(|error| error.contains("did you mean `linearizable`")));
-    }
-
-    #[test]
-    fn only_a_model_is_split_from_a_name() {
-        assert_eq!(split(&join("quorum:r=1@eventual", Some(Level::Causal))), ("quorum:r=1", Some(Level::Causal)));
-        assert_eq!(split("store@home"), ("store@home", None));
     }
 }

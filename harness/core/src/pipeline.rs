@@ -5,8 +5,9 @@ use std::path::Path;
 
 use crate::capsule::{self, Capsule, OutputFiles, Reports};
 use crate::config::ProgramCluster;
-use crate::judge::assessment::Assessment;
+use crate::judge::assessment::{Anomaly, Assessment};
 use crate::judge::signature::Signature;
+use crate::judge::stored::Label;
 use crate::judge::{Results, check_run};
 use crate::plan::case::Case;
 use crate::simulate::{self, Recording, SimulationError, UnfinishedRun};
@@ -104,8 +105,13 @@ impl Trial {
         let Trial { case, recording, results } = self;
         let capsule = Capsule::new(case, results, redis_version.map(str::to_owned)).with_file_digests(recording);
 
-        let results = ResultsFile { results, guarantees: assessment.guarantees(), assessment };
-        capsule::serialize_files(&capsule, recording, &results, reports)
+        let history = Label::attach(&recording.history, case, results);
+
+        let mut lost_writes: Vec<u64> = assessment.losses().flat_map(Anomaly::indexes).collect();
+        lost_writes.sort_unstable();
+        lost_writes.dedup();
+        let results = ResultsFile { results, guarantees: assessment.guarantees(), assessment, lost_writes };
+        capsule::serialize_files(&capsule, recording, &history, &results, reports)
     }
 }
 
@@ -116,6 +122,9 @@ struct ResultsFile<'a> {
     results: &'a Results,
     guarantees: Vec<&'a str>,
     assessment: &'a Assessment,
+    /// The history index of each lost write.
+    #[serde(skip_serializing_if = "Vec::is_empty")]
+    lost_writes: Vec<u64>,
 }
 
 /// The function that renders the HTML and Markdown reports of a run. `netsplit-report` registers it at link time.

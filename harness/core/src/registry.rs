@@ -6,8 +6,8 @@ use std::sync::Arc;
 
 use netsplit_nemesis::Nemesis;
 use netsplit_runtime::catalog::Catalog;
-use netsplit_runtime::system::System;
 use netsplit_runtime::system::parameters::Design;
+use netsplit_runtime::system::{Level, System};
 use netsplit_workloads::Workload;
 
 pub use crate::builtin::{NEMESES, WORKLOADS};
@@ -15,9 +15,11 @@ use crate::builtin::{NEMESIS_ENTRIES, NemesisEntry};
 use crate::config::built_in::BuiltInServer;
 use crate::config::{ProgramCluster, drills, plugin};
 use crate::deployment::{self, Deployment, NodeKind};
+use crate::model::Model;
 pub use crate::suggestions::UnknownNameError;
 use crate::suggestions::{did_you_mean, find_by_name, format_names, resolve_fault_alias};
-use crate::variant::{Variant, split_name, suggest_colons};
+use crate::system_name::SystemName;
+use crate::variant::{Variant, suggest_colons};
 
 /// The error returned when a system lacks a capability that a workload needs.
 #[derive(Clone, Debug, PartialEq, Eq, thiserror::Error)]
@@ -265,6 +267,12 @@ impl Registry {
         })
     }
 
+    /// Returns the model that a preset gets without `--model`, because it claims less under some faults.
+    pub(crate) fn implied_model(&self, system: &System) -> Option<Model> {
+        self.preset(SystemName::parse(system.name).base)?;
+        system.claims.iter().any(|claim| claim.level != Level::Linearizable).then_some(Model::LINEARIZABLE)
+    }
+
     /// Resolves a name with or without parameters, for a cluster of `node_count` nodes if that number is known.
     #[doc(hidden)]
     pub fn variant(&self, name: &str, node_count: Option<usize>) -> Result<Variant, UnknownNameError> {
@@ -274,7 +282,10 @@ impl Registry {
         if let Some(advice) = suggest_colons(name).filter(|_| registered.is_none() && !is_plain) {
             return Err(UnknownNameError::invalid_parameters(name, advice));
         }
-        let (base_name, assignments) = if is_plain { (name, Vec::new()) } else { split_name(name) };
+        let parts = SystemName::parse(name);
+        // A model is not part of a variant, so a name that has one is unknown.
+        let (base_name, assignments) =
+            if is_plain || parts.model.is_some() { (name, Vec::new()) } else { (parts.base, parts.assignments()) };
         let base = registered.map_or_else(|| self.registered_system(base_name), Ok)?;
         let variant = Variant::new(base, self.design(base_name), &assignments, node_count).map_err(|reason| {
             let hint = self.preset(base_name).map(|variant| format!(". `{base_name}` is a preset for `{variant}`"));

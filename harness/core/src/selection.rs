@@ -2,14 +2,14 @@
 //!
 //! This applies only to new runs. A stored name keeps the meaning that it had when it was stored.
 
-use netsplit_runtime::system::Level;
 use netsplit_runtime::system::parameters::{NODES, Parameter, Parameters, TIMEOUT, Value};
 
 use crate::deployment::LOCAL_REQUEST_TIMEOUT;
-use crate::model;
+use crate::model::Model;
 use crate::plan::LinkLatency;
 use crate::registry::{Registry, UnknownNameError};
-use crate::variant::{declared_parameters, parse_value, split_name};
+use crate::system_name::SystemName;
+use crate::variant::{declared_parameters, parse_value};
 
 /// A system to test, and the model to check it against.
 #[derive(Clone, Debug, PartialEq, Eq)]
@@ -20,7 +20,7 @@ pub struct Selection {
     /// The number of nodes, if the name gave it.
     pub nodes: Option<usize>,
     /// The model that replaces the system's own guarantee.
-    pub model: Option<Level>,
+    pub model: Option<Model>,
     sized_name: String,
 }
 
@@ -29,16 +29,13 @@ impl Selection {
     pub fn new(
         registry: &Registry,
         name: &str,
-        model: Option<Level>,
+        model: Option<Model>,
         latency: LinkLatency,
     ) -> Result<Selection, UnknownNameError> {
         let variant = registry.variant(name, None)?;
-        let (base_name, _) = split_name(variant.system.name);
+        let base_name = SystemName::parse(variant.system.name).base;
 
-        // Some presets claim less under some faults.
-        let is_preset = registry.preset(base_name).is_some();
-        let needs_model = is_preset && variant.system.claims.iter().any(|claim| claim.level != Level::Linearizable);
-        let model = model.or(needs_model.then_some(Level::Linearizable));
+        let model = model.or(registry.implied_model(variant.system));
 
         if variant.parameters.is_empty() {
             let name = variant.system.name.to_owned();
@@ -58,12 +55,12 @@ impl Selection {
 
     /// Returns the system of a plan whose number of nodes is set separately.
     pub fn system(&self) -> String {
-        model::join(&self.name, self.model)
+        SystemName::parse(&self.name).with_model(self.model)
     }
 
     /// Like [`Selection::system`], but the name also has the number of nodes, so that it can differ between systems.
     pub fn system_with_nodes(&self) -> String {
-        model::join(&self.sized_name, self.model)
+        SystemName::parse(&self.sized_name).with_model(self.model)
     }
 }
 

@@ -1,7 +1,6 @@
 //! Resolves a system's name with parameters, such as `quorum:r=1:w=3`.
 //!
-//! A plan stores only that name, so capsules, shrinking and campaigns need no other knowledge of parameters. The
-//! [`parameters`] module of the runtime defines the terms.
+//! The [`parameters`] module of the runtime defines the terms.
 
 use std::collections::BTreeMap;
 use std::sync::Mutex;
@@ -9,18 +8,16 @@ use std::time::Duration;
 
 use netsplit_runtime::catalog::Catalog;
 use netsplit_runtime::redis::AppendFsync;
-use netsplit_runtime::system::System;
 use netsplit_runtime::system::parameters::{
     self, BATCHED_REPLICATION, Consequences, Design, Domain, NODES, Parameter, Parameters, REGIONS, TIMEOUT, Value,
     parse_region_sizes,
 };
+use netsplit_runtime::system::{LossReason, System};
 
 use crate::config::MAX_NODES;
 use crate::deployment::{Settings, Timing};
 use crate::suggestions::unknown_name_message;
-
-/// The character that separates a system's name from each of its parameters.
-const SEPARATOR: char = ':';
+use crate::system_name::{PARAMETER_SEPARATOR, SystemName};
 
 /// The maximum length of a region's name in bytes.
 const MAX_REGION_BYTES: usize = 32;
@@ -37,17 +34,14 @@ pub struct Variant {
     pub convergence_time: Duration,
     /// See [`Consequences::election_time`].
     pub election_time: Duration,
-}
-
-/// Splits a name into the name of its system and its `name=value` assignments.
-pub fn split_name(name: &str) -> (&str, Vec<&str>) {
-    let mut parts = name.split(SEPARATOR);
-    (parts.next().unwrap_or_default(), parts.collect())
+    /// See [`Consequences::loss_reasons`].
+    pub loss_reasons: Option<&'static [LossReason]>,
 }
 
 /// Returns the correction for a name whose parameters are not separated by colons, as in `quorum:r=1,w=1`.
 pub(crate) fn suggest_colons(name: &str) -> Option<String> {
-    let parts: Vec<&str> = name.split([SEPARATOR, ',', ';', ' ', '(', ')']).filter(|part| !part.is_empty()).collect();
+    let parts: Vec<&str> =
+        name.split([PARAMETER_SEPARATOR, ',', ';', ' ', '(', ')']).filter(|part| !part.is_empty()).collect();
     let (system, parameters) = parts.split_first()?;
     let corrected = if system.contains('=') { format!("SYSTEM:{}", parts.join(":")) } else { parts.join(":") };
     let is_misspelled = name.contains('=') && corrected != name && parameters.iter().all(|part| part.contains('='));
@@ -57,7 +51,7 @@ pub(crate) fn suggest_colons(name: &str) -> Option<String> {
 
 /// Returns a form of a system's name that is a valid file name on every platform. A name without parameters is unchanged.
 pub fn file_name(system: &str) -> String {
-    system.replace(SEPARATOR, "_")
+    system.replace(PARAMETER_SEPARATOR, "_")
 }
 
 /// Returns the parameters of a simulated system, whose design is `design` if it has one.
@@ -201,9 +195,12 @@ impl Variant {
             design.parameters.iter().try_for_each(|parameter| check_replicas(parameter, parameters, node_count))?;
         }
         let node_count = node_count.unwrap_or(Settings::RUST_NODES.default_nodes);
-        let Consequences { system, convergence_time, election_time } = match design {
+        let Consequences { system, convergence_time, election_time, loss_reasons } = match design {
             Some(design) => (design.derive)(parameters, node_count)?,
-            None => Consequences::new(*base),
+            None if Catalog::linked().systems.iter().any(|system| std::ptr::eq(system, base)) => {
+                Consequences::new(*base)
+            }
+            None => Consequences { loss_reasons: None, ..Consequences::new(*base) },
         };
         let system = match design {
             Some(design) if sets_only_size(parameters) => resized(base, design, &system),
@@ -215,11 +212,11 @@ impl Variant {
             Box::leak(Box::new(system))
         } else {
             let values: Vec<String> = parameters.0.iter().map(|(name, value)| format!("{name} = {value}")).collect();
-            let name = format!("{}{parameters}", split_name(base.name).0);
+            let name = format!("{}{parameters}", SystemName::parse(base.name).base);
             let about = format!("`{}` with {}", base.name, values.join(", "));
             Box::leak(Box::new(System { name: name.leak(), about: about.leak(), ..system }))
         };
-        Ok(Variant { system, parameters, convergence_time, election_time })
+        Ok(Variant { system, parameters, convergence_time, election_time, loss_reasons })
     }
 
     /// Returns the variant of a system that no registry knows.
@@ -229,6 +226,7 @@ impl Variant {
             parameters: Parameters::DEFAULTS,
             convergence_time: Duration::ZERO,
             election_time: Duration::ZERO,
+            loss_reasons: None,
         }
     }
 
@@ -257,7 +255,7 @@ impl Variant {
     pub(crate) fn replicates_at_once(&self) -> bool {
         let value_of =
             |wanted: &str| self.parameters.0.iter().find(|(name, _)| *name == wanted).map(|(_, value)| *value);
-        match split_name(self.system.name).0 {
+        match SystemName::parse(self.system.name).base {
             "raft" => value_of("reads") == Some(Value::Word("local")),
             "redis-failover" => value_of("wait").is_some() && value_of(BATCHED_REPLICATION.0).is_none(),
             _ => false,
@@ -275,7 +273,8 @@ impl Variant {
     /// Lengthens the phases of a run, so that slow gossip or a slow election does not look like a failure.
     pub(crate) fn adapt_timing(&self, timing: Timing) -> Timing {
         // The default phases are long enough for the defaults of the built-in designs.
-        let is_builtin = Catalog::linked().designs.iter().any(|design| design.system == split_name(self.system.name).0);
+        let is_builtin =
+            Catalog::linked().designs.iter().any(|design| design.system == SystemName::parse(self.system.name).base);
         if sets_only_size(self.parameters) && is_builtin {
             return timing;
         }

@@ -3,8 +3,8 @@
 use std::collections::BTreeMap;
 use std::time::Duration;
 
+use netsplit_checker::data::is_acknowledged;
 use netsplit_checker::{Event, Operation, Outcome, Value};
-use netsplit_core::judge::counts::is_acknowledged;
 use netsplit_core::plan::case::Case;
 use netsplit_core::recording::Recording;
 use netsplit_core::recording::error_kinds::ErrorKind;

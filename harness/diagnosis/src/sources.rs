@@ -72,7 +72,9 @@ impl Sources for ProgramSources<'_> {
             | Source::Invariants
             | Source::Unanswered
             | Source::Timeouts
-            | Source::LowSuccessRate => self.common.find(source),
+            | Source::LowSuccessRate
+            | Source::NoWrites
+            | Source::UndecidableModel => self.common.find(source),
         };
         self.add_message_details(&mut findings);
         findings

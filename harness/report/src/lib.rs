@@ -40,8 +40,6 @@ use crate::judge::Results;
 use crate::plan::case::Case;
 use crate::recording::Recording;
 use crate::rerun_command::Launcher;
-#[doc(hidden)]
-pub use facts::classification::AnomalyClass;
 use facts::context::ReportContext;
 #[doc(hidden)]
 pub use facts::{account, replicas};

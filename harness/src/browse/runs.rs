@@ -4,6 +4,7 @@ use std::fs;
 use std::io;
 use std::path::{Path, PathBuf};
 
+use netsplit_core::system_name::SystemName;
 use serde::de::DeserializeOwned;
 use serde::{Deserialize, Serialize};
 
@@ -153,7 +154,7 @@ pub(super) fn read_run(dir: &Path, name: &str) -> Result<Run, String> {
     let effective_fault_count = results.effects.iter().filter(|effect| effect.is_effective()).count();
     Ok(Run {
         folder: name.to_owned(),
-        system: sanitize_name(netsplit_core::model::split(&plan.system).0),
+        system: sanitize_name(SystemName::parse(&plan.system).variant),
         workload: sanitize_name(&plan.workload),
         nemesis: sanitize_name(&plan.nemesis),
         seed: plan.seed,

@@ -5,6 +5,7 @@ use std::ops::Range;
 use std::path::Path;
 
 use clap::Arg;
+use netsplit_core::system_name::SystemName;
 
 use super::{CliError, config, cpu_count, warn};
 use crate::plan::seeds;
@@ -51,7 +52,7 @@ pub(super) fn split_systems(lists: &[String]) -> Vec<String> {
             continue;
         }
         for name in list.split(',').map(str::trim) {
-            let is_parameter = netsplit_core::variant::split_name(name).0.contains('=');
+            let is_parameter = SystemName::parse(name).base.contains('=');
             match names.last_mut() {
                 Some(previous) if is_parameter => *previous = format!("{previous} {name}"),
                 _ => names.push(name.to_owned()),

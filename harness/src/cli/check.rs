@@ -13,15 +13,14 @@ use netsplit_checker::linearizable::{Engine, is_disagreement};
 use netsplit_checker::models::{Options, UnknownModel};
 use netsplit_checker::txn::Model;
 use netsplit_checker::{Actor, Cause, Checker, History, Kind, Verdict};
+use netsplit_core::judge::stored::{Label, StoredRun};
 use netsplit_core::model;
-use netsplit_runtime::system::Level;
 
 use super::model_choice::{self, Choice};
 use super::output::{self, print_important, print_info, warn};
 use super::search_flags::SearchFlags;
 use super::{CliError, consistency_model, fast_path, history_source, limits, netsplit_run};
 use crate::judge::{overall_verdict, worst_exit_code};
-use crate::plan::case::Case;
 use crate::registry::Registry;
 use crate::suggestions::{closest_names, did_you_mean};
 use serde_json::json;
@@ -180,57 +179,64 @@ fn check_history(
         return super::strongest_model::check(path, init, format, options.limits, notes);
     }
 
+    let guarantee = arguments.model.as_deref().and_then(|word| model::parse(word).ok());
+    // `sequential` and `causal` are models of both kinds.
+    let is_listed = |word: &&str| guarantee.is_none() || judge::model_names().any(|name| name == *word);
+    let data_type = arguments.model.as_deref().filter(is_listed);
+
+    if let Some(model) = data_type {
+        judge::validate_model(model, init).map_err(|error| model_usage_error(&error))?;
+        search_flags(options).warn_if_unused_by(model, notes);
+        notes.warn_of(model_choice::level_hint(model, &model_choice::test_options(path, false)));
+        if guarantee.is_none()
+            && let Some((judgement, size)) = fast_path::try_check(path, model, init, format, options, notes)
+        {
+            return Ok(report_verdict(path, model, &judgement, size));
+        }
+    }
+
+    let imported_history = read_history(path, format, data_type, notes)?;
+    let history = &imported_history.history;
+
     // A data type or an initial value replaces the checkers of the original run.
-    let level = arguments.model.as_deref().and_then(|word| model::parse(word).ok());
-    let has_data_type = arguments.model.is_some() && level.is_none() || init.is_some();
-    let has_checkers =
-        |case: &Case| !has_data_type && level.is_none_or(|level| model::is_testable(level, case.workload));
-    if let Some(case) = netsplit_run::find_case(path, registry).filter(has_checkers) {
-        let case = level.map_or_else(|| case.clone(), |level| case.with_model(level));
-        let history = read_history(path, format, None, notes)?.history;
-        return netsplit_run::check(path, &case, &history, search_flags(options), notes);
+    if init.is_none()
+        && (data_type.is_none() || guarantee.is_some())
+        && let Some(run) =
+            StoredRun::new(netsplit_run::find_case(path, registry), Label::read(history), guarantee, registry)
+    {
+        return netsplit_run::check(path, &run, history, search_flags(options), notes);
     }
 
-    let Some(model) = &arguments.model else {
-        let imported_history = read_history(path, format, None, notes)?;
-        return check_inferred_models(path, &imported_history, init, options, notes);
-    };
-    if let Some(level) = level.filter(|_| judge::model_names().all(|name| name != model)) {
-        let imported_history = read_history(path, format, None, notes)?;
-        return check_level(path, &imported_history, level, init, options, notes);
+    match (data_type, guarantee) {
+        (Some(model), _) => {
+            validate_operations(path, model, history)?;
+            let judgement = check_imported(path, &imported_history, model, init, options, notes)?;
+            Ok(report_verdict(path, model, &judgement, history_size(history)))
+        }
+        (None, Some(guarantee)) => check_guarantee(path, &imported_history, guarantee, init, options, notes),
+        (None, None) => check_inferred_models(path, &imported_history, init, options, notes),
     }
-
-    judge::validate_model(model, init).map_err(|error| model_usage_error(&error))?;
-    search_flags(options).warn_if_unused_by(model, notes);
-    notes.warn_of(model_choice::level_hint(model, &model_choice::test_options(path, false)));
-    if let Some((judgement, size)) = fast_path::try_check(path, model, init, format, options, notes) {
-        return Ok(report_verdict(path, model, &judgement, size));
-    }
-    let imported_history = read_history(path, format, Some(model), notes)?;
-    validate_operations(path, model, &imported_history.history)?;
-    let judgement = check_imported(path, &imported_history, model, init, options, notes)?;
-    Ok(report_verdict(path, model, &judgement, history_size(&imported_history.history)))
 }
 
 fn search_flags(options: Options) -> SearchFlags {
     SearchFlags { engine: options.engine, limits: options.limits }
 }
 
-/// Checks a history against a consistency model, for the data type that its operations suggest.
-fn check_level(
+/// Checks a history against a model of `netsplit run`, for the data type that its operations suggest.
+fn check_guarantee(
     path: &Path,
     imported_history: &Imported,
-    level: Level,
+    guarantee: model::Model,
     init: Option<&str>,
     options: Options,
     notes: &mut Notes,
 ) -> Result<u8, CliError> {
     let flags = search_flags(options);
-    let Some(model) = consistency_model::find_model(level, imported_history) else {
-        return consistency_model::check_convergence(path, level, imported_history, init, flags, notes);
+    let Some(model) = guarantee.level().and_then(|level| consistency_model::find_model(level, imported_history)) else {
+        return consistency_model::check_final_reads(path, guarantee, imported_history, init, flags, notes);
     };
 
-    notes.add(format!("using the model `{model}` for {}, because the operations match it", model::name(level)));
+    notes.add(format!("using the model `{model}` for {}, because the operations match it", guarantee.name()));
     flags.warn_if_unused_by(&model, notes);
     validate_format(path, imported_history, &model)?;
 
@@ -395,7 +401,7 @@ pub(super) fn read_history(
             }
             None => file_error(&error),
         })?;
-    if netsplit_run::find_capsule(path).is_none() {
+    if netsplit_run::find_capsule(path).is_none() && Label::read(&imported_history.history).is_none() {
         imported_history.interpret_as_third_party();
     }
     let lint_report = imported_history.lint();
@@ -412,6 +418,7 @@ pub(super) fn read_history(
         return Err(file_error(&format!("malformed history: {error}")));
     }
     notes.warn_of(&imported_history.warnings);
+    notes.warn_of(judge::missing_reads(&imported_history.history));
     // The same irregularity usually recurs throughout a file.
     notes.warn_of(lint_report.warnings.first());
     Ok(imported_history)
@@ -434,7 +441,7 @@ fn validate_format(path: &Path, imported_history: &Imported, model: &str) -> Res
 pub(super) fn model_usage_error(error: &JudgeError) -> CliError {
     CliError::usage(match error {
         JudgeError::Model(UnknownModel::Name(name)) => {
-            let known_names = || judge::model_names().chain(model::MODELS.map(model::word));
+            let known_names = || judge::model_names().chain(model::MODELS.map(model::Model::word));
             let similar_names = closest_names(name, known_names()).join(", ");
             format!(
                 "unknown model `{}`{}; similar names are {similar_names}. Run `netsplit list models` to see all models",

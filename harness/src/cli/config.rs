@@ -6,10 +6,11 @@ mod inline_faults;
 use std::path::{Path, PathBuf};
 use std::time::Duration;
 
-use netsplit_core::model;
+use netsplit_core::model::{self, Model};
 use netsplit_core::selection::Selection;
+use netsplit_core::system_name::SystemName;
 use netsplit_nemesis::NONE;
-use netsplit_systems::system::{Level, System};
+use netsplit_systems::system::System;
 
 use super::CliError;
 use super::programs::{self, with_measured_startup, with_observed_timeouts};
@@ -28,10 +29,10 @@ const MAX_SCHEDULE_BYTES: u64 = 4 << 20;
 /// The flag that replaces a system's own guarantee.
 #[derive(clap::Args)]
 pub(super) struct ModelArgument {
-    /// Check for a consistency model, such as `linearizable`. The others are serializable, sequential, causal, timeline and
-    /// eventual [default: the system's own guarantee]
+    /// Check for a consistency model, such as `linearizable`. `durable` fails only on lost writes. The others are
+    /// serializable, sequential, causal, timeline and eventual [default: the system's own guarantee]
     #[arg(id = "model", long, value_name = "MODEL", value_parser = model::parse)]
-    pub(super) level: Option<Level>,
+    pub(super) level: Option<Model>,
 }
 
 /// The flags that select the system, the workload and the faults.
@@ -348,7 +349,7 @@ impl PlanSource {
     }
 
     fn config_for_seed(&self, seed: u64) -> Config {
-        let (_, model) = model::split(&self.config.system);
+        let model = SystemName::parse(&self.config.system).model;
         let suitable_workload = || default_mix::workload_for_model(&self.registry, self.system, seed, model?);
         let explicit_names = (self.workload.as_deref().or_else(suitable_workload), self.nemesis.as_deref());
         let (workload, nemesis) = choose_workload_and_nemeses(&self.registry, self.system, seed, explicit_names);

@@ -3,10 +3,13 @@
 
 use std::path::Path;
 
+use netsplit_checker::data::DataType;
 use netsplit_checker::formats::Imported;
 use netsplit_checker::judge::{self, Interpretation, inference};
-use netsplit_checker::linearizable;
-use netsplit_core::model;
+use netsplit_checker::verdict::catch_panic;
+use netsplit_checker::{Checker, linearizable};
+use netsplit_core::judge::durability::Durable;
+use netsplit_core::model::{self, Model};
 use netsplit_runtime::system::Level;
 use netsplit_workloads::ConsistencyGuarantee;
 
@@ -16,6 +19,14 @@ use super::{CliError, history_source, netsplit_run};
 
 /// The data type of the weaker consistency models.
 const REGISTER: &str = "cas-register";
+
+/// The data types that can be checked for lost writes, under their names in `netsplit list models`.
+const DATA_TYPES: [(&str, DataType); 4] = [
+    (REGISTER, DataType::Register),
+    ("set-full", DataType::Set),
+    ("counter", DataType::Counter),
+    ("list-append", DataType::List),
+];
 
 /// Returns the name under which `netsplit list models` has `level` for the operations of the history, if it has one.
 pub(super) fn find_model(level: Level, imported: &Imported) -> Option<String> {
@@ -38,10 +49,10 @@ pub(super) fn find_model(level: Level, imported: &Imported) -> Option<String> {
     })
 }
 
-/// Checks registers for a model that applies only after the cluster has settled, and returns the exit code.
-pub(super) fn check_convergence(
+/// Checks a history for a model that depends on its final reads, and returns the exit code.
+pub(super) fn check_final_reads(
     path: &Path,
-    level: Level,
+    model: Model,
     imported: &Imported,
     init: Option<&str>,
     flags: SearchFlags,
@@ -49,22 +60,33 @@ pub(super) fn check_convergence(
 ) -> Result<u8, CliError> {
     let error = |reason: &str| {
         let path = history_source::display_path(path);
-        CliError::usage(format!("{path}: cannot check for {}, because {reason}", model::name(level)))
+        CliError::usage(format!("{path}: cannot check for {}, because {reason}", model.name()))
     };
 
-    if !matches!(level, Level::Eventual | Level::Timeline) || !inference::fits(REGISTER, &imported.history) {
+    let data_types = match model {
+        Model::Durable => &DATA_TYPES[..],
+        Model::Consistency(Level::Eventual | Level::Timeline) => &DATA_TYPES[..1],
+        Model::Consistency(_) => &[],
+    };
+    let Some(&(name, data_type)) = data_types.iter().find(|(name, _)| inference::fits(name, &imported.history)) else {
         return Err(error("no data type with these operations has that model; see `netsplit list models`"));
-    }
+    };
     if init.is_some() {
         return Err(error("that model has no initial value; remove --init"));
     }
     let Some(settled_from) = imported.final_from else {
         return Err(error(
-            "no read is marked as final; add `final?` to the reads that follow the last fault and write",
+            "no read is marked as final; in an EDN or JSON history, add `final?` to the reads that follow the last fault and write",
         ));
     };
 
-    let mut checkers = ConsistencyGuarantee { level, settled_from }.register_checkers(linearizable::cas_register());
+    let mut checkers: Vec<Box<dyn Checker>> = match model.level() {
+        Some(level) => ConsistencyGuarantee { level, settled_from }.register_checkers(linearizable::cas_register()),
+        None => vec![Box::new(Durable { data_type, settled_from, allowed: Vec::new() })],
+    };
     flags.apply(&mut checkers, notes);
-    netsplit_run::run_checkers(path, &checkers, Interpretation::new(REGISTER, None, &imported.history).history())
+
+    let interpretation = Interpretation::new(name, None, &imported.history);
+    let history = interpretation.history();
+    netsplit_run::report(path, checkers[0].name(), catch_panic(|| checkers[0].check(history)), history)
 }

@@ -8,9 +8,11 @@ use clap::ValueEnum;
 use netsplit_checker::judge;
 use netsplit_core::config::plugin::built_in_servers;
 use netsplit_core::judge::claims::actual_claims;
-use netsplit_core::variant::{declared_parameters, describe_values, split_name};
+use netsplit_core::judge::claims::is_trade_off;
+use netsplit_core::model::{MODELS, Model};
+use netsplit_core::system_name::SystemName;
+use netsplit_core::variant::{declared_parameters, describe_values};
 use netsplit_nemesis::Nemesis;
-use netsplit_report::AnomalyClass;
 use netsplit_runtime::system::parameters::Parameter;
 use netsplit_systems::system::{BASELINE_FAULTS, Claim, System};
 use netsplit_workloads::Workload;
@@ -127,7 +129,7 @@ fn print_category(selected: Category, registry: &Registry) {
     if is_selected(Category::Models) {
         print_separator();
         print_info("Consistency models for `--model`:");
-        print_row("", "linearizable, serializable, sequential, causal, timeline, eventual");
+        print_row("", &MODELS.map(Model::word).join(", "));
         print_info("Data types for `netsplit check --model`:");
         print_row("", &judge::model_names().collect::<Vec<_>>().join(", "));
         print_row(
@@ -199,7 +201,7 @@ fn summarize(system: &System) -> String {
     if system.claims.iter().all(|claim| !claim.weakened) {
         return system.about.to_owned();
     }
-    let kind = if AnomalyClass::of_variant(system.name) == AnomalyClass::Bug { "bug" } else { "trade-off" };
+    let kind = if is_trade_off(system.name) { "trade-off" } else { "bug" };
     format!("{} [{kind}]", system.about)
 }
 
@@ -210,10 +212,10 @@ fn print_system(system: &System, registry: &Registry) {
         print_property("guarantees", &describe(claim));
     }
     for claim in system.claims.iter().filter(|claim| claim.weakened) {
-        if AnomalyClass::of_variant(system.name) == AnomalyClass::Bug {
-            print_property("violates", &format!("{}; anomalies: {}", describe(claim), format_anomalies(system)));
-        } else {
+        if is_trade_off(system.name) {
             print_property("tested as", &format!("{}, to show the cost of the trade-off", describe(claim)));
+        } else {
+            print_property("violates", &format!("{}; anomalies: {}", describe(claim), format_anomalies(system)));
         }
     }
     print_property("gives up", system.gives_up);
@@ -242,7 +244,7 @@ fn print_parameters(system: &System, registry: &Registry) {
 }
 
 fn parameters_of(system: &System, registry: &Registry) -> Vec<Parameter> {
-    declared_parameters(registry.design(split_name(system.name).0))
+    declared_parameters(registry.design(SystemName::parse(system.name).base))
 }
 
 /// Lists parameters with their valid values and defaults.

@@ -1,23 +1,23 @@
-//! Implements `netsplit check` for a history that netsplit recorded. The capsule next to the history determines which
-//! checkers to use.
+//! Implements `netsplit check` for a history that netsplit recorded. The capsule next to the history, or else
+//! the history's label, determines which checkers to use.
 
 use std::collections::BTreeMap;
 use std::path::{Path, PathBuf};
 
 use netsplit_checker::judge::Judgement;
 use netsplit_checker::linearizable::is_disagreement;
-use netsplit_checker::verdict::catch_panic;
-use netsplit_checker::{Checker, History};
+use netsplit_checker::{History, Verdict};
 use netsplit_core::judge::assessment::DISAGREEMENT;
-use netsplit_core::judge::guarantee::Guarantee;
-use netsplit_core::model;
+use netsplit_core::judge::stored::{StoredRun, StoredVerdict};
 use netsplit_report::assessment_text;
 
 use super::CliError;
 use super::check::{Notes, history_size, report_verdict};
+use super::output::print_info;
 use super::search_flags::SearchFlags;
+use super::summary::print_rows;
 use crate::capsule::Capsule;
-use crate::judge::worst_exit_code;
+use crate::judge::{CheckerResult, Overall};
 use crate::plan::case::Case;
 use crate::registry::Registry;
 
@@ -35,45 +35,43 @@ pub(super) fn find_case(history_path: &Path, registry: &Registry) -> Option<Case
     Capsule::read(&find_capsule(history_path)?, registry).ok().map(|(_, case)| case)
 }
 
-/// Checks the history with the checkers of `case`, and returns the exit code of the most severe verdict.
+/// Checks the history as its run was checked, and returns the exit code.
 pub(super) fn check(
     path: &Path,
-    case: &Case,
+    run: &StoredRun,
     history: &History,
     flags: SearchFlags,
     notes: &mut Notes,
 ) -> Result<u8, CliError> {
     notes.add(format!(
-        "using the checkers of the original run (system `{}`, workload `{}`) for {}; use --model to override",
-        case.system.name,
-        case.workload.name,
-        model::name(case.checked_level())
+        "using the checkers of the original run (system `{:.200}`, workload `{}`) for {}; use --model to override",
+        run.case.system_name().escape_debug().to_string(),
+        run.case.workload.name,
+        run.case.checked_model().name()
     ));
 
-    let mut checks = case.deployment().history_checks(case, history, &BTreeMap::new());
-    flags.apply(&mut checks.checkers, notes);
-
-    let exit_code = run_checkers(path, &checks.checkers, &checks.history)?;
-
-    let guarantees = checks.checkers.iter().filter_map(|checker| Guarantee::for_checker(case, checker.name()));
-    let names: Vec<String> = guarantees.map(|guarantee| guarantee.name).collect();
-    if exit_code == 0 {
-        notes.warn_of(assessment_text::unconfirmed_model(case.model(), names.iter().map(String::as_str)));
+    let StoredVerdict { overall, verdicts, vacuous, assessment, .. } =
+        run.judge(history, |checkers| flags.apply(checkers, notes));
+    for CheckerResult { checker, mut verdict } in verdicts {
+        if overall == Overall::Vacuous && verdict == Verdict::VALID {
+            verdict = Verdict::Valid { vacuous: vacuous.clone() };
+        }
+        report(path, &checker, verdict, history)?;
     }
-    Ok(exit_code)
+
+    print_rows(&assessment_text::rows(&assessment));
+    if overall == Overall::Valid {
+        assessment_text::suggestions(&assessment).into_iter().for_each(print_info);
+    }
+    Ok(overall.exit_code())
 }
 
-/// Prints the verdict of each checker, and returns the most severe exit code.
-pub(super) fn run_checkers(path: &Path, checkers: &[Box<dyn Checker>], history: &History) -> Result<u8, CliError> {
-    let mut exit_codes = Vec::new();
-    for checker in checkers {
-        let verdict = catch_panic(|| checker.check(history));
-        if is_disagreement(&verdict) {
-            return Err(CliError::internal(format!("{}: {DISAGREEMENT} with this history", path.display())));
-        }
-
-        let judgement = Judgement { verdict, levels: BTreeMap::new(), proven: BTreeMap::new() };
-        exit_codes.push(report_verdict(path, checker.name(), &judgement, history_size(history)));
+/// Prints the verdict of a checker, and returns its exit code.
+pub(super) fn report(path: &Path, checker: &str, verdict: Verdict, history: &History) -> Result<u8, CliError> {
+    if is_disagreement(&verdict) {
+        return Err(CliError::internal(format!("{}: {DISAGREEMENT} with this history", path.display())));
     }
-    Ok(worst_exit_code(exit_codes.into_iter()))
+
+    let judgement = Judgement { verdict, levels: BTreeMap::new(), proven: BTreeMap::new() };
+    Ok(report_verdict(path, checker, &judgement, history_size(history)))
 }

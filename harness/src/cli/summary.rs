@@ -167,19 +167,15 @@ impl Summary<'_> {
         if let Some(sentence) = assessment_text::excluded_faults(&assessment) {
             print_info(&sentence);
         }
-        if overall == Overall::Valid && assessment_text::has_unreported_violation(&assessment) {
-            print_info("To see why it is not linearizable, add `--model linearizable`.");
-        }
-        let warning = assessment_text::unconfirmed_model(worst_run.case.model(), assessment.guarantees());
-        if let Some(warning) = warning.filter(|_| overall == Overall::Valid) {
-            output::warn(&format!("warning: {warning}"));
+        if overall == Overall::Valid {
+            assessment_text::suggestions(&assessment).into_iter().for_each(print_info);
         }
         print_info("");
     }
 }
 
 /// Prints labels and results in two columns, after a blank line.
-fn print_rows(rows: &[(String, String)]) {
+pub(super) fn print_rows(rows: &[(String, String)]) {
     let Some(width) = rows.iter().map(|(label, _)| label.chars().count()).max() else { return };
 
     print_info("");

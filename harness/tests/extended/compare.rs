@@ -167,6 +167,10 @@ fn assert_matches_oracle(out_dir: &Path, cells: &Cells) {
             match expected.cells.get(&**label) {
                 Some(text) if cell == "seen" => assert!(text.starts_with("0 of") && row["runs_failed"] != "0"),
                 Some(text) => assert_eq!(without_stop_details(cell).replace(',', ""), *text, "{system}: {label}"),
+                None if label == "Claim excludes" && system == "quorum-lww" => assert_eq!(cell, "skew"),
+                None if label == "Claim excludes" && oracle::TRADE_OFFS.contains(&system.as_str()) => {
+                    assert!(row["claim_excludes"].contains("partition"), "{system}: {cell}");
+                }
                 None => assert!(cell == "–" || cell == "not supported", "{system}: {label}: {cell}"),
             }
         }

@@ -144,11 +144,12 @@ fn history_in_a_run_directory_uses_the_original_checkers() {
             "{output}"
         );
     }
-    // Outside its run directory, a history does not identify its original checkers. The model matters: for example, a
-    // counter with stale reads is not linearizable.
+    // Without its capsule and its label, a history does not identify its original checkers. The model matters: for
+    // example, a counter with stale reads is not linearizable.
     let (copy_path, history_path) =
         (dir.path().join("history.jsonl"), resolve_latest(&out_dir.join("latest/history.jsonl")));
-    fs::copy(history_path, &copy_path).expect("the run wrote a history");
+    let history = fs::read_to_string(history_path).expect("the run wrote a history");
+    fs::write(&copy_path, netsplit_core::judge::stored::Label::strip(&history)).unwrap();
     let (copy_exit_code, output) = run_command(netsplit().arg("check").arg(copy_path));
     assert!(copy_exit_code == 1 && !output.contains("checkers of the original run"), "{output}");
 }

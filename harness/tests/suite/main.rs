@@ -28,6 +28,7 @@ mod http_power_loss;
 mod ignored_flags;
 mod init;
 mod layers;
+mod lost_writes;
 mod manual_commands;
 mod manual_links;
 #[path = "../support/markdown.rs"]

@@ -19,7 +19,8 @@ fn history_of(system: &str, schedule: &str) -> String {
     }
 
     run_expecting_exit(0, &mut command);
-    fs::read_to_string(dir.path().join("latest/history.jsonl")).unwrap()
+    let history = fs::read_to_string(dir.path().join("latest/history.jsonl")).unwrap();
+    netsplit_core::judge::stored::Label::strip(&history).to_owned()
 }
 
 #[test]

@@ -27,7 +27,7 @@ fn a_pass_names_its_guarantee_and_the_anomalies_that_it_allowed() {
     let report = fs::read_to_string(run_dir.join("report.md")).unwrap();
 
     for text in [&stdout, &report] {
-        for expected in ["eventual consistency", "aliases given twice", "cannot count them", "porcupine-rs agrees"] {
+        for expected in ["eventual consistency", "aliases given twice", "a race for an alias", "porcupine-rs agrees"] {
             assert!(text.contains(expected), "{expected}: {text}");
         }
     }

@@ -31,22 +31,35 @@ impl Catalog {
     }
 }
 
-/// Says for each variant whether people run it on purpose. It is registered separately because the released [`Catalog`]
-/// cannot gain a field.
+/// Why a variant differs from its correct system.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
 #[doc(hidden)]
-pub struct TradeOffs(&'static [(&'static str, bool)]);
+pub enum FlawKind {
+    /// Nobody would run the variant on purpose.
+    Bug,
+    /// People run the variant on purpose. It is tested for more than it guarantees, to show its cost.
+    TradeOff,
+}
 
-inventory::collect!(TradeOffs);
+/// How a variant relates to its correct system.
+#[derive(Clone, Copy, Debug)]
+#[doc(hidden)]
+pub struct FlawedVariant {
+    pub name: &'static str,
+    pub correct_system: &'static str,
+    pub kind: FlawKind,
+}
 
-impl TradeOffs {
-    /// Takes the name of each variant, and whether it is a trade-off.
-    pub const fn new(variants: &'static [(&'static str, bool)]) -> TradeOffs {
-        TradeOffs(variants)
-    }
+/// All flawed variants. They are registered separately because the released [`Catalog`] cannot gain a field.
+#[doc(hidden)]
+pub struct FlawedVariants(pub &'static [FlawedVariant]);
 
-    /// Returns whether a linked variant with this name is a trade-off.
-    pub fn contain(system_name: &str) -> bool {
-        inventory::iter::<TradeOffs>.into_iter().any(|variants| variants.0.contains(&(system_name, true)))
+inventory::collect!(FlawedVariants);
+
+impl FlawedVariant {
+    /// Returns the linked variant with this name.
+    pub fn find(name: &str) -> Option<&'static FlawedVariant> {
+        inventory::iter::<FlawedVariants>.into_iter().flat_map(|all| all.0).find(|variant| variant.name == name)
     }
 }
 

@@ -1,6 +1,8 @@
 //! Derives the lists of systems, flaws and trade-offs from the catalog's entries. The released lists are constants, so this
 //! code cannot use iterators.
 
+use netsplit_runtime::catalog::FlawedVariant;
+
 use super::{MAIN_ENTRIES, OTHER_ENTRIES};
 use crate::system::System;
 use crate::system::bugs::{DeliberateBug, Flaw};
@@ -75,5 +77,8 @@ pub const FLAWS: &[&Flaw] = &for_each_flaw!(|flaw| flaw);
 
 pub(super) static BUGS: [DeliberateBug; FLAW_COUNT] = for_each_flaw!(|flaw| flaw.locate());
 
-pub(super) static TRADE_OFFS: [(&str, bool); FLAW_COUNT] =
-    for_each_flaw!(|flaw| (flaw.variant.name, flaw.is_trade_off()));
+pub(super) static VARIANTS: [FlawedVariant; FLAW_COUNT] = for_each_flaw!(|flaw| FlawedVariant {
+    name: flaw.variant.name,
+    correct_system: flaw.correct_system,
+    kind: flaw.kind
+});

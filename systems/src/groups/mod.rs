@@ -30,7 +30,7 @@ use crate::net::http;
 use crate::net::peers;
 use crate::node::monitor::states::StateLog;
 use crate::node::{Node, NodeFuture};
-use crate::system::bugs::{Flaw, Trigger, source_file};
+use crate::system::bugs::{Flaw, FlawKind, Trigger, source_file};
 use crate::system::description::{FailureMode, SystemDescription};
 use crate::system::{BASELINE_FAULTS, Claim, Level, Offer, System};
 
@@ -80,6 +80,7 @@ pub const GROUPS_NO_MONITOR: System = System {
 
 pub(crate) const GROUPS_NO_MONITOR_FLAW: Flaw = Flaw {
     variant: &GROUPS_NO_MONITOR,
+    kind: FlawKind::Bug,
     correct_system: "groups",
     description: "a node does not remove a peer's group members when that peer goes down or restarts",
     source: source_file!("membership/roster.rs"),

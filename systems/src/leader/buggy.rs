@@ -2,7 +2,7 @@
 //! restart.
 
 use super::{CORRECT_RULES, ClockKind, LEADER, SafetyRules, start};
-use crate::system::bugs::{self, Flaw, Trigger, source_file};
+use crate::system::bugs::{self, Flaw, FlawKind, Trigger, source_file};
 use crate::system::description::{FailureMode, SystemDescription};
 use crate::system::{BASELINE_FAULTS, Claim, Level, System};
 
@@ -47,6 +47,7 @@ pub const LEADER_NO_FENCE: System = System {
 
 pub(crate) const LEADER_NO_FENCE_FLAW: Flaw = Flaw {
     variant: &LEADER_NO_FENCE,
+    kind: FlawKind::Bug,
     correct_system: "leader",
     description: "the storage does not check fencing tokens",
     source: source_file!("leader/voter.rs"),
@@ -87,6 +88,7 @@ pub const LEADER_WALL_CLOCK: System = System {
 
 pub(crate) const LEADER_WALL_CLOCK_FLAW: Flaw = Flaw {
     variant: &LEADER_WALL_CLOCK,
+    kind: FlawKind::Bug,
     correct_system: "leader",
     description: "leases are timed by each node's wall clock, which can jump",
     source: source_file!("leader/mod.rs"),
@@ -121,6 +123,7 @@ pub const LEADER_DOUBLE_VOTE: System = System {
 
 pub(crate) const LEADER_DOUBLE_VOTE_FLAW: Flaw = Flaw {
     variant: &LEADER_DOUBLE_VOTE,
+    kind: FlawKind::Bug,
     correct_system: "leader",
     description: "a node forgets its votes when it restarts",
     source: source_file!("leader/voter.rs"),

@@ -31,7 +31,7 @@ use crate::net::http;
 use crate::net::peers::{self, Peers};
 use crate::node::monitor::states::StateLog;
 use crate::node::{Node, NodeFuture};
-use crate::system::bugs::{Flaw, Trigger, source_file};
+use crate::system::bugs::{Flaw, FlawKind, Trigger, source_file};
 use crate::system::description::{FailureMode, SystemDescription};
 use crate::system::{Claim, Level, Offer, System, baseline_faults_without};
 use channel::{DeliveryMode, PeerChannel};
@@ -97,6 +97,7 @@ pub const MAILBOX_RESEND: System = System {
 
 pub(crate) const MAILBOX_RESEND_FLAW: Flaw = Flaw {
     variant: &MAILBOX_RESEND,
+    kind: FlawKind::Bug,
     correct_system: "mailbox",
     description: "each message is retried on its own, and later messages do not wait for it",
     source: source_file!("mailbox/channel.rs"),

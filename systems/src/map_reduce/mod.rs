@@ -39,7 +39,7 @@ use crate::net::peers::{self, Peers};
 use crate::node::monitor::InvariantMonitor;
 use crate::node::monitor::states::StateLog;
 use crate::node::{Node, NodeFuture, spawn};
-use crate::system::bugs::{Flaw, Trigger, source_file};
+use crate::system::bugs::{Flaw, FlawKind, Trigger, source_file};
 use crate::system::description::{FailureMode, SystemDescription};
 use crate::system::{BASELINE_FAULTS, Claim, Level, Offer, System};
 use coordinator::{Coordinator, JobStatus};
@@ -93,6 +93,7 @@ pub const MAP_REDUCE_NO_IDS: System = System {
 
 pub(crate) const MAP_REDUCE_NO_IDS_FLAW: Flaw = Flaw {
     variant: &MAP_REDUCE_NO_IDS,
+    kind: FlawKind::Bug,
     correct_system: "map-reduce",
     description: "a reducer does not check which chunk a result belongs to",
     source: source_file!("map_reduce/reducer.rs"),

@@ -1,7 +1,7 @@
 //! The catalog entry of `ping-pong`: its guarantees, and the text for listings and reports.
 
 use super::variant::{Durability, start};
-use crate::system::bugs::{Flaw, Trigger, source_file};
+use crate::system::bugs::{Flaw, FlawKind, Trigger, source_file};
 use crate::system::description::{FailureMode, SystemDescription};
 use crate::system::{BASELINE_FAULTS, Claim, Level, Offer, System};
 
@@ -69,6 +69,7 @@ pub const PING_PONG_VOLATILE: System = System {
 
 pub(crate) const PING_PONG_VOLATILE_FLAW: Flaw = Flaw {
     variant: &PING_PONG_VOLATILE,
+    kind: FlawKind::Bug,
     correct_system: "ping-pong-durable",
     description: "a producer keeps its count only in memory",
     source: source_file!("ping_pong/producer.rs"),

@@ -1,7 +1,7 @@
 //! Buggy variants of Raft. Each variant disables one safety rule but still claims linearizability.
 
 use super::{RAFT, SafetyRule, SafetyRules, node};
-use crate::system::bugs::{self, Flaw, Trigger, source_file};
+use crate::system::bugs::{self, Flaw, FlawKind, Trigger, source_file};
 use crate::system::description::{
     DUPLICATE_EXECUTION_ANOMALIES, FailureMode, LOST_WRITE_ANOMALIES, STALE_READ_ANOMALIES, SystemDescription,
 };
@@ -38,6 +38,7 @@ pub const RAFT_STALE_READ: System = System {
 
 pub(crate) const RAFT_STALE_READ_FLAW: Flaw = Flaw {
     variant: &RAFT_STALE_READ,
+    kind: FlawKind::TradeOff,
     correct_system: "raft",
     description: "every node serves reads from its local state without asking the leader",
     source: source_file!("raft/node.rs"),
@@ -72,6 +73,7 @@ pub const RAFT_NO_FSYNC: System = System {
 
 pub(crate) const RAFT_NO_FSYNC_FLAW: Flaw = Flaw {
     variant: &RAFT_NO_FSYNC,
+    kind: FlawKind::Bug,
     correct_system: "raft",
     description: "nodes respond before syncing their log to disk",
     source: source_file!("raft/node.rs"),
@@ -109,6 +111,7 @@ pub const RAFT_REPLY_BEFORE_COMMIT: System = System {
 
 pub(crate) const RAFT_REPLY_BEFORE_COMMIT_FLAW: Flaw = Flaw {
     variant: &RAFT_REPLY_BEFORE_COMMIT,
+    kind: FlawKind::Bug,
     correct_system: "raft",
     description: "the leader responds to a read or a write before a majority has stored the command",
     source: source_file!("raft/node.rs"),
@@ -147,6 +150,7 @@ pub const RAFT_MINORITY_COMMIT: System = System {
 
 pub(crate) const RAFT_MINORITY_COMMIT_FLAW: Flaw = Flaw {
     variant: &RAFT_MINORITY_COMMIT,
+    kind: FlawKind::Bug,
     correct_system: "raft",
     description: "the leader commits an entry when one node fewer than a majority has it",
     source: source_file!("raft/replication.rs"),
@@ -182,6 +186,7 @@ pub const RAFT_ANY_LEADER: System = System {
 
 pub(crate) const RAFT_ANY_LEADER_FLAW: Flaw = Flaw {
     variant: &RAFT_ANY_LEADER,
+    kind: FlawKind::Bug,
     correct_system: "raft",
     description: "nodes vote for a candidate without checking that its log is up to date",
     source: source_file!("raft/election.rs"),
@@ -216,6 +221,7 @@ pub const RAFT_REPEATS: System = System {
 
 pub(crate) const RAFT_REPEATS_FLAW: Flaw = Flaw {
     variant: &RAFT_REPEATS,
+    kind: FlawKind::Bug,
     correct_system: "raft",
     description: "the state machine does not check for duplicates",
     source: source_file!("raft/node.rs"),

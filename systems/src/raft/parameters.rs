@@ -74,7 +74,7 @@ pub(crate) const DESIGN: Design = Design {
         let system = System { gives_up: "availability without a majority, and during an election", ..RAFT };
         Ok(match ReadKind::new(parameters) {
             ReadKind::Local => {
-                Consequences { system: WITH_LOCAL_READS, convergence_time: CATCH_UP_TIME, election_time }
+                Consequences { convergence_time: CATCH_UP_TIME, election_time, ..Consequences::new(WITH_LOCAL_READS) }
             }
             ReadKind::Lease => Consequences { election_time, ..Consequences::new(WITH_LEASE_READS) },
             _ => Consequences { election_time, ..Consequences::new(system) },

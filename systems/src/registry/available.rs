@@ -14,7 +14,7 @@ use crate::net::http;
 use crate::net::peers;
 use crate::node::monitor::states::StateLog;
 use crate::node::{Node, NodeFuture, spawn};
-use crate::system::bugs::{Flaw, Trigger, source_file};
+use crate::system::bugs::{Flaw, FlawKind, Trigger, source_file};
 use crate::system::description::{FailureMode, SystemDescription};
 use crate::system::{BASELINE_FAULTS, Claim, Level, Offer, System};
 
@@ -79,6 +79,7 @@ pub const REGISTRY_UNRESOLVED: System = System {
 
 pub(crate) const REGISTRY_UNRESOLVED_FLAW: Flaw = Flaw {
     variant: &REGISTRY_UNRESOLVED,
+    kind: FlawKind::Bug,
     correct_system: "registry",
     description: "name conflicts are never resolved",
     source: source_file!("registry/available.rs"),

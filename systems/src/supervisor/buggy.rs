@@ -1,7 +1,7 @@
 //! Buggy variants of `supervisor`. Each variant disables one rule but still claims eventual consistency.
 
 use super::{SUPERVISOR, start};
-use crate::system::bugs::{self, Flaw, Trigger, source_file};
+use crate::system::bugs::{self, Flaw, FlawKind, Trigger, source_file};
 use crate::system::description::{FailureMode, SystemDescription};
 use crate::system::{BASELINE_FAULTS, Claim, Level, System};
 
@@ -50,6 +50,7 @@ pub const SUPERVISOR_NO_HANDOFF: System = System {
 
 pub(crate) const SUPERVISOR_NO_HANDOFF_FLAW: Flaw = Flaw {
     variant: &SUPERVISOR_NO_HANDOFF,
+    kind: FlawKind::Bug,
     correct_system: "supervisor",
     description: "a child process moves to another node without its state",
     source: source_file!("supervisor/handoff.rs"),
@@ -83,6 +84,7 @@ pub const SUPERVISOR_REPLACES: System = System {
 
 pub(crate) const SUPERVISOR_REPLACES_FLAW: Flaw = Flaw {
     variant: &SUPERVISOR_REPLACES,
+    kind: FlawKind::Bug,
     correct_system: "supervisor",
     description: "when a child process moves to a node that already runs it, the incoming state overwrites the local \
                   state",
@@ -120,6 +122,7 @@ pub const SUPERVISOR_NO_RESUME: System = System {
 
 pub(crate) const SUPERVISOR_NO_RESUME_FLAW: Flaw = Flaw {
     variant: &SUPERVISOR_NO_RESUME,
+    kind: FlawKind::Bug,
     correct_system: "supervisor",
     description: "a restarted node does not resume its child processes",
     source: source_file!("supervisor/mod.rs"),
@@ -154,6 +157,7 @@ pub const SUPERVISOR_BOTH_STAY: System = System {
 
 pub(crate) const SUPERVISOR_BOTH_STAY_FLAW: Flaw = Flaw {
     variant: &SUPERVISOR_BOTH_STAY,
+    kind: FlawKind::Bug,
     correct_system: "supervisor",
     description: "when two nodes run the same child process, neither node stops its instance",
     source: source_file!("supervisor/handoff.rs"),
@@ -187,6 +191,7 @@ pub const SUPERVISOR_NO_FSYNC: System = System {
 
 pub(crate) const SUPERVISOR_NO_FSYNC_FLAW: Flaw = Flaw {
     variant: &SUPERVISOR_NO_FSYNC,
+    kind: FlawKind::Bug,
     correct_system: "supervisor",
     description: "nodes acknowledge a new process or a job before syncing it to disk",
     source: source_file!("supervisor/handoff.rs"),

@@ -1,10 +1,10 @@
 //! The record of a variant's flaw. Each record stands next to its variant, and `catalog` derives all lists from the records.
 //!
 //! A marker comment precedes the line of each flaw. The line number comes from that marker at compile time, so it cannot
-//! become outdated, and a missing marker is a compile error. The marker says "Trade-off" instead of "Deliberate bug" if
-//! people run such a design on purpose.
+//! become outdated, and a missing marker is a compile error.
 
 pub use netsplit_runtime::catalog::DeliberateBug;
+pub(crate) use netsplit_runtime::catalog::FlawKind;
 
 use super::System;
 
@@ -16,6 +16,7 @@ pub struct Flaw {
     pub variant: &'static System,
     /// The name of the system that must pass where the variant fails.
     pub correct_system: &'static str,
+    pub(crate) kind: FlawKind,
     /// See [`DeliberateBug::description`].
     pub(crate) description: &'static str,
     /// The file with the marker comment.
@@ -67,15 +68,12 @@ macro_rules! source_file {
 pub(crate) use source_file;
 
 impl Flaw {
-    pub(crate) const fn is_trade_off(&self) -> bool {
-        self.line_after("Trade-off in `").is_some()
-    }
-
     pub(crate) const fn locate(&self) -> DeliberateBug {
-        let line = match self.line_after("Deliberate bug in `") {
-            Some(line) => line,
-            None => self.line_after("Trade-off in `").expect("the source file has a marker comment for this variant"),
+        let marker = match self.kind {
+            FlawKind::Bug => "Deliberate bug in `",
+            FlawKind::TradeOff => "Trade-off in `",
         };
+        let line = self.line_after(marker).expect("the source file has a marker comment for this variant");
         DeliberateBug { system: self.variant.name, description: self.description, path: self.source.path, line }
     }
 

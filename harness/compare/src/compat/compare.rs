@@ -5,10 +5,10 @@
 use std::time::Duration;
 
 use netsplit_campaign::jobs::{Jobs, JobsError};
+use netsplit_checker::data::DataType;
 
 pub use crate::measure::ComparedSystem;
 use crate::measure::metrics::availability::Availability;
-use crate::measure::metrics::freshness::ObjectKind;
 use crate::measure::scenario::Scenario;
 use crate::measure::{self, MeasureError};
 use crate::plan::schedule::{self, ScheduleFile};
@@ -81,8 +81,8 @@ impl Experiment {
 fn convert(profile: &measure::Profile, anomaly: &measure::Anomaly) -> Result<Anomaly, SimulationError> {
     let run = &anomaly.run;
     let case = run.plan(&profile.compared_system, &profile.settings).expect("the plan has already run");
-    let source = if let Some(object_kind) = ObjectKind::from_workload(&run.workload).filter(|_| anomaly.key.is_some()) {
-        AnomalySource::History { history: simulate::run(&case)?.history, model: strict_model(object_kind) }
+    let source = if let Some(data_type) = case.workload.data_type().filter(|_| anomaly.key.is_some()) {
+        AnomalySource::History { history: simulate::run(&case)?.history, model: strict_model(data_type) }
     } else {
         let flags = run.config(&profile.compared_system, &profile.settings).non_default_flags(&case.registry);
         let is_generated = matches!(run.scenario, Scenario::Stress { .. });
@@ -104,11 +104,12 @@ fn convert(profile: &measure::Profile, anomaly: &measure::Anomaly) -> Result<Ano
 }
 
 /// Returns the model with which `netsplit check` rejects a stale read of this object.
-fn strict_model(object_kind: ObjectKind) -> &'static str {
-    match object_kind {
-        ObjectKind::Register => "cas-register",
-        ObjectKind::Counter => "counter",
-        ObjectKind::Set => "set-full",
+fn strict_model(data_type: DataType) -> &'static str {
+    match data_type {
+        DataType::Register => "cas-register",
+        DataType::Counter => "counter",
+        DataType::List => "list-append",
+        _ => "set-full",
     }
 }
 

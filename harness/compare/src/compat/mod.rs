@@ -25,3 +25,10 @@ impl crate::bugs::Bug {
         self.first_detection(last_seed, registry)
     }
 }
+
+impl crate::measure::statistics::Ratio {
+    #[doc(hidden)]
+    pub fn count(&mut self, hit: bool) {
+        self.record(hit);
+    }
+}

@@ -1,19 +1,15 @@
-//! Lists the anomalies of a run, and relates each to the system's guarantee.
+//! Lists the anomalies in the assessment of a run, each with what is needed to show an example.
 
-use std::cell::LazyCell;
+use std::cmp::Reverse;
 
 use netsplit_checker::Value;
-use netsplit_core::judge::guarantee::Guarantee;
-use netsplit_report::context::ReportContext;
-use netsplit_report::{AnomalyClass, Report};
-use netsplit_runtime::system::Level;
+use netsplit_core::judge::assessment::{self, AnomalyClass, AnomalyKind, Assessment, Basis};
+use netsplit_core::model::Model;
+use netsplit_runtime::system::LossReason;
 use serde::Serialize;
 
-use super::claim::{excluded_families, tests_safety};
-use super::metrics::Tally;
-use super::metrics::freshness::Freshness;
+use super::claim::tests_safety;
 use super::scenario::Run;
-use crate::judge::Overall;
 use crate::judge::signature::Signature;
 use crate::pipeline::Trial;
 
@@ -42,6 +38,16 @@ pub enum AnomalyStatus {
     Allowed,
 }
 
+impl From<Basis> for AnomalyStatus {
+    fn from(basis: Basis) -> AnomalyStatus {
+        match basis {
+            Basis::UncoveredFaults => AnomalyStatus::UntoleratedFault,
+            _ if basis.is_binding() => AnomalyStatus::Violation,
+            _ => AnomalyStatus::Allowed,
+        }
+    }
+}
+
 /// An anomaly that a checker reported or a metric counted.
 #[derive(Clone, Debug)]
 #[non_exhaustive]
@@ -52,6 +58,8 @@ pub struct Anomaly {
     pub status: AnomalyStatus,
     /// Whether it is a bug. A trade-off can violate the guarantee that netsplit tests.
     pub class: AnomalyClass,
+    /// The declared reason for which the design allows a lost write.
+    pub reason: Option<LossReason>,
     pub(crate) run: Run,
     /// The checker's finding, or `None` if the checkers accepted the run.
     pub signature: Option<Signature>,
@@ -60,16 +68,46 @@ pub struct Anomaly {
 }
 
 impl Anomaly {
-    /// Creates an anomaly on `key` that the system's guarantee allows, and that no checker reported.
-    pub fn allowed(name: &str, run: Run, key: Value) -> Anomaly {
+    /// Creates an anomaly without a key or a checker's finding.
+    pub fn new(name: &str, run: &Run, assessment: &Assessment, basis: Basis) -> Anomaly {
         Anomaly {
             name: name.to_owned(),
-            status: AnomalyStatus::Allowed,
-            class: AnomalyClass::TradeOff,
-            run,
+            status: basis.into(),
+            class: assessment.rulings.class(basis),
+            reason: None,
+            run: run.clone(),
             signature: None,
-            key: Some(key),
+            key: None,
         }
+    }
+
+    /// Describes a group of counted anomalies by the key that has the most.
+    pub fn counted(run: &Run, trial: &Trial, assessment: &Assessment, group: &assessment::Anomaly) -> Anomaly {
+        let name = name_of(group.kind);
+        let key = group.operations.iter().min_by_key(|(_, indexes)| Reverse(indexes.len())).map(|(key, _)| key.clone());
+
+        // A run can violate a weak model and also have anomalies that the model allows.
+        let mut findings = trial.signatures();
+        findings.retain(|Signature { checker, .. }| {
+            tests_safety(checker) && assessment.rulings.basis(checker) == group.basis
+        });
+        let signature = findings.into_iter().min_by_key(|finding| finding.anomaly != name);
+
+        Anomaly { reason: group.reason, signature, key, ..Anomaly::new(name, run, assessment, group.basis) }
+    }
+
+    /// Returns the same anomaly on `key`.
+    #[must_use]
+    pub fn with_key(self, key: Value) -> Anomaly {
+        Anomaly { key: Some(key), ..self }
+    }
+
+    /// Returns the model whose checker shows the anomaly, unless the run's own checkers do.
+    pub fn revealing_model(&self) -> Option<Model> {
+        if self.name == LOST_WRITE && self.key.is_some() {
+            return Some(Model::Durable);
+        }
+        self.signature.is_none().then_some(Model::LINEARIZABLE)
     }
 
     /// Returns whether the anomaly disproves the claim that its run was checked for.
@@ -83,56 +121,27 @@ impl Anomaly {
     }
 }
 
-/// Returns the anomalies that the metrics counted, followed by the other findings of the checkers.
-pub fn find_all(run: &Run, trial: &Trial, freshness: &Freshness, duplicate_aliases: &Tally) -> Vec<Anomaly> {
-    let Trial { case, recording, results } = trial;
-    let context =
-        LazyCell::new(|| ReportContext::new(&Report { case, recording, results, replay: "", frequency: None }));
-    let new_anomaly = |name: &str, signature: Option<&Signature>, key: Option<&Value>| Anomaly {
-        name: name.to_owned(),
-        status: signature.map_or(AnomalyStatus::Allowed, |signature| status_of(trial, signature)),
-        class: signature.map_or(AnomalyClass::TradeOff, |signature| AnomalyClass::of_finding(&context, signature)),
-        run: run.clone(),
-        signature: signature.cloned(),
-        key: key.cloned(),
-    };
-    let signatures = trial.signatures();
-    let safety_findings = || signatures.iter().filter(|signature| tests_safety(&signature.checker));
-    let level = trial.case.claimed_level();
-    let mut anomalies = Vec::new();
-    for (name, tally) in [
-        (LOST_WRITE, &freshness.lost_writes),
-        (STALE_READ, &freshness.stale_reads),
-        (DUPLICATE_ALIAS, duplicate_aliases),
-    ] {
-        let Some(key) = &tally.example_key else { continue };
-        let finding = safety_findings().find(|signature| signature.anomaly == name).or(safety_findings().next());
-        // A run can violate a weak model and also have anomalies that the model allows.
-        let is_allowed = match name {
-            STALE_READ => !matches!(level, Level::Linearizable | Level::Serializable),
-            DUPLICATE_ALIAS => level == Level::Eventual,
-            _ => false,
-        };
-        if is_allowed {
-            anomalies.push(new_anomaly(name, None, Some(key)));
-        } else if finding.is_some() || trial.results.overall != Overall::Unknown {
-            anomalies.push(new_anomaly(name, finding, Some(key)));
-        }
+/// Returns the name of a counted anomaly.
+pub fn name_of(kind: AnomalyKind) -> &'static str {
+    match kind {
+        AnomalyKind::LostWrite => LOST_WRITE,
+        AnomalyKind::StaleRead => STALE_READ,
+        AnomalyKind::DoubleClaim => DUPLICATE_ALIAS,
     }
-    // The linearizability checker calls a duplicate alias a lost update.
-    let is_listed = |signature: &Signature| signature.anomaly == "lost-update" && duplicate_aliases.ratio.hits > 0;
-    let other_findings = signatures.iter().filter(|signature| !is_listed(signature));
-    anomalies.extend(other_findings.map(|signature| new_anomaly(&signature.anomaly, Some(signature), None)));
-    anomalies
 }
 
-fn status_of(trial: &Trial, signature: &Signature) -> AnomalyStatus {
-    let guarantee = Guarantee::for_finding(&trial.case, &signature.checker, &signature.anomaly);
-    if !excluded_families(&trial.case).is_empty() {
-        AnomalyStatus::UntoleratedFault
-    } else if guarantee.is_some_and(|guarantee| guarantee.is_disclaimed(&trial.case)) {
-        AnomalyStatus::Allowed
-    } else {
-        AnomalyStatus::Violation
+/// Returns the counted anomalies, followed by the findings of the checkers.
+pub fn find_all(run: &Run, trial: &Trial, assessment: &Assessment) -> Vec<Anomaly> {
+    let mut anomalies: Vec<Anomaly> =
+        assessment.anomalies.iter().map(|group| Anomaly::counted(run, trial, assessment, group)).collect();
+
+    // The linearizability checker calls a duplicate alias a lost update.
+    let has_duplicates = anomalies.iter().any(|anomaly| anomaly.name == DUPLICATE_ALIAS);
+    for signature in
+        trial.signatures().into_iter().filter(|finding| !has_duplicates || finding.anomaly != "lost-update")
+    {
+        let anomaly = Anomaly::new(&signature.anomaly, run, assessment, assessment.rulings.basis(&signature.checker));
+        anomalies.push(Anomaly { signature: Some(signature), ..anomaly });
     }
+    anomalies
 }

@@ -53,7 +53,9 @@ pub(crate) fn runs(profile: &Profile, card: &Scorecard, property: Property) -> V
 
     let to_run = |seed: u64| {
         let workload = match property {
-            Property::Consistency(level) => workload_for_model(registry, system, seed, level),
+            // An attack only tries to refute, and every workload can refute linearizability.
+            Property::Consistency(Level::Linearizable) => None,
+            Property::Consistency(level) => workload_for_model(registry, system, seed, level.into()),
             Property::Durability if seed % 2 == 1 => Some(write_only_workload(compared_system)),
             Property::Durability | Property::FreshReads => Some(profile.workload),
             Property::UniqueAliases => Some(ALIAS_WORKLOAD).filter(|name| compared_system.supports(name)),

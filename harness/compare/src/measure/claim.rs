@@ -1,11 +1,11 @@
 //! Describes what a system claims in a run. Only a guarantee that a checker tested counts as a claim.
 
+use netsplit_core::judge::assessment::{Assessment, Basis};
 use netsplit_core::judge::guarantee::Guarantee;
 pub(crate) use netsplit_core::model::word as level_name;
 use netsplit_runtime::system::Level;
 
 use crate::pipeline::Trial;
-use crate::plan::case::Case;
 
 /// The checkers that test whether a system keeps running and responding. Their findings refute no consistency claim.
 const LIVENESS_CHECKERS: [&str; 4] = ["recovery", "no-panic", "availability", "every-request-answered"];
@@ -15,14 +15,6 @@ pub fn tests_safety(checker: &str) -> bool {
     !LIVENESS_CHECKERS.contains(&checker)
 }
 
-/// Returns the fault families of a run under which its system claims nothing. The family `slow` includes disks that are
-/// slow for a whole run, so a claim that covers it also covers a disk that is slow for a while.
-pub(super) fn excluded_families(case: &Case) -> Vec<&str> {
-    let mut families = case.unclaimed_families();
-    families.retain(|family| !(*family == "slow-disk" && case.applicable_claim().covers("slow")));
-    families
-}
-
 /// The guarantee that a run was checked for.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub(crate) struct CheckedClaim {
@@ -30,17 +22,17 @@ pub(crate) struct CheckedClaim {
     pub(crate) name: String,
     /// The strength of the system's claim under the faults of the run.
     pub(crate) level: Level,
-    /// Whether the server's documentation says that this configuration lacks the guarantee.
+    /// Whether the system is checked for more than it guarantees.
     pub(crate) is_disclaimed: bool,
     /// The run's fault families that no claim covers.
     pub(crate) excluded_faults: Vec<String>,
 }
 
 impl CheckedClaim {
-    pub(super) fn new(Trial { case, results, .. }: &Trial) -> CheckedClaim {
+    pub(super) fn new(Trial { case, results, .. }: &Trial, assessment: &Assessment) -> CheckedClaim {
         let level = case.claimed_level();
         let mut checkers = results.verdicts.iter().map(|result| &*result.checker).filter(|name| tests_safety(name));
-        let guarantee = checkers.find_map(|checker| Guarantee::for_checker(case, checker));
+        let (checker, guarantee) = checkers.find_map(|name| Some((name, Guarantee::for_checker(case, name)?))).unzip();
         let name = match &guarantee {
             None if case.runs_actions() => "none",
             _ if case.runs_actions() => "its own rules",
@@ -53,8 +45,8 @@ impl CheckedClaim {
         CheckedClaim {
             name: name.to_owned(),
             level,
-            is_disclaimed: guarantee.is_some_and(|guarantee| guarantee.is_disclaimed(case)),
-            excluded_faults: excluded_families(case).into_iter().map(str::to_owned).collect(),
+            is_disclaimed: checker.is_some_and(|checker| assessment.rulings.basis(checker) == Basis::NotGuaranteed),
+            excluded_faults: assessment.uncovered_faults.iter().cloned().collect(),
         }
     }
 }

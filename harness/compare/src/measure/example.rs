@@ -1,19 +1,16 @@
 //! Shrinks a run in which an anomaly occurred to a small example.
 //!
-//! Shrinking needs a failing run. An anomaly that the system allows is therefore checked against linearizability.
+//! Shrinking needs a failing run. An anomaly that the system allows is therefore checked against a stricter model.
 
 use std::time::Duration;
 
 use netsplit_checker::{Evidence, Value, Verdict};
-use netsplit_runtime::system::Level;
 use netsplit_workloads::Op;
 
-use super::anomaly::{Anomaly, DUPLICATE_ALIAS, LOST_WRITE, STALE_READ};
+use super::anomaly::{Anomaly, DUPLICATE_ALIAS, LOST_WRITE};
 use super::claim::tests_safety;
 use super::experiment::MeasureError;
-use super::metrics::aliases::count_duplicates;
 use super::metrics::freshness::Freshness;
-use super::observation::measure_freshness;
 use super::profile::Profile;
 use crate::judge::signature::Signature;
 use crate::pipeline::Trial;
@@ -49,8 +46,8 @@ impl Example {
     ) -> Result<Example, MeasureError> {
         let mut case = anomaly.run.plan(&profile.compared_system, &profile.settings)?;
         let is_allowed = anomaly.signature.is_none();
-        if is_allowed {
-            case = case.with_model(Level::Linearizable);
+        if let Some(model) = anomaly.revealing_model() {
+            case = case.with_model(model);
         }
 
         let (mut trial, work_limit) = match run_on_one_key(&case, anomaly)? {
@@ -64,23 +61,10 @@ impl Example {
         let (budget, max_work) = search_limits(&trial.case, None, REAL_PROGRAM_BUDGET, work_limit);
         let options = Options { jobs: 1, budget, stop, progress: &|_, _| () };
         // The original run still shows the anomaly if it cannot be shrunk.
-        let mut shrunk = shrink_within(trial.clone(), &signature, &options, max_work).ok().map(|result| result.trial);
-        if anomaly.name == LOST_WRITE && anomaly.key.is_some() {
-            shrunk = shrunk.and_then(with_all_final_reads);
-        }
+        let shrunk = shrink_within(trial.clone(), &signature, &options, max_work).ok().map(|result| result.trial);
         let mut trial = shrunk.filter(|shrunk| shows(shrunk, anomaly)).unwrap_or(trial);
         put_evidence_first(&mut trial, anomaly);
         Ok(Example { trial })
-    }
-
-    /// Returns whether the report starts with a stale read from before the final reads. The linearizability checker
-    /// reports only the first anomaly of each key.
-    pub(crate) fn starts_with_early_stale_read(&self) -> bool {
-        let Trial { case, recording, results } = &self.trial;
-        results.evidence().next().is_some_and(|(_, evidence)| {
-            let read = recording.history.events.iter().find(|event| Some(event.index) == evidence.culprit);
-            evidence.anomaly == STALE_READ && read.is_some_and(|read| read.time.as_millis() < case.settled_ms().into())
-        })
     }
 }
 
@@ -102,22 +86,13 @@ fn run_on_one_key(case: &Case, anomaly: &Anomaly) -> Result<Option<Trial>, Measu
     Ok(None)
 }
 
-/// Restores the final reads at all nodes. One stale node is enough for a checker's finding, but not for a lost write.
-fn with_all_final_reads(Trial { mut case, results, .. }: Trial) -> Option<Trial> {
-    case.plan.finale_nodes = case.client_facing_nodes();
-    let mut trial = Trial::run(case).ok()?;
-    trial.results.experiments = results.experiments;
-    Some(trial)
-}
-
-/// Returns whether a checker rejects `trial`, and the metric that counted `anomaly` still counts it.
+/// Returns whether a checker rejects `trial`, and a counted `anomaly` is still counted.
 fn shows(trial: &Trial, anomaly: &Anomaly) -> bool {
-    let operations = trial.recording.history.operations().unwrap_or_default();
-    let Freshness { stale_reads, lost_writes, unreplicated_writes, .. } = measure_freshness(trial, &operations);
+    let freshness = Freshness::new(trial, &trial.recording.history.operations().unwrap_or_default());
     let count = match anomaly.name.as_str() {
-        LOST_WRITE => lost_writes.ratio.hits,
-        DUPLICATE_ALIAS => count_duplicates(&operations).ratio.hits,
-        _ => stale_reads.ratio.hits + unreplicated_writes.ratio.hits + lost_writes.ratio.hits,
+        LOST_WRITE => freshness.lost_writes.hits,
+        DUPLICATE_ALIAS => freshness.duplicate_aliases.hits,
+        _ => freshness.stale_reads.hits + freshness.unreplicated_writes.hits + freshness.lost_writes.hits,
     };
     find_signature(trial, anomaly).is_some() && (anomaly.key.is_none() || count > 0)
 }

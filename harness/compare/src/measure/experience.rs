@@ -5,10 +5,11 @@ use std::ops::Range;
 use std::time::Duration;
 
 use netsplit_checker::Operation;
+use netsplit_checker::data::DataType;
 use netsplit_runtime::node::REDIS_HOST;
 
 use super::estimate::{Estimate, to_ms};
-use super::metrics::freshness::{self, Freshness, ObjectKind};
+use super::metrics::freshness::Freshness;
 use super::metrics::latency::{RequestKind, after_warm_up};
 use super::metrics::region_fault::{data_loss, missed_existing_link};
 use super::metrics::stream::{Attempt, Stream};
@@ -56,13 +57,13 @@ impl Experience {
             return Experience::default();
         }
 
-        let freshness = freshness::measure_run(case, operations).unwrap_or_default();
-        let has_registers = ObjectKind::from_workload(case.workload.name) == Some(ObjectKind::Register);
+        let freshness = Freshness::new(completed_run.trial, operations);
+        let has_registers = case.workload.data_type() == Some(DataType::Register);
         // The steady reads go to keys that nobody updates.
         let shows_staleness = !run.scenario.is_failure() || run.scenario.looks_for_vanished_writes(settings);
         Experience {
             streams: measure_streams(completed_run, operations),
-            stale_reads: if shows_staleness { freshness.stale_reads.ratio } else { Ratio::default() },
+            stale_reads: if shows_staleness { freshness.stale_reads } else { Ratio::default() },
             stale_age: (has_registers && shows_staleness)
                 .then(|| measure_stale_age(completed_run, operations, &freshness)),
             loss: measure_loss(completed_run, operations, &freshness).filter(|loss| loss.writes.all > 0),
@@ -200,7 +201,7 @@ fn measure_loss(completed_run: &CompletedRun<'_>, operations: &[Operation<'_>], 
     if has_warm_up && anomaly_age::loses_first_write(operations, freshness, start) {
         span = Estimate::more_than(span.at_least);
     }
-    Some(Loss { writes: freshness.lost_writes.ratio, span, is_unreadable: false })
+    Some(Loss { writes: freshness.lost_writes, span, is_unreadable: false })
 }
 
 fn vanished_writes(completed_run: &CompletedRun<'_>, operations: &[Operation<'_>]) -> Loss {

@@ -16,7 +16,6 @@ use netsplit_workloads::retarget::RETARGET;
 
 use super::estimate::to_ms;
 use super::follow_up::{FollowUp, Source};
-use super::metrics::freshness::ObjectKind;
 use super::observation::{CompletedRun, Observation};
 use super::plan_seeds::{Group, HEALTHY_RUNS};
 use super::probes::{session_regions, set_faults};
@@ -205,8 +204,9 @@ impl Experiment {
         }
 
         let workload = write_only_workload(&self.compared_system);
+        let data_type = self.compared_system.registry.workload(workload).ok()?.data_type();
         // The rules of an application decide whether it has lost data.
-        (ObjectKind::from_workload(workload).is_some() || workload == ACTIONS_WORKLOAD).then_some(workload)
+        (data_type.is_some() || workload == ACTIONS_WORKLOAD).then_some(workload)
     }
 
     /// Returns the long partitions. If the hosts are in several regions, each region in turn is isolated.

@@ -117,7 +117,7 @@ pub(crate) const MEAN_LATENCY: Figure =
 
 pub(crate) const STALE_READS: Figure =
     Figure::new("stale_reads", Unit::Share, Scope::System, Source::Workload, |profile, _| {
-        let runs = profile.runs_without_faults().map(|run| run.freshness.stale_reads.ratio);
+        let runs = profile.runs_without_faults().map(|run| run.freshness.stale_reads);
         Estimate::share(runs).map(|estimate| unless_ruled_out(profile, estimate))
     });
 pub(crate) const FRESH_AFTER: Figure =
@@ -136,11 +136,11 @@ pub(crate) const CONVERGENCE: Figure =
 
 pub(crate) const LOST_WRITES: Figure =
     Figure::new("lost_writes", Unit::Anomalies, Scope::System, Source::Faults, |profile, _| {
-        Estimate::share(profile.observations.iter().map(|run| run.freshness.lost_writes.ratio))
+        Estimate::share(profile.observations.iter().map(|run| run.freshness.lost_writes))
     });
 pub(crate) const DUPLICATE_ALIASES: Figure =
     Figure::new("duplicate_aliases", Unit::Anomalies, Scope::System, Source::Faults, |profile, _| {
-        Estimate::share(profile.observations.iter().map(|run| run.duplicate_aliases.ratio))
+        Estimate::share(profile.observations.iter().map(|run| run.duplicate_aliases))
     });
 pub(crate) const FAILED_RUNS: Figure =
     Figure::new("failed_runs", Unit::Anomalies, Scope::System, Source::Faults, |profile, _| {

@@ -47,6 +47,7 @@ mod plan_seeds;
 mod probe_results;
 pub(crate) mod probes;
 pub(crate) mod profile;
+mod ratio;
 pub(crate) mod regions;
 pub mod request_stats;
 pub mod requests;

@@ -5,7 +5,7 @@ use std::ops::Range;
 use std::time::Duration;
 
 use netsplit_checker::{History, Kind, Operation};
-use netsplit_core::judge::assessment::CrossChecks;
+use netsplit_core::judge::assessment::{AnomalyKind, Assessment, CrossChecks};
 use netsplit_nemesis::idle_periods::IDLE_PERIODS;
 use netsplit_workloads::retarget::RETARGET;
 
@@ -14,16 +14,17 @@ use super::claim::CheckedClaim;
 use super::client_view::{ClientRegions, RegionFault, as_seen_by_clients};
 use super::experience::Experience;
 use super::metrics::availability::{self, Availability};
-use super::metrics::freshness::{self, Freshness};
+use super::metrics::freshness::Freshness;
 use super::metrics::latency::{self, Latencies, RequestKind};
 use super::metrics::pause::Pause;
 use super::metrics::region_fault::missed_existing_link;
-use super::metrics::{Tally, aliases, is_write, served_at};
+use super::metrics::{is_write, served_at};
 use super::probe_results::ProbeResults;
 use super::regions::Placement;
 use super::requests;
 use super::scenario::{Run, Scenario};
 use super::settings::Settings;
+use super::statistics::Ratio;
 use super::traffic::has_registers;
 use crate::judge::Overall;
 use crate::pipeline::Trial;
@@ -38,7 +39,7 @@ pub struct Observation {
     pub(crate) claim: Option<CheckedClaim>,
     /// The stale reads and the lost writes.
     pub freshness: Freshness,
-    pub(crate) duplicate_aliases: Tally,
+    pub(crate) duplicate_aliases: Ratio,
     /// The error of the first claim of an alias that failed before any fault.
     pub(crate) claim_error: Option<String>,
     pub(crate) availability: Availability,
@@ -161,7 +162,7 @@ impl Observation {
         let timeline = Timeline::new(trial, if is_charted { &operations } else { &[] });
         let clients = if settings.regions.is_some() { clients.clone() } else { ClientRegions::default() };
         let mut observation = Observation::empty(run.clone(), timeline, clients);
-        observation.probed_anomalies = find_probed_anomalies(run, trial, &operations);
+        observation.probed_anomalies = find_probed_anomalies(run, trial, history);
 
         // These scenarios have no verdict.
         if run.scenario.is_failure() || run.scenario == Scenario::SkewedOverwrites {
@@ -175,17 +176,29 @@ impl Observation {
         observation.cross_checks = CrossChecks::of_verdicts(&trial.case, &trial.recording, results);
         observation.inconclusive_reason = results.vacuous.clone().filter(|_| results.overall == Overall::Vacuous);
 
+        let mut assessment = assess(trial, history);
+
         // If the test setup is wrong, for example because no write was ever read back, the history proves nothing.
         if results.was_checked() {
+            observation.claim = Some(CheckedClaim::new(trial, &assessment));
             observation.apply_metrics(completed_run, &operations);
         }
 
-        observation.anomalies = anomaly::find_all(run, trial, &observation.freshness, &observation.duplicate_aliases);
+        assessment.anomalies.retain(|anomaly| observation.measured(anomaly.kind).hits > 0);
+        observation.anomalies = anomaly::find_all(run, trial, &assessment);
         observation.timeline.mark_anomalies(&observation.freshness);
         if run.scenario.is_uncounted() {
             observation.freshness = Freshness::default();
         }
         observation
+    }
+
+    fn measured(&self, kind: AnomalyKind) -> Ratio {
+        match kind {
+            AnomalyKind::LostWrite => self.freshness.lost_writes,
+            AnomalyKind::StaleRead => self.freshness.stale_reads,
+            AnomalyKind::DoubleClaim => self.duplicate_aliases,
+        }
     }
 
     /// Discards the metrics and the findings of a run with a verdict, because the test setup is wrong.
@@ -209,7 +222,7 @@ impl Observation {
             inconclusive_reason: None,
             claim: None,
             freshness: Freshness::default(),
-            duplicate_aliases: Tally::default(),
+            duplicate_aliases: Ratio::default(),
             claim_error: None,
             availability: Availability::default(),
             read_availability: Availability::default(),
@@ -230,20 +243,22 @@ impl Observation {
         let CompletedRun { run, trial, .. } = *completed_run;
         let Trial { case, recording, results } = trial;
 
-        self.claim = Some(CheckedClaim::new(trial));
         self.probes = ProbeResults::new(completed_run, operations);
         self.experience = Experience::new(completed_run, operations);
+
+        let freshness = Freshness::new(trial, operations);
+        let duplicate_aliases = freshness.duplicate_aliases;
 
         // In a stress run or a probe, the counts only show whether a checker's finding is a lost write.
         let is_attack = matches!(run.scenario, Scenario::Attack { .. });
         let attacks_plain_writes =
             is_attack && (has_registers(&run.workload) || run.workload == requests::SET_WORKLOAD);
         if !run.scenario.is_uncounted() || attacks_plain_writes || results.overall == Overall::Invalid {
-            self.freshness = measure_freshness(trial, operations);
+            self.freshness = freshness;
         }
 
         if case.workload.name == RETARGET.name || is_attack && case.workload.name == super::attack::ALIAS_WORKLOAD {
-            self.duplicate_aliases = aliases::count_duplicates(operations);
+            self.duplicate_aliases = duplicate_aliases;
             self.claim_error = first_claim_error(operations, &self.timeline);
         }
 
@@ -259,15 +274,19 @@ impl Observation {
     }
 }
 
+fn assess(Trial { case, recording, results }: &Trial, history: &History) -> Assessment {
+    Assessment::of_anomalies(case, recording, results, history)
+}
+
 /// Returns the anomaly that a probe looks for, if it occurred.
-fn find_probed_anomalies(run: &Run, trial: &Trial, operations: &[Operation<'_>]) -> Vec<Anomaly> {
+fn find_probed_anomalies(run: &Run, trial: &Trial, history: &History) -> Vec<Anomaly> {
     let name = match run.scenario {
         Scenario::SkewedOverwrites => anomaly::LOST_WRITE,
         Scenario::Staleness | Scenario::OwnWrites { .. } | Scenario::Convergence { .. } => anomaly::STALE_READ,
         _ => return Vec::new(),
     };
 
-    let mut anomalies = anomaly::find_all(run, trial, &measure_freshness(trial, operations), &Tally::default());
+    let mut anomalies = anomaly::find_all(run, trial, &assess(trial, history));
     anomalies.retain(|anomaly| anomaly.name == name && anomaly.key.is_some());
     anomalies
 }
@@ -286,12 +305,6 @@ fn availability_of(trial: &Trial, operations: &[Operation<'_>], kind: RequestKin
     requests.retain(|request| request.completion.is_none_or(|end| end.value.as_refused().is_none()));
 
     availability::by_side(&trial.case, &trial.recording, &requests)
-}
-
-/// Counts the stale reads and the lost writes of a run, if its workload and its test setup allow that.
-pub fn measure_freshness(trial: &Trial, operations: &[Operation<'_>]) -> Freshness {
-    let freshness = trial.results.was_checked().then(|| freshness::measure_run(&trial.case, operations));
-    freshness.flatten().unwrap_or_default()
 }
 
 impl Timeline {

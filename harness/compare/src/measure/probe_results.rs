@@ -7,9 +7,10 @@ use netsplit_checker::Operation;
 use super::estimate::Estimate;
 use super::metrics::convergence;
 use super::metrics::cost::{self, Cost};
+use super::metrics::freshness::Freshness;
 use super::metrics::latency::{self, Latencies, RequestKind};
 use super::metrics::staleness::{self, AgedRead};
-use super::observation::{CompletedRun, measure_freshness};
+use super::observation::CompletedRun;
 use super::requests;
 use super::scenario::Scenario;
 use super::statistics::Ratio;
@@ -55,7 +56,7 @@ impl ProbeResults {
                 results.convergence = convergence::measure(operations, fault.end, placement.nodes.len());
             }
             Scenario::SkewedOverwrites => {
-                results.is_lost_to_skew = measure_freshness(completed_run.trial, operations).lost_writes.ratio.hits > 0;
+                results.is_lost_to_skew = Freshness::new(completed_run.trial, operations).lost_writes.hits > 0;
             }
             _ => {}
         }

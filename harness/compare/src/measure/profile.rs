@@ -2,11 +2,12 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
+use netsplit_core::judge::assessment::AnomalyClass;
 use netsplit_core::judge::assessment::CrossChecks;
+use netsplit_core::judge::claims::is_trade_off;
 use netsplit_nemesis::NONE;
 use netsplit_nemesis::partition::PARTITION;
 use netsplit_nemesis::power::POWER_LOSS;
-use netsplit_report::AnomalyClass;
 use netsplit_runtime::system::Level;
 
 use super::anomaly::{Anomaly, LOST_WRITE, STALE_READ};
@@ -65,7 +66,7 @@ impl Profile {
             ref scenario => 1 + u8::from(scenario.is_uncounted()),
         });
         // An occurrence that the checkers accept can have the same cause as one that they reject.
-        let violations = self.all_anomalies().filter(|anomaly| anomaly.refutes_claim());
+        let violations = self.all_anomalies().filter(|anomaly| anomaly.is_safety_finding());
         let rejected_names: BTreeSet<&String> = violations.map(|anomaly| &anomaly.name).collect();
         occurrences.retain(|anomaly| anomaly.signature.is_some() || !rejected_names.contains(&anomaly.name));
         for anomaly in occurrences {
@@ -129,7 +130,7 @@ impl Profile {
     /// showed a bug in it.
     pub(crate) fn is_trade_off(&self) -> bool {
         self.has_deliberate_bug()
-            && AnomalyClass::of_variant(self.compared_system.system.name) == AnomalyClass::TradeOff
+            && is_trade_off(self.compared_system.system.name)
             && self.all_anomalies().all(|anomaly| anomaly.class != AnomalyClass::Bug)
     }
 
@@ -180,20 +181,20 @@ impl Profile {
 
     /// Returns the lost writes, out of the acknowledged writes.
     pub fn lost_writes(&self) -> Share {
-        self.share(|observation| observation.freshness.lost_writes.ratio)
+        self.share(|observation| observation.freshness.lost_writes)
     }
 
     pub(crate) fn unreplicated_writes(&self) -> Share {
-        self.share(|observation| observation.freshness.unreplicated_writes.ratio)
+        self.share(|observation| observation.freshness.unreplicated_writes)
     }
 
     /// Returns the stale reads, out of the measured reads.
     pub fn stale_reads(&self) -> Share {
-        self.share(|observation| observation.freshness.stale_reads.ratio)
+        self.share(|observation| observation.freshness.stale_reads)
     }
 
     pub(crate) fn duplicate_aliases(&self) -> Share {
-        self.share(|observation| observation.duplicate_aliases.ratio)
+        self.share(|observation| observation.duplicate_aliases)
     }
 
     pub(crate) fn majority_availability(&self) -> PlacementRange {

@@ -4,6 +4,7 @@ use std::collections::BTreeMap;
 use std::time::Duration;
 
 use netsplit_checker::Operation;
+use netsplit_checker::data::DataType;
 use netsplit_core::config::ProgramCluster;
 use netsplit_runtime::clients::shortener::short_code;
 use netsplit_runtime::node::rng::labeled_rng;
@@ -13,7 +14,6 @@ use netsplit_workloads::retarget::{RETARGET, WITHOUT_CLICK, initial_url, replace
 use netsplit_workloads::{Op, PlannedOp, Script, WorkloadShape};
 use rand::Rng;
 
-use super::metrics::freshness::ObjectKind;
 use super::metrics::latency::RequestKind;
 use super::settings::ComparedSystem;
 use crate::plan::Plan;
@@ -166,10 +166,15 @@ pub(super) fn to_scripts(mut requests: Vec<PlannedOp>, spacing_ms: u64) -> Vec<S
     scripts_by_node.into_values().flatten().collect()
 }
 
+/// Returns whether each request of the workload is a single read or a single write.
+pub(super) fn has_plain_requests(case: &Case) -> bool {
+    case.workload.data_type().is_some_and(|data_type| data_type != DataType::List)
+}
+
 /// Classifies a request of a run of `case`.
 pub(crate) fn kind_of(case: &Case, request: &Operation<'_>) -> RequestKind {
     match request.f() {
-        _ if ObjectKind::from_workload(case.workload.name).is_none() => RequestKind::Other,
+        _ if !has_plain_requests(case) => RequestKind::Other,
         "read" if case.workload.name == RETARGET.name && request.invocation.value.is_nil() => RequestKind::Click,
         "read" => RequestKind::Read,
         "claim" => RequestKind::Claim,

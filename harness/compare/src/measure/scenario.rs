@@ -2,6 +2,7 @@
 
 use std::time::Duration;
 
+use netsplit_checker::data::DataType;
 use netsplit_nemesis::{NONE, Step};
 
 use super::attack;
@@ -9,7 +10,6 @@ use super::client_view::ClientRegions;
 use super::conditions;
 use super::failures::{self, Failure, power_loss, whole_ms};
 use super::load::Load;
-use super::metrics::freshness::ObjectKind;
 use super::probes::{self, cut_off, set_faults};
 use super::regions::Placement;
 use super::requests::{self, DEFAULT_RATE, Mix, SET_WORKLOAD};
@@ -425,7 +425,7 @@ impl Run {
         if requests::is_shortener(compared_system) && self.workload != SET_WORKLOAD {
             let mix = if is_latency_run { Mix::Latency } else { Mix::Everything };
             mix.apply(&mut case.plan, case.system);
-        } else if !compared_system.is_real() && !is_latency_run && ObjectKind::from_workload(&self.workload).is_some() {
+        } else if !compared_system.is_real() && !is_latency_run && requests::has_plain_requests(case) {
             let timeout_ms = case.deadline_ms;
             requests::assign_clients(&mut case.plan, timeout_ms);
         }
@@ -512,7 +512,7 @@ fn add_blackout(case: &mut Case) {
 /// Turns the compare-and-sets of a register workload into plain writes. A history records a mismatch as a failure,
 /// which would count as unavailability. The stress runs keep their compare-and-sets.
 fn replace_compare_and_sets(case: &mut Case) {
-    if ObjectKind::from_workload(case.workload.name) != Some(ObjectKind::Register) {
+    if case.workload.data_type() != Some(DataType::Register) {
         return;
     }
     for request in case.plan.scripts.iter_mut().flatten().filter(|request| request.op.f == "cas") {

@@ -258,7 +258,7 @@ fn has_anomaly(run: &Observation, name: &str) -> bool {
 
 fn durability(profile: &Profile) -> Durability {
     let runs = &profile.observations;
-    let has_loss = |run: &Observation| run.freshness.lost_writes.ratio.hits > 0 || has_anomaly(run, LOST_WRITE);
+    let has_loss = |run: &Observation| run.freshness.lost_writes.hits > 0 || has_anomaly(run, LOST_WRITE);
     let skewed_runs = runs.iter().filter(|run| run.run.scenario == Scenario::SkewedOverwrites);
     let is_lost_to_skew = skewed_runs.map(|run| run.probes.is_lost_to_skew).max();
     Durability {
@@ -271,7 +271,7 @@ fn durability(profile: &Profile) -> Durability {
 
 fn staleness(profile: &Profile) -> Option<Staleness> {
     let is_stale = |run: &&Observation| {
-        run.freshness.stale_reads.ratio.hits > 0
+        run.freshness.stale_reads.hits > 0
             || has_anomaly(run, STALE_READ)
             || run.probes.aged_reads.iter().any(|read| read.is_stale)
             || run.probes.missed_own_writes.hits > 0

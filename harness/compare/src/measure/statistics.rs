@@ -6,8 +6,8 @@
 
 use std::time::Duration;
 
+pub use super::ratio::Ratio;
 use netsplit_campaign::statistics::wilson_interval_of_share;
-pub use netsplit_core::judge::counts::Ratio;
 
 /// Explains the confidence intervals to a reader.
 pub const DEFINITION: &str = "The requests of one run are not independent, so the intervals treat each run as one \

@@ -146,7 +146,7 @@ fn add_details(record: &mut Record, profile: &Profile) {
         let is_unsupported = kind == RequestKind::Click && profile.lacks(Offer::Count);
         record.put_latency(prefix, &if is_unsupported { Distribution::default() } else { profile.latency(Some(kind)) });
     }
-    let healthy_reads = profile.runs_without_faults().map(|run| run.freshness.stale_reads.ratio);
+    let healthy_reads = profile.runs_without_faults().map(|run| run.freshness.stale_reads);
     record.put_counts("reads_without_faults", "reads_stale_without_faults", Share::from_runs(healthy_reads));
 }
 

@@ -1,6 +1,6 @@
 //! The grid of designs and requirements.
 
-use netsplit_core::variant::split_name;
+use netsplit_core::system_name::SystemName;
 
 use super::situations::add_named_rows;
 use super::summary::Summary;
@@ -44,15 +44,18 @@ fn to_cell(Finding { status, evidence, .. }: &Finding) -> TableCell {
 /// Omits the parameters that all variants of the same system share, unless the name is short anyway.
 fn shorten(label: &str, labels: &[&str]) -> String {
     const SHORT_LENGTH: usize = 16;
-    let (system, parameters) = split_name(label);
+    let name = SystemName::parse(label);
+    let system = name.base;
     let variants: Vec<Vec<&str>> = labels
         .iter()
-        .map(|other| split_name(other))
-        .filter(|(other, _)| *other == system)
-        .map(|(_, list)| list)
+        .map(|other| SystemName::parse(other))
+        .filter(|other| other.base == system)
+        .map(SystemName::assignments)
         .collect();
-    let (shared, own): (Vec<&str>, Vec<&str>) =
-        parameters.into_iter().partition(|parameter| variants.iter().all(|variant| variant.contains(parameter)));
+    let (shared, own): (Vec<&str>, Vec<&str>) = name
+        .assignments()
+        .into_iter()
+        .partition(|parameter| variants.iter().all(|variant| variant.contains(parameter)));
     if shared.is_empty() || !shared.iter().all(|parameter| parameter.contains('=')) || label.len() <= SHORT_LENGTH {
         return label.to_owned();
     }

@@ -1,7 +1,7 @@
 //! Writes the text around the table: its title, its caveats and the descriptions of anomalies.
 
+use netsplit_core::judge::assessment::AnomalyClass;
 use netsplit_core::untrusted::sanitize;
-use netsplit_report::AnomalyClass;
 use netsplit_runtime::catalog::DeliberateBug;
 use netsplit_runtime::node::REDIS_HOST;
 use netsplit_runtime::system::parameters::REGION;
@@ -180,10 +180,11 @@ fn describe_other_requests(profile: &Profile, profiles: &[Profile]) -> Option<St
 fn describe_bug(profile: &Profile) -> Option<String> {
     let name = profile.compared_system.system.name;
     let bug = DeliberateBug::for_system(name).filter(|_| profile.has_deliberate_bug())?;
+    let sign_of_flaw = if profile.is_trade_off() { Observed::FailsBeyondClaim } else { Observed::Refuted };
     let flaw = if profile.is_trade_off() { "makes a trade-off" } else { "has a deliberate bug" };
     let description = format!("{} {flaw}: {}.", profile.label(), bug.description);
     Some(match BUGS.iter().find(|bug| bug.system == name) {
-        Some(bug) if profile.observed() != Observed::Refuted => format!(
+        Some(bug) if profile.observed() != sign_of_flaw => format!(
             "{description} These runs did not show its effect. Try `netsplit run {name} --workload {} --nemesis {} --seeds 0..50`.",
             bug.workload,
             bug.nemesis.replace(',', "+")
@@ -225,7 +226,7 @@ fn describe_cold_cache(profile: &Profile) -> Option<String> {
 
 fn describe_unreadable_writes(profile: &Profile) -> Option<String> {
     let Ratio { hits, all } =
-        Share::from_runs(profile.runs_without_faults().map(|run| run.freshness.lost_writes.ratio)).total;
+        Share::from_runs(profile.runs_without_faults().map(|run| run.freshness.lost_writes)).total;
     let label = profile.label();
     if all > 0 && hits == all {
         return Some(format!(
@@ -303,11 +304,14 @@ pub(crate) fn describe_anomaly(profile: &Profile, anomaly: &Anomaly) -> String {
         (_, "none") => "without faults".to_owned(),
         (_, nemesis) => format!("under {}", describe_nemesis(nemesis)),
     };
+    if let Some(reason) = anomaly.reason {
+        return format!("{}: {name} {condition} (allowed because of {})", profile.label(), reason.description());
+    }
     let status = match anomaly.class {
         AnomalyClass::Bug if anomaly.is_safety_finding() => "violates its guarantee",
         AnomalyClass::Bug => "the run failed",
         AnomalyClass::OutsideClaim => "it does not guarantee anything under this fault",
-        AnomalyClass::TradeOff if anomaly.signature.is_some() => anomaly.class.description(),
+        AnomalyClass::TradeOff if anomaly.signature.is_some() => "a known cost of the design",
         AnomalyClass::TradeOff => "allowed by its guarantee",
     };
     format!("{}: {name} {condition} ({status})", profile.label())
@@ -323,9 +327,6 @@ pub fn describe_example(profile: &Profile, anomaly: &Anomaly, example: &Example)
             return describe_anomaly(profile, &anomaly) + "; it also occurs without faults";
         }
         anomaly.run.scenario = Scenario::NoFaults;
-    }
-    if anomaly.name == LOST_WRITE && example.starts_with_early_stale_read() {
-        return describe_anomaly(profile, &anomaly) + "; the report starts with an earlier stale read";
     }
     if anomaly.name == FAILED_RECOVERY && example.trial.results.evidence().next().is_some() {
         return describe_anomaly(profile, &anomaly) + "; the report starts with another anomaly of that run";

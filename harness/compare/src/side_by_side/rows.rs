@@ -8,7 +8,7 @@ use crate::judge::Overall;
 use crate::measure::anomaly::{LOST_WRITE, STALE_READ};
 use crate::measure::claim::Observed;
 use crate::measure::metrics::latency::RequestKind;
-use crate::measure::metrics::{aliases, availability, freshness, latency, outage, pause};
+use crate::measure::metrics::{availability, freshness, latency, outage, pause};
 use crate::measure::statistics::Share;
 use crate::measure::{Profile, Scorecard};
 use crate::report::format_count;
@@ -73,10 +73,7 @@ const OBSERVED: Row = Metric {
     name: "Observed",
     method: "Whether a checker refuted the claim in any run. This includes stress runs, which have a higher request rate, \
              rotate through the system's own workloads, and add slow disks. “Not refuted” is evidence, not proof.",
-    compute_cell: |profile| match profile.observed() {
-        Observed::Refuted if profile.is_trade_off() => TableCell::new(Observed::FailsBeyondClaim.name(), true),
-        observed => TableCell::new(observed.name(), observed != Observed::NotRefuted),
-    },
+    compute_cell: |profile| TableCell::new(profile.observed().name(), profile.observed() != Observed::NotRefuted),
 };
 
 const VALID_RUNS: Row = Metric {
@@ -108,7 +105,7 @@ pub(super) const STALE_READS: Row = Metric {
 /// The aliases that several clients got.
 pub const ALIASES: Row = Metric {
     name: "Aliases given twice",
-    method: aliases::DEFINITION,
+    method: freshness::ALIASES_DEFINITION,
     compute_cell: |profile| {
         if profile.lacks(Offer::Claim) {
             TableCell::not_supported()

@@ -3,7 +3,7 @@
 use std::collections::BTreeSet;
 
 use netsplit_campaign::jobs::{Jobs, JobsError};
-use netsplit_core::variant::split_name;
+use netsplit_core::system_name::SystemName;
 use netsplit_runtime::system::parameters::{Domain, Parameter, REGION};
 
 use super::decision::{Decision, Status};
@@ -119,7 +119,9 @@ fn run_until_miss(
 /// Returns the variants that differ in one parameter, each with its assignment, such as `wait=1`.
 fn neighbors(profile: &Profile) -> Vec<(String, ComparedSystem)> {
     let ComparedSystem { system, registry, .. } = &profile.compared_system;
-    let (name, assignments) = split_name(system.name);
+    let parts = SystemName::parse(system.name);
+    let name = parts.base;
+    let assignments = parts.assignments();
 
     let mut neighbors = Vec::new();
     for parameter in registry.design(name).into_iter().flat_map(|design| design.parameters) {

@@ -10,6 +10,7 @@ use std::collections::BTreeSet;
 use std::path::{Path, PathBuf};
 use std::{fs, io};
 
+use netsplit_checker::History;
 use netsplit_checker::formats::{self, Format};
 use serde::{Deserialize, Serialize};
 
@@ -30,6 +31,7 @@ use crate::plan::{BadConfig, FORMAT, Plan};
 use crate::recording::Recording;
 pub use crate::recording::{digest, transcript};
 use crate::registry::Registry;
+use crate::system_name::SystemName;
 use crate::untrusted::{self, sanitize};
 pub use bug::{Bug, RequiredOperation};
 #[doc(hidden)]
@@ -159,7 +161,7 @@ struct PlanHeader {
 pub fn read_system_and_workload(path: &Path) -> Option<(String, String)> {
     let header: Header = serde_json::from_slice(&untrusted::read_bytes(path, MAX_CAPSULE_BYTES).ok()?).ok()?;
     let plan = header.plan.filter(|_| header.what.as_deref() == Some(FILE_TYPE_MARKER))?;
-    plan.system.map(|system| crate::model::join(&system, None)).zip(plan.workload)
+    plan.system.map(|system| SystemName::parse(&system).variant.to_owned()).zip(plan.workload)
 }
 
 /// Returns the path of the capsule file. `path` is either the file itself or a run's directory.
@@ -309,19 +311,20 @@ pub fn output_files(
     results: &Results,
     reports: Reports,
 ) -> io::Result<OutputFiles> {
-    serialize_files(capsule, recording, results, reports)
+    serialize_files(capsule, recording, &recording.history, results, reports)
 }
 
-/// Like [`output_files`], but takes the contents of `results.json`.
+/// Like [`output_files`], but takes the contents of the history files and of `results.json`.
 pub(crate) fn serialize_files(
     capsule: &Capsule,
     recording: &Recording,
+    history: &History,
     results: &impl Serialize,
     reports: Reports,
 ) -> io::Result<OutputFiles> {
     let serialize_history = |format| {
         let mut bytes = Vec::new();
-        formats::write(format, &recording.history, &mut bytes).map(|()| bytes)
+        formats::write(format, history, &mut bytes).map(|()| bytes)
     };
     Ok(vec![
         ("capsule.json", untrusted::pretty_json(&CapsuleFile::new(&capsule.to_stored(), recording)).into_bytes()),

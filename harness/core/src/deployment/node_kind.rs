@@ -9,8 +9,8 @@ use netsplit_workloads::{Client, ConsistencyGuarantee, Op, Script, Workload, Wor
 
 use super::{MessageProtocol, Server, Settings};
 use crate::config::ProgramCluster;
-use crate::model;
 use crate::recording::error_kinds::ErrorKinds;
+use crate::system_name::SystemName;
 use crate::untrusted::shell_quote;
 
 /// The default length of a simulation step, in milliseconds.
@@ -31,8 +31,8 @@ pub fn client_facing_nodes(cluster: Option<&ProgramCluster>, nodes: &[String]) -
 
 /// Returns the command-line arguments that select `system`, which is a name with an optional model.
 pub fn format_system_flags(cluster: Option<&ProgramCluster>, system: &str) -> String {
-    let (system, level) = model::split(system);
-    let model_flag = model::flag(level);
+    let SystemName { variant: system, model, .. } = SystemName::parse(system);
+    let model_flag = model.map(|model| format!(" --model {}", model.word())).unwrap_or_default();
     let Some(ProgramCluster { file, date: start_date, real_time: uses_real_time, .. }) = cluster else {
         return format!("{system}{model_flag}");
     };

@@ -6,10 +6,11 @@
 use std::collections::{BTreeMap, BTreeSet};
 use std::time::Duration;
 
+use netsplit_checker::data::is_acknowledged;
 use netsplit_checker::{Evidence, History, Operation, Verdict};
 use netsplit_runtime::system::Offer;
 
-use super::{CheckerResult, unanswered};
+use super::{CheckerResult, durability, unanswered};
 use crate::config::application::action_record::is_success;
 use crate::plan::case::Case;
 use crate::untrusted::sanitize;
@@ -140,6 +141,34 @@ impl<'h> MainPhase<'h> {
     }
 }
 
+/// Returns the reason if no write took effect. Reads of data that never changed agree with every model.
+pub(super) fn find_missing_writes(case: &Case, history: &History) -> Option<String> {
+    let operations = history.operations().ok()?;
+    let attempts = || operations.iter().filter(|operation| operation.f() != "read");
+    let writes: Vec<Operation<'_>> = match durability::decode(case, &operations) {
+        Some(data) => data.acknowledged_writes().collect(),
+        None if durability::shows_counts(case) => attempts().copied().filter(is_acknowledged).collect(),
+        None => return None,
+    };
+
+    // The setup is enough for a small run, in which a correct system may refuse every later write.
+    let follows_setup = |write: &&Operation<'_>| write.invocation.time >= Duration::from_millis(case.start_ms);
+    let is_small = attempts().filter(follows_setup).count() < MIN_REQUESTS;
+    let ends_in_time =
+        |write: &Operation<'_>| write.completion.is_some_and(|end| end.time <= Duration::from_millis(case.length_ms));
+    if writes.iter().any(|write| is_small || follows_setup(&write) && ends_in_time(write)) {
+        return None;
+    }
+
+    let period = if writes.is_empty() { "" } else { " during the main phase" };
+    Some(format!("no write was acknowledged{period}{}", describe_first_error(attempts())))
+}
+
+fn describe_first_error<'o>(mut operations: impl Iterator<Item = &'o Operation<'o>>) -> String {
+    let error = operations.find_map(|operation| operation.completion?.error.as_deref());
+    error.map(|error| format!(". The first error was: {}", sanitize(error, 200))).unwrap_or_default()
+}
+
 /// Describes `operations` if fewer than `min_percent` of them succeeded.
 fn describe_low_success_rate(noun: &str, operations: &[&Operation<'_>], min_percent: usize) -> Option<String> {
     let total = operations.len();
@@ -147,8 +176,7 @@ fn describe_low_success_rate(noun: &str, operations: &[&Operation<'_>], min_perc
     if total < MIN_REQUESTS || success_count * 100 >= total * min_percent {
         return None;
     }
-    let error = operations.iter().find_map(|operation| operation.completion?.error.as_deref());
-    let error = error.map(|error| format!(". The first error was: {}", sanitize(error, 200))).unwrap_or_default();
+    let error = describe_first_error(operations.iter().copied());
     Some(format!(
         "only {success_count} of {total} {noun} succeeded ({}%), and a conclusive run needs {min_percent}%{error}",
         success_count * 100 / total

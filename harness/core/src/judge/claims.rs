@@ -1,27 +1,21 @@
 //! Separates a system's guarantees from the claims that it is tested against.
 
-use netsplit_runtime::catalog::TradeOffs;
+use netsplit_runtime::catalog::{FlawKind, FlawedVariant};
 use netsplit_runtime::system::{Claim, System};
-use netsplit_workloads::Workload;
-use netsplit_workloads::set_rmw::SET_RMW;
 
 use crate::registry::Registry;
-use crate::variant::split_name;
+use crate::system_name::SystemName;
 
 /// Returns whether the variant with this name is tested for more than it guarantees, instead of having a bug. Such a
 /// test shows the cost of a configuration that people deploy on purpose.
 pub fn is_trade_off(name: &str) -> bool {
-    TradeOffs::contain(split_name(name).0)
-}
-
-/// Returns whether the clients of `workload` lose each other's updates on any store.
-pub fn has_racy_clients(workload: &Workload) -> bool {
-    workload.name == SET_RMW.name
+    FlawedVariant::find(SystemName::parse(name).base).is_some_and(|variant| variant.kind == FlawKind::TradeOff)
 }
 
 /// Returns the guarantees that a system really makes. A preset has those of its parameters.
 pub fn actual_claims(registry: &Registry, system: &System) -> Vec<Claim> {
-    let with_parameters = registry.preset(split_name(system.name).0).and_then(|name| registry.system(&name).ok());
+    let with_parameters =
+        registry.preset(SystemName::parse(system.name).base).and_then(|name| registry.system(&name).ok());
     with_parameters.unwrap_or(system).claims.iter().filter(|claim| !claim.weakened).copied().collect()
 }
 

@@ -7,7 +7,7 @@ use crate::model;
 use crate::plan::case::Case;
 
 /// A property that a checker tests.
-#[derive(Clone, Debug)]
+#[derive(Clone, Debug, PartialEq, Eq)]
 #[non_exhaustive]
 pub struct Guarantee {
     /// The standard term, such as `linearizability`.
@@ -43,6 +43,7 @@ const CHECKER_GUARANTEES: &[(&str, &str, &str)] = &[
     ),
     ("availability", "availability", "The required share of all requests succeeds"),
     ("counter", "counter accuracy", COUNTER_ACCURACY_DEFINITION),
+    ("durable", DURABILITY, "After the faults have ended, some node returns each acknowledged write or a later one"),
     ("echo", "valid responses", "A node responds with the text that it received"),
     ("election-safety", "election safety", "Each term has at most one leader, which a majority has elected"),
     ("eventually", "violations of the application's rules", "Every `eventually` rule holds after the faults end"),
@@ -57,7 +58,11 @@ const CHECKER_GUARANTEES: &[(&str, &str, &str)] = &[
     ),
     ("leader-completeness", "leader completeness", "The log of a new leader contains every committed entry"),
     ("mailbox", "FIFO order", "Messages from one sender arrive at most once and in the order in which they were sent"),
-    ("monotonic", "monotonic reads", "A count that is read from one node never decreases unless that node restarts"),
+    (
+        "monotonic",
+        "monotonic counts per node",
+        "A count that is read from one node never decreases unless that node restarts",
+    ),
     ("monotonic-numbers", "monotonic numbers", "No number listed under `[monotonic]` decreases while its process runs"),
     ("mutual-exclusion", "mutual exclusion", "No client acquires a lock while another client holds it"),
     ("no-panic", "crash freedom", "A node keeps running unless a fault stops it"),
@@ -69,7 +74,7 @@ const CHECKER_GUARANTEES: &[(&str, &str, &str)] = &[
     ("set", DURABILITY, DURABILITY_DEFINITION),
     ("set-full", DURABILITY, DURABILITY_DEFINITION),
     ("single-holder", "name uniqueness", "A global name never has two holders and never resolves to a dead process"),
-    ("stable-storage", DURABILITY, "After a restart, a node still has the state that other nodes rely on"),
+    ("stable-storage", "stable storage", "After a restart, a node still has the state that other nodes rely on"),
     ("state-machine-safety", "state machine safety", "A committed log entry is never changed or removed on any node"),
     ("swaps", "atomicity and isolation", ATOMICITY_DEFINITION),
     ("unique", "uniqueness", "No ID is returned twice"),
@@ -147,7 +152,7 @@ impl Guarantee {
     }
 
     /// Returns whether the documentation of a built-in server says that its configuration lacks this guarantee.
-    pub fn is_disclaimed(&self, case: &Case) -> bool {
+    pub(super) fn is_disclaimed(&self, case: &Case) -> bool {
         let Some(server) = case.cluster.as_ref().and_then(ProgramCluster::built_in_server) else { return false };
         DISCLAIMED_GUARANTEES
             .iter()

@@ -8,8 +8,8 @@ pub mod assessment;
 mod availability;
 pub mod claims;
 pub mod convergence;
-pub mod counts;
 pub mod coverage;
+pub mod durability;
 pub mod effects;
 pub mod experiment;
 pub mod guarantee;
@@ -20,6 +20,7 @@ pub mod precedence;
 pub mod scenario_coverage;
 pub mod signature;
 pub mod sources;
+pub mod stored;
 pub mod unanswered;
 
 use std::borrow::Cow;
@@ -34,11 +35,14 @@ use netsplit_runtime::net::message_log::MessageEvent;
 use netsplit_workloads::ConsistencyGuarantee;
 use serde::{Deserialize, Serialize};
 
+use crate::judge::assessment::contract::Contract;
+use crate::judge::durability::Durable;
 pub use crate::judge::effects::Effect;
 use crate::judge::effects::measure_effects;
 use crate::judge::experiment::Experiment;
 pub use crate::judge::signature::Signature;
 use crate::judge::sources::CommonSources;
+use crate::model::Model;
 use crate::plan::case::Case;
 use crate::recording::error_kinds::ErrorKinds;
 use crate::recording::{Recording, StuckNode, digest};
@@ -220,6 +224,41 @@ impl<'h> HistoryChecks<'h> {
         let checkers = case.checkers(claimed_guarantee(case, history), errors);
         HistoryChecks { history: Cow::Borrowed(history), checkers }
     }
+
+    /// Returns the checkers of the deployment, followed by the check for lost writes if the model or the design calls
+    /// for it.
+    fn with_durability(case: &Case, contract: &Contract, history: &'h History, errors: &ErrorKinds) -> Self {
+        let mut checks = case.deployment().history_checks(case, history, errors);
+        let allowed = match case.model() {
+            None => contract.loss_reasons.clone().filter(|_| durability::shows_counts(case)),
+            Some(Model::Consistency(_)) => None,
+            Some(Model::Durable) => {
+                checks.checkers.retain(|checker| checker.name() == "availability");
+                Some(Vec::new())
+            }
+        };
+
+        if let Some((data_type, allowed)) = case.workload.data_type().zip(allowed) {
+            let settled_from = claimed_guarantee(case, history).settled_from;
+            checks.checkers.push(Box::new(Durable { data_type, settled_from, allowed }));
+        }
+        checks
+    }
+
+    fn run(&self, case: &Case) -> Vec<CheckerResult> {
+        let mut results: Vec<CheckerResult> = Vec::new();
+        for checker in &self.checkers {
+            let verdict = catch_panic(|| checker.check(&self.history));
+
+            // A loss that already violates the design's consistency model must not count as a second bug.
+            let is_optional = checker.name() == durability::CHECKER_NAME && case.model().is_none();
+            let is_first_violation = verdict.is_invalid() && !results.iter().any(|result| result.verdict.is_invalid());
+            if !is_optional || is_first_violation {
+                results.push(CheckerResult { checker: checker.name().into(), verdict });
+            }
+        }
+        results
+    }
 }
 
 /// Returns the guarantee that the history of a run of `case` is checked against.
@@ -236,18 +275,13 @@ pub fn run_checkers(case: &Case, history: &History, error_kinds: &ErrorKinds) ->
         return vec![CheckerResult { checker: "lint".into(), verdict }];
     }
 
-    let checks = case.deployment().history_checks(case, history, error_kinds);
-    let mut results = Vec::new();
-    for checker in &checks.checkers {
-        let verdict = catch_panic(|| checker.check(&checks.history));
-        results.push(CheckerResult { checker: checker.name().into(), verdict });
-    }
-    results
+    HistoryChecks::with_durability(case, &Contract::of(case), history, error_kinds).run(case)
 }
 
 /// Runs the checkers that found a violation again, and returns their typed findings. [`Results`] does not store them.
 pub fn collect_findings(case: &Case, recording: &Recording, results: &Results) -> Vec<Finding> {
-    let checks = case.deployment().history_checks(case, &recording.history, &recording.contents.annotations.errors);
+    let errors = &recording.contents.annotations.errors;
+    let checks = HistoryChecks::with_durability(case, &Contract::of(case), &recording.history, errors);
 
     let mut findings = Vec::new();
     for checker in &checks.checkers {

@@ -9,8 +9,9 @@ use super::{CheckerResult, Overall, SETUP_CHECKER, overall_verdict};
 use crate::recording::StuckNode;
 use Source::{
     ConfigMistake, Consistency, CrashLoops, Crashes, DeadActions, EarlyEnd, FailingActions, FatalProtocolError,
-    IdleFaults, Invariants, LowSuccessRate, Monotonic, OversizedResponse, ProtocolErrors, Recovery, RuleMistake, Rules,
-    ServerErrors, SilentNodes, StoppedServices, StuckNodes, Timeouts, Unanswered, UnsupportedCommands,
+    IdleFaults, Invariants, LowSuccessRate, Monotonic, NoWrites, OversizedResponse, ProtocolErrors, Recovery,
+    RuleMistake, Rules, ServerErrors, SilentNodes, StoppedServices, StuckNodes, Timeouts, Unanswered, UndecidableModel,
+    UnsupportedCommands,
 };
 
 /// A source of findings.
@@ -64,6 +65,10 @@ pub enum Source {
     FailingActions,
     /// Too few requests succeeded.
     LowSuccessRate,
+    /// No write was acknowledged.
+    NoWrites,
+    /// The workload cannot confirm the model that the user chose.
+    UndecidableModel,
 }
 
 /// Something that a source has found.
@@ -128,6 +133,8 @@ const TABLE: &[Row] = &[
     Row(IdleFaults, &[]),
     Row(FailingActions, &[]),
     Row(LowSuccessRate, &[]),
+    Row(NoWrites, &[]),
+    Row(UndecidableModel, &[]),
 ];
 
 /// The combined findings of a run.
@@ -156,7 +163,7 @@ fn collect(find: impl Fn(&Row) -> Vec<Finding>) -> Vec<(Source, Finding)> {
 }
 
 /// Returns the most severe verdict, with the first reason for which a pass would be inconclusive.
-fn combine(findings: impl Iterator<Item = Finding>) -> Judgment {
+pub(super) fn combine(findings: impl Iterator<Item = Finding>) -> Judgment {
     let mut judgment = Judgment { overall: Overall::Valid, verdicts: Vec::new(), stuck: Vec::new(), vacuous: None };
     let mut is_decidable = true;
     let mut first_reason = None;
@@ -212,7 +219,7 @@ mod tests {
 
     #[test]
     fn each_source_has_one_row_and_only_an_earlier_failure_can_hide_it() {
-        assert!(TABLE.iter().map(|row| row.0 as usize).eq(0..=LowSuccessRate as usize));
+        assert!(TABLE.iter().map(|row| row.0 as usize).eq(0..=UndecidableModel as usize));
         for Row(source, hidden_by) in TABLE {
             // These sources also report passes.
             let can_hide = |other: &Source| other < source && ![Consistency, Monotonic, Rules].contains(other);

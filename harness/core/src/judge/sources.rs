@@ -2,10 +2,12 @@
 
 use netsplit_checker::{Cause, Evidence, Verdict};
 
-use super::availability::MainPhase;
+use super::availability::{MainPhase, find_missing_writes};
 use super::precedence::{Finding, Source, Sources};
 use super::{CheckerResult, Effect, SETUP_CHECKER, invariants, run_checkers, unanswered};
+use crate::model::Model;
 use crate::plan::case::Case;
+use crate::plan::default_mix::describe_untestable_model;
 use crate::recording::{EarlyEnd, EarlyTermination, Recording};
 
 /// The name of the checker that reports panics and exits.
@@ -37,6 +39,8 @@ impl Sources for CommonSources<'_> {
             Source::Timeouts => results(main_phase.timeout_finding(case.latency_advice().as_deref())),
             Source::IdleFaults => self.idle_faults(),
             Source::LowSuccessRate => Vec::from_iter(main_phase.inconclusive_reason().map(Finding::Doubt)),
+            Source::NoWrites => Vec::from_iter(find_missing_writes(case, &recording.history).map(Finding::Doubt)),
+            Source::UndecidableModel => Vec::from_iter(find_undecidable_model(case).map(Finding::Doubt)),
             // The other sources belong to the deployment for real programs.
             _ => Vec::new(),
         }
@@ -73,9 +77,10 @@ impl<'r> CommonSources<'r> {
         results(verdict.map(|verdict| CheckerResult { checker: EXIT_CHECKER.into(), verdict }))
     }
 
-    /// Invariants between nodes must hold only under the faults that the system claims to tolerate.
+    /// Invariants between nodes must hold only under the faults that the system claims to tolerate. The model
+    /// `durable` is only about what clients can read.
     fn broken_invariants(&self) -> Vec<Finding> {
-        if self.case.has_unclaimed_faults() {
+        if self.case.has_unclaimed_faults() || self.case.model() == Some(Model::Durable) {
             return Vec::new();
         }
         results(self.recording.contradictions.iter().map(invariants::violation_to_result))
@@ -87,6 +92,12 @@ impl<'r> CommonSources<'r> {
         }
         vec![Finding::Vacuous("none of the planned faults affected a message or an operation".to_owned())]
     }
+}
+
+/// Returns the reason if a pass cannot confirm the model that the user chose.
+pub(super) fn find_undecidable_model(case: &Case) -> Option<String> {
+    let describe = || describe_untestable_model(&case.registry, case.system, case.workload, case.checked_model());
+    case.has_undecidable_model().then(describe)
 }
 
 /// Wraps each result as a finding.

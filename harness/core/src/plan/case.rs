@@ -20,13 +20,15 @@ use crate::config::ProgramCluster;
 use crate::config::application::faults::find_undefined_name;
 use crate::config::plugin::require_plugin;
 use crate::deployment::{self, ClientRun, Deployment, NodeKind, Settings};
-use crate::model;
+use crate::model::{self, Model};
+use crate::plan::default_mix::can_confirm;
 use crate::plan::disks::NormalDisks;
 use crate::plan::generate::generate_plan;
 use crate::plan::latency::scale_for_timeout;
 use crate::plan::{BadConfig, Config, DEFAULT_SYNC_LATENCY, Plan, limits};
 use crate::recording::error_kinds::ErrorKinds;
 use crate::registry::Registry;
+use crate::system_name::SystemName;
 use crate::variant::Variant;
 
 /// A validated plan with its system and workload resolved. It dereferences to the [`Plan`].
@@ -135,7 +137,7 @@ impl Case {
     /// case's model.
     #[doc(hidden)]
     pub fn system_flags(&self, system: &str) -> String {
-        deployment::format_system_flags(self.plan.cluster.as_ref(), &model::join(system, self.model()))
+        deployment::format_system_flags(self.plan.cluster.as_ref(), &SystemName::parse(system).with_model(self.model()))
     }
 
     /// Returns the config of the built-in server `name`, if that server is a variant of the case's server.
@@ -190,16 +192,16 @@ impl Case {
     /// Returns a case with the same operations and faults that runs on the variant `name`.
     #[doc(hidden)]
     pub fn on_variant(&self, name: &str) -> Result<Case, BadConfig> {
-        let system = model::join(name, self.model());
+        let system = SystemName::parse(name).with_model(self.model());
         self.with_plan(Plan { system, cluster: self.variant_config(name), ..self.plan.clone() })
     }
 
-    /// Returns the same run, checked against `level`.
+    /// Returns the same run, checked against `model`.
     #[must_use]
     #[doc(hidden)]
-    pub fn with_model(&self, level: Level) -> Case {
+    pub fn with_model(&self, model: impl Into<Model>) -> Case {
         let mut case = self.clone();
-        case.plan.system = model::join(&self.plan.system, Some(level));
+        case.plan.system = SystemName::parse(&self.plan.system).with_model(Some(model.into()));
         case
     }
 
@@ -231,8 +233,25 @@ impl Case {
 
     /// Returns the model that the history is checked against.
     #[doc(hidden)]
+    pub fn checked_model(&self) -> Model {
+        self.model().unwrap_or_else(|| self.claimed_level().into())
+    }
+
+    /// Returns the consistency that the checked model demands of reads.
+    #[doc(hidden)]
     pub fn checked_level(&self) -> Level {
-        self.model().unwrap_or_else(|| self.claimed_level())
+        self.checked_model().level().unwrap_or(Level::Eventual)
+    }
+
+    /// Returns whether the chosen model may demand more than the system claims.
+    #[doc(hidden)]
+    pub fn has_stricter_model(&self) -> bool {
+        self.checked_model().level().is_none_or(|level| !model::implies(self.claimed_level(), level))
+    }
+
+    /// Returns whether the user chose a model that the workload can refute but not confirm.
+    pub(crate) fn has_undecidable_model(&self) -> bool {
+        self.model().is_some_and(|model| !can_confirm(&self.registry, self.system, self.workload, model))
     }
 
     /// Returns the model that the system claims for this run.

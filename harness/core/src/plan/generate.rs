@@ -2,16 +2,12 @@
 //!
 //! Each part draws from its own labeled random stream, so a change to one part leaves the others as they are.
 
+use netsplit_checker::data::DataType;
 use netsplit_nemesis::CLIENTS;
 use netsplit_nemesis::idle_periods::{IDLE_PERIODS, generate_idle_periods};
 use netsplit_runtime::node::rng::labeled_rng;
 use netsplit_runtime::system::Offer;
-use netsplit_workloads::aba::ABA;
-use netsplit_workloads::claim::CLAIM;
-use netsplit_workloads::crowd::CROWD;
-use netsplit_workloads::lifecycle::LIFECYCLE;
-use netsplit_workloads::register::REGISTER;
-use netsplit_workloads::retarget::{RETARGET, WITHOUT_CLICK};
+use netsplit_workloads::retarget::WITHOUT_CLICK;
 use netsplit_workloads::{Script, Workload, WorkloadShape};
 use rand::Rng;
 
@@ -22,15 +18,15 @@ use super::latency::{required_timeout_scale, scale_for_timeout};
 use super::{BadConfig, Config, Latency, Plan, limits, to_millis};
 use crate::config::LATEST_FORMAT;
 use crate::deployment::{self, OuterPhases, Timing};
-use crate::model;
 use crate::registry::Registry;
+use crate::system_name::SystemName;
 use crate::variant::Variant;
 
 /// The share of reads that take a separate read path. The others test that it agrees with the path of the writes.
 const READS_WITHOUT_CLICK_PERCENT: u32 = 80;
 
 pub(super) fn generate_plan(seed: u64, config: &Config, registry: &Registry) -> Result<Plan, BadConfig> {
-    let (system_name, model) = model::split(&config.system);
+    let SystemName { variant: system_name, model, .. } = SystemName::parse(&config.system);
 
     // A name such as `quorum:nodes=3` overrides the number of nodes.
     let named_count = registry.variant(system_name, None)?.node_count();
@@ -39,8 +35,8 @@ pub(super) fn generate_plan(seed: u64, config: &Config, registry: &Registry) -> 
 
     let variant = registry.variant(system_name, Some(config.nodes))?;
     let workload = registry.workload(&config.workload)?;
-    if let Some(level) = model.filter(|level| !model::is_testable(*level, workload)) {
-        return Err(BadConfig::Inconsistent(describe_untestable_model(registry, variant.system, workload, level)));
+    if let Some(model) = model.filter(|model| !model.is_refutable_by(workload)) {
+        return Err(BadConfig::Inconsistent(describe_untestable_model(registry, variant.system, workload, model)));
     }
 
     let nodes = deployment::node_names(registry.cluster(), config.nodes);
@@ -60,7 +56,7 @@ pub(super) fn generate_plan(seed: u64, config: &Config, registry: &Registry) -> 
     let mut plan = Plan {
         format: LATEST_FORMAT,
         seed,
-        system: model::join(variant.system.name, model),
+        system: SystemName::parse(variant.system.name).with_model(model),
         workload: workload.name.into(),
         nemesis: registry.normalize_nemeses(&config.nemesis)?,
         redis: config.redis,
@@ -134,8 +130,8 @@ impl Generator<'_> {
     /// Returns whether the workload reads links, and the system's name chooses how they are read. A read that counts a
     /// click is also a write, so it would bypass that choice.
     fn has_separate_read_path(&self) -> bool {
-        let reads_links = [REGISTER, RETARGET, CROWD, CLAIM, LIFECYCLE, ABA].map(|workload| workload.name);
-        reads_links.contains(&self.workload.name)
+        self.workload.data_type() == Some(DataType::Register)
+            && self.workload.needs.contains(&Offer::Links)
             && self.variant.system.offers.contains(&Offer::Count)
             && self.variant.parameters.0.iter().any(|(name, _)| *name == "reads")
     }

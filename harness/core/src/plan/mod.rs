@@ -20,18 +20,18 @@ use std::time::Duration;
 use netsplit_nemesis::swarm::SwarmMember;
 use netsplit_nemesis::target::{LEADER, NEXT_LEADER, RECEIVER, SENDER};
 use netsplit_nemesis::{Cluster, Schedule};
-use netsplit_runtime::system::Level;
 use netsplit_workloads::{Op, Script};
 use serde::{Deserialize, Serialize};
 
 use crate::config::application::action_record::ACTIONS_WORKLOAD;
 use crate::config::{KERNEL_FORMAT, ProgramCluster};
 use crate::deployment::Settings;
-use crate::model;
+use crate::model::Model;
 use crate::registry::{Registry, UnknownNameError, UnsupportedWorkloadError};
+use crate::system_name::SystemName;
 pub use latency::LinkLatency;
 
-/// The oldest plan format. New plans have format 10.
+/// The oldest plan format. New plans have format 11.
 pub const FORMAT: u32 = 4;
 
 /// The first format in which the variants that replicate in batches in format 4 replicate at once.
@@ -270,13 +270,13 @@ impl Plan {
     /// Returns the name of the system, without a model.
     #[doc(hidden)]
     pub fn system_name(&self) -> &str {
-        model::split(&self.system).0
+        SystemName::parse(&self.system).variant
     }
 
     /// Returns the model that was chosen in place of the system's own guarantee.
     #[doc(hidden)]
-    pub fn model(&self) -> Option<Level> {
-        model::split(&self.system).1
+    pub fn model(&self) -> Option<Model> {
+        SystemName::parse(&self.system).model
     }
 
     /// Returns whether the hosts have the TCP of Linux, and the clients wait until the cluster is ready. Older plans use

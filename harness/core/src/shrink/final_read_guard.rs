@@ -6,12 +6,19 @@
 
 use std::time::Duration;
 
+use netsplit_checker::lost_writes;
+
+use crate::judge::durability;
 use crate::judge::signature::Signature;
 use crate::pipeline::Trial;
 
 /// Returns whether `trial`, which fails with `signature`, has the final reads that the anomaly depends on.
 pub(super) fn is_conclusive(trial: &Trial, signature: &Signature) -> bool {
     let Trial { case, recording, results } = trial;
+    if mistakes_lag_for_loss(trial) {
+        return false;
+    }
+
     match (signature.checker.as_str(), signature.anomaly.as_str()) {
         ("set-full", "lost") => {
             let settled_at = Duration::from_millis(case.settled_ms());
@@ -28,4 +35,14 @@ pub(super) fn is_conclusive(trial: &Trial, signature: &Signature) -> bool {
         }
         _ => true,
     }
+}
+
+/// Returns whether a write counts as lost, although a node that gets no final read may still have it.
+fn mistakes_lag_for_loss(Trial { case, recording, .. }: &Trial) -> bool {
+    if !durability::shows_counts(case) || !durability::has_unread_node(case) {
+        return false;
+    }
+
+    let operations = recording.history.operations().unwrap_or_default();
+    durability::decode(case, &operations).is_some_and(|data| !lost_writes::find(&data).lost.is_empty())
 }

@@ -12,6 +12,8 @@ use sha2::{Digest, Sha256};
 
 use super::{Options, Size, final_read_guard, work};
 use crate::judge::Overall;
+use crate::judge::assessment::Assessment;
+use crate::judge::durability;
 use crate::judge::experiment::{Change, Experiment};
 use crate::judge::signature::Signature;
 use crate::pipeline::Trial;
@@ -120,12 +122,19 @@ struct Batch<'p> {
     should_stop: bool,
 }
 
+fn has_forbidden_loss(Trial { case, recording, results }: &Trial) -> bool {
+    Assessment::of_anomalies(case, recording, results, &recording.history).losses().any(|loss| loss.basis.is_binding())
+}
+
 impl<'a> Oracle<'a> {
     pub(crate) fn new(original: &Trial, signature: Signature, options: &'a Options<'a>, max_work: u64) -> Oracle<'a> {
         let (case, must_be_conclusive) = (original.case.clone(), final_read_guard::is_conclusive(original, &signature));
         let state = Mutex::new(SearchProgress { size: Some(Size::from_plan(&case)), ..SearchProgress::default() });
+
+        // A loss that the design allows has the same signature as one that it forbids.
+        let is_forbidden_loss = signature.checker == durability::CHECKER_NAME && has_forbidden_loss(original);
         Oracle {
-            guard: Box::new(|_| true),
+            guard: Box::new(move |trial| !is_forbidden_loss || has_forbidden_loss(trial)),
             case,
             signature,
             must_be_conclusive,

@@ -8,7 +8,6 @@ use netsplit_workloads::{Op, Script, Workload};
 use super::ddmin::ddmin;
 use super::{Search, Size, actions, heuristics, nodes, times};
 use crate::judge::claims::is_trade_off;
-use crate::model;
 use crate::pipeline::Trial;
 use crate::plan::Plan;
 use crate::simulate::SimulationError;
@@ -95,7 +94,7 @@ pub fn trim_end(search: &mut Search<'_>) -> Result<(), SimulationError> {
     if !plan.finale.is_empty() {
         // The report of an anomaly that the system allows also shows when the replicas agreed again.
         let case = &search.trial.case;
-        let is_allowed = is_trade_off(case.system.name) || !model::implies(case.claimed_level(), case.checked_level());
+        let is_allowed = is_trade_off(case.system.name) || case.has_stricter_model();
         let quiet_ms = if is_allowed { plan.quiet_ms } else { 0 };
         search.try_candidates(std::iter::once(Plan { finale: Vec::new(), quiet_ms, ..plan }))?;
     }

@@ -33,7 +33,7 @@ mod interposed {
     use crate::plan::case::Case;
     use crate::recording::log;
     use crate::simulate::on_run_thread;
-    use crate::variant::split_name;
+    use crate::system_name::SystemName;
 
     /// turmoil advances each new runtime by this time, after the runtime has copied the monotonic clock.
     const RUNTIME_HEAD_START: Duration = Duration::from_millis(1);
@@ -46,7 +46,7 @@ mod interposed {
         static WARM_UPS: Mutex<BTreeMap<&str, Arc<OnceLock<()>>>> = Mutex::new(BTreeMap::new());
         let simulate = || netsplit_interpose::simulate(case.seed, read_clocks, &run);
 
-        let (system, _) = split_name(case.system.name);
+        let system = SystemName::parse(case.system.name).base;
         let warm_up = WARM_UPS.lock().expect("the mutex is not poisoned").entry(system).or_default().clone();
         warm_up.get_or_init(|| on_run_thread(|| drop(simulate())));
 

@@ -18,11 +18,13 @@ use netsplit_runtime::node::process::Process;
 use netsplit_runtime::node::rng::labeled_rng;
 use netsplit_runtime::node::{Node, NodeFuture, REDIS_HOST};
 use netsplit_runtime::redis::host;
+use netsplit_runtime::system::parameters::OVERWRITING_CREATES;
 use netsplit_runtime::system::parameters::Parameters;
 use turmoil::Sim;
 
 use super::connection_faults::ConnectionFaults;
 use super::supervisor::Supervisor;
+use crate::config::DURABILITY_FORMAT;
 use crate::plan::PROMPT_REPLICATION_FORMAT;
 use crate::plan::case::Case;
 use crate::recording::log;
@@ -69,11 +71,14 @@ impl Hosts {
         }
 
         let variant = case.variant();
-        let parameters = if case.format < PROMPT_REPLICATION_FORMAT {
+        let mut parameters = if case.format < PROMPT_REPLICATION_FORMAT {
             variant.parameters_with_batches()
         } else {
             variant.parameters
         };
+        if case.format < DURABILITY_FORMAT {
+            parameters = Parameters([parameters.0, &[OVERWRITING_CREATES]].concat().leak());
+        }
 
         let mut link_conditions = LinkConditions::without_faults(case.seed);
         if case.has_kernels() {

@@ -9,9 +9,9 @@ use std::ops::Range;
 use std::time::Duration;
 
 use netsplit_checker::{Actor, Event, History, Kind, Outcome, Value};
+use netsplit_core::model::Model;
 use netsplit_core::plan::Plan;
 use netsplit_nemesis::family::Family;
-use netsplit_runtime::system::Level;
 
 /// The error of an operation whose acknowledgment is ignored.
 const EXCUSE: &str = "within `max_data_loss` of a crash or power loss";
@@ -24,9 +24,11 @@ pub fn relax_history<'h>(plan: &Plan, history: &'h History) -> Cow<'h, History> 
     }
 }
 
-/// Returns `max_data_loss`, unless the user chose linearizability, which allows no loss.
+/// Returns `max_data_loss`, unless the user chose a model that allows no loss.
 fn allowed_loss(plan: &Plan) -> Option<Duration> {
-    plan.recovery_settings()?.max_data_loss.filter(|_| plan.model() != Some(Level::Linearizable))
+    plan.recovery_settings()?
+        .max_data_loss
+        .filter(|_| !matches!(plan.model(), Some(Model::LINEARIZABLE | Model::Durable)))
 }
 
 /// Returns the indices of the completions in `events` that [`relax_history`] changes, in ascending order.

@@ -158,7 +158,7 @@ impl SystemResults {
     fn stale_reads(&self) -> TableCell {
         let is_stale = |row: &MatrixRow| row.models.strongest_rank().is_some_and(|rank| rank < 4);
         let without_faults = self.row_for("none").is_some_and(is_stale)
-            || self.profile.runs_without_faults().any(|run| run.freshness.stale_reads.ratio.hits > 0);
+            || self.profile.runs_without_faults().any(|run| run.freshness.stale_reads.hits > 0);
         let stale_reads = self.profile.stale_reads();
         match (without_faults, stale_reads.total.hits > 0 || self.rows_for_expected_faults().any(is_stale)) {
             (true, _) => TableCell::new("even without faults", true),

@@ -13,7 +13,7 @@ use super::model_results::{ModelResult, ModelStatus};
 pub use crate::compat::in_comparison_measure::*;
 use crate::judge::convergence;
 use crate::judge::signature::Signature;
-use crate::measure::observation::measure_freshness;
+use crate::measure::metrics::freshness::Freshness;
 pub use crate::measure::request_stats::ServiceStats;
 pub use crate::measure::statistics::Ratio;
 use crate::pipeline::Trial;
@@ -62,7 +62,7 @@ impl Measurement {
             is_unknown: results.verdicts.iter().any(|check| matches!(check.verdict, Verdict::Unknown(_))),
             is_vacuous: results.vacuous.is_some(),
             rungs: check_models(plan, &recording.history),
-            lost: measure_freshness(trial, &operations).lost_writes.ratio,
+            lost: Freshness::new(trial, &operations).lost_writes,
             service: ServiceStats::default(),
             converged: convergence::convergence_time(plan, &convergence::final_reads(plan, &operations)),
         }

@@ -40,6 +40,7 @@ use std::sync::Arc;
 use std::sync::atomic::AtomicBool;
 
 use netsplit_checker::formats::{self, Format};
+use netsplit_core::judge::stored::Label;
 
 use crate::capsule::Capsule;
 use crate::plan::Plan;
@@ -139,7 +140,8 @@ impl Playground {
     /// Returns the history of one design, as JSON Lines.
     pub fn history(&self, query: &[(String, String)]) -> Result<Vec<u8>, BadRequest> {
         let mut bytes = Vec::new();
-        let history = self.selected_run(query)?.trial.recording.history;
+        let trial = self.selected_run(query)?.trial;
+        let history = Label::attach(&trial.recording.history, &trial.case, &trial.results);
         formats::write(Format::Jsonl, &history, &mut bytes).expect("writing to memory cannot fail");
         Ok(bytes)
     }

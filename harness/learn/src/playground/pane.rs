@@ -5,7 +5,7 @@ use std::ops::Range;
 
 use maud::{Markup, html};
 use netsplit_checker::{Operation, Outcome};
-use netsplit_report::AnomalyClass;
+use netsplit_core::judge::assessment::AnomalyClass;
 
 use super::faults::ActiveFault;
 use super::run::DesignRun;

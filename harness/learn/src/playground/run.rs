@@ -2,7 +2,9 @@
 
 use std::collections::BTreeSet;
 
+use netsplit_checker::data::DataType;
 use netsplit_checker::{Operation, Outcome, Value};
+use netsplit_core::judge::assessment::{Assessment, Basis};
 use netsplit_core::simulate::run_unless_canceled;
 use netsplit_runtime::system::Level;
 
@@ -14,10 +16,6 @@ use crate::lessons::playback::to_millis;
 use crate::measure::anomaly::{self, Anomaly, DUPLICATE_ALIAS, LOST_WRITE, STALE_READ};
 use crate::measure::claim::tests_safety;
 use crate::measure::example::put_evidence_first;
-use crate::measure::metrics::aliases::count_duplicates;
-use crate::measure::metrics::freshness::ObjectKind;
-use crate::measure::metrics::{group_by_key, is_acknowledged};
-use crate::measure::observation::measure_freshness;
 use crate::measure::scenario::{self, Run};
 use crate::pipeline::Trial;
 use crate::plan::case::Case;
@@ -33,6 +31,7 @@ pub(super) const NOT_LINEARIZABLE: &str = "not-linearizable";
 
 pub(super) struct DesignRun {
     pub(super) trial: Trial,
+    assessment: Assessment,
     /// One entry for each key of an anomaly.
     pub(super) anomalies: Vec<Anomaly>,
 }
@@ -51,15 +50,16 @@ impl DesignRun {
         let operations = trial.recording.history.operations().unwrap_or_default();
         let scenario = scenario::Scenario::RandomFaults { nemesis: trial.case.nemesis.clone() };
         let run = Run::new(scenario, trial.case.workload.name, 0, trial.case.seed);
-        let mut anomalies: Vec<Anomaly> = Vec::new();
+        let assessment =
+            Assessment::of_anomalies(&trial.case, &trial.recording, &trial.results, &trial.recording.history);
+
         // A comparison needs only one example of each anomaly, but a student must see every link that has it.
-        for operations in group_by_key(&operations) {
-            let (freshness, duplicates) = (measure_freshness(&trial, &operations), count_duplicates(&operations));
-            let found = anomaly::find_all(&run, &trial, &freshness, &duplicates);
-            anomalies.extend(found.into_iter().filter(|anomaly| anomaly.key.is_some()));
+        let mut anomalies: Vec<Anomaly> = Vec::new();
+        for group in &assessment.anomalies {
+            let anomaly = Anomaly::counted(&run, &trial, &assessment, group);
+            anomalies.extend(group.operations.keys().map(|key| anomaly.clone().with_key(key.clone())));
         }
-        let freshness = measure_freshness(&trial, &operations);
-        for anomaly in anomaly::find_all(&run, &trial, &freshness, &count_duplicates(&operations)) {
+        for anomaly in anomaly::find_all(&run, &trial, &assessment) {
             // A checker's finding is already listed under the name of the anomaly that caused it.
             if anomaly.key.is_none() && anomalies.iter().all(|listed| listed.signature != anomaly.signature) {
                 anomalies.push(anomaly);
@@ -67,10 +67,10 @@ impl DesignRun {
         }
         for key in non_linearizable_keys(&trial, &operations) {
             if anomalies.iter().all(|listed| listed.key.as_ref().is_some_and(|listed_key| *listed_key != key)) {
-                anomalies.push(Anomaly::allowed(NOT_LINEARIZABLE, run.clone(), key));
+                anomalies.push(Anomaly::new(NOT_LINEARIZABLE, &run, &assessment, Basis::NotGuaranteed).with_key(key));
             }
         }
-        Ok(DesignRun { trial, anomalies })
+        Ok(DesignRun { trial, assessment, anomalies })
     }
 
     /// Returns the first anomaly of each name, with its position in [`DesignRun::anomalies`].
@@ -105,8 +105,8 @@ impl DesignRun {
     /// stricter checker provides its evidence.
     fn with_evidence(&self, anomaly: &Anomaly) -> Trial {
         let mut trial = self.trial.clone();
-        if anomaly.signature.is_none() {
-            trial.case = trial.case.with_model(Level::Linearizable);
+        if let Some(model) = anomaly.revealing_model() {
+            trial.case = trial.case.with_model(model);
             trial.results = check_run(&trial.case, &trial.recording);
         }
         put_evidence_first(&mut trial, anomaly);
@@ -144,11 +144,10 @@ impl DesignRun {
     pub(super) fn evidence(&self, anomaly: &Anomaly) -> BTreeSet<u64> {
         let operations = self.operations();
         let on_key = operations.iter().filter(|operation| Some(&operation.invocation.key) == anomaly.key.as_ref());
+        let groups = self.assessment.anomalies.iter().filter(|group| anomaly::name_of(group.kind) == anomaly.name);
+        let offenders = groups.filter_map(|group| group.operations.get(anomaly.key.as_ref()?)).flatten().copied();
         if anomaly.name == DUPLICATE_ALIAS {
-            return on_key
-                .filter(|claim| claim.f() == "claim" && is_acknowledged(claim))
-                .map(Operation::index)
-                .collect();
+            return offenders.collect();
         }
         let trial = self.with_evidence(anomaly);
         let key = anomaly.key.as_ref().map(Value::to_string);
@@ -166,24 +165,9 @@ impl DesignRun {
             let is_served_read = read.f() == "read" && matches!(read.outcome(), Outcome::Ok(_));
             is_served_read && (repeats_result || anomaly.name == LOST_WRITE && self.is_final(read))
         };
-        indexes.extend(on_key.clone().filter(is_wrong).map(Operation::index));
-        if anomaly.name == LOST_WRITE
-            && ObjectKind::from_workload(self.trial.case.workload.name) == Some(ObjectKind::Register)
-        {
-            indexes.extend(self.lost_updates(&on_key.copied().collect::<Vec<_>>()));
-        }
+        indexes.extend(on_key.filter(is_wrong).map(Operation::index));
+        indexes.extend(offenders);
         indexes
-    }
-
-    /// Returns the history indexes of one link's acknowledged writes that began after every write that a final read returns.
-    fn lost_updates(&self, operations: &[Operation<'_>]) -> Vec<u64> {
-        let writes = || operations.iter().filter(|operation| operation.f() != "read");
-        let is_kept = |write: &&Operation<'_>| {
-            operations.iter().any(|read| self.is_final(read) && read.outcome() == Outcome::Ok(&write.invocation.value))
-        };
-        let kept_until = writes().filter(is_kept).map(|write| write.completed_at.unwrap_or(usize::MAX)).max();
-        let is_lost = |write: &&Operation<'_>| is_acknowledged(write) && kept_until < Some(write.invoked_at);
-        writes().filter(is_lost).map(Operation::index).collect()
     }
 
     /// Renders the ordinary report, which starts with the anomaly at this position in [`DesignRun::anomalies`].
@@ -214,7 +198,7 @@ fn own_stale_read(trial: &Trial, anomaly: &Anomaly) -> Option<Trial> {
 /// Returns the links that a linearizability checker rejects, if the design's own checkers are less strict.
 fn non_linearizable_keys(trial: &Trial, operations: &[Operation<'_>]) -> BTreeSet<Value> {
     let is_weak = trial.case.checked_level() != Level::Linearizable;
-    if !is_weak || ObjectKind::from_workload(trial.case.workload.name) != Some(ObjectKind::Register) {
+    if !is_weak || trial.case.workload.data_type() != Some(DataType::Register) {
         return BTreeSet::new();
     }
 

@@ -150,8 +150,9 @@ fn every_link_with_an_anomaly_is_marked() {
     let claims =
         "2050.claim.n1.a.soup~2150.claim.n3.a.pizza~2250.claim.n1.b.rice~2350.claim.n3.b.cake~2450.claim.n1.c.tea";
     let (anomalies, marks) = anomalies_and_marks(&format!("system=crdt&steps=2000.partition.n3~{claims}"));
-    assert_eq!(anomalies, ["double-claim"; 2]);
-    assert_eq!(marks, ["claim a", "claim a", "claim b", "claim b"]);
+    assert_eq!(anomalies, ["lost", "lost", "double-claim", "double-claim"]);
+    assert_eq!(marks[..4], ["claim a", "claim a", "claim b", "claim b"]);
+    assert!(marks[4..].iter().all(|mark| mark == "read a" || mark == "read b"), "{marks:?}");
 
     let steps = "2000.claim.n1.a.soup~2150.claim.n1.b.rice~2250.update.n1.b.tea~2400.crash.redis~2450.power-off.redis";
     let (_, marks) = anomalies_and_marks(&format!("system=redis-everysec&steps={steps}"));
@@ -163,10 +164,10 @@ fn every_link_with_an_anomaly_is_marked() {
 
 #[test]
 fn a_write_that_misses_an_earlier_write_is_an_anomaly_too() {
-    for (system, request) in [("quorum:r=1:w=1", "update"), ("crdt", "claim")] {
+    for (system, request, anomaly) in [("quorum:r=1:w=1", "update", "not-linearizable"), ("crdt", "claim", "lost")] {
         let steps = format!("2000.partition.n3~2050.create.n1.soup~2150.{request}.n3.36fBTQ.pizza");
         let (anomalies, marks) = anomalies_and_marks(&format!("system={system}&steps={steps}"));
-        assert!(anomalies == ["not-linearizable"] && marks.len() >= 2, "{system}: {anomalies:?} {marks:?}");
+        assert!(anomalies == [anomaly] && marks.len() >= 2, "{system}: {anomalies:?} {marks:?}");
         let connected = steps.replace("2000.partition.n3~", "").replace("2150", "4000");
         assert_eq!(anomalies_and_marks(&format!("system={system}&steps={connected}")), (vec![], vec![]), "{system}");
     }

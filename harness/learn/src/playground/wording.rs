@@ -1,7 +1,7 @@
 //! Describes steps, responses and anomalies in words for students.
 
 use netsplit_checker::{Operation, Outcome, Value};
-use netsplit_report::AnomalyClass;
+use netsplit_core::judge::assessment::AnomalyClass;
 use netsplit_workloads::Op;
 
 use super::plan::{SKEW_MS, SLOW_MS};
@@ -131,6 +131,10 @@ pub(super) fn describe_keys(run: &DesignRun, anomaly: &Anomaly) -> String {
 
 /// Says whether the design allows an anomaly.
 pub(super) fn describe_status(run: &DesignRun, anomaly: &Anomaly) -> String {
+    if let Some(reason) = anomaly.reason {
+        return format!("The design allows this, because of {}.", reason.description());
+    }
+
     let level = run.trial.case.applicable_claim().level.description();
     match anomaly.class {
         AnomalyClass::TradeOff if anomaly.signature.is_none() => {

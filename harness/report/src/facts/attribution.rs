@@ -10,13 +10,15 @@
 //! A control can be a buggy variant too. If it has the same violation, its bug is tested next.
 
 use netsplit_checker::{Evidence, History, Value, Verdict};
-use netsplit_runtime::catalog::DeliberateBug;
+use netsplit_core::judge::claims::is_trade_off;
+use netsplit_core::system_name::SystemName;
+use netsplit_runtime::catalog::{Catalog, DeliberateBug};
 use netsplit_runtime::system::System;
+use netsplit_runtime::system::parameters::Parameters;
 
-use super::classification::{AnomalyClass, preset_with_same_flaw};
 use super::context::{ReportContext, is_ok};
 use super::counterexample::{find_violation, has_failover};
-use super::{step_conditions, unclaimed_faults};
+use super::{failure_modes, step_conditions, unclaimed_faults};
 use crate::judge::{CheckerResult, Overall, check_run};
 use crate::plan::case::Case;
 use crate::simulate;
@@ -43,7 +45,7 @@ impl Attribution {
         let is_allowed = context.exceeds_guarantee();
         let preset = if is_allowed || context.is_outside_guarantees() { preset_with_same_flaw(context) } else { None };
         let system = preset.unwrap_or(context.case.system);
-        if is_allowed && AnomalyClass::of_variant(system.name) == AnomalyClass::Bug {
+        if is_allowed && !is_trade_off(system.name) {
             return None;
         }
 
@@ -146,4 +148,30 @@ fn written_values<'h>(history: &'h History, evidence: &Evidence) -> Vec<&'h Valu
     let mut values: Vec<&Value> = invocations.filter(|event| &*event.f != "read").map(|event| &event.value).collect();
     values.sort();
     values
+}
+
+/// Returns the preset that has the flaw of the run's parameters. If only the parameters of a preset are given, it is that
+/// preset. Otherwise, the parameters must have a single failure mode that can explain the run, and a preset must have its remedy.
+fn preset_with_same_flaw(context: &ReportContext<'_>) -> Option<&'static System> {
+    let case = context.case;
+    let design = case.registry.design(SystemName::parse(case.system.name).base)?;
+    let given = case.registry.variant(case.system.name, None).ok()?.parameters;
+    let is_given =
+        |preset: &Parameters| design.parameters.iter().all(|parameter| preset.get(parameter) == given.get(parameter));
+    if let Some((name, _)) = design.presets.iter().find(|(_, preset)| is_given(preset)) {
+        return case.registry.system(name).ok();
+    }
+
+    let (_, evidence) = context.counterexample().filter(|_| !given.is_empty())?;
+    let causes = failure_modes::possible_causes(context, case.system.story.explanations(&evidence.anomaly));
+    let [only_cause] = causes.as_slice() else { return None };
+    let names = design.presets.iter().map(|(name, _)| *name).chain([design.system]);
+    let has_remedy = |preset: &&System| {
+        preset.story.failures.first().is_some_and(|failure| failure.remedy == only_cause.failure.remedy)
+    };
+    let preset = names.filter_map(|name| case.registry.system(name).ok()).find(has_remedy);
+
+    // Parameters can also select the code of a variant that is not a preset, and then they share its failure mode.
+    let mut variants = Catalog::linked().bugs.iter().filter_map(|bug| case.registry.system(bug.system).ok());
+    preset.or_else(|| variants.find(|variant| variant.story.failures.first() == Some(only_cause.failure)))
 }

@@ -7,8 +7,7 @@ use std::time::Duration;
 
 use netsplit_checker::finding::Finding;
 use netsplit_checker::{Evidence, Operation, Outcome};
-use netsplit_core::judge::assessment::Assessment;
-use netsplit_core::model;
+use netsplit_core::judge::assessment::{AnomalyClass, Assessment, Basis};
 use netsplit_diagnosis::logins::Logins;
 use netsplit_runtime::annotations::ProtocolEvent;
 use netsplit_runtime::causes::Parents;
@@ -18,6 +17,7 @@ use super::account::Account;
 use super::attribution::Attribution;
 use super::fix_result::FixResult;
 use super::message_trace;
+use crate::judge::signature::RECOVERY_CHECKER;
 use crate::judge::{Overall, Results};
 use crate::plan::case::Case;
 use crate::recording::Recording;
@@ -94,12 +94,24 @@ impl<'a> ReportContext<'a> {
         self.assessment.get_or_init(|| Assessment::of_run(self.case, self.recording, self.results))
     }
 
+    /// Returns whether the design had to pass the check that the report is about.
+    pub(crate) fn basis(&self) -> Basis {
+        let first_checker =
+            self.results.verdicts.first().filter(|_| !self.has_violation()).map(|result| &*result.checker);
+        let checker = self.counterexample().map(|(checker, _)| checker).or(first_checker);
+        self.assessment().rulings.basis(checker.unwrap_or(RECOVERY_CHECKER))
+    }
+
+    /// Returns what the violation says about the system, if the run has one.
+    pub(crate) fn class(&self) -> Option<AnomalyClass> {
+        self.has_violation().then(|| self.assessment().rulings.class(self.basis()))
+    }
+
     /// Returns whether the run kept the system's own guarantee, and violates only the stronger model that was chosen.
     pub(crate) fn exceeds_guarantee(&self) -> bool {
-        let case = self.case;
-        !model::implies(case.claimed_level(), case.checked_level())
-            && !case.has_unclaimed_faults()
+        self.case.has_stricter_model()
             && self.counterexample().is_some()
+            && !self.is_outside_guarantees()
             && self.assessment().allows_all_violations()
     }
 
@@ -198,7 +210,7 @@ impl<'a> ReportContext<'a> {
 
     /// Returns whether the system makes no guarantee under the run's fault families.
     pub fn is_outside_guarantees(&self) -> bool {
-        self.case.system.claim_under(&self.fault_families()).is_none()
+        !self.assessment().uncovered_faults.is_empty()
     }
 
     /// Returns whether the run has a safety or liveness violation.

@@ -5,10 +5,11 @@ use std::time::Duration;
 
 use netsplit_checker::finding::Finding;
 use netsplit_checker::{Evidence, Operation};
+use netsplit_core::judge::assessment::Anomaly;
 use netsplit_runtime::node::monitor::states::StateChange;
 use netsplit_runtime::node::monitor::{Invariant, Violation};
 
-use super::context::{ReportContext, is_ok};
+use super::context::ReportContext;
 use crate::judge::invariants;
 
 /// Returns the typed form of `evidence`. The steps are not compared, because a deployment may add steps.
@@ -39,20 +40,20 @@ pub(crate) fn counterexample_operations<'s, 'a>(
     indices.into_iter().filter_map(|index| context.operation(index)).collect()
 }
 
-/// Returns whether a stale read is a final read, and the final reads at all other nodes returned the same value.
+/// Returns the group of lost writes of which `evidence` shows one: a final read that misses the write.
+pub(crate) fn counted_loss<'s>(context: &'s ReportContext<'_>, evidence: &Evidence) -> Option<&'s Anomaly> {
+    let read = context.operation(evidence.culprit?)?;
+    if read.invocation.time < Duration::from_millis(context.case.settled_ms()) {
+        return None;
+    }
+
+    let cited: BTreeSet<&u64> = evidence.operations.iter().collect();
+    context.assessment().losses().find(|losses| losses.indexes().any(|write| cited.contains(&write)))
+}
+
+/// Returns whether a checker calls a lost write a stale read.
 pub(crate) fn is_stale_at_every_node(context: &ReportContext<'_>, evidence: &Evidence) -> bool {
-    let is_final =
-        |read: &&Operation<'_>| is_ok(read) && read.invocation.time.as_millis() >= context.case.settled_ms().into();
-    let Some(culprit) = evidence.culprit.and_then(|index| context.operation(index)).filter(is_final) else {
-        return false;
-    };
-    let final_reads =
-        || context.operations.iter().filter(is_final).filter(|read| read.invocation.key == culprit.invocation.key);
-    let nodes = context.case.client_facing_nodes();
-    evidence.anomaly == "stale-read"
-        && nodes.len() > 1
-        && final_reads().all(|read| read.outcome() == culprit.outcome())
-        && nodes.iter().all(|node| final_reads().any(|read| read.invocation.node.as_deref() == Some(node)))
+    evidence.anomaly == "stale-read" && counted_loss(context, evidence).is_some()
 }
 
 /// The operations of the counterexample, and the time at which the last of them ended.

@@ -3,12 +3,13 @@
 use std::collections::BTreeSet;
 
 use netsplit_runtime::catalog::DeliberateBug;
+use netsplit_runtime::system::LossReason;
 use netsplit_runtime::system::description::FailureMode;
 
 use super::account::is_lost_write;
 use super::attribution::Attribution;
 use super::context::ReportContext;
-use super::counterexample::has_failover;
+use super::counterexample::{counted_loss, has_failover};
 use super::unclaimed_faults::DUPLICATION_FAMILY;
 use super::{step_conditions, unclaimed_faults};
 use crate::judge::Overall;
@@ -71,8 +72,13 @@ fn candidate_failures(context: &ReportContext<'_>) -> Vec<&'static FailureMode> 
         // No guarantee was violated, but nodes may still have failed to recover.
         return if context.results.overall == Overall::Liveness { generic_failures } else { Vec::new() };
     };
-    // A replication delay does not explain a write that is lost.
-    let anomaly = if is_lost_write(context, evidence) { "lost" } else { &evidence.anomaly };
+    let anomaly = match counted_loss(context, evidence).and_then(|loss| loss.reason) {
+        Some(LossReason::AliasRace) => "lost-update",
+        Some(LossReason::DeleteRace) => "lost-delete",
+        // A replication delay does not explain a write that is lost.
+        _ if is_lost_write(context, evidence) => "lost",
+        _ => &evidence.anomaly,
+    };
     let duplication_failures = unclaimed_faults::duplication_failure(context).into_iter();
     let system = match context.attribution() {
         // The failure modes of a buggy variant describe its bug, which an allowed anomaly does not need.

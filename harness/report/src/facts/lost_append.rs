@@ -4,6 +4,7 @@
 
 use std::time::Duration;
 
+use netsplit_checker::data::transaction_steps;
 use netsplit_checker::{Evidence, Operation, Value};
 
 use super::context::{ReportContext, is_ok};
@@ -27,7 +28,7 @@ impl<'h> LostAppend<'h> {
         }
         let cycle: Vec<_> = evidence.operations.iter().filter_map(|&index| context.operation(index)).collect();
         let mut appends = cycle.iter().flat_map(|writer| {
-            let appends = micro_operations(&writer.invocation.value, "append");
+            let appends = transaction_steps(&writer.invocation.value, "append");
             appends.map(|(key, element)| LostAppend { writer: writer.index(), key, element })
         });
         appends.find(|append| cycle.iter().any(|other| append.conflicts_with(other)) && append.is_lost(context))
@@ -36,7 +37,7 @@ impl<'h> LostAppend<'h> {
     /// Returns whether `other` is another transaction that reads or appends to the same key.
     fn conflicts_with(&self, other: &Operation<'_>) -> bool {
         let mut steps =
-            ["r", "append"].into_iter().flat_map(|function| micro_operations(&other.invocation.value, function));
+            ["r", "append"].into_iter().flat_map(|function| transaction_steps(&other.invocation.value, function));
         other.index() != self.writer && steps.any(|(key, _)| key == self.key)
     }
 
@@ -45,7 +46,7 @@ impl<'h> LostAppend<'h> {
         if reader.index() == self.writer || !is_ok(reader) {
             return None;
         }
-        let (_, list) = micro_operations(&reader.completion?.value, "r").find(|(key, _)| *key == self.key)?;
+        let (_, list) = transaction_steps(&reader.completion?.value, "r").find(|(key, _)| *key == self.key)?;
         Some(list.as_list().unwrap_or_default())
     }
 
@@ -68,18 +69,7 @@ impl<'h> LostAppend<'h> {
         let Some(writer) = context.operation(self.writer) else { return false };
         let later_operations =
             context.operations.iter().filter(|other| other.invocation.time > context.end_time(writer));
-        let mut later_appends = later_operations.flat_map(|other| micro_operations(&other.invocation.value, "append"));
+        let mut later_appends = later_operations.flat_map(|other| transaction_steps(&other.invocation.value, "append"));
         later_appends.any(|(key, element)| key == self.key && survivors::is_stored_at_end(context, key, element))
     }
-}
-
-/// Returns the key and the value of each step of `transaction` that has the given function.
-pub(crate) fn micro_operations<'v>(
-    transaction: &'v Value,
-    function: &'static str,
-) -> impl Iterator<Item = (&'v Value, &'v Value)> {
-    transaction.as_list().unwrap_or_default().iter().filter_map(move |step| match step.as_list()? {
-        [name, key, value] if name.as_text() == Some(function) => Some((key, value)),
-        _ => None,
-    })
 }

@@ -9,14 +9,12 @@
 //! | [`account`] | The recorded events that led to an anomaly |
 //! | [`survivors`], [`lost_append`] | Decide whether a missed write is lost. |
 //! | [`orders`] | Tests the orders in which operations could have taken effect. |
-//! | [`attribution`], [`classification`] | Decide whether the anomaly is a bug or a trade-off. |
 //! | [`failure_modes`], [`step_conditions`], [`unclaimed_faults`] | Select the failure mode that matches the run. |
 //! | [`fix_result`] | Repeats the run on the variant that has the fix. |
 //! | [`plan_command`] | Reconstructs the command that generates the run's plan. |
 
 pub mod account;
 pub(crate) mod attribution;
-pub(crate) mod classification;
 pub mod context;
 pub(crate) mod counterexample;
 pub(crate) mod failure_modes;

@@ -42,7 +42,7 @@ pub(crate) fn render(context: &ReportContext<'_>, options: TerminalOptions) -> S
     for line in summary::lines(context, context.account().as_ref()) {
         for (position, text) in line.plain_lines().iter().enumerate() {
             let label = if position == 0 { line.label } else { "" };
-            writer.write_paragraph(text, &format!("{label:<10}"), "          ");
+            writer.write_paragraph(text, &format!("{label:<9} "), "          ");
         }
     }
     let sections =

@@ -5,6 +5,7 @@
 
 use netsplit_checker::finding::Context;
 use netsplit_checker::{Evidence, Operation};
+use netsplit_core::judge::assessment::Counts;
 use netsplit_diagnosis::recovery::RecoveryAnalysis;
 use netsplit_diagnosis::{exits, monotonic};
 use netsplit_runtime::node::monitor::{Invariant, Observation, Violation};
@@ -14,8 +15,9 @@ use super::programs::checks::FailedCheck;
 use crate::facts::account::is_lost_by_all_replicas;
 use crate::facts::account::operations::{MissedWrite, seen_value, unnamed_stale_read};
 use crate::facts::context::ReportContext;
-use crate::facts::counterexample::{find_violation, is_stale_at_every_node, typed_finding};
+use crate::facts::counterexample::{counted_loss, find_violation, is_stale_at_every_node, typed_finding};
 use crate::facts::lost_append::LostAppend;
+use crate::facts::survivors::is_value_held_elsewhere;
 use crate::judge::invariants;
 
 /// The maximum length of a summary that does not come from a netsplit template.
@@ -110,6 +112,7 @@ const REGISTER_TITLES: &[(&str, &str, &str)] = &[
 /// The maximum number of operations for which a description lists requests and responses.
 const MAX_LISTED_OPERATIONS: usize = 8;
 
+const LOST_WRITE: &str = "Lost write";
 const CAUSALITY_TITLE: &str = "Causality violation";
 const MISSED_PREDECESSOR_PHRASE: &str = "let a read miss a write that causally precedes it";
 const OUT_OF_ORDER_TITLE: &str = "Messages out of order";
@@ -129,20 +132,36 @@ pub(crate) fn title(context: &ReportContext<'_>, evidence: &Evidence) -> String 
     if let Some(finding) = recovery_findings.find(|finding| finding.anomaly() == evidence.anomaly) {
         return finding.title(system_name);
     }
+
+    let (name, clause) = name_anomaly(context, evidence, system_name);
+    // The write reached some node in the end, or it was never acknowledged.
+    let assessment = context.assessment();
+    let is_unreplicated = |counts: &Counts| counts.lost_writes == 0 && counts.unreplicated_writes > 0;
+    let is_not_lost = assessment.rules_out_losses() || assessment.counts.as_ref().is_some_and(is_unreplicated);
+    if [LOST_WRITE, "Lost delete"].contains(&name.as_str()) && is_not_lost {
+        let write =
+            if is_value_held_elsewhere(context, evidence) { "a write that a node still has" } else { "a write" };
+        return format!("Missing write: {system_name} did not return {write}");
+    }
+    format!("{name}: {clause}")
+}
+
+/// Returns the two parts of a title: the name of the anomaly, and what the system did.
+fn name_anomaly(context: &ReportContext<'_>, evidence: &Evidence, system_name: &str) -> (String, String) {
+    let parts = |name: &str, predicate: &str| (name.to_owned(), format!("{system_name} {predicate}"));
+
     if LostAppend::find(context, evidence).is_some() {
-        return format!("Lost write: {system_name} lost an append of a committed transaction");
+        return parts(LOST_WRITE, "lost an append of a committed transaction");
     }
     let is_lost = is_lost_by_all_replicas(context, evidence);
-    if is_stale_at_every_node(context, evidence)
-        || is_lost && context.account().is_some_and(|account| account.is_kept_as_sibling())
-    {
-        return format!("Lost write: no node of {system_name} returns the latest write");
+    if is_lost && !context.account().is_some_and(|account| account.is_kept_as_sibling()) {
+        return parts(LOST_WRITE, "kept no copy of an acknowledged write");
     }
-    if is_lost {
-        return format!("Lost write: {system_name} kept no copy of an acknowledged write");
+    if is_lost || is_stale_at_every_node(context, evidence) {
+        return (LOST_WRITE.to_owned(), format!("no node of {system_name} returns the latest write"));
     }
     if unnamed_stale_read(context, evidence).is_some() {
-        return format!("Stale read: {system_name} missed an acknowledged write");
+        return parts("Stale read", "missed an acknowledged write");
     }
     if let Some(finding) = typed_finding(context, evidence) {
         let title = finding.title(&finding_context(context));
@@ -150,24 +169,23 @@ pub(crate) fn title(context: &ReportContext<'_>, evidence: &Evidence) -> String 
             "found no value after an earlier read had returned a value"
         } else if title.name == "Double claim" && has_unknown_outcome(context, evidence) {
             "let two claims of one name take effect, although it did not acknowledge both"
-        } else if evidence.anomaly == "lost" && crate::facts::survivors::is_value_held_elsewhere(context, evidence) {
-            "did not return a write that a node still has"
+        } else if evidence.anomaly == "lost" && is_value_held_elsewhere(context, evidence) {
+            match counted_loss(context, evidence) {
+                Some(_) => "no longer returns an acknowledged write",
+                None => "did not return a write that a node still has",
+            }
         } else {
             title.predicate.as_str()
         };
-        return format!("{}: {system_name} {predicate}", title.name);
+        return parts(title.name, predicate);
     }
     let anomaly = formatting::truncate(&evidence.anomaly);
     match TITLES.iter().chain(REGISTER_TITLES).find(|(anomaly_name, ..)| *anomaly_name == anomaly) {
         // Adya's names, such as G1c, are the terms that readers search for.
-        Some((_, name, predicate)) if anomaly.starts_with('G') => {
-            format!("{name} ({anomaly}): {system_name} {predicate}")
-        }
-        Some((_, name, predicate)) => format!("{name}: {system_name} {predicate}"),
-        None if anomaly.starts_with('G') => {
-            format!("Dependency cycle ({anomaly}): {system_name} {NO_VALID_ORDER_PHRASE}")
-        }
-        None => format!("{}: {system_name} failed a check", formatting::capitalize(&anomaly.replace('-', " "))),
+        Some((_, name, predicate)) if anomaly.starts_with('G') => parts(&format!("{name} ({anomaly})"), predicate),
+        Some((_, name, predicate)) => parts(name, predicate),
+        None if anomaly.starts_with('G') => parts(&format!("Dependency cycle ({anomaly})"), NO_VALID_ORDER_PHRASE),
+        None => parts(&formatting::capitalize(&anomaly.replace('-', " ")), "failed a check"),
     }
 }
 

@@ -1,9 +1,10 @@
 //! Puts an [`Assessment`] into words, for the terminal, a report and a campaign's summary.
 
+use std::collections::BTreeSet;
+
 use netsplit_core::judge::assessment::{Assessment, Basis, Check, Counts, CrossChecks};
-use netsplit_core::judge::guarantee::STRICT_SERIALIZABILITY;
-use netsplit_core::model;
-use netsplit_runtime::system::Level;
+use netsplit_core::model::{self, Model};
+use netsplit_runtime::system::{Level, LossReason};
 
 use super::formatting::{capitalize, format_count, format_list, truncate};
 use crate::judge::Overall;
@@ -75,14 +76,16 @@ pub fn has_unreported_violation(assessment: &Assessment) -> bool {
     assessment.other_checks.iter().any(|check| is_linearizability(check) && check.violated > 0)
 }
 
-/// Returns a warning for a pass under the model `linearizable`, if none of the checked `guarantees` implies that model.
-pub fn unconfirmed_model<'a>(
-    model: Option<Level>,
-    guarantees: impl IntoIterator<Item = &'a str>,
-) -> Option<&'static str> {
-    let confirms = |guarantee: &str| [model::name(Level::Linearizable), STRICT_SERIALIZABILITY].contains(&guarantee);
-    (model == Some(Level::Linearizable) && !guarantees.into_iter().any(confirms))
-        .then_some("this workload can refute linearizability, but only a workload such as `retarget` can confirm it")
+/// Returns the sentences that say how to examine the anomalies of a pass.
+pub fn suggestions(assessment: &Assessment) -> Vec<&'static str> {
+    let mut sentences = Vec::new();
+    if assessment.losses().next().is_some() {
+        sentences.push("To fail on a lost write and see how it was lost, use `--model durable`.");
+    }
+    if has_unreported_violation(assessment) {
+        sentences.push("To see why it is not linearizable, use `--model linearizable`.");
+    }
+    sentences
 }
 
 /// Returns a sentence that names the faults under which the system guarantees nothing, if there are any.
@@ -94,7 +97,10 @@ pub fn excluded_faults(assessment: &Assessment) -> Option<String> {
 /// Returns the verdict and its guarantees, such as `valid: the design kept its guarantee of linearizability`.
 pub fn verdict(assessment: &Assessment, overall: Overall) -> String {
     let explanation = match overall {
-        Overall::Valid => describe_by_basis(assessment, assessment.checks.iter(), describe_pass),
+        Overall::Valid => {
+            let losses = loss_reasons(assessment).map(|reasons| format!(", and lost writes{reasons}"));
+            describe_by_basis(assessment, assessment.checks.iter(), describe_pass) + &losses.unwrap_or_default()
+        }
         Overall::Invalid => {
             let violations = assessment.all_checks().filter(|check| check.violated > 0);
             let is_deciding = |check: &Check| assessment.checks.contains(check) || !is_linearizability(check);
@@ -136,7 +142,10 @@ impl Clause<'_> {
             Basis::UncoveredFaults => {
                 format!("the design does not guarantee under {} faults", list(&self.assessment.uncovered_faults))
             }
-            _ => "the design does not guarantee".to_owned(),
+            _ => {
+                let reasons = loss_reasons(self.assessment).filter(|_| self.guarantees == Model::Durable.name());
+                format!("the design does not guarantee{}", reasons.unwrap_or_default())
+            }
         };
         format!("{}, which {reason}", self.guarantees)
     }
@@ -195,10 +204,10 @@ fn is_linearizability(check: &Check) -> bool {
     check.guarantee == model::name(Level::Linearizable)
 }
 
-/// Returns a consistency model as an adjective, and any other guarantee as it is.
+/// Returns a model as an adjective, and any other guarantee as it is.
 fn label(guarantee: &str) -> String {
-    let level = model::MODELS.into_iter().find(|level| model::name(*level) == guarantee);
-    capitalize(&truncate(level.map_or(guarantee, |level| level.description())))
+    let model = model::MODELS.into_iter().find(|model| model.name() == guarantee);
+    capitalize(&truncate(model.map_or(guarantee, |model| model.description())))
 }
 
 /// The runs that checked one guarantee, on any basis.
@@ -271,16 +280,44 @@ fn describe_lost_writes(assessment: &Assessment, counts: &Counts) -> String {
         return format!("unknown: {} cannot count them", workloads(assessment));
     }
     if counts.counted_writes == 0 {
-        return "unknown: no acknowledged write had a final read".to_owned();
+        return "unknown: no final read could have revealed one".to_owned();
     }
 
     let writes = format_count(counts.counted_writes, "write");
-    let count = match (counts.lost_writes, assessment.runs) {
-        (0, _) => return format!("none found among {writes}"),
-        (lost, 1) => lost.to_string(),
-        (lost, _) => format!("{lost} of {writes}"),
+    let result = match assessment.lost_write_count() {
+        Some(0) => format!("none found among {writes}"),
+        Some(lost) => return format!("{lost} of {writes}{}", describe_allowance(assessment, lost)),
+        None => format!("unknown: {writes} survived"),
     };
-    format!("{count}{}", if assessment.allows_all_violations() { ALLOWED } else { "" })
+
+    let mut limits = Vec::new();
+    if counts.unreplicated_writes > 0 {
+        limits.push(format!("some nodes lack {}", counts.unreplicated_writes));
+    }
+    if counts.doubtful_writes > 0 {
+        limits.push(format!("overwrites hide {} more", counts.doubtful_writes));
+    }
+    if limits.is_empty() { result } else { format!("{result}, but {}", format_list(&limits)) }
+}
+
+/// Says how many of the `lost` writes the design allows, and why.
+fn describe_allowance(assessment: &Assessment, lost: u64) -> String {
+    let allowed = assessment.losses().filter(|loss| loss.basis == Basis::NotGuaranteed);
+    let allowed = allowed.map(|loss| loss.count).fold(0, u64::saturating_add);
+    let share = if allowed == lost { "which".to_owned() } else { format!("{allowed} of which") };
+
+    match loss_reasons(assessment) {
+        Some(reasons) => format!(", {share} this design allows{reasons}"),
+        None if allowed > 0 => format!(", {share} its guarantee does not rule out"),
+        None => String::new(),
+    }
+}
+
+/// Returns a phrase such as ` because of clock skew`, if the design allows a loss for a declared reason.
+fn loss_reasons(assessment: &Assessment) -> Option<String> {
+    let reasons: BTreeSet<_> = assessment.losses().filter_map(|loss| loss.reason).collect();
+    let phrases: Vec<&str> = reasons.into_iter().map(LossReason::description).collect();
+    (!phrases.is_empty()).then(|| format!(" because of {}", format_list(&phrases)))
 }
 
 fn workloads(assessment: &Assessment) -> &'static str {

@@ -1,13 +1,17 @@
 //! The `Cause` line: the flaw of the design, and the recorded steps.
 
+use netsplit_core::judge::assessment::AnomalyClass;
+use netsplit_core::judge::claims::is_trade_off;
+
 use super::programs::checks::FailedCheck;
 use super::step::{self, Step};
 use super::{child_trace, formatting, programs, protocol_trace};
 use crate::facts::account::{Account, FactKind};
 use crate::facts::attribution::Attribution;
-use crate::facts::classification::AnomalyClass;
 use crate::facts::context::ReportContext;
 use crate::facts::failure_modes;
+
+const KNOWN_COST: &str = "This is a known cost of the design";
 
 /// Why a violation happened.
 #[derive(Default)]
@@ -64,20 +68,20 @@ fn describe_flaw(context: &ReportContext<'_>, has_events: bool) -> Option<String
         return sentences.pop();
     }
 
-    let class = AnomalyClass::of_run(context);
+    let class = context.class();
     let cause = failure_modes::find_cause(context);
     let gives_up = context.case.system.gives_up;
     match (class, cause) {
         // A buggy variant gives up the guarantee that its bug breaks, which does not explain an allowed anomaly.
         _ if context.exceeds_guarantee() && context.case.applicable_claim().weakened => {}
-        (Some(class @ AnomalyClass::TradeOff), Some(cause)) if has_events && attribution.is_none() => {
-            sentences.push(format!("This is {}. {}", class.description(), cause.steps.join(" ")));
+        (Some(AnomalyClass::TradeOff), Some(cause)) if has_events && attribution.is_none() => {
+            sentences.push(format!("{KNOWN_COST}. {}", cause.steps.join(" ")));
         }
-        (Some(class @ AnomalyClass::TradeOff), _) if has_events && attribution.is_none() && !gives_up.is_empty() => {
-            sentences.push(format!("This is {}, which gives up {gives_up}.", class.description()));
+        (Some(AnomalyClass::TradeOff), _) if has_events && attribution.is_none() && !gives_up.is_empty() => {
+            sentences.push(format!("{KNOWN_COST}, which gives up {gives_up}."));
         }
-        (Some(class @ AnomalyClass::OutsideClaim), _) if has_events => {
-            sentences.push(format!("This is {}.", class.description()));
+        (Some(AnomalyClass::OutsideClaim), _) if has_events => {
+            sentences.push("This is the result of a fault that the design does not claim to tolerate.".to_owned());
         }
         (_, Some(cause)) if !has_events => {
             sentences.push(format!(
@@ -97,10 +101,8 @@ impl Attribution {
             Attribution::Confirmed(system, bug) => {
                 let is_inherited = system.name != context.case.system.name;
                 let origin = if is_inherited { format!(", as in {}", system.name) } else { String::new() };
-                match AnomalyClass::of_variant(system.name) {
-                    AnomalyClass::Bug => format!("This variant has a deliberate bug{origin}: {}.", bug.description),
-                    class => format!("This is {}{origin}: {}.", class.description(), bug.description),
-                }
+                let kind = if is_trade_off(system.name) { KNOWN_COST } else { "This variant has a deliberate bug" };
+                format!("{kind}{origin}: {}.", bug.description)
             }
             Attribution::NoFailover => {
                 "The primary did not change before the violation, so this variant's flaw was not involved.".to_owned()
@@ -118,17 +120,6 @@ impl Attribution {
             Attribution::Untested => {
                 "This variant's flaw is not confirmed as the cause, because a control run gave no result.".to_owned()
             }
-        }
-    }
-}
-
-impl AnomalyClass {
-    /// Returns a phrase that can follow "This is".
-    pub fn description(self) -> &'static str {
-        match self {
-            AnomalyClass::Bug => "a bug",
-            AnomalyClass::TradeOff => "a known cost of the design",
-            AnomalyClass::OutsideClaim => "the result of a fault that the design does not claim to tolerate",
         }
     }
 }

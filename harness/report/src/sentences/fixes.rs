@@ -1,10 +1,10 @@
 //! Describes the fix for a failure, and its result on the same run. The report does not recommend a variant that also
 //! fails.
 
+use netsplit_core::judge::claims::is_trade_off;
 use netsplit_runtime::system::description::FailureMode;
 
 use super::formatting;
-use crate::facts::classification::AnomalyClass;
 use crate::facts::context::ReportContext;
 use crate::facts::failure_modes::deliberate_bug;
 use crate::facts::fix_result::{FixResult, cached_fix_result, correct_implementation, fixed_variant};
@@ -15,7 +15,7 @@ pub(crate) fn fix_line(context: &ReportContext<'_>, failure: &FailureMode) -> St
     let fix = failure.remedy;
     let Some(variant) = fixed_variant(context, failure) else { return fix.to_owned() };
     let correct_variant = correct_implementation(context, variant);
-    let is_bug = deliberate_bug(context).is_some_and(|bug| AnomalyClass::of_variant(bug.system) == AnomalyClass::Bug);
+    let is_bug = deliberate_bug(context).is_some_and(|bug| !is_trade_off(bug.system));
     if correct_variant != variant {
         return format!("{fix} See {variant} for this fix, and {correct_variant} for the full guarantee.");
     }

@@ -1,12 +1,12 @@
 //! Describes the guarantee that a run was checked for, which appears on the report's `Expected` line.
 
-use netsplit_core::judge::claims::has_racy_clients;
+use netsplit_core::judge::assessment::Basis;
+use netsplit_core::judge::claims::is_trade_off;
 use netsplit_core::judge::guarantee::Guarantee;
 use netsplit_core::model;
 
 use super::formatting;
 use super::programs::checks::FailedCheck;
-use crate::facts::classification::AnomalyClass;
 use crate::facts::context::ReportContext;
 use crate::facts::failure_modes::deliberate_bug;
 use crate::judge::Overall;
@@ -14,14 +14,10 @@ use crate::judge::Overall;
 /// Returns the guarantee of the checker that failed. If no checker failed, returns the guarantee of the workload's first
 /// checker.
 pub(crate) fn for_run(context: &ReportContext<'_>) -> Guarantee {
-    if context.exceeds_guarantee() {
-        return Guarantee::from_level(context.case.checked_level());
-    }
-    if let Some((checker, evidence)) = context.counterexample() {
-        return Guarantee::for_finding(context.case, checker, &evidence.anomaly).unwrap_or_else(|| {
-            let checker = formatting::truncate(checker);
-            Guarantee::new(&checker, &format!("The history passes the {checker} checker"))
-        });
+    if let Some(guarantee) =
+        context.counterexample().and_then(|(checker, _)| context.assessment().rulings.guarantee(checker))
+    {
+        return guarantee.clone();
     }
     if context.results.overall == Overall::Liveness {
         return Guarantee::new("recovery", "Every node serves requests again after all faults have ended");
@@ -36,54 +32,43 @@ pub(crate) fn expected_line(context: &ReportContext<'_>) -> String {
     if let Some(check) = FailedCheck::first(context) {
         return check.expected_line(context);
     }
-    let guarantee = for_run(context);
-    let Guarantee { name, definition: meaning, .. } = &guarantee;
-    let system = context.case.system;
-    if has_racy_clients(context.case.workload) {
-        return format!(
-            "{meaning} ({name}). No store guarantees this here, because the clients read and write back without a lock."
-        );
-    }
-    if context.exceeds_guarantee() {
-        return format!(
-            "{meaning} ({name}). This test asks for more than {} guarantees, which is {}.",
-            system.name,
-            model::name(context.case.claimed_level())
-        );
-    }
+    let Guarantee { name, definition, .. } = for_run(context);
+    let case = context.case;
+    let system = case.system.name;
+    let has_known_design = case.settings().has_known_design;
+    let is_bug = deliberate_bug(context).is_some_and(|bug| !is_trade_off(bug.system));
 
-    let families = context.fault_families();
-    let class = AnomalyClass::of_run(context);
-    let is_trade_off = match class {
-        Some(class) => class == AnomalyClass::TradeOff,
-        None => {
-            context.case.applicable_claim().weakened && AnomalyClass::of_variant(system.name) == AnomalyClass::TradeOff
+    let relation = match context.basis() {
+        Basis::RacyClients => {
+            " No store guarantees this here, because the clients read and write back without a lock.".to_owned()
+        }
+        _ if is_bug => String::new(),
+        Basis::UncoveredFaults => {
+            let families: Vec<&str> = context.assessment().uncovered_faults.iter().map(String::as_str).collect();
+            format!(" {system} does not guarantee this {}.", describe_fault_condition(&families))
+        }
+        Basis::NotGuaranteed if case.has_stricter_model() && !context.is_outside_guarantees() => {
+            format!(
+                " This test asks for more than {system} guarantees, which is {}.",
+                model::name(case.claimed_level())
+            )
+        }
+        Basis::NotGuaranteed if has_known_design => format!(" This test asks for more than {system} guarantees."),
+        Basis::NotGuaranteed => {
+            return format!(
+                "{definition}. The run was checked for {name}, which this configuration does not guarantee."
+            );
+        }
+        _ if !has_known_design => return format!("{definition}. The run was checked for {name}."),
+        Basis::DeliberateBug if context.has_violation() => String::new(),
+        Basis::DeliberateBug => " This variant has a deliberate bug, so other runs may fail.".to_owned(),
+        _ => {
+            // A requested fault that the run did not have may be outside the guarantee.
+            let families = if case.has_unclaimed_faults() { case.families_in_plan() } else { context.fault_families() };
+            format!(" {system} guarantees this {}.", describe_fault_condition(&families))
         }
     };
-    if is_trade_off && context.case.settings().has_known_design {
-        return format!("{meaning} ({name}). This test asks for more than {} guarantees.", system.name);
-    }
-    if deliberate_bug(context).is_some() {
-        return format!("{meaning} ({name}).");
-    }
-
-    let Some(claim) = system.claim_under(&families) else {
-        let unclaimed_faults = describe_fault_condition(&context.case.unclaimed_families());
-        return format!("{meaning} ({name}). {} does not guarantee this {unclaimed_faults}.", system.name);
-    };
-    if !context.case.settings().has_known_design {
-        let disclaimer =
-            if guarantee.is_disclaimed(context.case) { ", which this configuration does not guarantee" } else { "" };
-        format!("{meaning}. The run was checked for {name}{disclaimer}.")
-    } else if !model::implies(context.case.claimed_level(), context.case.checked_level()) {
-        format!("{meaning} ({name}). {} guarantees only {}.", system.name, model::name(context.case.claimed_level()))
-    } else if !claim.weakened {
-        format!("{meaning} ({name}). {} guarantees this {}.", system.name, describe_fault_condition(&families))
-    } else if context.has_violation() {
-        format!("{meaning} ({name}).")
-    } else {
-        format!("{meaning} ({name}). This variant has a deliberate bug, so other runs may fail.")
-    }
+    format!("{definition} ({}).{relation}", formatting::truncate(&name))
 }
 
 fn describe_fault_condition(families: &[&str]) -> String {

@@ -3,14 +3,16 @@
 use std::time::Duration;
 
 use netsplit_checker::{Evidence, Operation, Verdict};
+use netsplit_core::judge::assessment::AnomalyClass;
+use netsplit_core::judge::claims::is_trade_off;
 
 use super::programs::checks::FailedCheck;
 use super::{anomaly, assessment_text, formatting, guarantee};
 use crate::facts::account::Account;
 use crate::facts::account::operations::{MissedWrite, seen_value};
-use crate::facts::classification::AnomalyClass;
 use crate::facts::context::ReportContext;
 use crate::facts::counterexample::{counterexample_operations, typed_finding};
+use crate::facts::failure_modes::deliberate_bug;
 use crate::judge::{CheckerResult, Overall};
 use crate::recording::StuckNode;
 
@@ -118,10 +120,11 @@ fn describe_plain_read(read: &Operation<'_>) -> Option<String> {
 pub(crate) fn badge(context: &ReportContext<'_>) -> (&'static str, String) {
     let overall = context.results.overall;
     if context.exceeds_guarantee() {
-        return ("beyond", format!("not {}, allowed by its guarantee", context.case.checked_level().description()));
+        return ("beyond", format!("not {}, allowed by its guarantee", context.case.checked_model().description()));
     }
-    let is_stuck_outside = overall == Overall::Liveness && context.is_outside_guarantees();
-    match AnomalyClass::of_run(context).or(is_stuck_outside.then_some(AnomalyClass::OutsideClaim)) {
+    // An experiment can show that a deliberate bug caused the violation, whatever else the run had.
+    let has_bug = deliberate_bug(context).is_some_and(|bug| !is_trade_off(bug.system));
+    match context.class().filter(|_| !has_bug) {
         Some(AnomalyClass::OutsideClaim) => ("beyond", format!("{}, outside its guarantees", overall.label())),
         Some(AnomalyClass::TradeOff) => ("beyond", format!("{}, a known trade-off", overall.label())),
         Some(AnomalyClass::Bug) | None => (overall.as_str(), overall.label().to_owned()),

@@ -1,23 +1,24 @@
 //! Tests that a report calls an anomaly a bug, a trade-off or the result of an unclaimed fault, and only one of them.
 
+use netsplit_core::judge::assessment::AnomalyClass;
+use netsplit_core::judge::claims::is_trade_off;
 use netsplit_runtime::catalog::Catalog;
 
+use crate::Report;
 use crate::facts::context::ReportContext;
 use crate::pipeline::Trial;
 use crate::tests::attribution::{erase_disks, isolate_n1, summarize};
 use crate::tests::failing_run::find_failing_run;
-use crate::{AnomalyClass, Report};
 
 #[test]
 fn a_preset_and_its_parameters_are_the_same_trade_off() {
     for system in ["redis-everysec", "redis:fsync=everysec"] {
-        let (Trial { case, recording, results }, signature) = &find_failing_run(system, "set", "power-loss");
+        let (Trial { case, recording, results }, _) = &find_failing_run(system, "set", "power-loss");
         let context = ReportContext::new(&Report { case, recording, results, replay: "", frequency: None });
-        assert_eq!(AnomalyClass::of_run(&context), Some(AnomalyClass::TradeOff), "{system}");
-        assert_eq!(AnomalyClass::of_finding(&context, signature), AnomalyClass::TradeOff, "{system}");
+        assert_eq!(context.class(), Some(AnomalyClass::TradeOff), "{system}");
     }
     for (preset, _) in Catalog::linked().designs.iter().flat_map(|design| design.presets) {
-        assert_eq!(AnomalyClass::of_variant(preset), AnomalyClass::TradeOff, "{preset}");
+        assert!(is_trade_off(preset), "{preset}");
     }
 }
 

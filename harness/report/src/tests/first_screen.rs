@@ -2,6 +2,7 @@
 
 use std::path::Path;
 
+use netsplit_core::judge::claims::is_trade_off;
 use netsplit_runtime::catalog::{Catalog, DeliberateBug};
 
 use super::*;
@@ -69,7 +70,7 @@ fn every_buggy_variant_has_a_location_and_a_fix_that_leads_to_a_correct_implemen
             .unwrap_or_else(|| panic!("{system_name} has no `Flaw` in the catalog"));
         let source = std::fs::read_to_string(Path::new(REPO_ROOT).join(bug.path)).unwrap();
         let lines: Vec<&str> = source.lines().map(str::trim).collect();
-        let is_trade_off = crate::AnomalyClass::of_variant(system_name) == crate::AnomalyClass::TradeOff;
+        let is_trade_off = is_trade_off(system_name);
         let marker = if is_trade_off { "Trade-off" } else { "Deliberate bug" };
         assert_eq!(lines[bug.line - 2], format!("// {marker} in `{system_name}`."));
         assert!(

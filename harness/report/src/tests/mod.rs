@@ -259,6 +259,7 @@ fn states_the_guarantee_only_for_the_faults_of_the_run() {
     sample.case.system = &STALE_CACHE;
     assert_html_contains(&sample, "(linearizability). This variant has a deliberate bug, so other runs may fail.");
     sample.case.plan.nemesis = "crash".into();
+    sample.case.plan.dead = vec!["n1".into()];
     assert_html_contains(&sample, "(linearizability). redis-stale-cache does not guarantee this under crash faults.");
 }
 

@@ -14,7 +14,7 @@ use netsplit_campaign::run::{Campaign, Event};
 use netsplit_campaign::shard::{Shard, gitlab_matrix_job};
 use netsplit_campaign::spec::Spec;
 use netsplit_campaign::{CampaignError, directory};
-use netsplit_runtime::system::Level;
+use netsplit_core::model::Model;
 
 use super::arguments::{FailFastArgument, JobsArgument};
 use super::config::{ModelArgument, resolve_registry};
@@ -221,7 +221,7 @@ fn warn_about_ignored_flags(spec: &Spec, registry: &Registry) {
 const MAX_CAMPAIGN_FILE_BYTES: u64 = 64 << 10;
 
 /// Merges the command-line flags with the campaign file. The flags take precedence.
-fn campaign_options(arguments: &Arguments, registry: &Registry) -> Result<(CampaignOptions, Option<Level>), CliError> {
+fn campaign_options(arguments: &Arguments, registry: &Registry) -> Result<(CampaignOptions, Option<Model>), CliError> {
     let mut cli_options = arguments.options.clone();
     cli_options.seeds = cli_options.seeds.or(arguments.seed.clone().map(Into::into));
     let Some(path) = &targets::apply(&arguments.targets, &mut cli_options, registry)? else {

@@ -5,7 +5,8 @@ use std::path::Path;
 use netsplit_compare::measure::{ComparedSystem, Experiment, Settings};
 use netsplit_compare::study::Study;
 use netsplit_core::config::built_in::BuiltInServer;
-use netsplit_core::variant::{parse_value, split_name};
+use netsplit_core::system_name::SystemName;
+use netsplit_core::variant::parse_value;
 use netsplit_runtime::system::Offer;
 use netsplit_runtime::system::parameters::{NODES, Value};
 
@@ -138,7 +139,7 @@ fn split_lists(lists: Vec<Source<'_>>) -> Vec<Source<'_>> {
     for Source { name: list, label, dir, location } in lists {
         let names = if is_config_path(&list) { vec![list.as_str()] } else { list.split(',').map(str::trim).collect() };
         for name in names {
-            let is_parameter = split_name(name).0.contains('=') && !dir.join(name).exists();
+            let is_parameter = SystemName::parse(name).base.contains('=') && !dir.join(name).exists();
             match sources.last_mut().filter(|_| is_parameter) {
                 Some(previous) => previous.name = format!("{} {name}", previous.name),
                 None => sources.push(Source { name: name.to_owned(), label, dir, location: location.clone() }),
@@ -170,7 +171,8 @@ fn resolve_one(Source { name, dir, location, .. }: &Source<'_>, registry: &Regis
         let path = shell_quote(&path.to_string_lossy());
         return Err(CliError::usage(format!("{path} is a study, not a config; run `netsplit compare --study {path}`")));
     }
-    let builtin_server = registry.builtin_servers().iter().find(|server| server.name == split_name(program).0);
+    let builtin_server =
+        registry.builtin_servers().iter().find(|server| server.name == SystemName::parse(program).base);
     if config_path.is_none() && builtin_server.is_none() {
         let system = registry.system(name).map_err(CliError::usage)?;
         let system = ComparedSystem { label: system.name.to_owned(), system, registry: registry.clone() };

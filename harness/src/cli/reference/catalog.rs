@@ -2,11 +2,11 @@
 //! written by hand and only checked for completeness.
 
 use netsplit_checker::judge;
+use netsplit_core::judge::claims::is_trade_off;
 use netsplit_core::variant::{declared_parameters, describe_values};
 use netsplit_learn::planted_bugs::bugs::BUGS;
 use netsplit_nemesis::Nemesis;
 use netsplit_nemesis::family::Family;
-use netsplit_report::AnomalyClass;
 use netsplit_runtime::system::parameters::{Design, Parameter};
 use netsplit_systems::system::{BASELINE_FAULTS, Claim, System};
 
@@ -99,7 +99,7 @@ fn the_page_is_current_and_has_every_model() {
     variants.sort_by_key(|system| system.name);
     variants.dedup_by_key(|system| system.name);
     let (bugs, trade_offs): (Vec<&System>, Vec<&System>) =
-        variants.into_iter().partition(|system| AnomalyClass::of_variant(system.name) == AnomalyClass::Bug);
+        variants.into_iter().partition(|system| !is_trade_off(system.name));
     check_page(PAGE, |block| match block {
         "systems" => format!(
             "The standard faults are {}.\n\n{}",

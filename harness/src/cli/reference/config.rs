@@ -8,7 +8,7 @@ use std::time::Duration;
 
 use clap::{Arg, ArgAction, Args, Command};
 use netsplit_campaign::options::CampaignOptions;
-use netsplit_runtime::system::Level;
+use netsplit_core::model::Model;
 use serde_json::Value;
 
 use super::{bullets, check_page, code_list, group, labeled_list, read};
@@ -97,7 +97,7 @@ fn campaign_type(option: &Arg) -> (&'static str, &'static str) {
         ArgAction::Append => ("List of strings", "['a']"),
         _ if has_type(TypeId::of::<Duration>()) => ("Duration", "'1s'"),
         _ if is_integer => ("Integer", "100"),
-        _ if has_type(TypeId::of::<Level>()) => ("String", "'eventual'"),
+        _ if has_type(TypeId::of::<Model>()) => ("String", "'eventual'"),
         _ => ("String", "'1'"),
     }
 }

@@ -14,6 +14,7 @@ use std::path::{Path, PathBuf};
 
 use netsplit_campaign::regressions::{self, RegressionStatus};
 use netsplit_core::config::{NO_REPLAY_REASON, PROGRAMS_FORMAT};
+use netsplit_core::judge::stored::Label;
 use serde_json::json;
 
 use super::ignored_flags;
@@ -295,7 +296,7 @@ fn describe_difference(capsule_file: &Path, recording: &Recording) -> String {
         );
     };
     let replayed_history = digest::canonical_history(recording);
-    match Difference::find_first(&recorded_history, &String::from_utf8_lossy(&replayed_history)) {
+    match Difference::find_first(Label::strip(&recorded_history), &String::from_utf8_lossy(&replayed_history)) {
         Some(difference) => {
             format!("{prefix}, starting at event {}{}", difference.line, difference.describe("recorded", "replay"))
         }

@@ -19,6 +19,7 @@ use std::ops::Range;
 use std::path::PathBuf;
 use std::time::Duration;
 
+use netsplit_core::system_name::SystemName;
 use netsplit_runtime::system::{Level, System};
 use netsplit_workloads::Workload;
 
@@ -126,7 +127,13 @@ impl Exploration {
     /// assert_eq!(failure.signature.to_string(), "crdt/linearizable/stale-read");
     /// ```
     pub fn model(mut self, model: Level) -> Exploration {
-        self.config.system = model::join(&self.config.system, Some(model));
+        self.config.system = SystemName::parse(&self.config.system).with_model(Some(model.into()));
+        self
+    }
+
+    /// Fails on a lost write and allows stale reads, like `--model durable`.
+    pub fn durable(mut self) -> Exploration {
+        self.config.system = SystemName::parse(&self.config.system).with_model(Some(model::Model::Durable));
         self
     }
 
@@ -237,7 +244,7 @@ impl Exploration {
     fn run_regression_tests(&self) -> Option<TestFailure> {
         let files = regressions::list_capsules(&self.regressions_dir);
         let files = files.unwrap_or_else(|error| panic!("cannot read {}: {error}", self.regressions_dir.display()));
-        let (system, _) = model::split(&self.config.system);
+        let system = SystemName::parse(&self.config.system).variant;
         let system_and_workload = (system.to_owned(), self.config.workload.clone());
         let (own_files, other_files): (Vec<_>, Vec<_>) = files
             .iter()

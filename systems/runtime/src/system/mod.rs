@@ -2,15 +2,18 @@
 //! [`description`] module explains how a system fails.
 
 pub mod description;
+mod loss;
 #[doc(hidden)]
 pub mod parameters;
 
 use crate::node::{Node, NodeFuture};
 use crate::redis::aof::TornTransactionPolicy;
 use crate::system::description::SystemDescription;
+pub use loss::LossReason;
 
 /// A consistency model that a system claims or provides.
-#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
+#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, serde::Serialize, serde::Deserialize)]
+#[serde(rename_all = "lowercase")]
 pub enum Level {
     /// Every operation appears to take effect at one instant between its invocation and its completion.
     Linearizable,
@@ -99,11 +102,17 @@ pub struct Claim {
 }
 
 impl Claim {
-    /// Returns whether the guarantee applies under `family`. A partition that outlasts TCP's patience ends connections, so
-    /// `partition` includes `connection`.
+    /// Returns whether the guarantee applies under `family`.
     #[doc(hidden)]
     pub fn covers(&self, family: &str) -> bool {
-        self.under.contains(&family) || family == "connection" && self.under.contains(&"partition")
+        let broader_family = match family {
+            // A partition that outlasts TCP's timeout ends connections.
+            "connection" => "partition",
+            // `slow` includes disks that are slow for a whole run.
+            "slow-disk" => "slow",
+            _ => family,
+        };
+        self.under.contains(&family) || self.under.contains(&broader_family)
     }
 }
 

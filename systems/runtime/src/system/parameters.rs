@@ -8,7 +8,7 @@ use std::num::NonZeroU8;
 use std::panic::RefUnwindSafe;
 use std::time::Duration;
 
-use super::System;
+use super::{LossReason, System};
 use crate::node::majority;
 
 /// A setting that a system's name can carry.
@@ -118,6 +118,10 @@ pub fn parse_region_sizes(text: &str) -> Option<Vec<usize>> {
 #[doc(hidden)]
 pub const BATCHED_REPLICATION: (&str, Value) = ("replication", Value::Word("batch"));
 
+/// Lets a create or a claim with a later timestamp undo an update. Stored plans up to format 10 need this.
+#[doc(hidden)]
+pub const OVERWRITING_CREATES: (&str, Value) = ("overwriting creates", Value::Switch(true));
+
 /// The values that were given for some parameters, by name.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
 pub struct Parameters(pub &'static [(&'static str, Value)]);
@@ -205,11 +209,18 @@ pub struct Consequences {
     pub convergence_time: Duration,
     /// The longest time that an election takes, if a parameter determines it.
     pub election_time: Duration,
+    /// The only reasons for which the variant may lose a write, or `None` if it does not declare them.
+    pub loss_reasons: Option<&'static [LossReason]>,
 }
 
 impl Consequences {
-    /// Describes a variant that neither converges nor elects a leader more slowly than usual.
+    /// Describes a variant that loses no write, and neither converges nor elects a leader more slowly than usual.
     pub const fn new(system: System) -> Consequences {
-        Consequences { system, convergence_time: Duration::ZERO, election_time: Duration::ZERO }
+        Consequences {
+            system,
+            convergence_time: Duration::ZERO,
+            election_time: Duration::ZERO,
+            loss_reasons: Some(&[]),
+        }
     }
 }

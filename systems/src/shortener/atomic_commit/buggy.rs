@@ -1,7 +1,7 @@
 //! Buggy variants of two-phase commit. Each variant disables one protocol rule but still claims serializability.
 
 use super::{ProtocolConfig, Rule, TWO_PHASE_COMMIT, TWO_PHASE_CONFIG, start};
-use crate::system::bugs::{self, Flaw, Trigger, source_file};
+use crate::system::bugs::{self, Flaw, FlawKind, Trigger, source_file};
 use crate::system::description::{FailureMode, LOST_WRITE_ANOMALIES, SystemDescription, TORN_TRANSACTION_ANOMALIES};
 use crate::system::{BASELINE_FAULTS, Claim, Level, System};
 
@@ -41,6 +41,7 @@ pub const TWO_PHASE_COMMIT_FORGETFUL: System = System {
 
 pub(crate) const TWO_PHASE_COMMIT_FORGETFUL_FLAW: Flaw = Flaw {
     variant: &TWO_PHASE_COMMIT_FORGETFUL,
+    kind: FlawKind::Bug,
     correct_system: "two-phase-commit",
     description: "the coordinator does not save its commit decision to disk, so after a restart it tells \
                   participants to abort",
@@ -76,6 +77,7 @@ pub const TWO_PHASE_COMMIT_BROKEN_PROMISE: System = System {
 
 pub(crate) const TWO_PHASE_COMMIT_BROKEN_PROMISE_FLAW: Flaw = Flaw {
     variant: &TWO_PHASE_COMMIT_BROKEN_PROMISE,
+    kind: FlawKind::Bug,
     correct_system: "two-phase-commit",
     description: "a participant votes yes without saving the transaction to disk",
     source: source_file!("shortener/atomic_commit/shard.rs"),
@@ -110,6 +112,7 @@ pub const TWO_PHASE_COMMIT_EARLY_RELEASE: System = System {
 
 pub(crate) const TWO_PHASE_COMMIT_EARLY_RELEASE_FLAW: Flaw = Flaw {
     variant: &TWO_PHASE_COMMIT_EARLY_RELEASE,
+    kind: FlawKind::Bug,
     correct_system: "two-phase-commit",
     description: "a participant releases its locks as soon as it votes, before its writes are applied",
     source: source_file!("shortener/atomic_commit/shard.rs"),
@@ -145,6 +148,7 @@ pub const TWO_PHASE_COMMIT_IMPATIENT: System = System {
 
 pub(crate) const TWO_PHASE_COMMIT_IMPATIENT_FLAW: Flaw = Flaw {
     variant: &TWO_PHASE_COMMIT_IMPATIENT,
+    kind: FlawKind::Bug,
     correct_system: "two-phase-commit",
     description: "a participant that voted yes aborts if it cannot reach the coordinator",
     source: source_file!("shortener/atomic_commit/recovery.rs"),
@@ -182,6 +186,7 @@ pub const TWO_PHASE_COMMIT_TORN_LOG: System = System {
 
 pub(crate) const TWO_PHASE_COMMIT_TORN_LOG_FLAW: Flaw = Flaw {
     variant: &TWO_PHASE_COMMIT_TORN_LOG,
+    kind: FlawKind::Bug,
     correct_system: "two-phase-commit",
     description: "recovery leaves a half-written record in the log and appends after it, so the next recovery cannot \
                   read the later records",

@@ -46,7 +46,7 @@ use crate::net::peers::{self, Peers};
 use crate::node::fail_stop::FailStop;
 use crate::node::journal::Journal;
 use crate::node::{Node, NodeFuture, spawn};
-use crate::system::bugs::{self, Flaw, Trigger, source_file};
+use crate::system::bugs::{self, Flaw, FlawKind, Trigger, source_file};
 use crate::system::description::{FailureMode, SystemDescription, TORN_TRANSACTION_ANOMALIES};
 use crate::system::{BASELINE_FAULTS, Claim, Level, Offer, System};
 use coordinator::Coordinator;
@@ -152,6 +152,7 @@ pub const THREE_PHASE_COMMIT: System = System {
 
 pub(crate) const THREE_PHASE_COMMIT_FLAW: Flaw = Flaw {
     variant: &THREE_PHASE_COMMIT,
+    kind: FlawKind::TradeOff,
     correct_system: "two-phase-commit",
     description: "participants that cannot reach the coordinator assume that it has crashed, and decide without it",
     source: source_file!("shortener/atomic_commit/recovery.rs"),

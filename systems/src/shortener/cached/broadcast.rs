@@ -16,7 +16,7 @@ use crate::node::monitor::states::StateLog;
 use crate::node::{Node, NodeFuture, spawn};
 use crate::shortener::redis::REDIS;
 use crate::shortener::{Links, Target, Unavailable, WriteResult, api};
-use crate::system::bugs::{self, Flaw, Trigger, source_file};
+use crate::system::bugs::{self, Flaw, FlawKind, Trigger, source_file};
 use crate::system::description::{FailureMode, STALE_READ_ANOMALIES, SystemDescription};
 use crate::system::{BASELINE_FAULTS, Claim, Level, Offer, System};
 
@@ -84,6 +84,7 @@ pub const CACHE_FILL_RACE: System = System {
 
 pub(crate) const CACHE_FILL_RACE_FLAW: Flaw = Flaw {
     variant: &CACHE_FILL_RACE,
+    kind: FlawKind::Bug,
     correct_system: "redis-cache",
     description: "an invalidation has no version, so it cannot stop a slow read from caching the old value afterward",
     source: source_file!("shortener/cached/broadcast.rs"),
@@ -118,6 +119,7 @@ pub const REDIS_CACHE_DEAF: System = System {
 
 pub(crate) const REDIS_CACHE_DEAF_FLAW: Flaw = Flaw {
     variant: &REDIS_CACHE_DEAF,
+    kind: FlawKind::Bug,
     correct_system: "redis-cache",
     description: "a node never revalidates its cache against Redis, so it relies on receiving every update",
     source: source_file!("shortener/cached/broadcast.rs"),

@@ -20,7 +20,7 @@ use crate::net::peers::{self, Peers};
 use crate::node::monitor::states::StateLog;
 use crate::node::{Node, NodeFuture, spawn};
 use crate::shortener::{Links, Target, Unavailable, WriteResult, api};
-use crate::system::bugs::{Flaw, Trigger, source_file};
+use crate::system::bugs::{Flaw, FlawKind, Trigger, source_file};
 use crate::system::description::{FailureMode, STALE_READ_ANOMALIES, SystemDescription};
 use crate::system::{BASELINE_FAULTS, Claim, Level, System};
 
@@ -81,6 +81,7 @@ pub const REDIS_RING_TWICE: System = System {
 
 pub(crate) const REDIS_RING_TWICE_FLAW: Flaw = Flaw {
     variant: &REDIS_RING_TWICE,
+    kind: FlawKind::Bug,
     correct_system: "redis-ring",
     description: "a link's owner does not check idempotency keys",
     source: source_file!("shortener/cached/owner.rs"),

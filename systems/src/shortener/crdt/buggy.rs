@@ -2,7 +2,7 @@
 
 use super::CRDT;
 use super::variant::{CORRECT_CONFIG, MergeStrategy, VariantConfig, start};
-use crate::system::bugs::{self, Flaw, Trigger, source_file};
+use crate::system::bugs::{self, Flaw, FlawKind, Trigger, source_file};
 use crate::system::description::{FailureMode, SystemDescription};
 use crate::system::{BASELINE_FAULTS, Claim, Level, System};
 
@@ -35,6 +35,7 @@ pub const CRDT_LOSSY: System = System {
 
 pub(crate) const CRDT_LOSSY_FLAW: Flaw = Flaw {
     variant: &CRDT_LOSSY,
+    kind: FlawKind::Bug,
     correct_system: "crdt",
     description: "a node overwrites its own copy of a link with a peer's copy instead of merging the two",
     source: source_file!("shortener/crdt/store.rs"),
@@ -73,6 +74,7 @@ pub const CRDT_SUM: System = System {
 
 pub(crate) const CRDT_SUM_FLAW: Flaw = Flaw {
     variant: &CRDT_SUM,
+    kind: FlawKind::Bug,
     correct_system: "crdt",
     description: "merging two replicas adds their counts instead of taking the maximum",
     source: source_file!("shortener/crdt/store.rs"),
@@ -105,6 +107,7 @@ pub const CRDT_NO_FSYNC: System = System {
 
 pub(crate) const CRDT_NO_FSYNC_FLAW: Flaw = Flaw {
     variant: &CRDT_NO_FSYNC,
+    kind: FlawKind::Bug,
     correct_system: "crdt",
     description: "a node acknowledges a write before syncing it to disk",
     source: source_file!("shortener/crdt/store.rs"),
@@ -139,6 +142,7 @@ pub const CRDT_RESURRECTS: System = System {
 
 pub(crate) const CRDT_RESURRECTS_FLAW: Flaw = Flaw {
     variant: &CRDT_RESURRECTS,
+    kind: FlawKind::Bug,
     correct_system: "crdt",
     description: "merging two replicas ignores deletions",
     source: source_file!("shortener/crdt/store.rs"),

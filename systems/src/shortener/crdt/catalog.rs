@@ -2,7 +2,11 @@
 
 use super::variant::{CORRECT_CONFIG, start};
 use crate::system::description::{FailureMode, SystemDescription};
-use crate::system::{BASELINE_FAULTS, Claim, Level, Offer, System};
+use crate::system::{BASELINE_FAULTS, Claim, Level, LossReason, Offer, System};
+
+/// Any other lost write is a bug.
+pub(super) const LOSS_REASONS: &[LossReason] =
+    &[LossReason::AliasRace, LossReason::DeleteRace, LossReason::ClockSkew, LossReason::LostDisk];
 
 /// The CRDT-based link shortener. Every live node serves requests, and all nodes eventually converge.
 pub const CRDT: System = System {
@@ -43,11 +47,22 @@ pub const CRDT: System = System {
                 cost: "Two round trips per write, and no service on the minority side of a partition.",
             },
             FailureMode {
+                anomalies: &["lost-delete"],
+                steps: &[
+                    "[if allowed] A delete removes only the URLs that its node has seen, so that it never waits for a \
+                     peer.",
+                    "When replicas merge, a URL that the delete did not see survives.",
+                ],
+                remedy: "Order the deletes and the other writes in one place, or by consensus.",
+                variant: Some("raft"),
+                cost: "A round trip to a majority for each write, and no writes on the minority side of a partition.",
+            },
+            FailureMode {
                 anomalies: &["lost-update"],
                 steps: &[
                     "[if allowed] A node checks only its own replica before it accepts a claim, so that it never \
                      waits for a peer.",
-                    "When replicas merge, the claim with the highest timestamp wins, and the other claim is silently lost.",
+                    "When replicas merge, only one claim wins, and the other claim is silently lost.",
                 ],
                 remedy: "Decide each claim in one place, or by consensus.",
                 variant: Some("raft"),

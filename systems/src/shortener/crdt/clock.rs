@@ -19,9 +19,9 @@ const LOGICAL_BITS: u32 = 16;
 pub(super) struct Timestamp(pub(super) u64);
 
 impl Timestamp {
-    /// Returns the physical part.
+    /// Returns the physical part. The logical part adds nanoseconds, so that different timestamps stay different.
     pub(super) fn wall_time(self) -> Duration {
-        Duration::from_millis(self.0 >> LOGICAL_BITS)
+        Duration::from_millis(self.0 >> LOGICAL_BITS) + Duration::from_nanos(self.0 % (1 << LOGICAL_BITS))
     }
 }
 

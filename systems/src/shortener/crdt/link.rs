@@ -1,7 +1,8 @@
 //! A link as a CRDT: an observed-remove set of timestamped targets, plus a redirect counter.
 //!
 //! A write adds its target and removes the targets that it has observed, so concurrent targets coexist. The result is a
-//! multi-value register in which the latest value wins.
+//! multi-value register in which the latest update wins. A create or a claim only gives a link its initial target, so
+//! it loses to every update. Otherwise, a node that has missed some updates could undo them by creating the link again.
 //!
 //! A link exists as long as it has a target, so the set of all links is also an observed-remove set. A delete removes
 //! only the targets that it has observed, and a concurrent create wins. The version vector `seen` distinguishes removed
@@ -24,9 +25,28 @@ use crate::shortener::{Target, describe_link};
 pub(super) struct Link {
     /// The version vector of the changes that this state includes.
     seen: VersionVector,
-    /// The concurrent targets, ordered by dot. The latest target wins.
-    targets: BTreeSet<(Dot, String)>,
+    /// The concurrent targets, ordered by dot.
+    targets: BTreeSet<Entry>,
     redirects: GCounter,
+}
+
+/// A target, and the change that wrote it.
+#[derive(Clone, Debug, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize)]
+struct Entry(Dot, String, #[serde(default, skip_serializing_if = "Rank::is_update")] Rank);
+
+/// The higher rank wins among concurrent targets, whatever their timestamps.
+#[derive(Clone, Copy, Debug, Default, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize)]
+pub(super) enum Rank {
+    Initial,
+    #[default]
+    Update,
+}
+
+impl Rank {
+    #[expect(clippy::trivially_copy_pass_by_ref, reason = "serde passes a reference")]
+    fn is_update(&self) -> bool {
+        *self == Rank::Update
+    }
 }
 
 impl Link {
@@ -38,15 +58,19 @@ impl Link {
         self.redirects.value()
     }
 
+    fn winner(&self) -> Option<&Entry> {
+        self.targets.iter().max_by_key(|Entry(dot, _, rank)| (rank, dot))
+    }
+
     /// Returns the URL of the winning target.
     pub(super) fn winning_url(&self) -> Option<&str> {
-        self.targets.last().map(|(_, url)| url.as_str())
+        self.winner().map(|Entry(_, url, _)| url.as_str())
     }
 
     /// Returns the winning URL and its siblings without duplicates, or `None` if the link does not exist.
     pub(super) fn target(&self) -> Option<Target> {
         let url = self.winning_url()?.to_owned();
-        let siblings: BTreeSet<&String> = self.targets.iter().map(|(_, url)| url).collect();
+        let siblings: BTreeSet<&String> = self.targets.iter().map(|Entry(_, url, _)| url).collect();
         let siblings = siblings.into_iter().filter(|sibling| **sibling != url).cloned().collect();
         Some(Target { url, siblings })
     }
@@ -58,21 +82,22 @@ impl Link {
         let mut value = describe_link(&url, self.redirect_count());
         value.siblings = siblings;
         value.visits_by_node = self.redirects.shares();
-        value.version = self.targets.last().map(|(dot, _)| Version::Timestamp(dot.at.wall_time()));
+        value.version = self.winner().map(|Entry(dot, ..)| Version::Timestamp(dot.at.wall_time()));
         Some(value)
     }
 
     /// Adds a target and keeps the existing targets. Re-adding a target under a new dot protects it from deletes that
     /// observed only the old dot.
-    pub(super) fn add_target(&mut self, dot: Dot, url: &str) {
-        self.targets.retain(|(_, existing_url)| existing_url != url);
-        self.insert_target(dot, url);
+    pub(super) fn add_target(&mut self, dot: Dot, url: &str, rank: Rank) {
+        self.targets.retain(|Entry(_, existing_url, existing_rank)| existing_url != url || *existing_rank > rank);
+        self.targets.insert(Entry(dot.clone(), url.to_owned(), rank));
+        self.seen.observe(dot);
     }
 
     /// Replaces all targets that this replica has observed with a new target.
     pub(super) fn replace_targets(&mut self, dot: Dot, url: &str) {
         self.targets.clear();
-        self.insert_target(dot, url);
+        self.add_target(dot, url, Rank::Update);
     }
 
     /// Removes all targets that this replica has observed.
@@ -87,16 +112,11 @@ impl Link {
         self.seen.observe(dot);
     }
 
-    fn insert_target(&mut self, dot: Dot, url: &str) {
-        self.targets.insert((dot.clone(), url.to_owned()));
-        self.seen.observe(dot);
-    }
-
     /// Merges `other` into this state. A target survives if both states have it, or if the state that lacks it has not
     /// observed it yet.
     pub(super) fn merge(&mut self, other: &Link) {
         self.targets.retain(|target| other.targets.contains(target) || !other.seen.covers(&target.0));
-        let unseen_targets = other.targets.iter().filter(|(dot, _)| !self.seen.covers(dot));
+        let unseen_targets = other.targets.iter().filter(|Entry(dot, ..)| !self.seen.covers(dot));
         self.targets.extend(unseen_targets.cloned());
         self.seen.merge(&other.seen);
         self.redirects.merge(&other.redirects);
@@ -131,7 +151,7 @@ impl Link {
 
     /// Returns the approximate size of this link in a message, in bytes.
     pub(super) fn size_bytes(&self) -> usize {
-        let url_bytes: usize = self.targets.iter().map(|(_, url)| url.len()).sum();
+        let url_bytes: usize = self.targets.iter().map(|Entry(_, url, _)| url.len()).sum();
         url_bytes + 64 * (self.targets.len() + self.seen.iter().count() + 1)
     }
 }

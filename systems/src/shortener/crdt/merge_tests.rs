@@ -5,7 +5,7 @@ use proptest::prelude::*;
 
 use super::activity::PeerVersion;
 use super::clock::Timestamp;
-use super::link::Link;
+use super::link::{Link, Rank};
 use super::replica::Replica;
 use super::version::{Actor, Dot, VersionVector};
 
@@ -47,7 +47,7 @@ fn apply_steps(steps: &[(usize, Step)]) -> Vec<Link> {
             if let Step::MergeFrom(source_index) = step { replicas[*source_index].clone() } else { Link::default() };
         let link = &mut replicas[*replica_index];
         match step {
-            Step::Add(url) => link.add_target(dot, &format!("https://{url}")),
+            Step::Add(url) => link.add_target(dot, &format!("https://{url}"), Rank::Initial),
             Step::Put(url) => link.replace_targets(dot, &format!("https://{url}")),
             Step::Clear => link.clear_targets(dot),
             Step::CountRedirect => link.count_redirect(dot),
@@ -167,8 +167,8 @@ fn pull(destination: &mut Replica, source: &Replica) {
 #[test]
 fn the_later_concurrent_claim_wins_and_the_other_becomes_a_sibling() {
     let mut replicas = [Link::default(), Link::default()];
-    replicas[0].add_target(Dot { at: Timestamp(1), by: actor(0) }, "https://first");
-    replicas[1].add_target(Dot { at: Timestamp(2), by: actor(1) }, "https://second");
+    replicas[0].add_target(Dot { at: Timestamp(1), by: actor(0) }, "https://first", Rank::Initial);
+    replicas[1].add_target(Dot { at: Timestamp(2), by: actor(1) }, "https://second", Rank::Initial);
     let target = join(&replicas[0], &replicas[1]).target().unwrap();
     assert_eq!((target.url.as_str(), target.siblings), ("https://second", vec!["https://first".to_owned()]));
 }
@@ -176,10 +176,10 @@ fn the_later_concurrent_claim_wins_and_the_other_becomes_a_sibling() {
 #[test]
 fn a_create_wins_over_a_delete_that_did_not_see_it() {
     let mut creator_replica = Link::default();
-    creator_replica.add_target(Dot { at: Timestamp(1), by: actor(0) }, "https://one");
+    creator_replica.add_target(Dot { at: Timestamp(1), by: actor(0) }, "https://one", Rank::Initial);
     let mut deleter_replica = creator_replica.clone();
     deleter_replica.clear_targets(Dot { at: Timestamp(2), by: actor(1) });
     assert_eq!(join(&creator_replica, &deleter_replica).target(), None);
-    creator_replica.add_target(Dot { at: Timestamp(3), by: actor(0) }, "https://one");
+    creator_replica.add_target(Dot { at: Timestamp(3), by: actor(0) }, "https://one", Rank::Initial);
     assert_eq!(join(&creator_replica, &deleter_replica).winning_url(), Some("https://one"));
 }

@@ -39,18 +39,23 @@ use super::{Links, Target, Unavailable, WriteResult};
 #[doc(hidden)]
 pub use crate::compat::in_shortener_crdt::*;
 pub use catalog::CRDT;
+use link::Rank;
 use store::Store;
 
 /// Serves links from this node's local replica.
-struct CrdtLinks(Store);
+struct CrdtLinks {
+    store: Store,
+    /// The rank of the target of a create or a claim.
+    create_rank: Rank,
+}
 
 #[async_trait]
 impl Links for CrdtLinks {
     async fn create(&self, code: &str, url: &str) -> Result<WriteResult, Unavailable> {
-        let pending_update = self.0.update(code, |link, dot| match link.winning_url() {
+        let pending_update = self.store.update(code, |link, dot| match link.winning_url() {
             Some(current_url) if current_url != url => Err(refused(current_url)),
             _ => {
-                link.add_target(dot, url);
+                link.add_target(dot, url, self.create_rank);
                 Ok(WriteResult::Done)
             }
         });
@@ -59,7 +64,7 @@ impl Links for CrdtLinks {
 
     /// Following a link increments its redirect count, so it is also a write.
     async fn follow(&self, code: &str) -> Result<Option<Target>, Unavailable> {
-        let pending_update = self.0.update(code, |link, dot| match link.target() {
+        let pending_update = self.store.update(code, |link, dot| match link.target() {
             None => Err(None),
             target => {
                 link.count_redirect(dot);
@@ -70,22 +75,22 @@ impl Links for CrdtLinks {
     }
 
     async fn look(&self, code: &str) -> Result<Option<Target>, Unavailable> {
-        Ok(self.0.link(code).target())
+        Ok(self.store.link(code).target())
     }
 
     async fn claim(&self, alias: &str, url: &str) -> Result<WriteResult, Unavailable> {
-        let pending_update = self.0.update(alias, |link, dot| {
+        let pending_update = self.store.update(alias, |link, dot| {
             if let Some(current_url) = link.winning_url() {
                 return Err(refused(current_url));
             }
-            link.add_target(dot, url);
+            link.add_target(dot, url, self.create_rank);
             Ok(WriteResult::Done)
         });
         pending_update.await
     }
 
     async fn retarget(&self, code: &str, url: &str) -> Result<WriteResult, Unavailable> {
-        let pending_update = self.0.update(code, |link, dot| {
+        let pending_update = self.store.update(code, |link, dot| {
             link.winning_url().ok_or(WriteResult::Absent)?;
             link.replace_targets(dot, url);
             Ok(WriteResult::Done)
@@ -94,11 +99,11 @@ impl Links for CrdtLinks {
     }
 
     async fn redirects(&self, code: &str) -> Result<u64, Unavailable> {
-        Ok(self.0.link(code).redirect_count())
+        Ok(self.store.link(code).redirect_count())
     }
 
     async fn delete(&self, code: &str) -> Result<WriteResult, Unavailable> {
-        let pending_update = self.0.update(code, |link, dot| {
+        let pending_update = self.store.update(code, |link, dot| {
             link.winning_url().ok_or(WriteResult::Absent)?;
             link.clear_targets(dot);
             Ok(WriteResult::Done)

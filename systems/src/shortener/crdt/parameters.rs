@@ -5,6 +5,7 @@ use std::time::Duration;
 use netsplit_runtime::system::parameters::{Consequences, Design, Domain, Parameter, Parameters};
 
 use super::CRDT;
+use super::catalog::LOSS_REASONS;
 
 const GOSSIP: Parameter = Parameter {
     name: "gossip",
@@ -22,7 +23,7 @@ pub(crate) const DESIGN: Design = Design {
     derive: &|parameters, node_count| {
         let interval = pull_interval(parameters);
         let convergence_time = interval + super::gossip::max_extra_delay(interval, node_count.saturating_sub(1));
-        Ok(Consequences { convergence_time, ..Consequences::new(CRDT) })
+        Ok(Consequences { convergence_time, loss_reasons: Some(LOSS_REASONS), ..Consequences::new(CRDT) })
     },
 };
 

@@ -48,7 +48,7 @@ use crate::net::http;
 use crate::net::peers::{self, Peers};
 use crate::node::{Node, NodeFuture, spawn};
 use crate::redis::AppendFsync;
-use crate::system::bugs::{self, Flaw, Trigger, source_file};
+use crate::system::bugs::{self, Flaw, FlawKind, Trigger, source_file};
 use crate::system::description::{FailureMode, LOST_WRITE_ANOMALIES, SystemDescription};
 use crate::system::{BASELINE_FAULTS, Claim, Level, Offer, System};
 use frontend::Frontend;
@@ -103,6 +103,7 @@ pub const REDIS_FAILOVER: System = System {
 
 pub(crate) const REDIS_FAILOVER_FLAW: Flaw = Flaw {
     variant: &REDIS_FAILOVER,
+    kind: FlawKind::TradeOff,
     correct_system: "redis",
     description: "the primary responds without waiting for any replica, even if another node has replaced it",
     source: source_file!("shortener/failover/primary.rs"),
@@ -145,6 +146,7 @@ pub const REDIS_WAIT: System = System {
 
 pub(crate) const REDIS_WAIT_FLAW: Flaw = Flaw {
     variant: &REDIS_WAIT,
+    kind: FlawKind::TradeOff,
     correct_system: "redis",
     description: "WAIT delays only the acknowledgment. The primary serves data that no majority has confirmed, and a \
                   failover can promote a replica that lacks a write",
@@ -186,6 +188,7 @@ pub const REDIS_WAIT_LONGEST: System = System {
 
 pub(crate) const REDIS_WAIT_LONGEST_FLAW: Flaw = Flaw {
     variant: &REDIS_WAIT_LONGEST,
+    kind: FlawKind::Bug,
     correct_system: "redis",
     description: "when two primaries meet, the longer log wins regardless of its epoch",
     source: source_file!("shortener/failover/server.rs"),

@@ -8,7 +8,7 @@ use super::startup::{start, start_altered};
 use super::variant::HandoffPolicy;
 use super::version::VersionSource;
 use super::{QUORUM, parameters};
-use crate::system::bugs::{self, Flaw, Trigger, source_file};
+use crate::system::bugs::{self, Flaw, FlawKind, Trigger, source_file};
 use crate::system::description::{FailureMode, LOST_WRITE_ANOMALIES, STALE_READ_ANOMALIES, SystemDescription};
 use crate::system::{BASELINE_FAULTS, Claim, Level, System, baseline_faults_without};
 
@@ -47,6 +47,7 @@ pub const QUORUM_NO_WRITE_BACK: System = System {
 
 pub(crate) const QUORUM_NO_WRITE_BACK_FLAW: Flaw = Flaw {
     variant: &QUORUM_NO_WRITE_BACK,
+    kind: FlawKind::TradeOff,
     correct_system: "quorum",
     description: "a read returns a value without first copying it to a majority (read repair)",
     source: source_file!("shortener/quorum/register.rs"),
@@ -82,6 +83,7 @@ pub const QUORUM_WEAK: System = System {
 
 pub(crate) const QUORUM_WEAK_FLAW: Flaw = Flaw {
     variant: &QUORUM_WEAK,
+    kind: FlawKind::TradeOff,
     correct_system: "quorum",
     description: "a read can miss every replica that has a write, because their quorums need not overlap (R + W ≤ N)",
     source: source_file!("shortener/quorum/quorums.rs"),
@@ -109,6 +111,7 @@ pub const QUORUM_LWW: System = System {
 
 pub(crate) const QUORUM_LWW_FLAW: Flaw = Flaw {
     variant: &QUORUM_LWW,
+    kind: FlawKind::TradeOff,
     correct_system: "quorum",
     description: "the write with the highest wall-clock timestamp wins, even if it happened first",
     source: source_file!("shortener/quorum/version.rs"),
@@ -149,6 +152,7 @@ pub const QUORUM_SLOPPY: System = System {
 
 pub(crate) const QUORUM_SLOPPY_FLAW: Flaw = Flaw {
     variant: &QUORUM_SLOPPY,
+    kind: FlawKind::TradeOff,
     correct_system: "quorum",
     description: "a node stands in for replicas that it cannot reach and counts them toward the quorum (a sloppy \
                   quorum)",
@@ -185,6 +189,7 @@ pub const QUORUM_SLOPPY_LWW: System = System {
 
 pub(crate) const QUORUM_SLOPPY_LWW_FLAW: Flaw = Flaw {
     variant: &QUORUM_SLOPPY_LWW,
+    kind: FlawKind::TradeOff,
     correct_system: "quorum",
     description: "the write with the highest wall-clock timestamp wins, even if it happened first",
     source: source_file!("shortener/quorum/version.rs"),
@@ -237,6 +242,7 @@ pub const QUORUM_OFF_BY_ONE: System = System {
 
 pub(crate) const QUORUM_OFF_BY_ONE_FLAW: Flaw = Flaw {
     variant: &QUORUM_OFF_BY_ONE,
+    kind: FlawKind::Bug,
     correct_system: "quorum",
     description: "a write waits for too few replicas to overlap with every read (R + W = N)",
     source: source_file!("shortener/quorum/buggy.rs"),
@@ -270,6 +276,7 @@ pub const QUORUM_NO_FSYNC: System = System {
 
 pub(crate) const QUORUM_NO_FSYNC_FLAW: Flaw = Flaw {
     variant: &QUORUM_NO_FSYNC,
+    kind: FlawKind::Bug,
     correct_system: "quorum",
     description: "replicas acknowledge a write before syncing it to disk",
     source: source_file!("shortener/quorum/replica.rs"),
@@ -306,6 +313,7 @@ pub const QUORUM_TIED: System = System {
 
 pub(crate) const QUORUM_TIED_FLAW: Flaw = Flaw {
     variant: &QUORUM_TIED,
+    kind: FlawKind::Bug,
     correct_system: "quorum",
     description: "version numbers have no tiebreaker, so each replica keeps whichever of two concurrent writes \
                   arrives first",
@@ -342,6 +350,7 @@ pub const QUORUM_SLOPPY_FORGETFUL: System = System {
 
 pub(crate) const QUORUM_SLOPPY_FORGETFUL_FLAW: Flaw = Flaw {
     variant: &QUORUM_SLOPPY_FORGETFUL,
+    kind: FlawKind::Bug,
     correct_system: "quorum-sloppy",
     description: "a node that stores a write for an unreachable replica (a hint) drops it after one failed delivery",
     source: source_file!("shortener/quorum/coordinator.rs"),

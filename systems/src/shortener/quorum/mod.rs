@@ -56,7 +56,7 @@ impl Links for Register {
         match self.read(code).await.map_err(no_effect_error)? {
             Some(current_value) if current_value.url == url => Ok(WriteResult::Done),
             Some(current_value) => Ok(WriteResult::Refused(Some(current_value.url))),
-            None => self.write(code, url, None).await.map(|()| WriteResult::Done).map_err(unknown_outcome_error),
+            None => self.write_first(code, url).await.map(|()| WriteResult::Done).map_err(unknown_outcome_error),
         }
     }
 

@@ -12,7 +12,7 @@ use super::variant::{HandoffPolicy, ReadRepair, VariantConfig};
 use super::version::VersionSource;
 use crate::node::majority;
 use crate::system::description::{FailureMode, SystemDescription};
-use crate::system::{BASELINE_FAULTS, Claim, Level, System, baseline_faults_without};
+use crate::system::{BASELINE_FAULTS, Claim, Level, LossReason, System, baseline_faults_without};
 
 const R: Parameter = Parameter {
     name: "r",
@@ -179,6 +179,19 @@ fn describe(config: &VariantConfig, region_sizes: &[usize]) -> SystemDescription
     SystemDescription { mechanism: MECHANISM, failures: failures.leak() }
 }
 
+/// Timestamps order the updates if the clocks agree. Counters do so if each update reads the latest version.
+fn loss_reasons(config: &VariantConfig, region_sizes: &[usize]) -> &'static [LossReason] {
+    if config.version_source != VersionSource::Counter {
+        &[LossReason::ClockSkew, LossReason::LostDisk]
+    } else if !config.has_atomic_reads(region_sizes) {
+        &[LossReason::DisjointQuorums, LossReason::LostDisk]
+    } else if config.is_sloppy {
+        &[LossReason::SloppyQuorum, LossReason::LostDisk]
+    } else {
+        &[]
+    }
+}
+
 fn derive(parameters: Parameters, replica_count: usize) -> Result<Consequences, &'static str> {
     let region_sizes = region_sizes(parameters, replica_count);
     let config = VariantConfig::new(parameters, &region_sizes);
@@ -187,10 +200,11 @@ fn derive(parameters: Parameters, replica_count: usize) -> Result<Consequences, 
     }
     let needs_clocks = config.version_source != VersionSource::Counter;
     let story = describe(&config, &region_sizes);
+    let loss_reasons = Some(loss_reasons(&config, &region_sizes));
     if config.has_atomic_reads(&region_sizes) && !config.is_sloppy {
         let claims = if needs_clocks { const { &[claim(Level::Linearizable, WITHOUT_SKEW)] } } else { QUORUM.claims };
         let gives_up = "availability without its quorums, and operations that need consensus";
-        return Ok(Consequences::new(System { claims, gives_up, story, ..QUORUM }));
+        return Ok(Consequences { loss_reasons, ..Consequences::new(System { claims, gives_up, story, ..QUORUM }) });
     }
     let claims = match (config.hinted_handoff, needs_clocks) {
         (None, _) => const { &[claim(Level::Eventual, &["none"])] },
@@ -202,5 +216,5 @@ fn derive(parameters: Parameters, replica_count: usize) -> Result<Consequences, 
     } else {
         "linearizability: while a write is in progress, a read can return the old URL after another returned the new one"
     };
-    Ok(Consequences::new(System { claims, gives_up, story, ..QUORUM }))
+    Ok(Consequences { loss_reasons, ..Consequences::new(System { claims, gives_up, story, ..QUORUM }) })
 }

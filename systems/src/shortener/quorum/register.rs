@@ -84,6 +84,11 @@ impl Register {
         )
         .await
     }
+
+    /// Stores the first URL of a link.
+    pub(super) async fn write_first(&self, code: &str, url: &str) -> Result<(), NoQuorumError> {
+        self.store(code, Versioned { version: self.version_generator.first_version(), url: url.to_owned() }).await
+    }
 }
 
 impl Reply {

@@ -4,6 +4,7 @@ use std::sync::Arc;
 use std::sync::atomic::{AtomicU64, Ordering};
 use std::time::Duration;
 
+use netsplit_runtime::system::parameters::OVERWRITING_CREATES;
 use serde::{Deserialize, Serialize};
 
 use crate::annotations::storage::{self, StoredValue};
@@ -40,6 +41,7 @@ impl Versioned {
         value.version = Some(match source {
             VersionSource::Counter => storage::Version::Counter(*time, Some(writer.clone())),
             VersionSource::CounterOnly => storage::Version::Counter(*time, None),
+            _ if *time == FIRST_TIME => return value,
             VersionSource::WallClock | VersionSource::WallClockWithoutRead => {
                 storage::Version::Timestamp(Duration::from_nanos(*time))
             }
@@ -61,6 +63,9 @@ pub(super) enum VersionSource {
     CounterOnly,
 }
 
+/// The counter of a create, which also stands in for its timestamp.
+const FIRST_TIME: u64 = 1;
+
 /// Generates the versions for one incarnation of a node. Clones share the sequence counter.
 #[derive(Clone, Debug)]
 pub(super) struct VersionGenerator {
@@ -69,6 +74,8 @@ pub(super) struct VersionGenerator {
     next_sequence: Arc<AtomicU64>,
     source: VersionSource,
     clock: Clock,
+    /// See [`OVERWRITING_CREATES`].
+    has_overwriting_creates: bool,
 }
 
 impl VersionGenerator {
@@ -80,7 +87,21 @@ impl VersionGenerator {
     ) -> Result<VersionGenerator, JournalError> {
         let incarnation = node.begin_incarnation("incarnation").await?;
         let (node_id, clock) = (node.id.clone(), node.clock.clone());
-        Ok(VersionGenerator { node_id, incarnation, next_sequence: Arc::default(), source, clock })
+        let has_overwriting_creates = node.parameters().0.contains(&OVERWRITING_CREATES);
+        Ok(VersionGenerator {
+            node_id,
+            incarnation,
+            next_sequence: Arc::default(),
+            source,
+            clock,
+            has_overwriting_creates,
+        })
+    }
+
+    /// Returns the version for a create. It is lower than that of any update, because the create may have missed the link.
+    pub(super) fn first_version(&self) -> Version {
+        let version = self.next_version(None);
+        if self.has_overwriting_creates { version } else { Version { time: FIRST_TIME, ..version } }
     }
 
     /// Returns the version for a new write. `latest_version` is the highest version that the writer has read.

@@ -2,7 +2,7 @@
 
 use super::REDIS;
 use super::variant::{CORRECT_CONFIG, VariantConfig, start};
-use crate::system::bugs::{self, Flaw, Trigger, source_file};
+use crate::system::bugs::{self, Flaw, FlawKind, Trigger, source_file};
 use crate::system::description::{
     DUPLICATE_EXECUTION_ANOMALIES, FailureMode, LOST_WRITE_ANOMALIES, STALE_READ_ANOMALIES, SystemDescription,
 };
@@ -36,6 +36,7 @@ pub const REDIS_EVERYSEC: System = System {
 
 pub(crate) const REDIS_EVERYSEC_FLAW: Flaw = Flaw {
     variant: &REDIS_EVERYSEC,
+    kind: FlawKind::TradeOff,
     correct_system: "redis",
     description: "Redis acknowledges writes immediately but syncs them to disk only once per second",
     source: bugs::SourceFile { path: "systems/runtime/src/redis/host.rs", text: crate::redis::HOST_SOURCE },
@@ -79,6 +80,7 @@ pub const REDIS_TORN_MULTI: System = System {
 
 pub(crate) const REDIS_TORN_MULTI_FLAW: Flaw = Flaw {
     variant: &REDIS_TORN_MULTI,
+    kind: FlawKind::Bug,
     correct_system: "redis",
     description: "recovery leaves a half-written transaction open in the append-only file, so the next recovery \
                   treats later writes as part of it",
@@ -114,6 +116,7 @@ pub const STALE_CACHE: System = System {
 
 pub(crate) const STALE_CACHE_FLAW: Flaw = Flaw {
     variant: &STALE_CACHE,
+    kind: FlawKind::Bug,
     correct_system: "redis",
     description: "each node serves reads from a cache that is never invalidated",
     source: source_file!("shortener/redis/variant.rs"),
@@ -147,6 +150,7 @@ pub const REDIS_RESEND: System = System {
 
 pub(crate) const REDIS_RESEND_FLAW: Flaw = Flaw {
     variant: &REDIS_RESEND,
+    kind: FlawKind::Bug,
     correct_system: "redis",
     description: "a node sends a command again when it gets no response from Redis",
     source: source_file!("shortener/redis/mod.rs"),
@@ -182,6 +186,7 @@ pub const REDIS_CAS_RACE: System = System {
 
 pub(crate) const REDIS_CAS_RACE_FLAW: Flaw = Flaw {
     variant: &REDIS_CAS_RACE,
+    kind: FlawKind::Bug,
     correct_system: "redis",
     description: "compare-and-set is a separate read and write without WATCH",
     source: source_file!("shortener/redis/mod.rs"),

@@ -1,7 +1,7 @@
 //! Buggy variants of `tables`. Each variant disables one rule but still claims linearizability.
 
 use super::{CRASH_ONLY_NEMESES, DEFAULT_CONFIG, Rule, TABLES, VariantConfig, start};
-use crate::system::bugs::{self, Flaw, Trigger, source_file};
+use crate::system::bugs::{self, Flaw, FlawKind, Trigger, source_file};
 use crate::system::description::{
     ANY_CYCLE_ANOMALY, FailureMode, LOST_WRITE_ANOMALIES, STALE_READ_ANOMALIES, SystemDescription,
     TORN_TRANSACTION_ANOMALIES,
@@ -44,6 +44,7 @@ pub const TABLES_FORCE_LOAD: System = System {
 
 pub(crate) const TABLES_FORCE_LOAD_FLAW: Flaw = Flaw {
     variant: &TABLES_FORCE_LOAD,
+    kind: FlawKind::TradeOff,
     correct_system: "tables",
     description: "a starting node waits only half a second for replicas that may be newer, and then loads its own \
                   tables",
@@ -86,6 +87,7 @@ pub const TABLES_DIRTY_READ: System = System {
 
 pub(crate) const TABLES_DIRTY_READ_FLAW: Flaw = Flaw {
     variant: &TABLES_DIRTY_READ,
+    kind: FlawKind::Bug,
     correct_system: "tables",
     description: "transactions do not take read locks",
     source: source_file!("shortener/tables/transaction.rs"),
@@ -119,6 +121,7 @@ pub const TABLES_LOCAL_LOCK: System = System {
 
 pub(crate) const TABLES_LOCAL_LOCK_FLAW: Flaw = Flaw {
     variant: &TABLES_LOCAL_LOCK,
+    kind: FlawKind::Bug,
     correct_system: "tables",
     description: "a write locks only the local replica",
     source: source_file!("shortener/tables/transaction.rs"),
@@ -150,6 +153,7 @@ pub const TABLES_NO_SYNC: System = System {
 
 pub(crate) const TABLES_NO_SYNC_FLAW: Flaw = Flaw {
     variant: &TABLES_NO_SYNC,
+    kind: FlawKind::TradeOff,
     correct_system: "tables",
     description: "a commit is acknowledged before it is synced to disk",
     source: source_file!("shortener/tables/replica.rs"),
@@ -182,6 +186,7 @@ pub const TABLES_EARLY_START: System = System {
 
 pub(crate) const TABLES_EARLY_START_FLAW: Flaw = Flaw {
     variant: &TABLES_EARLY_START,
+    kind: FlawKind::Bug,
     correct_system: "tables",
     description: "a starting node serves reads before it has loaded the latest tables",
     source: source_file!("shortener/tables/transaction.rs"),

@@ -1,8 +1,10 @@
-//! Records the scope of a verdict: the guarantees that were checked, the faults, and the anomalies that were allowed.
+//! Says what a verdict means: the guarantees that were checked, the anomalies, and whether and why the design allows each.
 //!
-//! An assessment never changes a verdict. The assessments of several runs of one system add up, so a single run, a range
-//! of seeds and a campaign are described in the same way.
+//! Screens, reports, files and comparisons only present an assessment. The assessments of several runs of one system add
+//! up, so a single run, a range of seeds and a campaign are described in the same way.
 
+mod anomalies;
+pub(super) mod contract;
 mod of_run;
 #[cfg(test)]
 mod tests;
@@ -11,6 +13,10 @@ use std::collections::BTreeSet;
 
 use netsplit_checker::verdict::CrossCheck;
 use serde::{Deserialize, Serialize};
+
+pub use self::anomalies::{Anomaly, AnomalyKind, Counts};
+pub(super) use self::of_run::Run;
+use super::guarantee::Guarantee;
 
 /// The scope of the verdicts of one or more runs of a system.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
@@ -29,11 +35,59 @@ pub struct Assessment {
     pub excluded_faults: BTreeSet<String>,
     /// The families of the planned faults that the system's guarantee does not cover.
     pub uncovered_faults: BTreeSet<String>,
-    /// The anomalies that clients saw, if the system is ping-pong or a link shortener.
+    /// The numbers of anomalies, if the system is ping-pong or a link shortener, or the model is durability.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub counts: Option<Counts>,
     /// The results of porcupine-rs.
     pub porcupine: CrossChecks,
+    /// The anomalies that clients saw, grouped by whether and why the design allows them.
+    #[serde(skip_serializing_if = "Vec::is_empty")]
+    pub anomalies: Vec<Anomaly>,
+    /// The details of a single run. A sum and a stored assessment lack them.
+    #[serde(skip)]
+    pub rulings: Rulings,
+}
+
+/// How the result of each checker of one run relates to the design.
+#[derive(Clone, Debug, Default, PartialEq, Eq)]
+pub struct Rulings {
+    by_checker: Vec<(String, Guarantee, Basis)>,
+    /// The basis of the design's own guarantee, which includes recovery.
+    own_basis: Basis,
+    /// Whether the variant has given up its guarantee under the uncovered faults on purpose.
+    expects_faults: bool,
+}
+
+impl Rulings {
+    /// Returns the guarantee that the result of `checker` is about.
+    pub fn guarantee(&self, checker: &str) -> Option<&Guarantee> {
+        self.by_checker.iter().find(|(name, ..)| name == checker).map(|(_, guarantee, _)| guarantee)
+    }
+
+    /// Returns whether the design had to pass `checker`.
+    pub fn basis(&self, checker: &str) -> Basis {
+        self.by_checker.iter().find(|(name, ..)| name == checker).map_or(self.own_basis, |(.., basis)| *basis)
+    }
+
+    /// Returns what a violation on this basis says about the system.
+    pub fn class(&self, basis: Basis) -> AnomalyClass {
+        match basis {
+            Basis::UncoveredFaults if !self.expects_faults => AnomalyClass::OutsideClaim,
+            _ if basis.is_binding() => AnomalyClass::Bug,
+            _ => AnomalyClass::TradeOff,
+        }
+    }
+}
+
+/// What an anomaly says about a system.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub enum AnomalyClass {
+    /// The system breaks a guarantee that it is meant to provide.
+    Bug,
+    /// The design accepts the anomaly in return for speed or availability.
+    TradeOff,
+    /// The anomaly needs a fault that the design does not claim to tolerate.
+    OutsideClaim,
 }
 
 /// The results of checking one guarantee. Each number counts runs.
@@ -52,12 +106,13 @@ pub struct Check {
     pub undecided: u64,
 }
 
-/// How a checked guarantee relates to the system's claims.
-#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize)]
+/// Whether and why a design must keep a guarantee, from the strictest case to the most lenient.
+#[derive(Clone, Copy, Debug, Default, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize)]
 #[serde(rename_all = "kebab-case")]
 #[non_exhaustive]
 pub enum Basis {
     /// The design guarantees it under the faults of the run.
+    #[default]
     Guaranteed,
     /// The config of a real program requires it.
     Configured,
@@ -71,23 +126,11 @@ pub enum Basis {
     RacyClients,
 }
 
-/// The anomalies that clients saw. They are lower bounds, as defined in [`counts`](super::counts).
-#[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
-#[serde(default)]
-#[non_exhaustive]
-pub struct Counts {
-    /// The reads that missed a completed write.
-    pub stale_reads: u64,
-    /// The aliases that several clients tried to claim.
-    pub contested_aliases: u64,
-    /// The aliases that more than one client got.
-    pub aliases_given_twice: u64,
-    /// The runs whose workload can reveal a lost write.
-    pub runs_with_counted_writes: u64,
-    /// The acknowledged writes to keys that had a final read.
-    pub counted_writes: u64,
-    /// The counted writes that no final read reflected.
-    pub lost_writes: u64,
+impl Basis {
+    /// Returns whether a violation is a bug.
+    pub fn is_binding(self) -> bool {
+        matches!(self, Basis::Guaranteed | Basis::Configured | Basis::DeliberateBug)
+    }
 }
 
 /// The number of runs with each result of the cross-check.
@@ -121,6 +164,10 @@ impl Assessment {
         if let Some(counts) = &other.counts {
             self.counts.get_or_insert_default().add(counts);
         }
+        for anomaly in &other.anomalies {
+            let sum = Anomaly::entry(&mut self.anomalies, anomaly.kind, anomaly.basis, anomaly.reason);
+            sum.count = sum.count.saturating_add(anomaly.count);
+        }
         self.porcupine.add(other.porcupine);
     }
 
@@ -133,6 +180,24 @@ impl Assessment {
     pub fn guarantees(&self) -> Vec<&str> {
         let mut seen = BTreeSet::new();
         self.checks.iter().map(|check| check.guarantee.as_str()).filter(|name| seen.insert(*name)).collect()
+    }
+
+    /// Returns the groups of lost writes.
+    pub fn losses(&self) -> impl Iterator<Item = &Anomaly> {
+        self.anomalies.iter().filter(|anomaly| anomaly.kind == AnomalyKind::LostWrite)
+    }
+
+    /// Returns the number of lost writes. It is unknown if the final reads could reveal none, or if they revealed none
+    /// although a failed check may be about a loss that they cannot see.
+    pub fn lost_write_count(&self) -> Option<u64> {
+        let counts = self.counts.as_ref().filter(|counts| counts.counted_writes > 0)?;
+        let is_doubtful = counts.doubtful_writes > 0 && self.checks.iter().any(|check| check.violated > 0);
+        (counts.lost_writes > 0 || !is_doubtful).then_some(counts.lost_writes)
+    }
+
+    /// Returns whether the final reads could have revealed a lost write, and nothing suggests that there was one.
+    pub fn rules_out_losses(&self) -> bool {
+        self.lost_write_count() == Some(0)
     }
 
     /// Returns whether the system guarantees nothing that was violated.
@@ -155,17 +220,6 @@ impl Check {
         self.kept = self.kept.saturating_add(other.kept);
         self.violated = self.violated.saturating_add(other.violated);
         self.undecided = self.undecided.saturating_add(other.undecided);
-    }
-}
-
-impl Counts {
-    fn add(&mut self, other: &Counts) {
-        self.stale_reads = self.stale_reads.saturating_add(other.stale_reads);
-        self.contested_aliases = self.contested_aliases.saturating_add(other.contested_aliases);
-        self.aliases_given_twice = self.aliases_given_twice.saturating_add(other.aliases_given_twice);
-        self.runs_with_counted_writes = self.runs_with_counted_writes.saturating_add(other.runs_with_counted_writes);
-        self.counted_writes = self.counted_writes.saturating_add(other.counted_writes);
-        self.lost_writes = self.lost_writes.saturating_add(other.lost_writes);
     }
 }
 

@@ -1,81 +1,240 @@
 //! Assesses one run. Besides the model that decided its verdict, the history is checked against the system's own
 //! guarantee and for linearizability.
 
-use netsplit_checker::Verdict;
+use std::borrow::Cow;
+
 use netsplit_checker::verdict::CrossCheck;
-use netsplit_runtime::system::{BASELINE_FAULTS, Claim, Level};
+use netsplit_checker::{History, Verdict};
+use netsplit_runtime::system::{BASELINE_FAULTS, Level};
 
-use super::{Assessment, Basis, Check, Counts, CrossChecks};
-use crate::judge::claims::{has_racy_clients, intended_claims};
-use crate::judge::counts::{aliases, freshness};
+use super::contract::{Contract, expects_faults};
+use super::{Assessment, Basis, Check, CrossChecks, Rulings, anomalies};
+use crate::judge::claims::intended_claims;
 use crate::judge::guarantee::Guarantee;
-use crate::judge::{CheckerResult, Overall, Results, SETUP_CHECKER, run_checkers};
-use crate::model;
+use crate::judge::{CheckerResult, Overall, Results, SETUP_CHECKER, durability, overall_verdict, run_checkers};
+use crate::model::{self, Model};
 use crate::plan::case::Case;
-use crate::plan::default_mix::is_ping_pong_or_shortener;
 use crate::recording::Recording;
-
-/// The checker whose pass proves linearizability. Other checkers can only refute it.
-const LINEARIZABILITY_CHECKER: &str = "linearizable";
+use crate::recording::error_kinds::ErrorKinds;
 
 impl Assessment {
     /// Assesses a run of `case`.
     pub fn of_run(case: &Case, recording: &Recording, results: &Results) -> Assessment {
-        let run = Run::new(case, recording, results);
-        let mut assessment = Assessment { runs: 1, ..run.faults() };
-        let mut cross_check = cross_check(case, recording, &results.verdicts);
+        Run::new(case, &Contract::of(case), recording, results).assess()
+    }
 
-        let own = run.check_own_guarantee();
-        for result in results.verdicts.iter().filter(|result| result.checker != SETUP_CHECKER) {
-            push_check(&mut assessment.checks, run.deciding_check(result, own.as_ref()));
-        }
-        // An application without rules has no checker. Its pass shows only that it kept running and responding.
-        if assessment.checks.is_empty() && results.overall == Overall::Valid {
-            let guarantee = "availability".to_owned();
-            assessment.checks.push(Check { guarantee, basis: Basis::Configured, kept: 1, violated: 0, undecided: 0 });
-        }
-        if let Some(own) = &own {
-            let basis = run.basis(own.case.checked_level());
-            let checks = own.verdicts.iter().map(|result| run.check(&own.case, result, basis));
-            for check in checks.filter(|check| check.undecided == 0) {
-                if assessment.checks.iter().all(|deciding| deciding.guarantee != check.guarantee) {
-                    push_check(&mut assessment.other_checks, check);
-                }
-            }
-        }
-
-        if is_ping_pong_or_shortener(case.system) && results.was_checked() {
-            assessment.counts = Some(count_anomalies(case, recording));
-
-            let is_checked = assessment.guarantees().contains(&model::name(Level::Linearizable));
-            if !is_checked && let Some(strict) = run.check_for_linearizability() {
-                assessment.other_checks.extend(run.linearizability(&strict));
-                if case.checked_level() != Level::Linearizable {
-                    cross_check = cross_check.max(self::cross_check(&strict.case, recording, &strict.verdicts));
-                }
-            }
-        }
-
-        assessment.porcupine = CrossChecks::of_run(cross_check);
-        assessment
+    /// Like [`Assessment::of_run`], but without the extra check for linearizability and without porcupine-rs. The
+    /// anomalies are those in `history`, which is the recorded history or the clients' view of it.
+    pub fn of_anomalies(case: &Case, recording: &Recording, results: &Results, history: &History) -> Assessment {
+        Run { history, ..Run::new(case, &Contract::of(case), recording, results) }.assess_verdicts()
     }
 }
 
 impl CrossChecks {
     /// Cross-checks only the verdicts in `results`.
     pub fn of_verdicts(case: &Case, recording: &Recording, results: &Results) -> CrossChecks {
-        CrossChecks::of_run(cross_check(case, recording, &results.verdicts))
+        let contract = Contract::of(case);
+        CrossChecks::of_run(Run::new(case, &contract, recording, results).cross_check(case, &results.verdicts))
     }
 }
 
-/// Returns the worst result of porcupine-rs for the verdicts on linearizability, or `None` if there are none.
-fn cross_check(case: &Case, recording: &Recording, verdicts: &[CheckerResult]) -> Option<CrossCheck> {
-    let checks = case.deployment().history_checks(case, &recording.history, &recording.contents.annotations.errors);
-    let results = checks.checkers.iter().filter_map(|checker| {
-        let result = verdicts.iter().find(|result| result.checker == checker.name())?;
-        checker.cross_check(&checks.history, &result.verdict)
-    });
-    results.max()
+/// A history, its verdict, and what the design guarantees in it.
+#[derive(Clone, Copy)]
+pub(in crate::judge) struct Run<'r> {
+    pub(in crate::judge) case: &'r Case,
+    pub(in crate::judge) contract: &'r Contract,
+    pub(in crate::judge) history: &'r History,
+    pub(in crate::judge) errors: &'r ErrorKinds,
+    pub(in crate::judge) verdicts: &'r [CheckerResult],
+    pub(in crate::judge) overall: Overall,
+}
+
+/// The results of the history checkers under one consistency model.
+struct Recheck<'r> {
+    case: Cow<'r, Case>,
+    verdicts: Vec<CheckerResult>,
+}
+
+impl Recheck<'_> {
+    fn overall(&self) -> Overall {
+        self.verdicts.iter().map(|result| overall_verdict(&result.verdict)).max().unwrap_or(Overall::Valid)
+    }
+}
+
+impl<'r> Run<'r> {
+    fn new(case: &'r Case, contract: &'r Contract, recording: &'r Recording, results: &'r Results) -> Run<'r> {
+        let errors = &recording.contents.annotations.errors;
+        Run {
+            case,
+            contract,
+            history: &recording.history,
+            errors,
+            verdicts: &results.verdicts,
+            overall: results.overall,
+        }
+    }
+
+    pub(in crate::judge) fn assess(&self) -> Assessment {
+        let mut assessment = self.assess_verdicts();
+        let mut cross_check = self.cross_check(self.case, self.verdicts);
+
+        // The operations of racy clients are not atomic, whatever the store does.
+        let is_decided = assessment.guarantees().contains(&Model::LINEARIZABLE.name());
+        if assessment.counts.is_some() && !is_decided && self.contract.basis != Basis::RacyClients {
+            let strict = self.recheck(Level::Linearizable);
+            assessment.other_checks.extend(self.linearizability(&strict));
+            if self.case.checked_model() != Model::LINEARIZABLE {
+                cross_check = cross_check.max(self.cross_check(&strict.case, &strict.verdicts));
+            }
+        }
+
+        assessment.porcupine = CrossChecks::of_run(cross_check);
+        assessment
+    }
+
+    fn assess_verdicts(&self) -> Assessment {
+        let Run { case, contract, .. } = *self;
+        let mut assessment = self.scope();
+        let mut own = Recheck { case: Cow::Borrowed(case), verdicts: Vec::new() };
+
+        if self.verdicts.iter().all(|result| result.checker != SETUP_CHECKER) {
+            own = self.recheck(contract.level);
+            let (anomalies, counts) = anomalies::find(self, own.overall());
+            assessment.anomalies = anomalies;
+            assessment.counts = durability::shows_counts(case).then_some(counts);
+        }
+
+        for result in self.verdicts.iter().filter(|result| result.checker != SETUP_CHECKER) {
+            let (guarantee, basis) = self.rule_on(result, &own, &assessment);
+            push_check(&mut assessment.checks, self.check(row_name(case, result, &guarantee), basis, result));
+            assessment.rulings.by_checker.push((result.checker.clone(), guarantee, basis));
+        }
+
+        // An application without rules has no checker. Its pass shows only that it kept running and responding.
+        if assessment.checks.is_empty() && self.overall == Overall::Valid {
+            let guarantee = "availability".to_owned();
+            assessment.checks.push(Check { guarantee, basis: Basis::Configured, kept: 1, violated: 0, undecided: 0 });
+        }
+        if self.overall == Overall::Vacuous && case.has_undecidable_model() {
+            let guarantee = case.checked_model().name().to_owned();
+            let basis = contract.basis_of(case.checked_model());
+            assessment.checks = vec![Check { guarantee, basis, kept: 0, violated: 0, undecided: 1 }];
+        }
+
+        // A stricter model must not hide whether the design kept its own guarantee.
+        if contract.basis.is_binding() && !contract.basis_of(case.checked_model()).is_binding() {
+            for result in &own.verdicts {
+                let guarantee = guarantee_of(&own.case, result);
+                let check = self.check(row_name(&own.case, result, &guarantee), contract.basis, result);
+                if check.undecided == 0 && !assessment.guarantees().contains(&check.guarantee.as_str()) {
+                    push_check(&mut assessment.other_checks, check);
+                }
+            }
+        }
+        assessment
+    }
+
+    /// Returns an assessment that has only the faults, and what the design guarantees under them.
+    fn scope(&self) -> Assessment {
+        let Run { case, contract, .. } = *self;
+        let claims = intended_claims(&case.registry, case.system);
+        let node_kind = case.node_kind();
+        let is_excluded = |family: &&str| {
+            let is_covered = *family == "none" || claims.is_empty() || claims.iter().any(|claim| claim.covers(family));
+            !is_covered && node_kind.unsupported_reason(family).is_none()
+        };
+
+        Assessment {
+            runs: 1,
+            faults: case.families_in_plan().into_iter().map(str::to_owned).collect(),
+            excluded_faults: BASELINE_FAULTS.iter().copied().filter(is_excluded).map(str::to_owned).collect(),
+            uncovered_faults: contract.uncovered_faults.clone(),
+            rulings: Rulings {
+                by_checker: Vec::new(),
+                own_basis: contract.basis,
+                expects_faults: expects_faults(case),
+            },
+            ..Assessment::default()
+        }
+    }
+
+    /// Returns the guarantee that one of the deciding results is about, and whether the design had to keep it.
+    fn rule_on(&self, result: &CheckerResult, own: &Recheck<'_>, assessment: &Assessment) -> (Guarantee, Basis) {
+        let Run { case, contract, .. } = *self;
+        let mut guarantee = guarantee_of(case, result);
+        let is_violated = result.verdict.is_invalid();
+        let is_history_checker = own.verdicts.iter().any(|own_result| own_result.checker == result.checker);
+
+        let basis = if guarantee.is_disclaimed(case) {
+            Basis::NotGuaranteed
+        } else if result.checker == durability::CHECKER_NAME {
+            assessment.losses().map(|loss| loss.basis).min().unwrap_or(contract.basis_of(Model::Durable))
+        } else if guarantee.level.is_some() {
+            contract.basis_of(case.checked_model())
+        } else if is_violated && is_history_checker && own.overall() != Overall::Invalid {
+            // The model can make the checker of another guarantee stricter. Only the difference belongs to the model.
+            guarantee = Guarantee::from_level(case.checked_level());
+            contract.basis_of(case.checked_model())
+        } else {
+            contract.basis
+        };
+
+        // The checker of a set also rejects an element that only some nodes lack, but that write is not lost.
+        if is_violated && is_history_checker && guarantee.name == Model::Durable.name() && assessment.rules_out_losses()
+        {
+            guarantee = Guarantee::from_level(contract.level);
+        }
+        (guarantee, basis)
+    }
+
+    fn recheck(&self, level: Level) -> Recheck<'r> {
+        if self.case.checked_model() == level.into() {
+            let checkers = self.case.deployment().history_checks(self.case, self.history, self.errors).checkers;
+            let mut verdicts = self.verdicts.to_vec();
+            verdicts.retain(|result| checkers.iter().any(|checker| checker.name() == result.checker));
+            return Recheck { case: Cow::Borrowed(self.case), verdicts };
+        }
+
+        let mut case = self.case.with_model(level);
+        // Shrinking removes the quiet period together with the final reads, and a late read must not count as final.
+        if case.finale.is_empty() {
+            case.plan.quiet_ms = u64::from(u32::MAX);
+        }
+        Recheck { verdicts: run_checkers(&case, self.history, self.errors), case: Cow::Owned(case) }
+    }
+
+    /// Returns whether the history is linearizable, or `None` if the workload cannot prove it and did not refute it.
+    fn linearizability(&self, strict: &Recheck<'_>) -> Option<Check> {
+        let violation = strict.verdicts.iter().find(|result| result.verdict.is_invalid());
+        let proof =
+            strict.verdicts.iter().find(|result| model::LINEARIZABILITY_CHECKERS.contains(&result.checker.as_str()));
+        Some(self.check(Model::LINEARIZABLE.name(), self.contract.basis_of(Model::LINEARIZABLE), violation.or(proof)?))
+    }
+
+    /// Returns the worst result of porcupine-rs for the verdicts on linearizability, or `None` if there are none.
+    fn cross_check(&self, case: &Case, verdicts: &[CheckerResult]) -> Option<CrossCheck> {
+        let checks = case.deployment().history_checks(case, self.history, self.errors);
+        let results = checks.checkers.iter().filter_map(|checker| {
+            let result = verdicts.iter().find(|result| result.checker == checker.name())?;
+            checker.cross_check(&checks.history, &result.verdict)
+        });
+        results.max()
+    }
+
+    fn check(&self, guarantee: &str, basis: Basis, result: &CheckerResult) -> Check {
+        // A checker cannot know that the faults had no effect, or that too few requests succeeded.
+        let is_conclusive = !matches!(self.overall, Overall::Vacuous | Overall::Unknown);
+        let is_kept = result.verdict == Verdict::VALID && is_conclusive;
+        let is_violated = result.verdict.is_invalid();
+
+        Check {
+            guarantee: guarantee.to_owned(),
+            basis,
+            kept: u64::from(is_kept),
+            violated: u64::from(is_violated),
+            undecided: u64::from(!is_kept && !is_violated),
+        }
+    }
 }
 
 /// Adds a check of one run. Several checkers can test one guarantee, and then the worst result counts.
@@ -88,173 +247,20 @@ fn push_check(checks: &mut Vec<Check>, check: Check) {
     }
 }
 
-fn count_anomalies(case: &Case, recording: &Recording) -> Counts {
-    let operations = recording.history.operations().unwrap_or_default();
-    let mut counts = Counts::default();
-
-    if let Some(freshness) = freshness::measure_run(case, &operations) {
-        counts.stale_reads = freshness.stale_reads.ratio.hits;
-        counts.runs_with_counted_writes = 1;
-        counts.counted_writes = freshness.lost_writes.ratio.all;
-        counts.lost_writes = freshness.lost_writes.ratio.hits;
-    }
-
-    // An alias that was deleted can be given again.
-    if operations.iter().all(|operation| operation.f() != "delete") {
-        let duplicates = aliases::count_duplicates(&operations).ratio;
-        counts.contested_aliases = duplicates.all;
-        counts.aliases_given_twice = duplicates.hits;
-    }
-    counts
-}
-
-/// The results of the history checkers under another model.
-struct Recheck {
-    case: Case,
-    verdicts: Vec<CheckerResult>,
-}
-
-impl Recheck {
-    fn is_violated(&self) -> bool {
-        self.verdicts.iter().any(|result| result.verdict.is_invalid())
-    }
-}
-
-/// A run, and the claims of its system.
-struct Run<'r> {
-    case: &'r Case,
-    recording: &'r Recording,
-    results: &'r Results,
-    claims: Vec<Claim>,
-    /// The strongest of `claims` that covers the faults of the run.
-    covering_claim: Option<Claim>,
-}
-
-impl<'r> Run<'r> {
-    fn new(case: &'r Case, recording: &'r Recording, results: &'r Results) -> Run<'r> {
-        let claims = intended_claims(&case.registry, case.system);
-        let families = case.families();
-        let covering_claim = claims.iter().find(|claim| families.iter().all(|family| claim.covers(family)));
-        Run { case, recording, results, covering_claim: covering_claim.copied(), claims }
-    }
-
-    /// Returns an assessment that has only the faults.
-    fn faults(&self) -> Assessment {
-        let names =
-            |families: Vec<&str>| families.into_iter().filter(|name| *name != "none").map(str::to_owned).collect();
-
-        let node_kind = self.case.node_kind();
-        let is_excluded = |family: &&str| {
-            let is_covered = self.claims.is_empty() || self.claims.iter().any(|claim| claim.covers(family));
-            !is_covered && node_kind.unsupported_reason(family).is_none()
-        };
-        let uncovered_by = |claim: &Claim| -> Vec<&str> {
-            self.case.families().into_iter().filter(|family| !claim.covers(family)).collect()
-        };
-
-        Assessment {
-            faults: names(self.case.families_in_plan()),
-            excluded_faults: names(BASELINE_FAULTS.iter().copied().filter(is_excluded).collect()),
-            uncovered_faults: names(self.claims.iter().map(uncovered_by).min_by_key(Vec::len).unwrap_or_default()),
-            ..Assessment::default()
-        }
-    }
-
-    /// Returns whether the system guarantees `level` in this run.
-    fn basis(&self, level: Level) -> Basis {
-        let promises = |claim: &Claim| model::implies(self.case.level_of(claim), level);
-
-        if has_racy_clients(self.case.workload) {
-            return Basis::RacyClients;
-        }
-        match &self.covering_claim {
-            Some(claim) if !promises(claim) => Basis::NotGuaranteed,
-            Some(claim) if claim.weakened => Basis::DeliberateBug,
-            Some(_) if self.case.settings().has_known_design => Basis::Guaranteed,
-            Some(_) => Basis::Configured,
-            None if self.claims.iter().any(promises) => Basis::UncoveredFaults,
-            None => Basis::NotGuaranteed,
-        }
-    }
-
-    fn recheck(&self, level: Level) -> Recheck {
-        let mut case = self.case.with_model(level);
-        // Shrinking removes the quiet period together with the final reads, and a late read must not count as final.
-        if case.finale.is_empty() {
-            case.plan.quiet_ms = u64::from(u32::MAX);
-        }
-
-        let verdicts = run_checkers(&case, &self.recording.history, &self.recording.contents.annotations.errors);
-        Recheck { case, verdicts }
-    }
-
-    /// Checks the system's own guarantee, if the run was checked for more.
-    fn check_own_guarantee(&self) -> Option<Recheck> {
-        let own_level = self.case.level_of(self.covering_claim.as_ref()?);
-        let is_tested_for_more = !model::implies(own_level, self.case.checked_level()) && self.results.was_checked();
-        is_tested_for_more.then(|| self.recheck(own_level))
-    }
-
-    /// Runs the checkers for a linearizable system, unless the workload's own operations are not atomic.
-    fn check_for_linearizability(&self) -> Option<Recheck> {
-        (!has_racy_clients(self.case.workload)).then(|| self.recheck(Level::Linearizable))
-    }
-
-    /// Returns whether the history is linearizable, or `None` if the workload cannot prove it and did not refute it.
-    fn linearizability(&self, strict: &Recheck) -> Option<Check> {
-        let violation = strict.verdicts.iter().find(|result| result.verdict.is_invalid());
-        let result = violation.or(strict.verdicts.iter().find(|result| result.checker == LINEARIZABILITY_CHECKER))?;
-
-        let guarantee = model::name(Level::Linearizable).to_owned();
-        Some(Check { guarantee, ..self.check(&strict.case, result, self.basis(Level::Linearizable)) })
-    }
-
-    /// Describes one of the results that decided the verdict. `own` has the results for the system's own guarantee.
-    fn deciding_check(&self, result: &CheckerResult, own: Option<&Recheck>) -> Check {
-        let level = self.case.checked_level();
-        let check = self.check(self.case, result, self.basis(level));
-        let Some(own) = own else { return check };
-
-        if guarantee_of(self.case, result).level.is_some() {
-            return check;
-        }
-
-        // The model can make the checker of another guarantee stricter. Only the difference belongs to the model.
-        let is_history_checker = own.verdicts.iter().any(|own_result| own_result.checker == result.checker);
-        if check.violated > 0 && is_history_checker && !own.is_violated() {
-            return Check { guarantee: model::name(level).to_owned(), ..check };
-        }
-        Check { basis: self.basis(own.case.checked_level()), ..check }
-    }
-
-    /// Describes a result of a checker of `case`.
-    fn check(&self, case: &Case, result: &CheckerResult, basis: Basis) -> Check {
-        let guarantee = guarantee_of(case, result);
-
-        // A checker cannot know that the faults had no effect, or that too few requests succeeded.
-        let is_conclusive = !matches!(self.results.overall, Overall::Vacuous | Overall::Unknown);
-        let is_kept = result.verdict == Verdict::VALID && is_conclusive;
-        let is_violated = result.verdict.is_invalid();
-
-        Check {
-            basis: if guarantee.is_disclaimed(case) { Basis::NotGuaranteed } else { basis },
-            guarantee: guarantee.name,
-            kept: u64::from(is_kept),
-            violated: u64::from(is_violated),
-            undecided: u64::from(!is_kept && !is_violated),
-        }
-    }
-}
-
 /// Returns the guarantee that a result is about. A checker that netsplit does not know gives the guarantee its name.
 fn guarantee_of(case: &Case, CheckerResult { checker, verdict }: &CheckerResult) -> Guarantee {
-    if case.checked_level() == Level::Eventual && model::CONVERGENCE_CHECKERS.contains(&checker.as_str()) {
-        return Guarantee::from_level(Level::Eventual);
-    }
-
     let anomaly = match verdict {
         Verdict::Invalid(evidence) => evidence.first().map_or("", |evidence| &evidence.anomaly),
         _ => "",
     };
-    Guarantee::for_finding(case, checker, anomaly).unwrap_or_else(|| Guarantee::new(checker, ""))
+    Guarantee::for_finding(case, checker, anomaly)
+        .unwrap_or_else(|| Guarantee::new(checker, &format!("The history passes the {checker:.60} checker")))
+}
+
+/// Returns the name under which a result is listed. All forms of convergence are listed as eventual consistency.
+fn row_name<'g>(case: &Case, result: &CheckerResult, guarantee: &'g Guarantee) -> &'g str {
+    if case.checked_level() == Level::Eventual && model::CONVERGENCE_CHECKERS.contains(&result.checker.as_str()) {
+        return model::name(Level::Eventual);
+    }
+    &guarantee.name
 }

@@ -29,7 +29,8 @@ use crate::registry::Registry;
 use nemeses::{nemeses_for_seed, server_nemeses, tolerates_all, with_interleaving};
 #[doc(hidden)]
 pub use size::{example_duration, example_nodes};
-pub use workloads::{describe_untestable_model, rotated_workloads, workload_for_model};
+pub(crate) use workloads::can_confirm;
+pub use workloads::{describe_untestable_model, rotated_workloads, workload_for_model, workloads_for_model};
 use workloads::{substitute_extended_workload, workload_rotation};
 
 /// Returns the workload name and the comma-separated nemesis names for `seed`. The values in `overrides` override the

@@ -10,7 +10,7 @@ use rand::seq::IndexedRandom;
 
 use crate::plan::Config;
 use crate::registry::Registry;
-use crate::variant::split_name;
+use crate::system_name::SystemName;
 
 /// Three nodes are the cheapest, and one fault already leaves them a bare majority. Four can split into equal halves.
 const NODE_COUNTS: [usize; 5] = [3, 3, 3, 4, 5];
@@ -43,7 +43,7 @@ pub fn example_nodes(registry: &Registry, system: &str, seed: u64) -> Option<usi
 }
 
 fn is_example(registry: &Registry, system: &str) -> bool {
-    let (name, _) = split_name(system);
+    let name = SystemName::parse(system).base;
     match (registry.system(name), Registry::builtin().system(name)) {
         (Ok(system), Ok(example)) => std::ptr::eq(system, example),
         _ => false,

@@ -5,7 +5,7 @@ use netsplit_workloads::counter::{COUNTER, COUNTER_RETARGET};
 use netsplit_workloads::lock::{LOCK, LOCK_DELETE};
 use netsplit_workloads::{Workload, set_rmw};
 
-use crate::model;
+use crate::model::Model;
 use crate::registry::Registry;
 
 /// Returns the extended version of the workload `name` if it is due on this visit and the system supports it. Otherwise
@@ -71,24 +71,44 @@ pub fn rotated_workloads(registry: &Registry, system: &System) -> Vec<&'static W
     registry.workloads().iter().filter(is_included).copied().collect()
 }
 
-/// Returns the workload for `seed` if the default rotation has workloads that cannot test `level`, and others that can.
-#[doc(hidden)]
-pub fn workload_for_model(registry: &Registry, system: &System, seed: u64, level: Level) -> Option<&'static str> {
-    let (suitable, unsuitable): (Vec<&Workload>, Vec<_>) =
-        rotated_workloads(registry, system).into_iter().partition(|workload| model::is_testable(level, workload));
-
-    let slot = usize::try_from(seed.checked_rem(suitable.len() as u64)?).ok()?;
-    (!unsuitable.is_empty()).then_some(suitable[slot].name)
+/// Returns whether a pass of `workload` confirms `model`. A preset runs all workloads under its own model.
+pub(crate) fn can_confirm(registry: &Registry, system: &System, workload: &Workload, model: Model) -> bool {
+    model.is_decidable_by(workload) || registry.implied_model(system) == Some(model)
 }
 
-/// Explains that `workload` cannot test `level`, and names the workloads of `system` that can.
+/// Returns the workloads of the rotation that can decide `model`. If there are none, it returns those that can refute it.
 #[doc(hidden)]
-pub fn describe_untestable_model(registry: &Registry, system: &System, workload: &Workload, level: Level) -> String {
-    let suitable = rotated_workloads(registry, system).into_iter().filter(|other| model::is_testable(level, other));
+pub fn workloads_for_model(registry: &Registry, system: &System, model: Option<Model>) -> Vec<&'static Workload> {
+    let mut workloads = rotated_workloads(registry, system);
+    let Some(model) = model else { return workloads };
+
+    workloads.retain(|workload| model.is_refutable_by(workload));
+    let is_decisive = |workload: &&Workload| can_confirm(registry, system, workload, model);
+    if workloads.iter().any(is_decisive) {
+        workloads.retain(is_decisive);
+    }
+    workloads
+}
+
+/// Returns the workload for `seed` if `model` rules out a part of the default rotation.
+#[doc(hidden)]
+pub fn workload_for_model(registry: &Registry, system: &System, seed: u64, model: Model) -> Option<&'static str> {
+    let suitable = workloads_for_model(registry, system, Some(model));
+    let slot = usize::try_from(seed.checked_rem(suitable.len() as u64)?).ok()?;
+    (suitable.len() < rotated_workloads(registry, system).len()).then_some(suitable[slot].name)
+}
+
+/// Explains that `workload` cannot decide `model`, and names the workloads of `system` that can.
+#[doc(hidden)]
+pub fn describe_untestable_model(registry: &Registry, system: &System, workload: &Workload, model: Model) -> String {
+    let suitable = rotated_workloads(registry, system).into_iter().filter(|other| model.is_decidable_by(other));
     let names: Vec<&str> = suitable.map(|other| other.name).collect();
 
-    let problem = format!("the workload `{}` cannot test {}", workload.name, model::name(level));
-    if names.is_empty() {
+    let verb = if model.is_refutable_by(workload) { "confirm" } else { "test" };
+    let problem = format!("the workload `{}` cannot {verb} {}", workload.name, model.name());
+    if names.is_empty() && model.is_refutable_by(workload) {
+        problem
+    } else if names.is_empty() {
         format!("{problem}, and neither can another workload of `{}`", system.name)
     } else {
         format!("{problem}; these workloads can: {}", names.join(", "))

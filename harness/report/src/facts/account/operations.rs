@@ -1,11 +1,11 @@
 //! What an operation wrote and what it saw, according to the history alone.
 
+use netsplit_checker::data::transaction_steps;
 use netsplit_checker::finding::Finding;
 use netsplit_checker::{Evidence, Operation, Outcome, Value};
 
 use crate::facts::context::{ReportContext, is_ok};
 use crate::facts::counterexample::{counterexample_operations, typed_finding};
-use crate::facts::lost_append::micro_operations;
 use crate::facts::replicas::contains_word;
 
 /// The anomalies that can be a missed write. The writes of other anomalies, such as increments, have no unique values.
@@ -107,7 +107,7 @@ impl<'r> MissedWrite<'r> {
     ) -> Option<MissedWrite<'r>> {
         let mut candidates = Vec::new();
         for &&write in writers.iter().filter(|write| is_ok(write)) {
-            let appends = micro_operations(&write.invocation.value, "append");
+            let appends = transaction_steps(&write.invocation.value, "append");
             for (key, element) in appends.filter(|(key, _)| list.is_none_or(|list| contains_word(list, &text(key)))) {
                 let observers = readers.iter().filter(|other| other.index() != write.index() && is_ok(other));
                 for &&observer in observers.filter(|observer| may_miss(observer, &write, key, element)) {
@@ -122,7 +122,7 @@ impl<'r> MissedWrite<'r> {
             }
         }
         candidates.into_iter().max_by_key(|MissedWrite { write, observer, key, .. }| {
-            let has_read = micro_operations(&observer.invocation.value, "r").any(|(own_key, _)| text(own_key) == *key);
+            let has_read = transaction_steps(&observer.invocation.value, "r").any(|(own_key, _)| text(own_key) == *key);
             (has_read && precedes(write, observer), has_read, write.completed_at < observer.completed_at)
         })
     }
@@ -149,9 +149,9 @@ impl<'r> MissedWrite<'r> {
 /// Returns whether a transaction read a list without `element`, or else appended to the list after `write`.
 fn may_miss(observer: &Operation<'_>, write: &Operation<'_>, key: &Value, element: &Value) -> bool {
     let Outcome::Ok(result) = observer.outcome() else { return false };
-    match micro_operations(result, "r").find(|(own_key, _)| *own_key == key) {
+    match transaction_steps(result, "r").find(|(own_key, _)| *own_key == key) {
         Some((_, list)) => !precedes(observer, write) && !list.as_list().unwrap_or_default().contains(element),
-        None => precedes(write, observer) && micro_operations(result, "append").any(|(own_key, _)| own_key == key),
+        None => precedes(write, observer) && transaction_steps(result, "append").any(|(own_key, _)| own_key == key),
     }
 }
 

@@ -3,6 +3,7 @@
 use std::collections::BTreeMap;
 use std::time::Duration;
 
+use netsplit_checker::data::transaction_steps;
 use netsplit_checker::{Operation, Outcome, Value};
 use netsplit_runtime::annotations::ProtocolStep;
 use netsplit_runtime::causes::Parents;
@@ -11,7 +12,6 @@ use super::lineage::CausedMessage;
 use super::operations::{expected_value, includes, seen_value, written_value};
 use super::scene::{client_key, is_copy_of};
 use super::{Account, FactKind, Reading, Scene};
-use crate::facts::lost_append::micro_operations;
 use crate::facts::replicas::{ValueCopy, contains_word};
 use crate::plan::CLIENTS;
 
@@ -123,7 +123,7 @@ impl<'r> Scene<'_, 'r> {
     /// Returns what a replica held when it served an operation. If the value changed during the visit, the operation's
     /// result decides.
     fn reading(&self, visit: &Visit<'r>, key: &str, operation: &Operation<'_>) -> Option<Reading> {
-        let appends = micro_operations(&operation.invocation.value, "append").map(|(_, element)| element.to_string());
+        let appends = transaction_steps(&operation.invocation.value, "append").map(|(_, element)| element.to_string());
         let own_values: Vec<String> = appends.chain(written_value(operation)).collect();
         let overlaps = |copy: &&ValueCopy<'_>| {
             let is_own_write = own_values.iter().any(|value| contains_word(&copy.value.text, value))

@@ -1,0 +1,158 @@
+//! The anomalies that clients saw in a run, each with whether and why the design allows it.
+
+use std::collections::BTreeMap;
+
+use netsplit_checker::{Operation, Value, double_claims, lost_writes, stale_reads};
+use netsplit_runtime::system::LossReason;
+use serde::{Deserialize, Serialize};
+
+use super::contract::Circumstances;
+use super::{Basis, Run};
+use crate::judge::guarantee::Guarantee;
+use crate::judge::{Overall, durability};
+use crate::model::Model;
+
+/// An anomaly that a client can notice.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
+#[serde(rename_all = "kebab-case")]
+pub enum AnomalyKind {
+    /// See [`lost_writes`].
+    LostWrite,
+    /// See [`stale_reads`].
+    StaleRead,
+    /// See [`double_claims`].
+    DoubleClaim,
+}
+
+/// The anomalies of one kind that the design allows or forbids for the same reason.
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+#[non_exhaustive]
+pub struct Anomaly {
+    /// What the clients saw.
+    pub kind: AnomalyKind,
+    /// Whether the design had to prevent it.
+    pub basis: Basis,
+    /// The declared reason for which the design allows a lost write.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub reason: Option<LossReason>,
+    /// The number of writes, reads or aliases.
+    pub count: u64,
+    /// The history indexes of the offending operations, by key. A sum and a stored assessment lack them.
+    #[serde(skip)]
+    pub operations: BTreeMap<Value, Vec<u64>>,
+}
+
+impl Anomaly {
+    /// Returns the group with these properties, which starts empty.
+    pub(super) fn entry(
+        all: &mut Vec<Anomaly>,
+        kind: AnomalyKind,
+        basis: Basis,
+        reason: Option<LossReason>,
+    ) -> &mut Anomaly {
+        let position = all.iter().position(|other| (other.kind, other.basis, other.reason) == (kind, basis, reason));
+        let position = position.unwrap_or_else(|| {
+            all.push(Anomaly { kind, basis, reason, count: 0, operations: BTreeMap::new() });
+            all.len() - 1
+        });
+        &mut all[position]
+    }
+
+    /// Returns the history indexes of the offending operations.
+    pub fn indexes(&self) -> impl Iterator<Item = u64> {
+        self.operations.values().flatten().copied()
+    }
+}
+
+/// The numbers of anomalies, which are lower bounds, and of the opportunities for them.
+#[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
+#[serde(default)]
+#[non_exhaustive]
+pub struct Counts {
+    /// The reads that missed a completed write.
+    pub stale_reads: u64,
+    /// The aliases that several clients tried to claim.
+    pub contested_aliases: u64,
+    /// The aliases that more than one client got.
+    pub aliases_given_twice: u64,
+    /// The runs whose workload can reveal a lost write.
+    pub runs_with_counted_writes: u64,
+    /// The acknowledged writes whose loss the final reads could have revealed.
+    pub counted_writes: u64,
+    /// The counted writes that every final read missed.
+    pub lost_writes: u64,
+    /// The counted writes that only some final reads missed.
+    pub unreplicated_writes: u64,
+    /// The overwritten writes of the runs that violated the design's own model. A lost write may be among them.
+    pub doubtful_writes: u64,
+}
+
+impl Counts {
+    pub(super) fn add(&mut self, other: &Counts) {
+        self.stale_reads = self.stale_reads.saturating_add(other.stale_reads);
+        self.contested_aliases = self.contested_aliases.saturating_add(other.contested_aliases);
+        self.aliases_given_twice = self.aliases_given_twice.saturating_add(other.aliases_given_twice);
+        self.runs_with_counted_writes = self.runs_with_counted_writes.saturating_add(other.runs_with_counted_writes);
+        self.counted_writes = self.counted_writes.saturating_add(other.counted_writes);
+        self.lost_writes = self.lost_writes.saturating_add(other.lost_writes);
+        self.unreplicated_writes = self.unreplicated_writes.saturating_add(other.unreplicated_writes);
+        self.doubtful_writes = self.doubtful_writes.saturating_add(other.doubtful_writes);
+    }
+}
+
+/// Finds the anomalies of a run. `own_verdict` is the verdict under the design's own consistency model.
+pub(super) fn find(run: &Run<'_>, own_verdict: Overall) -> (Vec<Anomaly>, Counts) {
+    let Run { case, contract, history, .. } = *run;
+    let operations = history.operations().unwrap_or_default();
+    let Some(data) = durability::decode(case, &operations) else { return Default::default() };
+    let reads = stale_reads::find(&data);
+    let claims = double_claims::find(&data);
+
+    let mut losses = lost_writes::find(&data);
+    if !losses.lost.is_empty() && durability::has_unread_node(case) {
+        losses = lost_writes::Losses::default();
+    }
+
+    let mut anomalies = Vec::new();
+    let mut add = |kind, reason: Option<LossReason>, offenders: &[Operation<'_>]| {
+        let model = if kind == AnomalyKind::LostWrite { Model::Durable } else { Model::LINEARIZABLE };
+        let basis = if reason.is_some() || Guarantee::new(model.name(), "").is_disclaimed(case) {
+            Basis::NotGuaranteed
+        } else {
+            contract.basis_of_anomaly(kind, own_verdict <= Overall::Vacuous)
+        };
+
+        let group = Anomaly::entry(&mut anomalies, kind, basis, reason);
+        group.count += 1;
+        let indexes = group.operations.entry(offenders[0].invocation.key.clone()).or_default();
+        indexes.extend(offenders.iter().map(Operation::index));
+    };
+
+    // A bug may have lost any of the writes, and no reason excuses what fails the design's own checks.
+    let is_violated = own_verdict == Overall::Invalid;
+    let fails_own_checks =
+        is_violated && (contract.basis.is_binding() || case.checked_model() == contract.level.into());
+    let declared = if fails_own_checks { &[] } else { contract.loss_reasons.as_deref().unwrap_or_default() };
+    let circumstances = Circumstances::new(history, &operations);
+    for loss in &losses.lost {
+        add(AnomalyKind::LostWrite, circumstances.find_reason(declared, loss), &[loss.write]);
+    }
+    for read in &reads.stale {
+        add(AnomalyKind::StaleRead, None, &[*read]);
+    }
+    for rivals in &claims.aliases {
+        add(AnomalyKind::DoubleClaim, None, rivals);
+    }
+
+    let counts = Counts {
+        stale_reads: reads.stale.len() as u64,
+        contested_aliases: claims.contested,
+        aliases_given_twice: claims.aliases.len() as u64,
+        runs_with_counted_writes: 1,
+        counted_writes: losses.checked,
+        lost_writes: losses.lost.len() as u64,
+        unreplicated_writes: losses.unreplicated.len() as u64,
+        doubtful_writes: if is_violated { losses.hidden } else { 0 },
+    };
+    (anomalies, counts)
+}

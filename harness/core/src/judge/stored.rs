@@ -1,0 +1,173 @@
+//! Judges a stored history as its run was judged.
+//!
+//! The history file of ping-pong or a link shortener ends with a *label*. This event says what the design guaranteed and
+//! when the final reads began, so that a copy of the file can be judged without its capsule and without the design's code.
+
+use std::borrow::Cow;
+use std::time::Duration;
+
+use netsplit_checker::{Actor, Checker, Event, History, Kind, Value};
+use netsplit_runtime::system::{Claim, Level, Offer, System};
+use serde::{Deserialize, Serialize};
+
+use super::assessment::contract::Contract;
+use super::assessment::{Assessment, Run};
+use super::availability::find_missing_writes;
+use super::precedence::{self, Finding, Judgment};
+use super::{CheckerResult, HistoryChecks, Overall, Results, sources};
+use crate::config::DURABILITY_FORMAT;
+use crate::model::Model;
+use crate::plan::Config;
+use crate::plan::case::Case;
+use crate::plan::default_mix::is_ping_pong_or_shortener;
+use crate::recording::error_kinds::ErrorKinds;
+use crate::registry::Registry;
+use crate::system_name::SystemName;
+
+const LABEL_ACTOR: &str = "netsplit";
+const LABEL_EVENT: &str = "label";
+
+/// The facts about a run that its operations do not show.
+#[derive(Serialize, Deserialize)]
+pub struct Label {
+    /// The name of the system, with any model that the user chose.
+    system: String,
+    workload: String,
+    /// The model that applies if the user chose none. A preset is checked for more than its contract.
+    checked_level: Level,
+    contract: Contract,
+    start_ms: u32,
+    final_reads_ms: u32,
+    /// The reason why a pass was inconclusive.
+    inconclusive: Option<String>,
+}
+
+impl Label {
+    /// Returns the history of a run as it is stored.
+    pub fn attach<'h>(history: &'h History, case: &Case, results: &Results) -> Cow<'h, History> {
+        if case.format < DURABILITY_FORMAT || !is_ping_pong_or_shortener(case.system) {
+            return Cow::Borrowed(history);
+        }
+
+        let implied_model = case.registry.implied_model(case.system);
+        let chosen_model = case.model().filter(|model| Some(*model) != implied_model);
+        let label = Label {
+            system: SystemName::parse(&case.plan.system).with_model(chosen_model),
+            workload: case.plan.workload.clone(),
+            checked_level: if chosen_model.is_some() { case.claimed_level() } else { case.checked_level() },
+            contract: Contract::of(case),
+            start_ms: u32::try_from(case.start_ms).unwrap_or(u32::MAX),
+            final_reads_ms: u32::try_from(case.settled_ms()).unwrap_or(u32::MAX),
+            inconclusive: results.vacuous.clone().filter(|_| !case.has_undecidable_model()),
+        };
+
+        let mut history = history.clone();
+        history.events.push(Event {
+            index: history.events.len() as u64,
+            time: history.events.last().map(|event| event.time).unwrap_or_default(),
+            process: Actor::Other(LABEL_ACTOR.into()),
+            node: None,
+            kind: Kind::Info,
+            f: LABEL_EVENT.into(),
+            key: Value::Nil,
+            value: Value::text(serde_json::to_string(&label).expect("a label is plain data")),
+            error: None,
+        });
+        Cow::Owned(history)
+    }
+
+    /// Returns the label of a stored history, if it has one.
+    pub fn read(history: &History) -> Option<Label> {
+        let event = history.events.last().filter(|event| event.process == Actor::Other(LABEL_ACTOR.into()))?;
+        serde_json::from_str(event.value.as_text()?).ok()
+    }
+
+    /// Returns the lines of `history.jsonl` that the run recorded.
+    pub fn strip(text: &str) -> &str {
+        let (recorded, last_line) = text.split_at(text.trim_end().rfind('\n').map_or(0, |position| position + 1));
+        let is_label =
+            serde_json::from_str(last_line).is_ok_and(|event: serde_json::Value| event["process"] == LABEL_ACTOR);
+        if is_label { recorded } else { text }
+    }
+
+    /// Returns a case that has the checkers and the phases of the run. Its system cannot start.
+    fn stand_in(&self, registry: &Registry) -> Option<Case> {
+        let workload = registry.workload(&self.workload).ok()?;
+        let system = System {
+            offers: [workload.needs, &[Offer::Links]].concat().leak(),
+            claims: Box::leak(Box::new([Claim { level: self.checked_level, under: &["none"], weakened: false }])),
+            ..System::new("the stored system", |_| unreachable!("a stored history is not run again"))
+        };
+        let config = Config {
+            system: system.name.to_owned(),
+            workload: self.workload.clone(),
+            nemesis: "none".to_owned(),
+            time_limit: Duration::from_secs(1),
+            ..Config::default()
+        };
+
+        let registry = registry.clone().with_only_system(Box::leak(Box::new(system)));
+        let mut case = Case::generate(0, &config, &registry).ok()?;
+        case.plan.system.clone_from(&self.system);
+        case.plan.start_ms = self.start_ms.into();
+        case.plan.length_ms = self.final_reads_ms.into();
+        case.plan.quiet_ms = 0;
+        Some(case)
+    }
+}
+
+/// The run that recorded a history.
+pub struct StoredRun {
+    /// The case of the run, or a stand-in for it.
+    pub case: Case,
+    contract: Contract,
+    inconclusive: Option<String>,
+}
+
+/// The verdict on a stored history.
+#[non_exhaustive]
+pub struct StoredVerdict {
+    /// The most severe verdict.
+    pub overall: Overall,
+    /// The result of each checker.
+    pub verdicts: Vec<CheckerResult>,
+    /// The reason that a pass would be inconclusive, if any.
+    pub vacuous: Option<String>,
+    /// What the verdict means.
+    pub assessment: Assessment,
+}
+
+impl StoredRun {
+    /// Describes the run from the `case` in its capsule, or else from its label. Returns `None` if neither is usable, or
+    /// if the workload cannot test `model`.
+    pub fn new(case: Option<Case>, label: Option<Label>, model: Option<Model>, registry: &Registry) -> Option<Self> {
+        let mut case = case.or_else(|| label.as_ref()?.stand_in(registry))?;
+        if let Some(model) = model {
+            if !model.is_refutable_by(case.workload) {
+                return None;
+            }
+            case = case.with_model(model);
+        }
+
+        Some(match label {
+            Some(Label { contract, inconclusive, .. }) => StoredRun { case, contract, inconclusive },
+            None => StoredRun { contract: Contract::of(&case), case, inconclusive: None },
+        })
+    }
+
+    /// Checks `history`, after `configure` has adjusted the checkers.
+    pub fn judge(&self, history: &History, configure: impl FnOnce(&mut [Box<dyn Checker>])) -> StoredVerdict {
+        let StoredRun { case, contract, inconclusive } = self;
+        let errors = &ErrorKinds::new();
+        let mut checks = HistoryChecks::with_durability(case, contract, history, errors);
+        configure(&mut checks.checkers);
+
+        let doubts = [inconclusive.clone(), find_missing_writes(case, history), sources::find_undecidable_model(case)];
+        let findings = checks.run(case).into_iter().map(Finding::Result);
+        let Judgment { overall, verdicts, vacuous, .. } =
+            precedence::combine(findings.chain(doubts.into_iter().flatten().map(Finding::Doubt)));
+
+        let assessment = Run { case, contract, history, errors, verdicts: &verdicts, overall }.assess();
+        StoredVerdict { overall, verdicts, vacuous, assessment }
+    }
+}
