@@ -117,8 +117,8 @@ fn one_partition_makes_redis_refuse_and_the_crdt_give_an_alias_twice_on_a_phone(
     let outcomes =
         "[...document.querySelectorAll('.results > .history b.response')].map(found => found.matches('.ok'))";
     assert_eq!(browser.eval(outcomes), json!([true, false, true, true]));
-    assert_eq!(texts(&mut browser, ".pane + .pane .anomaly strong"), json!(["⚠ Alias given twice."]));
-    assert_eq!(browser.eval("document.querySelectorAll('.anomaly').length"), 1);
+    assert_eq!(texts(&mut browser, ".pane + .pane .anomaly strong"), json!(["⚠ Lost write.", "⚠ Alias given twice."]));
+    assert_eq!(browser.eval("document.querySelectorAll('.anomaly').length"), 2);
     assert!(browser.eval_bool("document.documentElement.scrollWidth <= innerWidth"));
 
     let stored = ".pane + .pane .value";
