@@ -38,7 +38,7 @@ fn a_lost_disk_is_not_a_known_cost_of_a_parameter() {
 fn a_replica_receives_a_write_before_it_replaces_it_at_the_same_instant() {
     let arguments = "run crdt:gossip=100ms --workload crowd --nemesis clock-step --nodes 2 --duration 6s --model durable \
                      --seed 61 --no-shrink";
-    let report = stored_report(1, &Vec::from_iter(arguments.split(' ')), "results/runs/latest");
+    let report = stored_report(1, &arguments.split(' ').collect::<Vec<_>>(), "results/runs/latest");
     let (_, summary) = report.split_once("**Cause**").expect(&report);
     let (cause, _) = summary.split_once("\n- ").expect(summary);
     assert!(cause.find("n2 received").expect(cause) < cause.find("n2 replaced").expect(cause), "{cause}");
