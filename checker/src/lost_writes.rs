@@ -21,7 +21,7 @@ use std::collections::{BTreeMap, BTreeSet, BinaryHeap};
 use crate::data::{Data, DataType, NEVER, Object, Read, Write};
 use crate::{Operation, Value};
 
-/// What became of the acknowledged writes to the keys that have a final read.
+/// The fates of the acknowledged writes to the keys that have a final read.
 #[derive(Debug, Default)]
 #[non_exhaustive]
 pub struct Losses<'h> {

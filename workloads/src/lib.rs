@@ -156,8 +156,8 @@ pub struct Workload {
 }
 
 impl Workload {
-    /// Returns what the operations mean, or `None` if they cannot reveal a lost write. A workload declares this through
-    /// its checkers, so a workload that adapts another one inherits its meaning.
+    /// Returns the operations' data type, or `None` if they cannot reveal a lost write. A workload declares this through
+    /// its checkers, so a workload that adapts an existing workload inherits its data type.
     #[doc(hidden)]
     pub fn data_type(&self) -> Option<DataType> {
         let checkers = (self.checkers)(ConsistencyGuarantee { level: Level::Eventual, settled_from: 0 });

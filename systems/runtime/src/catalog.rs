@@ -35,9 +35,9 @@ impl Catalog {
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 #[doc(hidden)]
 pub enum FlawKind {
-    /// Nobody would run the variant on purpose.
+    /// The variant has a deliberate bug.
     Bug,
-    /// People run the variant on purpose. It is tested for more than it guarantees, to show its cost.
+    /// Users run the variant on purpose. It is tested for more than it guarantees, to show its cost.
     TradeOff,
 }
 

@@ -37,7 +37,7 @@ pub(crate) fn shows_counts(case: &Case) -> bool {
 
 /// A checker that rejects lost writes and accepts stale reads.
 pub struct Durable {
-    /// What the operations mean.
+    /// The meaning of the operations.
     pub data_type: DataType,
     /// The history index at which the final reads begin.
     pub settled_from: u64,

@@ -78,7 +78,7 @@ impl<'r> CommonSources<'r> {
     }
 
     /// Invariants between nodes must hold only under the faults that the system claims to tolerate. The model
-    /// `durable` is only about what clients can read.
+    /// `durable` checks only the clients' history.
     fn broken_invariants(&self) -> Vec<Finding> {
         if self.case.has_unclaimed_faults() || self.case.model() == Some(Model::Durable) {
             return Vec::new();

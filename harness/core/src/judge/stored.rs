@@ -1,6 +1,6 @@
 //! Judges a stored history as its run was judged.
 //!
-//! The history file of ping-pong or a link shortener ends with a *label*. This event says what the design guaranteed and
+//! The history file of ping-pong or a link shortener ends with a *label*. This event records the design's guarantees and
 //! when the final reads began, so that a copy of the file can be judged without its capsule and without the design's code.
 
 use std::borrow::Cow;

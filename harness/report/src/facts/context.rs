@@ -102,7 +102,7 @@ impl<'a> ReportContext<'a> {
         self.assessment().rulings.basis(checker.unwrap_or(RECOVERY_CHECKER))
     }
 
-    /// Returns what the violation says about the system, if the run has one.
+    /// Returns the class of the violation, if the run has one.
     pub(crate) fn class(&self) -> Option<AnomalyClass> {
         self.has_violation().then(|| self.assessment().rulings.class(self.basis()))
     }

@@ -63,7 +63,7 @@ pub(super) enum VersionSource {
     CounterOnly,
 }
 
-/// The counter of a create, which also stands in for its timestamp.
+/// The counter of a create, which also replaces its timestamp.
 const FIRST_TIME: u64 = 1;
 
 /// Generates the versions for one incarnation of a node. Clones share the sequence counter.

@@ -128,7 +128,7 @@ pub(super) fn find(run: &Run<'_>, own_verdict: Overall) -> (Vec<Anomaly>, Counts
         indexes.extend(offenders.iter().map(Operation::index));
     };
 
-    // A bug may have lost any of the writes, and no reason excuses what fails the design's own checks.
+    // A bug may have lost any of the writes, and no reason excuses a failure of the design's own checks.
     let is_violated = own_verdict == Overall::Invalid;
     let fails_own_checks =
         is_violated && (contract.basis.is_binding() || case.checked_model() == contract.level.into());

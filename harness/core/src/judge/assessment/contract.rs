@@ -1,4 +1,4 @@
-//! What a design guarantees under the faults of one run. No other code decides whether a design allows an anomaly.
+//! The guarantees of a design under the faults of one run. No other code decides whether a design allows an anomaly.
 
 use std::collections::BTreeSet;
 
@@ -18,7 +18,7 @@ use crate::model::{self, Model};
 use crate::plan::case::Case;
 use crate::system_name::SystemName;
 
-/// What a design guarantees under the faults of one run.
+/// The guarantees of a design under the faults of one run.
 #[derive(Clone, Debug, Serialize, Deserialize)]
 pub(crate) struct Contract {
     /// The design's own consistency model.

@@ -38,7 +38,7 @@ impl CrossChecks {
     }
 }
 
-/// A history, its verdict, and what the design guarantees in it.
+/// A history, its verdict, and the design's guarantees.
 #[derive(Clone, Copy)]
 pub(in crate::judge) struct Run<'r> {
     pub(in crate::judge) case: &'r Case,
