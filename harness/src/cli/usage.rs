@@ -9,6 +9,7 @@ use clap::{Arg, Command};
 
 use super::output::{DEFAULT_COLUMNS, print, terminal_width, warn};
 use super::{EXIT_USAGE, help, short_help, wrap};
+use crate::serve::redis::without_credentials;
 
 /// Handles a clap parse result that is not a command: prints the requested help or a usage error, and returns the exit
 /// code.
@@ -22,8 +23,12 @@ pub(super) fn report_parse_error(error: &clap::Error, command: &Command) -> Exit
     if error.kind() == ErrorKind::DisplayHelpOnMissingArgumentOrSubcommand {
         let _print_result = error.print();
     } else {
-        let args = std::env::args_os().skip(1).map(|arg| arg.to_string_lossy().into_owned());
-        warn(&format_usage_error(error, command, args));
+        let args: Vec<String> = std::env::args_os().skip(1).map(|arg| arg.to_string_lossy().into_owned()).collect();
+        let mut message = format_usage_error(error, command, args.iter().cloned());
+        for url in args.iter().map(|arg| arg.trim_start_matches("--redis=")).filter(|arg| arg.contains("://")) {
+            message = message.replace(url, &without_credentials(url));
+        }
+        warn(&message);
     }
     ExitCode::from(EXIT_USAGE)
 }

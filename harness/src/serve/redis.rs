@@ -11,7 +11,7 @@ use std::time::Duration;
 pub use crate::compat::in_serve_redis::*;
 use netsplit_runtime::redis::AppendFsync;
 use netsplit_systems::system::FsyncPolicy;
-use redis::{Client, ConnectionAddr, IntoConnectionInfo, RedisResult};
+use redis::{Client, Connection, ConnectionAddr, IntoConnectionInfo, RedisResult};
 
 /// The timeout for connecting to a Redis server and for each of its responses.
 const PROBE_TIMEOUT: Duration = Duration::from_secs(2);
@@ -22,7 +22,7 @@ pub enum RedisSetupError {
     /// The URL is invalid or unsupported.
     #[error("unsupported Redis URL `{url}`: {reason}; use redis://HOST:PORT")]
     Url {
-        /// The URL as the user specified it.
+        /// The URL as the user specified it, without its credentials.
         url: String,
         /// The reason that the URL was rejected.
         reason: String,
@@ -40,7 +40,7 @@ pub enum RedisSetupError {
 /// Resolves a URL of the form `redis://HOST:PORT`. Credentials and databases other than 0 are rejected, because the
 /// nodes do not support them.
 pub fn resolve_url(url: &str) -> Result<SocketAddr, RedisSetupError> {
-    let url_error = |reason: &str| RedisSetupError::Url { url: url.to_owned(), reason: reason.to_owned() };
+    let url_error = |reason: &str| RedisSetupError::Url { url: without_credentials(url), reason: reason.to_owned() };
     let connection_info = url.into_connection_info().map_err(|error| url_error(&error.to_string()))?;
     let settings = connection_info.redis_settings();
     if settings.password().is_some() || settings.username().is_some() {
@@ -56,6 +56,40 @@ pub fn resolve_url(url: &str) -> Result<SocketAddr, RedisSetupError> {
     addresses.next().ok_or_else(|| url_error("the host name does not resolve"))
 }
 
+/// Hides the user information and the query, because either can hold a password. The URL may be malformed.
+pub(crate) fn without_credentials(url: &str) -> String {
+    let is_scheme = |(scheme, _): &(&str, &str)| scheme.bytes().all(|byte| byte.is_ascii_alphabetic() || byte == b'+');
+    let rest = url.split_once("://").filter(is_scheme).map_or(url, |(_, rest)| rest);
+    let scheme = &url[..url.len() - rest.len()];
+
+    match (rest.rsplit_once('@'), rest.split_once('?')) {
+        (Some(_), Some(_)) => format!("{scheme}***"),
+        (Some((_, address)), None) => format!("{scheme}***@{address}"),
+        (None, Some((address, _))) => format!("{scheme}{address}?***"),
+        (None, None) => url.to_owned(),
+    }
+}
+
+fn connect(address: SocketAddr) -> RedisResult<Connection> {
+    let connection = Client::open(format!("redis://{address}"))?.get_connection_with_timeout(PROBE_TIMEOUT)?;
+    connection.set_read_timeout(Some(PROBE_TIMEOUT))?;
+    Ok(connection)
+}
+
+/// Fails if the server reports a version without `SET … NX GET`, with which the nodes create a link.
+pub(crate) fn require_version(address: SocketAddr) -> Result<(), String> {
+    let info = connect(address).and_then(|mut connection| redis::cmd("INFO").query::<String>(&mut connection));
+    check_version(&info.unwrap_or_default())
+}
+
+fn check_version(info: &str) -> Result<(), String> {
+    let version = info.lines().find_map(|line| line.strip_prefix("redis_version:")).unwrap_or_default();
+    match version.split('.').next().and_then(|major| major.parse::<u32>().ok()) {
+        Some(..7) => Err(format!("the Redis server has version {version}, but the nodes need 7.0 or later")),
+        _ => Ok(()),
+    }
+}
+
 /// Checks that the Redis server responds. Returns a warning if the server reports persistence settings that are weaker
 /// than `required_fsync`.
 pub fn probe(address: SocketAddr, required_fsync: FsyncPolicy) -> Result<Option<String>, RedisSetupError> {
@@ -66,8 +100,7 @@ pub fn probe(address: SocketAddr, required_fsync: FsyncPolicy) -> Result<Option<
 pub(crate) fn probe_for(address: SocketAddr, required_fsync: AppendFsync) -> Result<Option<String>, RedisSetupError> {
     let url = format!("redis://{address}");
     let query_config = || -> RedisResult<Option<BTreeMap<String, String>>> {
-        let mut connection = Client::open(url.as_str())?.get_connection_with_timeout(PROBE_TIMEOUT)?;
-        connection.set_read_timeout(Some(PROBE_TIMEOUT))?;
+        let mut connection = connect(address)?;
         redis::cmd("PING").query::<String>(&mut connection)?;
         // Some managed Redis services disable `CONFIG`, so ignore an error.
         Ok(redis::cmd("CONFIG").arg("GET").arg("append*").query(&mut connection).ok())
@@ -120,11 +153,32 @@ mod tests {
     use super::*;
 
     #[test]
+    fn an_error_never_has_the_password() {
+        for url in [
+            "redis://:secret@127.0.0.1",
+            "rediss://user:a@secret@127.0.0.1/3",
+            "redis://:secret?/#@127.0.0.1",
+            "redis+unix:///redis.sock?pass=secret",
+            ":secret@127.0.0.1",
+        ] {
+            let message = resolve_url(url).unwrap_err().to_string();
+            assert!(!message.contains("secret"), "{message}");
+        }
+    }
+
+    #[test]
+    fn redis_must_be_version_7_or_later() {
+        for (version, is_supported) in [("6.2.14", false), ("7.0.0", true), ("10.1.0", true)] {
+            assert_eq!(check_version(&format!("# Server\r\nredis_version:{version}\r\n")).is_ok(), is_supported);
+        }
+    }
+
+    #[test]
     fn rejects_unsupported_urls_with_a_reason() {
         assert_eq!(resolve_url("redis://127.0.0.1:7777").unwrap(), "127.0.0.1:7777".parse().unwrap());
         assert_eq!(resolve_url("redis://127.0.0.1").unwrap(), "127.0.0.1:6379".parse().unwrap());
         for (url, reason) in [
-            ("redis://:secret@127.0.0.1:6379", "password"),
+            ("redis://***@127.0.0.1:6379", "password"),
             ("redis://127.0.0.1:6379/3", "database 0"),
             ("http://127.0.0.1:6379", "redis://HOST:PORT"),
             ("nonsense", "redis://HOST:PORT"),

@@ -175,6 +175,7 @@ impl LocalCluster<'_> {
         guard.pid = pid.and_then(|pid| pid.parse().ok()).unwrap_or(guard.pid);
         let address = SocketAddr::from(([127, 0, 0, 1], port));
         wait_until_ready(guard, async || redis::probe_for(address, fsync).is_ok()).await?;
+        redis::require_version(address).map_err(CliError::usage)?;
         Ok(address)
     }
 
@@ -218,6 +219,7 @@ fn check_external_redis(address: SocketAddr, fsync: AppendFsync) -> Result<Socke
     if let Some(warning) = redis::probe_for(address, fsync).map_err(CliError::usage)? {
         warn(&format!("redis://{address}: {warning}"));
     }
+    redis::require_version(address).map_err(CliError::usage)?;
     Ok(address)
 }
 
