@@ -1,9 +1,9 @@
 //! Collects the guesses about a file's columns and outcomes that can change a verdict, and describes each kind once.
 
 use super::columns::Column;
-use crate::Kind;
 use crate::excerpt::truncate_for_display;
 use crate::judge::Assumption;
+use crate::{Kind, Value};
 
 /// The guesses that were made while reading one file.
 #[derive(Debug, Default)]
@@ -16,6 +16,8 @@ pub(super) struct Guesses {
     first_info: Option<u64>,
     /// The name of an update that returned its amount.
     unchecked_op: Option<String>,
+    /// The name of an operation whose result no model reads.
+    op_with_dropped_result: Option<String>,
 }
 
 /// Returns whether a column's name leaves open if the column separates independent objects, as `path` does.
@@ -46,6 +48,14 @@ impl Guesses {
         self.unchecked_op.get_or_insert_with(|| op_name.to_owned());
     }
 
+    /// Records that `result` is left out of the history, unless it says nothing new.
+    pub(super) fn record_dropped_result(&mut self, op_name: &str, argument: &Value, result: &Value) {
+        let is_empty = matches!(result, Value::Nil | Value::Bool(_) | Value::Int(0)) || result.as_text() == Some("");
+        if !is_empty && result != argument {
+            self.op_with_dropped_result.get_or_insert_with(|| truncate_for_display(op_name));
+        }
+    }
+
     /// Records that an update returned a number other than its amount. The model then interprets all such numbers.
     pub(super) fn record_counter_result(&mut self) {
         self.unchecked_op = None;
@@ -59,6 +69,9 @@ impl Guesses {
         }
         if let Some(name) = &self.unchecked_op {
             warnings.push(Assumption::ResultsAreAcknowledgments(name.clone()).to_string());
+        }
+        if let Some(name) = &self.op_with_dropped_result {
+            warnings.push(format!("the results of `{name}` are not checked; they count only as acknowledgments"));
         }
 
         let fail = self.first_fail.map(|line| format!("line {line} had no effect (`fail`)"));

@@ -76,7 +76,7 @@ impl Row {
             self.fields.f = Value::Text(context.intern(&name));
         }
         if is_nested {
-            self.flatten_response(context);
+            self.flatten_response(importer, context);
         }
         let never_returned = is_end_of_time(&self.end) || is_end_of_time(&self.duration);
         if never_returned {
@@ -217,7 +217,7 @@ impl Row {
     }
 
     /// Flattens the response to a nested request.
-    fn flatten_response(&mut self, context: &mut ReadContext) {
+    fn flatten_response(&mut self, importer: &mut Importer, context: &mut ReadContext) {
         let Value::Map(response) = &self.result else { return };
         let response = std::sync::Arc::clone(response);
         self.result = Value::Nil;
@@ -236,6 +236,7 @@ impl Row {
             || is_counter_update(f) && self.result.as_int().is_some()
             || write_results::is_conditional_write(f) && response.len() == 1;
         if !is_result {
+            importer.guesses.record_dropped_result(f, &self.fields.value, &self.result);
             self.result = Value::Nil;
         }
     }
@@ -347,6 +348,8 @@ impl Row {
                 || is_counter_update(f);
             if !self.result.is_nil() && (has_checked_result || self.fields.value.is_nil()) {
                 self.fields.value = self.result;
+            } else {
+                importer.guesses.record_dropped_result(f, &self.fields.value, &self.result);
             }
         }
         importer.push(self.fields, line, context)
