@@ -21,7 +21,7 @@ pub(crate) enum LockAnomaly {
     StaleToken { newest: IndexedToken, stale: IndexedToken },
     /// The `second` acquire received a token that is not greater than the token of the `first`.
     TokenReused { first: IndexedToken, second: IndexedToken },
-    /// A write was rejected although its token was at least `newest`, the newest token according to the response.
+    /// A write was rejected because of the token `newest`, which is not newer or belongs to another lock.
     WronglyRejected { write: IndexedToken, newest: i64 },
 }
 
@@ -132,8 +132,9 @@ impl Anomaly for LockAnomaly {
             ),
             LockAnomaly::WronglyRejected { write: (write, token), newest } => format!(
                 "Write {} carried fencing token {token} for {lock} and was rejected, although the response reported \
-                 {newest} as the newest token",
-                format_op(write)
+                 {newest}{} as the newest token",
+                format_op(write),
+                if newest > token { ", which belongs to another lock," } else { "" }
             ),
         }
     }

@@ -6,11 +6,11 @@
 //!
 //! The check is exact. The accepted writes have an order with nondecreasing tokens if and only if no accepted write is
 //! invoked after a write with a larger token was acknowledged. A refusal reports the newest token seen, so it must fit
-//! the same order.
+//! the same order, and that token must not belong to another lock.
 //!
 //! The `fenced-mutex` model checks mutual exclusion, and that each holder's token is newer than the previous holder's.
 
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
 
 use crate::data::DataType;
 use crate::finding::locks::{IndexedToken, LockAnomaly};
@@ -129,7 +129,7 @@ fn find_token_regression<'a, 'h>(
     })
 }
 
-fn find_violations(key: &Value, key_history: &KeyHistory<'_>) -> Vec<Finding> {
+fn find_violations(key: &Value, key_history: &KeyHistory<'_>, issued_tokens: &BTreeSet<i64>) -> Vec<Finding> {
     let mut violations = Vec::new();
     if let Some((newest_op, stale_op)) = find_token_regression(&key_history.write_tokens, false) {
         let anomaly = LockAnomaly::StaleToken { newest: newest_op.indexed_token(), stale: stale_op.indexed_token() };
@@ -147,8 +147,13 @@ fn find_violations(key: &Value, key_history: &KeyHistory<'_>) -> Vec<Finding> {
         let anomaly = LockAnomaly::TokenReused { first: first.indexed_token(), second: second.indexed_token() };
         violations.push(build_finding(anomaly_name, anomaly, key, &[first, second]));
     }
-    if let Some((refused, newest_token)) =
-        key_history.refused_writes.iter().find(|(refused, newest_token)| *newest_token <= refused.token)
+    let own_tokens: BTreeSet<i64> = key_history.acquisitions.iter().map(|op| op.token).collect();
+    let is_foreign =
+        |token: &i64| !own_tokens.is_empty() && !own_tokens.contains(token) && issued_tokens.contains(token);
+    if let Some((refused, newest_token)) = key_history
+        .refused_writes
+        .iter()
+        .find(|(refused, newest_token)| *newest_token <= refused.token || is_foreign(newest_token))
     {
         let anomaly = LockAnomaly::WronglyRejected { write: refused.indexed_token(), newest: *newest_token };
         violations.push(build_finding("bogus-refusal", anomaly, key, &[refused]));
@@ -200,8 +205,10 @@ impl Checker for Fencing {
             Ok(histories) => histories,
             Err(pairing_error) => return pairing_error.into(),
         };
+        let issued_tokens =
+            histories.values().flat_map(|key_history| &key_history.acquisitions).map(|op| op.token).collect();
         let violations: Vec<Finding> =
-            histories.iter().flat_map(|(key, key_history)| find_violations(key, key_history)).collect();
+            histories.iter().flat_map(|(key, key_history)| find_violations(key, key_history, &issued_tokens)).collect();
         let has_comparable_tokens =
             |key_history: &KeyHistory<'_>| key_history.write_tokens.len() > 1 || key_history.acquisitions.len() > 1;
         Verdict::from_violations(append_findings(violations, findings), decode_error, || {
@@ -264,6 +271,15 @@ mod tests {
             check(&format!("{WRITE_WITH_TOKEN_2}{refused_write}3 invoke write [0 d]\n3 ok write {{refused 1}}")),
             "stale-token-accepted"
         );
+    }
+
+    #[test]
+    fn a_refusal_must_not_name_the_token_of_another_lock() {
+        for (lock, verdict) in [("x", "valid"), ("y", "bogus-refusal")] {
+            let acquisitions =
+                format!("1 invoke acquire x=nil\n1 ok acquire x=1\n2 invoke acquire {lock}=nil\n2 ok acquire {lock}=2");
+            assert_eq!(check(&format!("{acquisitions}\n1 invoke write x=a\n1 ok write x={{refused 2}}")), verdict);
+        }
     }
 
     #[test]
