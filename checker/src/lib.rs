@@ -25,6 +25,7 @@
 //! | [`formats`] | Parsers for histories from Jepsen, Maelstrom, Porcupine and other tools |
 //! | [`judge`] | Checking a history against a named model, and inferring which models fit a history |
 //! | [`models`] | Sequential specifications, such as register, queue and stack |
+//! | [`specification`] | The specifications of the link shortener and ping-pong, as models for porcupine-rs |
 //! | [`linearizable`] | Linearizability checking for any of these models, with several engines |
 //! | [`lost_writes`], [`stale_reads`], [`double_claims`] | The anomalies that clients notice, found in the [`data`] of a history |
 //! | [`registers`] | Weaker models for registers: sequential, causal, session guarantees, timeline and eventual |
@@ -62,6 +63,8 @@ pub mod models;
 pub mod objects;
 pub mod registers;
 mod sort;
+#[doc(hidden)]
+pub mod specification;
 #[doc(hidden)]
 pub mod stale_reads;
 pub mod txn;

@@ -10,6 +10,7 @@ use netsplit_runtime::system::Offer;
 use rand::Rng;
 use rand_chacha::ChaCha8Rng;
 
+use crate::lasting::with_lasting_writes;
 use crate::op::{KeyRotation, generate_scripts, read_all_keys};
 use crate::register::invoke;
 use crate::{Op, Script, Workload, WorkloadShape, over_http};
@@ -19,7 +20,7 @@ pub const ABA: Workload = Workload {
     name: "aba",
     about: "claim, update, compare-and-set and delete aliases using only three URLs, so that old values recur (ABA)",
     needs: &[Offer::Links, Offer::Retarget, Offer::Claim, Offer::CompareAndSet, Offer::Delete],
-    generate,
+    generate: |rng, shape| with_lasting_writes(generate(rng, shape), "claim", &["write", "delete"]),
     setup: |_| Vec::new(),
     finale: read_all_keys,
     client: |net, deadline| over_http(net, deadline, invoke),

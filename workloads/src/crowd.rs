@@ -10,6 +10,7 @@ use rand::Rng;
 use rand::seq::IndexedRandom;
 use rand_chacha::ChaCha8Rng;
 
+use crate::lasting::with_lasting_writes;
 use crate::op::PlannedOp;
 use crate::retarget::{RETARGET, initial_url};
 use crate::{Op, Script, Workload, WorkloadShape};
@@ -19,7 +20,7 @@ pub const CROWD: Workload = Workload {
     name: "crowd",
     about: "update a link while many clients read it through all nodes",
     needs: &[Offer::Links, Offer::Retarget],
-    generate,
+    generate: |rng, shape| with_lasting_writes(generate(rng, shape), "create", &["write"]),
     ..RETARGET
 };
 

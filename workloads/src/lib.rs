@@ -10,6 +10,7 @@
 //! | [`Workload`], [`WorkloadShape`] | Describe a workload and the size of a run. |
 //! | [`op`] | Defines operations and client scripts. |
 //! | [`load`] | Varies the number of clients, the request rate and the keys by seed. |
+//! | [`quiet`] | Schedules the requests that follow the final reads. |
 //! | [`client`] | Sends an operation to a node. |
 //! | [`guarantee`] | Defines the consistency model that a history is checked against. |
 //! | [`outcome()`] | Converts the result of a call to an outcome in the history. |
@@ -20,6 +21,7 @@
 //! | Module | Operations |
 //! |---|---|
 //! | [`register`], [`retarget`], [`crowd`], [`read_write`] | Read and write registers. |
+//! | [`link_api`] | Send every request for a link. |
 //! | [`objects`] | Use registers, sets, counters and lists through any client. |
 //! | [`mutex`], [`queue`] | Use locks and queues through any client. |
 //! | [`claim`], [`siblings`], [`lifecycle`], [`aba`] | Claim and delete aliases. |
@@ -51,8 +53,11 @@ pub mod crowd;
 pub mod guarantee;
 #[doc(hidden)]
 pub mod job;
+mod lasting;
 #[doc(hidden)]
 pub mod lifecycle;
+#[doc(hidden)]
+pub mod link_api;
 #[doc(hidden)]
 pub mod load;
 #[doc(hidden)]
@@ -69,6 +74,8 @@ pub mod ping;
 #[doc(hidden)]
 pub mod presence;
 pub mod queue;
+#[doc(hidden)]
+pub mod quiet;
 pub mod read_write;
 #[doc(hidden)]
 pub mod register;

@@ -8,6 +8,7 @@ use netsplit_runtime::system::Offer;
 use rand::Rng;
 use rand_chacha::ChaCha8Rng;
 
+use crate::lasting::with_lasting_writes;
 use crate::op::{KeyRotation, generate_scripts, read_all_keys};
 use crate::register::invoke;
 use crate::{Op, Script, Workload, WorkloadShape, over_http};
@@ -17,7 +18,7 @@ pub const LIFECYCLE: Workload = Workload {
     name: "lifecycle",
     about: "claim, follow, update and delete aliases, then claim them again",
     needs: &[Offer::Links, Offer::Retarget, Offer::Claim, Offer::Delete],
-    generate,
+    generate: |rng, shape| with_lasting_writes(generate(rng, shape), "claim", &["write", "delete"]),
     setup: |_| Vec::new(),
     finale: read_all_keys,
     client: |net, deadline| over_http(net, deadline, invoke),

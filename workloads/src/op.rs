@@ -1,8 +1,10 @@
 //! Planned operations and client scripts, and the functions that generate them.
 
+use std::collections::BTreeSet;
 use std::time::Duration;
 
 use netsplit_checker::Value;
+use netsplit_checker::specification::request_name;
 use netsplit_runtime::clients::shortener::short_code;
 use rand::Rng;
 use rand::seq::IndexedRandom;
@@ -38,6 +40,12 @@ impl Op {
     /// Creates an operation without a key. Either the system is a single object, or the arguments identify the object.
     pub fn new<A: Into<Json>>(op_name: &str, args: impl IntoIterator<Item = A>) -> Op {
         Op { f: op_name.into(), key: None, args: args.into_iter().map(Into::into).collect() }
+    }
+
+    /// Returns the name of the request, which is the same in the main phase and in the [quiet phase](crate::quiet).
+    #[doc(hidden)]
+    pub fn request(&self) -> &str {
+        request_name(&self.f)
     }
 
     /// Returns the key as a history value.
@@ -213,6 +221,16 @@ pub fn keys(scripts: &[Script]) -> Vec<String> {
     keys
 }
 
+/// Pairs each of `urls` with its short code, and skips a URL whose code is taken. A code has only 32 bits, so a long run
+/// has collisions.
+pub(crate) fn links_with_distinct_codes(
+    urls: impl Iterator<Item = String>,
+    taken_codes: Vec<String>,
+) -> impl Iterator<Item = (String, String)> {
+    let mut codes = BTreeSet::from_iter(taken_codes);
+    urls.map(|url| (short_code(&url), url)).filter(move |(code, _)| codes.insert(code.clone()))
+}
+
 /// The maximum number of URLs that are searched for a plan's keys. The limit is needed because plans can be untrusted.
 /// It exceeds the number of URLs in the largest plan.
 const MAX_URLS: usize = 300_000;
@@ -221,7 +239,7 @@ const MAX_URLS: usize = 300_000;
 /// bounded by the operation count, because a shrunk plan has few operations but keeps its original keys.
 pub(crate) fn create_link_ops(scripts: &[Script], url: fn(usize) -> String) -> Vec<Op> {
     let script_keys = keys(scripts);
-    let urls = (0..MAX_URLS).map(url).map(|url| (short_code(&url), url));
+    let urls = links_with_distinct_codes((0..MAX_URLS).map(url), Vec::new());
     let links = urls.filter(|(key, _)| script_keys.binary_search(key).is_ok()).take(script_keys.len());
     links.map(|(key, url)| Op::on(&key, "create", &[&url])).collect()
 }

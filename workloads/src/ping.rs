@@ -26,8 +26,22 @@ pub const PING: Workload = Workload {
     finale: final_reads,
     client: |net, deadline| over_http(net, deadline, invoke),
     checkers,
-    pure: |op| op.f != "add",
+    pure: |op| !matches!(op.request(), "add" | "ping"),
 };
+
+/// [`PING`], followed by a [quiet phase](crate::quiet) that uses all four routes.
+pub const PING_API: Workload =
+    Workload { name: "ping-api", about: "like `ping`, and then send every request; checks each response", ..PING };
+
+/// Sends every read to every node, before and after a ping of each node. The first argument names the receiver.
+pub(crate) fn quiet_sequence(nodes: &[String]) -> Vec<Op> {
+    let to_all = |name: &'static str| nodes.iter().map(move |node| Op::new(name, [node.as_str()]));
+    let producers = nodes.iter().rev().map(String::as_str).chain(["unknown"]);
+    let counts = nodes.iter().cycle().zip(producers).map(|(node, producer)| Op::new("count", [node, producer]));
+
+    let reads: Vec<Op> = counts.chain(to_all("total")).chain(to_all("counts")).collect();
+    [reads.clone(), to_all("ping").collect(), reads].concat()
+}
 
 /// Generates pings and reads. The key of each operation is the name of a producer.
 fn generate(rng: &mut ChaCha8Rng, shape: &WorkloadShape) -> Vec<Script> {
@@ -58,10 +72,12 @@ fn checkers(guarantee: ConsistencyGuarantee) -> Vec<Box<dyn Checker>> {
 fn invoke<'a>(client: &'a mut Client, node: &'a Arc<str>, op: &'a Op) -> Invocation<'a> {
     async move {
         let mut client = PingClient::new(client);
-        match op.f.as_str() {
+        match op.request() {
             // The checker counts the pings itself and ignores the count that the producer returns.
             "add" => client.ping(node).await.map(|_| Value::Nil),
             "read" => u64_to_value(client.count(node, op.key()).await?),
+            "ping" => u64_to_value(client.ping(node).await?),
+            "count" => u64_to_value(client.count(node, op.arg(1)).await?),
             "total" => u64_to_value(client.total(node).await?),
             "counts" => {
                 let counts = client.counts(node).await?;

@@ -15,6 +15,7 @@ use netsplit_runtime::system::Offer;
 use rand::Rng;
 use rand_chacha::ChaCha8Rng;
 
+use crate::lasting::with_lasting_writes;
 use crate::op::{DEFAULT_ROTATION, generate_scripts, read_all_keys};
 use crate::retarget::WITHOUT_CLICK;
 use crate::{Invocation, Op, Script, Workload, WorkloadShape, over_http};
@@ -24,7 +25,7 @@ pub const REGISTER: Workload = Workload {
     name: "register",
     about: "read, update and compare-and-set links; checks each link as a separate register",
     needs: &[Offer::Links, Offer::Retarget, Offer::Claim, Offer::CompareAndSet],
-    generate,
+    generate: |rng, shape| with_lasting_writes(generate(rng, shape), "claim", &["write"]),
     setup: |_| Vec::new(),
     finale: read_all_keys,
     client: |net, deadline| over_http(net, deadline, invoke),
@@ -32,7 +33,8 @@ pub const REGISTER: Workload = Workload {
     pure: |op| op.f == "read",
 };
 
-fn generate(rng: &mut ChaCha8Rng, shape: &WorkloadShape) -> Vec<Script> {
+/// Generates the operations on the links for which the clients compete.
+pub fn generate(rng: &mut ChaCha8Rng, shape: &WorkloadShape) -> Vec<Script> {
     let mut op_count = 0;
     let mut write_state_by_key: BTreeMap<String, (usize, String)> = BTreeMap::new();
     generate_scripts(rng, shape, |rng| {
@@ -67,10 +69,11 @@ fn target_url(key: &str, write_index: usize) -> String {
 pub(crate) fn invoke<'a>(client: &'a mut Client, node: &'a Arc<str>, op: &'a Op) -> Invocation<'a> {
     async move {
         let mut client = LinkClient::new(client);
-        match op.f.as_str() {
+        match op.request() {
             "read" => read_link(&mut client, node, op).await,
+            "create" => Ok(write_response_to_value(client.create(node, op.arg(0)).await?, op)),
             "claim" => Ok(write_response_to_value(client.claim(node, op.key(), op.arg(0)).await?, op)),
-            "write" => Ok(write_response_to_value(client.retarget(node, op.key(), op.arg(0)).await?, op)),
+            "write" | "put" => Ok(write_response_to_value(client.retarget(node, op.key(), op.arg(0)).await?, op)),
             "delete" => Ok(write_response_to_value(client.delete(node, op.key()).await?, op)),
             "cas" => {
                 Ok(write_response_to_value(client.compare_and_set(node, op.key(), op.arg(0), op.arg(1)).await?, op))
@@ -82,7 +85,7 @@ pub(crate) fn invoke<'a>(client: &'a mut Client, node: &'a Arc<str>, op: &'a Op)
 }
 
 /// Returns the target of a link. The read counts a click, unless its argument is [`WITHOUT_CLICK`].
-pub(crate) async fn read_link(client: &mut LinkClient<'_>, node: &Arc<str>, op: &Op) -> Result<Value, CallError> {
+async fn read_link(client: &mut LinkClient<'_>, node: &Arc<str>, op: &Op) -> Result<Value, CallError> {
     let target = match op.arg(0) {
         WITHOUT_CLICK => client.look(node, op.key()).await?,
         _ => client.follow(node, op.key()).await?,

@@ -1,6 +1,6 @@
 //! The `retarget` workload treats each link as a register with reads and unconditional writes.
 //!
-//! The links exist from the start, and there are no claims, compare-and-sets or deletes, so a system without consensus
+//! Most links exist from the start, and there are no claims, compare-and-sets or deletes, so a system without consensus
 //! can run this workload. Creating a link again succeeds while the link has its initial target. Otherwise, the request
 //! is refused with the current target.
 //!
@@ -8,28 +8,24 @@
 //! counting a click.
 
 use std::collections::BTreeMap;
-use std::sync::Arc;
 
-use futures::FutureExt;
 use netsplit_checker::models;
-use netsplit_runtime::clients::shortener::LinkClient;
 use netsplit_runtime::clients::shortener::short_code;
-use netsplit_runtime::net::call::CallError;
-use netsplit_runtime::net::http::Client;
 use netsplit_runtime::system::Offer;
 use rand::Rng;
 use rand_chacha::ChaCha8Rng;
 
+use crate::lasting::{is_lasting, with_lasting_writes};
 use crate::op::{DEFAULT_ROTATION, create_link_ops, generate_scripts, in_planned_order, read_all_keys};
-use crate::register::{read_link, write_response_to_value};
-use crate::{Invocation, Op, Script, Workload, WorkloadShape, over_http};
+use crate::register::invoke;
+use crate::{Op, Script, Workload, WorkloadShape, over_http};
 
 /// The `retarget` workload, which reads and unconditionally updates links.
 pub const RETARGET: Workload = Workload {
     name: "retarget",
-    about: "read and unconditionally update links that exist from the start",
+    about: "read and unconditionally update links",
     needs: &[Offer::Links, Offer::Retarget],
-    generate,
+    generate: |rng, shape| with_lasting_writes(generate(rng, shape), "create", &["write"]),
     setup,
     finale: read_all_keys,
     client: |net, deadline| over_http(net, deadline, invoke),
@@ -47,7 +43,8 @@ const READS_PERCENT: u32 = 72;
 /// The percentage of operations that create an existing link again.
 const CREATES_PERCENT: u32 = 4;
 
-fn generate(rng: &mut ChaCha8Rng, shape: &WorkloadShape) -> Vec<Script> {
+/// Generates the operations on the links for which the clients compete.
+pub fn generate(rng: &mut ChaCha8Rng, shape: &WorkloadShape) -> Vec<Script> {
     let mut op_count = 0;
     generate_scripts(rng, shape, |rng| {
         let link_index = DEFAULT_ROTATION.next_key(rng, op_count);
@@ -93,21 +90,7 @@ pub fn replace_updates_with_new_links(scripts: &mut [Script]) {
 
 /// Returns the operations that create every link used in the scripts, except for new links and aliases.
 pub(crate) fn setup(scripts: &[Script]) -> Vec<Op> {
-    let is_new_link = |op: &Op| op.f == "claim" || op.f == "create" && !is_initial_url(op.arg(0));
+    let is_new_link = |op: &Op| is_lasting(op) || op.f == "claim" || op.f == "create" && !is_initial_url(op.arg(0));
     let other_ops = scripts.iter().flatten().filter(|planned_op| !is_new_link(&planned_op.op));
     create_link_ops(&[other_ops.cloned().collect()], initial_url)
-}
-
-fn invoke<'a>(client: &'a mut Client, node: &'a Arc<str>, op: &'a Op) -> Invocation<'a> {
-    async move {
-        let mut client = LinkClient::new(client);
-        match op.f.as_str() {
-            "read" => read_link(&mut client, node, op).await,
-            "write" => Ok(write_response_to_value(client.retarget(node, op.key(), op.arg(0)).await?, op)),
-            "create" => Ok(write_response_to_value(client.create(node, op.arg(0)).await?, op)),
-            "claim" => Ok(write_response_to_value(client.claim(node, op.key(), op.arg(0)).await?, op)),
-            unknown_op => Err(CallError::NotSent(format!("no operation `{unknown_op}` in this workload"))),
-        }
-    }
-    .boxed_local()
 }

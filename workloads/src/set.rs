@@ -14,7 +14,8 @@ use netsplit_runtime::net::http::Client;
 use netsplit_runtime::system::{Level, Offer};
 use rand_chacha::ChaCha8Rng;
 
-use crate::op::generate_scripts;
+use crate::op::{generate_scripts, links_with_distinct_codes};
+use crate::retarget::initial_url;
 use crate::{Invocation, Op, Script, Workload, WorkloadShape, over_http};
 
 /// The `set` workload, which checks for lost writes.
@@ -34,12 +35,8 @@ pub const SET: Workload = Workload {
 };
 
 fn generate(rng: &mut ChaCha8Rng, shape: &WorkloadShape) -> Vec<Script> {
-    let mut link_count = 0;
-    generate_scripts(rng, shape, |_| {
-        link_count += 1;
-        let url = format!("https://example.com/{link_count}");
-        Op::new("add", [url])
-    })
+    let mut urls = links_with_distinct_codes((1..).map(initial_url), Vec::new()).map(|(_, url)| url);
+    generate_scripts(rng, shape, |_| Op::new("add", urls.next()))
 }
 
 /// Returns a single read of all the links that the scripts try to create.
@@ -50,7 +47,7 @@ fn final_reads(scripts: &[Script]) -> Vec<Op> {
 }
 
 /// The maximum number of links that one read follows concurrently.
-const MAX_CONCURRENT_LOOKUPS: usize = 32;
+pub const MAX_CONCURRENT_LOOKUPS: usize = 32;
 
 /// Follows the link for each of `urls`, and returns the targets of the links that exist.
 async fn find_existing_links(mut client: Client, node: &Arc<str>, urls: &[&str]) -> Result<Vec<Value>, CallError> {

@@ -28,6 +28,7 @@ pub(crate) mod order;
 pub(crate) mod processes;
 pub(crate) mod registers;
 pub(crate) mod replicas;
+pub(crate) mod responses;
 #[cfg(test)]
 mod tests;
 pub(crate) mod transactions;

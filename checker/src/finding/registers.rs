@@ -25,6 +25,8 @@ pub(crate) enum RegisterAnomaly {
     /// `old_value_op` is
     /// the index of the operation on the old value that completed before the new value was observed.
     Stale { old: Option<AppliedWrite>, new: AppliedWrite, old_value_op: Option<u64>, read: Access },
+    /// A write was rejected although it found the value that it needs.
+    WronglyRejected(Access),
     /// Two reads returned different values after the writes of both values were acknowledged.
     ReadsDisagree { writes: [Access; 2], reads: [Access; 2] },
     /// Two claims took effect, although no delete could have happened between them.
@@ -130,6 +132,7 @@ impl Anomaly for RegisterAnomaly {
                 Title::new("Stale read", "found no value after an acknowledged write")
             }
             RegisterAnomaly::Stale { .. } => Title::new("Stale read", "returned a value that had been overwritten"),
+            RegisterAnomaly::WronglyRejected(_) => Title::new("Wrong rejection", "rejected a write without a reason"),
             RegisterAnomaly::ReadsDisagree { .. } => {
                 Title::new("Inconsistent reads", "disagreed about which concurrent write won")
             }
@@ -159,6 +162,11 @@ impl Anomaly for RegisterAnomaly {
             RegisterAnomaly::Stale { old, new, old_value_op: after, read } => {
                 describe_stale(old.as_ref(), new, *after, read, &object, context)
             }
+            RegisterAnomaly::WronglyRejected(write) => format!(
+                "{} was rejected, although {object} had {}",
+                format_subject(write),
+                if write.observed_value() == Some(&Value::Nil) { "no value" } else { "the expected value" }
+            ),
             RegisterAnomaly::ReadsDisagree { writes: [first_write, second_write], reads: [first, second] } => format!(
                 "Two concurrent writes set {object} to {} ({}) and to {} ({}). Both were acknowledged before the \
                  following reads started. {} {}. {} {}. Either write may win, but both reads must see the same winner",

@@ -5,7 +5,6 @@
 use std::collections::BTreeSet;
 use std::time::Duration;
 
-use super::porcupine::run_porcupine;
 use super::split::{ObjectHistory, SplitHistory};
 use super::{Linearizable, call};
 use crate::limits::{Budget, Limits};
@@ -56,7 +55,7 @@ impl<S: Specification<Model: 'static>> Linearizable<S> {
 
         let states = BASE_STEPS + STEPS_PER_CALL * calls.len() as u64;
         let budget = Budget::start(Limits { states, bytes: MAX_BYTES, time: Duration::MAX });
-        match run_porcupine(&self.specification.initial(), &calls, &budget) {
+        match self.ask_porcupine(object, &calls, &budget) {
             Ok(is_linearizable) if is_linearizable == is_accepted => CrossCheck::Agrees,
             Ok(_) => CrossCheck::Disagrees,
             Err(_) => CrossCheck::ReachedBound,

@@ -212,8 +212,7 @@ fn never_written_evidence<Op, Ret>(read: &Call<Op, Ret>, description: &str, is_r
     let reason = if is_read {
         "returned a value that no operation had written yet"
     } else {
-        "returned a value that no other operation had written yet; either it took effect despite its \
-         response, or the value was never written"
+        "is a refusal that no earlier write explains"
     };
     Evidence {
         anomaly: "never-written".to_owned(),

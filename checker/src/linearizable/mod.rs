@@ -33,6 +33,8 @@ mod random_tests;
 mod register_steps;
 pub(crate) mod rejections;
 mod segment_tree;
+#[cfg(feature = "porcupine")]
+mod specified_link;
 mod split;
 mod uniform_counter;
 mod unique_queue;

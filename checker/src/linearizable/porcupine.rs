@@ -13,9 +13,10 @@ use std::sync::{Arc, OnceLock};
 use porcupine_rs as porcupine;
 
 use super::split::ObjectHistory;
-use super::{DISAGREEMENT_PREFIX, Linearizable, ObjectResult, call, evidence};
+use super::{DISAGREEMENT_PREFIX, Linearizable, ObjectResult, call, evidence, specified_link};
 use crate::limits::{Budget, Limits};
 use crate::models::{Call, Calls, Model, Specification, Undecodable};
+use crate::specification::shortener::Shortener;
 use crate::{Cause, Evidence, Verdict};
 
 /// The number of steps between two looks at the clock.
@@ -208,6 +209,19 @@ pub(crate) fn run_porcupine<M: Model + 'static>(initial: &M, calls: &Calls<M>, b
 }
 
 impl<S: Specification<Model: 'static>> Linearizable<S> {
+    /// Like [`run_porcupine`], but with the link shortener's specification if that describes the object.
+    pub(super) fn ask_porcupine(
+        &self,
+        object: &ObjectHistory<'_>,
+        calls: &Calls<S::Model>,
+        budget: &Budget,
+    ) -> Result<bool, Cause> {
+        match self.specification.link_kind().and_then(|kind| specified_link::decode_calls(kind, object)) {
+            Some(calls) => run_porcupine(&<Shortener as porcupine::Model>::init(), &calls, budget),
+            None => run_porcupine(&self.specification.initial(), calls, budget),
+        }
+    }
+
     /// Checks one object with porcupine-rs.
     pub(super) fn check_with_porcupine(
         &self,
@@ -216,7 +230,7 @@ impl<S: Specification<Model: 'static>> Linearizable<S> {
     ) -> Result<ObjectResult, Undecodable> {
         let calls = call::decode_calls(&self.specification, object_history)?;
         let is_nonvacuous = self.is_nonvacuous(&calls);
-        let verdict = match run_porcupine(&self.specification.initial(), &calls, budget) {
+        let verdict = match self.ask_porcupine(object_history, &calls, budget) {
             Ok(true) => Verdict::VALID,
             Err(cause) => Verdict::Unknown(cause),
             Ok(false) => {

@@ -7,6 +7,8 @@ mod call;
 pub mod counter;
 pub mod fenced_mutex;
 pub mod kv;
+#[doc(hidden)]
+pub mod link;
 pub mod multi_register;
 pub mod mutex;
 mod near_linear;
@@ -173,6 +175,13 @@ pub trait Specification: Send + Sync {
     /// Returns the initial value of the register that [`Specification::register_step`] describes.
     fn register_initial(&self) -> Value {
         Value::Nil
+    }
+
+    /// Returns how the link shortener's specification applies to this object, if it does. porcupine-rs then uses that
+    /// specification instead of this one.
+    #[doc(hidden)]
+    fn link_kind(&self) -> Option<link::LinkKind> {
+        None
     }
 
     /// Identifies the object if it has a built-in near-linear engine. That engine takes precedence over

@@ -1,12 +1,14 @@
 //! A register that holds one value. It supports read, write, compare-and-set, claim (set if absent) and delete.
 //!
-//! A refusal that includes the current value ([`Value::refused`]) counts as a read. A refused compare-and-set also
-//! shows that the current value differed from the expected value.
+//! A refusal that includes the current value ([`Value::refused`]) counts as a read. A compare-and-set, a claim or
+//! a create must not be refused while the register has the value that it expects.
 
 use std::collections::BTreeMap;
 
+use super::link::LinkKind;
 use super::{Calls, DecodedOp, Model, RegisterStep, Specification, Undecodable};
 use crate::finding::{Finding, registers};
+use crate::specification::is_quiet;
 use crate::{Evidence, Operation, Outcome, Value};
 
 #[doc(hidden)]
@@ -50,9 +52,7 @@ impl Model for Register {
 
     fn step(&self, op: &RegisterOp, ret: Option<&RegisterRet>) -> Option<Register> {
         let precondition_holds = match (op, ret) {
-            (RegisterOp::Cas(old, _), Some(RegisterRet::Refused(current))) => {
-                return (current == &self.0 && current != old).then(|| self.clone());
-            }
+            _ if op.is_bogus_refusal(ret) => false,
             (_, Some(RegisterRet::Value(value) | RegisterRet::Refused(value))) => {
                 return (value == &self.0).then(|| self.clone());
             }
@@ -78,6 +78,11 @@ impl Model for Register {
 }
 
 impl RegisterOp {
+    /// Returns whether the operation was refused although it found the value that it needs.
+    pub(crate) fn is_bogus_refusal(&self, ret: Option<&RegisterRet>) -> bool {
+        matches!(ret, Some(RegisterRet::Refused(current)) if self.observed_value(None) == Some(current))
+    }
+
     /// Returns the value that the operation writes if it takes effect.
     pub(crate) fn written_value(&self) -> Option<&Value> {
         match self {
@@ -196,6 +201,7 @@ impl Specification for RegisterSpec {
             "create" => RegisterOp::Create(argument.clone()),
             "delete" => RegisterOp::Delete,
             CLEAR_OPERATION => RegisterOp::Write(Value::Nil),
+            name if is_quiet(name) => return Ok(None),
             _ => return Err(Undecodable::unknown_operation(operation, SUPPORTED_OPERATIONS)),
         };
         let ret = match (response, refusal) {
@@ -235,15 +241,10 @@ impl Specification for RegisterSpec {
     }
 
     fn register_step<'a>(&self, op: &'a RegisterOp, ret: Option<&'a RegisterRet>) -> Option<RegisterStep<'a>> {
-        if *op == RegisterOp::Delete {
+        if *op == RegisterOp::Delete || op.is_bogus_refusal(ret) {
             return None;
         }
         let observed_value = op.observed_value(ret);
-        if let (RegisterOp::Cas(old, _), Some(RegisterRet::Refused(current))) = (op, ret)
-            && old == current
-        {
-            return None;
-        }
         let written_value = if Register::is_read(op, ret) { None } else { op.written_value() };
         Some(RegisterStep { from: observed_value, to: written_value })
     }
@@ -267,6 +268,10 @@ impl Specification for RegisterSpec {
             }
             _ => None,
         }
+    }
+
+    fn link_kind(&self) -> Option<LinkKind> {
+        (self.initial.is_nil() && self.nil_reads == NilReads::Absent && !self.tuples).then_some(LinkKind::Register)
     }
 
     fn register_initial(&self) -> Value {

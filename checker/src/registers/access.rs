@@ -101,6 +101,31 @@ pub(crate) enum SourceError {
     BadPattern(&'static str, usize),
 }
 
+/// Turns the repeated creates of a value into one write, which all of them observe. The history does not show which of
+/// them stored the value, so that write belongs to no session.
+pub(crate) fn merge_repeated_creates(accesses: Vec<Access<'_>>) -> Vec<Access<'_>> {
+    let unique_flags = find_unique_creates(&accesses);
+    let last_incarnation = accesses.iter().map(|access| access.incarnation).max().unwrap_or(0);
+    let mut created = BTreeSet::new();
+    let mut merged = Vec::with_capacity(accesses.len());
+
+    for (mut access, is_unique) in accesses.into_iter().zip(unique_flags) {
+        let is_repeated = matches!(access.op, RegisterOp::Create(_)) && !is_unique;
+        if let Some(value) = access.written_value().filter(|_| is_repeated).cloned() {
+            if created.insert((access.key, value.clone())) {
+                merged.push(Access { incarnation: last_incarnation + created.len(), ..access.clone() });
+            }
+            if access.is_pending() {
+                continue;
+            }
+            access.ret = Some(RegisterRet::Value(value));
+            access.op = RegisterOp::Read;
+        }
+        merged.push(access);
+    }
+    merged
+}
+
 /// Prepares accesses for [`find_source_writes`]. Drops the pending writes that were never observed, because they need
 /// not have taken effect.
 pub(crate) fn drop_unobserved_writes(mut accesses: Vec<Access<'_>>) -> Vec<Access<'_>> {
@@ -216,11 +241,7 @@ impl Access<'_> {
 
     /// Returns whether the access was refused although the register held the value that it expected.
     pub(crate) fn is_bogus_refusal(&self) -> bool {
-        match (&self.op, &self.ret) {
-            (RegisterOp::Cas(old, _), Some(RegisterRet::Refused(current))) => old == current,
-            (RegisterOp::Claim(_) | RegisterOp::Create(_), Some(RegisterRet::Refused(current))) => current.is_nil(),
-            _ => false,
-        }
+        self.op.is_bogus_refusal(self.ret.as_ref())
     }
 
     /// Returns whether the observed and written values fully describe the access. That is not true of a delete, or of a

@@ -73,7 +73,7 @@ pub(super) fn decode_with_sources<'h>(
 ) -> Result<(Vec<Access<'h>>, Vec<Option<usize>>), Verdict> {
     let accesses = decode_within_budget(history, initial, budget)?;
     budget.check_deadline().map_err(Verdict::Unknown)?;
-    let accesses = drop_unobserved_writes(accesses);
+    let accesses = drop_unobserved_writes(access::merge_repeated_creates(accesses));
     budget.check_deadline().map_err(Verdict::Unknown)?;
     match find_source_writes(&accesses, initial) {
         Ok(source_writes) => Ok((accesses, source_writes)),

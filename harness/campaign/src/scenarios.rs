@@ -138,7 +138,7 @@ mod tests {
         let scenarios = ScenarioSelection::default().expand(&Registry::builtin()).expect("the defaults are valid");
         let count_for = |system: &str| scenarios.cells.iter().filter(|cell| cell.system == system).count();
         assert!(
-            count_for("redis") > 2 && count_for("raft") > 2 && count_for("ping-pong") == 4,
+            count_for("redis") > 2 && count_for("raft") > 2 && count_for("ping-pong") == 2 * 4,
             "{:?}",
             scenarios.cells
         );

@@ -3,7 +3,7 @@
 //! The model affects only the checkers, so a plan has the same history under every model.
 
 use netsplit_runtime::system::{Level, Offer};
-use netsplit_workloads::retarget::RETARGET;
+use netsplit_workloads::link_api::LINK_API;
 use netsplit_workloads::{ConsistencyGuarantee, Workload};
 
 use crate::suggestions::did_you_mean;
@@ -83,8 +83,8 @@ impl Model {
             Level::Linearizable => LINEARIZABILITY_CHECKERS.into_iter().any(has_checker),
             Level::Serializable => has_checker("list-append"),
             Level::Eventual => has_checker(word(level)) || CONVERGENCE_CHECKERS.into_iter().any(has_checker),
-            // Deletes and repeated creates store one value twice, so the checker cannot tell which write a read saw.
-            Level::Causal if workload.needs.contains(&Offer::Delete) || workload.name == RETARGET.name => false,
+            // Deletes store nil a second time, so the checker cannot tell which write a read saw.
+            Level::Causal if workload.needs.contains(&Offer::Delete) || workload.name == LINK_API.name => false,
             Level::Causal | Level::Sequential | Level::Timeline => has_checker(word(level)),
         }
     }

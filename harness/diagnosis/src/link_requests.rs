@@ -4,6 +4,7 @@ use std::collections::BTreeMap;
 use std::time::Duration;
 
 use netsplit_checker::data::is_acknowledged;
+use netsplit_checker::specification::is_quiet;
 use netsplit_checker::{Event, Operation, Outcome, Value};
 use netsplit_core::plan::case::Case;
 use netsplit_core::recording::Recording;
@@ -27,7 +28,9 @@ pub(super) fn find_mistake(
     operations: &[Operation<'_>],
     disturbances: &Disturbances,
 ) -> Option<String> {
-    let completions = || operations.iter().filter_map(|operation| operation.completion);
+    // The config need not explain the response to a quiet request for a deleted link.
+    let completions =
+        || operations.iter().filter_map(|operation| operation.completion).filter(|event| !is_quiet(&event.f));
     let unexplained_response = |completion: &Event| {
         let details = recording.error_details(completion).filter(|details| details.kind == ErrorKind::Unreadable)?;
         Some(sanitize(&details.reason, MAX_ERROR_CHARS))
@@ -49,6 +52,18 @@ pub(super) fn find_mistake(
         .or_else(final_response)
         .or_else(|| find_missing_link(case, operations))
         .or_else(|| find_unresolved_links(operations, disturbances))
+        .or_else(|| find_misdirected_request(operations))
+}
+
+/// Reports a request that never found its link. A wrong URL gets the same status as a missing link.
+fn find_misdirected_request(operations: &[Operation<'_>]) -> Option<String> {
+    let not_found = Value::refused(Value::Nil);
+    [("write", "update"), ("delete", "delete")].into_iter().find_map(|(name, key)| {
+        let requests = || operations.iter().filter(|operation| operation.f() == name);
+        let miss_count = requests().filter(|request| request.outcome() == Outcome::Ok(&not_found)).count();
+        (miss_count >= MIN_RESPONSES && !requests().any(is_acknowledged))
+            .then(|| format!("`links.{key}` found none of the links that were created. Check its URL and its method"))
+    })
 }
 
 /// Reports that no link ever resolved, although several reads followed an acknowledged link before any fault.

@@ -6,6 +6,7 @@
 use std::collections::BTreeSet;
 use std::time::Duration;
 
+use netsplit_checker::specification::{find_unanswered_request, request_name};
 use netsplit_checker::{Event, Evidence, Kind, Verdict};
 use netsplit_core::config::application::action_record::{CLIENT_SETUP, SETUP};
 use netsplit_core::judge::{CheckerResult, unanswered};
@@ -81,7 +82,10 @@ fn find_unexplained<'r>(
     });
     let first_timeout = slow_errors.map(|error| error.completion.time).min();
     errors.retain(|error| first_timeout.is_none_or(|time| error.completion.time < time));
+    let failing_quietly = recording.history.operations().ok().and_then(|all| find_unanswered_request(&all));
     errors.retain(|error| match error.status {
+        // An earlier fault does not explain why one kind of request always fails after the service has recovered.
+        _ if failing_quietly.iter().flatten().any(|attempt| attempt.index() == error.invocation.index) => true,
         // A proxy sends these statuses until the server behind it has started.
         502..=504 => {
             disturbances.is_undisturbed_until(error.completion.time)
@@ -136,7 +140,7 @@ pub(super) fn check<'r>(
         culprit: Some(first.invocation.index),
         steps: vec![format!(
             "If this response is intended, list its status in `unknown` or `refused` of the {noun} `{}`.",
-            first.completion.f
+            request_name(&first.completion.f)
         )],
         ..Evidence::default()
     };

@@ -1,5 +1,6 @@
 //! The command-line flags that select plans, shared by every command that generates plans.
 
+mod header;
 mod ignored;
 mod inline_faults;
 
@@ -336,8 +337,12 @@ impl PlanSource {
 
     /// Returns `true` if the workload or the nemesis depends on the seed.
     pub(super) fn varies_by_seed(&self) -> bool {
-        let workload_count = default_mix::rotated_workloads(&self.registry, self.system).len();
-        self.nemesis.is_none() || (self.workload.is_none() && workload_count > 1)
+        self.nemesis.is_none() || self.has_varied_workload()
+    }
+
+    fn has_varied_workload(&self) -> bool {
+        self.workload.is_none()
+            && default_mix::workload_rotation(&self.registry, self.system, self.nemesis.is_some()).len() > 1
     }
 
     /// Returns the number of nodes for `seed`, if that number depends on the seed.

@@ -21,8 +21,8 @@ use netsplit_core::judge::assessment::{Assessment, DISAGREEMENT};
 use self::coverage::{report_coverage, report_goals, report_scenarios};
 pub(super) use self::seed::FinishedRun;
 use self::seed::SeedError;
-pub(super) use self::seed_output::format_scenario;
-use self::seed_output::{Layout, format_size, print_node_logs, print_run};
+use self::seed_output::{Layout, print_node_logs, print_run};
+pub(super) use self::seed_output::{format_scenario, format_size};
 use super::arguments::{FailFastArgument, JobsArgument, OpenArgument, SeedArguments, with_default};
 use super::config::{PlanArguments, PlanSource};
 use super::output::{is_verbose, print_info, print_verbatim, warn};
@@ -230,29 +230,12 @@ impl Batch<'_> {
         self.jobs.count()
     }
 
-    /// Formats the header line, such as `redis · register · partition+crash · seed 0`.
-    fn format_header(&self, first_case: &Case) -> String {
-        let system = first_case.system.name;
-        let Range { start, end } = self.seeds;
-        let seeds = if self.seed_count() == 1 { format!("seed {start}") } else { format!("seeds {start}..{end}") };
-        if self.varies_by_seed() && self.source.varied_nodes(start).is_some() {
-            return format!("{system} · size, workload and faults vary by seed · {seeds}");
-        }
-
-        let scenario = if self.varies_by_seed() {
-            "workload and faults vary by seed".to_owned()
-        } else {
-            format_scenario(first_case)
-        };
-        format!("{system}{} · {scenario} · {seeds}", format_size(first_case))
-    }
-
     fn varies_by_seed(&self) -> bool {
         self.seed_count() > 1 && self.source.varies_by_seed()
     }
 
     fn print_header(&self, first_case: &Case) {
-        print_info(&self.format_header(first_case));
+        self.source.header(first_case, &self.seeds).iter().for_each(|line| print_info(line));
         if let Some(version) = &self.redis_version {
             print_info(&format!("The data is in a real Redis server (redis-server {version})."));
         }

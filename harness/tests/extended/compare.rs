@@ -246,7 +246,7 @@ fn six_seeds_refute_only_the_buggy_quorums() {
 
 #[test]
 fn an_anomaly_that_only_a_stress_run_shows_is_not_counted_as_zero() {
-    let cells = assert_only_the_variant_fails("quorum-no-write-back", "--nemeses loss --seeds 2");
+    let cells = assert_only_the_variant_fails("quorum-no-write-back", "--nemeses loss --seeds 4");
     assert_eq!(cells[&("quorum-no-write-back".into(), "Stale reads, all runs".into())], "seen");
 }
 

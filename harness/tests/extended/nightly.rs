@@ -130,8 +130,9 @@ fn a_campaign_with_the_defaults_of_an_earlier_release_resumes() {
         run_netsplit(dir.path(), &command.split(' ').collect::<Vec<_>>(), exit_code)
     };
 
-    run("ping-pong --nemeses swarm,partition+uneven-disks", 0);
+    run("ping-pong --workloads ping --nemeses swarm,partition+uneven-disks", 0);
     run("ping-pong --resume", 0);
+    run("ping-pong --nemeses swarm,partition+uneven-disks --resume", 0);
     assert_eq!(read_outcome(&dir.path().join("c")).cells.len(), 2);
     assert!(run("ping-pong crdt --resume", 64).contains("different campaign"));
 }

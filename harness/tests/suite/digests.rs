@@ -5,13 +5,19 @@ use std::fmt::Write;
 use std::time::Duration;
 
 use netsplit::capsule::digest;
+use netsplit::plan::case::Case;
 use netsplit::plan::{Config, Plan};
 use netsplit::registry::{Registry, SYSTEMS};
 use netsplit::simulate;
 use netsplit_systems::node::monitor::states::{NodeState, StateChange};
 use netsplit_systems::system::Offer;
+use netsplit_workloads::{Workload, register, retarget};
 
-use crate::generate_builtin_case;
+/// The plans of format 9 had no lasting links.
+static OLD_WORKLOADS: [Workload; 2] = [
+    Workload { generate: register::generate, ..register::REGISTER },
+    Workload { generate: retarget::generate, ..retarget::RETARGET },
+];
 
 /// The recorded digests. Each line contains a system's name and a prefix of its digest.
 const EXPECTED_DIGESTS: &str = include_str!("digests.txt");
@@ -43,7 +49,9 @@ fn assert_digests(format: Option<u32>, expected_digests: &str) {
             time_limit: Duration::from_secs(6),
             ..Config::default()
         };
-        let case = generate_builtin_case(7, &config);
+        let old_workload = OLD_WORKLOADS.iter().find(|old| format.is_some() && old.name == workload.name);
+        let registry = registry.clone().with_only_workload(old_workload.unwrap_or(workload));
+        let case = Case::generate(7, &config, &registry).expect("the config is valid");
         let case = case
             .with_plan(Plan { format: format.unwrap_or(case.format), ..case.plan.clone() })
             .expect("the plan is valid");

@@ -61,7 +61,7 @@ fn a_measurement_starts_at_the_first_seed_of_its_range() {
 fn a_misleading_spelling_keeps_its_meaning_and_prints_one_note() {
     let dir = TempDir::new().unwrap();
     let output = run_in(&dir, 0, &format!("run redis {TINY} --nemesis none --seeds 3"));
-    assert!(output.stdout.contains("· seed 3\n"), "{}", output.stdout);
+    assert!(output.stdout.contains("· seed 3 ·"), "{}", output.stdout);
     assert!(output.stderr.lines().count() == 1 && output.stderr.contains("`--seeds 0..3`"), "{}", output.stderr);
 
     let output = run_in(&dir, 0, "plan raft --nemesis partition,crash");

@@ -17,11 +17,11 @@ use crate::program::{CommandOutput, netsplit, run_to_completion};
 
 const SMALL: &str = "--nodes 3 --duration 4s --rate 30 --jobs 1 --out .";
 
-fn run_in(dir: &Path, arguments: &str) -> CommandOutput {
+pub(crate) fn run_in(dir: &Path, arguments: &str) -> CommandOutput {
     run_to_completion(netsplit().current_dir(dir).args(arguments.split(' ')))
 }
 
-fn latest_trial(dir: &Path) -> Trial {
+pub(crate) fn latest_trial(dir: &Path) -> Trial {
     let (_, case) = Capsule::read(&dir.join("latest/capsule.json"), &Registry::builtin()).expect("a run was saved");
     Trial::run(case).expect("the run is simulated")
 }
@@ -42,6 +42,7 @@ fn run_check_compare_the_report_and_the_csv_agree_about_one_recording() {
         "raft --workload set --nemesis none --model linearizable",
         "ping-pong --nemesis crash",
         "quorum-no-fsync --workload set --nemesis blackout --model durable",
+        "crdt --workload link-api --nemesis partition",
     ];
 
     let mut runs_with_losses = 0;
@@ -58,7 +59,9 @@ fn run_check_compare_the_report_and_the_csv_agree_about_one_recording() {
         for source in ["latest", "copy.jsonl", "copy.csv"] {
             let check = run_in(dir, &format!("check {source}"));
             assert_eq!(check.code, run.code, "{scenario}: {}", check.combined_output());
-            for label in ["Eventually consistent", "Durable", "Linearizable", "Lost writes", "Cross-check"] {
+            for label in
+                ["Eventually consistent", "Correct responses", "Durable", "Linearizable", "Lost writes", "Cross-check"]
+            {
                 assert_eq!(row(&check, label), row(&run, label), "{scenario}, {source}");
             }
         }
@@ -160,5 +163,17 @@ fn check_warns_about_a_history_without_a_completed_read() {
         for command in ["check h.edn", "check h.edn --model cas-register"] {
             assert_eq!(run_in(dir.path(), command).stderr.contains("no read completed"), warns, "{command}");
         }
+    }
+}
+
+#[test]
+fn a_fifth_of_the_writes_to_links_stay_until_the_final_reads() {
+    let dir = tempfile::tempdir().unwrap();
+    for workload in ["retarget", "register", "crowd", "lifecycle", "aba"] {
+        run_in(dir.path(), &format!("run redis --workload {workload} --nemesis none {SMALL}"));
+        let trial = latest_trial(dir.path());
+        let acknowledged = Freshness::new(&trial, &trial.recording.history.operations().unwrap()).lost_writes.all;
+        let counted = trial.assess().counts.unwrap().counted_writes;
+        assert!(5 * counted >= acknowledged && counted < acknowledged, "{workload}: {counted} of {acknowledged}");
     }
 }

@@ -55,5 +55,6 @@ mod tokio_tasks;
 mod turmoil_sockets;
 mod user_files;
 mod verdicts;
+mod whole_service;
 
 use cases::generate_builtin_case;

@@ -6,12 +6,13 @@ mod template;
 
 use std::time::Duration;
 
-use netsplit::design::{Design, Links, Parameter, Target, Unavailable, WriteResult};
+use netsplit::design::{Design, Links, LossReason, Parameter, Target, Unavailable, WriteResult};
 use netsplit::judge::Overall;
 use netsplit::pipeline::Trial;
 use netsplit::plan::{Case, Config};
 use netsplit::prelude::{Level, System};
 use netsplit::registry::Registry;
+use netsplit::systems::shortener::crdt::CRDT;
 
 use crate::program::{netsplit, run_expecting_exit};
 
@@ -84,4 +85,26 @@ async fn a_store_with_only_the_required_methods_answers_a_plain_read() {
     }
 
     assert_eq!(Store.look("a").await.unwrap().unwrap().url, "http://a");
+}
+
+#[test]
+fn a_design_with_loss_reasons_may_lose_writes_only_for_them() {
+    let design = || Design::new(&System { name: "mine", ..CRDT });
+    let designs = [
+        (design(), Overall::Valid),
+        (design().with_loss_reasons(&[LossReason::AliasRace]), Overall::Valid),
+        (design().with_loss_reasons(&[LossReason::ClockSkew]), Overall::Invalid),
+    ];
+
+    for (design, verdict) in designs {
+        let config = Config {
+            system: "mine".into(),
+            workload: "claim".into(),
+            nemesis: "none".into(),
+            time_limit: Duration::from_secs(1),
+            ..Config::default()
+        };
+        let trial = Trial::run(Case::generate(0, &config, &Registry::builtin().with_design(design)).unwrap()).unwrap();
+        assert_eq!((trial.results.overall, trial.assess().losses().count()), (verdict, 1));
+    }
 }

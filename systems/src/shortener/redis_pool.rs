@@ -5,16 +5,19 @@
 //! retried command could undo those writes. The `redis` crate's `ConnectionManager` and sentinel client are not used,
 //! because they depend on the real clock or real randomness.
 
-use std::sync::{Arc, Mutex};
+use std::sync::atomic::{AtomicBool, Ordering};
+use std::sync::{Arc, Mutex, MutexGuard};
 use std::time::Duration;
 
 use ::redis::aio::MultiplexedConnection;
 use ::redis::{AsyncConnectionConfig, Cmd, FromRedisValue, Pipeline, RedisConnectionInfo, RedisError};
+use futures::FutureExt;
 use netsplit_runtime::causes::{Parents, StreamCauses};
+use netsplit_runtime::system::parameters::FORMAT_10_BUGS;
 
 use super::Unavailable;
 use crate::net::Net;
-use crate::node::{REDIS_HOST, REDIS_PORT, spawn};
+use crate::node::{Node, REDIS_HOST, REDIS_PORT, spawn};
 
 /// A node's pool of Redis connections.
 #[derive(Clone)]
@@ -22,12 +25,14 @@ pub(crate) struct Pool {
     net: Net,
     idle_connections: Arc<Mutex<Vec<Connection>>>,
     timeout: Duration,
+    discards_closed: bool,
 }
 
 /// An open connection to Redis.
 struct Connection {
     client: MultiplexedConnection,
     causes: StreamCauses,
+    is_closed: Arc<AtomicBool>,
 }
 
 /// A connection that one request uses exclusively. It returns to the pool only through [`PooledConnection::release`].
@@ -37,13 +42,18 @@ pub(crate) struct PooledConnection<'p> {
 }
 
 impl Pool {
-    pub(crate) fn new(net: Net, timeout: Duration) -> Pool {
-        Pool { net, idle_connections: Arc::default(), timeout }
+    pub(crate) fn new(node: &Node, timeout: Duration) -> Pool {
+        let discards_closed = !node.parameters().0.contains(&FORMAT_10_BUGS);
+        Pool { net: node.net.clone(), idle_connections: Arc::default(), timeout, discards_closed }
     }
 
     /// Takes an idle connection or opens a new connection. An error means that nothing was sent.
     pub(crate) async fn acquire(&self) -> Result<PooledConnection<'_>, Unavailable> {
-        let idle_connection = self.idle_connections.lock().expect("the mutex is not poisoned").pop();
+        if self.discards_closed {
+            self.idle().retain(|connection| !connection.is_closed.load(Ordering::Relaxed));
+        }
+
+        let idle_connection = self.idle().pop();
         let connection = match idle_connection {
             Some(connection) => connection,
             None => self.connect().await?,
@@ -68,8 +78,24 @@ impl Pool {
             .await
             .map_err(|error| no_effect_error(&error))?
             .map_err(|error| no_effect_error(&error))?;
-        spawn(driver);
-        Ok(Connection { client, causes })
+
+        // The driver ends when Redis closes the connection.
+        let is_closed = Arc::new(AtomicBool::new(false));
+        let connection = Connection { client, causes, is_closed: is_closed.clone() };
+        spawn(driver.map(move |()| is_closed.store(true, Ordering::Relaxed)));
+        Ok(connection)
+    }
+
+    /// A host that loses power closes no connection. The first reset then shows that the idle connections are dead too.
+    fn handle_error(&self, error: &RedisError) -> Unavailable {
+        if self.discards_closed && error.is_connection_dropped() {
+            self.idle().clear();
+        }
+        classify_error(error)
+    }
+
+    fn idle(&self) -> MutexGuard<'_, Vec<Connection>> {
+        self.idle_connections.lock().expect("the mutex is not poisoned")
     }
 }
 
@@ -78,7 +104,7 @@ impl PooledConnection<'_> {
     pub(crate) async fn run<T: FromRedisValue>(&mut self, command: &Cmd) -> Result<T, Unavailable> {
         self.connection.causes.write_for_current_task();
         let reply = command.query_async(&mut self.connection.client).await;
-        reply.inspect(|_| self.connection.causes.adopt_reply()).map_err(|error| classify_error(&error))
+        reply.inspect(|_| self.connection.causes.adopt_reply()).map_err(|error| self.pool.handle_error(&error))
     }
 
     /// Runs commands as one transaction. Redis does not roll back the other commands when one command fails, so every
@@ -88,12 +114,12 @@ impl PooledConnection<'_> {
         let replies = commands.query_async(&mut self.connection.client).await;
         replies
             .inspect(|_| self.connection.causes.adopt_reply())
-            .map_err(|error| as_unknown_outcome(classify_error(&error)))
+            .map_err(|error| as_unknown_outcome(self.pool.handle_error(&error)))
     }
 
     /// Returns the connection to the pool. Call this only after all replies have arrived.
     pub(crate) fn release(self) {
-        self.pool.idle_connections.lock().expect("the mutex is not poisoned").push(self.connection);
+        self.pool.idle().push(self.connection);
     }
 }
 

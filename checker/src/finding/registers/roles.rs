@@ -27,6 +27,9 @@ pub(crate) fn classify(
         .filter_map(|history_op| Some((history_op, decode(&history_op)?)))
         .collect();
     let culprit = accesses.iter().find(|(_, access)| Some(access.index) == evidence.culprit)?;
+    if culprit.1.op.is_bogus_refusal(culprit.1.ret.as_ref()) {
+        return Some(RegisterAnomaly::WronglyRejected(culprit.1.clone()));
+    }
     if let Some(anomaly) = find_double_update(&accesses, &specification.initial) {
         return Some(anomaly);
     }

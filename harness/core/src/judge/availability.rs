@@ -7,10 +7,12 @@ use std::collections::{BTreeMap, BTreeSet};
 use std::time::Duration;
 
 use netsplit_checker::data::is_acknowledged;
-use netsplit_checker::{Evidence, History, Operation, Verdict};
+use netsplit_checker::specification::is_quiet;
+use netsplit_checker::{Evidence, History, Operation, Outcome, Verdict};
 use netsplit_runtime::system::Offer;
 
 use super::{CheckerResult, durability, unanswered};
+use crate::config::DURABILITY_FORMAT;
 use crate::config::application::action_record::is_success;
 use crate::plan::case::Case;
 use crate::untrusted::sanitize;
@@ -48,7 +50,8 @@ enum RunConditions {
 }
 
 impl<'h> MainPhase<'h> {
-    pub(super) fn new(case: &Case, history: &'h History) -> MainPhase<'h> {
+    /// Selects the operations that began during the main phase.
+    pub fn new(case: &Case, history: &'h History) -> MainPhase<'h> {
         let main_phase_range = Duration::from_millis(case.start_ms)..Duration::from_millis(case.length_ms);
         let mut operations = history.operations().unwrap_or_default();
         operations.retain(|operation| main_phase_range.contains(&operation.invocation.time));
@@ -63,6 +66,12 @@ impl<'h> MainPhase<'h> {
         let timeout_ms = if case.test_commands().is_some() { u64::MAX } else { case.deadline_ms };
         let reads_are_transactions = case.workload.needs.contains(&Offer::Transactions);
         MainPhase { operations, request_timeout: Duration::from_millis(timeout_ms), conditions, reads_are_transactions }
+    }
+
+    /// Returns the percentage of the operations that succeeded, rounded down.
+    pub fn success_percent(&self) -> usize {
+        let successes = self.operations.iter().filter(|operation| matches!(operation.outcome(), Outcome::Ok(_)));
+        (100 * successes.count()).checked_div(self.operations.len()).unwrap_or(0)
     }
 
     /// Returns a finding if most operations of one type timed out under ideal conditions.
@@ -144,7 +153,7 @@ impl<'h> MainPhase<'h> {
 /// Returns the reason if no write took effect. Reads of data that never changed agree with every model.
 pub(super) fn find_missing_writes(case: &Case, history: &History) -> Option<String> {
     let operations = history.operations().ok()?;
-    let attempts = || operations.iter().filter(|operation| operation.f() != "read");
+    let attempts = || operations.iter().filter(|operation| operation.f() != "read" && !is_quiet(operation.f()));
     let writes: Vec<Operation<'_>> = match durability::decode(case, &operations) {
         Some(data) => data.acknowledged_writes().collect(),
         None if durability::shows_counts(case) => attempts().copied().filter(is_acknowledged).collect(),
@@ -162,6 +171,21 @@ pub(super) fn find_missing_writes(case: &Case, history: &History) -> Option<Stri
 
     let period = if writes.is_empty() { "" } else { " during the main phase" };
     Some(format!("no write was acknowledged{period}{}", describe_first_error(attempts())))
+}
+
+/// Returns the reason if the setup ended before every link existed, although no fault disturbed it.
+pub(super) fn find_unfinished_setup(case: &Case, history: &History) -> Option<String> {
+    let is_disturbed = case.schedule.iter().any(|step| step.at_ms < case.start_ms);
+    if is_disturbed || case.format < DURABILITY_FORMAT || !case.workload.needs.contains(&Offer::Links) {
+        return None;
+    }
+
+    let mut setup = history.operations().ok()?;
+    setup.retain(|operation| operation.invocation.time < Duration::from_millis(case.start_ms));
+    let created = setup.iter().filter(|create| create.completion.is_some_and(is_success)).count();
+    let planned = case.setup.len();
+    (created < planned)
+        .then(|| format!("the setup created only {created} of {planned} links{}", describe_first_error(setup.iter())))
 }
 
 fn describe_first_error<'o>(mut operations: impl Iterator<Item = &'o Operation<'o>>) -> String {

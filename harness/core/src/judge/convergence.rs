@@ -3,6 +3,7 @@
 use std::collections::{BTreeMap, BTreeSet};
 use std::time::Duration;
 
+use netsplit_checker::specification::is_quiet;
 use netsplit_checker::{Operation, Outcome, Value};
 
 #[doc(hidden)]
@@ -44,8 +45,10 @@ pub fn final_reads<'a>(plan: &Plan, operations: &[Operation<'a>]) -> Vec<FinalRe
         return Vec::new();
     }
     let settle_time = Duration::from_millis(plan.settled_ms());
-    let final_ops: Vec<&Operation<'a>> =
-        operations.iter().filter(|operation| operation.invocation.time >= settle_time).collect();
+    let final_ops: Vec<&Operation<'a>> = operations
+        .iter()
+        .filter(|operation| operation.invocation.time >= settle_time && !is_quiet(operation.f()))
+        .collect();
     let expected_responses = most_common_responses(&final_ops);
     let to_read = |operation: &&Operation<'a>| {
         let completion = operation.completion?;
@@ -93,6 +96,6 @@ pub fn convergence_time(plan: &Plan, reads: &[FinalRead<'_>]) -> Option<Duration
     }
     let request_node_pairs: BTreeSet<_> = successful_reads().map(|read| (read.asked, read.node)).collect();
     let last_completion = successful_reads().map(|read| read.at).max()?;
-    (request_node_pairs.len() == plan.finale.len() * plan.finale_nodes.len())
+    (request_node_pairs.len() == plan.final_reads().len() * plan.finale_nodes.len())
         .then(|| last_completion.saturating_sub(heal_time(plan)))
 }

@@ -74,6 +74,11 @@ const CHECKER_GUARANTEES: &[(&str, &str, &str)] = &[
     ("set", DURABILITY, DURABILITY_DEFINITION),
     ("set-full", DURABILITY, DURABILITY_DEFINITION),
     ("single-holder", "name uniqueness", "A global name never has two holders and never resolves to a dead process"),
+    (
+        "specification",
+        "correct responses",
+        "While the cluster is quiet, every request gets the response that a single copy of the data would give",
+    ),
     ("stable-storage", "stable storage", "After a restart, a node still has the state that other nodes rely on"),
     ("state-machine-safety", "state machine safety", "A committed log entry is never changed or removed on any node"),
     ("swaps", "atomicity and isolation", ATOMICITY_DEFINITION),

@@ -5,7 +5,8 @@
 //! [`assessment`] records the scope of the verdict.
 
 pub mod assessment;
-mod availability;
+#[doc(hidden)]
+pub mod availability;
 pub mod claims;
 pub mod convergence;
 pub mod coverage;
@@ -29,10 +30,13 @@ use std::time::Duration;
 use netsplit_checker::finding::Finding;
 use netsplit_checker::history::lint;
 use netsplit_checker::history::stats::{Stats, Summary};
+use netsplit_checker::specification::{self, QuietPhase, is_quiet};
 use netsplit_checker::verdict::catch_panic;
 use netsplit_checker::{Cause, Checker, Evidence, History, Verdict};
 use netsplit_runtime::net::message_log::MessageEvent;
+use netsplit_runtime::system::Offer;
 use netsplit_workloads::ConsistencyGuarantee;
+use netsplit_workloads::quiet::covers_whole_api;
 use serde::{Deserialize, Serialize};
 
 use crate::judge::assessment::contract::Contract;
@@ -225,10 +229,15 @@ impl<'h> HistoryChecks<'h> {
         HistoryChecks { history: Cow::Borrowed(history), checkers }
     }
 
-    /// Returns the checkers of the deployment, followed by the check for lost writes if the model or the design calls
-    /// for it.
-    fn with_durability(case: &Case, contract: &Contract, history: &'h History, errors: &ErrorKinds) -> Self {
+    /// Returns the checkers of the deployment, followed by those for the quiet phase and for lost writes if the run calls
+    /// for them.
+    fn complete(case: &Case, contract: &Contract, history: &'h History, errors: &ErrorKinds) -> Self {
         let mut checks = case.deployment().history_checks(case, history, errors);
+        if covers_whole_api(case.workload.name) && history.events.iter().any(|event| is_quiet(&event.f)) {
+            let has_pings = case.workload.needs.contains(&Offer::Pings);
+            checks.checkers.push(Box::new(if has_pings { QuietPhase::Pings } else { QuietPhase::Links }));
+        }
+
         let allowed = match case.model() {
             None => contract.loss_reasons.clone().filter(|_| durability::shows_counts(case)),
             Some(Model::Consistency(_)) => None,
@@ -257,6 +266,13 @@ impl<'h> HistoryChecks<'h> {
                 results.push(CheckerResult { checker: checker.name().into(), verdict });
             }
         }
+
+        // The other checkers skip the quiet phase, so they cannot vouch for a history whose quiet phase is wrong.
+        if results.iter().any(|result| result.checker == specification::CHECKER_NAME && result.verdict.is_invalid()) {
+            for result in results.iter_mut().filter(|result| result.verdict == Verdict::VALID) {
+                result.verdict = Verdict::vacuous("only the operations before the quiet phase are consistent");
+            }
+        }
         results
     }
 }
@@ -275,13 +291,13 @@ pub fn run_checkers(case: &Case, history: &History, error_kinds: &ErrorKinds) ->
         return vec![CheckerResult { checker: "lint".into(), verdict }];
     }
 
-    HistoryChecks::with_durability(case, &Contract::of(case), history, error_kinds).run(case)
+    HistoryChecks::complete(case, &Contract::of(case), history, error_kinds).run(case)
 }
 
 /// Runs the checkers that found a violation again, and returns their typed findings. [`Results`] does not store them.
 pub fn collect_findings(case: &Case, recording: &Recording, results: &Results) -> Vec<Finding> {
     let errors = &recording.contents.annotations.errors;
-    let checks = HistoryChecks::with_durability(case, &Contract::of(case), &recording.history, errors);
+    let checks = HistoryChecks::complete(case, &Contract::of(case), &recording.history, errors);
 
     let mut findings = Vec::new();
     for checker in &checks.checkers {

@@ -2,7 +2,7 @@
 
 use netsplit_checker::{Cause, Evidence, Verdict};
 
-use super::availability::{MainPhase, find_missing_writes};
+use super::availability::{MainPhase, find_missing_writes, find_unfinished_setup};
 use super::precedence::{Finding, Source, Sources};
 use super::{CheckerResult, Effect, SETUP_CHECKER, invariants, run_checkers, unanswered};
 use crate::model::Model;
@@ -39,7 +39,10 @@ impl Sources for CommonSources<'_> {
             Source::Timeouts => results(main_phase.timeout_finding(case.latency_advice().as_deref())),
             Source::IdleFaults => self.idle_faults(),
             Source::LowSuccessRate => Vec::from_iter(main_phase.inconclusive_reason().map(Finding::Doubt)),
-            Source::NoWrites => Vec::from_iter(find_missing_writes(case, &recording.history).map(Finding::Doubt)),
+            Source::NoWrites => {
+                let reason = find_missing_writes(case, &recording.history);
+                Vec::from_iter(reason.or_else(|| find_unfinished_setup(case, &recording.history)).map(Finding::Doubt))
+            }
             Source::UndecidableModel => Vec::from_iter(find_undecidable_model(case).map(Finding::Doubt)),
             // The other sources belong to the deployment for real programs.
             _ => Vec::new(),

@@ -159,7 +159,7 @@ impl StoredRun {
     pub fn judge(&self, history: &History, configure: impl FnOnce(&mut [Box<dyn Checker>])) -> StoredVerdict {
         let StoredRun { case, contract, inconclusive } = self;
         let errors = &ErrorKinds::new();
-        let mut checks = HistoryChecks::with_durability(case, contract, history, errors);
+        let mut checks = HistoryChecks::complete(case, contract, history, errors);
         configure(&mut checks.checkers);
 
         let doubts = [inconclusive.clone(), find_missing_writes(case, history), sources::find_undecidable_model(case)];

@@ -2,22 +2,30 @@
 
 use std::time::Duration;
 
+use netsplit_checker::specification::find_unanswered_request;
 use netsplit_checker::{Event, Evidence, History, Operation, Outcome, Verdict};
 
 use crate::config::application::action_record::is_response;
 use crate::judge::CheckerResult;
 use crate::plan::LinkLatency;
 use crate::plan::case::Case;
+use crate::untrusted::sanitize;
 
 /// The name of this checker in results.
 pub const CHECKER_NAME: &str = "every-request-answered";
 
-/// Returns a finding if any request received no response in a run with no faults and fast links.
+/// Returns a finding if any request received no response in a run with no faults and fast links, or if one kind of
+/// request always failed in the quiet phase.
 ///
 /// Real programs may miss a few deadlines, so only [`availability`](super::availability) applies to them.
 pub(super) fn check_unanswered_requests(case: &Case, history: &History) -> Option<CheckerResult> {
-    let is_applicable = !case.settings().may_miss_deadlines && has_fast_links(case) && is_fault_free(case);
-    let evidence = is_applicable.then(|| find_unanswered(history, Duration::from_millis(case.deadline_ms)))??;
+    if case.settings().may_miss_deadlines || !has_fast_links(case) {
+        return None;
+    }
+
+    let timeout = Duration::from_millis(case.deadline_ms);
+    let evidence = if is_fault_free(case) { find_unanswered(history, timeout) } else { None };
+    let evidence = evidence.or_else(|| find_failing_quiet_request(case, history))?;
     Some(CheckerResult { checker: CHECKER_NAME.into(), verdict: Verdict::Invalid(vec![evidence]) })
 }
 
@@ -37,6 +45,28 @@ pub(super) fn has_fast_links(case: &Case) -> bool {
 pub(super) fn timed_out(operation: &Operation<'_>, timeout: Duration) -> bool {
     let reached_deadline = |completion: &Event| completion.time.saturating_sub(operation.invocation.time) >= timeout;
     !operation.completion.is_some_and(is_response) && operation.completion.is_none_or(reached_deadline)
+}
+
+fn find_failing_quiet_request(case: &Case, history: &History) -> Option<Evidence> {
+    if case.quiet_requests().is_empty() || case.has_unclaimed_faults() {
+        return None;
+    }
+
+    let attempts = find_unanswered_request(&history.operations().ok()?)?;
+    let first = attempts[0];
+    Some(Evidence {
+        anomaly: "never-answered".into(),
+        summary: format!(
+            "all {} comparable `{}` requests failed while no fault was active. The error of #{} was: {}",
+            attempts.len(),
+            first.f(),
+            first.index(),
+            sanitize(first.completion?.error.as_deref()?, 200)
+        ),
+        operations: attempts.iter().take(10).map(Operation::index).collect(),
+        culprit: Some(first.index()),
+        ..Evidence::default()
+    })
 }
 
 fn find_unanswered(history: &History, timeout: Duration) -> Option<Evidence> {

@@ -13,7 +13,7 @@ use netsplit_nemesis::uneven_disks::UNEVEN_DISKS;
 use netsplit_runtime::net::Net;
 use netsplit_runtime::node::REDIS_HOST;
 use netsplit_runtime::system::{Claim, Level, System};
-use netsplit_workloads::ping::PING;
+use netsplit_workloads::ping::{PING, PING_API};
 use netsplit_workloads::{Client, ConsistencyGuarantee, Workload};
 
 use crate::config::ProgramCluster;
@@ -262,7 +262,7 @@ impl Case {
 
     /// Returns the level of `claim` for the workload. The API of ping-pong lets a consumer lag behind its producers.
     pub(crate) fn level_of(&self, claim: &Claim) -> Level {
-        if self.workload.name == PING.name { Level::Eventual } else { claim.level }
+        if [PING.name, PING_API.name].contains(&self.workload.name) { Level::Eventual } else { claim.level }
     }
 
     /// Returns the claim that covers the run's fault families, or otherwise the system's strongest claim. The run is

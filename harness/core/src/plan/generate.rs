@@ -7,15 +7,18 @@ use netsplit_nemesis::CLIENTS;
 use netsplit_nemesis::idle_periods::{IDLE_PERIODS, generate_idle_periods};
 use netsplit_runtime::node::rng::labeled_rng;
 use netsplit_runtime::system::Offer;
+use netsplit_workloads::link_api::{self, LINK_API};
 use netsplit_workloads::retarget::WITHOUT_CLICK;
-use netsplit_workloads::{Script, Workload, WorkloadShape};
+use netsplit_workloads::{Script, Workload, WorkloadShape, quiet};
 use rand::Rng;
+
+use std::time::Duration;
 
 use super::case::build_cluster;
 use super::default_mix::describe_untestable_model;
 use super::faults::FaultRequest;
 use super::latency::{required_timeout_scale, scale_for_timeout};
-use super::{BadConfig, Config, Latency, Plan, limits, to_millis};
+use super::{BadConfig, Config, Latency, Plan, limits, setup_clients, to_millis};
 use crate::config::LATEST_FORMAT;
 use crate::deployment::{self, OuterPhases, Timing};
 use crate::registry::Registry;
@@ -24,6 +27,12 @@ use crate::variant::Variant;
 
 /// The share of reads that take a separate read path. The others test that it agrees with the path of the writes.
 const READS_WITHOUT_CLICK_PERCENT: u32 = 80;
+
+/// The number of links that one client can create in the normal setup time.
+const LINKS_IN_SETUP_TIME: usize = 9;
+
+/// Two round trips between the nodes, and a sync of a slow disk.
+const TIME_PER_EXTRA_LINK: Duration = Duration::from_millis(400);
 
 pub(super) fn generate_plan(seed: u64, config: &Config, registry: &Registry) -> Result<Plan, BadConfig> {
     let SystemName { variant: system_name, model, .. } = SystemName::parse(&config.system);
@@ -79,6 +88,10 @@ pub(super) fn generate_plan(seed: u64, config: &Config, registry: &Registry) -> 
         dead: faults.dead_nodes,
     };
     plan.finale_nodes.retain(|node| !plan.dead.contains(node));
+    // A cluster that has lost nodes for good need not accept every request.
+    if !plan.dead.is_empty() {
+        plan.finale.truncate(plan.final_reads().len());
+    }
     delay_main_phase(&mut plan, to_millis(timing.startup_time));
     Ok(plan)
 }
@@ -105,6 +118,10 @@ impl Generator<'_> {
     /// Generates the operations of each client in the main phase.
     fn scripts(&self, shape: &WorkloadShape) -> Result<Vec<Script>, BadConfig> {
         let mut scripts = self.registry.node_kind().generate_scripts(self.workload, self.seed, shape);
+
+        if self.workload.name == LINK_API.name {
+            link_api::restrict(&mut scripts, self.variant.system.offers);
+        }
 
         // This nemesis injects no fault. It silences the clients instead.
         let nemeses = self.registry.parse_nemesis_list(&self.config.nemesis)?;
@@ -141,9 +158,10 @@ impl Generator<'_> {
             return phases;
         }
 
+        let quiet_requests = quiet::requests(self.workload, self.variant.system.offers, &shape.nodes, scripts);
         OuterPhases {
             setup: (self.workload.setup)(scripts),
-            final_ops: (self.workload.finale)(scripts),
+            final_ops: [(self.workload.finale)(scripts), quiet_requests].concat(),
             final_nodes: shape.nodes.clone(),
         }
     }
@@ -158,7 +176,16 @@ impl Generator<'_> {
             Some(timeout) => scale_for_timeout(timeout, latencies),
             None => required_timeout_scale(latencies),
         };
-        self.variant.adapt_timing(node_kind.scale_timing(local_timing, scale))
+        let mut timing = self.variant.adapt_timing(node_kind.scale_timing(local_timing, scale));
+
+        // A longer run has more links, and the clients must create all of them.
+        if self.workload.needs.contains(&Offer::Links) {
+            let links_per_client =
+                phases.setup.len().div_ceil(setup_clients(self.registry.cluster(), self.config.clients));
+            let extra_links = u32::try_from(links_per_client.saturating_sub(LINKS_IN_SETUP_TIME)).unwrap_or(u32::MAX);
+            timing.startup_time += (TIME_PER_EXTRA_LINK * scale).saturating_mul(extra_links);
+        }
+        timing
     }
 
     /// Replaces the generated latency of each link for which the nodes' config prescribes one.

@@ -17,10 +17,12 @@ mod waits;
 use std::collections::{BTreeMap, BTreeSet};
 use std::time::Duration;
 
+use netsplit_checker::specification::is_quiet;
 use netsplit_nemesis::swarm::SwarmMember;
 use netsplit_nemesis::target::{LEADER, NEXT_LEADER, RECEIVER, SENDER};
 use netsplit_nemesis::{Cluster, Schedule};
-use netsplit_workloads::{Op, Script};
+use netsplit_workloads::set::MAX_CONCURRENT_LOOKUPS;
+use netsplit_workloads::{Op, Script, quiet};
 use serde::{Deserialize, Serialize};
 
 use crate::config::application::action_record::ACTIONS_WORKLOAD;
@@ -228,7 +230,7 @@ pub struct Plan {
     pub start_ms: u64,
     /// The operations of each client.
     pub scripts: Vec<Script>,
-    /// The final reads, which run at the end.
+    /// The final reads, followed by any requests of the quiet phase, whose names start with `quiet-`.
     pub finale: Vec<Op>,
     /// The nodes that receive the final reads. This is every live node that serves clients, unless the plan was shrunk.
     pub finale_nodes: Vec<String>,
@@ -266,7 +268,30 @@ pub(crate) const FINAL_READ_RETRY_MS: u64 = 100;
 /// The number of timeouts that a client may incur after the recovery time, in addition to one per final read.
 const EXTRA_TIMEOUTS: u64 = 100;
 
+/// The most clients that perform the setup and the final reads of `[links]`. A burst from all clients of a comparison can
+/// exhaust the connection pool of a service that handles the workload.
+const MAX_SETUP_CLIENTS: usize = 8;
+
+/// Returns how many of the clients share the setup and the final reads.
+pub(crate) fn setup_clients(cluster: Option<&ProgramCluster>, client_count: usize) -> usize {
+    let has_links = cluster.is_some_and(|cluster| cluster.application.links.is_some());
+    if has_links { client_count.min(MAX_SETUP_CLIENTS) } else { client_count }
+}
+
 impl Plan {
+    /// Returns the operations that every final node receives.
+    #[doc(hidden)]
+    pub fn final_reads(&self) -> &[Op] {
+        let has_quiet_phase = quiet::covers_whole_api(&self.workload);
+        &self.finale[..self.finale.partition_point(|op| !(has_quiet_phase && is_quiet(&op.f)))]
+    }
+
+    /// Returns the requests of the [quiet phase](netsplit_workloads::quiet).
+    #[doc(hidden)]
+    pub fn quiet_requests(&self) -> &[Op] {
+        &self.finale[self.final_reads().len()..]
+    }
+
     /// Returns the name of the system, without a model.
     #[doc(hidden)]
     pub fn system_name(&self) -> &str {
@@ -295,14 +320,19 @@ impl Plan {
     }
 
     pub(crate) fn latest_end_without_checks_ms(&self) -> u64 {
-        let reads_per_client = self.finale.len() * self.finale_nodes.len() / self.scripts.len().max(1);
-        let timeouts_ms = (EXTRA_TIMEOUTS + reads_per_client as u64).saturating_mul(self.deadline_ms);
+        let reads_per_client = self.final_reads().len() * self.finale_nodes.len() / self.scripts.len().max(1);
+        // The read of a set looks up each of its arguments.
+        let lookups: usize = self.final_reads().iter().map(|op| op.args.len() / MAX_CONCURRENT_LOOKUPS).sum();
+        let lookups_per_client = lookups * self.finale_nodes.len().div_ceil(self.scripts.len().max(1));
+        let timeouts_ms =
+            (EXTRA_TIMEOUTS + (reads_per_client + lookups_per_client) as u64).saturating_mul(self.deadline_ms);
         let timeouts_ms = timeouts_ms.saturating_add(self.max_action_ms().saturating_mul(3 + reads_per_client as u64));
         let timeouts_ms = timeouts_ms.saturating_add(self.max_test_command_ms());
         let retries_ms =
             (self.finale_nodes.len() as u64).saturating_mul(self.deadline_ms.saturating_add(FINAL_READ_RETRY_MS));
         let final_reads_ms = self.recovery_ms.saturating_add(timeouts_ms).saturating_add(retries_ms);
-        self.settled_ms().saturating_add(final_reads_ms).saturating_add(self.max_recovery_wait_ms(final_reads_ms))
+        let waits_ms = self.max_recovery_wait_ms(final_reads_ms).saturating_add(self.max_quiet_phase_ms());
+        self.settled_ms().saturating_add(final_reads_ms).saturating_add(waits_ms)
     }
 
     /// Returns every client operation in the plan, paired with the node that it is sent to.

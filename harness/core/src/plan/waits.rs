@@ -3,6 +3,7 @@
 use std::time::Duration;
 
 use netsplit_nemesis::{Fault, Skew};
+use netsplit_workloads::quiet;
 
 use super::{Plan, to_millis};
 use crate::config::application::recovery::RecoverySettings;
@@ -36,6 +37,13 @@ impl Plan {
             let waits = settings.late_work_timeout().saturating_add(settings.stall_timeout().saturating_mul(3));
             to_millis(waits).saturating_add(final_reads_ms.saturating_mul(3))
         })
+    }
+
+    /// Returns an upper bound on the length of the quiet phase.
+    pub(super) fn max_quiet_phase_ms(&self) -> u64 {
+        let requests = self.quiet_requests();
+        let waits_ms = (quiet::rounds(requests).len() as u64).saturating_mul(self.quiet_ms);
+        waits_ms.saturating_add((requests.len() as u64).saturating_mul(self.deadline_ms))
     }
 
     /// Returns the longest time that one action can take, or 0 if the plan has no actions.

@@ -76,7 +76,7 @@ pub fn search_limits(
 pub struct Size {
     /// The number of faults.
     pub faults: usize,
-    /// The number of operations in the clients' scripts.
+    /// The number of operations in the clients' scripts and in the quiet phase.
     pub operations: usize,
     /// The number of setup operations before the main phase.
     pub setup: usize,
@@ -97,9 +97,9 @@ impl Size {
     pub fn from_plan(plan: &Plan) -> Size {
         Size {
             faults: plan.schedule.len(),
-            operations: plan.scripts.iter().map(Vec::len).sum(),
+            operations: plan.scripts.iter().map(Vec::len).sum::<usize>() + plan.quiet_requests().len(),
             setup: plan.setup.len(),
-            final_reads: plan.finale.len() * plan.finale_nodes.len(),
+            final_reads: plan.final_reads().len() * plan.finale_nodes.len(),
             clients: plan.scripts.len(),
             keys: netsplit_workloads::op::keys(&plan.scripts).len(),
             nodes: plan.nodes.len(),

@@ -296,7 +296,8 @@ fn update_setup_and_final_reads(plan: &mut Plan, workload: &Workload) {
         return actions::remove_unused_client_setups(plan);
     }
     plan.setup = match_operations(&plan.setup, (workload.setup)(&plan.scripts));
-    plan.finale = match_operations(&plan.finale, (workload.finale)(&plan.scripts));
+    let final_reads = match_operations(plan.final_reads(), (workload.finale)(&plan.scripts));
+    plan.finale = [&final_reads, plan.quiet_requests()].concat();
 }
 
 /// Returns the operations in `new` that correspond to operations in `old`. An identical operation matches first.

@@ -1,5 +1,5 @@
 //! Runs the clients as tasks on a single host. Each client performs its share of the setup, then its script, and then
-//! its share of the final reads, which read every object from every node.
+//! its share of the final reads, which read every object from every node. One client then performs any quiet phase.
 
 use std::collections::BTreeMap;
 use std::pin::pin;
@@ -11,7 +11,9 @@ use netsplit_runtime::causes::Parents;
 use netsplit_runtime::net::Net;
 use netsplit_runtime::net::tcp::boot;
 use netsplit_runtime::node::process::Process;
-use netsplit_workloads::{Client, Op, PlannedOp, Workload, outcome};
+use netsplit_runtime::node::rng::labeled_rng;
+use netsplit_workloads::{Client, Op, PlannedOp, Workload, outcome, quiet};
+use rand::seq::IndexedRandom;
 use tokio::task::spawn_local;
 use tokio::time::{Instant, sleep, sleep_until};
 use turmoil::Sim;
@@ -21,15 +23,12 @@ use super::progress::ProgressTracker;
 use super::readiness::wait_until_ready;
 use super::shared_history::{ClientEvent, SharedHistory};
 use crate::config::application::action_record::is_refusal;
-use crate::plan::{CLIENTS, FINAL_READ_RETRY_MS, Plan};
+use crate::plan::case::Case;
+use crate::plan::{CLIENTS, FINAL_READ_RETRY_MS, Plan, setup_clients};
 use crate::recording::log;
 
 /// The delay before a client retries a setup operation or a final read.
 pub const RETRY_DELAY: Duration = Duration::from_millis(FINAL_READ_RETRY_MS);
-
-/// The most clients that perform the setup and the final reads of `[links]`. A burst from all clients of a comparison can
-/// exhaust the connection pool of a service that handles the workload.
-const MAX_SETUP_CLIENTS: usize = 8;
 
 /// Registers the client host, which runs one task for each script. The simulation ends when they have all finished.
 pub fn start(sim: &mut Sim<'_>, state: &RunState) {
@@ -54,8 +53,12 @@ async fn run_clients(state: RunState, net: Net) -> turmoil::Result {
         tasks.push(spawn_local(async move { task.run(&case).await }));
     }
 
+    let mut quiet_client = None;
     for task in tasks {
-        task.await?;
+        quiet_client = quiet_client.or(task.await?);
+    }
+    if let Some(mut task) = quiet_client {
+        task.run_quiet_phase(&state.case, net).await;
     }
     Ok(())
 }
@@ -92,7 +95,8 @@ impl ClientTask {
         }
     }
 
-    async fn run(mut self, plan: &Plan) {
+    /// Returns the client if it has more work. Otherwise, its connections close at once.
+    async fn run(mut self, plan: &Plan) -> Option<ClientTask> {
         self.run_setup(plan).await;
         self.run_main_phase(plan, &plan.scripts[self.index]).await;
 
@@ -100,6 +104,7 @@ impl ClientTask {
         self.client.stop_failover();
         sleep_until(self.instant_at(plan.settled_ms())).await;
         self.run_final_reads(plan).await;
+        self.has_quiet_phase(plan).then_some(self)
     }
 
     /// Converts a time in the plan to an instant.
@@ -109,8 +114,7 @@ impl ClientTask {
 
     /// Returns this client's share of the operations of the setup or of the final reads.
     fn share<T, I: Iterator<Item = T>>(&self, plan: &Plan, operations: I) -> impl Iterator<Item = T> + use<T, I> {
-        let has_links = plan.cluster.as_ref().is_some_and(|cluster| cluster.application.links.is_some());
-        let share_count = if has_links { self.client_count.min(MAX_SETUP_CLIENTS) } else { self.client_count };
+        let share_count = setup_clients(plan.cluster.as_ref(), self.client_count);
         let index = self.index;
         operations.skip(index).step_by(share_count).take_while(move |_| index < share_count)
     }
@@ -154,7 +158,7 @@ impl ClientTask {
 
     /// Returns this client's share of the final reads, each with its node.
     pub fn final_reads<'p>(&self, plan: &'p Plan) -> Vec<(Arc<str>, &'p Op)> {
-        let reads = plan.finale_nodes.iter().flat_map(|node| plan.finale.iter().map(move |op| (node, op)));
+        let reads = plan.finale_nodes.iter().flat_map(|node| plan.final_reads().iter().map(move |op| (node, op)));
         self.share(plan, reads).map(|(node, op)| (node.as_str().into(), op)).collect()
     }
 
@@ -174,6 +178,35 @@ impl ClientTask {
 
                 is_retry = true;
                 sleep(RETRY_DELAY).await;
+            }
+        }
+    }
+
+    /// Returns whether this client performs the quiet phase.
+    pub fn has_quiet_phase(&self, plan: &Plan) -> bool {
+        self.index == 0 && !plan.quiet_requests().is_empty()
+    }
+
+    /// Sends the [quiet requests](quiet), provided that every node has recovered.
+    pub async fn run_quiet_phase(&mut self, case: &Case, net: Net) {
+        if !self.has_quiet_phase(case) || !self.tracker.stuck_nodes(case).is_empty() {
+            return;
+        }
+
+        for round in quiet::rounds(case.quiet_requests()) {
+            sleep(Duration::from_millis(case.quiet_ms)).await;
+            // A fault or an idle timeout may have broken the old connections.
+            self.client = case.create_client(net.clone());
+
+            for op in round {
+                // A repeated read goes to the same node, and so meets that node's cache.
+                let mut rng = labeled_rng(case.seed, &[op.key(), &op.f, op.arg(0)].concat());
+                let named_node = case.finale_nodes.iter().find(|node| *node == op.arg(0));
+                if let Some(node) = named_node.or(case.finale_nodes.choose(&mut rng))
+                    && self.client.prepare(op).await
+                {
+                    let _recorded = self.invoke(&node.as_str().into(), op).await;
+                }
             }
         }
     }

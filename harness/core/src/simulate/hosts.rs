@@ -18,7 +18,7 @@ use netsplit_runtime::node::process::Process;
 use netsplit_runtime::node::rng::labeled_rng;
 use netsplit_runtime::node::{Node, NodeFuture, REDIS_HOST};
 use netsplit_runtime::redis::host;
-use netsplit_runtime::system::parameters::OVERWRITING_CREATES;
+use netsplit_runtime::system::parameters::FORMAT_10_BUGS;
 use netsplit_runtime::system::parameters::Parameters;
 use turmoil::Sim;
 
@@ -77,7 +77,7 @@ impl Hosts {
             variant.parameters
         };
         if case.format < DURABILITY_FORMAT {
-            parameters = Parameters([parameters.0, &[OVERWRITING_CREATES]].concat().leak());
+            parameters = Parameters([parameters.0, &[FORMAT_10_BUGS]].concat().leak());
         }
 
         let mut link_conditions = LinkConditions::without_faults(case.seed);

@@ -3,6 +3,7 @@
 use std::collections::{BTreeMap, BTreeSet};
 use std::time::Duration;
 
+use netsplit_checker::specification::is_quiet;
 use netsplit_checker::{History, Kind};
 use netsplit_core::config::application::action_record::{ActionRecord, is_response, is_success};
 
@@ -39,8 +40,8 @@ pub fn find_attempts(history: &History, client_count: usize) -> Vec<Attempt> {
     let operations = history.operations().unwrap_or_default();
     let recorded_attempts = operations.iter().filter_map(|operation| {
         let (invocation, completion) = (operation.invocation, operation.completion?);
-        let is_conditional =
-            CONDITIONAL_OPERATIONS.contains(&operation.f()) && ActionRecord::from_event(invocation).is_none();
+        let is_conditional = (CONDITIONAL_OPERATIONS.contains(&operation.f()) || is_quiet(operation.f()))
+            && ActionRecord::from_event(invocation).is_none();
         (!is_conditional).then(|| Attempt {
             index: Some(operation.index()),
             client: operation.process() % client_count.max(1) as u64,

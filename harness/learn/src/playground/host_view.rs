@@ -87,7 +87,7 @@ impl<'a> HostHistory<'a> {
         faults: &'a [ActiveFault<'a>],
     ) -> HostHistory<'a> {
         let disk_writes = context.recording.contents.annotations.storage.disk_writes.get(&replica.name);
-        let counts_pings = context.case.workload.name == PING.name;
+        let counts_pings = context.case.workload.needs == PING.needs;
         HostHistory { replica, faults, disk_writes: disk_writes.map_or(&[], Vec::as_slice), counts_pings }
     }
 

@@ -88,7 +88,7 @@ pub(super) fn abbreviate_response(operation: &Operation<'_>) -> String {
 
 /// Returns the name of an anomaly, and its definition.
 pub(super) fn describe_anomaly(run: &DesignRun, anomaly: &Anomaly) -> (String, String) {
-    let is_ping = run.trial.case.workload.name == netsplit_workloads::ping::PING.name;
+    let is_ping = run.trial.case.workload.needs == netsplit_workloads::ping::PING.needs;
     let (name, definition) = match anomaly.key.as_ref().map(|_| anomaly.name.as_str()) {
         Some(STALE_READ) if is_ping => ("Stale read", "A count missed a ping that had already been acknowledged."),
         Some(STALE_READ) => ("Stale read", "A read missed a write that had already been acknowledged or read."),

@@ -5,6 +5,7 @@ use std::time::Duration;
 
 use futures::FutureExt;
 use futures::future::LocalBoxFuture;
+use netsplit_core::config::application::links::Links;
 use netsplit_core::config::application::recovery::RecoverySettings;
 use netsplit_core::config::application::test_commands::TEST_COMMANDS_WORKLOAD;
 use netsplit_core::config::{ProgramCluster, ProgramsNotAllowedError};
@@ -14,6 +15,7 @@ use netsplit_core::deployment::{
 use netsplit_core::plan::case::Case;
 use netsplit_runtime::net::Net;
 use netsplit_runtime::node::rng::labeled_rng;
+use netsplit_workloads::link_api::LINK_API;
 use netsplit_workloads::load::KeyDistribution;
 use netsplit_workloads::{Client, Script, Workload, WorkloadShape};
 
@@ -26,6 +28,11 @@ use crate::view::{ClusterView, RunContext};
 pub(super) struct ProgramNodes<'c>(pub(super) ClusterView<'c>);
 
 impl ProgramNodes<'_> {
+    /// Returns the `[links]` table if `workload` sends all of its requests.
+    fn whole_api(&self, workload: &Workload) -> Option<&Links> {
+        self.0.application.links.as_deref().filter(|_| workload.name == LINK_API.name)
+    }
+
     pub(super) fn programs(&self, case: &Case) -> Result<InstalledPrograms, ProgramsNotAllowedError> {
         let cluster = &self.0;
         cluster.check_allowed()?;
@@ -112,10 +119,18 @@ impl NodeKind for ProgramNodes<'_> {
             Some((keys, generate_scripts)) => generate_scripts(rng, shape, keys),
             None => (workload.generate)(rng, shape),
         };
-        self.0.adapt_scripts(workload.name, scripts)
+        match self.whole_api(workload) {
+            Some(links) => links::whole_api::adapt_scripts(links, scripts),
+            None => self.0.adapt_scripts(workload.name, scripts),
+        }
     }
 
     fn generate_outer_phases(&self, workload: &Workload, seed: u64, shape: &WorkloadShape) -> Option<OuterPhases> {
+        if let Some(links) = self.whole_api(workload) {
+            let mut final_ops = (workload.finale)(&self.generate_scripts(workload, seed, shape));
+            final_ops.extend(links::whole_api::quiet_requests(links));
+            return Some(OuterPhases { setup: Vec::new(), final_ops, final_nodes: shape.nodes.clone() });
+        }
         (workload.name == ACTIONS.name).then(|| actions::generate_phases(&self.0, seed, shape))
     }
 

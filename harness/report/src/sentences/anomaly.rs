@@ -313,10 +313,10 @@ fn finding_context<'s>(report_context: &'s ReportContext<'_>) -> Context<'s> {
     match report_context.case.workload.name {
         "claim" | "lifecycle" => context.with_object("alias"),
         "siblings" => context.with_object("alias").with_element("URL"),
-        "aba" | "crowd" | "register" | "retarget" | "swap" => context.with_object("link"),
+        "aba" | "crowd" | "link-api" | "register" | "retarget" | "swap" => context.with_object("link"),
         "set" => context.with_element("link"),
         "counter" | "counter-retarget" => context.with_object("the visit counter of link"),
-        "ping" => context.with_object("the count of pings from"),
+        "ping" | "ping-api" => context.with_object("the count of pings from"),
         "names" => context.with_object("name"),
         "children" => context.with_object("process").with_element("job"),
         _ => context,

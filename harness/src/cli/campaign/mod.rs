@@ -15,6 +15,7 @@ use netsplit_campaign::shard::{Shard, gitlab_matrix_job};
 use netsplit_campaign::spec::Spec;
 use netsplit_campaign::{CampaignError, directory};
 use netsplit_core::model::Model;
+use netsplit_workloads::quiet::covers_whole_api;
 
 use super::arguments::{FailFastArgument, JobsArgument};
 use super::config::{ModelArgument, resolve_registry};
@@ -152,6 +153,10 @@ pub(super) fn campaign(arguments: &Arguments, registry: &Registry) -> Result<u8,
         // The number of canary runs determines how the journal numbers its runs, and the default differs between releases.
         if has_default_canary {
             spec.canary_runs = saved_spec.canary_runs;
+        }
+        // Earlier releases had no workload for a whole API.
+        if !saved_spec.cells.iter().any(|cell| covers_whole_api(&cell.workload)) {
+            spec.cells.retain(|cell| !covers_whole_api(&cell.workload));
         }
         if has_default_faults {
             restore_default_scenarios(&mut spec, &saved_spec);

@@ -2,9 +2,10 @@
 //! needs no knowledge of which system, config file or schedule overrides which flag.
 
 use std::ops::Range;
+use std::time::Duration;
 
 use super::PlanSource;
-use crate::cli::ignored_flags;
+use crate::cli::{ignored_flags, output};
 use crate::plan::Config;
 use crate::plan::case::Case;
 
@@ -62,6 +63,9 @@ impl PlanSource {
         if first_case.plan.cluster.as_ref().is_some_and(|cluster| cluster.real_time) {
             ignored_flags::warn(&["--date"], "in real-time mode, in which programs see the real date");
         }
+        if self.manual_schedule.is_some() {
+            warn_about_early_fault(first_case);
+        }
 
         for flag in PLAN_FLAGS.iter().filter(|flag| ignored_flags::is_given(flag.name)) {
             if seeds.clone().take(MAX_COMPARED_SEEDS).all(|seed| self.has_same_plan_without(flag, seed)) {
@@ -82,4 +86,13 @@ impl PlanSource {
         let plan = |config| Case::generate(seed, config, &self.registry).ok().map(|case| case.plan);
         plan(&config).is_some_and(|given_plan| Some(given_plan) == plan(&reset_config))
     }
+}
+
+fn warn_about_early_fault(case: &Case) {
+    let Some(step) = case.schedule.iter().find(|step| step.ends_ms() <= case.start_ms) else { return };
+    let [end, start] = [step.ends_ms(), case.start_ms].map(|ms| Duration::from_millis(ms).as_secs_f64());
+    output::warn(&format!(
+        "warning: a {} fault ends at {end} s, but the load starts at {start} s; give it a later `at`",
+        step.fault.family()
+    ));
 }

@@ -5,6 +5,7 @@ use std::path::{Path, PathBuf};
 
 use netsplit_campaign::record::{RunOutcome, RunSummary};
 use netsplit_core::judge::assessment::Assessment;
+use netsplit_core::judge::availability::MainPhase;
 use netsplit_core::pipeline::ReportRequest;
 
 use super::Batch;
@@ -47,6 +48,8 @@ pub(in crate::cli) struct FinishedRun {
     pub(in crate::cli) dir: PathBuf,
     pub(super) outcome: RunOutcome,
     pub(super) coverage: Coverage,
+    /// The share of the main phase's operations that succeeded.
+    pub(super) success_percent: usize,
     /// A troubleshooting hint, if the history suggests that the test is misconfigured.
     pub(in crate::cli) hint: Option<&'static str>,
     pub(in crate::cli) notes: ProgramNotes,
@@ -73,6 +76,7 @@ impl Batch<'_> {
             dir,
             outcome: RunOutcome::Judged(RunSummary::from_trial(&trial)),
             coverage: Coverage::from_run(&trial.case, &trial.recording),
+            success_percent: MainPhase::new(&trial.case, &trial.recording.history).success_percent(),
             hint,
             notes: ProgramNotes::collect(&trial, &self.source),
             trial: if trial.signatures().is_empty() { None } else { Some(trial) },

@@ -105,7 +105,7 @@ pub(in crate::cli) fn format_scenario(case: &Case) -> String {
 }
 
 /// Returns text such as ` on 3 nodes`, unless the size is the default. A design's guarantee can depend on its size.
-pub(super) fn format_size(case: &Case) -> String {
+pub(in crate::cli) fn format_size(case: &Case) -> String {
     let node_count = case.nodes.len();
     let is_default = node_count == Config::default_nodes(&case.registry);
     if is_default { String::new() } else { format!(" on {}", format_count(node_count, "node")) }
@@ -115,7 +115,7 @@ pub(super) fn format_size(case: &Case) -> String {
 fn format_activity(run: &FinishedRun) -> String {
     let results = &run.results;
     let operation_count = total_operations(&results.stats.overall);
-    let percent = results.stats.overall.availability_permille.unwrap_or(0) / 10;
+    let percent = run.success_percent;
 
     let refusal_count = run.notes.activity.actions.values().map(|counts| counts.refused + counts.unexpected).sum();
     let refusals = format_refusals(refusal_count, operation_count);

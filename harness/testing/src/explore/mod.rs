@@ -132,6 +132,15 @@ impl Exploration {
     }
 
     /// Fails on a lost write and allows stale reads, like `--model durable`.
+    ///
+    /// ```
+    /// # mod netsplit { pub use netsplit_systems as systems; pub use netsplit_testing::test; }
+    /// let test = netsplit::test(&netsplit::systems::shortener::crdt::CRDT).workload(&netsplit_workloads::claim::CLAIM);
+    /// # let test = test.nodes(2).time_limit(std::time::Duration::from_secs(2));
+    /// # let test = test.out(std::env::temp_dir().join("netsplit-durable"));
+    /// let failure = test.durable().explore().found.expect("a CRDT keeps only one claim of an alias");
+    /// assert_eq!(failure.signature.to_string(), "crdt/durable/lost");
+    /// ```
     pub fn durable(mut self) -> Exploration {
         self.config.system = SystemName::parse(&self.config.system).with_model(Some(model::Model::Durable));
         self

@@ -75,6 +75,10 @@ def handle(method: str, path: str, headers: dict[str, str], body: str) -> Respon
     fields = json.loads(body) if body.startswith("{") else dict(parse_qsl(body))
     if method == "POST":
         return create(fields)
+    if "misses-links" in HABITS and next(write_numbers) % 2 == 0:
+        return 404, {}, ""
+    if "strict" in HABITS and not links.get(path.removeprefix("i")):
+        return 404, {}, ""
     if not (method == "DELETE" and "keeps-deleted" in HABITS):
         store(path.removeprefix("i"), fields.get("url", ""))
     return 200, {}, ""

@@ -108,6 +108,26 @@ fn each_workload_finds_the_bug_of_its_operation() {
 }
 
 #[test]
+fn a_refusal_is_checked_unless_the_request_never_finds_a_link() {
+    project("misses-links", LINKS).run_with_args(1, "--workload retarget");
+    let wrong_url = project("strict", &LINKS.replace("put = '/", "put = '/wrong/"));
+    wrong_url.run_with_args(2, "--workload retarget").assert_output_contains("`links.update`");
+}
+
+#[test]
+fn the_quiet_phase_demands_only_what_the_config_promises() {
+    let eventual = format!("promises = 'eventual'\n{LINKS}");
+    let strict = eventual.replace("put = '/{id}'", "refused = 404, put = '/{id}'");
+    for (habits, config, code) in
+        [("", &eventual, 0), ("replaces-alias", &eventual, 1), ("", &strict, 1), ("strict", &strict, 0)]
+    {
+        let run = project(habits, config).run_with_args(code, "--workload link-api");
+        assert_eq!(run.output.contains("wrong-response"), code == 1, "{}", run.output);
+        assert!(run.count_events("ok", "quiet-clear") > 2);
+    }
+}
+
+#[test]
 fn a_link_that_is_lost_behind_an_unlisted_response_is_never_a_pass() {
     let project = project("no-sync error-page", LINKS).with_fault("at = '2s'\nfor = '200ms'\npower-loss = 'n1'");
     project.run_with_args(2, "--workload set").assert_output_contains("list it in `links.none`");

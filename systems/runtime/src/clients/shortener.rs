@@ -7,13 +7,18 @@ use base64::Engine as _;
 use base64::engine::general_purpose::URL_SAFE_NO_PAD;
 use bytes::Bytes;
 use http_body_util::Full;
-use hyper::header::{CONTENT_TYPE, HOST, HeaderName, HeaderValue, IF_MATCH, LINK, LOCATION};
+use hyper::header::{CACHE_CONTROL, CONTENT_TYPE, HOST, HeaderName, HeaderValue, IF_MATCH, LINK, LOCATION};
 use hyper::{Method, Request, Response, StatusCode};
 use serde::{Deserialize, Serialize};
 use sha2::{Digest, Sha256};
 
 use crate::net::call::{CallError, body_text, classify_failure};
 use crate::net::http;
+use crate::system::Offer;
+
+/// The offer of a design whose update does not read first, and so creates a link that does not exist.
+#[doc(hidden)]
+pub const UPSERTS: Offer = Offer::Other("updates that create a link");
 
 /// The header that carries a lock's fencing token on a PUT. A link remembers the newest token it was written with and
 /// rejects writes with older tokens.
@@ -80,6 +85,23 @@ impl<'c> LinkClient<'c> {
         parse_write_response(&response, &CREATE_STATUSES)
     }
 
+    /// Creates or claims a link. A response that does not name the link's code is unexpected.
+    #[doc(hidden)]
+    pub async fn create_checked(
+        &mut self,
+        node: &Arc<str>,
+        alias: Option<&str>,
+        url: &str,
+    ) -> Result<WriteResult, CallError> {
+        let form: Vec<_> = [("url", url)].into_iter().chain(alias.map(|alias| ("alias", alias))).collect();
+        let response = self.send(node, Method::POST, "/", None, &form).await?;
+
+        let code = alias.map_or_else(|| short_code(url), str::to_owned);
+        let is_short_link = |location: &HeaderValue| location.as_bytes().ends_with(format!("/{code}").as_bytes());
+        let names_code = body_text(&response) == code && response.headers().get(LOCATION).is_none_or(is_short_link);
+        parse_write_response(&response, if names_code { &CREATE_STATUSES } else { &[StatusCode::CONFLICT] })
+    }
+
     /// Changes a link's target.
     pub async fn retarget(&mut self, node: &Arc<str>, code: &str, url: &str) -> Result<WriteResult, CallError> {
         let response = self.send(node, Method::PUT, &format!("/{code}"), None, &[("url", url)]).await?;
@@ -94,15 +116,20 @@ impl<'c> LinkClient<'c> {
         expected_url: &str,
         new_url: &str,
     ) -> Result<WriteResult, CallError> {
-        let response = self
-            .send(
-                node,
-                Method::PUT,
-                &format!("/{code}"),
-                Some((IF_MATCH, quote_etag(expected_url))),
-                &[("url", new_url)],
-            )
-            .await?;
+        self.retarget_if_match(node, code, quote_etag(expected_url), new_url).await
+    }
+
+    /// Changes a link's target under any value of the `If-Match` header.
+    #[doc(hidden)]
+    pub async fn retarget_if_match(
+        &mut self,
+        node: &Arc<str>,
+        code: &str,
+        condition: String,
+        url: &str,
+    ) -> Result<WriteResult, CallError> {
+        let response =
+            self.send(node, Method::PUT, &format!("/{code}"), Some((IF_MATCH, condition)), &[("url", url)]).await?;
         parse_write_response(&response, &[StatusCode::OK, StatusCode::PRECONDITION_FAILED])
     }
 
@@ -120,22 +147,36 @@ impl<'c> LinkClient<'c> {
     /// Follows a link and returns its target, followed by any siblings (concurrent targets that lost but were
     /// retained).
     pub async fn targets(&mut self, node: &Arc<str>, code: &str) -> Result<Vec<String>, CallError> {
-        let response = self.send(node, Method::GET, &format!("/{code}"), None, &[]).await?;
-        match response.status() {
-            StatusCode::FOUND => Ok(redirect_targets(&response)),
-            StatusCode::NOT_FOUND => Ok(Vec::new()),
-            _ => describe_unexpected(&response).map(|description| vec![description]),
-        }
+        parse_redirect(&self.send(node, Method::GET, &format!("/{code}"), None, &[]).await?)
+    }
+
+    /// Like [`LinkClient::follow`], but bypasses the caches.
+    #[doc(hidden)]
+    pub async fn follow_fresh(&mut self, node: &Arc<str>, code: &str) -> Result<Option<String>, CallError> {
+        let header = Some((CACHE_CONTROL, "no-cache".to_owned()));
+        let response = self.send(node, Method::GET, &format!("/{code}"), header, &[]).await?;
+        Ok(parse_redirect(&response)?.into_iter().next())
     }
 
     /// Like [`LinkClient::follow`], but does not count as a redirect.
     pub async fn look(&mut self, node: &Arc<str>, code: &str) -> Result<Option<String>, CallError> {
+        self.try_look(node, code).await?
+    }
+
+    /// Like [`LinkClient::look`]. The inner error means that the service does not support `HEAD`.
+    #[doc(hidden)]
+    pub async fn try_look(
+        &mut self,
+        node: &Arc<str>,
+        code: &str,
+    ) -> Result<Result<Option<String>, CallError>, CallError> {
         let response = self.send(node, Method::HEAD, &format!("/{code}"), None, &[]).await?;
-        match (response.status(), response.headers().get(LOCATION)) {
+        Ok(match (response.status(), response.headers().get(LOCATION)) {
             (StatusCode::FOUND, Some(location)) => Ok(Some(String::from_utf8_lossy(location.as_bytes()).into_owned())),
             (StatusCode::NOT_FOUND, _) => Ok(None),
-            _ => describe_unexpected(&response).map(Some),
-        }
+            (StatusCode::NOT_IMPLEMENTED, _) => Err(classify_failure(&response)),
+            _ => Ok(Some(describe_unexpected(&response)?)),
+        })
     }
 
     /// Returns the number of times that a link was followed.
@@ -241,6 +282,14 @@ fn parse_write_response(
             Ok(WriteResult::Refused((!current_target.is_empty()).then_some(current_target)))
         }
         _ => Err(classify_failure(response)),
+    }
+}
+
+fn parse_redirect(response: &Response<Bytes>) -> Result<Vec<String>, CallError> {
+    match response.status() {
+        StatusCode::FOUND => Ok(redirect_targets(response)),
+        StatusCode::NOT_FOUND => Ok(Vec::new()),
+        _ => describe_unexpected(response).map(|description| vec![description]),
     }
 }
 

@@ -118,9 +118,10 @@ pub fn parse_region_sizes(text: &str) -> Option<Vec<usize>> {
 #[doc(hidden)]
 pub const BATCHED_REPLICATION: (&str, Value) = ("replication", Value::Word("batch"));
 
-/// Lets a create or a claim with a later timestamp undo an update. Stored plans up to format 10 need this.
+/// Lets a create or a claim with a later timestamp undo an update, and keeps closed Redis connections in the pool. Stored
+/// plans up to format 10 need this.
 #[doc(hidden)]
-pub const OVERWRITING_CREATES: (&str, Value) = ("overwriting creates", Value::Switch(true));
+pub const FORMAT_10_BUGS: (&str, Value) = ("format 10 bugs", Value::Switch(true));
 
 /// The values that were given for some parameters, by name.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]

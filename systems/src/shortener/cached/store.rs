@@ -42,7 +42,7 @@ type WriteReplies = (Option<String>, u64, Option<String>);
 impl Store {
     pub(super) fn new(node: &Node) -> Store {
         Store {
-            pool: Arc::new(Pool::new(node.net.clone(), REQUEST_TIMEOUT * node.net.timeout_scale())),
+            pool: Arc::new(Pool::new(node, REQUEST_TIMEOUT * node.net.timeout_scale())),
             cas_retry_timeout: CAS_RETRY_TIMEOUT * node.net.timeout_scale(),
             node_id: node.id.clone(),
             monitor: node.board.clone(),

@@ -1,7 +1,7 @@
 //! The settings in which the variants of `crdt` differ, and the start of a node.
 
 use futures::future::try_join;
-use netsplit_runtime::system::parameters::OVERWRITING_CREATES;
+use netsplit_runtime::system::parameters::FORMAT_10_BUGS;
 
 use super::link::Rank;
 use super::store::Store;
@@ -37,7 +37,7 @@ pub(super) const CORRECT_CONFIG: VariantConfig =
 pub(super) fn start(node: Node, config: VariantConfig) -> NodeFuture {
     Box::pin(async move {
         let store = Store::open(&node, config)?;
-        let create_rank = if node.parameters().0.contains(&OVERWRITING_CREATES) { Rank::Update } else { Rank::Initial };
+        let create_rank = if node.parameters().0.contains(&FORMAT_10_BUGS) { Rank::Update } else { Rank::Initial };
         let router = api::router(CrdtLinks { store: store.clone(), create_rank });
         try_join(gossip::run(&node, store), http::serve(&node.net, router)).await.map(|_| ())
     })

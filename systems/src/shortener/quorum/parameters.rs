@@ -11,6 +11,8 @@ use super::quorums::QuorumRule;
 use super::variant::{HandoffPolicy, ReadRepair, VariantConfig};
 use super::version::VersionSource;
 use crate::node::majority;
+use crate::shortener::client::UPSERTS;
+use crate::system::Offer;
 use crate::system::description::{FailureMode, SystemDescription};
 use crate::system::{BASELINE_FAULTS, Claim, Level, LossReason, System, baseline_faults_without};
 
@@ -200,11 +202,18 @@ fn derive(parameters: Parameters, replica_count: usize) -> Result<Consequences, 
     }
     let needs_clocks = config.version_source != VersionSource::Counter;
     let story = describe(&config, &region_sizes);
+    let offers = match config.version_source {
+        VersionSource::WallClockWithoutRead => &[Offer::Links, Offer::Retarget, UPSERTS],
+        _ => QUORUM.offers,
+    };
     let loss_reasons = Some(loss_reasons(&config, &region_sizes));
     if config.has_atomic_reads(&region_sizes) && !config.is_sloppy {
         let claims = if needs_clocks { const { &[claim(Level::Linearizable, WITHOUT_SKEW)] } } else { QUORUM.claims };
         let gives_up = "availability without its quorums, and operations that need consensus";
-        return Ok(Consequences { loss_reasons, ..Consequences::new(System { claims, gives_up, story, ..QUORUM }) });
+        return Ok(Consequences {
+            loss_reasons,
+            ..Consequences::new(System { offers, claims, gives_up, story, ..QUORUM })
+        });
     }
     let claims = match (config.hinted_handoff, needs_clocks) {
         (None, _) => const { &[claim(Level::Eventual, &["none"])] },
@@ -216,5 +225,5 @@ fn derive(parameters: Parameters, replica_count: usize) -> Result<Consequences, 
     } else {
         "linearizability: while a write is in progress, a read can return the old URL after another returned the new one"
     };
-    Ok(Consequences { loss_reasons, ..Consequences::new(System { claims, gives_up, story, ..QUORUM }) })
+    Ok(Consequences { loss_reasons, ..Consequences::new(System { offers, claims, gives_up, story, ..QUORUM }) })
 }

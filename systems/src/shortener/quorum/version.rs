@@ -4,7 +4,7 @@ use std::sync::Arc;
 use std::sync::atomic::{AtomicU64, Ordering};
 use std::time::Duration;
 
-use netsplit_runtime::system::parameters::OVERWRITING_CREATES;
+use netsplit_runtime::system::parameters::FORMAT_10_BUGS;
 use serde::{Deserialize, Serialize};
 
 use crate::annotations::storage::{self, StoredValue};
@@ -74,7 +74,7 @@ pub(super) struct VersionGenerator {
     next_sequence: Arc<AtomicU64>,
     source: VersionSource,
     clock: Clock,
-    /// See [`OVERWRITING_CREATES`].
+    /// See [`FORMAT_10_BUGS`].
     has_overwriting_creates: bool,
 }
 
@@ -87,7 +87,7 @@ impl VersionGenerator {
     ) -> Result<VersionGenerator, JournalError> {
         let incarnation = node.begin_incarnation("incarnation").await?;
         let (node_id, clock) = (node.id.clone(), node.clock.clone());
-        let has_overwriting_creates = node.parameters().0.contains(&OVERWRITING_CREATES);
+        let has_overwriting_creates = node.parameters().0.contains(&FORMAT_10_BUGS);
         Ok(VersionGenerator {
             node_id,
             incarnation,

@@ -36,7 +36,7 @@ pub(super) fn start(node: Node, config: VariantConfig) -> NodeFuture {
         let state_log = StateLog::new(&node.id, &node.board);
         // Deliberate bug in `redis-stale-cache`.
         let cache = (!config.always_read_redis).then(|| Cache { urls: Mutex::default(), state_log });
-        let links = RedisLinks { pool: Pool::new(node.net.clone(), timeout * node.net.timeout_scale()), cache, config };
+        let links = RedisLinks { pool: Pool::new(&node, timeout * node.net.timeout_scale()), cache, config };
         http::serve(&node.net, api::router(links)).await
     })
 }

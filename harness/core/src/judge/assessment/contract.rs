@@ -1,10 +1,10 @@
 //! The guarantees of a design under the faults of one run. No other code decides whether a design allows an anomaly.
 
-use std::collections::BTreeSet;
+use std::collections::{BTreeMap, BTreeSet};
 
 use netsplit_checker::data::is_acknowledged;
 use netsplit_checker::lost_writes::LostWrite;
-use netsplit_checker::{Actor, History, Operation, Outcome};
+use netsplit_checker::{Actor, History, Operation, Outcome, Value};
 use netsplit_nemesis::family::Family;
 use netsplit_runtime::catalog::FlawedVariant;
 use netsplit_runtime::system::{Claim, Level, LossReason, System};
@@ -125,7 +125,8 @@ pub(crate) struct Circumstances<'h> {
     first_skew: Option<u64>,
     first_fault: Option<u64>,
     has_lost_disk: bool,
-    deletes: Vec<Operation<'h>>,
+    /// The claims and deletes that may have taken effect, by key.
+    rivals: BTreeMap<&'h Value, Vec<Operation<'h>>>,
 }
 
 impl<'h> Circumstances<'h> {
@@ -135,15 +136,19 @@ impl<'h> Circumstances<'h> {
             let family = Family::from_name(name);
             name == "dead" || matches!(family, Some(Family::Amnesia | Family::LyingSync | Family::BitFlip))
         };
-        let may_delete = |operation: &&Operation<'_>| {
-            operation.f() == "delete" && (is_acknowledged(operation) || operation.outcome() == Outcome::Info)
-        };
+
+        let mut rivals: BTreeMap<_, Vec<_>> = BTreeMap::new();
+        for operation in operations.iter().filter(|operation| matches!(operation.f(), "claim" | "delete")) {
+            if is_acknowledged(operation) || operation.outcome() == Outcome::Info {
+                rivals.entry(&operation.invocation.key).or_default().push(*operation);
+            }
+        }
 
         Circumstances {
             first_skew: faults().find(|fault| *fault.f == *Family::Skew.name()).map(|fault| fault.index),
             first_fault: faults().next().map(|fault| fault.index),
             has_lost_disk: faults().any(|fault| loses_data(&fault.f)),
-            deletes: operations.iter().filter(may_delete).copied().collect(),
+            rivals,
         }
     }
 
@@ -153,16 +158,20 @@ impl<'h> Circumstances<'h> {
         let acknowledged_at = write.completion.map(|completion| completion.index);
         let follows = |fault: Option<u64>| fault.is_some() && fault < acknowledged_at;
         let lost_to_update = winner.is_some_and(|winner| winner.f() == "write");
-        let may_remove_write = |delete: &Operation<'_>| {
+        let rivals = || self.rivals.get(&write.invocation.key).into_iter().flatten();
+        let races_with_write = |delete: &Operation<'_>| {
             let is_earlier = is_acknowledged(delete) && delete.completed_at < Some(write.invoked_at);
-            delete.invocation.key == write.invocation.key && !is_earlier
+            // A create after a delete loses to an update that its node has not seen.
+            delete.f() == "delete" && (!is_earlier || write.f() == "create")
         };
 
         declared.iter().copied().find(|reason| match reason {
             LossReason::AliasRace => {
-                winner.is_some_and(|winner| matches!((write.f(), winner.f()), ("claim", _) | ("create", "claim")))
+                winner.is_some()
+                    && matches!(write.f(), "claim" | "create")
+                    && rivals().any(|rival| rival.f() == "claim")
             }
-            LossReason::DeleteRace => winner.is_some() && self.deletes.iter().any(may_remove_write),
+            LossReason::DeleteRace => winner.is_some() && rivals().any(races_with_write),
             LossReason::ClockSkew => lost_to_update && follows(self.first_skew),
             LossReason::DisjointQuorums => lost_to_update,
             LossReason::SloppyQuorum => lost_to_update && follows(self.first_fault),

@@ -4,7 +4,7 @@
 use std::borrow::Cow;
 
 use netsplit_checker::verdict::CrossCheck;
-use netsplit_checker::{History, Verdict};
+use netsplit_checker::{History, Verdict, specification};
 use netsplit_runtime::system::{BASELINE_FAULTS, Level};
 
 use super::contract::{Contract, expects_faults};
@@ -200,7 +200,9 @@ impl<'r> Run<'r> {
         if case.finale.is_empty() {
             case.plan.quiet_ms = u64::from(u32::MAX);
         }
-        Recheck { verdicts: run_checkers(&case, self.history, self.errors), case: Cow::Owned(case) }
+        let mut verdicts = run_checkers(&case, self.history, self.errors);
+        verdicts.retain(|result| result.checker != specification::CHECKER_NAME);
+        Recheck { verdicts, case: Cow::Owned(case) }
     }
 
     /// Returns whether the history is linearizable, or `None` if the workload cannot prove it and did not refute it.

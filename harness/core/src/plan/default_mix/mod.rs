@@ -30,8 +30,10 @@ use nemeses::{nemeses_for_seed, server_nemeses, tolerates_all, with_interleaving
 #[doc(hidden)]
 pub use size::{example_duration, example_nodes};
 pub(crate) use workloads::can_confirm;
-pub use workloads::{describe_untestable_model, rotated_workloads, workload_for_model, workloads_for_model};
-use workloads::{substitute_extended_workload, workload_rotation};
+use workloads::substitute_extended_workload;
+pub use workloads::{
+    describe_untestable_model, rotated_workloads, workload_for_model, workload_rotation, workloads_for_model,
+};
 
 /// Returns the workload name and the comma-separated nemesis names for `seed`. The values in `overrides` override the
 /// rotation.
@@ -41,9 +43,7 @@ pub fn choose_workload_and_nemeses(
     seed: u64,
     overrides: (Option<&str>, Option<&str>),
 ) -> (String, String) {
-    // A config lists its own workloads, and a command that names its faults keeps its workloads across releases.
-    let is_spread = registry.cluster().is_none() && overrides.1.is_none();
-    let rotation = workload_rotation(registry, system, is_spread);
+    let rotation = workload_rotation(registry, system, overrides.1.is_some());
     let rotation_len = rotation.len().max(1) as u64;
     let slot = usize::try_from(seed % rotation_len).expect("there are few workloads");
     // If the system supports no workload, the error is reported when the plan is generated.

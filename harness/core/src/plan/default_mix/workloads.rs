@@ -3,6 +3,7 @@
 use netsplit_runtime::system::{Level, Offer, System};
 use netsplit_workloads::counter::{COUNTER, COUNTER_RETARGET};
 use netsplit_workloads::lock::{LOCK, LOCK_DELETE};
+use netsplit_workloads::quiet::covers_whole_api;
 use netsplit_workloads::{Workload, set_rmw};
 
 use crate::model::Model;
@@ -28,13 +29,35 @@ pub(super) fn substitute_extended_workload(
 /// the extended version runs.
 const EXTENDED_WORKLOADS: [(Workload, Workload, u64); 2] = [(COUNTER, COUNTER_RETARGET, 2), (LOCK, LOCK_DELETE, 1)];
 
-/// Returns the order in which workloads rotate. For a transactional system, every other entry is a transaction
-/// workload. For other systems, `is_spread` chooses between [`spread`] and the listed order.
-pub(super) fn workload_rotation(registry: &Registry, system: &System, is_spread: bool) -> Vec<&'static Workload> {
+/// Returns the order in which workloads rotate. A config lists its own workloads, and a command that names its faults
+/// keeps its workloads across releases. Otherwise, the second seed tests the whole API.
+#[doc(hidden)]
+pub fn workload_rotation(registry: &Registry, system: &System, names_faults: bool) -> Vec<&'static Workload> {
     let workloads = rotated_workloads(registry, system);
-    if !system.claims.iter().any(|claim| claim.level == Level::Serializable) {
-        return if is_spread { spread(&workloads) } else { workloads };
-    }
+    let (whole_api, others): (Vec<_>, Vec<_>) = workloads.iter().partition(|workload| covers_whole_api(workload.name));
+    let is_transactional = system.claims.iter().any(|claim| claim.level == Level::Serializable);
+
+    let listed = if registry.cluster().is_some() || others.is_empty() {
+        workloads
+    } else if names_faults {
+        others
+    } else if is_transactional {
+        [whole_api, others].concat()
+    } else {
+        let mut rotation = spread(&others);
+        for workload in whole_api {
+            // The displaced workload moves to the part of the rotation where the transactions are closest together.
+            let slot = (2 * rotation.len()).div_ceil(3);
+            rotation.insert(slot, workload);
+            rotation.swap(1, slot);
+        }
+        rotation
+    };
+    if is_transactional { alternate_transactions(listed) } else { listed }
+}
+
+/// Makes every other entry a transaction workload.
+fn alternate_transactions(workloads: Vec<&'static Workload>) -> Vec<&'static Workload> {
     let (txn_workloads, other_workloads): (Vec<_>, Vec<_>) =
         workloads.iter().copied().partition(|workload| workload.needs.contains(&Offer::Transactions));
     if txn_workloads.is_empty() || other_workloads.is_empty() {

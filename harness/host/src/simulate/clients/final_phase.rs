@@ -23,6 +23,7 @@ use netsplit_diagnosis::recovery::events::RecoveryEvent;
 use netsplit_diagnosis::recovery::periods::healed_periods;
 use netsplit_diagnosis::recovery::retries::find_failed_actions;
 use netsplit_programs::application::checks::context::CheckProgress;
+use netsplit_runtime::net::Net;
 use netsplit_runtime::net::message_log::now;
 use netsplit_runtime::system::Level;
 use netsplit_workloads::objects::SETS;
@@ -103,7 +104,7 @@ pub(super) struct RecoveryPhase<'c> {
 impl RecoveryPhase<'_> {
     /// Runs the rest of the test. Writes that only show whether the system works come last, so that they cannot repair
     /// the damage that a fault has left.
-    pub(super) async fn run(mut self) {
+    pub(super) async fn run(mut self, net: Net) {
         let has_recovered = if self.case.runs_actions() {
             // The final operations of this workload perform each action once, so they take the place of the probes.
             if let Some(time) = self.untested_bound() {
@@ -123,6 +124,9 @@ impl RecoveryPhase<'_> {
         if has_recovered {
             self.wait_for_open_requests().await;
             self.retry_failed_actions().await;
+
+            self.clients[0].history_writer = self.history.clone();
+            self.clients[0].run_quiet_phase(self.case, net).await;
         }
     }
 

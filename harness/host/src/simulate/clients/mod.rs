@@ -65,7 +65,9 @@ pub(in crate::simulate) fn start(sim: &mut Sim<'_>, hosts: ProgramHosts, checks:
         if let Some((settings, programs)) = case.recovery_settings().zip(programs) {
             let history = state.history.clone();
             let watch = programs.recovery_watch();
-            RecoveryPhase { case, settings, clients, history, watch, programs, checks: &checks }.run().await;
+            RecoveryPhase { case, settings, clients, history, watch, programs, checks: &checks }.run(net).await;
+        } else if let Some(client) = clients.first_mut() {
+            client.run_quiet_phase(case, net).await;
         }
         checks.finish().await;
         if let Some(test_run) = test_run {
@@ -76,7 +78,7 @@ pub(in crate::simulate) fn start(sim: &mut Sim<'_>, hosts: ProgramHosts, checks:
 }
 
 /// Runs the client's script. If the plan uses the recovery checks, the client is returned for the [`RecoveryPhase`].
-/// Otherwise it performs its final reads itself.
+/// Otherwise it performs its final reads itself, and is returned only for the quiet phase.
 async fn run_client(mut task: ClientTask, case: Rc<Case>) -> Option<ClientTask> {
     let mut script = case.scripts[task.index].clone();
     let extra_reads = if task.index == 0 { reads_between_faults(&case) } else { Vec::new() };
@@ -94,7 +96,7 @@ async fn run_client(mut task: ClientTask, case: Rc<Case>) -> Option<ClientTask> 
 
     sleep_until(task.instant_at(case.settled_ms())).await;
     run_final_reads(&mut task, &case, case.settled_ms()).await;
-    None
+    task.has_quiet_phase(&case).then_some(task)
 }
 
 /// Retries each of the client's final reads until it succeeds or the recovery time has passed since `start_ms`.

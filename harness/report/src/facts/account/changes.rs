@@ -11,6 +11,7 @@ use netsplit_runtime::annotations::{ProtocolEvent, ProtocolStep};
 use netsplit_runtime::causes::Parents;
 use netsplit_runtime::node::monitor::states::StateChange;
 use netsplit_runtime::node::monitor::{Invariant, Violation};
+use netsplit_runtime::system::Offer;
 
 use super::increments::{add_missed_increment, add_uncounted_increment};
 use super::operations::{includes, is_read, precedes, seen_value, written_value};
@@ -49,7 +50,8 @@ pub(super) fn trace<'r>(context: &ReportContext<'r>, evidence: &Evidence) -> Opt
     }
 
     let period = find_period(context, &operations, violation)?;
-    let is_count = COUNT_ANOMALIES.contains(&evidence.anomaly.as_str()) || context.case.workload.name == "ping";
+    let is_count =
+        COUNT_ANOMALIES.contains(&evidence.anomaly.as_str()) || context.case.workload.needs.contains(&Offer::Pings);
     let aspect = if is_count { Aspect::Count } else { Aspect::Value };
     let mut scene = Scene::new(context, find_keys(context, &operations, violation), aspect);
 

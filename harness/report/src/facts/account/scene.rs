@@ -17,6 +17,9 @@ use crate::facts::message_trace::{TracedMessage, host_name};
 use crate::facts::replicas::{Replica, ValueCopy, contains_word};
 use crate::plan::CLIENTS;
 
+/// A longer list is the final read of a set. Searching it for every key would take quadratic time.
+const MAX_STEPS: usize = 100;
+
 /// The part of a link that an anomaly concerns.
 #[derive(Clone, Copy, PartialEq, Eq)]
 pub(super) enum Aspect {
@@ -126,7 +129,8 @@ pub(super) fn is_copy_of(copy: &ValueCopy<'_>, key: &str) -> bool {
 pub(super) fn names_key(operation: &Operation<'_>, stored_key: &str) -> bool {
     let invocation = operation.invocation;
     let key = client_key(stored_key);
-    let is_listed = invocation.value.as_list().is_some() && includes(&invocation.value, key);
+    let is_listed =
+        invocation.value.as_list().is_some_and(|steps| steps.len() <= MAX_STEPS) && includes(&invocation.value, key);
     is_listed || includes(&invocation.key, key) || text(&invocation.key) == stored_key
 }
 

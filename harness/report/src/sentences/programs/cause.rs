@@ -8,6 +8,7 @@ use std::cmp::Reverse;
 use std::collections::BTreeSet;
 use std::time::Duration;
 
+use netsplit_checker::data::is_acknowledged;
 use netsplit_checker::{Evidence, Operation};
 use netsplit_diagnosis::crashes;
 use netsplit_diagnosis::records::node_errors::CRASH_ERROR_KIND;
@@ -320,7 +321,7 @@ fn find_write_and_read<'s, 'a>(
 ) -> Option<[&'s Operation<'a>; 2]> {
     let read = *operations.iter().find(|read| Some(read.index()) == evidence.culprit && read.f() == "read")?;
     let is_earlier_write = |write: &&Operation<'_>| {
-        write.f() != "read" && formatting::is_ok(write) && write.completion.is_some_and(|end| end.index < read.index())
+        write.f() != "read" && is_acknowledged(write) && write.completion.is_some_and(|end| end.index < read.index())
     };
     Some([operations.iter().copied().filter(is_earlier_write).max_by_key(|write| write.completed_at)?, read])
 }
@@ -331,7 +332,9 @@ fn describe_operation(context: &ReportContext<'_>, operation: &Operation<'_>) ->
     let (verb, noun) = match operation.f() {
         "read" => ("served", "read"),
         "txn" => ("committed", "transaction"),
-        f @ ("write" | "add" | "broadcast" | "enqueue" | "increment") => ("acknowledged", f),
+        f @ ("write" | "add" | "broadcast" | "enqueue" | "increment") => {
+            (if is_acknowledged(operation) { "acknowledged" } else { "refused" }, f)
+        }
         _ => ("responded to", "operation"),
     };
     // The history has the time at which the client received the response, which is later than the node's action.

@@ -4,8 +4,8 @@
 //! acknowledged `create` of the key, and skip the other operations on the key until then. A `create` with an unknown
 //! outcome therefore never takes effect in the history.
 //!
-//! The checkers treat a refusal as a read, but a real service does not return the current target with it. The client
-//! therefore resolves the link within the same operation. A refusal that this read does not confirm is a `fail`.
+//! The checkers treat a refusal as a read. A status such as 404 shows the state of the link. After any other refusal, the
+//! client resolves the link within the same operation. If that read does not explain the refusal, it is a `fail`.
 
 use std::cell::{Cell, RefCell};
 use std::collections::{BTreeMap, BTreeSet};
@@ -14,9 +14,10 @@ use std::sync::Arc;
 
 use futures::future::{LocalBoxFuture, try_join_all};
 use netsplit_checker::Value;
-use netsplit_core::config::ProgramCluster;
 use netsplit_core::config::application::action_record::PlannedAction;
-use netsplit_core::config::request_config::Matchers;
+use netsplit_core::config::application::actions::Action;
+use netsplit_core::config::application::links::Links;
+use netsplit_core::config::{DURABILITY_FORMAT, ProgramCluster};
 use netsplit_core::deployment::ClientRun;
 use netsplit_core::recording::error_kinds::{ErrorKind, record_error_kind};
 use netsplit_runtime::net::Net;
@@ -27,6 +28,7 @@ use netsplit_workloads::{Client, Invocation, Op, Workload};
 
 use super::definition::{CODE, URL};
 use super::urls::{alias_for, find_code, find_target};
+use super::whole_api::ALIAS_PREFIX;
 use crate::application::actions::client::ActionClient;
 use crate::application::actions::outcome::{Attempt, Effect, Handling};
 use crate::application::actions::random_values::{RandomNumbers, generate_built_in_values, generate_values};
@@ -37,10 +39,13 @@ use crate::requests::values::{excerpt, to_plain_text};
 use crate::requests::{HttpResponse, Values};
 
 /// The statuses with which services usually refuse an alias that is taken.
-const TAKEN_STATUSES: [i64; 3] = [400, 409, 422];
+const TAKEN_STATUSES: [i64; 3] = [400, CONFLICT_STATUS, 422];
+
+/// The only one of those statuses that does not also mean an invalid request.
+const CONFLICT_STATUS: i64 = 409;
 
 /// The statuses that mean that a link does not exist.
-const MISSING_STATUSES: [i64; 2] = [404, 410];
+pub(super) const MISSING_STATUSES: [i64; 2] = [404, 410];
 
 /// The number of links that the read of a set resolves at once.
 const CONCURRENT_LOOKUPS: usize = 8;
@@ -53,6 +58,10 @@ const UNIQUE_BASE: u32 = 100_000_000;
 pub(in crate::application::actions) struct KnownLinks {
     /// The code and the other values of each created link, by its key.
     by_key: RefCell<BTreeMap<String, Values>>,
+    /// The keys that the quiet phase has deleted, and can therefore create again.
+    cleared: RefCell<BTreeSet<String>>,
+    /// The number of requests that may have taken each code.
+    owner_counts: RefCell<BTreeMap<String, usize>>,
     sent_targets: RefCell<BTreeSet<String>>,
     request_count: Cell<u32>,
 }
@@ -69,8 +78,9 @@ pub(crate) fn create_client(
         actions: ActionClient::new(state.clone(), net.clone()),
         state,
         net,
-        none: cluster.application.links.as_ref().expect("the config has `[links]`").none.clone(),
+        config: cluster.application.links.clone().expect("the config has `[links]`").into(),
         keys_are_aliases: workload.needs.contains(&Offer::Claim),
+        trusts_refusals: run.plan_format >= DURABILITY_FORMAT,
         first_node: None,
     })
 }
@@ -79,9 +89,9 @@ struct LinkClient {
     actions: ActionClient,
     state: Rc<RunState>,
     net: Net,
-    /// The config key `links.none`.
-    none: Matchers,
+    config: Rc<Links>,
     keys_are_aliases: bool,
+    trusts_refusals: bool,
     /// The node that received the first request of the current operation.
     first_node: Option<Arc<str>>,
 }
@@ -89,12 +99,26 @@ struct LinkClient {
 impl Client for LinkClient {
     fn prepare<'a>(&'a mut self, op: &'a Op) -> LocalBoxFuture<'a, bool> {
         // The service would give another code to a link that is created again.
-        let is_repeated = op.f == "create" && self.find_link(op.key()).is_some();
-        Box::pin(std::future::ready(!is_repeated && self.can_send("", op)))
+        let exists = self.find_link(op.key()).is_some() && !self.state.links.cleared.borrow().contains(op.key());
+        Box::pin(std::future::ready(!(op.request() == "create" && exists) && self.can_send("", op)))
     }
 
     fn can_send(&self, _node: &str, op: &Op) -> bool {
-        op.key.is_none() || ["create", "claim"].contains(&op.f.as_str()) || self.find_link(op.key()).is_some()
+        let Some(link) = self.find_link(op.key()) else { return op.key.is_none() || op.request() == "create" };
+        // An alias has only the values that its claim has captured.
+        let has_values = |key| {
+            let request = self.state.definitions.links.get(key);
+            request
+                .is_some_and(|request| request.given_values.iter().all(|name| name == URL || link.contains_key(name)))
+        };
+
+        match op.request() {
+            // A service may store an alias in lowercase, and so grant the alias without touching the code.
+            "claim" => code_of(&link).bytes().all(|byte| byte.is_ascii_lowercase() || byte.is_ascii_digit()),
+            "write" | "put" => has_values("update"),
+            "delete" | "clear" => has_values("delete"),
+            _ => true,
+        }
     }
 
     fn ended_at(&self) -> Option<Arc<str>> {
@@ -104,13 +128,18 @@ impl Client for LinkClient {
     fn invoke<'a>(&'a mut self, node: &'a Arc<str>, op: &'a Op) -> Invocation<'a> {
         self.first_node = None;
         Box::pin(async move {
-            match (op.f.as_str(), self.find_link(op.key())) {
+            match (op.request(), self.find_link(op.key())) {
                 ("create" | "add", _) => self.create(node, op).await,
-                ("claim", _) => self.claim(node, op).await,
+                ("claim", Some(link)) => self.claim(node, op, code_of(&link)).await,
                 ("read", Some(link)) => Ok(self.resolve(node, link).await?.unwrap_or(Value::Nil)),
                 ("read", None) if op.key.is_none() => self.read_set(node, op).await,
-                ("write", Some(link)) => self.change("update", node, op, link).await,
+                ("write" | "put", Some(link)) => self.change("update", node, op, link).await,
                 ("delete", Some(link)) => self.change("delete", node, op, link).await,
+                ("clear", Some(link)) => {
+                    let response = self.change("delete", node, op, link).await?;
+                    self.state.links.cleared.borrow_mut().insert(op.key().to_owned());
+                    Ok(response)
+                }
                 (name, _) => Err(CallError::NotSent(format!("`{name}` needs a link that has been created"))),
             }
         })
@@ -128,10 +157,9 @@ fn code_of(values: &Values) -> String {
 impl LinkClient {
     /// Returns the values that name a link, or `None` if its code is not known.
     fn find_link(&self, key: &str) -> Option<Values> {
-        if self.keys_are_aliases {
-            return Some(with_code(alias_for(key)));
-        }
-        self.state.links.by_key.borrow().get(key).cloned()
+        let is_alias = self.keys_are_aliases || key.starts_with(ALIAS_PREFIX);
+        let captured = self.state.links.by_key.borrow().get(key).filter(|_| !self.keys_are_aliases).cloned();
+        captured.or_else(|| is_alias.then(|| with_code(alias_for(key))))
     }
 
     async fn create(&mut self, node: &Arc<str>, op: &Op) -> Result<Value, CallError> {
@@ -143,14 +171,23 @@ impl LinkClient {
         link.retain(|name, _| name == CODE || self.state.definitions.links["create"].exports.contains(name));
         // An element of a set has no key.
         let key = op.key.as_deref().unwrap_or(op.arg(0));
+        self.state.links.owner_counts.borrow_mut().insert(code_of(&link), 1);
+        if self.state.links.cleared.borrow_mut().remove(key) {
+            self.state.links.by_key.borrow_mut().remove(key);
+        }
         self.state.links.by_key.borrow_mut().entry(key.to_owned()).or_insert(link);
         Ok(op.value())
     }
 
-    async fn claim(&mut self, node: &Arc<str>, op: &Op) -> Result<Value, CallError> {
-        let alias = alias_for(op.key());
+    async fn claim(&mut self, node: &Arc<str>, op: &Op, alias: String) -> Result<Value, CallError> {
+        *self.state.links.owner_counts.borrow_mut().entry(alias.clone()).or_default() += 1;
         let refusal = match self.write("claim", node, op, with_code(alias.clone())).await {
-            Ok(link) if code_of(&link).eq_ignore_ascii_case(&alias) => return self.confirm_claim(node, op).await,
+            Ok(mut link) if code_of(&link).eq_ignore_ascii_case(&alias) => {
+                link.retain(|name, _| self.state.definitions.links["claim"].exports.contains(name));
+                link.extend(with_code(alias.clone()));
+                self.state.links.by_key.borrow_mut().insert(op.key().to_owned(), link);
+                return self.confirm_claim(node, op, alias).await;
+            }
             Ok(link) => {
                 let advice = format!(
                     "The code is {} instead of the alias. Check the name of the field that has `{{code}}`, and `capture.code`",
@@ -163,7 +200,10 @@ impl LinkClient {
         };
 
         let was_accepted = self.actions.last_attempt.as_ref().is_some_and(|a| a.handling == Handling::Acknowledged);
+        // The read may be stale, so it proves a refusal wrong only if no other request can have taken the alias.
+        let is_unfounded = self.says_taken() && self.state.links.owner_counts.borrow()[&alias] == 1;
         match self.resolve(node, with_code(alias)).await {
+            Ok(None) if is_unfounded => Ok(Value::refused(Value::Nil)),
             // The captured value was not the code.
             Ok(Some(target)) if was_accepted && target == op.value() => Ok(target),
             Ok(Some(target)) => Ok(Value::refused(target)),
@@ -172,8 +212,7 @@ impl LinkClient {
     }
 
     /// Checks that an accepted claim has created its alias. A service that ignores the alias would accept every claim.
-    async fn confirm_claim(&mut self, node: &Arc<str>, op: &Op) -> Result<Value, CallError> {
-        let alias = alias_for(op.key());
+    async fn confirm_claim(&mut self, node: &Arc<str>, op: &Op, alias: String) -> Result<Value, CallError> {
         let names_alias = |response: &HttpResponse| {
             [response.header("location").unwrap_or_default(), &response.text()].iter().any(|text| text.contains(&alias))
         };
@@ -193,6 +232,7 @@ impl LinkClient {
     async fn change(&mut self, key: &str, node: &Arc<str>, op: &Op, link: Values) -> Result<Value, CallError> {
         let refusal = match self.write(key, node, op, link.clone()).await {
             Ok(_) => return Ok(op.value()),
+            Err(CallError::Refused(_)) if self.says_missing() => return Ok(Value::refused(Value::Nil)),
             Err(error) if self.is_refusal(&error, &MISSING_STATUSES) => error,
             Err(error) => return Err(error),
         };
@@ -201,6 +241,25 @@ impl LinkClient {
             Ok(None) => Ok(Value::refused(Value::Nil)),
             _ => Err(refusal),
         }
+    }
+
+    /// Returns the last response, if the plan takes a refusal at its word.
+    fn trusted_response(&self) -> Option<&HttpResponse> {
+        self.actions.last_attempt.as_ref().filter(|_| self.trusts_refusals)?.http_response()
+    }
+
+    /// Returns whether the last response says that an alias is taken. A listed text can also mean "try again".
+    fn says_taken(&self) -> bool {
+        let texts = self.config.claim.iter().flat_map(Action::all_steps).flat_map(|step| &step.refused.texts);
+        let texts: Vec<String> = texts.cloned().collect();
+        self.trusted_response().is_some_and(|response| {
+            let listed = find_listed(&[(ResponseClass::None, &texts, &[])], None, &[&response.text()]);
+            i64::from(response.status) == CONFLICT_STATUS && listed.is_none()
+        })
+    }
+
+    fn says_missing(&self) -> bool {
+        self.trusted_response().is_some_and(|response| self.shows_missing_link(response, false))
     }
 
     /// Returns whether the last request had no effect, and its response is expected or has one of `statuses`.
@@ -256,7 +315,7 @@ impl LinkClient {
     }
 
     fn shows_missing_link(&self, response: &HttpResponse, is_listed: bool) -> bool {
-        let listing = (ResponseClass::None, &self.none.texts[..], &self.none.statuses[..]);
+        let listing = (ResponseClass::None, &self.config.none.texts[..], &self.config.none.statuses[..]);
         let texts = [redirect_location(response).unwrap_or_default(), &response.text()];
         find_listed(&[listing], Some(response.status), &texts).is_some()
             || !is_listed && MISSING_STATUSES.contains(&response.status.into())
@@ -283,8 +342,9 @@ impl LinkClient {
             actions: ActionClient::new(self.state.clone(), self.net.clone()),
             state: self.state.clone(),
             net: self.net.clone(),
-            none: self.none.clone(),
+            config: self.config.clone(),
             keys_are_aliases: self.keys_are_aliases,
+            trusts_refusals: self.trusts_refusals,
             first_node: None,
         }
     }

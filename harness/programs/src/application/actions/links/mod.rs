@@ -5,6 +5,7 @@
 //! | This module | Chooses the workloads, and removes the operations that the service cannot perform. |
 //! | `definition` | Validates the requests. |
 //! | `client` | Translates operations into requests, and responses into outcomes. |
+//! | `whole_api` | Limits the `link-api` workload to the promises of the table. |
 //! | `urls` | Finds the code and the target of a link in the text of a response. |
 
 mod client;
@@ -12,6 +13,7 @@ mod definition;
 #[cfg(test)]
 mod tests;
 mod urls;
+pub(crate) mod whole_api;
 
 use std::collections::BTreeMap;
 use std::time::Duration;
@@ -20,6 +22,7 @@ use netsplit_core::config::application::links::Links;
 use netsplit_runtime::system::Offer;
 use netsplit_workloads::claim::CLAIM;
 use netsplit_workloads::lifecycle::LIFECYCLE;
+use netsplit_workloads::link_api::LINK_API;
 use netsplit_workloads::op::in_planned_order;
 use netsplit_workloads::retarget::{RETARGET, replace_updates_with_new_links};
 use netsplit_workloads::set::SET;
@@ -60,6 +63,7 @@ pub(crate) fn workloads(links: &Links) -> Vec<&'static Workload> {
         Some(if links.update.is_some() { &RETARGET } else { &RETARGET_WITHOUT_UPDATES }),
         links.claim.is_some().then_some(&CLAIM),
         Some(&SET),
+        Some(&LINK_API),
         links.delete.is_some().then_some(&SINGLE_LIFECYCLE),
     ];
     workloads.into_iter().flatten().collect()

@@ -39,7 +39,9 @@ fn a_request_that_cannot_perform_its_operation_is_rejected_on_its_line() {
 #[test]
 fn each_optional_request_enables_its_operation() {
     let operation_names = |request: &str| {
-        let workloads = parse(&format!("{CONFIG}\n{request}")).unwrap().workloads();
+        let mut workloads = parse(&format!("{CONFIG}\n{request}")).unwrap().workloads();
+        // The plan generator limits this workload to the operations of the others.
+        workloads.retain(|workload| workload.name != "link-api");
         let mut names: Vec<String> = workloads.into_iter().flat_map(generate).map(|op| op.f).collect();
         names.sort();
         names.dedup();

@@ -1,0 +1,80 @@
+//! The finding for a response that the specification of a service rules out.
+
+use super::context::format_value;
+use super::{Anomaly, Context, Finding, Title};
+use crate::specification::request_name;
+use crate::{Evidence, Operation, Value};
+
+/// The most requests that a description lists.
+const MAX_LISTED: usize = 6;
+
+#[derive(Debug)]
+struct WrongResponse {
+    /// The index and the description of each request. The last request got the wrong response.
+    requests: Vec<(u64, String)>,
+    states: Vec<String>,
+}
+
+/// Describes the response to the last of `operations`, which fits none of the `states` that the others can have left.
+pub(crate) fn wrong_response(operations: &[Operation<'_>], states: Vec<String>) -> Finding {
+    let culprit = operations.last().expect("an operation got the response");
+    let requests: Vec<_> = operations.iter().map(|operation| (operation.index(), describe(operation))).collect();
+
+    let evidence = Evidence {
+        anomaly: "wrong-response".to_owned(),
+        operations: operations.iter().map(Operation::index).collect(),
+        steps: requests.iter().map(|(index, text)| format!("#{index} {text}")).collect(),
+        culprit: Some(culprit.index()),
+        key: culprit.invocation.key.to_key_string(),
+        ..Evidence::default()
+    };
+    Finding::new(Box::new(WrongResponse { requests, states }), evidence)
+}
+
+/// Returns text such as `(claim "a") was acknowledged`.
+fn describe(operation: &Operation<'_>) -> String {
+    let name = match request_name(operation.f()) {
+        "write" | "put" => "update",
+        "clear" => "delete",
+        name => name,
+    };
+    let argument = &operation.invocation.value;
+    let response = operation.completion.map_or(&Value::Nil, |completion| &completion.value);
+
+    let result = match (name, response.as_refused()) {
+        ("create" | "claim", Some(Value::Nil)) => "was refused".to_owned(),
+        (_, Some(Value::Nil)) => "was refused because it found no link".to_owned(),
+        (_, Some(found)) => format!("was refused with {}", format_value(found)),
+        ("read" | "head", None) if response.is_nil() => "found no link".to_owned(),
+        _ if response == argument => "was acknowledged".to_owned(),
+        _ => format!("returned {}", format_value(response)),
+    };
+    if argument.is_nil() {
+        format!("({name}) {result}")
+    } else {
+        format!("({name} {}) {result}", format_value(argument))
+    }
+}
+
+impl Anomaly for WrongResponse {
+    fn title(&self, _: &Context<'_>) -> Title {
+        Title::new("Wrong response", "broke its specification while the cluster was quiet")
+    }
+
+    fn describe(&self, key: &str, context: &Context<'_>) -> String {
+        let listed = &self.requests[self.requests.len().saturating_sub(MAX_LISTED)..];
+        let sentences: Vec<String> =
+            listed.iter().map(|(index, text)| format!("{} {text}", context.format_op(*index))).collect();
+
+        let object =
+            if key.is_empty() { String::new() } else { format!(" for {}", context.format_object("link", key)) };
+        let objection = match self.states.as_slice() {
+            [state] => format!("although {state}"),
+            _ => "which no earlier write explains".to_owned(),
+        };
+        format!(
+            "The requests{object} were sent one at a time, with a wait of `settle_time` after each write. {}, {objection}",
+            sentences.join(". ")
+        )
+    }
+}

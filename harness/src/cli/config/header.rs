@@ -1,0 +1,75 @@
+//! Describes the runs of a command before they start. Two runs with the same header have the same plan.
+
+use std::ops::Range;
+
+use netsplit_report::formatting::format_list;
+use sha2::{Digest, Sha256};
+
+use super::PlanSource;
+use crate::cli::run::{format_scenario, format_size};
+use crate::plan::case::Case;
+use crate::plan::{Config, default_mix};
+
+impl PlanSource {
+    /// Returns a line such as `redis · register · partition+crash · seed 0`, and a line about the seed's choices.
+    pub(in crate::cli) fn header(&self, first_case: &Case, seeds: &Range<u64>) -> Vec<String> {
+        let is_single = seeds.end - seeds.start == 1;
+        let choices = self.choices_of_seed(first_case);
+        let is_varied = |flag: &str| !is_single && choices.iter().any(|(name, _)| *name == flag);
+
+        let system = first_case.system.name;
+        let sized_system = format!("{system}{}", format_size(first_case));
+        let mut parts = match (is_varied("--nodes"), is_varied("--workload"), is_varied("--nemesis")) {
+            (true, true, _) => vec![system.to_owned(), "size, workload and faults vary by seed".to_owned()],
+            (true, ..) => {
+                vec![system.to_owned(), format!("{} · size and faults vary by seed", first_case.plan.workload)]
+            }
+            (_, true, true) => vec![sized_system, "workload and faults vary by seed".to_owned()],
+            (_, true, _) => {
+                vec![sized_system, format!("workload varies by seed · {}", first_case.nemesis.replace(',', "+"))]
+            }
+            (.., true) => vec![sized_system, format!("{} · faults vary by seed", first_case.plan.workload)],
+            _ => vec![sized_system, format_scenario(first_case)],
+        };
+        if self.manual_schedule.is_some() {
+            let faults =
+                serde_json::to_vec(&(&first_case.schedule, &first_case.syncs_ms)).expect("a plan is plain data");
+            parts[1] = format!("{} {:.6x}", parts[1], Sha256::digest(faults));
+        }
+        parts.push(if is_single { format!("seed {}", seeds.start) } else { format!("seeds {seeds:?}") });
+
+        // In a range, each run of a real program prints its own load.
+        if is_single || first_case.cluster.is_none() {
+            let mut config =
+                Config { nodes: Config::default_nodes(&self.registry), ..self.config_for_seed(seeds.start) };
+            if is_varied("--duration") {
+                config.time_limit = Config::default().time_limit;
+            }
+            parts.extend(config.non_default_flags(&self.registry).strip_prefix(' ').map(str::to_owned));
+        }
+
+        let (names, flags): (Vec<_>, Vec<_>) =
+            choices.iter().map(|(name, value)| (format!("`{name}`"), format!("{name} {value}"))).unzip();
+        let note = if is_single {
+            format!("The seed chose these flags: `{}`", flags.join(" "))
+        } else {
+            format!("To hold the seed's choices fixed, use {}.", format_list(&names))
+        };
+        if choices.is_empty() { vec![parts.join(" · ")] } else { vec![parts.join(" · "), note] }
+    }
+
+    /// Returns each flag whose value depends on the seed, with its value in `case`.
+    fn choices_of_seed(&self, case: &Case) -> Vec<(&'static str, String)> {
+        let config = self.config_for_seed(case.seed);
+        let is_example = default_mix::example_duration(&self.registry, self.system.name, case.seed).is_some();
+        let has_varied_duration = is_example && self.nemesis.is_none() && self.time_limit.is_none();
+
+        let choices = [
+            (self.has_varied_workload(), "--workload", config.workload),
+            (self.nemesis.is_none(), "--nemesis", config.nemesis.replace(',', "+")),
+            (self.varied_nodes(case.seed).is_some(), "--nodes", config.nodes.to_string()),
+            (has_varied_duration, "--duration", format!("{}s", config.time_limit.as_secs())),
+        ];
+        choices.into_iter().filter(|(is_chosen, ..)| *is_chosen).map(|(_, flag, value)| (flag, value)).collect()
+    }
+}

@@ -1,0 +1,167 @@
+//! The `link-api` workload sends every request that a shortener offers for a link, to present, absent and deleted links.
+//!
+//! The main phase mixes the requests at random. The [quiet phase](crate::quiet) tries each request in each state.
+
+use std::sync::Arc;
+
+use futures::FutureExt;
+use netsplit_checker::models::link::LinkSpec;
+use netsplit_checker::specification::UNSUPPORTED;
+use netsplit_checker::{Linearizable, Value};
+use netsplit_runtime::clients::shortener::{LinkClient, UPSERTS, short_code};
+use netsplit_runtime::net::http::Client;
+use netsplit_runtime::system::Offer;
+use rand::Rng;
+use rand_chacha::ChaCha8Rng;
+
+use crate::op::{KeyRotation, generate_scripts, keys, read_all_keys};
+use crate::ping::u64_to_value;
+use crate::register::write_response_to_value;
+use crate::retarget::{WITHOUT_CLICK, initial_url};
+use crate::{Invocation, Op, Script, Workload, WorkloadShape, over_http, quiet, register};
+
+/// The `link-api` workload.
+pub const LINK_API: Workload = Workload {
+    name: "link-api",
+    about: "send every request that the shortener offers to present, absent and deleted links; checks each response",
+    needs: &[Offer::Links],
+    generate,
+    setup: |_| Vec::new(),
+    finale: read_all_keys,
+    client: |net, deadline| over_http(net, deadline, invoke),
+    checkers: |guarantee| guarantee.register_checkers(Linearizable::new(LinkSpec)),
+    pure: |op| op.f == "read" || quiet::is_read_only(op),
+};
+
+/// Each link gets few requests, so that many of them find it absent.
+const ROTATION: KeyRotation = KeyRotation { active_keys: 3, ops_per_key: 15 };
+
+/// The numbers of two initial URLs that have the same short code.
+const COLLIDING_LINKS: [usize; 2] = [54_605, 69_454];
+
+/// The number of links from the main phase that also get a quiet write.
+const USED_LINKS: usize = 12;
+
+/// The argument of a read that bypasses the caches.
+const WITHOUT_CACHE: &str = "no-cache";
+
+fn generate(rng: &mut ChaCha8Rng, shape: &WorkloadShape) -> Vec<Script> {
+    let mut op_count = 0;
+    generate_scripts(rng, shape, |rng| {
+        let url = format!("https://example.com/link/{}", ROTATION.next_key(rng, op_count));
+        op_count += 1;
+
+        let code = short_code(&url);
+        let new_url = format!("{url}/{op_count}");
+        match rng.random_range(0..100) {
+            0..20 => Op::on(&code, "read", &[]),
+            20..45 => Op::on(&code, "read", &[WITHOUT_CLICK]),
+            45..60 => Op::on(&code, "create", &[&url]),
+            60..68 => Op::on(&code, "claim", &[&new_url]),
+            68..85 => Op::on(&code, "write", &[&new_url]),
+            85..92 => Op::on(&code, "cas", &[&url, &new_url]),
+            _ => Op::on(&code, "delete", &[]),
+        }
+    })
+}
+
+/// Returns whether a system handles a request as the specification describes it.
+fn is_offered(op: &Op, offers: &[Offer]) -> bool {
+    match op.request() {
+        "claim" => offers.contains(&Offer::Claim),
+        "write" => offers.contains(&Offer::Retarget) && !offers.contains(&UPSERTS),
+        "cas" => offers.contains(&Offer::CompareAndSet),
+        "delete" => offers.contains(&Offer::Delete),
+        "clicks" => offers.contains(&Offer::Count),
+        _ => true,
+    }
+}
+
+/// Replaces the requests that a system does not offer with reads.
+pub fn restrict(scripts: &mut [Script], offers: &[Offer]) {
+    for planned in scripts.iter_mut().flatten().filter(|planned| !is_offered(&planned.op, offers)) {
+        planned.op = Op::on(planned.op.key(), "read", &[]);
+    }
+}
+
+/// Returns the quiet requests of each link.
+pub fn quiet_sequences(offers: &[Offer], scripts: &[Script]) -> Vec<Vec<Op>> {
+    const STATES: [&[&str]; 6] =
+        [&[], &["create"], &["claim"], &["create", "write"], &["create", "delete"], &["claim", "delete"]];
+    // New links come last in their round, because they can get the database ID of a deleted link.
+    const WRITES: [&str; 7] = ["write", "cas", "cas any", "delete", "claim again", "claim", "create"];
+
+    let mut sequences = Vec::new();
+    for last_write in WRITES {
+        for state in STATES {
+            let url = format!("https://example.com/quiet/{}", sequences.len());
+            let code = short_code(&url);
+            let mut writes: Vec<Op> = state.iter().map(|name| write(name, &code, &url, "1")).collect();
+            writes.push(write(last_write, &code, &url, "2"));
+            sequences.push(writes);
+        }
+    }
+    sequences.push(COLLIDING_LINKS.map(initial_url).map(|url| Op::on(&short_code(&url), "create", &[&url])).to_vec());
+
+    // These links have been through the faults, and may have conflicting versions.
+    let used_codes = keys(scripts);
+    for (code, name) in used_codes.iter().zip(["write", "delete", "claim"].iter().cycle()).take(USED_LINKS) {
+        sequences.push(vec![write(name, code, "https://example.com/quiet", "used")]);
+    }
+
+    for op in sequences.iter_mut().flatten().filter(|op| op.f == "write" && offers.contains(&UPSERTS)) {
+        "put".clone_into(&mut op.f);
+    }
+    sequences.retain(|writes| writes.iter().all(|op| is_offered(op, offers)));
+    sequences.into_iter().map(|writes| with_reads(writes, offers)).collect()
+}
+
+/// Returns a write to the link that `url` creates. The `step` makes its target unique.
+fn write(name: &str, code: &str, url: &str, step: &str) -> Op {
+    let new_url = format!("{url}/{step}");
+    match name {
+        "create" => Op::on(code, name, &[url]),
+        "claim again" => Op::on(code, "claim", &[&format!("{url}/1")]),
+        "cas" => Op::on(code, name, &[url, &new_url]),
+        "cas any" => Op::on(code, "cas", &["*", &new_url]),
+        "delete" => Op::on(code, name, &[]),
+        _ => Op::on(code, name, &[&new_url]),
+    }
+}
+
+/// Adds a read before each write, which can fill a cache, and every kind of read after the last write.
+fn with_reads(writes: Vec<Op>, offers: &[Offer]) -> Vec<Op> {
+    let code = writes[0].key().to_owned();
+    let read = |name| Op::on(&code, name, &[]);
+
+    let mut ops: Vec<Op> = writes.into_iter().flat_map(|write| [read("read"), write]).collect();
+    ops.extend([read("head"), read("read"), Op::on(&code, "read", &[WITHOUT_CACHE]), read("clicks")]);
+    ops.retain(|op| is_offered(op, offers));
+    ops
+}
+
+fn invoke<'a>(http: &'a mut Client, node: &'a Arc<str>, op: &'a Op) -> Invocation<'a> {
+    let to_value = |target: Option<String>| target.map_or(Value::Nil, Value::text);
+    async move {
+        let mut client = LinkClient::new(http);
+        match (op.request(), op.arg(0)) {
+            ("create", url) => Ok(write_response_to_value(client.create_checked(node, None, url).await?, op)),
+            ("claim", url) => Ok(write_response_to_value(client.create_checked(node, Some(op.key()), url).await?, op)),
+            ("cas", expected) => {
+                // The other workloads send a single URL. No link has the first URL of this list.
+                let list = format!(r#""https://example.com/a,b", "{expected}""#);
+                let condition = if expected == "*" { expected.to_owned() } else { list };
+                Ok(write_response_to_value(client.retarget_if_match(node, op.key(), condition, op.arg(1)).await?, op))
+            }
+            ("clicks", _) => u64_to_value(client.redirect_count(node, op.key()).await?),
+            ("head", _) => Ok(client.try_look(node, op.key()).await?.map_or(UNSUPPORTED.into(), to_value)),
+            ("read", WITHOUT_CACHE) => client.follow_fresh(node, op.key()).await.map(to_value),
+            ("read", WITHOUT_CLICK) => match client.try_look(node, op.key()).await? {
+                Ok(target) => Ok(to_value(target)),
+                Err(_unsupported) => client.follow(node, op.key()).await.map(to_value),
+            },
+            _ => register::invoke(http, node, op).await,
+        }
+    }
+    .boxed_local()
+}
