@@ -15,7 +15,7 @@ struct WrongResponse {
     states: Vec<String>,
 }
 
-/// Describes the response to the last of `operations`, which fits none of the `states` that the others can have left.
+/// Describes the response to the last of `operations`, which fits none of the `states` that the earlier ones can leave.
 pub(crate) fn wrong_response(operations: &[Operation<'_>], states: Vec<String>) -> Finding {
     let culprit = operations.last().expect("an operation got the response");
     let requests: Vec<_> = operations.iter().map(|operation| (operation.index(), describe(operation))).collect();

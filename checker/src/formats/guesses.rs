@@ -48,7 +48,7 @@ impl Guesses {
         self.unchecked_op.get_or_insert_with(|| op_name.to_owned());
     }
 
-    /// Records that `result` is left out of the history, unless it says nothing new.
+    /// Records that `result` is omitted from the history, unless it adds no information.
     pub(super) fn record_dropped_result(&mut self, op_name: &str, argument: &Value, result: &Value) {
         let is_empty = matches!(result, Value::Nil | Value::Bool(_) | Value::Int(0)) || result.as_text() == Some("");
         if !is_empty && result != argument {

@@ -55,7 +55,7 @@ impl<S: Specification<Model: 'static>> Linearizable<S> {
 
         let states = BASE_STEPS + STEPS_PER_CALL * calls.len() as u64;
         let budget = Budget::start(Limits { states, bytes: MAX_BYTES, time: Duration::MAX });
-        match self.ask_porcupine(object, &calls, &budget) {
+        match self.run_on_object(object, &calls, &budget) {
             Ok(is_linearizable) if is_linearizable == is_accepted => CrossCheck::Agrees,
             Ok(_) => CrossCheck::Disagrees,
             Err(_) => CrossCheck::ReachedBound,

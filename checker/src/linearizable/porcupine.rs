@@ -210,7 +210,7 @@ pub(crate) fn run_porcupine<M: Model + 'static>(initial: &M, calls: &Calls<M>, b
 
 impl<S: Specification<Model: 'static>> Linearizable<S> {
     /// Like [`run_porcupine`], but with the link shortener's specification if that describes the object.
-    pub(super) fn ask_porcupine(
+    pub(super) fn run_on_object(
         &self,
         object: &ObjectHistory<'_>,
         calls: &Calls<S::Model>,
@@ -230,7 +230,7 @@ impl<S: Specification<Model: 'static>> Linearizable<S> {
     ) -> Result<ObjectResult, Undecodable> {
         let calls = call::decode_calls(&self.specification, object_history)?;
         let is_nonvacuous = self.is_nonvacuous(&calls);
-        let verdict = match self.ask_porcupine(object_history, &calls, budget) {
+        let verdict = match self.run_on_object(object_history, &calls, budget) {
             Ok(true) => Verdict::VALID,
             Err(cause) => Verdict::Unknown(cause),
             Ok(false) => {

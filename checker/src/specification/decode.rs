@@ -1,6 +1,6 @@
 //! Translates the operations of a history for the specifications.
 //!
-//! An operation can have several *readings*, and it is correct if one of them is. This tolerates a service that promises
+//! An operation can have several *readings*, and it is correct if one of them is. This tolerates a service that guarantees
 //! less than the example API.
 
 use super::ping_pong::Exchange;

@@ -36,7 +36,7 @@ pub fn request_name(name: &str) -> &str {
     name.strip_prefix(QUIET_PREFIX).unwrap_or(name)
 }
 
-/// Stands in for the trait of porcupine-rs, so that the feature does not change a verdict.
+/// Replaces the trait of porcupine-rs, so that the feature does not change a verdict.
 #[cfg(not(feature = "porcupine"))]
 trait Model {
     type State: Clone + Eq;

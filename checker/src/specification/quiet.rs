@@ -130,7 +130,7 @@ fn check_links(history: &History, operations: &[Operation<'_>]) -> Vec<Finding> 
 fn settled_links(operations: &[Operation<'_>], had_skew: bool) -> Vec<Link> {
     let earlier: Vec<_> = operations.iter().filter(|operation| !is_quiet(operation.f())).collect();
     if earlier.is_empty() {
-        // A service that is not asked for its clicks may not count them.
+        // Without a request for the clicks, the service may not count them.
         let has_clicks = operations.iter().any(|operation| request_name(operation.f()) == "clicks");
         return vec![if has_clicks { Shortener::init() } else { Link { target: None, clicks: None } }];
     }

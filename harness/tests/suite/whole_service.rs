@@ -1,4 +1,4 @@
-//! Tests that runs cover the whole API, and test what they say.
+//! Tests that runs cover the whole API, and match their headers.
 
 use std::collections::BTreeSet;
 use std::fs;

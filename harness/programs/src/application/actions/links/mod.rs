@@ -5,7 +5,7 @@
 //! | This module | Chooses the workloads, and removes the operations that the service cannot perform. |
 //! | `definition` | Validates the requests. |
 //! | `client` | Translates operations into requests, and responses into outcomes. |
-//! | `whole_api` | Limits the `link-api` workload to the promises of the table. |
+//! | `whole_api` | Limits the `link-api` workload to the guarantees of the table. |
 //! | `urls` | Finds the code and the target of a link in the text of a response. |
 
 mod client;

@@ -40,7 +40,7 @@ fn a_request_that_cannot_perform_its_operation_is_rejected_on_its_line() {
 fn each_optional_request_enables_its_operation() {
     let operation_names = |request: &str| {
         let mut workloads = parse(&format!("{CONFIG}\n{request}")).unwrap().workloads();
-        // The plan generator limits this workload to the operations of the others.
+        // The plan generator limits this workload to the operations of the other workloads.
         workloads.retain(|workload| workload.name != "link-api");
         let mut names: Vec<String> = workloads.into_iter().flat_map(generate).map(|op| op.f).collect();
         names.sort();

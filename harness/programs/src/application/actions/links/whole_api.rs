@@ -1,4 +1,4 @@
-//! Limits the `link-api` workload to the behavior that a `[links]` table promises.
+//! Limits the `link-api` workload to the behavior that a `[links]` table guarantees.
 //!
 //! A service may acknowledge a write to a link that does not exist, keep a deleted alias reserved, or give the ID of a
 //! deleted link to a new one. Only the quiet phase can tell these cases from a bug, so only it sends such requests.
