@@ -115,7 +115,7 @@ fn a_refusal_is_checked_unless_the_request_never_finds_a_link() {
 }
 
 #[test]
-fn the_quiet_phase_demands_only_what_the_config_promises() {
+fn the_quiet_phase_checks_only_the_guarantees_of_the_config() {
     let eventual = format!("promises = 'eventual'\n{LINKS}");
     let strict = eventual.replace("put = '/{id}'", "refused = 404, put = '/{id}'");
     for (habits, config, code) in
