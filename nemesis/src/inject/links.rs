@@ -1,12 +1,27 @@
 //! Applies network faults to the links of turmoil's network.
 
 use std::collections::BTreeMap;
+use std::net::IpAddr;
 use std::time::Duration;
 
 use turmoil::Sim;
 
 use super::state::{FaultState, PartitionState};
 use crate::CutKind;
+
+/// A link whose base latency changes in every tick. Its names are resolved once, because that costs more than the change.
+#[doc(hidden)]
+pub struct VaryingLink {
+    key: (String, String),
+    addresses: [IpAddr; 2],
+}
+
+impl VaryingLink {
+    /// Looks up the link between two hosts of `sim`.
+    pub fn new(sim: &Sim<'_>, host_a: &str, host_b: &str) -> VaryingLink {
+        VaryingLink { key: link_key(host_a, host_b), addresses: [sim.lookup(host_a), sim.lookup(host_b)] }
+    }
+}
 
 /// The most recently applied state of each link.
 pub(super) struct Links {
@@ -45,9 +60,13 @@ impl Links {
     }
 
     /// Replaces the base latency of a link, for the messages that are sent from now on.
-    pub(super) fn set_base_latency(&mut self, sim: &Sim<'_>, host_a: &str, host_b: &str, latency_ms: u64) {
-        self.base_latencies_ms.insert(link_key(host_a, host_b), latency_ms);
-        self.restore_delivery(sim, host_a, host_b);
+    pub(super) fn set_base_latency(&mut self, sim: &Sim<'_>, link: &VaryingLink, latency_ms: u64) {
+        if let Some(base_ms) = self.base_latencies_ms.get_mut(&link.key) {
+            *base_ms = latency_ms;
+        }
+
+        let delay_ms = self.extra_delays_ms.get(&link.key).copied().unwrap_or_default();
+        sim.set_link_latency(link.addresses[0], link.addresses[1], Duration::from_millis(latency_ms + delay_ms));
     }
 
     /// Prevents delivery of everything sent between `host_a` and `host_b` until [`Links::restore_delivery`] is called.

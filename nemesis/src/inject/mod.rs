@@ -20,6 +20,8 @@ use crate::class::FaultClass;
 use crate::{Cluster, Fault, Step, Target, program_fault};
 pub use impact::{FaultImpact, FaultImpacts};
 use links::Links;
+#[doc(hidden)]
+pub use links::VaryingLink;
 pub use machines::{Machine, Machines, ProgramFaultEvent, ThreadControl};
 #[doc(hidden)]
 pub use programs::OVERRUN_LABEL;
@@ -56,8 +58,8 @@ impl<M: Machines> Injector<M> {
 
     /// Replaces the base latency of a link. The extra latency of the active faults still applies.
     #[doc(hidden)]
-    pub fn set_base_latency(&mut self, sim: &Sim<'_>, host_a: &str, host_b: &str, latency_ms: u64) {
-        self.links.set_base_latency(sim, host_a, host_b, latency_ms);
+    pub fn set_base_latency(&mut self, sim: &Sim<'_>, link: &VaryingLink, latency_ms: u64) {
+        self.links.set_base_latency(sim, link, latency_ms);
     }
 
     /// Returns `true` if the trigger of a `mid_sync` step is met: either a target host is in the middle of a sync, or

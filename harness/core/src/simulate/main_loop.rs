@@ -5,7 +5,7 @@ use std::sync::atomic::{AtomicBool, Ordering};
 use std::time::Duration;
 
 use netsplit_nemesis::Fault;
-use netsplit_nemesis::inject::{Injector, Machines};
+use netsplit_nemesis::inject::{Injector, Machines, VaryingLink};
 use netsplit_runtime::node::process::Process;
 use netsplit_runtime::node::rng::labeled_rng;
 use rand::seq::IndexedRandom;
@@ -51,7 +51,8 @@ pub(super) fn run_main_loop<D: Driver>(
     let plan = &state.case.plan;
     let mut fault_queue = FaultQueue::new(&plan.schedule, plan.length_ms, plan.faults_end_ms());
     let mut nodes_to_kill = plan.dead.iter();
-    let varying_links = plan.varying_links();
+    let resolve_link = |((a, b), choices_ms)| (VaryingLink::new(sim, a, b), choices_ms);
+    let varying_links: Vec<(VaryingLink, Vec<u64>)> = plan.varying_links().into_iter().map(resolve_link).collect();
     let mut latency_rng = labeled_rng(plan.seed, "varying latencies");
     let latest_end_ms = plan.latest_end_ms();
 
@@ -80,9 +81,9 @@ pub(super) fn run_main_loop<D: Driver>(
             }
         }
 
-        for ((a, b), choices_ms) in &varying_links {
+        for (link, choices_ms) in &varying_links {
             let latency_ms = choices_ms.choose(&mut latency_rng).expect("a link has a latency");
-            injector.set_base_latency(sim, a, b, *latency_ms);
+            injector.set_base_latency(sim, link, *latency_ms);
         }
 
         Process::enforce_pauses(Duration::from_millis(plan.tick_ms), || max_pause_duration(plan, now_ms))?;
