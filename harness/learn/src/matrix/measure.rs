@@ -1,11 +1,10 @@
 //! Extracts the measurements that one run contributes to the comparison, so that the run's recording can be dropped.
 
-use std::collections::{BTreeMap, BTreeSet};
 use std::time::Duration;
 
 use netsplit_checker::linearizable::Limits;
 use netsplit_checker::registers::hierarchy::ModelVerdicts;
-use netsplit_checker::{Actor, History, Operation, Outcome, Value, Verdict};
+use netsplit_checker::{History, Value, Verdict};
 use netsplit_runtime::system::Level;
 
 use super::model_results::{ModelResult, ModelStatus};
@@ -77,42 +76,8 @@ fn check_models(plan: &Plan, history: &History) -> Vec<ModelResult> {
     if !super::REGISTER_WORKLOADS.contains(&plan.workload.as_str()) {
         return Vec::new();
     }
-    let hierarchy = ModelVerdicts::from_history(&with_writes_for_creations(history), &Value::Nil, &SEARCH_LIMITS);
+    let hierarchy = ModelVerdicts::from_history(history, &Value::Nil, &SEARCH_LIMITS);
     hierarchy.rungs.iter().map(|level| (level.model.clone(), ModelStatus::from_verdict(&level.verdict))).collect()
-}
-
-/// Rewrites each link's `create` operations as a single `write`, because the whole-history models support only reads
-/// and writes.
-///
-/// Before the main phase, each link is created with a unique URL, and the request is retried until it is acknowledged.
-/// No other client creates links. Repeating a `create` with the same URL changes nothing, so the attempts amount to one
-/// write. The first acknowledged attempt is used, or else the first attempt with an unknown outcome.
-fn with_writes_for_creations(history: &History) -> History {
-    let creations: Vec<Operation<'_>> = history.operations().unwrap_or_default();
-    let creations = || creations.iter().filter(|operation| operation.f() == "create");
-    let mut creation_by_key: BTreeMap<&Value, &Operation<'_>> = BTreeMap::new();
-    let acknowledged_creations = creations().filter(|operation| matches!(operation.outcome(), Outcome::Ok(_)));
-    for operation in acknowledged_creations.chain(creations().filter(|operation| operation.outcome() == Outcome::Info))
-    {
-        creation_by_key.entry(&operation.invocation.key).or_insert(operation);
-    }
-    let retained_indices: BTreeSet<usize> = creation_by_key
-        .values()
-        .flat_map(|creation| [Some(creation.invoked_at), creation.completed_at])
-        .flatten()
-        .collect();
-    let events = history.events.iter().enumerate();
-    let events = events.filter(|(index, event)| {
-        matches!(event.process, Actor::Process(_)) && (&*event.f != "create" || retained_indices.contains(index))
-    });
-    let events = events.map(|(_, event)| {
-        let mut event = event.clone();
-        if &*event.f == "create" {
-            event.f = "write".into();
-        }
-        event
-    });
-    History { events: events.collect() }
 }
 
 #[cfg(test)]
