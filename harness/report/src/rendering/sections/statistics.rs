@@ -6,6 +6,7 @@ use netsplit_checker::objects::auction;
 use netsplit_checker::objects::set_full::{Counts, SetFull};
 
 use crate::facts::context::ReportContext;
+use crate::judge::availability::MainPhase;
 use crate::judge::total_operations;
 use crate::rendering::document::{Block, Tile};
 use crate::rendering::table::captioned::{AttributedRow, CaptionedTable};
@@ -20,7 +21,7 @@ const SUMMARY_HEADINGS: [&str; 10] =
 /// Returns the content of the statistics section.
 pub(crate) fn blocks(context: &ReportContext<'_>) -> Vec<Block> {
     let stats = &context.results.stats;
-    let mut blocks = vec![Block::Tiles(operation_tiles(&stats.overall))];
+    let mut blocks = vec![Block::Tiles(operation_tiles(context))];
     if let Some(counts) = element_counts(context) {
         blocks.push(Block::Text(format!(
             "Clients tried to add {} ({} acknowledged):",
@@ -67,14 +68,15 @@ fn count_tile(name: &str, count: u64) -> Tile {
     Tile { name: name.to_owned(), value: count.to_string(), is_violation: false }
 }
 
-fn operation_tiles(summary: &Summary) -> Vec<Tile> {
-    let success_rate = formatting::format_percent(summary.availability_permille);
+fn operation_tiles(context: &ReportContext<'_>) -> Vec<Tile> {
+    let summary = &context.results.stats.overall;
+    let percent = MainPhase::new(context.case, &context.recording.history).success_percent();
     vec![
         count_tile("attempted", total_operations(summary)),
         count_tile("acknowledged", summary.ok),
         count_tile("failed", summary.fail),
         count_tile("indeterminate", summary.info),
-        Tile { name: "success rate".to_owned(), value: success_rate, is_violation: false },
+        Tile { name: "succeeded in the main phase".to_owned(), value: format!("{percent}%"), is_violation: false },
     ]
 }
 
