@@ -1,11 +1,11 @@
 //! Detects the requests of a `[links]` table that do not fit the service. The client's errors name the fix.
 
 use std::collections::BTreeMap;
-use std::time::Duration;
 
 use netsplit_checker::data::is_acknowledged;
 use netsplit_checker::specification::is_quiet;
 use netsplit_checker::{Event, Operation, Outcome, Value};
+use netsplit_core::judge::availability::find_missing_links;
 use netsplit_core::plan::case::Case;
 use netsplit_core::recording::Recording;
 use netsplit_core::recording::error_kinds::ErrorKind;
@@ -50,7 +50,7 @@ pub(super) fn find_mistake(
 
     early_response
         .or_else(final_response)
-        .or_else(|| find_missing_link(case, operations))
+        .or_else(|| find_missing_links(case, operations))
         .or_else(|| find_unresolved_links(operations, disturbances))
         .or_else(|| find_misdirected_request(operations))
 }
@@ -98,23 +98,5 @@ fn find_unresolved_links(operations: &[Operation<'_>], disturbances: &Disturbanc
         "`links.resolve` found none of the links that were created. Check the URL of `links.resolve`, and that \
          `capture.code` selects the code of the short URL"
             .to_owned()
-    })
-}
-
-/// Describes the first link that the setup did not create. The clients skip all operations on such a link.
-fn find_missing_link(case: &Case, operations: &[Operation<'_>]) -> Option<String> {
-    let start = Duration::from_millis(case.start_ms);
-    let setup: Vec<&Operation<'_>> = operations.iter().filter(|operation| operation.invocation.time < start).collect();
-
-    let is_created = |key| setup.iter().any(|create| create.invocation.key == key && is_acknowledged(create));
-    let missing_count = case.setup.iter().filter(|op| !is_created(op.key_value())).count();
-    if missing_count == 0 {
-        return None;
-    }
-
-    let problem = format!("`links.create` did not create {missing_count} of {} links", case.setup.len());
-    Some(match setup.iter().rev().find_map(|create| create.completion?.error.as_deref()) {
-        Some(error) => format!("{problem}. The last error was: {}", sanitize(error.trim_end(), MAX_ERROR_CHARS)),
-        None => format!("{problem} in time. Set a longer `startup_timeout`"),
     })
 }

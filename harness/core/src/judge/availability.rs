@@ -8,7 +8,7 @@ use std::time::Duration;
 
 use netsplit_checker::data::is_acknowledged;
 use netsplit_checker::specification::is_quiet;
-use netsplit_checker::{Evidence, History, Operation, Outcome, Verdict};
+use netsplit_checker::{Evidence, History, Operation, Outcome, Value, Verdict};
 use netsplit_runtime::system::Offer;
 
 use super::{CheckerResult, durability, unanswered};
@@ -29,6 +29,9 @@ const MIN_SUCCESS_PERCENT: usize = 10;
 /// The minimum percentage of reads that must succeed in a fault-free run. Writes and transactions have no such bound,
 /// because conflicts and quotas can reject most of them.
 const MIN_FAULT_FREE_READ_PERCENT: usize = 50;
+
+/// The error of a `[links]` request quotes the response and names the fix.
+const MAX_SETUP_ERROR_CHARS: usize = 700;
 
 /// The operations of a run's main phase.
 pub struct MainPhase<'h> {
@@ -179,13 +182,27 @@ pub(super) fn find_unfinished_setup(case: &Case, history: &History) -> Option<St
     if is_disturbed || case.format < DURABILITY_FORMAT || !case.workload.needs.contains(&Offer::Links) {
         return None;
     }
+    find_missing_links(case, &history.operations().ok()?)
+}
 
-    let mut setup = history.operations().ok()?;
-    setup.retain(|operation| operation.invocation.time < Duration::from_millis(case.start_ms));
-    let created = setup.iter().filter(|create| create.completion.is_some_and(is_success)).count();
-    let planned = case.setup.len();
-    (created < planned)
-        .then(|| format!("the setup created only {created} of {planned} links{}", describe_first_error(setup.iter())))
+/// Describes the links that the setup did not create.
+pub fn find_missing_links(case: &Case, operations: &[Operation<'_>]) -> Option<String> {
+    let start = Duration::from_millis(case.start_ms);
+    let setup = || operations.iter().filter(|operation| operation.invocation.time < start);
+
+    let acknowledged = setup().filter(|create| is_acknowledged(create));
+    let created: BTreeSet<&Value> = acknowledged.map(|create| &create.invocation.key).collect();
+    let missing_count = case.setup.iter().filter(|op| !created.contains(&op.key_value())).count();
+    if missing_count == 0 {
+        return None;
+    }
+
+    let problem = format!("the setup did not create {missing_count} of {} links", case.setup.len());
+    Some(match setup().rev().find_map(|create| create.completion?.error.as_deref()) {
+        Some(error) => format!("{problem}. The last error was: {}", sanitize(error.trim_end(), MAX_SETUP_ERROR_CHARS)),
+        None if case.cluster.is_some() => format!("{problem} in time. Set a longer `startup_timeout`"),
+        None => format!("{problem} in time"),
+    })
 }
 
 fn describe_first_error<'o>(mut operations: impl Iterator<Item = &'o Operation<'o>>) -> String {
@@ -209,7 +226,7 @@ fn describe_low_success_rate(noun: &str, operations: &[&Operation<'_>], min_perc
 
 #[cfg(test)]
 mod tests {
-    use netsplit_checker::{Actor, Event, Kind, Value};
+    use netsplit_checker::{Actor, Event, Kind};
 
     use super::*;
     use crate::pipeline::Trial;
