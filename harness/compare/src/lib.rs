@@ -2,25 +2,37 @@
 //!
 //! This crate is internal. It implements `netsplit compare`.
 //!
-//! | Module | Purpose |
+//! ```text
+//! design × situation ─▶ run ─▶ figures ─▶ table ─▶ screen, page, CSV, requirements
+//! ```
+//!
+//! Each stage uses only the stages above it.
+//!
+//! | Stage | Purpose |
 //! |---|---|
-//! | [`measure`] | Plans the runs of a comparison, and defines every metric. |
-//! | `terms`, `costs`, `cell` | Put the facts about a design into words, for both the tables and the decisions. |
-//! | [`side_by_side`] | Presents the measurements as the table and the page of `netsplit compare`. |
+//! | [`statistics`] | Computes shares, percentiles and their confidence intervals. |
+//! | [`inputs`] | Describes the designs, the deployment, the workload and the situations. |
+//! | [`plans`] | Generates the plan of one run. |
+//! | [`metrics`] | Measures one run. |
+//! | [`table`] | Combines the runs of one design into its table of situations. |
+//! | [`experiment`] | Lists the runs of one design, executes them, and adds samples. |
+//! | [`wording`] | Puts the figures into words. |
 //! | [`study`] | Reads a study file, decides which designs meet its requirements, and compares with a baseline. |
-//! | [`bugs`] | Lists the buggy variants, with the workload and the faults that expose each bug. |
+//! | [`side_by_side`] | Renders the screen, the page and the CSV files. |
+//!
+//! [`bugs`] lists the buggy variants, with the workload and the faults that expose each bug.
 
 pub mod bugs;
-pub mod cell;
 mod compat;
-mod costs;
-pub mod measure;
+pub mod experiment;
+pub mod inputs;
+pub mod metrics;
+pub mod plans;
 pub mod side_by_side;
+pub mod statistics;
 pub mod study;
-mod terms;
+pub mod table;
+pub mod wording;
 
-#[doc(hidden)]
-pub use compat::compare;
-
-use netsplit_core::{judge, pipeline, plan, recording, registry, rerun_command, shrink, simulate};
+use netsplit_core::{judge, pipeline, plan, registry, shrink, simulate};
 use netsplit_report as report;

@@ -3,11 +3,13 @@
 
 use std::time::Duration;
 
-use crate::measure::metrics::outage::{self, Downtime, RESOLUTION};
-use crate::measure::metrics::served_at;
-use crate::measure::scenario::{Run, Scenario, keep_only_writes, write_only_rate, write_only_workload};
-use crate::measure::statistics::percentile;
-use crate::measure::{ComparedSystem, Settings};
+use netsplit_compare::metrics::served_at;
+use netsplit_compare::metrics::stream::{Downtime, RESOLUTION};
+use netsplit_compare::plans::requests::{DEFAULT_RATE, replace_compare_and_sets};
+use netsplit_compare::plans::situations::{fallible_hosts, power_loss, set_faults};
+use netsplit_compare::statistics::percentile;
+use netsplit_workloads::set::SET;
+
 use crate::plan::case::Case;
 use crate::plan::{Config, LinkLatency};
 use crate::registry::Registry;
@@ -22,14 +24,14 @@ pub(crate) const METHOD_DESCRIPTION: &str = "Hosts counts every host in the run,
 /// The column headings for [`measure_cells`].
 pub(crate) const HEADINGS: [&str; 3] = ["Hosts", "Write downtime on node failure", "WAN write latency"];
 
-/// The unmeasured period at the start of the run that measures latency.
+/// The period at the start of a run that is not measured.
 const WARM_UP: Duration = Duration::from_secs(3);
 
 /// How long the failed host stays powered off.
-const POWER_OFF_DURATION: Duration = Duration::from_secs(15);
+const POWER_OFF_MS: u64 = 15_000;
 
 /// The one-way latency of a WAN link.
-pub(crate) const WAN_LATENCY: LinkLatency = LinkLatency { least_ms: 40, most_ms: 40 };
+const WAN_LATENCY: LinkLatency = LinkLatency { least_ms: 40, most_ms: 40 };
 
 /// The value of the `outage` column for a downtime that is too short to measure.
 const STORED_BRIEF: &str = "under 0.5 s";
@@ -38,10 +40,12 @@ const STORED_UNTIL_RESTART: &str = "all 15 s";
 
 /// Formats the longest time without an acknowledged write for the `outage` column.
 fn store_downtime(longest_gap: Duration) -> String {
-    match Downtime::from_gap(longest_gap, POWER_OFF_DURATION) {
-        Downtime::UntilRestart => STORED_UNTIL_RESTART.to_owned(),
-        _ if longest_gap < RESOLUTION => STORED_BRIEF.to_owned(),
-        downtime => downtime.label(),
+    if longest_gap + RESOLUTION > Duration::from_millis(POWER_OFF_MS) {
+        STORED_UNTIL_RESTART.to_owned()
+    } else if longest_gap < RESOLUTION {
+        STORED_BRIEF.to_owned()
+    } else {
+        Downtime::Recovered(longest_gap).label()
     }
 }
 
@@ -60,23 +64,11 @@ pub(crate) fn measure_cells(system: &str, registry: &Registry) -> [String; 3] {
 }
 
 fn measure(system: &str, registry: &Registry) -> Option<[Option<String>; 3]> {
-    let server =
-        ComparedSystem { label: system.to_owned(), system: registry.system(system).ok()?, registry: registry.clone() };
-    let latency = LinkLatency::default();
-    let settings = Settings { duration: 2 * POWER_OFF_DURATION, latency, ..Settings::default() };
-    let workload = write_only_workload(&server);
-    let run_of = |scenario| Run::new(scenario, workload, 0, 0);
-    let wan_config = Config {
-        latency: WAN_LATENCY,
-        time_limit: 2 * WARM_UP,
-        rate: write_only_rate(workload),
-        ..run_of(Scenario::NoFaults).config(&server, &settings)
-    };
-    let mut wan_case = Case::generate(0, &wan_config, registry).ok()?;
-    keep_only_writes(&mut wan_case);
-    let failures = Scenario::fallible_hosts(&wan_case).into_iter().map(|host| Scenario::WriteOutage { host });
+    let wan_case = plan_writes(system, registry, WAN_LATENCY, WARM_UP)?;
+    let local_case = plan_writes(system, registry, LinkLatency::default(), Duration::from_millis(POWER_OFF_MS))?;
+
     let gaps: Option<Vec<Duration>> =
-        failures.map(|failure| longest_gap(&run_of(failure).plan(&server, &settings).ok()?)).collect();
+        fallible_hosts(&local_case).iter().map(|host| longest_gap(&local_case, host)).collect();
     Some([
         Some(wan_case.cluster().hosts().len().to_string()),
         gaps.into_iter().flatten().max().map(store_downtime),
@@ -84,10 +76,53 @@ fn measure(system: &str, registry: &Registry) -> Option<[Option<String>; 3]> {
     ])
 }
 
-fn longest_gap(case: &Case) -> Option<Duration> {
-    let history = simulate::run(case).ok()?.history;
-    let failure = Duration::from_millis(case.schedule[0].at_ms)..Duration::from_millis(case.length_ms);
-    Some(outage::measure(&history.operations().ok()?, &failure)?.longest_gap)
+/// Plans a run without faults and without reads. A workload without writes keeps its requests.
+fn plan_writes(system: &str, registry: &Registry, latency: LinkLatency, measured_time: Duration) -> Option<Case> {
+    let system = registry.system(system).ok()?;
+    let has_set = registry.workload(SET.name).is_ok_and(|workload| registry.check_supported(workload, system).is_ok());
+    let config = Config {
+        system: system.name.to_owned(),
+        workload: if has_set { SET.name } else { registry.first_supported_workload(system)?.name }.to_owned(),
+        nemesis: netsplit_nemesis::NONE.name.to_owned(),
+        nodes: Config::default_nodes(registry),
+        time_limit: WARM_UP + measured_time,
+        // Half of the requests of another workload are reads.
+        rate: if has_set { DEFAULT_RATE } else { 2 * DEFAULT_RATE },
+        latency,
+        ..Config::default()
+    };
+
+    let mut case = Case::generate(0, &config, registry).ok()?;
+    let Case { plan, workload, .. } = &mut case;
+    plan.finale.clear();
+    plan.quiet_ms = 0;
+    if !plan.scripts.iter().flatten().all(|request| (workload.pure)(&request.op)) {
+        plan.scripts.iter_mut().for_each(|script| script.retain(|request| !(workload.pure)(&request.op)));
+    }
+    Some(case)
+}
+
+/// Returns the longest time without an acknowledged write while `host` is off, or `None` if no write succeeded before.
+fn longest_gap(case: &Case, host: &String) -> Option<Duration> {
+    let mut case = case.clone();
+    let at_ms = case.length_ms - case.start_ms - POWER_OFF_MS;
+    set_faults(&mut case, vec![power_loss(std::slice::from_ref(host))], at_ms, POWER_OFF_MS);
+    replace_compare_and_sets(&mut case);
+
+    let other_nodes = case.plan.finale_nodes.iter().filter(|node| *node != host).cycle();
+    for (request, node) in
+        case.plan.scripts.iter_mut().flatten().filter(|request| request.node == *host).zip(other_nodes)
+    {
+        request.node.clone_from(node);
+    }
+
+    let [start, end] = [case.length_ms - POWER_OFF_MS, case.length_ms].map(Duration::from_millis);
+    let history = simulate::run(&Case::from_plan(case.plan, &case.registry).ok()?).ok()?.history;
+    let writes = history.operations().ok()?;
+    let mut times: Vec<Duration> =
+        writes.iter().filter_map(served_at).map(|time| time.clamp(start, end)).chain([end]).collect();
+    times.sort_unstable();
+    times.windows(2).map(|pair| pair[1].saturating_sub(pair[0])).max().filter(|_| times[0] == start)
 }
 
 fn median_latency(case: &Case) -> Option<Duration> {

@@ -1,6 +1,6 @@
 //! The interactive lessons, the playground and the pages in `results/`.
 //!
-//! This crate is internal. Its figures come from [`netsplit_compare::measure`].
+//! This crate is internal. Its figures come from [`netsplit_compare`].
 //!
 //! | Module | Purpose |
 //! |---|---|
@@ -21,7 +21,6 @@ pub mod playground;
 pub mod servers;
 pub mod speed;
 
-use netsplit_compare::{cell, measure, side_by_side};
 use netsplit_core::{capsule, date, judge, pipeline, plan, recording, registry, rerun_command, shrink, simulate};
 // The tests of the servers page need the built-in servers.
 #[cfg(test)]

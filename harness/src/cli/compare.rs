@@ -25,12 +25,14 @@ use crate::rerun_command::Launcher;
 use crate::untrusted::shell_quote;
 use latency::Latency;
 use netsplit_campaign::jobs::{Jobs, JobsError};
-use netsplit_compare::measure::example::dir_name;
-use netsplit_compare::measure::{Experiment, MeasureError, NamedSituation, Profile, Regions, Scorecard, Settings};
+use netsplit_compare::experiment::example::dir_name;
+use netsplit_compare::experiment::{Experiment, MeasureError};
+use netsplit_compare::inputs::{NamedSituation, Regions, Settings};
 use netsplit_compare::side_by_side::{self, Conclusions, ListedAnomaly};
 use netsplit_compare::study::{
     self, Baseline, Change, Changes, Decision, Direction, Investigation, MAX_SEEDS, METRICS_FILE, Status, Study,
 };
+use netsplit_compare::table::{Profile, Scorecard};
 use netsplit_core::judge::assessment::DISAGREEMENT;
 use netsplit_report::table::Table;
 use progress::with_progress;
@@ -53,8 +55,6 @@ Examples:
 The exit code is 0 even if the table shows violations. It is 1 if every design
 misses a requirement of the study or a figure is worse than in the baseline, and
 2 if it is unknown whether any design meets the requirements.";
-
-const DEFAULT_NEMESES: [&str; 2] = ["partition", "crash"];
 
 /// The directory for the history of every run, below the output directory.
 const RUNS_DIR: &str = "compare-runs";
@@ -90,8 +90,8 @@ pub(super) struct Arguments {
     nemeses: Vec<String>,
     #[command(flatten)]
     seeds: SeedArguments,
-    /// Simulated length of each run. The faults that measure availability and downtime last half as long,
-    /// but at least 4s
+    /// Simulated length of each run with random faults. The faults that measure availability and downtime last
+    /// two fifths as long, but at least 4s
     /// [default: 10s; 30s when testing real programs]
     #[arg(long, alias = "time-limit", value_name = "TIME", value_parser = humantime::parse_duration)]
     duration: Option<Duration>,
@@ -137,7 +137,7 @@ impl Arguments {
         };
 
         Ok(Settings {
-            nemeses: if nemeses.is_empty() { DEFAULT_NEMESES.map(str::to_owned).into() } else { nemeses },
+            nemeses: if nemeses.is_empty() { Settings::DEFAULT_NEMESES.map(str::to_owned).into() } else { nemeses },
             situations,
             seeds: self.seeds.for_measurements().map(|seeds| seeds.end - seeds.start).or(study.seeds).unwrap_or(1),
             duration: self.duration.unwrap_or(default_duration),
@@ -246,13 +246,11 @@ impl<'a> Comparison<'a> {
     fn measure(&self, jobs: usize, runs_dir: &Path) -> Result<Vec<Profile>, CliError> {
         let mut profiles = Vec::new();
         for (column, experiment) in self.experiments.iter().enumerate() {
-            let run_count = format_count(experiment.run_count(), "run");
+            let run_count = format_count(experiment.runs().len(), "run");
             let heading =
                 format!("[{}/{}] Running {} ({run_count})", column + 1, self.experiments.len(), experiment.label());
             profiles.push(self.investigate(column, &heading, jobs, runs_dir, |investigation, jobs| {
-                let mut profile = experiment.run(jobs, investigation.save)?;
-                investigation.sample(&mut profile, self.has_chosen_seeds(), jobs)?;
-                Ok(profile)
+                investigation.measure(self.has_chosen_seeds(), jobs)
             })?);
         }
         Ok(profiles)
@@ -359,7 +357,18 @@ impl<'a> Comparison<'a> {
         }
 
         terminal::print_results(&outcome.profiles, &self.settings, &outcome.conclusions(), self.arguments.detailed);
-        print_info(&format!("\nCharts and details: {}", self.arguments.out.join(PAGE_FILE).display()));
+        print_info(&format!("Charts and details: {}", self.arguments.out.join(PAGE_FILE).display()));
+        if let Some(command) = self.next_command(outcome).filter(|_| outcome.decisions.is_empty()) {
+            print_info(&format!("Try next: {command}"));
+        }
+    }
+
+    fn next_command(&self, outcome: &Outcome) -> Option<String> {
+        let comparison =
+            side_by_side::next_comparison(&outcome.cards).map(|arguments| Launcher::current().command(arguments));
+        let explanation = outcome.anomalies.first().map(|anomaly| anomaly.command.clone());
+        let details = (!self.arguments.detailed).then(|| format!("{} --detailed", self.arguments.rerun_command()));
+        comparison.or(explanation).or(details)
     }
 }
 

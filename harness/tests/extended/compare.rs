@@ -50,7 +50,16 @@ fn the_default_comparison_equals_a_brute_force_count_and_shows_the_textbook_trad
     assert_screen_matches_oracle(&out_dir, &screen);
     let sides =
         ["redis", "quorum", "raft", "crdt"].map(|system| &*screen[&(system.into(), "Up in a partition".into())]);
-    assert_eq!(screen[&("crdt".into(), "Lost writes".into())], "if clocks drift");
+    assert_eq!(screen[&("crdt".into(), "Lost writes".into())], "by host loss, races, clock skew");
+    assert_eq!(screen[&("redis".into(), "Lost writes".into())], "none unless Redis is lost");
+    let metrics = std::fs::read_to_string(out_dir.join("metrics.csv")).unwrap();
+    for row in
+        ["crdt,,during.power-loss.lost_writes,share,0.000000", "redis,,during.partition.reads_served,share,0.000000"]
+    {
+        assert!(metrics.contains(row), "{row}");
+    }
+    assert_eq!(screen[&("redis".into(), "Models".into())], "appendfsync always");
+    assert!(output.stdout.ends_with("Try next: netsplit compare redis redis:fsync=everysec\n"), "{}", output.stdout);
     assert_eq!(sides, ["Redis's side", "majority", "majority", "all nodes"]);
     let runs = oracle::read_rows(&out_dir.join("compare-runs/runs.csv"));
     let repeats: Vec<_> =
@@ -62,7 +71,7 @@ fn the_default_comparison_equals_a_brute_force_count_and_shows_the_textbook_trad
         |column: &str| ["ping-pong", "redis", "quorum", "crdt"].map(|system| &*cells[&(system.into(), column.into())]);
     assert_eq!(column_values("consistency"), ["eventual", "linearizable", "linearizable", "eventual"]);
     assert_eq!(column_values("runs_valid"), column_values("runs"));
-    assert_eq!(column_values("writes_lost"), ["0"; 4]);
+    assert_eq!(column_values("writes_lost"), ["", "0", "0", ""]);
     assert_eq!(column_values("reads_stale").map(|count| count != "0"), [true, false, false, true]);
     assert_eq!(column_values("available_majority"), ["1.0000", "0.0000", "1.0000", "1.0000"]);
     assert_eq!(column_values("majority_best_served"), column_values("majority_best_requests"));
@@ -110,15 +119,24 @@ fn read_detailed_table(out_dir: &Path) -> Cells {
     )
 }
 
-/// Reads the first table of `stdout`, without the lines that continue a cell.
+/// Reads the first table of `stdout`, and joins the lines of each cell.
 fn parse_table(stdout: &str) -> Cells {
-    let split =
-        |line: &str| line.split("  ").map(str::trim).filter(|cell| !cell.is_empty()).map(str::to_owned).collect();
-    let mut rows: Vec<Vec<String>> =
-        stdout.split("\n\n").nth(1).expect("there is a table").lines().map(split).collect();
-    rows[0].insert(0, String::new());
-    let column_count = rows[0].len();
-    rows.retain(|row| row.len() == column_count);
+    let table = stdout.split("\n\n").nth(1).expect("there is a table");
+    let lines: Vec<Vec<char>> = table.lines().map(|line| line.chars().collect()).collect();
+    let starts =
+        (2..lines[0].len()).filter(|index| lines[0][index - 2..*index] == [' ', ' '] && lines[0][*index] != ' ');
+    let bounds: Vec<usize> = [0].into_iter().chain(starts).chain([usize::MAX]).collect();
+
+    let mut rows: Vec<Vec<String>> = Vec::new();
+    for line in &lines {
+        if rows.is_empty() || line[0] != ' ' {
+            rows.push(vec![String::new(); bounds.len() - 1]);
+        }
+        for (cell, range) in rows.last_mut().expect("a row has begun").iter_mut().zip(bounds.windows(2)) {
+            let part: String = line.iter().take(range[1]).skip(range[0]).collect();
+            *cell = format!("{cell} {}", part.trim()).trim().to_owned();
+        }
+    }
     to_cells_by_system(&rows)
 }
 
@@ -138,15 +156,17 @@ fn assert_screen_matches_oracle(out_dir: &Path, screen: &Cells) {
         let cell = |label: &str| &*screen[&(system.into(), label.into())];
 
         let tenths = expected.stale_age_ns.map(|age_ns| age_ns.div_ceil(100_000_000));
-        let age = tenths.map(|tenths| format!("up to {}.{} s old", tenths / 10, tenths % 10));
+        let age = tenths.map(|tenths| format!("{}.{} s; unbounded in a partition", tenths / 10, tenths % 10));
         assert_eq!(cell("Stale reads"), age.as_deref().unwrap_or("none"), "{system}");
 
         let has_duplicates = expected.numbers.get("aliases_duplicated").is_some_and(|count| *count > 0.0);
         assert_eq!(cell("Alias given twice").starts_with("if claims race"), has_duplicates, "{system}");
         assert_eq!(without_stop_details(cell("One host fails")), expected.cells["One host fails"], "{system}");
-        for (label, column) in [("Redirect (median)", "click_p50_ms"), ("Write (median)", "write_p50_ms")] {
+        for (label, column) in [("Read (median)", "read_p50_ms"), ("Write (median)", "write_p50_ms")] {
             assert_eq!(cell(label), format!("{} ms", expected.numbers[column]), "{system}");
         }
+        let click = format!("{} ms", expected.numbers["click_p50_ms"]);
+        assert_eq!(cell("Read + click"), if system == "quorum" { "no counts" } else { &click }, "{system}");
     }
 }
 
@@ -160,18 +180,14 @@ fn assert_matches_oracle(out_dir: &Path, cells: &Cells) {
         let system = &row["system"];
         let counts_clicks = row["service"] == "shortener" && !system.starts_with("quorum");
         let expected = oracle::recompute(&out_dir.join("compare-runs"), system, counts_clicks);
-        let is_measured = |label: &str| !["Service", "Deliberate bug", "Claimed guarantee"].contains(&label);
+        let is_measured = |label: &str| !["Service", "Claimed guarantee"].contains(&label);
         let column: Vec<_> = cells.iter().filter(|((name, label), _)| name == system && is_measured(label)).collect();
-        assert!(column.len() >= 11, "{system}: {cells:?}");
+        assert!(column.len() >= 9, "{system}: {cells:?}");
         for ((_, label), cell) in column {
             match expected.cells.get(&**label) {
-                Some(text) if cell == "seen" => assert!(text.starts_with("0 of") && row["runs_failed"] != "0"),
-                Some(text) => assert_eq!(without_stop_details(cell).replace(',', ""), *text, "{system}: {label}"),
-                None if label == "Claim excludes" && system == "quorum-lww" => assert_eq!(cell, "skew"),
-                None if label == "Claim excludes" && oracle::TRADE_OFFS.contains(&system.as_str()) => {
-                    assert!(row["claim_excludes"].contains("partition"), "{system}: {cell}");
-                }
-                None => assert!(cell == "–" || cell == "not supported", "{system}: {label}: {cell}"),
+                Some(text) if cell == "seen" => assert!(text.starts_with("0 of"), "{system}: {label}: {text}"),
+                Some(text) => assert_eq!(cell.replace(',', ""), *text, "{system}: {label}"),
+                None => assert_eq!(cell, "–", "{system}: {label}"),
             }
         }
         assert_eq!(row["downtime"], expected.downtime_label, "{system}");
@@ -214,13 +230,8 @@ fn failures_of_several_seeds_add_up_to_a_brute_force_count() {
 fn assert_only_the_variant_fails(system: &str, flags: &str) -> Cells {
     let (dir, cells) = compare(&format!("quorum {system} {flags}"));
     let row = |label: &str| ["quorum", system].map(|system| &*cells[&(system.into(), label.into())]);
-    if oracle::TRADE_OFFS.contains(&system) {
-        assert_eq!(row("Claimed guarantee"), ["linearizable", "less than linearizable"]);
-        assert!(!cells.iter().any(|((_, label), cell)| label == "Deliberate bug" && cell == "yes"), "{cells:?}");
-    } else {
-        assert_eq!(row("Claimed guarantee"), ["linearizable"; 2]);
-        assert_eq!(row("Deliberate bug"), ["–", "yes"]);
-    }
+    let claim = if oracle::TRADE_OFFS.contains(&system) { "less than linearizable" } else { "linearizable" };
+    assert_eq!(row("Claimed guarantee"), ["linearizable", claim]);
     assert_eq!(row("Observed"), ["not refuted", oracle::failure_label(system)]);
     assert_eq!(row("Stale reads, all runs").map(|cell| cell.starts_with("0 of")), [true, false]);
     assert_matches_oracle(dir.path(), &cells);
@@ -234,7 +245,7 @@ fn a_quorum_that_is_one_node_too_small_is_refuted() {
 
 #[test]
 fn a_quorum_with_timestamps_is_not_linearizable_and_loses_writes() {
-    let cells = assert_only_the_variant_fails("quorum-lww", "--nemeses skew --seeds 2");
+    let cells = assert_only_the_variant_fails("quorum-lww", "--nemeses skew --seeds 2..3");
     assert!(cells[&("quorum-lww".into(), "Lost writes".into())].starts_with(|digit| ('1'..='9').contains(&digit)));
 }
 
@@ -292,16 +303,37 @@ fn each_report_describes_its_own_anomaly_and_a_cause_that_fits_it() {
     }
 }
 
+/// Runs `compare`, and returns the table on the screen.
+fn screen_of(arguments: &str) -> Cells {
+    let dir = tempfile::tempdir().expect("there is a temporary directory");
+    parse_table(&run_expecting_exit(0, netsplit().arg("compare").args(arguments.split(' ')).current_dir(&dir)).stdout)
+}
+
 #[test]
-fn the_sentence_about_a_design_omits_no_cost() {
-    let dir = tempfile::tempdir().unwrap();
-    let arguments = "compare redis redis-ring registry --nemeses none --seeds 1".split(' ');
-    let output = run_expecting_exit(0, netsplit().args(arguments).current_dir(&dir)).stdout.replace("\n  ", " ");
-    let sentence = |system: &str| output.lines().find(|line| line.starts_with(&format!("{system} "))).unwrap();
-    for cost in ["on both sides of a partition", "partly if another host does"] {
-        assert_eq!(["redis", "redis-ring"].map(|system| sentence(system).contains(cost)), [false, true], "{output}");
+fn the_table_shows_an_outage_of_one_shard() {
+    let screen = screen_of("redis redis-ring --nemeses none --seeds 1");
+    let row = |label: &str| ["redis", "redis-ring"].map(|system| &*screen[&(system.into(), label.into())]);
+    assert_eq!(row("Up in a partition"), ["Redis's side", "some requests"]);
+    assert_eq!(row("One host fails"), ["down if Redis fails", "down if Redis fails, else partly"]);
+}
+
+#[test]
+fn a_named_fault_hits_the_only_host_that_has_data() {
+    let screen = screen_of("redis --nodes 3 --nemeses amnesia --seeds 1");
+    assert!(screen[&("redis".into(), "amnesia".into())].contains("loses writes"), "{screen:?}");
+}
+
+#[test]
+fn other_seeds_move_no_median_by_more_than_five_percent() {
+    let [first, other] = ["0..1", "7..8"].map(|seeds| screen_of(&format!("redis quorum raft crdt --seeds {seeds}")));
+    let parse_ms = |cell: &str| cell.strip_suffix(" ms")?.parse::<f64>().ok();
+    let medians: Vec<_> =
+        first.iter().filter_map(|(key, cell)| Some((key, parse_ms(cell)?, parse_ms(&other[key])?))).collect();
+
+    assert_eq!(medians.len(), 11);
+    for (key, first_ms, other_ms) in medians {
+        assert!((other_ms / first_ms - 1.0).abs() <= 0.05, "{key:?}: {first_ms} and {other_ms} ms");
     }
-    assert!(sentence("registry").contains("allows stale reads"), "{output}");
 }
 
 #[test]
@@ -310,7 +342,7 @@ fn the_detailed_output_adds_the_counts_and_the_commands_to_the_screen() {
     let arguments = "compare redis-failover --nodes 3 --nemeses none --seeds 1 --detailed --out .".split(' ');
     let output = run_expecting_exit(0, netsplit().args(arguments).current_dir(&dir)).stdout;
     assert_eq!(parse_table(&output), read_detailed_table(dir.path()));
-    assert!(output.contains("gives up consistency by design") && output.contains("netsplit explain "), "{output}");
+    assert!(output.contains("async batches") && output.contains("netsplit explain "), "{output}");
     let page = std::fs::read_to_string(dir.path().join("compare.html")).unwrap();
     assert!(page.matches("class=\"mark lost-write\" d=\"M").count() > 1, "only the legend has a lost write");
 }
@@ -323,8 +355,10 @@ fn requests_on_slow_links_are_timed_throughout_the_faults() {
 
 #[test]
 fn a_cache_that_serves_reads_does_not_hide_a_write_outage() {
-    let (_, cells) = compare("redis-cache --nemeses none --seeds 1");
-    assert_eq!(cells[&("redis-cache".into(), "Majority, writes only".into())], "0–100%");
+    let (dir, _) = compare("redis-cache --nemeses none --seeds 1");
+    let cell =
+        |column: &str| read_csv(dir.path())[&("redis-cache".into(), format!("majority_writes_{column}"))].clone();
+    assert_eq!([cell("worst_served"), cell("best_served")], ["0".to_owned(), cell("best_requests")]);
 }
 
 #[test]
@@ -336,10 +370,10 @@ fn the_example_of_a_duplicate_alias_has_its_claims() {
 
 #[test]
 fn a_deposed_primary_that_waits_for_replicas_serves_stale_reads_but_no_writes() {
-    let (_, cells) = compare("redis-wait --nemeses none --seeds 2");
+    let (dir, cells) = compare("redis-wait --nemeses none --seeds 2");
     let cell = |label: &str| &*cells[&("redis-wait".into(), label.into())];
     assert!(cell("Stale reads, all runs").starts_with(|digit| ('1'..='9').contains(&digit)), "{cells:?}");
-    assert_eq!(cell("Minority, writes only"), "0%");
+    assert_eq!(read_csv(dir.path())[&("redis-wait".into(), "minority_writes_best_served".into())], "0");
 }
 
 #[test]
@@ -348,7 +382,9 @@ fn crashes_occur_at_the_same_times_on_nodes_with_and_without_storage() {
     let runs_dir = dir.path().join("compare-runs");
     let runs = oracle::read_rows(&runs_dir.join("runs.csv"));
     let [redis_times, quorum_times] = ["redis", "quorum"].map(|system| {
-        let runs = runs.iter().filter(|run| run["system"] == system && run["scenario"] == "random-faults");
+        let runs = runs.iter().filter(|run| {
+            run["system"] == system && run["scenario"] == "random-faults" && run["faulty_hosts"].is_empty()
+        });
         let histories: String =
             runs.map(|run| std::fs::read_to_string(runs_dir.join(&run["history"])).unwrap()).collect();
         let events = histories.lines().map(|line| serde_json::from_str::<Value>(line).unwrap());
@@ -375,6 +411,12 @@ fn latencies_on_a_slow_network_equal_the_round_trips_of_each_design() {
         assert!((ms - 200.0 * round_trips).abs() <= 15.0, "{system}: {column} is {ms}");
         assert_eq!(cell("runs_valid"), cell("runs"), "{system}");
     }
+}
+
+#[test]
+fn a_read_of_the_crdt_takes_two_hops() {
+    let screen = screen_of("crdt --latency 10ms --nodes 1 --nemeses none --seeds 1");
+    assert_eq!(screen[&("crdt".into(), "Read (median)".into())], "20 ms");
 }
 
 #[test]

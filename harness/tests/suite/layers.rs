@@ -88,6 +88,21 @@ fn each_crate_depends_only_on_the_layers_below_it() {
 }
 
 #[test]
+fn each_stage_of_a_comparison_uses_only_earlier_stages() {
+    const STAGES: [&str; 9] =
+        ["statistics", "inputs", "plans", "metrics", "table", "experiment", "wording", "study", "side_by_side"];
+    let mut imports = import_graph("compare");
+    imports.remove("bugs");
+    assert_eq!(imports.keys().map(String::as_str).collect::<BTreeSet<_>>(), BTreeSet::from(STAGES));
+
+    for (index, stage) in STAGES.iter().enumerate() {
+        for later_stage in &STAGES[index..] {
+            assert!(!imports[*stage].contains(*later_stage), "`{stage}` must not use `{later_stage}`");
+        }
+    }
+}
+
+#[test]
 fn module_imports_have_no_cycles() {
     let (facade_imports, core_imports) = (import_graph("."), import_graph("core"));
     assert!(

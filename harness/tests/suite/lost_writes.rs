@@ -7,10 +7,8 @@ use netsplit::capsule::Capsule;
 use netsplit::judge::{Overall, check_run};
 use netsplit::pipeline::Trial;
 use netsplit::registry::Registry;
-use netsplit_compare::measure::AnomalyStatus;
-use netsplit_compare::measure::anomaly::{self, LOST_WRITE};
-use netsplit_compare::measure::metrics::freshness::Freshness;
-use netsplit_compare::measure::scenario::{Run, Scenario};
+use netsplit_compare::metrics::anomaly::{self, AnomalyStatus, LOST_WRITE};
+use netsplit_compare::metrics::freshness::Freshness;
 use serde_json::Value;
 
 use crate::program::{CommandOutput, netsplit, run_to_completion};
@@ -75,7 +73,7 @@ fn run_check_compare_the_report_and_the_csv_agree_about_one_recording() {
         let trial = latest_trial(dir);
         let shares = Freshness::new(&trial, &trial.recording.history.operations().unwrap());
         assert_eq!(shares.lost_writes.hits, count as u64, "{scenario}");
-        let anomalies = anomaly::find_all(&Run::new(Scenario::NoFaults, "", 0, 0), &trial, &trial.assess());
+        let anomalies = anomaly::find_all(&trial, &trial.assess());
         let has = |name: &str, status| anomalies.iter().any(|anomaly| anomaly.name == name && anomaly.status == status);
         assert_eq!(has(LOST_WRITE, AnomalyStatus::Allowed), text.contains("allows"), "{scenario}");
         assert_eq!(has(LOST_WRITE, AnomalyStatus::Violation), run.stdout.contains("broke its"), "{scenario}");

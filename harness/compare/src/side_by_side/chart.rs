@@ -9,13 +9,15 @@ use maud::{Markup, html};
 use netsplit_checker::Kind;
 
 use super::notes::describe_nemesis;
-use crate::cell::to_ms;
-use crate::measure::metrics::pause::Pause;
-use crate::measure::observation::{Observation, Request, Timeline};
-use crate::measure::scenario::Scenario;
-use crate::measure::{Profile, Settings};
+use crate::inputs::{Settings, Situation};
+use crate::metrics::observation::Observation;
+use crate::metrics::timeline::{Request, Timeline};
 use crate::report::format_count;
 use crate::report::formatting::{format_duration, format_list};
+use crate::statistics::to_ms;
+use crate::table::Profile;
+use crate::table::figures::READS_SERVED;
+use crate::wording::figure_text::format_value;
 
 const LEFT: f64 = 48.0;
 const WIDTH: f64 = 330.0;
@@ -49,45 +51,43 @@ pub(super) fn render_charts(profiles: &[Profile], settings: &Settings) -> Markup
             }
             span { svg viewBox="0 0 10 10" aria-hidden="true" { rect.band width="10" height="10" {} } "fault" }
         }
-        (render_group("One long partition, worst placement", profiles, &|scenario| matches!(scenario, Scenario::Partition { .. })))
-        (render_group("One host fails, worst host", profiles, &|scenario| scenario.name() == "host-failure"))
-        (render_group("One region fails, worst region", profiles, &|scenario| matches!(scenario, Scenario::RegionLoss { .. })))
+        (render_group("One long partition, worst placement", profiles, &Situation::Partition))
+        (render_group("One host fails, worst host", profiles, &Situation::NodeLoss))
+        (render_group("One region fails, worst region", profiles, &Situation::RegionLoss))
         @for situation in settings.all_situations().iter().filter(|situation| !situation.is_standard()) {
-            (render_group(situation.name(), profiles, &|scenario| scenario.situation(settings).as_ref() == Some(situation)))
+            (render_group(situation.name(), profiles, situation))
         }
         details {
             summary { "The runs with random faults" }
             @for nemesis in &settings.nemeses {
                 @let title = if nemesis == "none" { "No faults".to_owned() } else { format!("Random {}", describe_nemesis(nemesis)) };
-                (render_group(&title, profiles, &|scenario| *scenario == Scenario::RandomFaults { nemesis: nemesis.clone() }))
+                (render_group(&title, profiles, &if nemesis == "none" { Situation::Healthy } else { Situation::Nemesis(nemesis.clone()) }))
             }
         }
     }
 }
 
-/// Plots each system's run with the most unsuccessful requests among the selected scenarios. The plots share their axes.
-fn render_group(title: &str, profiles: &[Profile], is_selected: &dyn Fn(&Scenario) -> bool) -> Markup {
+/// Plots each system's worst run in a situation. The plots share their axes.
+fn render_group(title: &str, profiles: &[Profile], situation: &Situation) -> Markup {
     let mut plots: Vec<(&Profile, &Observation)> = Vec::new();
     for profile in profiles {
-        let runs = profile.observations.iter().filter(|Observation { run, .. }| {
-            (run.has_first_seed || run.short_fault.is_some()) && is_selected(&run.scenario)
-        });
-        let worst_run = runs.rev().max_by_key(|observation| {
-            let Observation { run, timeline, pause, .. } = observation;
-            (
-                run.workload == profile.workload,
-                pause.map(Pause::downtime),
-                anomaly_count(timeline, false),
-                timeline.requests.len() - success_count(timeline),
-            )
-        });
+        let runs = profile.observations.iter();
+        let runs = runs.filter(|run| !run.timeline.requests.is_empty() && run.run.scenario.belongs_to(situation));
+
+        let severity = |run: &Observation| {
+            let downtime = run.figures.pause.filter(|_| situation.is_loss_of_hosts()).map(|pause| pause.downtime);
+            (downtime, profile.served_in(run).map(|share| -share), anomaly_count(&run.timeline, false))
+        };
+        let worst_run = runs.reduce(|worst, run| if severity(run) > severity(worst) { run } else { worst });
         plots.extend(worst_run.map(|observation| (profile, observation)));
     }
     let latencies =
         plots.iter().flat_map(|(_, observation)| &observation.timeline.requests).map(|request| request.latency);
     let max_exponent = to_ms(latencies.max().unwrap_or_default()).log10().max(3.0) + 0.15;
-    let phases = plots.iter().map(|(_, observation)| &observation.timeline.main_phase);
-    let length = phases.map(|phase| phase.end.saturating_sub(phase.start)).max().unwrap_or_default();
+    let length_of =
+        |Timeline { main_phase, requests, .. }: &Timeline| requests.last()?.sent_at.checked_sub(main_phase.start);
+    let length = plots.iter().filter_map(|(_, run)| length_of(&run.timeline)).max().unwrap_or_default();
+    let length = Duration::from_secs(length.as_secs() + 1);
     html! {
         @if !plots.is_empty() {
             h3 { (title) }
@@ -111,10 +111,6 @@ fn describe_hosts(Profile { placement, .. }: &Profile, hosts: &[String]) -> Stri
     )
 }
 
-fn success_count(timeline: &Timeline) -> usize {
-    timeline.requests.iter().filter(|request| request.outcome == Kind::Ok).count()
-}
-
 fn anomaly_count(timeline: &Timeline, is_read: bool) -> usize {
     timeline.requests.iter().filter(|request| request.is_anomaly && request.is_read == is_read).count()
 }
@@ -122,12 +118,14 @@ fn anomaly_count(timeline: &Timeline, is_read: bool) -> usize {
 /// Renders one run. The latency axis is logarithmic, from 1 ms to 10^`max_exponent` ms.
 fn render_plot(
     profile: &Profile,
-    Observation { run, timeline, .. }: &Observation,
+    observation @ Observation { run, timeline, .. }: &Observation,
     length: Duration,
     max_exponent: f64,
 ) -> Markup {
     let Timeline { main_phase, faults, requests, .. } = timeline;
-    let x = |time: Duration| (LEFT + WIDTH * time.saturating_sub(main_phase.start).div_duration_f64(length)).round();
+    let x = |time: Duration| {
+        (LEFT + WIDTH * time.saturating_sub(main_phase.start).min(length).div_duration_f64(length)).round()
+    };
     let y = |latency: Duration| (TOP + HEIGHT * (1.0 - to_ms(latency).max(1.0).log10() / max_exponent)).round();
     let stride = requests.len().div_ceil(MAX_MARKS).max(1);
     let path_of = |is_selected: &dyn Fn(&Request) -> bool, shape: &str| {
@@ -139,12 +137,14 @@ fn render_plot(
         }
         path
     };
-    let placement = match &run.scenario {
-        Scenario::Partition { minority } => format!(" Cut off: {}.", describe_hosts(profile, minority)),
-        scenario if scenario.is_failure() => format!(" Failed: {}.", describe_hosts(profile, scenario.hosts())),
-        _ => String::new(),
+    let placement = match run.scenario.hosts() {
+        [] => String::new(),
+        hosts if run.scenario.is_loss() => format!(" Failed: {}.", describe_hosts(profile, hosts)),
+        hosts if run.scenario.has_long_fault() => format!(" Cut off: {}.", describe_hosts(profile, hosts)),
+        hosts => format!(" Aimed at {}.", describe_hosts(profile, hosts)),
     };
-    let mut counts = vec![format!("{} of {} requests succeeded", success_count(timeline), requests.len())];
+    let served = profile.served_in(observation).map(|share| format!("{} served", format_value(&READS_SERVED, share)));
+    let mut counts = vec![served.unwrap_or_else(|| format_count(requests.len(), "request"))];
     for (is_read, _, meaning, _) in ANOMALY_MARKS {
         let count = anomaly_count(timeline, is_read);
         counts.extend((count > 0).then(|| format_count(count, meaning)));

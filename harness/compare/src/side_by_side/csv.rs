@@ -6,14 +6,16 @@ use netsplit_report::table::Table;
 use netsplit_runtime::system::Offer;
 
 use super::rows::is_only_seen;
-use crate::cell::{format_number, to_ms};
+use crate::inputs::Situation;
 use crate::judge::Overall;
-use crate::measure::Profile;
-use crate::measure::anomaly::{LOST_WRITE, STALE_READ};
-use crate::measure::metrics::latency::RequestKind;
-use crate::measure::metrics::outage::Downtime;
-use crate::measure::observation::Observation;
-use crate::measure::statistics::{Distribution, Share, fraction};
+use crate::metrics::anomaly::{LOST_WRITE, STALE_READ};
+use crate::metrics::observation::Observation;
+use crate::metrics::stream::Downtime;
+use crate::metrics::streams::RequestKind;
+use crate::statistics::{Distribution, Share, fraction, to_ms};
+use crate::table::Profile;
+use crate::table::situations::Kinds;
+use crate::wording::cell::format_number;
 
 /// The most rows of one staleness curve.
 const BIN_COUNT: u32 = 25;
@@ -77,7 +79,7 @@ pub fn results_table(profiles: &[Profile]) -> Table {
 /// Returns the first columns. Scripts may rely on their positions.
 fn headline_columns(profile: &Profile) -> Record {
     let valid_runs = profile.runs_with(&[Overall::Valid]);
-    let latencies = profile.latency(None);
+    let latencies = profile.latencies(RequestKind::is_common);
     let mut record = Record::default();
     record.put("system", profile.label());
     record.put("nodes", profile.nodes);
@@ -86,17 +88,17 @@ fn headline_columns(profile: &Profile) -> Record {
     record.put("runs_valid", valid_runs.hits);
     record.put("runs_failed", profile.failed_runs());
     for (total_column, hits_column, share, anomaly_name) in [
-        ("writes_acknowledged", "writes_lost", profile.lost_writes(), LOST_WRITE),
-        ("reads", "reads_stale", profile.stale_reads(), STALE_READ),
+        ("writes_acknowledged", "writes_lost", profile.share(|shares| shares.lost_writes), LOST_WRITE),
+        ("reads", "reads_stale", profile.share(|shares| shares.stale_reads), STALE_READ),
     ] {
         record.put_optional(total_column, (share.runs > 0).then_some(share.total.all));
         // A script would take a count of zero for the absence of the anomaly.
         let has_count = share.runs > 0 && !is_only_seen(profile, share, anomaly_name);
         record.put_optional(hits_column, has_count.then_some(share.total.hits));
     }
-    record.put("available_majority", format_number(fraction(profile.majority_availability().worst.total)));
-    record.put("available_minority", format_number(fraction(profile.minority_availability().worst.total)));
-    record.put_optional("downtime_ms", profile.downtime().map(|downtime| downtime_ms(profile, downtime)));
+    record.put("available_majority", format_number(fraction(profile.side(true, |_| true).ends()[0].total)));
+    record.put("available_minority", format_number(fraction(profile.side(false, |_| true).ends()[0].total)));
+    record.put_optional("downtime_ms", profile.downtimes().last().map(downtime_ms));
     record.put("p50_ms", format_number(latencies.percentile(50).map(to_ms)));
     record.put("p99_ms", format_number(latencies.percentile(99).map(to_ms)));
     record
@@ -110,48 +112,50 @@ fn add_details(record: &mut Record, profile: &Profile) {
     record.put_optional("claimed", profile.claim().filter(|claim| !claim.is_disclaimed).map(|claim| &claim.name));
     record.put("claim_excludes", profile.excluded_faults().join(" "));
     record.put("observed", profile.observed().name());
-    record.put("anomalies", profile.anomalies().iter().map(|anomaly| &*anomaly.name).collect::<Vec<_>>().join(" "));
-    let unreplicated_writes = profile.unreplicated_writes();
+    record.put("anomalies", profile.anomalies().iter().map(|first| &*first.anomaly.name).collect::<Vec<_>>().join(" "));
+    let unreplicated_writes = profile.share(|shares| shares.unreplicated_writes);
     record
         .put_optional("writes_unreplicated", (unreplicated_writes.runs > 0).then_some(unreplicated_writes.total.hits));
-    record.put_counts("aliases_contested", "aliases_duplicated", profile.duplicate_aliases());
-    record.put_interval("writes_lost", profile.lost_writes());
+    record.put_counts("aliases_contested", "aliases_duplicated", profile.share(|shares| shares.duplicate_aliases));
+    record.put_interval("writes_lost", profile.share(|shares| shares.lost_writes));
     record.put_interval("writes_unreplicated", unreplicated_writes);
-    record.put_interval("reads_stale", profile.stale_reads());
-    record.put_interval("aliases_duplicated", profile.duplicate_aliases());
+    record.put_interval("reads_stale", profile.share(|shares| shares.stale_reads));
+    record.put_interval("aliases_duplicated", profile.share(|shares| shares.duplicate_aliases));
     for (name, range) in [
-        ("majority", profile.majority_availability()),
-        ("minority", profile.minority_availability()),
-        ("majority_writes", profile.majority_writes()),
-        ("minority_writes", profile.minority_writes()),
+        ("majority", profile.side(true, |_| true)),
+        ("minority", profile.side(false, |_| true)),
+        ("majority_writes", profile.side(true, RequestKind::is_write)),
+        ("minority_writes", profile.side(false, RequestKind::is_write)),
         ("host_down", profile.writes_during_failure()),
     ] {
-        for (prefix, share) in [(format!("{name}_worst"), range.worst), (format!("{name}_best"), range.best)] {
+        for (prefix, share) in [format!("{name}_worst"), format!("{name}_best")].into_iter().zip(range.ends()) {
             record.put_counts(&format!("{prefix}_requests"), &format!("{prefix}_served"), share);
             record.put_interval(&prefix, share);
         }
     }
-    record.put_counts("random_faults_requests", "random_faults_served", profile.served_under_random_faults());
-    record.put_interval("random_faults", profile.served_under_random_faults());
-    record.put_latency("under_faults", &profile.latency_under_random_faults());
-    record.put_optional("downtime", profile.downtime().map(Downtime::label));
-    record.put("downtime_runs", profile.failure_count());
-    record.put_optional("downtime_best_seed_ms", profile.downtimes().first().map(|best| downtime_ms(profile, *best)));
-    for (prefix, kind) in [
-        ("read", RequestKind::Read),
-        ("click", RequestKind::Click),
-        ("write", RequestKind::Write),
-        ("other", RequestKind::Other),
-    ] {
-        let is_unsupported = kind == RequestKind::Click && profile.lacks(Offer::Count);
-        record.put_latency(prefix, &if is_unsupported { Distribution::default() } else { profile.latency(Some(kind)) });
+    let (served, latencies) = profile.under_random_faults();
+    record.put_counts("random_faults_requests", "random_faults_served", served);
+    record.put_interval("random_faults", served);
+    record.put_latency("under_faults", &latencies);
+    record.put_optional("downtime", profile.downtimes().last().map(|(downtime, _)| downtime.label()));
+    record.put("downtime_runs", profile.runs_in(Situation::NodeLoss).list.len());
+    record.put_optional("downtime_best_seed_ms", profile.downtimes().first().map(downtime_ms));
+    let kinds: [(&str, Kinds); 4] = [
+        ("read", |kind| kind == RequestKind::Read),
+        ("click", |kind| kind == RequestKind::Click),
+        ("write", |kind| kind == RequestKind::Write),
+        ("other", |kind| kind == RequestKind::Other),
+    ];
+    for (prefix, kinds) in kinds {
+        let is_unsupported = kinds(RequestKind::Click) && profile.lacks(Offer::Count);
+        record.put_latency(prefix, &if is_unsupported { Distribution::default() } else { profile.latencies(kinds) });
     }
-    let healthy_reads = profile.runs_without_faults().map(|run| run.freshness.stale_reads);
+    let healthy_reads = profile.healthy_runs().map(|run| run.figures.shares.stale_reads);
     record.put_counts("reads_without_faults", "reads_stale_without_faults", Share::from_runs(healthy_reads));
 }
 
-fn downtime_ms(profile: &Profile, downtime: Downtime) -> u128 {
-    downtime.length(profile.settings.fault_length()).as_millis()
+fn downtime_ms((downtime, fault_length): &(Downtime, Duration)) -> u128 {
+    if let Downtime::Recovered(pause) = downtime { pause } else { fault_length }.as_millis()
 }
 
 /// Returns the bins of each system's staleness curve.
@@ -190,7 +194,7 @@ fn run_record(
     let mut record = Record::default();
     record.put("system", profile.label());
     record.put("seed", run.seed);
-    record.put("scenario", if run.short_fault.is_some() { "failover" } else { run.scenario.name() });
+    record.put("scenario", if run.is_failover { "failover" } else { run.scenario.name() });
     record.put("workload", &run.workload);
     record.put("nemesis", run.scenario.nemesis());
     record.put("faulty_hosts", run.scenario.hosts().join(" "));
@@ -206,7 +210,12 @@ fn run_record(
     record.put_optional("verdict", verdict.map(Overall::as_str));
     record.put("history", history_path);
     let region_names: Vec<&str> =
-        clients.0.iter().map(|region| &*profile.placement.regions.list[*region].name).collect();
+        clients.0.iter().map(|client| &*profile.placement.regions.list[client.region].name).collect();
     record.put("client_regions", region_names.join(" "));
+
+    record.put_optional("measured_from_ms", timeline.measured.as_ref().map(|period| period.start.as_millis()));
+    record.put_optional("measured_until_ms", timeline.measured.as_ref().map(|period| period.end.as_millis()));
+    let roles: Vec<&str> = clients.0.iter().map(|client| if client.is_probe { "probe" } else { "workload" }).collect();
+    record.put("client_roles", roles.join(" "));
     record
 }

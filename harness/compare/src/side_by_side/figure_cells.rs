@@ -1,21 +1,13 @@
 //! Defines the rows that a study adds to the table, and the table of each region.
 
 use super::summary::Summary;
-use crate::cell::TableCell;
-use crate::measure::Profile;
-use crate::measure::figure_text::{format_estimate, format_interval};
-use crate::measure::figures::{self, AVAILABLE_SHARE, Figure, Unit};
-use crate::report::format_count;
+use crate::table::Scorecard;
+use crate::table::figures::{self, AVAILABLE_SHARE, Figure, Unit};
+use crate::wording::cell::TableCell;
+use crate::wording::figure_text::{format_estimate, format_interval};
 
 /// The name of a row, its figure, and how the figure is measured.
 type Row = (&'static str, Figure, &'static str);
-
-/// The time that the nodes need to agree after a partition.
-pub const CONVERGENCE_ROW: Row = (
-    "Convergence time",
-    figures::CONVERGENCE,
-    "The longest time from the end of a partition until no node returns an outdated value. A failed read is not outdated.",
-);
 
 const DETAILED_ROWS: [Row; 6] = [
     (
@@ -39,7 +31,11 @@ const DETAILED_ROWS: [Row; 6] = [
         "The share of reads that missed the update which their client had just completed. Each request goes to a random one \
          of the nearest nodes, as behind a load balancer without sticky sessions.",
     ),
-    CONVERGENCE_ROW,
+    (
+        "Convergence time",
+        figures::CONVERGENCE,
+        "The longest time from the end of a partition until no node returns an outdated value. A failed read is not outdated.",
+    ),
     (
         "Messages per request",
         figures::MESSAGES,
@@ -70,7 +66,7 @@ const ROWS_OF_A_REGION: [Row; 8] = [
     (
         "Isolated: reads ok",
         figures::ISOLATED_READS,
-        "The share of the plain reads of a region's clients that succeeded in the middle half of its isolation, after any \
+        "The share of the plain reads of a region's clients that succeeded in the second half of its isolation, after any \
          failover. These clients reach only their own region.",
     ),
     ("Isolated: writes ok", figures::ISOLATED_WRITES, "The same for their updates."),
@@ -79,7 +75,7 @@ const ROWS_OF_A_REGION: [Row; 8] = [
     (
         "Region lost: reads ok",
         figures::READS_AFTER_LOSS,
-        "The share of all clients' reads that succeeded in the middle half of the time for which the region was lost, after any \
+        "The share of all clients' reads that succeeded in the second half of the time for which the region was lost, after any \
          failover. The RTO measures the failover.",
     ),
     ("Region lost: writes ok", figures::WRITES_AFTER_LOSS, "The same for their updates."),
@@ -88,44 +84,36 @@ const ROWS_OF_A_REGION: [Row; 8] = [
 ];
 
 /// Adds the rows of a detailed comparison. With several regions, they show the worst region.
-pub(super) fn add_detailed_rows(summary: &mut Summary, profiles: &[Profile]) {
-    let has_regions = profiles.iter().any(|profile| profile.placement.regions.list.len() > 1);
-    for row in DETAILED_ROWS.iter().chain(REGIONAL_ROWS.iter().filter(|_| has_regions)) {
-        add_row(summary, row, profiles, None);
+pub(super) fn add_detailed_rows(summary: &mut Summary, cards: &[Scorecard]) {
+    for row in DETAILED_ROWS.iter().chain(&REGIONAL_ROWS) {
+        add_row(summary, row, cards, None);
     }
 }
 
 /// Returns the heading and the table of each region, if there are several.
-pub fn region_summaries(profiles: &[Profile]) -> Vec<(String, Summary)> {
-    let regions = profiles.first().map(|profile| &profile.placement.regions.list).filter(|list| list.len() > 1);
-    let summarize = |(index, region): (usize, &crate::measure::regions::Region)| {
-        let mut summary = Summary::without_rows(profiles.iter().map(|profile| profile.label().to_owned()));
-        let hosts = |profile: &Profile| TableCell::plain(profile.placement.hosts_in(index).len().to_string());
-        summary.add_row(
-            "Hosts",
-            "The nodes and the supporting hosts, such as Redis, in the region.",
-            profiles.iter().map(hosts),
-        );
+pub fn region_summaries(cards: &[Scorecard]) -> Vec<(String, Summary)> {
+    let summarize = |(index, region): (usize, &String)| {
+        let mut summary = Summary::without_rows(cards.iter().map(|card| card.label.clone()));
         for (name, percentiles) in [
             ("Read latency", [figures::READ_P50, figures::READ_P99]),
             ("Write latency", [figures::WRITE_P50, figures::WRITE_P99]),
         ] {
-            summary.add_row(name, "", profiles.iter().map(|profile| latency_cell(profile, &percentiles, index)));
+            summary.add_row(name, "", cards.iter().map(|card| latency_cell(card, &percentiles, index)));
         }
         for row in &ROWS_OF_A_REGION {
-            add_row(&mut summary, row, profiles, Some(index));
+            add_row(&mut summary, row, cards, Some(index));
         }
-        (format!("Region {}", region.name), summary)
+        (format!("Region {region}"), summary)
     };
-    regions.into_iter().flatten().enumerate().map(summarize).collect()
+    cards.iter().take(1).flat_map(|card| &card.regions).enumerate().map(summarize).collect()
 }
 
-fn add_row(summary: &mut Summary, (name, figure, method): &Row, profiles: &[Profile], region: Option<usize>) {
-    summary.add_row(name, method, profiles.iter().map(|profile| to_cell(profile, figure, region)));
+fn add_row(summary: &mut Summary, (name, figure, method): &Row, cards: &[Scorecard], region: Option<usize>) {
+    summary.add_row(name, method, cards.iter().map(|card| to_cell(card, figure, region)));
 }
 
-fn latency_cell(profile: &Profile, percentiles: &[Figure; 2], region: usize) -> TableCell {
-    let [Some(p50), Some(p99)] = percentiles.each_ref().map(|figure| figure.estimate(profile, Some(region))) else {
+fn latency_cell(card: &Scorecard, percentiles: &[Figure; 2], region: usize) -> TableCell {
+    let [Some(p50), Some(p99)] = percentiles.each_ref().map(|figure| card.estimate(figure, Some(region))) else {
         return TableCell::not_measured();
     };
     let describe = |ms: f64| if ms.is_finite() { format!("{ms:.0}") } else { "failed".to_owned() };
@@ -141,8 +129,8 @@ fn latency_cell(profile: &Profile, percentiles: &[Figure; 2], region: usize) -> 
 }
 
 /// Formats a figure for the clients of one region, or for all clients.
-pub fn to_cell(profile: &Profile, figure: &Figure, region: Option<usize>) -> TableCell {
-    let Some(estimate) = figure.estimate(profile, region) else { return TableCell::not_measured() };
+fn to_cell(card: &Scorecard, figure: &Figure, region: Option<usize>) -> TableCell {
+    let Some(estimate) = card.estimate(figure, region) else { return TableCell::not_measured() };
     let is_rpo = figure.key == figures::RPO.key;
     let is_weakness = match figure.unit {
         Unit::Availability => estimate.value < AVAILABLE_SHARE,
@@ -157,11 +145,6 @@ pub fn to_cell(profile: &Profile, figure: &Figure, region: Option<usize>) -> Tab
     // One seed meets only one phase of the timers.
     if is_worst_case && estimate.value.is_finite() && estimate.high.is_infinite() {
         cell.text = format!("≥ {}", cell.text);
-    }
-    if is_rpo && estimate.value > 0.0 && estimate.value.is_finite() {
-        let losses = profile.observations.iter().filter_map(|run| profile.loss_with_region(run, region));
-        let max_writes = losses.map(|loss| loss.writes.hits).max().unwrap_or_default();
-        cell.text = format!("{} ({})", cell.text, format_count(max_writes, "write"));
     }
     cell
 }

@@ -4,9 +4,9 @@ use netsplit_core::system_name::SystemName;
 
 use super::situations::add_named_rows;
 use super::summary::Summary;
-use crate::cell::TableCell;
-use crate::measure::Scorecard;
 use crate::study::{Decision, Finding, Status};
+use crate::table::Scorecard;
+use crate::wording::cell::TableCell;
 
 /// Returns the grid, with a cell for each design and requirement.
 pub(super) fn full_grid(decisions: &[Decision]) -> Summary {

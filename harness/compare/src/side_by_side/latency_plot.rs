@@ -2,8 +2,8 @@
 
 use maud::{Markup, html};
 
-use crate::measure::Scorecard;
-use crate::measure::figures::{Figure, READ_P50, READ_P99, WRITE_P50, WRITE_P99};
+use crate::table::Scorecard;
+use crate::table::figures::{Figure, READ_P50, READ_P99, WRITE_P50, WRITE_P99};
 
 /// The name, the median and the 99th percentile of each kind of request.
 const KINDS: [(&str, Figure, Figure); 2] = [("read", READ_P50, READ_P99), ("write", WRITE_P50, WRITE_P99)];

@@ -2,7 +2,7 @@
 //!
 //! | Module | Purpose |
 //! |---|---|
-//! | `overview`, `trade_offs`, `grid` | Build the default screen: the table, the sentences and the requirements. |
+//! | `overview`, `remarks`, `grid` | Build the default screen: the table, the remarks below it, and the requirements. |
 //! | `situations` | Presents the table of situations. |
 //! | `rows`, `figure_cells` | Define the rows of the detailed table, and those that a study adds. |
 //! | `summary`, `terminal_table` | Lay out a table. |
@@ -12,27 +12,26 @@
 
 mod chart;
 mod csv;
-pub mod figure_cells;
+mod figure_cells;
 mod grid;
 mod latency_plot;
 mod notes;
 mod overview;
 mod page;
-pub mod rows;
+mod remarks;
+mod rows;
 mod situations;
 mod staleness_plots;
-pub mod summary;
+mod summary;
 mod terminal_table;
-mod trade_offs;
 
 pub use csv::{results_table, runs_table, staleness_table};
 pub use figure_cells::region_summaries;
 pub use grid::grid;
-pub(crate) use notes::{describe_anomaly, describe_inconclusive};
 pub use notes::{describe_example, grid_title, notes, title, warnings};
 pub use overview::overview;
 pub use page::{Conclusions, ListedAnomaly, describe_change, render_html};
+pub use remarks::{next_comparison, remarks};
 pub use rows::summary;
 pub use situations::situations;
 pub use summary::Summary;
-pub use trade_offs::trade_offs;

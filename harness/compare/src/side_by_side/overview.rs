@@ -2,13 +2,13 @@
 
 use super::situations::add_named_rows;
 use super::summary::Summary;
-use crate::cell::TableCell;
-use crate::measure::Scorecard;
-use crate::measure::figures::{Figure, MEAN_LATENCY, READ_P50, REDIRECT_P50, WRITE_P50};
-use crate::measure::scorecard::{Guarantee, PING_COUNTER, SHORTENER};
-use crate::measure::situation::Situation;
+use crate::inputs::Situation;
 use crate::report::format_count;
-use crate::terms;
+use crate::table::Scorecard;
+use crate::table::figures::{Figure, MEAN_LATENCY, READ_P50, REDIRECT_P50, WRITE_P50};
+use crate::table::scorecard::{Guarantee, PING_COUNTER, SHORTENER};
+use crate::wording::cell::TableCell;
+use crate::wording::{costs, models, terms};
 
 /// The name of a row, its definition, the only situation that it describes, and its cell for a design.
 type Row = (&'static str, &'static str, Option<Situation>, fn(&Scorecard) -> TableCell);
@@ -23,14 +23,15 @@ const ROWS: [Row; 7] = [
     ),
     (
         "Lost writes",
-        "The acknowledged writes that no node returned after the faults had ended.",
+        "The acknowledged writes that no node returned in the end, and the events that lost them. In a race, two users \
+         claim the same alias, or one deletes a link that another updates.",
         None,
         terms::lost_writes,
     ),
     (
         "Stale reads",
-        "How long a read without faults still missed a completed write. “Rare” and “under faults” mean that only other \
-         runs had such a read.",
+        "How long after a completed write a read still missed it: without faults, and in the worst situation. “Rare” and \
+         “under faults” mean that only other runs had such a read.",
         None,
         terms::stale_reads,
     ),
@@ -41,13 +42,25 @@ const ROWS: [Row; 7] = [
         Some(Situation::Partition),
         terms::partition,
     ),
-    ("One host fails", crate::measure::metrics::pause::DEFINITION, Some(Situation::NodeLoss), terms::host_failure),
+    (
+        "One host fails",
+        "The longest pause in the reads or the updates after a host fails. Each host fails in a run of its own, and \
+         clients avoid it, as they would behind a load balancer. “Down” means that requests still failed at the end.",
+        Some(Situation::NodeLoss),
+        terms::host_failure,
+    ),
     (
         "One region fails",
         "The same pause after the loss of all hosts of a region. This is the RTO.",
         Some(Situation::RegionLoss),
         terms::region_failure,
     ),
+];
+
+const LATENCY_ROWS: [(&str, &str, Figure); 3] = [
+    ("Read (median)", "The median latency of a plain read without faults.", READ_P50),
+    ("Read + click", "The same for a redirect, which also counts a click on the link.", REDIRECT_P50),
+    ("Write (median)", "The same for an update, or for a new link if the design has no updates.", WRITE_P50),
 ];
 
 /// Returns whether a design gets only a sentence, because it is the ping counter next to link shorteners.
@@ -64,17 +77,6 @@ fn common<T: PartialEq>(cards: &[&Scorecard], value: fn(&Scorecard) -> T) -> Opt
     cards.first().map(|card| value(card)).filter(|first| cards.iter().all(|card| value(card) == *first))
 }
 
-/// Returns the latency of a redirect if all measured designs have one, and otherwise that of a plain read.
-pub(super) fn read_figure(cards: &[&Scorecard]) -> &'static Figure {
-    let has_redirect = |card: &Scorecard| card.value(&REDIRECT_P50).is_some();
-    if checked(cards).next().is_some() && checked(cards).all(has_redirect) { &REDIRECT_P50 } else { &READ_P50 }
-}
-
-/// Returns the designs that had a conclusive run. An unchecked design must not decide which rows the table has.
-fn checked<'c>(cards: &[&'c Scorecard]) -> impl Iterator<Item = &'c Scorecard> {
-    cards.iter().copied().filter(|card| card.guarantee != Guarantee::Unchecked)
-}
-
 /// Returns the table with the facts that distinguish the designs.
 pub fn overview(cards: &[Scorecard]) -> Summary {
     let cards = columns(cards);
@@ -86,6 +88,11 @@ pub fn overview(cards: &[Scorecard]) -> Summary {
     if common(&cards, |card| card.nodes).is_none() {
         summary.add_row("Nodes", "", cards.iter().map(|card| TableCell::plain(card.nodes.to_string())));
     }
+    summary.add_row(
+        "Models",
+        "The deployment that the design stands for.",
+        cards.iter().map(|card| models::describe(card)),
+    );
 
     // A link shortener is expected to have every row that needs no regions.
     let has_shortener = cards.iter().any(|card| card.service == SHORTENER);
@@ -96,23 +103,28 @@ pub fn overview(cards: &[Scorecard]) -> Summary {
 
     add_named_rows(&mut summary, &cards);
 
-    let read_figure = read_figure(&cards);
-    let (name, definition) = if read_figure.key == REDIRECT_P50.key {
-        ("Redirect (median)", "The median time that a visitor waits without faults, including any count of the click.")
-    } else {
-        ("Read (median)", "The median latency of a plain read without faults.")
-    };
-    let mut add_latency = |name, definition, figure| {
-        let cells = explained_cells(&cards, None, has_shortener, |card| terms::latency(card, figure));
-        summary.add_row(name, definition, cells);
-    };
-    add_latency(name, definition, read_figure);
-    let definition = "The median latency of an update without faults, or of a new link if the design has no updates.";
-    add_latency("Write (median)", definition, &WRITE_P50);
+    summary.add_row(
+        "Other failures",
+        "",
+        cards.iter().map(|card| match &costs::other_failures(card)[..] {
+            [] => TableCell::not_measured(),
+            failures => TableCell::new(failures.join(", "), true),
+        }),
+    );
 
-    let has_only_other_requests = |card: &Scorecard| card.value(&READ_P50).or(card.value(&WRITE_P50)).is_none();
-    if checked(&cards).any(has_only_other_requests) {
-        add_latency("Latency (mean)", "The mean latency of all requests without faults.", &MEAN_LATENCY);
+    for (name, definition, figure) in &LATENCY_ROWS {
+        let is_redirect = *figure == REDIRECT_P50;
+        let to_cell = |card: &Scorecard| terms::latency(card, figure);
+        summary.add_row(name, definition, explained_cells(&cards, None, has_shortener && !is_redirect, to_cell));
+    }
+
+    // An unchecked design must not decide which rows the table has.
+    let has_only_other_requests = |card: &&Scorecard| {
+        card.guarantee != Guarantee::Unchecked && card.value(&READ_P50).or(card.value(&WRITE_P50)).is_none()
+    };
+    if cards.iter().any(has_only_other_requests) {
+        let cells = explained_cells(&cards, None, true, |card| terms::latency(card, &MEAN_LATENCY));
+        summary.add_row("Latency (mean)", "The mean latency of all requests without faults.", cells);
     }
     summary
 }

@@ -5,11 +5,14 @@ use maud::{Markup, html};
 use super::figure_cells::region_summaries;
 use super::grid::full_grid;
 use super::summary::Summary;
-use super::{chart, latency_plot, notes, overview, rows, situations, staleness_plots, trade_offs};
-use crate::measure::description::{describe_deployment, describe_workload};
-use crate::measure::{Profile, Scorecard, Settings, requests, scenario, statistics};
+use super::{chart, latency_plot, notes, overview, remarks, rows, situations, staleness_plots};
+use crate::inputs::Settings;
+use crate::plans::requests;
 use crate::report::layout::{Page, render_inline_code};
+use crate::statistics;
 use crate::study::{self, Change, Changes, Decision, Direction};
+use crate::table::{Profile, Scorecard};
+use crate::wording::description::{describe_deployment, describe_workload};
 
 const STYLE: &str = concat!(include_str!("summary.css"), include_str!("page.css"));
 
@@ -63,7 +66,7 @@ pub fn render_html(profiles: &[Profile], settings: &Settings, conclusions: &Conc
     let overview = overview::overview(cards);
     let facts = html! {
         (overview.render_adaptive_html())
-        ul #trade-offs { @for sentence in trade_offs::trade_offs(cards) { li { (sentence) } } }
+        ul #trade-offs { @for sentence in remarks::remarks(cards) { li { (render_inline_code(&sentence)) } } }
     };
 
     // The ping counter has other requests, so its plots could not be compared with the rest.
@@ -88,10 +91,10 @@ pub fn render_html(profiles: &[Profile], settings: &Settings, conclusions: &Conc
         h2 #details { "Details" }
         @if !decisions.is_empty() { details #measurements { summary { "The designs side by side" } (facts) } }
         details #latency { summary { "Latency" } (latency_plot::render(&plotted_cards)) }
-        (render_staleness(profiles))
+        (render_staleness(profiles, cards))
         details #requests open[decisions.is_empty()] { (render_requests(&plotted_profiles, settings)) }
         details #anomalies open[decisions.is_empty()] { (render_anomalies(anomalies)) }
-        (render_details(profiles, settings, &overview))
+        (render_details(profiles, cards, settings, &overview))
     };
     Page { title: "netsplit compare", style: STYLE, scripts: &[], allows_forms: false }.render(None, &header, &main)
 }
@@ -109,7 +112,7 @@ fn render_decision(cards: &[Scorecard], decisions: &[Decision], choice: Option<&
     html! {
         div #decision { @for paragraph in study::recommend(cards, decisions) { p { (render_inline_code(&paragraph)) } } }
         (full_grid(decisions).with_choice(choice).render_adaptive_html())
-        p.note { "✓ meets the requirement, ✗ misses it, and ? is undecided. “Guaranteed” is a claim of the design that no run refuted. “None seen” has no such claim behind it." }
+        p.note { "✓ meets the requirement, ✗ misses it, and ? is undecided. “Guaranteed” is a claim of the design that no run refuted. “None seen” means only that no run showed the anomaly." }
     }
 }
 
@@ -121,11 +124,11 @@ fn render_changes(Changes { list, sentences }: &Changes) -> Markup {
     }
 }
 
-fn render_staleness(profiles: &[Profile]) -> Markup {
+fn render_staleness(profiles: &[Profile], cards: &[Scorecard]) -> Markup {
     html! {
         @if profiles.iter().any(|profile| profile.staleness().total().all > 0) {
             details #staleness { summary { "Fresh reads after an update" } (staleness_plots::render_curves(profiles)) }
-            details #frontier { summary { "Latency against staleness" } (staleness_plots::render_frontier(profiles)) }
+            details #frontier { summary { "Latency against staleness" } (staleness_plots::render_frontier(cards)) }
         }
     }
 }
@@ -150,9 +153,9 @@ fn render_anomalies(anomalies: &[ListedAnomaly]) -> Markup {
 }
 
 /// Renders the parts that a reader opens on demand.
-fn render_details(profiles: &[Profile], settings: &Settings, overview: &Summary) -> Markup {
-    let summary = rows::summary(profiles);
-    let regions = region_summaries(profiles);
+fn render_details(profiles: &[Profile], cards: &[Scorecard], settings: &Settings, overview: &Summary) -> Markup {
+    let summary = rows::summary(profiles, cards);
+    let regions = region_summaries(cards);
     html! {
         details #figures {
             summary { "All figures, with sample sizes and intervals" }
@@ -170,11 +173,8 @@ fn render_details(profiles: &[Profile], settings: &Settings, overview: &Summary)
             (overview.methods_html())
             p { (requests::DEFINITION) }
             p {
-                "Each run with random faults lasts " (settings.duration.as_secs_f64()) " simulated seconds. Lost writes and "
-                "aliases are counted in those runs, in the long partitions, in the runs without faults, and in a run that "
-                "ends with a power loss on all hosts. The shares depend on this mix, so they are not rates to expect in production. "
-                @if settings.regions.is_some() { "Availability is measured while each region in turn is isolated." }
-                @else { (scenario::PLACEMENT_DEFINITION) }
+                "Anomalies are counted in all runs of the workload that have a verdict. The shares depend on this mix of "
+                "faults, so they are not rates to expect in production."
             }
             p { (statistics::DEFINITION) " Use " code { "--seeds" } " to narrow the intervals." }
             (summary.methods_html())

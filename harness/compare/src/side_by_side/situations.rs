@@ -2,21 +2,21 @@
 
 use super::overview::explained_cells;
 use super::summary::Summary;
-use crate::cell::TableCell;
-use crate::measure::Scorecard;
-use crate::measure::figure_text::{format_estimate, format_value};
-use crate::measure::figures::{
+use crate::inputs::Situation;
+use crate::report::format_count;
+use crate::table::Scorecard;
+use crate::table::figures::{
     DOWNTIME, READ_P50, READ_P99, READS_SERVED, RPO, STALE_AGE, WRITE_P50, WRITE_P99, WRITES_SERVED,
 };
-use crate::measure::situation::Situation;
-use crate::measure::situation_table::SituationRow;
-use crate::report::format_count;
-use crate::terms;
+use crate::table::situations::SituationRow;
+use crate::wording::cell::TableCell;
+use crate::wording::figure_text::{format_estimate, format_value};
+use crate::wording::terms;
 
 /// Explains the table to a reader.
 pub(super) const CAPTION: &str = "Each cell shows the worst placement of a host failure or a partition. \
-    A nemesis places its faults at random. Latencies are p50 / p99, after any \
-    failover. In a partition, the latencies and the pause are those of the clients that are not cut off.";
+    “Served” is the share of successful reads or updates, whichever is lower, of all clients and after any failover. \
+    Latencies are p50 / p99. In a partition, the latencies and the pause are those of the clients that are not cut off.";
 
 /// Returns the whole table, with the figures below each outcome.
 pub(super) fn full_table(cards: &[Scorecard]) -> Summary {

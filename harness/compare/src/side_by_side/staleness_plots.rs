@@ -4,12 +4,12 @@ use std::time::Duration;
 
 use maud::{Markup, html};
 
-use crate::cell::to_ms;
-use crate::measure::Profile;
-use crate::measure::estimate::Estimate;
-use crate::measure::figure_text::{format_estimate, format_value};
-use crate::measure::figures::{FRESH_AFTER, MEAN_LATENCY};
 use crate::report::formatting::format_list;
+use crate::statistics::Estimate;
+use crate::statistics::to_ms;
+use crate::table::figures::{FRESH_AFTER, MEAN_LATENCY};
+use crate::table::{Profile, Scorecard};
+use crate::wording::figure_text::{format_estimate, format_value};
 
 const LEFT: f64 = 56.0;
 const WIDTH: f64 = 320.0;
@@ -93,17 +93,17 @@ impl Frame {
     }
 }
 
-fn points(profiles: &[Profile]) -> Vec<Point<'_>> {
-    let points = profiles.iter().filter_map(|profile| {
-        let (latency, staleness) = MEAN_LATENCY.estimate(profile, None).zip(FRESH_AFTER.estimate(profile, None))?;
-        Some(Point { label: profile.label(), latency, staleness })
+fn points(cards: &[Scorecard]) -> Vec<Point<'_>> {
+    let points = cards.iter().filter_map(|card| {
+        let (latency, staleness) = card.estimate(&MEAN_LATENCY, None).zip(card.estimate(&FRESH_AFTER, None))?;
+        Some(Point { label: &card.label, latency, staleness })
     });
     points.filter(|point| point.latency.value.is_finite() && point.staleness.value.is_finite()).collect()
 }
 
 /// Renders one numbered point for each design, and a list of the numbers.
-pub(super) fn render_frontier(profiles: &[Profile]) -> Markup {
-    let points = points(profiles);
+pub(super) fn render_frontier(cards: &[Scorecard]) -> Markup {
+    let points = points(cards);
     let frame = Frame {
         x_axis: Axis::covering(points.iter().map(|point| point.latency.value)),
         y_axis: Axis::covering(points.iter().map(|point| point.staleness.value)),
@@ -130,8 +130,11 @@ pub(super) fn render_frontier(profiles: &[Profile]) -> Markup {
             text x=(label_x) y=(label_y) { (number) }
         }
     };
-    let missing: Vec<&str> =
-        profiles.iter().map(Profile::label).filter(|label| points.iter().all(|point| point.label != *label)).collect();
+    let missing: Vec<&str> = cards
+        .iter()
+        .map(|card| &*card.label)
+        .filter(|label| points.iter().all(|point| point.label != *label))
+        .collect();
     html! {
         p {
             "A filled point is a design that no other design beats on both axes. The plot ignores availability and "
@@ -190,7 +193,7 @@ pub(super) fn render_curves(profiles: &[Profile]) -> Markup {
                         li {
                             svg viewBox="0 0 30 10" aria-hidden="true" { path class=(class(index)) d="M0 5h30" {} }
                             (profile.label())
-                            @if let Some(time) = FRESH_AFTER.estimate(profile, None) { ": 99% after " (format_estimate(&FRESH_AFTER, time)) }
+                            @if let Some(time) = profile.estimate(&FRESH_AFTER, None) { ": 99% after " (format_estimate(&FRESH_AFTER, time)) }
                         }
                     }
                 }

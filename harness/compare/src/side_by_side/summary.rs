@@ -4,7 +4,7 @@
 use maud::{Markup, html};
 
 use super::terminal_table::{self, Column};
-use crate::cell::TableCell;
+use crate::wording::cell::TableCell;
 use netsplit_report::table::Table;
 
 /// Up to this many systems always get a column each.
@@ -12,16 +12,6 @@ const MAX_SYSTEM_COLUMNS: usize = 4;
 
 /// The most metrics of one HTML table that has a row for each system.
 const MAX_METRIC_COLUMNS: usize = 10;
-
-/// One row of the table, computed from the measurements `T` of each system.
-pub struct Metric<T> {
-    /// The heading of the row.
-    pub name: &'static str,
-    /// How the metric is measured, in complete sentences. Empty if the name is self-explanatory.
-    pub method: &'static str,
-    /// Computes the metric's cell from one system's measurements.
-    pub compute_cell: fn(&T) -> TableCell,
-}
 
 /// A table of systems and metrics.
 pub struct Summary {
@@ -37,16 +27,6 @@ impl Summary {
     /// The CSS that a page with this table must include.
     pub const STYLE: &str = include_str!("summary.css");
 
-    /// Computes every metric for each pair of a label and its measurements.
-    pub fn new<'a, T: 'a>(metrics: &[Metric<T>], systems: impl Iterator<Item = (String, &'a T)>) -> Summary {
-        let entries_for = |measurements| metrics.iter().map(|metric| (metric.compute_cell)(measurements)).collect();
-        Summary {
-            metrics: metrics.iter().map(|metric| (metric.name.to_owned(), metric.method)).collect(),
-            systems: systems.map(|(name, measurements)| (name, entries_for(measurements))).collect(),
-            chosen: None,
-        }
-    }
-
     pub(crate) fn without_rows(systems: impl Iterator<Item = String>) -> Summary {
         Summary { metrics: Vec::new(), systems: systems.map(|name| (name, Vec::new())).collect(), chosen: None }
     }
@@ -60,7 +40,7 @@ impl Summary {
     }
 
     /// Adds a metric with one cell for each system, unless it was measured for none of them.
-    pub(crate) fn add_row(&mut self, name: &str, method: &'static str, cells: impl Iterator<Item = TableCell>) {
+    pub fn add_row(&mut self, name: &str, method: &'static str, cells: impl Iterator<Item = TableCell>) {
         let cells: Vec<TableCell> = cells.collect();
         if cells.iter().any(|cell| *cell != TableCell::not_measured()) {
             self.metrics.push((name.to_owned(), method));
@@ -203,13 +183,11 @@ mod tests {
 
     #[test]
     fn any_number_of_systems_fits_80_columns() {
-        let metrics = [Metric {
-            name: "Availability (minority)",
-            method: "",
-            compute_cell: |(): &()| TableCell::plain("until restart"),
-        }];
         let names = (1..=70).step_by(3).map(|length| "x".repeat(length));
-        let text = Summary::new(&metrics, names.clone().map(|name| (name, &()))).to_terminal_text();
+        let mut summary = Summary::without_rows(names.clone());
+        summary.add_row("Availability (minority)", "", names.clone().map(|_| TableCell::plain("until restart")));
+
+        let text = summary.to_terminal_text();
         assert!(text.lines().all(|line| measure_text_width(line) <= 80), "{text}");
         assert_eq!(text.matches("until restart").count(), names.count());
     }

@@ -9,7 +9,7 @@ const TERMINAL_COLUMNS: usize = 80;
 const COLUMN_GAP: usize = 2;
 
 /// A column that is narrower than this is not wrapped.
-const MIN_WRAPPED_WIDTH: usize = 13;
+const MIN_WRAPPED_WIDTH: usize = 12;
 
 /// The longest word that is shown in full.
 const MAX_WORD_WIDTH: usize = 36;
@@ -81,11 +81,13 @@ pub(super) fn format(columns: &[Column]) -> String {
 
 fn format_block(block: Vec<(&Column, usize)>) -> String {
     let (columns, mut widths): (Vec<&Column>, Vec<usize>) = block.into_iter().unzip();
-    // The remaining room goes to the narrowest columns that would wrap.
+    // The remaining room goes to the columns that have the most text for their width.
     while total_width(&widths) < TERMINAL_COLUMNS {
         let wrapped_columns = (0..columns.len()).filter(|index| widths[*index] < full_width(columns[*index]));
-        let Some(narrowest) = wrapped_columns.min_by_key(|index| widths[*index]) else { break };
-        widths[narrowest] += 1;
+        let line_count =
+            |index: &usize| columns[*index].iter().map(|cell| wrap(cell, widths[*index]).len()).sum::<usize>();
+        let Some(tallest) = wrapped_columns.max_by_key(line_count) else { break };
+        widths[tallest] += 1;
     }
 
     let mut lines: Vec<Vec<String>> = Vec::new();

@@ -7,17 +7,25 @@ use netsplit_core::untrusted;
 use netsplit_report::table::{Row, Table};
 use serde::Serialize;
 
-use crate::measure::description::describe_conditions;
-use crate::measure::estimate::Estimate;
-use crate::measure::figure_text::format_estimate;
-use crate::measure::figures::{FIGURES, Figure, Unit};
-use crate::measure::{Scorecard, Settings, situation_table};
+use crate::inputs::Settings;
 use crate::report::formatting::format_list;
+use crate::statistics::Estimate;
+use crate::table::Scorecard;
+use crate::table::figures::{FIGURES, Figure, SITUATION_FIGURES, Scope, Unit};
+use crate::wording::description::describe_conditions;
+use crate::wording::figure_text::format_estimate;
 
 /// The file in the output directory that has the figures.
 pub const METRICS_FILE: &str = "metrics.csv";
 
-const COLUMNS: [&str; 8] = ["system", "region", "metric", "unit", "value", "low", "high", "conditions"];
+const COLUMNS: [&str; 9] = ["system", "region", "metric", "unit", "value", "low", "high", "conditions", "method"];
+
+/// The version of the way in which the figures are measured. It must change whenever the same design gets other figures.
+const METHOD: &str = "2";
+
+/// The factor by which a new method may move a figure.
+const METHOD_TOLERANCE: f64 = 2.0;
+
 const MAX_FILE_BYTES: u64 = 256 << 20;
 
 /// Returns one row for each measured figure of each system and region, followed by its table of situations.
@@ -35,7 +43,7 @@ pub fn metrics_table(cards: &[Scorecard], settings: &Settings) -> Table {
             );
         }
         for row in &card.situations {
-            for figure in situation_table::figures() {
+            for figure in SITUATION_FIGURES {
                 let key = format!("during.{}.{}", row.situation.name(), figure.key);
                 entries.extend(
                     scopes.iter().map(|(region, name)| (*name, key.clone(), figure, row.estimate(figure, *region))),
@@ -52,7 +60,7 @@ pub fn metrics_table(cards: &[Scorecard], settings: &Settings) -> Table {
             };
             let texts = [&*card.label, region_name, &key, unit].map(str::to_owned);
             let numbers = [value, low, high].map(|number| format!("{number:.6}"));
-            table.rows.push(texts.into_iter().chain(numbers).chain([conditions.clone()]).collect());
+            table.rows.push(texts.into_iter().chain(numbers).chain([conditions.clone(), METHOD.to_owned()]).collect());
         }
     }
     table
@@ -64,6 +72,7 @@ pub struct Baseline {
     /// The figure of each system, region and metric.
     figures: BTreeMap<[String; 3], Estimate>,
     conditions: String,
+    has_current_method: bool,
 }
 
 /// A baseline that cannot be used.
@@ -135,7 +144,8 @@ impl Baseline {
             ))
         };
         let conditions = table.rows().next().map(|row| row.text("conditions").to_owned()).unwrap_or_default();
-        Some(Baseline { figures: table.rows().map(to_figure).collect::<Option<_>>()?, conditions })
+        let has_current_method = table.rows().all(|row| row.text("method") == METHOD);
+        Some(Baseline { figures: table.rows().map(to_figure).collect::<Option<_>>()?, conditions, has_current_method })
     }
 
     fn systems(&self) -> BTreeSet<&str> {
@@ -155,9 +165,15 @@ impl Baseline {
             let Some(figure) = FIGURES.iter().find(|figure| figure.key == metric) else { continue };
             let after = current.figures.get(key);
             compared_count += usize::from(after.is_some());
-            // A server that has stopped working has no figures at all.
-            let direction = after
-                .map_or(has_same_conditions.then_some(Direction::Worse), |after| find_change(figure, *before, *after));
+            let direction = match after {
+                Some(after) if self.has_current_method => find_change(figure, *before, *after),
+                Some(after) => find_large_change(figure, *before, *after),
+                // A server that has stopped working has no figures at all.
+                None => {
+                    let is_expected = self.has_current_method || figure.scope == Scope::Clients;
+                    (has_same_conditions && is_expected).then_some(Direction::Worse)
+                }
+            };
             list.extend(direction.map(|direction| Change {
                 system: system.clone(),
                 metric: if region.is_empty() { metric.clone() } else { format!("{region}.{metric}") },
@@ -182,6 +198,10 @@ impl Baseline {
                 format_list(&Vec::from_iter(unbounded))
             ));
         }
+        if !self.has_current_method {
+            sentences
+                .push("An earlier method measured the baseline, so only large changes count; renew it.".to_owned());
+        }
         if !has_same_conditions {
             sentences
                 .push(format!("The baseline had other conditions, which can explain a change: {}", self.conditions));
@@ -196,6 +216,14 @@ impl Baseline {
         }
         Changes { list, sentences }
     }
+}
+
+/// Compares the figures of two methods. Their shares of anomalies come from different runs, and prove no change.
+fn find_large_change(figure: &Figure, before: Estimate, after: Estimate) -> Option<Direction> {
+    let is_comparable = figure.unit == Unit::Availability || figure.unit == Unit::Time && before.value > 0.0;
+    let widened = Estimate::new(before.value, before.low / METHOD_TOLERANCE, before.high * METHOD_TOLERANCE);
+    let has_stopped = before.value.is_finite() && after.value.is_infinite() && after.at_least.is_infinite();
+    find_change(figure, widened, after).filter(|_| is_comparable || has_stopped)
 }
 
 /// A figure has changed if the intervals do not overlap, or if an anomaly occurs in only one of the comparisons.

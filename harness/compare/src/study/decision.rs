@@ -8,9 +8,10 @@ use super::evaluation::{Assumption, Evaluation, evaluate_aliases, evaluate_consi
 use super::failures::{evaluate_during, evaluate_everywhere, evaluate_isolation, evaluate_survival};
 use super::ranking::rank;
 use super::requirement::{Condition, Requirement};
-use crate::measure::attack::Property;
-use crate::measure::situation::{Interest, Situation};
-use crate::measure::{Scorecard, Source};
+use crate::inputs::Situation;
+use crate::table::Scorecard;
+use crate::table::figures::{DOWNTIME, Figure, RTO, Source};
+use crate::table::scorecard::Property;
 
 /// How a design relates to a requirement or to all of them, from best to worst.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Serialize)]
@@ -71,9 +72,9 @@ pub struct Decision {
 
 impl Decision {
     pub(super) fn new(card: &Scorecard, requirements: &[Requirement]) -> Decision {
-        let named: Vec<_> = requirements.iter().filter_map(Requirement::situation).collect();
-        let required: Vec<&Situation> =
-            named.iter().filter(|named| named.interest == Interest::Survived).map(|named| &named.situation).collect();
+        let survivals =
+            requirements.iter().filter(|requirement| !matches!(requirement.condition, Condition::During(..)));
+        let required: Vec<Situation> = survivals.filter_map(Requirement::situation).collect();
 
         let to_finding = |requirement @ Requirement { text, condition }: &Requirement| {
             let Evaluation { status, evidence, assumption, open_sources, is_unproven, trusted_claim, exceeded_in } =
@@ -126,7 +127,7 @@ impl Decision {
 }
 
 /// Returns `None` if the requirement cannot be evaluated. The design must survive the `required` situations.
-fn evaluate(card: &Scorecard, condition: &Condition, required: &[&Situation]) -> Option<Evaluation> {
+fn evaluate(card: &Scorecard, condition: &Condition, required: &[Situation]) -> Option<Evaluation> {
     match condition {
         Condition::Limit(limit) => evaluate_everywhere(card, *limit, required),
         Condition::During(situation, limit) => evaluate_during(card, situation, *limit),
@@ -154,7 +155,9 @@ pub fn decide(cards: &[Scorecard], requirements: &[Requirement]) -> Vec<Decision
 pub(super) fn open_sources(card: &Scorecard, requirements: &[Requirement]) -> BTreeSet<Source> {
     if requirements.is_empty() {
         // A single failover says little about the worst one, but a real program needs several seconds for each.
-        return [Source::HostFailovers, Source::RegionFailovers].into_iter().filter(|_| !card.is_real).collect();
+        let pauses = [(DOWNTIME, Source::HostFailovers), (RTO, Source::RegionFailovers)].into_iter();
+        let has_failover = |figure: &Figure| card.value(figure).is_some_and(|ms| ms > 0.0 && ms.is_finite());
+        return pauses.filter(|(figure, _)| has_failover(figure) && !card.is_real).map(|(_, source)| source).collect();
     }
     let results = Decision::new(card, requirements).results;
     if results.iter().any(|result| result.status == Status::Missed && result.open_sources.is_empty()) {

@@ -7,8 +7,8 @@ use netsplit_core::suggestions::unknown_name_message;
 use netsplit_core::variant::is_region_name;
 
 use super::entry::{Entry, Mistake};
-use crate::measure::regions::{Jitter, Region};
-use crate::measure::{Regions, Traffic};
+use crate::inputs::regions::{Jitter, Region};
+use crate::inputs::{Regions, Traffic};
 
 const MAX_REGIONS: usize = 20;
 const MAX_CLIENTS: u64 = 100_000_000;

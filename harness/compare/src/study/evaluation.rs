@@ -4,18 +4,19 @@ use netsplit_runtime::system::{Level, Offer};
 
 use super::decision::Status;
 use super::requirement::{LEVELS, Limit};
-use crate::measure::attack::Property;
-use crate::measure::estimate::Estimate;
-use crate::measure::figure_text::{format_estimate, format_interval, format_value};
-use crate::measure::figures::{
+use crate::inputs::Situation;
+use crate::statistics::Estimate;
+use crate::table::Scorecard;
+use crate::table::figures::Source;
+use crate::table::figures::{
     DOWNTIME, DUPLICATE_ALIASES, FRESH_AFTER, Figure, LOST_WRITES, MAX_SYNCS, MISSED_OWN_WRITES, READ_P50, READ_P99,
-    RPO, RTO, STALE_AGE, STALE_READS, Scope, Unit, WRITE_P50,
+    REDIRECT_P50, REDIRECT_P99, RPO, RTO, STALE_AGE, STALE_READS, Scope, Unit, WRITE_P50,
 };
-use crate::measure::scorecard::{Guarantee, Staleness};
-use crate::measure::service::Side;
-use crate::measure::situation::Situation;
-use crate::measure::{Scorecard, Source};
-use crate::terms;
+use crate::table::scorecard::Property;
+use crate::table::scorecard::{Guarantee, Staleness};
+use crate::table::service::Side;
+use crate::wording::figure_text::{format_estimate, format_interval, format_value};
+use crate::wording::terms;
 
 /// The time of a disk sync, unless the study sets it.
 const DEFAULT_SYNC_MS: f64 = 6.0;
@@ -84,7 +85,7 @@ impl Evaluation {
         Evaluation {
             open_sources: Vec::from_iter(card.is_real.then_some(source)),
             trusted_claim: Some(property),
-            ..Evaluation::new(Status::Met, "guaranteed")
+            ..Evaluation::new(Status::Met, terms::absence(card, property, "guaranteed"))
         }
     }
 
@@ -194,8 +195,12 @@ pub(super) fn evaluate_limit(card: &Scorecard, limit @ Limit { figure, region, v
     if figure.key == STALE_READS.key && is_met && is_stale_in_other_runs {
         return Some(Evaluation::met_unless(value <= 0.0, terms::stale_reads(card).text));
     }
+    if *figure == MISSED_OWN_WRITES && is_met && value <= 0.0 && card.misses_own_writes {
+        return Some(Evaluation::new(Status::Missed, "seen with jitter"));
+    }
     if figure.scope == Scope::Clients {
-        return Some(with_latency_assumptions(evaluation, card, figure, estimate.value - value));
+        evaluation = with_latency_assumptions(evaluation, card, figure, estimate.value - value);
+        return Some(with_click(evaluation, card, limit));
     }
     if figure.unit == Unit::Anomalies && value <= 0.0 && is_met && (card.is_real || !card.is_linearizable()) {
         evaluation.open_sources.push(Source::Faults);
@@ -208,6 +213,19 @@ pub(super) fn evaluate_limit(card: &Scorecard, limit @ Limit { figure, region, v
         evaluation.assumption = (is_met && card.defaults.failover_delay).then_some(Assumption::FailoverDelay);
     }
     Some(evaluation.with_grounds(card, limit, figure.source))
+}
+
+/// Adds the latency of a redirect to a limit on plain reads, if only the count of the click exceeds the limit.
+fn with_click(mut evaluation: Evaluation, card: &Scorecard, Limit { figure, region, value }: Limit) -> Evaluation {
+    let redirect = match *figure {
+        READ_P50 => card.estimate(&REDIRECT_P50, region),
+        READ_P99 => card.estimate(&REDIRECT_P99, region),
+        _ => None,
+    };
+    if let Some(redirect) = redirect.filter(|redirect| evaluation.status == Status::Met && redirect.value > value) {
+        evaluation.evidence = format!("{} ({} with a click)", evaluation.evidence, format_estimate(figure, redirect));
+    }
+    evaluation
 }
 
 /// `excess_ms` is the distance of the latency above its limit.
@@ -276,7 +294,7 @@ pub(super) fn evaluate_consistency(card: &Scorecard, required: Level) -> Option<
         return Some(Evaluation::met_unless(true, name));
     }
     // No real clocks are close enough to order two updates that follow each other.
-    if needs_clocks && card.durability.needs_clocks && required != Level::Eventual {
+    if needs_clocks && card.durability.needs_clocks() && required != Level::Eventual {
         return Some(Evaluation::met_unless(true, format!("only {}", terms::IF_CLOCKS_AGREE)));
     }
     let assumption = needs_clocks.then(|| Assumption::Condition(terms::IF_CLOCKS_AGREE.to_owned()));

@@ -6,8 +6,10 @@ use netsplit_campaign::jobs::{Jobs, JobsError};
 
 use super::decision::{Decision, Status, open_sources};
 use super::requirement::Requirement;
-use crate::measure::follow_up::ROUNDS;
-use crate::measure::{Experiment, MeasureError, Profile, Save, Scorecard, Source, attack};
+use crate::experiment::follow_up::ROUNDS;
+use crate::experiment::{Experiment, MeasureError, Save};
+use crate::table::figures::Source;
+use crate::table::{Profile, Scorecard};
 
 /// The runs of an attack between two looks at its result. The number is fixed, so the number of jobs changes nothing.
 const ATTACK_BATCH: usize = 4;
@@ -23,11 +25,18 @@ pub struct Investigation<'a> {
 }
 
 impl Investigation<'_> {
+    /// Executes the planned runs, and then adds samples.
+    pub fn measure(&self, has_chosen_seeds: bool, jobs: &Jobs<'_>) -> Result<Profile, JobsError<MeasureError>> {
+        let mut profile = self.experiment.run(jobs, self.save)?;
+        self.sample(&mut profile, has_chosen_seeds, jobs)?;
+        Ok(profile)
+    }
+
     /// Repeats runs for as long as they can change the answer.
     ///
     /// If the user `has_chosen_seeds`, a single seed is final. Several seeds are final except for the worst cases, which
     /// must not rest on fewer samples than they do by default.
-    pub fn sample(
+    pub(super) fn sample(
         &self,
         profile: &mut Profile,
         has_chosen_seeds: bool,
@@ -60,7 +69,7 @@ impl Investigation<'_> {
         let card = Scorecard::new(profile);
         let properties = Decision::new(&card, self.requirements).properties();
         let mut runs: Vec<_> =
-            properties.into_iter().flat_map(|property| attack::runs(profile, &card, property)).collect();
+            properties.into_iter().flat_map(|property| self.experiment.attack(&card, property)).collect();
         runs.sort_by_key(|run| (run.seed, run.workload.clone()));
         runs.dedup_by(|a, b| a.seed == b.seed && a.workload == b.workload && a.scenario == b.scenario);
 

@@ -3,16 +3,16 @@
 use super::decision::Status;
 use super::evaluation::{Assumption, Evaluation, compare_with_limit, evaluate_limit};
 use super::requirement::Limit;
-use crate::measure::Scorecard;
-use crate::measure::Source;
-use crate::measure::figure_text::{format_estimate, format_value};
-use crate::measure::figures::{
+use crate::inputs::Situation;
+use crate::table::Scorecard;
+use crate::table::figures::Source;
+use crate::table::figures::{
     AVAILABLE_SHARE, DOWNTIME, FRESH_AFTER, LOST_WRITES, READS_ELSEWHERE, READS_SERVED, RPO, RTO, STALE_AGE,
     WRITES_ELSEWHERE,
 };
-use crate::measure::service::Side;
-use crate::measure::situation::Situation;
-use crate::terms;
+use crate::table::service::Side;
+use crate::wording::figure_text::{format_estimate, format_value};
+use crate::wording::terms;
 
 /// Evaluates a limit in one situation. Returns `None` if the figure was not measured there.
 pub(super) fn evaluate_during(card: &Scorecard, situation: &Situation, limit: Limit) -> Option<Evaluation> {
@@ -24,6 +24,11 @@ pub(super) fn evaluate_during(card: &Scorecard, situation: &Situation, limit: Li
     let is_unbounded = estimate.value.is_infinite() && estimate.at_least.is_finite();
     if is_unbounded && *situation == Situation::Partition && [RPO.key, STALE_AGE.key].contains(&figure.key) {
         return Some(Evaluation::new(Status::Missed, "unbounded"));
+    }
+
+    // The probes can reveal a loss that the workload's few writes do not.
+    if *figure == LOST_WRITES && value <= 0.0 && row.lost_writes > 0 {
+        return Some(Evaluation::new(Status::Missed, "loses writes"));
     }
 
     let mut evaluation = compare_with_limit(figure, estimate, value);
@@ -43,7 +48,7 @@ pub(super) fn evaluate_during(card: &Scorecard, situation: &Situation, limit: Li
 
 /// Evaluates a limit that names no situation. A limit on lost data must also hold in the `required` situations. Other
 /// limits need not, but the result shows where they do not.
-pub(super) fn evaluate_everywhere(card: &Scorecard, limit: Limit, required: &[&Situation]) -> Option<Evaluation> {
+pub(super) fn evaluate_everywhere(card: &Scorecard, limit: Limit, required: &[Situation]) -> Option<Evaluation> {
     let mut evaluation = evaluate_limit(card, limit)?;
     if ![RPO.key, LOST_WRITES.key].contains(&limit.figure.key) {
         return Some(with_exceeded_limit(evaluation, card, limit, required));
@@ -51,7 +56,7 @@ pub(super) fn evaluate_everywhere(card: &Scorecard, limit: Limit, required: &[&S
 
     // This includes data that no other region can read.
     let forbids_loss =
-        limit.figure.key == LOST_WRITES.key && limit.value <= 0.0 && required.contains(&&Situation::RegionLoss);
+        limit.figure.key == LOST_WRITES.key && limit.value <= 0.0 && required.contains(&Situation::RegionLoss);
     if let Some(region) =
         terms::regions_with_data_loss(card).filter(|_| forbids_loss && evaluation.status == Status::Met)
     {
@@ -75,7 +80,7 @@ pub(super) fn evaluate_everywhere(card: &Scorecard, limit: Limit, required: &[&S
     }
 
     if limit.figure.key == RPO.key {
-        let all_situations: Vec<&Situation> = card.situations.iter().map(|row| &row.situation).collect();
+        let all_situations: Vec<Situation> = card.situations.iter().map(|row| row.situation.clone()).collect();
         evaluation = with_exceeded_limit(evaluation, card, limit, &all_situations);
     }
     Some(evaluation)
@@ -86,7 +91,7 @@ fn with_exceeded_limit(
     mut evaluation: Evaluation,
     card: &Scorecard,
     limit: Limit,
-    situations: &[&Situation],
+    situations: &[Situation],
 ) -> Evaluation {
     let figure = match limit.figure.key {
         key if key == RTO.key => &DOWNTIME,
@@ -95,7 +100,7 @@ fn with_exceeded_limit(
     };
     let estimates = situations
         .iter()
-        .filter_map(|situation| Some((*situation, card.during(situation)?.estimate(figure, limit.region)?)));
+        .filter_map(|situation| Some((situation, card.during(situation)?.estimate(figure, limit.region)?)));
     let excesses = estimates.filter(|(_, estimate)| estimate.value > limit.value && evaluation.status == Status::Met);
     let Some((situation, estimate)) = excesses.max_by(|(_, a), (_, b)| a.value.total_cmp(&b.value)) else {
         return evaluation;
@@ -124,9 +129,7 @@ pub(super) fn evaluate_survival(card: &Scorecard, situation: &Situation) -> Opti
         Situation::PowerLoss => {
             let mut evaluation =
                 evaluate_during(card, situation, Limit { figure: &LOST_WRITES, region: None, value: 0.0 })?;
-            if evaluation.status == Status::Missed {
-                "loses writes".clone_into(&mut evaluation.evidence);
-            } else if evaluation.is_unproven {
+            if evaluation.is_unproven {
                 "no loss seen".clone_into(&mut evaluation.evidence);
             }
             Some(evaluation)

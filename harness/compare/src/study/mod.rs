@@ -32,8 +32,8 @@ use netsplit_core::config::MAX_NODES;
 use netsplit_core::untrusted;
 use toml::de::DeTable;
 
-use crate::measure::situation::{Interest, NamedSituation, Situation};
-use crate::measure::{Regions, Traffic};
+use crate::inputs::{NamedSituation, Situation};
+use crate::inputs::{Regions, Traffic};
 pub use baseline::{Baseline, BaselineError, Change, Changes, Direction, METRICS_FILE, metrics_table};
 pub use decision::{Decision, Finding, Status, decide, exit_code};
 use entry::{Entry, Mistake};
@@ -150,17 +150,14 @@ impl Study {
             .map(|table| requirement::read(table, regions.as_ref(), traffic))
             .transpose()?
             .unwrap_or_default();
-        let mut situations: Vec<NamedSituation> = requirements.iter().filter_map(Requirement::situation).collect();
+        let mut situations: Vec<NamedSituation> =
+            requirements.iter().filter_map(Requirement::situation).map(NamedSituation::new).collect();
         let region_count = regions.as_ref().map_or(0, |regions| regions.list.len());
         for item in find("situations").map(Entry::items).unwrap_or_default() {
             let name = item.text("a list of situations, such as [\"two-node-loss\"]")?;
-            situations
-                .push(NamedSituation::new(situations::read_situation(&item, name, region_count)?, Interest::Shown));
+            situations.push(NamedSituation::new(situations::read_situation(&item, name, region_count)?));
         }
 
-        // The standard mix has no clients in regions, and too few requests for the figures of a named situation.
-        let needs_traffic = regions.is_some()
-            || situations.iter().any(|named| named.interest == Interest::Limited || !named.situation.is_standard());
         Ok(Study {
             notes: with_comma.take(1).map(to_note).collect(),
             systems: find("systems").map(systems::read).transpose()?.unwrap_or_default(),
@@ -168,7 +165,8 @@ impl Study {
             seeds: find("seeds").map(|seeds| seeds.integer(1..=MAX_SEEDS)).transpose()?,
             nemeses: nemeses.iter().map(read_nemeses).collect::<Result<Vec<_>, _>>()?.concat(),
             disk_sync: find("disk_sync").map(|time| time.duration(MAX_DISK_SYNC)).transpose()?,
-            traffic: traffic.or_else(|| needs_traffic.then(Traffic::default)),
+            // The standard mix has no clients in regions.
+            traffic: traffic.or_else(|| regions.is_some().then(Traffic::default)),
             requirements,
             situations,
             regions,

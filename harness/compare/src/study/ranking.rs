@@ -2,9 +2,9 @@
 
 use super::decision::{Decision, Status};
 use super::evaluation::Assumption;
-use crate::measure::Scorecard;
-use crate::measure::figures::MEAN_LATENCY;
-use crate::measure::scorecard::Guarantee;
+use crate::table::Scorecard;
+use crate::table::figures::MEAN_LATENCY;
+use crate::table::scorecard::Guarantee;
 
 /// A linearizable design is preferred to a weaker one if its mean latency is at most this many times as high.
 const SIMILAR_LATENCY: f64 = 1.1;

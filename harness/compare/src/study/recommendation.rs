@@ -3,12 +3,12 @@
 use super::decision::{Decision, Status};
 use super::evaluation::Assumption;
 use super::ranking::{Candidate, Risk, rank};
-use crate::measure::Scorecard;
-use crate::measure::figure_text::format_value;
-use crate::measure::figures::MEAN_LATENCY;
 use crate::report::format_count;
 use crate::report::formatting::format_list;
-use crate::{costs, terms};
+use crate::table::Scorecard;
+use crate::table::figures::MEAN_LATENCY;
+use crate::wording::figure_text::format_value;
+use crate::wording::{costs, terms};
 
 /// The most designs that a sentence lists by name.
 const MAX_NAMES: usize = 3;

@@ -10,8 +10,10 @@ use super::decision::{Decision, Status};
 use super::evidence::Investigation;
 use super::ranking::rank;
 use super::requirement::Requirement;
-use crate::measure::scenario::{ATTACK_NAME, Scenario};
-use crate::measure::{ComparedSystem, Experiment, MeasureError, Profile, Scorecard, Settings};
+use crate::experiment::{Experiment, MeasureError};
+use crate::inputs::{ComparedSystem, Settings};
+use crate::plans::{ATTACK_NAME, Scenario};
+use crate::table::{Profile, Scorecard};
 
 /// The search starts no further variant after this many runs.
 const RUN_BUDGET: usize = 50;
@@ -44,7 +46,7 @@ pub fn find_repair(
                 continue;
             }
             tried_names.push(neighbor.system.name);
-            let Ok(experiment) = Experiment::plan(neighbor, settings) else { continue };
+            let Ok(experiment) = Experiment::plan(0, neighbor, settings) else { continue };
 
             let profile = run_until_miss(&experiment, first_kind, requirements, &silent_jobs)?;
             if Decision::new(&Scorecard::new(&profile), requirements).is_promising() {
@@ -68,7 +70,7 @@ fn misses(profile: &Profile, requirements: &[Requirement]) -> bool {
 
 /// Returns whether a scenario is of this kind, or is the short run that gives every part of a profile a verdict.
 fn belongs_to(kind: &str, scenario: &Scenario) -> bool {
-    scenario.name() == kind || *scenario == Scenario::Overwrites
+    scenario.name() == kind || *scenario == Scenario::OVERWRITES
 }
 
 /// Returns a kind of run that is enough to show a design's miss. Most of its neighbors fail in the same runs.
@@ -79,7 +81,7 @@ fn refuting_kind(profile: &Profile, requirements: &[Requirement]) -> &'static st
         part.observations.retain(|run| belongs_to(kind, &run.run.scenario));
         misses(&part, requirements)
     };
-    kinds.into_iter().find(is_enough).unwrap_or(Scenario::NoFaults.name())
+    kinds.into_iter().find(is_enough).unwrap_or(Scenario::HEALTHY.name())
 }
 
 /// Executes one kind of run after another, and stops as soon as the design misses a requirement.

@@ -7,12 +7,15 @@ use netsplit_runtime::system::Level;
 use super::deployment::find_region;
 use super::entry::{Entry, Mistake};
 use super::situations::read_situation;
-use crate::measure::attack::Property;
-use crate::measure::estimate::to_ms;
-use crate::measure::figures::{DUPLICATE_ALIASES, FIGURES, Figure, LOST_WRITES, RPO, RTO, STALE_READS, Scope, Unit};
-use crate::measure::regions::Region;
-use crate::measure::situation::{Interest, NamedSituation, REGION_ISOLATION, Situation};
-use crate::measure::{Regions, Traffic, situation_table};
+use crate::inputs::regions::Region;
+use crate::inputs::situation::REGION_ISOLATION;
+use crate::inputs::{Regions, Situation, Traffic};
+use crate::statistics::to_ms;
+use crate::table::figures::{
+    DUPLICATE_ALIASES, FAILED_RUNS, FIGURES, Figure, LOST_WRITES, MISSED_OWN_WRITES, RPO, RTO, SITUATION_FIGURES,
+    STALE_READS, Scope, Unit,
+};
+use crate::table::scorecard::Property;
 
 const CONSISTENCY: &str = "consistency";
 const UNIQUE_ALIASES: &str = "unique_aliases";
@@ -111,7 +114,7 @@ fn read_during(table: &Entry<'_>, regions: &[Region], traffic: Option<Traffic>) 
         }
 
         for item in items {
-            let figures = situation_table::figures().filter(|figure| region.is_none() || figure.scope != Scope::System);
+            let figures = SITUATION_FIGURES.iter().filter(|figure| region.is_none() || figure.scope != Scope::System);
             let limit = read_limit(&item, figures, region)?;
             check_has_requests(&item, region.map(|region| &regions[region]), traffic)?;
             requirements.push(Requirement::new(&prefix, &item, Condition::During(situation.clone(), limit)));
@@ -126,7 +129,9 @@ fn check_has_requests(entry: &Entry<'_>, region: Option<&Region>, traffic: Optio
     let is_for_clients = entry.key.starts_with("isolated_")
         || FIGURES.iter().any(|figure| figure.key == entry.key && figure.scope == Scope::Clients);
     let reason = match (entry.key, region) {
-        ("read_p50" | "read_p99", _) if reads <= 0.0 => "the workload has no reads".to_owned(),
+        ("read_p50" | "read_p99" | "redirect_p50" | "redirect_p99", _) if reads <= 0.0 => {
+            "the workload has no reads".to_owned()
+        }
         ("write_p50" | "write_p99", _) if reads >= 1.0 => "the workload has no writes".to_owned(),
         (_, Some(region)) if is_for_clients && region.clients == 0 => format!("{} has no clients", region.name),
         _ => return Ok(()),
@@ -144,23 +149,22 @@ impl Requirement {
         match self.condition {
             Condition::Consistency(level) => Some(Property::Consistency(level)),
             Condition::UniqueAliases => Some(Property::UniqueAliases),
-            Condition::Limit(Limit { figure, value, .. }) if value <= 0.0 => {
-                let properties = [
-                    (LOST_WRITES.key, Property::Durability),
-                    (STALE_READS.key, Property::FreshReads),
-                    (DUPLICATE_ALIASES.key, Property::UniqueAliases),
-                ];
-                properties.into_iter().find(|(key, _)| *key == figure.key).map(|(_, property)| property)
-            }
+            Condition::Limit(Limit { figure, value, .. }) if value <= 0.0 => match *figure {
+                LOST_WRITES => Some(Property::Durability),
+                STALE_READS => Some(Property::FreshReads),
+                MISSED_OWN_WRITES => Some(Property::OwnWrites),
+                DUPLICATE_ALIASES => Some(Property::UniqueAliases),
+                FAILED_RUNS => Some(Property::Consistency(Level::Linearizable)),
+                _ => None,
+            },
             _ => None,
         }
     }
 
-    pub(super) fn situation(&self) -> Option<NamedSituation> {
+    pub(super) fn situation(&self) -> Option<Situation> {
         match &self.condition {
-            Condition::Survives(situation) => Some(NamedSituation::new(situation.clone(), Interest::Survived)),
-            Condition::SurvivesIsolation => Some(NamedSituation::new(Situation::Partition, Interest::Survived)),
-            Condition::During(situation, _) => Some(NamedSituation::new(situation.clone(), Interest::Limited)),
+            Condition::Survives(situation) | Condition::During(situation, _) => Some(situation.clone()),
+            Condition::SurvivesIsolation => Some(Situation::Partition),
             _ => None,
         }
     }

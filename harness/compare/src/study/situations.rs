@@ -3,7 +3,7 @@
 use netsplit_core::suggestions::unknown_name_message;
 
 use super::entry::{Entry, Mistake};
-use crate::measure::situation::{REGION_ISOLATION, Situation};
+use crate::inputs::situation::{REGION_ISOLATION, Situation};
 use crate::registry::Registry;
 
 /// Looks up `name`, which is the key or the value of `entry`.

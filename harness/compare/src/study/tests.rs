@@ -11,10 +11,10 @@ use netsplit_runtime::system::System;
 
 use super::evaluation::compare_with_limit;
 use super::*;
-use crate::measure::ComparedSystem;
-use crate::measure::estimate::Estimate;
-use crate::measure::figures::{LOST_WRITES, READ_P99, READS_AFTER_LOSS, RTO};
+use crate::inputs::ComparedSystem;
 use crate::registry::Registry;
+use crate::statistics::Estimate;
+use crate::table::figures::{LOST_WRITES, READ_P99, READS_AFTER_LOSS, RTO};
 
 const TWO_REGIONS: &str = "[regions]\na = {}\nb = {}\n[round_trip]\na.b = \"75ms\"\n";
 
@@ -122,8 +122,10 @@ fn a_limit_inside_the_interval_is_too_close_to_call() {
 
 #[test]
 fn a_baseline_reports_only_what_differs_beyond_the_noise() {
-    let table =
-        |rows: &str| Table::from_csv(&format!("system,region,metric,value,low,high,conditions\n{rows}")).unwrap();
+    let table = |rows: &str| {
+        let rows: String = rows.lines().map(|row| row.to_owned() + ",2\n").collect();
+        Table::from_csv(&format!("system,region,metric,value,low,high,conditions,method\n{rows}")).unwrap()
+    };
     let before = "a,,read_p50,10,9,11,\na,,write_p50,10,9,11,\na,x,rto,900,0,inf,\na,,lost_writes,0,0,0.01,\n\
                   a,,majority_availability,0.5,0.4,0.6,\na,,messages,4,4,4,\nb,,messages,4,4,4,";
     let after = "a,,read_p50,12,11,13,\na,,write_p50,13,12,14,\na,x,rto,inf,inf,inf,\na,,lost_writes,0.001,0,0.01,\n\
@@ -144,6 +146,20 @@ fn a_baseline_reports_only_what_differs_beyond_the_noise() {
 }
 
 #[test]
+fn a_baseline_of_an_earlier_method_reports_only_large_changes() {
+    let table =
+        |rows: &str| Table::from_csv(&format!("system,region,metric,value,low,high,conditions\n{rows}")).unwrap();
+    let before = "a,,read_p50,10,9,11,\na,,write_p50,10,9,11,\na,,downtime,0,0,0,\na,,lost_writes,0,0,0.01,\n\
+                  a,,minority_availability,1,1,1,\na,,convergence,0,0,0,\na,,messages,4,4,4,";
+    let after = "a,,read_p50,20,19,21,\na,,write_p50,30,29,31,\na,,downtime,inf,inf,inf,\na,,lost_writes,0.1,0.1,0.1,\n\
+                 a,,minority_availability,0,0,0,\na,,convergence,80,80,80,";
+
+    let changes = Baseline::from_table(&table(before)).unwrap().compare(&table(after));
+    let metrics: Vec<&str> = changes.list.iter().map(|change| &*change.metric).collect();
+    assert_eq!(metrics, ["downtime", "minority_availability", "write_p50"]);
+}
+
+#[test]
 fn the_schema_has_every_requirement() {
     let text = std::fs::read_to_string(concat!(env!("CARGO_MANIFEST_DIR"), "/../schema/study.schema.json")).unwrap();
     let schema: serde_json::Value = serde_json::from_str(&text).unwrap();
@@ -151,7 +167,7 @@ fn the_schema_has_every_requirement() {
         table["properties"].as_object().unwrap().keys().cloned().collect::<std::collections::BTreeSet<_>>()
     };
     assert_eq!(keys(&schema), KEYS.into_iter().map(str::to_owned).collect());
-    let figures = crate::measure::figures::FIGURES.iter().map(|figure| figure.key);
+    let figures = crate::table::figures::FIGURES.iter().map(|figure| figure.key);
     let expected = figures.chain(["consistency", "unique_aliases", "survives", "during"]).map(str::to_owned).collect();
     assert_eq!(keys(&schema["properties"]["require"]), expected);
 }

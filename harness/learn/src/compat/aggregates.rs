@@ -12,11 +12,11 @@ use crate::matrix::aggregate::Aggregate;
 use crate::matrix::describe::{self, DETAILED_COLUMNS};
 use crate::matrix::design_table::Designs;
 use crate::matrix::row::{Finding, MatrixRow};
+use crate::matrix::service_stats::{ServiceFigures, ServiceStats, SuccessRate};
 use crate::matrix::{Scope, page, stored};
-use crate::measure::MeasureError;
-use crate::measure::request_stats::{ServiceFigures, ServiceStats, SuccessRate};
-use crate::measure::statistics::{Ratio, to_f64, to_u64};
 use crate::registry::Registry;
+use netsplit_compare::experiment::MeasureError;
+use netsplit_compare::statistics::{Ratio, to_f64, to_u64};
 
 /// The denominator that [`parse_aggregates`] returns if the table has no sample size, which a [`Ratio`] cannot express.
 const UNKNOWN_SAMPLE_SIZE: u64 = 1_000_000_000;

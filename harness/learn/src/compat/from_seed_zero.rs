@@ -13,12 +13,12 @@ use crate::matrix::counterexamples::Counterexample;
 use crate::matrix::design_table::Designs;
 use crate::matrix::row::MatrixRow;
 use crate::matrix::{Scope, gallery};
-use crate::measure::MeasureError;
 use crate::pipeline::Trial;
 use crate::planted_bugs::bugs::Bug;
 use crate::planted_bugs::{self, BugResult, SignaturesByCell};
 use crate::registry::Registry;
 use crate::shrink::Size;
+use netsplit_compare::experiment::MeasureError;
 
 type SweepResult<T> = Result<T, JobsError<SweepError>>;
 

@@ -12,8 +12,8 @@ pub(crate) mod in_comparison {
 /// Old names of items in `crate::matrix::design_table`.
 pub(crate) mod in_comparison_choice {
     pub use super::aggregates::table;
-    pub use crate::measure::figure_text::{format_thousands, format_thousands as grouped};
-    pub use crate::measure::metrics::latency::{DEFINITION as ASSUMPTIONS, DEFINITION as LATENCY_METHOD};
+    pub use crate::matrix::service_stats::{DEFINITION as ASSUMPTIONS, DEFINITION as LATENCY_METHOD};
+    pub use netsplit_compare::wording::figure_text::{format_thousands, format_thousands as grouped};
 }
 
 /// Old names of items in `crate::matrix::counterexamples`.

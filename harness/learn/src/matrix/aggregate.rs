@@ -8,7 +8,7 @@ use super::measure::{Measurement, Ratio, ServiceStats};
 use super::model_results::ModelResults;
 use super::row::MatrixRow;
 use crate::judge::signature::Signature;
-use crate::measure::statistics::percentile;
+use netsplit_compare::statistics::percentile;
 
 /// The combined measurements of one system under one nemesis.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]

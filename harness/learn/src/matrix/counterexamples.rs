@@ -5,13 +5,13 @@ use super::{Scope, SweepError};
 #[doc(hidden)]
 pub use crate::compat::in_comparison_counterexamples::*;
 use crate::judge::signature::Signature;
-pub use crate::measure::example::dir_name;
 use crate::planted_bugs::bugs::{BUGS, Bug};
 use crate::registry::Registry;
 use crate::report::Frequency;
 use crate::shrink::{ShrinkResult, Size};
 use netsplit_campaign::cell::Cell;
 use netsplit_campaign::counterexamples;
+pub use netsplit_compare::experiment::example::dir_name;
 use netsplit_report::table::{Row, Table};
 
 /// The gallery's directory, relative to the comparison page.

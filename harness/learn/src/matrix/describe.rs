@@ -7,16 +7,17 @@ use netsplit_runtime::system::Level;
 use super::design_table::Designs;
 use super::literature::check_expectations;
 use super::measure::Ratio;
+use super::partition_sides;
 use super::row::MatrixRow;
 use super::stored::to_table;
-use crate::cell::TableCell;
-pub use crate::cell::to_ms;
 #[doc(hidden)]
 pub use crate::compat::in_comparison_describe::*;
-use crate::measure::metrics::{availability, freshness};
-use crate::measure::request_stats::SuccessRate;
-pub use crate::measure::statistics::fraction;
+use crate::matrix::service_stats::SuccessRate;
 use crate::report::escaped_for_markdown;
+use netsplit_compare::metrics::freshness;
+pub use netsplit_compare::statistics::fraction;
+pub use netsplit_compare::statistics::to_ms;
+use netsplit_compare::wording::cell::TableCell;
 use netsplit_report::table::Table;
 use netsplit_report::table::sortable::Column;
 
@@ -82,13 +83,13 @@ pub(crate) const DETAILED_COLUMNS: &[Column<MatrixRow>] = &[
     },
     Column {
         name: "Majority side",
-        about: availability::MAJORITY_DEFINITION,
+        about: partition_sides::MAJORITY_DEFINITION,
         text: |row| format_share(row.service.majority),
         key: Some(|row| row.service.majority.map(|rate| rate.fraction)),
     },
     Column {
         name: "Minority side",
-        about: availability::MINORITY_DEFINITION,
+        about: partition_sides::MINORITY_DEFINITION,
         text: |row| format_share(row.service.minority),
         key: Some(|row| row.service.minority.map(|rate| rate.fraction)),
     },

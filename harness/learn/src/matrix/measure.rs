@@ -12,11 +12,11 @@ use super::model_results::{ModelResult, ModelStatus};
 pub use crate::compat::in_comparison_measure::*;
 use crate::judge::convergence;
 use crate::judge::signature::Signature;
-use crate::measure::metrics::freshness::Freshness;
-pub use crate::measure::request_stats::ServiceStats;
-pub use crate::measure::statistics::Ratio;
+pub use crate::matrix::service_stats::ServiceStats;
 use crate::pipeline::Trial;
 use crate::plan::Plan;
+use netsplit_compare::metrics::freshness::Freshness;
+pub use netsplit_compare::statistics::Ratio;
 
 /// The measurements from one run.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]

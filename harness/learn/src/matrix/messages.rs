@@ -9,7 +9,6 @@ use super::measure::Measurement;
 use super::{Scope, workloads};
 #[doc(hidden)]
 pub use crate::compat::in_comparison_messages::*;
-use crate::measure::requests::is_shortener;
 use netsplit_campaign::SweepError;
 use netsplit_campaign::cell::{Cell, RunParams, RunSize};
 use netsplit_campaign::jobs::{Jobs, JobsError};
@@ -33,7 +32,7 @@ fn plan_runs(scope: &Scope, node_counts: &[usize]) -> Vec<RunParams> {
     let correct_systems = scope.systems.iter().filter(|system| system.claims.iter().any(|claim| !claim.weakened));
     let cells = correct_systems.filter_map(|system| {
         // All link shorteners support this workload, so they get the same requests.
-        let is_shortener = is_shortener(&scope.compared_system(system));
+        let is_shortener = scope.compared_system(system).is_shortener();
         let workload = if is_shortener { RETARGET.name } else { *workloads(system, &scope.registry).first()? };
         Some(Cell::new(system.name, workload, "none"))
     });

@@ -5,6 +5,7 @@
 //! | [`measure`] | Applies the metrics of [`crate::measure`] to one run. |
 //! | [`model_results`] | Finds the strongest consistency model that held in all runs. |
 //! | [`aggregate`] | Combines the runs of one system under one nemesis. |
+//! | `service_stats`, `partition_sides` | Measure the availability and the latency under one nemesis. |
 //! | [`row`] | Defines the figures from which the tables and the pages are rendered. |
 //! | [`counterexamples`], [`gallery`] | Produce a shrunk run for every anomaly. |
 //! | [`literature`] | Checks the results against published claims. |
@@ -26,7 +27,9 @@ pub mod measure;
 pub mod messages;
 pub mod model_results;
 pub mod page;
+mod partition_sides;
 pub mod row;
+pub(crate) mod service_stats;
 pub mod stored;
 
 #[cfg(test)]
@@ -40,15 +43,13 @@ pub mod cell {
 
 use std::time::Duration;
 
-use netsplit_runtime::system::System;
+use netsplit_compare::inputs::{ComparedSystem, Settings};
+use netsplit_compare::plans::Run;
+use netsplit_runtime::system::{Level, System};
 use netsplit_workloads::retarget::RETARGET;
 
 #[doc(hidden)]
 pub use crate::compat::in_comparison::*;
-use crate::measure::requests::is_shortener;
-pub use crate::measure::requests::{REGISTER_WORKLOADS, SET_WORKLOAD, workloads};
-use crate::measure::scenario::Run;
-use crate::measure::{ComparedSystem, Settings};
 use crate::pipeline::Trial;
 use crate::registry::Registry;
 use crate::simulate;
@@ -58,6 +59,12 @@ use netsplit_campaign::SweepError;
 use netsplit_campaign::cell::{Cell, RunParams, RunSize};
 use netsplit_campaign::jobs::{Jobs, JobsError};
 use netsplit_core::config::ProgramCluster;
+
+/// The names of the register workloads.
+pub const REGISTER_WORKLOADS: [&str; 3] = ["register", "retarget", "registers"];
+
+/// The name of the workload that only adds elements.
+pub const SET_WORKLOAD: &str = "set";
 
 /// The systems, nemeses and seeds that a comparison covers.
 #[derive(Clone)]
@@ -141,7 +148,7 @@ impl Scope {
         jobs: &Jobs<'_>,
     ) -> Result<Vec<Aggregate>, JobsError<SweepError>> {
         let systems = self.systems.iter().map(|system| self.compared_system(system));
-        let shorteners: Vec<ComparedSystem> = systems.filter(is_shortener).collect();
+        let shorteners: Vec<ComparedSystem> = systems.filter(ComparedSystem::is_shortener).collect();
 
         let runs = self.runs(first_seed, cells);
         let measurements = jobs.try_map(&runs, |params| -> Result<_, SweepError> {
@@ -186,6 +193,25 @@ impl Scope {
         let case = Run::under_first_nemesis(nemesis, RETARGET.name, seed).plan(shortener, &settings)?;
         Ok(ServiceStats::from_run(&case, &simulate::run(&case)?))
     }
+}
+
+/// Returns the workloads used to compare a system: a register workload and the set workload, as far as the system
+/// supports them.
+///
+/// The first workload measures availability and latency. Compare-and-set is tested only if the system claims
+/// linearizability.
+pub fn workloads(system: &System, registry: &Registry) -> Vec<&'static str> {
+    let is_linearizable = system.claims.iter().any(|claim| claim.level == Level::Linearizable);
+    let is_supported =
+        |name: &&str| registry.workload(name).is_ok_and(|workload| registry.check_supported(workload, system).is_ok());
+    let register_workload =
+        REGISTER_WORKLOADS.into_iter().filter(|name| is_linearizable || *name != "register").find(is_supported);
+    let supported_workloads: Vec<&str> =
+        register_workload.into_iter().chain(Some(SET_WORKLOAD).filter(is_supported)).collect();
+    if !supported_workloads.is_empty() {
+        return supported_workloads;
+    }
+    registry.first_supported_workload(system).map(|workload| workload.name).into_iter().collect()
 }
 
 fn is_same_row(a: &Cell, b: &Cell) -> bool {

@@ -15,7 +15,7 @@ use super::stored::to_table;
 #[doc(hidden)]
 pub use crate::compat::in_comparison_page::*;
 use crate::report::layout::{Page, TABLE_SCRIPT, render_inline_code};
-use crate::side_by_side::Summary;
+use netsplit_compare::side_by_side::Summary;
 use netsplit_report::table::Table;
 use netsplit_report::table::sortable;
 
@@ -46,7 +46,7 @@ pub fn html_page(
             details {
                 summary { "How these figures are measured" }
                 p { (footnote) }
-                p { (crate::measure::statistics::DEFINITION) }
+                p { (netsplit_compare::statistics::DEFINITION) }
                 (designs.methods_html())
             }
         }

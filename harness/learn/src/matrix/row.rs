@@ -7,8 +7,8 @@ use netsplit_runtime::system::Level;
 use super::aggregate::Aggregate;
 use super::counterexamples::{GALLERY_DIR, dir_name};
 use super::model_results::ModelResults;
-use crate::measure::request_stats::ServiceFigures;
-use crate::measure::statistics::{Ratio, Share};
+use crate::matrix::service_stats::ServiceFigures;
+use netsplit_compare::statistics::{Ratio, Share};
 
 /// The results of one system under one nemesis.
 #[derive(Clone, Debug, PartialEq)]

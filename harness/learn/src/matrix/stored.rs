@@ -6,11 +6,12 @@ use netsplit_runtime::system::Level;
 
 use super::model_results::ModelResults;
 use super::row::{Finding, MatrixRow};
-use crate::cell::{format_number, to_ms};
 #[doc(hidden)]
 pub use crate::compat::in_comparison_stored::*;
-use crate::measure::request_stats::{ServiceFigures, SuccessRate};
-use crate::measure::statistics::{Ratio, fraction, to_u64};
+use crate::matrix::service_stats::{ServiceFigures, SuccessRate};
+use netsplit_compare::statistics::to_ms;
+use netsplit_compare::statistics::{Ratio, fraction, to_u64};
+use netsplit_compare::wording::cell::format_number;
 use netsplit_report::table::{Row, Table};
 
 const LEVELS: [Level; 7] = [

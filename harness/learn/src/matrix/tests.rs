@@ -8,8 +8,8 @@ use super::aggregate::Aggregate;
 use super::measure::Ratio;
 use super::model_results::{ModelResults, ModelStatus};
 use super::*;
-use crate::measure::scenario::Scenario;
-use crate::measure::{Experiment, Settings};
+use netsplit_compare::experiment::Experiment;
+use netsplit_compare::side_by_side::results_table;
 use netsplit_report::table::Table;
 
 fn measure_system(system: &str, nemesis: &str, seeds: u64) -> Aggregate {
@@ -51,12 +51,17 @@ fn a_row_has_the_availability_and_the_latency_that_compare_shows() {
     let system = ComparedSystem { label: "redis".into(), system: registry.system("redis").unwrap(), registry };
     let (nemeses, duration) = (vec!["crash".into()], Duration::from_secs(5));
     let settings = Settings { nemeses, seeds: 2, duration, latency: RunSize::default().latency, ..Settings::default() };
-    let experiment = Experiment::plan(system, &settings).unwrap();
-    let experiment = experiment.filter(|scenario| matches!(scenario, Scenario::RandomFaults { .. }));
-    let profile = experiment.run(&Jobs::quiet(), &|_, _| Ok(())).unwrap();
-    assert_eq!(row.service.answered, profile.served_under_random_faults().total);
-    assert_eq!(row.service.latencies.len(), profile.latency_under_random_faults().request_count());
-    assert_eq!(row.latency_percentile(99), profile.latency_under_random_faults().percentile(99));
+    let profile = Experiment::plan(0, system, &settings).unwrap().run(&Jobs::quiet(), &|_, _| Ok(())).unwrap();
+
+    let table = results_table(&[profile]);
+    let cell = |column| table.rows().next().unwrap().text(column).to_owned();
+    let Ratio { hits, all } = row.service.answered;
+    assert_eq!(
+        ["random_faults_served", "random_faults_requests"].map(cell),
+        [hits, all].map(|count| count.to_string())
+    );
+    assert_eq!(cell("under_faults_requests"), row.service.latencies.len().to_string());
+    assert_eq!(cell("under_faults_p99_ms"), format!("{:.4}", describe::to_ms(row.latency_percentile(99).unwrap())));
 }
 
 #[test]

@@ -3,7 +3,7 @@
 use super::run::DesignRun;
 use super::scenario::Scenario;
 use super::{BadRequest, Playground, plan};
-use crate::measure::anomaly::{Anomaly, DUPLICATE_ALIAS, LOST_WRITE, STALE_READ};
+use netsplit_compare::metrics::anomaly::{Anomaly, DUPLICATE_ALIAS, LOST_WRITE, STALE_READ};
 
 pub(super) struct Challenge {
     /// The name in an address.

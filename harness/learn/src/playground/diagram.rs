@@ -10,7 +10,7 @@ use maud::{Markup, html};
 use super::faults::ActiveFault;
 use super::{icons, menus};
 use crate::lessons::playback::display_name;
-use crate::measure::statistics::to_f64;
+use netsplit_compare::statistics::to_f64;
 
 /// With more hosts, the ring needs more room, and not every card is next to its host.
 const MAX_SMALL_RING: usize = 4;

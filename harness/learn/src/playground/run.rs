@@ -13,15 +13,14 @@ use super::step::{Action, WAIT_MS};
 use super::{BadRequest, Playground, plan};
 use crate::judge::check_run;
 use crate::lessons::playback::to_millis;
-use crate::measure::anomaly::{self, Anomaly, DUPLICATE_ALIAS, LOST_WRITE, STALE_READ};
-use crate::measure::claim::tests_safety;
-use crate::measure::example::put_evidence_first;
-use crate::measure::scenario::{self, Run};
 use crate::pipeline::Trial;
 use crate::plan::case::Case;
 use crate::report::context::ReportContext;
 use crate::report::{Report, SavedRun};
 use crate::rerun_command::Launcher;
+use netsplit_compare::experiment::example::put_evidence_first;
+use netsplit_compare::metrics::anomaly::{self, Anomaly, DUPLICATE_ALIAS, LOST_WRITE, STALE_READ};
+use netsplit_compare::metrics::claim::tests_safety;
 
 /// The least time between two steps. It lets the messages of a request arrive at the other nodes.
 const PAUSE_MS: u64 = 50;
@@ -48,18 +47,16 @@ impl DesignRun {
         let trial = Trial { case, recording, results };
 
         let operations = trial.recording.history.operations().unwrap_or_default();
-        let scenario = scenario::Scenario::RandomFaults { nemesis: trial.case.nemesis.clone() };
-        let run = Run::new(scenario, trial.case.workload.name, 0, trial.case.seed);
         let assessment =
             Assessment::of_anomalies(&trial.case, &trial.recording, &trial.results, &trial.recording.history);
 
         // A comparison needs only one example of each anomaly, but a student must see every link that has it.
         let mut anomalies: Vec<Anomaly> = Vec::new();
         for group in &assessment.anomalies {
-            let anomaly = Anomaly::counted(&run, &trial, &assessment, group);
+            let anomaly = Anomaly::counted(&trial, &assessment, group);
             anomalies.extend(group.operations.keys().map(|key| anomaly.clone().with_key(key.clone())));
         }
-        for anomaly in anomaly::find_all(&run, &trial, &assessment) {
+        for anomaly in anomaly::find_all(&trial, &assessment) {
             // A checker's finding is already listed under the name of the anomaly that caused it.
             if anomaly.key.is_none() && anomalies.iter().all(|listed| listed.signature != anomaly.signature) {
                 anomalies.push(anomaly);
@@ -67,7 +64,7 @@ impl DesignRun {
         }
         for key in non_linearizable_keys(&trial, &operations) {
             if anomalies.iter().all(|listed| listed.key.as_ref().is_some_and(|listed_key| *listed_key != key)) {
-                anomalies.push(Anomaly::new(NOT_LINEARIZABLE, &run, &assessment, Basis::NotGuaranteed).with_key(key));
+                anomalies.push(Anomaly::new(NOT_LINEARIZABLE, &assessment, Basis::NotGuaranteed).with_key(key));
             }
         }
         Ok(DesignRun { trial, assessment, anomalies })

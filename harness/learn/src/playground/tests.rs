@@ -227,7 +227,7 @@ fn a_page_that_is_written_twice_neither_causes_nor_hides_an_anomaly() {
     assert!(page_at(&read_back).contains("→ soup (2)"));
 
     let (anomalies, _) = anomalies_and_marks(&format!("system=redis-everysec&{writes}~3400.power-off.redis"));
-    assert_eq!(anomalies, [crate::measure::anomaly::LOST_WRITE]);
+    assert_eq!(anomalies, [netsplit_compare::metrics::anomaly::LOST_WRITE]);
 }
 
 #[test]

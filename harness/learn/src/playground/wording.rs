@@ -9,9 +9,9 @@ use super::run::{DesignRun, NOT_LINEARIZABLE};
 use super::step::{Action, HostFault};
 use super::urls::to_pages;
 use crate::lessons::playback::display_name;
-use crate::measure::anomaly::{Anomaly, DUPLICATE_ALIAS, LOST_WRITE, STALE_READ};
-use crate::measure::metrics::is_acknowledged;
 use crate::report::formatting::{self, format_list};
+use netsplit_compare::metrics::anomaly::{Anomaly, DUPLICATE_ALIAS, LOST_WRITE, STALE_READ};
+use netsplit_compare::metrics::is_acknowledged;
 
 pub(super) fn seconds(ms: u64) -> String {
     format!("{}.{:02} s", ms / 1000, ms % 1000 / 10)

@@ -3,9 +3,10 @@
 use std::path::Path;
 
 use netsplit_checker::formats::{self, Format};
-use netsplit_compare::measure::example::dir_name;
-use netsplit_compare::measure::{Anomaly, AnomalyStatus, Example, Profile};
+use netsplit_compare::experiment::example::{Example, dir_name};
+use netsplit_compare::metrics::anomaly::AnomalyStatus;
 use netsplit_compare::side_by_side::{ListedAnomaly, describe_example};
+use netsplit_compare::table::{Occurrence, Profile};
 use netsplit_core::config::ProgramCluster;
 use serde_json::json;
 
@@ -19,22 +20,26 @@ use crate::untrusted::shell_quote;
 /// An anomaly and its shrunk run.
 pub(super) struct ShrunkAnomaly<'a> {
     profile: &'a Profile,
-    anomaly: &'a Anomaly,
+    occurrence: Occurrence<'a>,
     example: Example,
 }
 
 /// Shrinks one occurrence of each anomaly of each system.
 pub(super) fn shrink_all(profiles: &[Profile], jobs: usize) -> Result<Vec<ShrunkAnomaly<'_>>, CliError> {
-    let anomalies: Vec<(&Profile, &Anomaly)> = profiles
+    let anomalies: Vec<(&Profile, Occurrence<'_>)> = profiles
         .iter()
-        .flat_map(|profile| profile.anomalies_to_show().into_iter().map(move |anomaly| (profile, anomaly)))
+        .flat_map(|profile| profile.anomalies().into_iter().map(move |first| (profile, first)))
         .collect();
     if anomalies.is_empty() {
         return Ok(Vec::new());
     }
     let result = with_progress("Shrinking one example of each anomaly", jobs, |jobs| {
-        jobs.try_map(&anomalies, |&(profile, anomaly)| {
-            Ok(ShrunkAnomaly { profile, anomaly, example: Example::new(profile, anomaly, &interrupt::stop_requested)? })
+        jobs.try_map(&anomalies, |&(profile, occurrence)| {
+            Ok(ShrunkAnomaly {
+                profile,
+                occurrence,
+                example: Example::new(profile, occurrence, &interrupt::stop_requested)?,
+            })
         })
     });
     result.map_err(|error| jobs_error(error, "shrinking"))
@@ -55,7 +60,8 @@ pub(super) fn write_all(
 ) -> Result<Vec<ListedAnomaly>, CliError> {
     let mut base_names: Vec<String> = Vec::new();
     let mut listed_anomalies = Vec::new();
-    for ShrunkAnomaly { profile, anomaly, example } in shrunk_anomalies {
+    for ShrunkAnomaly { profile, occurrence, example } in shrunk_anomalies {
+        let anomaly = occurrence.anomaly;
         // Different labels can have the same file name, and an anomaly can occur with several statuses.
         let base_name = dir_name(profile.label(), &anomaly.name);
         let repeat_count = base_names.iter().filter(|earlier| base_name.eq_ignore_ascii_case(earlier)).count();
@@ -75,7 +81,7 @@ pub(super) fn write_all(
             }),
         );
         listed_anomalies.push(ListedAnomaly::new(
-            describe_example(profile, anomaly, example),
+            describe_example(profile, *occurrence, example),
             command,
             Some(format!("{name}/report.html")),
         ));

@@ -2,7 +2,8 @@
 
 use std::path::Path;
 
-use netsplit_compare::measure::{ComparedSystem, Experiment, Settings};
+use netsplit_compare::experiment::Experiment;
+use netsplit_compare::inputs::{ComparedSystem, Settings};
 use netsplit_compare::study::Study;
 use netsplit_core::config::built_in::BuiltInServer;
 use netsplit_core::system_name::SystemName;
@@ -41,7 +42,7 @@ impl Column {
     pub(super) fn plan(&self, first_seed: u64, settings: &Settings) -> Result<Experiment, CliError> {
         let common_nodes = settings.nodes.filter(|_| !self.has_fixed_nodes());
         let settings = Settings { nodes: self.nodes.or(common_nodes), ..settings.clone() };
-        Experiment::plan_from(first_seed, self.system.clone(), &settings)
+        Experiment::plan(first_seed, self.system.clone(), &settings)
             .map_err(|error| CliError::usage(format!("{}{}: {error}", self.location, self.system.label)))
     }
 }

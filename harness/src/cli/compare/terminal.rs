@@ -1,8 +1,9 @@
 //! Prints the results of a comparison. The answer fits on one screen, and comes after any details.
 
-use netsplit_compare::measure::{Profile, Settings};
+use netsplit_compare::inputs::Settings;
 use netsplit_compare::side_by_side::{self, Conclusions, ListedAnomaly, Summary, describe_change};
 use netsplit_compare::study;
+use netsplit_compare::table::{Profile, Scorecard};
 use netsplit_core::judge::assessment::CrossChecks;
 use netsplit_report::assessment_text::describe_cross_checks;
 
@@ -20,13 +21,13 @@ pub(super) fn print_results(
 ) {
     let Conclusions { cards, anomalies, decisions, changes } = *conclusions;
     if is_detailed {
-        print_details(profiles, settings, anomalies);
+        print_details(profiles, cards, settings, anomalies);
         print_section("Situations (latencies are p50 / p99)", &side_by_side::situations(cards));
     }
 
     if is_detailed || decisions.is_empty() {
         print_section(&side_by_side::title(profiles, cards, settings), &side_by_side::overview(cards));
-        print_paragraphs(&side_by_side::trade_offs(cards));
+        print_paragraphs(&side_by_side::remarks(cards));
     }
 
     if !decisions.is_empty() {
@@ -61,9 +62,9 @@ fn print_cross_checks(profiles: &[Profile]) {
     }
 }
 
-fn print_details(profiles: &[Profile], settings: &Settings, anomalies: &[ListedAnomaly]) {
-    print_section("All figures", &side_by_side::summary(profiles));
-    for (heading, summary) in side_by_side::region_summaries(profiles) {
+fn print_details(profiles: &[Profile], cards: &[Scorecard], settings: &Settings, anomalies: &[ListedAnomaly]) {
+    print_section("All figures", &side_by_side::summary(profiles, cards));
+    for (heading, summary) in side_by_side::region_summaries(cards) {
         print_section(&heading, &summary);
     }
     print_paragraphs(&side_by_side::notes(profiles, settings));

@@ -65,7 +65,11 @@ impl Request {
 struct Run {
     row: Row,
     requests: Vec<Request>,
+    /// The positions in `requests` of each key.
+    positions: BTreeMap<String, Vec<usize>>,
     has_faults: bool,
+    /// The keys to which the clients of the workload sent requests.
+    workload_keys: BTreeSet<String>,
 }
 
 impl Run {
@@ -93,20 +97,39 @@ impl Run {
                 done: time(&events[end]),
             });
         }
-        Run { row, requests, has_faults: events.iter().any(|event| event["process"] == "nemesis") }
+
+        let has_faults = events.iter().any(|event| event["process"] == "nemesis");
+        let mut run = Run { row, requests, positions: BTreeMap::new(), has_faults, workload_keys: BTreeSet::new() };
+        if ["host-failure", "failover"].contains(&&*run.row["scenario"]) {
+            // A load balancer sends nothing to a node that is down.
+            let (host, failed_at) = (run.row["faulty_hosts"].clone(), run.time("fault_start_ms"));
+            run.requests.retain(|request| request.node != host || request.sent < failed_at);
+        }
+        for (position, request) in run.requests.iter().enumerate() {
+            run.positions.entry(request.key.clone()).or_default().push(position);
+        }
+
+        let roles: Vec<&str> = run.row["client_roles"].split_whitespace().collect();
+        let is_in_workload = |request: &&Request| {
+            let role = roles.iter().cycle().nth(usize::try_from(request.process).expect("the number is small"));
+            role.is_none_or(|role| {
+                *role == "workload" && (run.time("start_ms")..run.time("end_ms")).contains(&request.sent)
+            })
+        };
+        run.workload_keys = run.requests.iter().filter(is_in_workload).map(|request| request.key.clone()).collect();
+        run
     }
 
     fn time(&self, column: &str) -> u64 {
         self.row[column].parse::<u64>().expect("the column is a number") * MS
     }
 
-    /// Returns the time after this many quarters of the fault.
-    fn fault_quarter(&self, quarters: u64) -> u64 {
-        self.time("fault_start_ms") + (self.time("fault_end_ms") - self.time("fault_start_ms")) * quarters / 4
+    fn workload(&self) -> impl Iterator<Item = &Request> {
+        self.requests.iter().filter(|request| self.workload_keys.contains(&request.key) && request.f != "claim")
     }
 
     fn same_key<'a>(&'a self, request: &'a Request) -> impl Iterator<Item = &'a Request> {
-        self.requests.iter().filter(|other| other.key == request.key)
+        self.positions[&request.key].iter().map(|position| &self.requests[*position])
     }
 
     fn misses(&self, read: &Request, write: &Request) -> bool {
@@ -135,8 +158,7 @@ impl Run {
             let mut writes = self.same_key(read).filter(|write| write.f != "read" && write.outcome != "fail");
             writes.any(|write| earlier().any(|other| other.reveals(&write.argument)) && self.misses(read, write))
         };
-        let reads =
-            self.requests.iter().filter(|read| read.f == "read" && read.is_ok() && self.row["workload"] != "set");
+        let reads = self.workload().filter(|read| read.f == "read" && read.is_ok() && self.row["workload"] != "set");
         reads.filter(|read| read.sent < self.time("final_reads_ms")).map(is_stale).collect()
     }
 
@@ -156,8 +178,7 @@ impl Run {
             let reads = self.same_key(write).filter(|read| read.is_ok() && read.sent >= self.time("final_reads_ms"));
             reads.map(|read| self.misses(read, write)).collect::<Vec<bool>>()
         };
-        self.requests
-            .iter()
+        self.workload()
             .filter(|write| write.is_acknowledged_write())
             .map(misses_of)
             .filter(|misses| !misses.is_empty())
@@ -172,41 +193,52 @@ impl Run {
         claims.values().filter(|rivals| rivals.len() > 1).map(|rivals| hits(rivals) > 1).collect()
     }
 
-    fn served_during_fault(&self, from_quarter: u64, is_selected: impl Fn(bool, &Request) -> bool) -> Vec<bool> {
-        let window = self.fault_quarter(from_quarter)..self.fault_quarter(3);
+    fn succeeded(&self, request: &Request) -> bool {
+        request.is_ok() && request.done < self.time("fault_end_ms")
+    }
+
+    /// Returns the outcomes of the requests from the time in `from_column` until the clients stopped.
+    fn served_during_fault(&self, from_column: &str, is_selected: impl Fn(bool, &Request) -> bool) -> Vec<bool> {
+        let window = self.time(from_column)..self.time("measured_until_ms");
         let is_faulty = |request: &Request| self.row["faulty_hosts"].split(' ').any(|host| host == request.node);
         let requests = self
             .requests
             .iter()
             .filter(|request| window.contains(&request.sent) && is_selected(is_faulty(request), request));
-        requests.map(|request| request.is_ok() && request.done < self.fault_quarter(4)).collect()
+        requests.map(|request| self.succeeded(request)).collect()
     }
 
-    /// Returns the pause of the reads or of the writes in milliseconds, and whether they stopped entirely. `interval` is the
-    /// time between two steady requests, unless the run has only writes at random times.
-    fn pause(&self, is_read: bool, interval: Option<u64>) -> (u64, bool) {
-        let [start, middle, window_end, end] = [0, 2, 3, 4].map(|quarters| self.fault_quarter(quarters));
-        let is_measured =
-            |request: &&Request| (request.f == "read") == is_read && request.sent >= self.time("start_ms");
-        let requests = || self.requests.iter().filter(is_measured);
-        let succeeded = |request: &Request| request.is_ok() && request.done < end;
-        let successes = || requests().filter(|request| succeeded(request)).map(|request| request.done);
-        let wait_from = |time: u64| successes().filter(|done| *done > time).min().unwrap_or(end) - time;
-        let gap = successes().map(|time| wait_from(time.max(start))).max().expect("a request succeeded");
-        let failures = requests().filter(|request| !succeeded(request) && request.sent < window_end);
-        let last_failure = failures.map(|request| request.sent).max().unwrap_or(0).max(start);
+    /// Returns the pause of the plain reads or of the updates.
+    fn pause(&self, is_read: bool) -> Pause {
+        let [start, middle, end] =
+            ["fault_start_ms", "measured_from_ms", "measured_until_ms"].map(|name| self.time(name));
+        let has_links = self.row["workload"] == "retarget";
+        let is_plain_read = |request: &Request| request.f == "read" && !(has_links && request.argument.is_null());
+        let is_measured = |request: &&Request| if is_read { is_plain_read(request) } else { request.is_update() };
+        let sent_from =
+            |time: u64| self.requests.iter().filter(is_measured).filter(move |request| request.sent >= time);
+        let in_fault = |time: u64| sent_from(time).filter(|request| request.sent < end);
 
-        let late_successes = requests().filter(|request| request.is_ok() && request.sent >= middle);
-        let slowest = late_successes.map(|request| request.done - request.sent).max().unwrap_or(0);
-        let usual_gap = interval.map_or(500 * MS, |interval| interval + slowest * 3 / 2);
-        let quiet_time = (7 * interval.unwrap_or(0)).max(500 * MS);
-        let is_total = gap + 500 * MS > end - start;
-        let pause = if is_total || last_failure + quiet_time >= window_end {
-            end - start
-        } else {
-            (last_failure - start).max(if gap > usual_gap { gap } else { 0 })
-        };
-        (pause / MS, is_total)
+        // The default fault has 50 steady requests, which visit all of their keys in seven intervals.
+        let steady_interval = (4000 / 50) * MS;
+        let failures = in_fault(start).filter(|request| !self.succeeded(request));
+        let last_failure = failures.map(|request| request.sent).max().unwrap_or(start);
+        if in_fault((middle + end) / 2).all(|request| !self.succeeded(request)) {
+            return Pause::UntilRestart;
+        } else if last_failure + 7 * steady_interval >= end {
+            return Pause::Partly;
+        }
+
+        let next_success =
+            |time| sent_from(time).filter(|request| self.succeeded(request)).map(|request| request.done).min();
+        let waits = in_fault(start).map(|request| next_success(request.sent).unwrap_or(end) - request.sent);
+        let longest_wait = waits.max().expect("a request was sent");
+
+        let late_successes = in_fault(middle).filter(|request| self.succeeded(request));
+        let latencies_ms: Vec<u64> = late_successes.map(|request| (request.done - request.sent) / MS).collect();
+        let interval = if has_links { steady_interval } else { 500 * MS };
+        let usual_wait = interval + 2 * u64::from(percentile(&latencies_ms, 90)) * MS;
+        Pause::Ms((last_failure - start).max(if longest_wait > usual_wait { longest_wait } else { 0 }) / MS)
     }
 
     fn is_after_warm_up(&self, request: &Request) -> bool {
@@ -214,18 +246,29 @@ impl Run {
     }
 
     fn latencies(&self, is_selected: &dyn Fn(&Request) -> bool) -> Vec<u64> {
-        let is_timed = |request: &Request| {
-            self.has_faults
-                || self.requests.iter().any(|other| {
-                    other.precedes(request) && other.process == request.process && other.node == request.node
-                })
-        };
+        let mut connections = BTreeSet::new();
+        let first_lines: BTreeSet<usize> = (self.requests.iter())
+            .filter_map(|request| connections.insert((request.process, &request.node)).then_some(request.lines.0))
+            .collect();
+        let is_timed = |request: &Request| self.has_faults || !first_lines.contains(&request.lines.0);
         let requests = self.requests.iter().filter(|request| request.is_ok() && self.is_after_warm_up(request));
         requests
             .filter(|request| is_selected(request) && is_timed(request))
             .map(|request| (request.done - request.sent) / MS)
             .collect()
     }
+}
+
+#[derive(PartialEq, Eq, PartialOrd, Ord)]
+enum Pause {
+    Ms(u64),
+    Partly,
+    UntilRestart,
+}
+
+fn percentile(times_ms: &[u64], percent: usize) -> u32 {
+    let count_within = |ms: u32| times_ms.iter().filter(|time| **time <= u64::from(ms)).count();
+    (0..60_000).find(|ms| 100 * count_within(*ms) >= percent * times_ms.len()).expect("the maximum qualifies")
 }
 
 fn hits(items: &[bool]) -> usize {
@@ -282,7 +325,7 @@ impl Expected {
     fn add_range(&mut self, label: &'static str, prefix: &str, runs: &[&Run], measure: fn(&Run) -> Vec<bool>) {
         let mut by_seed: BTreeMap<&str, Vec<Vec<bool>>> = BTreeMap::new();
         for run in runs {
-            by_seed.entry(&run.row["seed"]).or_default().push(measure(run));
+            by_seed.entry(&run.row["seed"]).or_default().extend(Some(measure(run)).filter(|items| !items.is_empty()));
         }
         let share = |run: &Vec<bool>| float(hits(run)) / float(run.len());
         for runs in by_seed.values_mut() {
@@ -300,20 +343,22 @@ impl Expected {
     }
 
     fn add_downtime(&mut self, failures: &[&Run]) {
-        let length_ms = (failures[0].fault_quarter(4) - failures[0].fault_quarter(0)) / MS;
-        let has_reads = failures[0].row["workload"] == "retarget";
-        let interval = has_reads.then_some((length_ms / 60).min(200) * MS);
-        let pauses = failures.iter().flat_map(|run| [false, has_reads].map(|is_read| run.pause(is_read, interval)));
-        let (pause_ms, is_total) = pauses.max().expect("a host failed");
+        let pauses = failures.iter().flat_map(|run| [false, true].map(|is_read| (run.pause(is_read), run)));
+        let (pause, run) = pauses.max_by(|(a, _), (b, _)| a.cmp(b)).expect("a host failed");
+        let pause_ms = match pause {
+            Pause::Ms(ms) => ms,
+            _ => (run.time("fault_end_ms") - run.time("fault_start_ms")) / MS,
+        };
         let number = f64::from(u32::try_from(pause_ms).expect("the failure is short"));
+
         let is_one_sample = failures.iter().all(|run| run.row["seed"] == "0");
         let (prefix, tenths) =
             if is_one_sample { ("≥ ", (pause_ms / 100).max(1)) } else { ("", pause_ms.div_ceil(100)) };
-        let (cell, label) = match pause_ms {
-            _ if is_total => (STOPS.to_owned(), "until restart".to_owned()),
-            ms if ms == length_ms => ("partly down".to_owned(), "until restart (some writes)".to_owned()),
-            0 => ("no pause".to_owned(), "< 0.5 s".to_owned()),
-            ms => {
+        let (cell, label) = match pause {
+            Pause::UntilRestart => (STOPS.to_owned(), "until restart".to_owned()),
+            Pause::Partly => ("partly down".to_owned(), "until restart (some writes)".to_owned()),
+            Pause::Ms(0) => ("no pause".to_owned(), "< 0.5 s".to_owned()),
+            Pause::Ms(ms) => {
                 let label = if ms < 500 { "< 0.5 s".to_owned() } else { format!("{:.1} s", number / 1000.0) };
                 (format!("{prefix}{}.{} s pause", tenths / 10, tenths % 10), label)
             }
@@ -330,12 +375,11 @@ impl Expected {
         runs: &[&Run],
         is_selected: &dyn Fn(&Request) -> bool,
     ) {
-        let times: Vec<u64> = runs.iter().flat_map(|run| run.latencies(is_selected)).collect();
-        let percentile = |percent: usize| {
-            (0..60_000)
-                .find(|ms| 100 * times.iter().filter(|time| **time <= u64::from(*ms)).count() >= percent * times.len())
-        };
-        let [p50, p99]: [u32; 2] = [50, 99].map(|percent| percentile(percent).expect("the maximum qualifies"));
+        // The table adds the 2 ms that a request gains, on average, by leaving within a tick of 5 ms.
+        let head_start_ms = if prefix == "under_faults_" { 0 } else { 2 };
+        let times: Vec<u64> =
+            runs.iter().flat_map(|run| run.latencies(is_selected)).map(|ms| ms + head_start_ms).collect();
+        let [p50, p99] = [50, 99].map(|percent| percentile(&times, percent));
         if !times.is_empty() {
             self.numbers.extend([(format!("{prefix}p50_ms"), p50.into()), (format!("{prefix}p99_ms"), p99.into())]);
             self.cells.insert(label, format!("{p50} / {p99} ms"));
@@ -363,7 +407,7 @@ pub(super) fn recompute(dir: &Path, system: &str, counts_clicks: bool) -> Expect
     let has_redis = failures.iter().any(|run| run.row["faulty_hosts"] == "redis");
     expected.cells.insert("Nodes", format!("{}{}", nodes.len(), if has_redis { " + Redis" } else { "" }));
 
-    let counted = select(&["no-faults", "partition", "blackout", "random-faults", "overwrites"]);
+    let counted = select(&["no-faults", "partition", "blackout", "random-faults"]);
     expected.add_count("Lost writes", ["writes_lost", "writes_acknowledged"], &counted, |run| {
         run.final_misses().iter().map(|misses| !misses.contains(&false)).collect()
     });
@@ -378,26 +422,25 @@ pub(super) fn recompute(dir: &Path, system: &str, counts_clicks: bool) -> Expect
         Run::duplicate_aliases,
     );
 
-    let mut partitions = select(&["partition"]);
-    partitions.retain(|run| run.row["workload"] == runs[0].row["workload"]);
+    let partitions = select(&["partition"]);
     expected.add_range("Majority availability", "majority", &partitions, |run| {
-        run.served_during_fault(1, |is_cut_off, _| !is_cut_off)
+        run.served_during_fault("measured_from_ms", |is_cut_off, _| !is_cut_off)
     });
     expected.add_range("Minority availability", "minority", &partitions, |run| {
-        run.served_during_fault(1, |is_cut_off, _| is_cut_off)
+        run.served_during_fault("measured_from_ms", |is_cut_off, _| is_cut_off)
     });
     expected.add_range("Majority, writes only", "majority_writes", &partitions, |run| {
-        run.served_during_fault(1, |is_cut_off, request| !is_cut_off && request.is_update())
+        run.served_during_fault("measured_from_ms", |is_cut_off, request| !is_cut_off && request.is_update())
     });
     expected.add_range("Minority, writes only", "minority_writes", &partitions, |run| {
-        run.served_during_fault(1, |is_cut_off, request| is_cut_off && request.is_update())
+        run.served_during_fault("measured_from_ms", |is_cut_off, request| is_cut_off && request.is_update())
     });
     for side in ["majority", "minority"] {
         let [served, total] = ["served", "requests"].map(|count| expected.numbers[&format!("{side}_worst_{count}")]);
         expected.numbers.insert(format!("available_{side}"), served / total);
     }
     expected.add_range("Writes, one host down", "host_down", &failures, |run| {
-        run.served_during_fault(0, |_, request| request.f != "read")
+        run.served_during_fault("fault_start_ms", |_, request| request.is_update())
     });
     expected.add_downtime(&select(&["host-failure", "failover"]));
 
@@ -418,7 +461,7 @@ pub(super) fn recompute(dir: &Path, system: &str, counts_clicks: bool) -> Expect
     expected.stale_age_ns = calm.iter().filter_map(|run| run.stale_age_ns()).max();
     expected.add_latency("Read latency", "read_", &calm, &|request| request.f == "read" && !is_get(request));
     expected.add_latency("Read + click latency", "click_", &calm, &|request| counts_clicks && is_get(request));
-    expected.add_latency("Write latency", "write_", &calm, &|request| request.f != "read");
+    expected.add_latency("Write latency", "write_", &calm, &Request::is_update);
     expected.add_latency("Latency", "", &calm, &is_common);
     expected
 }

@@ -267,7 +267,14 @@ fn each_setting_of_the_example_changes_exactly_its_own_cells() {
     let facts = ["Guarantee", "Lost writes", "Stale reads", "Alias given twice", "Up in a partition", "One host fails"];
     assert_eq!(
         facts.map(|row| correct[row]),
-        ["linearizable", "none", "none", "never", "db's side", "down if db fails"]
+        [
+            "linearizable (no violation seen)",
+            "none seen unless db is lost",
+            "none seen",
+            "none seen",
+            "db's side",
+            "down if db fails"
+        ]
     );
 
     for (setting, expected_rows) in [
@@ -277,8 +284,7 @@ fn each_setting_of_the_example_changes_exactly_its_own_cells() {
     ] {
         let output = compare(setting);
         let column = first_column(&output);
-        // A refuted guarantee turns `none` and `never` into `none seen`.
-        let has_changed = |row: &&str| column[row] != correct[row] && column[row] != "none seen";
+        let has_changed = |row: &&str| column[row] != correct[row];
         assert_eq!(facts.into_iter().filter(has_changed).collect::<Vec<_>>(), expected_rows, "{output}");
     }
 }

@@ -4,15 +4,16 @@ use std::collections::BTreeMap;
 
 use netsplit_runtime::system::Level;
 
-use crate::measure::Scorecard;
-use crate::measure::estimate::Estimate;
-use crate::measure::figures::{DOWNTIME, Figure, LOST_WRITES, MEAN_LATENCY, RPO, RTO, STALE_READS, WRITE_P99};
-use crate::measure::scorecard::{Defaults, Durability, Guarantee, SHORTENER, Staleness};
-use crate::measure::service::Stop;
-use crate::measure::situation::Situation;
-use crate::measure::situation_table::SituationRow;
+use crate::inputs::Situation;
+use crate::statistics::Estimate;
 use crate::study::evaluation::compare_with_limit;
 use crate::study::{Decision, Status, Study, decide, recommend};
+use crate::table::Scorecard;
+use crate::table::figures::{
+    DOWNTIME, Figure, LOST_WRITES, MEAN_LATENCY, READ_P50, REDIRECT_P50, RPO, RTO, STALE_READS, WRITE_P99,
+};
+use crate::table::scorecard::{Guarantee, SHORTENER, Staleness};
+use crate::table::situations::SituationRow;
 
 pub(super) fn row(situation: Situation, figure: &Figure, estimate: Estimate) -> SituationRow {
     SituationRow { situation, index: 0, estimates: BTreeMap::from([((figure.key, None), estimate)]), lost_writes: 0 }
@@ -25,26 +26,12 @@ fn card(label: &str, figures: &[(Figure, f64)]) -> Scorecard {
         service: SHORTENER,
         nodes: 3,
         hosts: 3,
-        needed_hosts: Vec::new(),
-        is_real: false,
+        is_example: true,
         regions: vec!["a".to_owned(), "b".to_owned()],
         estimates: figures.iter().map(|(figure, value)| ((figure.key, None), Estimate::exact(*value))).collect(),
-        situations: Vec::new(),
         fault_tolerant_level: Some(Level::Linearizable),
-        has_duplicate_alias: false,
-        failures: [].into(),
-        has_inconclusive_run: false,
-        attack_runs: 0,
         guarantee: Guarantee::Holds { name: "linearizable".into(), excluded_faults: Vec::new(), needs_clocks: false },
-        durability: Durability::default(),
-        staleness: None,
-        missing_features: Vec::new(),
-        partition: None,
-        host_stop: Stop::default(),
-        region_stop: Stop::default(),
-        pair_stop: Stop::default(),
-        defaults: Defaults::default(),
-        rounding_ms: 0.0,
+        ..Scorecard::default()
     }
 }
 
@@ -123,6 +110,20 @@ fn an_undecided_design_gets_more_seeds_only_if_they_can_help() {
     };
     assert!(recommend_with(Estimate::worst_case(&[Estimate::exact(2000.0)]).unwrap()).contains("--seeds"));
     assert!(recommend_with(Estimate::more_than(2000.0)).contains("too short"));
+}
+
+#[test]
+fn a_pass_of_a_users_service_is_only_seen() {
+    let cards = [Scorecard { is_example: false, ..card("mine", &[(LOST_WRITES, 0.0)]) }];
+    assert_eq!(require(&cards, "lost_writes = 0")[0].results[0].evidence, "none seen");
+}
+
+#[test]
+fn a_limit_on_reads_names_a_redirect_that_exceeds_it() {
+    let cards = [card("x", &[(READ_P50, 2.0), (REDIRECT_P50, 90.0)])];
+    let evidence = |requirement| require(&cards, requirement)[0].results[0].evidence.clone();
+    assert_eq!(["read_p50 = '10ms'", "read_p50 = '90ms'"].map(evidence), ["2 ms (90 ms with a click)", "2 ms"]);
+    assert_eq!(require(&cards, "redirect_p50 = '10ms'")[0].status, Status::Missed);
 }
 
 #[test]

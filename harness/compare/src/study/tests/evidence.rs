@@ -4,11 +4,13 @@ use netsplit_campaign::jobs::Jobs;
 use netsplit_runtime::node::REDIS_HOST;
 use netsplit_runtime::system::System;
 
-use crate::measure::figures::DOWNTIME;
-use crate::measure::scenario::Scenario;
-use crate::measure::{ComparedSystem, Experiment, Profile, Scorecard, Settings};
+use crate::experiment::Experiment;
+use crate::inputs::{ComparedSystem, Settings};
+use crate::plans::Scenario;
 use crate::registry::Registry;
 use crate::study::{Investigation, Study, decide};
+use crate::table::figures::DOWNTIME;
+use crate::table::{Profile, Scorecard};
 
 /// Plans the runs of a user's design that has the code of an example, and the claims of the correct quorum.
 fn copy_of(example: &str, nodes: usize) -> Experiment {
@@ -17,17 +19,17 @@ fn copy_of(example: &str, nodes: usize) -> Experiment {
     let system = Box::leak(Box::new(System { name: "mine", claims, ..*registry.system(example).unwrap() }));
 
     let compared_system = ComparedSystem { label: "mine".into(), system, registry: registry.with_system(system) };
-    Experiment::plan(compared_system, &Settings { nodes: Some(nodes), ..Settings::default() }).unwrap()
+    Experiment::plan(0, compared_system, &Settings { nodes: Some(nodes), ..Settings::default() }).unwrap()
 }
 
 #[test]
 fn the_attack_refutes_a_false_claim_that_the_measurements_miss() {
-    let experiment = copy_of("quorum-weak", 2).filter(|scenario| *scenario == Scenario::Overwrites);
+    let experiment = copy_of("quorum-weak", 2).filter(|scenario| *scenario == Scenario::OVERWRITES);
     let requirements = &Study::parse("require.consistency = 'linearizable'").unwrap().requirements;
     let is_chosen = |profile: &Profile| decide(&[Scorecard::new(profile)], requirements)[0].chosen;
 
     // The runs of the correct quorum stand for measurements that were lucky.
-    let lucky_runs = copy_of("quorum", 2).filter(|scenario| *scenario == Scenario::Overwrites);
+    let lucky_runs = copy_of("quorum", 2).filter(|scenario| *scenario == Scenario::OVERWRITES);
     let mut profile = lucky_runs.run(&Jobs::quiet(), &|_, _| Ok(())).unwrap();
     assert!(is_chosen(&profile));
 
@@ -39,9 +41,9 @@ fn the_attack_refutes_a_false_claim_that_the_measurements_miss() {
 #[test]
 fn a_design_with_unknown_timeouts_gets_a_longer_failure_and_is_never_said_to_be_down_forever() {
     let experiment =
-        copy_of("redis", 1).filter(|scenario| *scenario == Scenario::Overwrites || scenario.hosts() == [REDIS_HOST]);
+        copy_of("redis", 1).filter(|scenario| *scenario == Scenario::OVERWRITES || scenario.hosts() == [REDIS_HOST]);
     let profile = experiment.run(&Jobs::quiet(), &|_, _| Ok(())).unwrap();
 
-    let downtime = DOWNTIME.estimate(&profile, None).unwrap();
-    assert_eq!(crate::measure::figure_text::format_estimate(&DOWNTIME, downtime), "more than 15.0 s");
+    let downtime = profile.estimate(&DOWNTIME, None).unwrap();
+    assert_eq!(crate::wording::figure_text::format_estimate(&DOWNTIME, downtime), "more than 16.0 s");
 }

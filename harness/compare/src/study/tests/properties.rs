@@ -10,21 +10,23 @@ use rand::{Rng, SeedableRng};
 use rand_chacha::ChaCha8Rng;
 
 use super::choices::row;
-use crate::measure::Scorecard;
-use crate::measure::estimate::Estimate;
-use crate::measure::figures::{
-    DOWNTIME, DUPLICATE_ALIASES, FIGURES, Figure, LOST_WRITES, READ_P50, RPO, RTO, STALE_READS, Unit,
-};
-use crate::measure::follow_up::{ROUNDS, SEED_BUDGET};
-use crate::measure::scorecard::{Defaults, Durability, Guarantee, SHORTENER, Staleness};
-use crate::measure::service::{Partition, Side, Stop, Stopped};
-use crate::measure::situation::Situation;
-use crate::measure::statistics::{Distribution, Ratio, fraction};
+use crate::experiment::follow_up::{ROUNDS, SEED_BUDGET};
+use crate::inputs::Situation;
+use crate::side_by_side;
+use crate::statistics::Estimate;
+use crate::statistics::{Distribution, Ratio, fraction};
 use crate::study::decision::open_sources;
 use crate::study::evaluation::compare_with_limit;
 use crate::study::requirement::{Condition, Limit};
 use crate::study::{Decision, Status, Study, decide, recommend};
-use crate::{side_by_side, terms};
+use crate::table::Scorecard;
+use crate::table::durability::{Durability, LossCause};
+use crate::table::figures::{
+    DOWNTIME, DUPLICATE_ALIASES, FIGURES, Figure, LOST_WRITES, READ_P50, RPO, RTO, STALE_READS, Unit,
+};
+use crate::table::scorecard::{Defaults, Guarantee, SHORTENER, Staleness};
+use crate::table::service::{Partition, Side, Stop, Stopped};
+use crate::wording::{costs, terms};
 
 const STUDY: &str = "regions = { east = {}, west = {} }
     round_trip.east.west = '20ms'
@@ -75,7 +77,7 @@ fn random_card(rng: &mut ChaCha8Rng, label: &str) -> Scorecard {
     let durability = Durability {
         lost,
         has_loss: lost.hits > 0 || rng.random_bool(0.1),
-        needs_clocks: rng.random_bool(0.2),
+        causes: [LossCause::HostLoss, LossCause::ClockSkew].into_iter().filter(|_| rng.random_bool(0.15)).collect(),
         ..Durability::default()
     };
     let staleness = match estimates[&(STALE_READS.key, None)].value {
@@ -85,7 +87,7 @@ fn random_card(rng: &mut ChaCha8Rng, label: &str) -> Scorecard {
     let holds = |name: &str, excluded_faults: &[&str]| Guarantee::Holds {
         name: name.to_owned(),
         excluded_faults: excluded_faults.iter().map(|fault| (*fault).to_owned()).collect(),
-        needs_clocks: durability.needs_clocks,
+        needs_clocks: durability.needs_clocks(),
     };
     let mut guarantees = vec![
         holds("linearizable", &[]),
@@ -104,17 +106,12 @@ fn random_card(rng: &mut ChaCha8Rng, label: &str) -> Scorecard {
         service: SHORTENER,
         nodes: 3,
         hosts: 3,
-        needed_hosts: Vec::new(),
-        is_real: false,
+        is_example: true,
         situations: [(Situation::NodeLoss, DOWNTIME), (Situation::RegionLoss, RTO)]
             .map(|(situation, pause)| row(situation, &DOWNTIME, estimates[&(pause.key, None)]))
             .into(),
         fault_tolerant_level: Some(Level::Linearizable),
         has_duplicate_alias: estimates.get(&(DUPLICATE_ALIASES.key, None)).is_some_and(|share| share.value > 0.0),
-        failures: [].into(),
-        has_inconclusive_run: false,
-        attack_runs: 0,
-        pair_stop: Stop::default(),
         regions: vec!["east".to_owned(), "west".to_owned()],
         estimates,
         guarantee: mostly_first(rng, &guarantees),
@@ -126,6 +123,7 @@ fn random_card(rng: &mut ChaCha8Rng, label: &str) -> Scorecard {
         host_stop: random_stop(rng),
         region_stop: random_stop(rng),
         defaults: Defaults { disk_sync: rng.random(), leader: rng.random(), failover_delay: rng.random() },
+        ..Scorecard::default()
     }
 }
 
@@ -133,7 +131,7 @@ fn random_card(rng: &mut ChaCha8Rng, label: &str) -> Scorecard {
 fn weaknesses(card: &Scorecard) -> BTreeMap<&'static str, bool> {
     let value = |figure| card.value(figure).unwrap_or(0.0);
     BTreeMap::from([
-        ("loss", card.durability.has_loss || card.durability.needs_clocks || value(&RPO) > 0.0),
+        ("loss", card.durability.has_loss || !card.durability.causes.is_empty() || value(&RPO) > 0.0),
         ("staleness", card.staleness != Some(Staleness::Never)),
         ("duplicates", value(&DUPLICATE_ALIASES) > 0.0),
         ("partition", card.partition.unwrap().worst() != Side::All),
@@ -156,9 +154,6 @@ fn assert_sentence_agrees(card: &Scorecard, sentence: &str) {
     ] {
         assert_eq!(is_stated, has[weakness], "{weakness}: {sentence}\n{card:?}");
     }
-    assert!(!says(&["is consistent"]) || !has["staleness"] && !card.durability.has_loss, "{sentence}");
-    assert!(!says(&["always responds"]) || !has["pause"] && !has["partition"], "{sentence}");
-    assert!(!says(&["needs no failover"]) || !has["pause"], "{sentence}");
     assert_eq!(says(&["BREAKS"]), matches!(card.guarantee, Guarantee::Refuted { .. }), "{sentence}");
 }
 
@@ -216,8 +211,8 @@ fn no_sentence_or_decision_contradicts_a_figure() {
         let cards = ["a", "b:versions=timestamp-after-read:r=1", "c"].map(|label| random_card(&mut rng, label));
         let requirements = full_study.requirements.iter().filter(|_| rng.random_bool(0.4)).cloned().collect();
         let study = Study { requirements, ..Study::default() };
-        for (card, sentence) in cards.iter().zip(side_by_side::trade_offs(&cards)) {
-            assert_sentence_agrees(card, &sentence);
+        for card in &cards {
+            assert_sentence_agrees(card, &costs::of_design(card).join(", "));
             assert_table_agrees(card);
         }
         let decisions = decide(&cards, &study.requirements);

@@ -2,10 +2,12 @@
 
 use netsplit_campaign::jobs::Jobs;
 
-use crate::measure::scenario::{Run, Scenario};
-use crate::measure::{ComparedSystem, Experiment, Scorecard, Settings};
+use crate::experiment::Experiment;
+use crate::inputs::{ComparedSystem, Settings, Situation};
+use crate::plans::{Run, Scenario};
 use crate::registry::Registry;
 use crate::study::{Status, Study, decide};
+use crate::table::Scorecard;
 
 fn compared(name: &str) -> ComparedSystem {
     let registry = Registry::builtin();
@@ -17,8 +19,9 @@ fn a_power_loss_that_erases_the_whole_run_meets_no_longer_limit() {
     let study = Study::parse("require.during.power-loss.rpo = '15s'").unwrap();
     let settings = Settings { nodes: Some(1), situations: study.situations, ..Settings::default() };
     let status = |name| {
-        let experiment = Experiment::plan(compared(name), &settings).unwrap();
-        let experiment = experiment.filter(|scenario| matches!(scenario, Scenario::Overwrites | Scenario::Blackout));
+        let experiment = Experiment::plan(0, compared(name), &settings).unwrap();
+        let experiment = experiment
+            .filter(|scenario| *scenario == Scenario::OVERWRITES || scenario.belongs_to(&Situation::PowerLoss));
         let mut profile = experiment.run(&Jobs::quiet(), &|_, _| Ok(())).unwrap();
 
         // A second sample that equals the first leaves no noise.
@@ -50,7 +53,7 @@ fn a_schedule_runs_to_its_end_or_is_refused() {
     let length_ms = |time: &str| {
         let mut situations = Study::parse("situations = ['a.toml']").unwrap().situations;
         situations[0].schedule_text = format!("[[fault]]\nat = '1s'\nfor = '{time}'\nisolate = 'n1'");
-        let run = Run::new(Scenario::Schedule { path: "a.toml".into() }, "retarget", 0, 0);
+        let run = Run::new(Scenario::Situation(Situation::Schedule("a.toml".into()), Vec::new()), "retarget", 0, 0);
         let case = run.plan(&compared("quorum"), &Settings { situations, ..Settings::default() }).ok()?;
         Some(case.length_ms - case.schedule[0].at_ms)
     };
@@ -63,7 +66,7 @@ fn a_scheduled_crash_of_the_leader_hits_a_design_that_has_none() {
     let mut situations = Study::parse("situations = ['a.toml']").unwrap().situations;
     situations[0].schedule_text = "[[fault]]\nat = '1s'\nfor = '1s'\ncrash = 'leader'".to_owned();
     let settings = Settings { situations, ..Settings::default() };
-    let run = Run::new(Scenario::Schedule { path: "a.toml".into() }, "retarget", 0, 0);
+    let run = Run::new(Scenario::Situation(Situation::Schedule("a.toml".into()), Vec::new()), "retarget", 0, 0);
 
     for (name, host) in [("redis", "redis"), ("quorum", "n1")] {
         let case = run.plan(&compared(name), &settings).unwrap();

@@ -1,0 +1,197 @@
+//! Lists the runs of one seed.
+
+use std::collections::BTreeSet;
+
+use netsplit_core::config::ProgramCluster;
+use netsplit_nemesis::NONE;
+use netsplit_runtime::node::REDIS_HOST;
+use netsplit_runtime::system::Offer;
+
+use super::Experiment;
+use super::seeds::{Group, HEALTHY_RUNS};
+use crate::inputs::{Situation, has_registers};
+use crate::plans::probes::session_regions;
+use crate::plans::situations::fallible_hosts;
+use crate::plans::{Probe, Run, Scenario, requests, search};
+
+impl Run {
+    /// Returns the run in which an experiment sends its workload under the first of its default nemeses.
+    pub fn under_first_nemesis(nemesis: &str, workload: &str, seed: u64) -> Run {
+        let scenario = Scenario::Situation(Situation::Nemesis(nemesis.into()), Vec::new());
+        Run::new(scenario, workload, seed, Group::Nemesis(0).plan_seed(seed))
+    }
+}
+
+impl Experiment {
+    pub(super) fn runs_of_seed(&self, seed: u64) -> Vec<Run> {
+        let mut scenarios: Vec<(Group, Scenario)> =
+            (0..HEALTHY_RUNS).map(|number| (Group::Healthy(number), Scenario::HEALTHY)).collect();
+        let mut add = |group, situation: &Situation| {
+            let placements = self.placements(situation).into_iter();
+            scenarios.extend(placements.map(|hosts| (group, Scenario::Situation(situation.clone(), hosts))));
+        };
+
+        add(Group::Partitions, &Situation::Partition);
+        add(Group::Losses, &Situation::NodeLoss);
+        add(Group::Losses, &Situation::RegionLoss);
+        add(Group::Blackout, &Situation::PowerLoss);
+
+        let nemeses = self.settings.nemeses.iter().filter(|name| *name != NONE.name);
+        let mut others: Vec<Situation> = nemeses.cloned().map(Situation::Nemesis).collect();
+        for situation in self.settings.all_situations() {
+            if !situation.is_standard() && !others.contains(&situation) {
+                others.push(situation);
+            }
+        }
+        for (number, situation) in others.iter().enumerate() {
+            add(Group::Nemesis(number), situation);
+        }
+
+        if has_registers(self.sample.workload) {
+            scenarios.extend(self.probes().into_iter().map(|(group, probe)| (group, Scenario::Probe(probe))));
+        }
+
+        let to_run =
+            |(group, scenario): (Group, _)| Run::new(scenario, self.sample.workload.name, seed, group.plan_seed(seed));
+        scenarios.into_iter().map(to_run).chain(search::runs(&self.compared_system, seed)).collect()
+    }
+
+    /// Returns the hosts that the fault of `situation` hits in each of its runs.
+    fn placements(&self, situation: &Situation) -> Vec<Vec<String>> {
+        let hosts = fallible_hosts(&self.sample);
+        let single_hosts = hosts.iter().map(|host| vec![host.clone()]);
+        let is_region = |hosts: &Vec<String>| self.placement.is_whole_region(hosts);
+
+        match situation {
+            Situation::Partition => {
+                let minorities = self.minorities();
+                let has_redis = self.sample.system.redis.is_some() && self.placement.sites().len() == 1;
+                let redis_alone = (has_redis && !minorities.is_empty()).then(|| vec![REDIS_HOST.to_owned()]);
+                minorities.into_iter().chain(redis_alone).collect()
+            }
+            // The loss of a region with one host also counts as the loss of that host.
+            Situation::NodeLoss => single_hosts.filter(|hosts| !is_region(hosts)).collect(),
+            Situation::RegionLoss if !hosts.is_empty() => {
+                self.placement.sites().into_iter().filter(is_region).collect()
+            }
+            Situation::TwoNodeLoss => {
+                let pairs_from = |(index, first): (usize, &String)| {
+                    hosts[index + 1..].iter().map(|second| vec![first.clone(), second.clone()]).collect::<Vec<_>>()
+                };
+                hosts.iter().enumerate().flat_map(pairs_from).collect()
+            }
+            Situation::PowerLoss if !hosts.is_empty() && self.needs_blackout() => vec![Vec::new()],
+            Situation::Nemesis(_) => [vec![Vec::new()], self.kinds_of_hosts(situation)].concat(),
+            Situation::Schedule(_) => vec![Vec::new()],
+            Situation::Healthy | Situation::RegionLoss | Situation::PowerLoss => Vec::new(),
+        }
+    }
+
+    /// Returns one host of each kind, if the user named a nemesis that chooses among several kinds of hosts.
+    fn kinds_of_hosts(&self, situation: &Situation) -> Vec<Vec<String>> {
+        let aimed_at = |hosts: Vec<String>| Scenario::Situation(situation.clone(), hosts);
+        let supporting_hosts = self.supporting_hosts();
+        if supporting_hosts.is_empty() || !aimed_at(Vec::new()).is_in_table(&self.settings) {
+            return Vec::new();
+        }
+
+        // Some faults have no targets, and others cannot hit every host.
+        let can_hit = |hosts: &Vec<String>| {
+            let run = Run::new(aimed_at(hosts.clone()), self.sample.workload.name, 0, 0);
+            let case = run.plan(&self.compared_system, &self.settings);
+            case.is_ok_and(|case| case.schedule.iter().any(|step| step.fault.resolve_targets(None) == *hosts))
+        };
+        let first_node = self.placement.nodes.iter().take(1).map(|(node, _)| node.clone());
+        first_node.chain(supporting_hosts).map(|host| vec![host]).filter(can_hit).collect()
+    }
+
+    /// Returns the hosts that serve no clients, such as a database. A job is not a host.
+    fn supporting_hosts(&self) -> Vec<String> {
+        let nodes = self.sample.client_facing_nodes();
+        let is_job = |host: &str| self.sample.plan.cluster.as_ref().is_some_and(|cluster| cluster.is_job_node(host));
+        self.sample.cluster().hosts().into_iter().filter(|host| !nodes.contains(host) && !is_job(host)).collect()
+    }
+
+    /// Returns whether a power loss on all hosts is relevant, and whether the run could show that it loses data.
+    fn needs_blackout(&self) -> bool {
+        let is_named = self.settings.situations.iter().any(|named| named.situation == Situation::PowerLoss);
+        let is_claimed = self.compared_system.system.claim_under(&[Situation::PowerLoss.name()]).is_some();
+        // A parameter that gives up durability must show its cost.
+        let is_relevant = is_named || is_claimed || self.compared_system.has_parameters();
+
+        // The rules of an application decide whether it has lost data.
+        is_relevant && (self.sample.workload.data_type().is_some() || self.sample.runs_actions())
+    }
+
+    /// Returns the smaller side of each long partition. With several regions, each region in turn is isolated. Actions get
+    /// no partition, because their requests can go to any service.
+    pub(super) fn minorities(&self) -> Vec<Vec<String>> {
+        let sites = self.placement.sites();
+        if sites.len() > 1 {
+            return sites;
+        }
+        if self.sample.runs_actions() {
+            return Vec::new();
+        }
+
+        let nodes = self.sample.client_facing_nodes();
+        let mut minorities = self.largest_minorities(&nodes);
+        if self.sample.plan.cluster.as_ref().is_some_and(ProgramCluster::is_application) {
+            let mut hosts = self.supporting_hosts();
+            // Two nodes have no minority, but one of them can lose the other hosts.
+            if nodes.len() == 2 && !hosts.is_empty() {
+                hosts.push(nodes[0].clone());
+            }
+            minorities.extend(hosts.into_iter().map(|host| vec![host]));
+        }
+        minorities
+    }
+
+    /// Returns minorities that together have every host, including the leader, whichever node that is. A cluster of fewer
+    /// than three nodes has none.
+    fn largest_minorities(&self, nodes: &[String]) -> Vec<Vec<String>> {
+        let size = nodes.len().saturating_sub(1) / 2;
+        if size == 0 {
+            return Vec::new();
+        }
+
+        // Supporting hosts, such as Redis or the Sentinels, are spread over the sites of the nodes.
+        let mut sites: Vec<Vec<String>> = nodes.iter().map(|node| vec![node.clone()]).collect();
+        for (index, host) in self.sample.cluster().hosts().into_iter().filter(|host| !nodes.contains(host)).enumerate()
+        {
+            sites[index % nodes.len()].push(host);
+        }
+        let first_sites = (0..nodes.len()).step_by(size).map(|first| first.min(nodes.len() - size));
+        first_sites.map(|first| sites[first..first + size].concat()).collect()
+    }
+
+    fn probes(&self) -> Vec<(Group, Probe)> {
+        let mut probes = Vec::new();
+        if !requests::lacks_updates(&self.sample) {
+            probes.push((Group::Overwrites, Probe::Overwrites { is_skewed: false }));
+            if self.sample.node_kind().unsupported_reason("skew").is_none() {
+                probes.push((Group::Overwrites, Probe::Overwrites { is_skewed: true }));
+            }
+        }
+
+        let may_count_clicks =
+            self.compared_system.system.offers.contains(&Offer::Count) || self.compared_system.is_real();
+        if self.settings.traffic.is_some() && self.compared_system.is_shortener() && may_count_clicks {
+            probes.extend((0..HEALTHY_RUNS).map(|number| (Group::Healthy(number), Probe::Redirects)));
+        }
+
+        if self.settings.is_detailed {
+            probes.push((Group::Staleness, Probe::Staleness));
+            probes.extend(self.own_writes(false).map(|probe| (Group::OwnWrites, probe)));
+            probes.extend(
+                self.minorities().into_iter().map(|minority| (Group::Convergence, Probe::Convergence { minority })),
+            );
+        }
+        probes
+    }
+
+    pub(super) fn own_writes(&self, is_attack: bool) -> impl Iterator<Item = Probe> {
+        let groups: BTreeSet<_> = session_regions(&self.placement).map(|(_, distant_region)| distant_region).collect();
+        groups.into_iter().map(move |distant_region| Probe::OwnWrites { distant_region, is_attack })
+    }
+}

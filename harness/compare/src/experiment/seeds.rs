@@ -1,0 +1,45 @@
+//! Gives each group of runs its own plan seed. The runs of a group are identical until their faults begin, and therefore
+//! have the same leader.
+
+/// The number of runs without faults for each seed. The variation between them gives the confidence intervals.
+pub(super) const HEALTHY_RUNS: usize = 4;
+
+/// The distance between the plan seeds of two repetitions.
+const STRIDE: usize = 1000;
+
+/// Runs that share a plan seed.
+#[derive(Clone, Copy, PartialEq, Eq)]
+pub(super) enum Group {
+    /// The run without faults that has this number.
+    Healthy(usize),
+    Partitions,
+    Losses,
+    /// The nemesis or the named situation that has this number.
+    Nemesis(usize),
+    Blackout,
+    Staleness,
+    OwnWrites,
+    Convergence,
+    Overwrites,
+}
+
+/// The groups that count down from the end of a repetition, so that the number of nemeses does not move them.
+const LAST_GROUPS: [Group; 5] =
+    [Group::Blackout, Group::Staleness, Group::OwnWrites, Group::Convergence, Group::Overwrites];
+
+impl Group {
+    /// Returns the group's plan seed in repetition `seed`.
+    pub(super) fn plan_seed(self, seed: u64) -> u64 {
+        seed * STRIDE as u64 + self.position() as u64
+    }
+
+    fn position(self) -> usize {
+        match self {
+            Group::Healthy(number) => number,
+            Group::Partitions => HEALTHY_RUNS,
+            Group::Losses => Group::Partitions.position() + 1,
+            Group::Nemesis(number) => Group::Losses.position() + 1 + number,
+            _ => STRIDE - 1 - LAST_GROUPS.iter().take_while(|group| **group != self).count(),
+        }
+    }
+}

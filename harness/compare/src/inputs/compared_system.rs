@@ -1,0 +1,154 @@
+//! One design of a comparison, and what is known about it before any run.
+
+use std::time::Duration;
+
+use netsplit_core::config::ProgramCluster;
+use netsplit_core::system_name::SystemName;
+use netsplit_core::variant::{Variant, parse_value};
+use netsplit_runtime::node::majority;
+use netsplit_runtime::system::System;
+use netsplit_runtime::system::parameters::{Domain, REGIONS, Value};
+use netsplit_workloads::Workload;
+use netsplit_workloads::read_write::REGISTERS;
+use netsplit_workloads::retarget::RETARGET;
+use netsplit_workloads::set::SET;
+
+use super::regions::Placement;
+use crate::plan::BadConfig;
+use crate::registry::Registry;
+
+/// The value of one parameter of a design.
+#[derive(Clone, Copy, Debug)]
+pub(crate) struct Setting {
+    pub(crate) name: &'static str,
+    pub(crate) value: Value,
+    /// Whether the system's name gives the value. Otherwise it is the default.
+    pub(crate) is_given: bool,
+}
+
+/// Returns whether the clients of a workload can read and update any key.
+pub(crate) fn has_registers(workload: &Workload) -> bool {
+    workload.name == RETARGET.name || workload.needs.contains(&REGISTERS)
+}
+
+/// Returns whether the nodes of a design cache the links of a Redis server.
+pub(crate) fn has_cache(variant: &Variant) -> bool {
+    variant.system.redis.is_some() && !variant.convergence_time.is_zero()
+}
+
+/// A system to compare.
+#[derive(Clone)]
+pub struct ComparedSystem {
+    /// The heading of the system's column.
+    pub label: String,
+    /// The system to run.
+    pub system: &'static System,
+    /// The registry that knows the system. Each real program has its own.
+    pub registry: Registry,
+}
+
+impl ComparedSystem {
+    /// Returns whether the nodes are real programs.
+    pub fn is_real(&self) -> bool {
+        self.registry.cluster().is_some()
+    }
+
+    /// Returns whether the system is one of netsplit's simulated examples, whose timeouts and caches are known.
+    pub(crate) fn is_example(&self) -> bool {
+        let name = SystemName::parse(self.system.name).base;
+        !self.is_real() && self.registry.own_systems().all(|system| system.name != name)
+    }
+
+    /// Returns whether the system receives the standard mix of requests for links.
+    pub fn is_shortener(&self) -> bool {
+        self.supports(RETARGET.name)
+    }
+
+    /// Returns the workload whose clients send the requests of every situation.
+    pub(crate) fn workload(&self) -> Option<&'static Workload> {
+        let supported = self.registry.workloads().iter().copied().filter(|workload| self.supports(workload.name));
+        supported.min_by_key(|workload| {
+            (workload.name != RETARGET.name, !has_registers(workload), workload.name != SET.name)
+        })
+    }
+
+    /// Returns the values of the design's parameters in a cluster of `node_count` nodes.
+    pub(crate) fn settings(&self, node_count: usize) -> Vec<Setting> {
+        let name = self.registry.preset(self.system.name).unwrap_or_else(|| self.system.name.to_owned());
+        let Some(design) = self.registry.design(SystemName::parse(&name).base) else { return Vec::new() };
+        let given =
+            self.registry.variant(&name, Some(node_count)).map(|variant| variant.parameters).unwrap_or_default();
+
+        let mut settings = Vec::new();
+        for parameter in design.parameters {
+            let default = (design.described_defaults)(given).get(parameter);
+            let value = match given.get(parameter).or(default).or(parse_value(parameter, parameter.default).ok()) {
+                Some(Value::Majority) if matches!(parameter.domain, Domain::Quorum) => {
+                    Value::Count(majority(node_count))
+                }
+                Some(value) => value,
+                None => continue,
+            };
+            settings.push(Setting { name: parameter.name, value, is_given: given.get(parameter).is_some() });
+        }
+        settings
+    }
+
+    /// Gives a real program the time that slow links need, and its clients at least the timeout of the simulated systems.
+    /// A config's times are written for a local network.
+    pub(crate) fn with_timeout_scale(self, timeout_scale: u64) -> ComparedSystem {
+        let Some(cluster) = self.registry.cluster().filter(|_| timeout_scale > 1) else { return self };
+        let factor = u32::try_from(timeout_scale).unwrap_or(u32::MAX);
+        let cluster = ProgramCluster {
+            start: cluster.start.saturating_mul(factor),
+            deadline: cluster.deadline.max(Duration::from_secs(timeout_scale)),
+            ..cluster.clone()
+        };
+        ComparedSystem { registry: self.registry.with_cluster(&cluster), ..self }
+    }
+
+    /// Tells a design with regional quorums which of its nodes share a region, unless its name already does.
+    pub(crate) fn with_regions(self, placement: &Placement) -> Result<ComparedSystem, BadConfig> {
+        let parameters = self.registry.variant(self.system.name, None)?.parameters.0;
+        let is_regional =
+            parameters.iter().any(|(name, value)| matches!((*name, value), ("r" | "w", Value::Word("local" | "each"))));
+        let regions = placement.nodes.chunk_by(|(_, a), (_, b)| a == b);
+        let sizes: Vec<String> = regions.map(|nodes| nodes.len().to_string()).collect();
+        if !is_regional || sizes.len() == 1 || parameters.iter().any(|(name, _)| *name == REGIONS.name) {
+            return Ok(self);
+        }
+        let name = format!("{}:regions={}", self.system.name, sizes.join("-"));
+        Ok(ComparedSystem { system: self.registry.variant(&name, Some(placement.nodes.len()))?.system, ..self })
+    }
+
+    /// Returns whether the system can have a leader whose region differs from run to run.
+    pub(crate) fn can_lead_anywhere(&self) -> bool {
+        let Ok(variant) = self.registry.variant(self.system.name, None) else { return false };
+        let design = self.registry.design(SystemName::parse(self.system.name).base);
+        let has_initial_leader = design.is_some_and(|design| design.has_initial_leader);
+        self.is_real() || self.system.leads && variant.region().is_none() && !has_initial_leader
+    }
+
+    /// Returns whether a simulated system loses its guarantee if the clocks differ.
+    pub(crate) fn needs_synchronized_clocks(&self) -> bool {
+        let level_under = |families| self.system.claim_under(families).map(|claim| claim.level);
+        !self.is_real() && level_under(&[]).is_some() && level_under(&["skew"]) != level_under(&[])
+    }
+
+    /// Returns whether the system's design accepts a parameter.
+    pub(crate) fn has_parameter(&self, name: &str) -> bool {
+        let design = self.registry.design(SystemName::parse(self.system.name).base);
+        design.is_some_and(|design| design.parameters.iter().any(|parameter| parameter.name == name))
+    }
+
+    /// Returns whether the system's name has parameters.
+    pub fn has_parameters(&self) -> bool {
+        self.registry.variant(self.system.name, None).is_ok_and(|variant| !variant.parameters.is_empty())
+    }
+
+    /// Returns whether the system can run the workload with this name.
+    pub fn supports(&self, workload: &str) -> bool {
+        let workload = self.registry.workload(workload);
+        workload.is_ok_and(|workload| self.registry.check_supported(workload, self.system).is_ok())
+    }
+}

@@ -1,0 +1,56 @@
+//! Measures one run. Each metric is a pure function of the recorded run.
+//!
+//! | Module | Purpose |
+//! |---|---|
+//! | `observation` | Applies the metrics to a run, so that its recording can be dropped. |
+//! | `client_view` | Adds the distance between a client and its node to a history. |
+//! | `streams`, `stream` | Group the requests, and measure the served share, the latency and the pause of each group. |
+//! | `anomaly`, `claim` | Take the anomalies and the guarantee from the run's assessment. |
+//! | `freshness`, `stale_age`, `loss` | Measure stale reads and lost writes as shares and as times. |
+//! | `staleness`, `convergence`, `cost` | Evaluate the probes, and count the messages. |
+//! | `timeline` | Keeps the requests for the charts. |
+
+pub mod anomaly;
+pub mod claim;
+mod client_view;
+mod completed_run;
+mod convergence;
+mod cost;
+pub mod freshness;
+mod loss;
+pub(crate) mod observation;
+mod stale_age;
+pub(crate) mod staleness;
+pub mod stream;
+pub mod streams;
+pub(crate) mod timeline;
+pub mod totals;
+
+use std::time::Duration;
+
+use netsplit_checker::Operation;
+pub use netsplit_checker::data::is_acknowledged;
+use netsplit_core::config::application::action_record::is_success;
+use netsplit_workloads::retarget::is_initial_url;
+
+pub(crate) use completed_run::CompletedRun;
+
+/// Returns the time at which the system served a request. A refusal, such as "this alias is taken", counts.
+pub fn served_at(operation: &Operation<'_>) -> Option<Duration> {
+    operation.completion.filter(|completion| is_success(completion)).map(|completion| completion.time)
+}
+
+/// Returns whether a request of a probe is an update, or the new link that replaces it. The setup does not count.
+pub(crate) fn is_write(request: &Operation<'_>) -> bool {
+    match request.f() {
+        "create" => !request.invocation.value.as_text().is_some_and(is_initial_url),
+        name => name == "write",
+    }
+}
+
+/// Groups operations by key. Each group keeps the order of the invocations.
+pub fn group_by_key<'h>(operations: &[Operation<'h>]) -> Vec<Vec<Operation<'h>>> {
+    let mut operations = operations.to_vec();
+    operations.sort_by_key(|operation| &operation.invocation.key);
+    operations.chunk_by(|a, b| a.invocation.key == b.invocation.key).map(<[_]>::to_vec).collect()
+}

@@ -1,0 +1,185 @@
+//! Applies the metrics to one run, so that its recording can be dropped.
+
+use std::collections::BTreeSet;
+use std::time::Duration;
+
+use netsplit_checker::{History, Operation, Value};
+use netsplit_core::judge::assessment::{Assessment, CrossChecks};
+
+use super::anomaly::{self, Anomaly, LOST_WRITE};
+use super::claim::CheckedClaim;
+use super::cost::{self, Cost};
+use super::freshness::Freshness;
+use super::loss::{self, Loss};
+use super::staleness::{self, AgedRead};
+use super::streams::{self, Pause, StreamId, Streams};
+use super::timeline::Timeline;
+use super::totals::Totals;
+use super::{CompletedRun, convergence, stale_age};
+use crate::inputs::has_registers;
+use crate::judge::Overall;
+use crate::pipeline::Trial;
+use crate::plans::{Clients, Probe, Run, Scenario};
+use crate::statistics::{Estimate, Ratio};
+
+/// The measurements of one run.
+#[derive(Clone)]
+pub(crate) struct Observation {
+    pub(crate) run: Run,
+    pub(crate) clients: Clients,
+    pub(crate) timeline: Timeline,
+    pub(crate) verdict: Option<Overall>,
+    /// Why the run proves nothing, unless its faults explain that.
+    pub(crate) inconclusive_reason: Option<String>,
+    pub(crate) claim: Option<CheckedClaim>,
+    pub(crate) anomalies: Vec<Anomaly>,
+    pub(crate) cross_checks: CrossChecks,
+    pub(crate) figures: Figures,
+}
+
+/// The figures of one run. A figure that the scenario does not measure is empty.
+#[derive(Clone, Default)]
+pub(crate) struct Figures {
+    pub(crate) streams: Streams,
+    pub(crate) totals: Totals,
+    pub(crate) pause: Option<Pause>,
+    /// The shares of anomalies on the keys of the workload.
+    pub(crate) shares: Freshness,
+    /// The age of the oldest stale read, in milliseconds.
+    pub(crate) stale_age: Option<Estimate>,
+    pub(crate) loss: Option<Loss>,
+    pub(crate) cost: Cost,
+    /// The error of the first claim of an alias that failed before any fault.
+    pub(crate) claim_error: Option<String>,
+    pub(crate) aged_reads: Vec<AgedRead>,
+    pub(crate) missed_own_writes: Ratio,
+    pub(crate) convergence: Option<Estimate>,
+    /// An update that was lost while a clock was ahead.
+    pub(crate) skew_loss: Option<Anomaly>,
+}
+
+impl Figures {
+    /// Counts the successful requests of the selected streams.
+    pub(crate) fn served(&self, is_selected: impl Fn(&StreamId) -> bool) -> Ratio {
+        self.streams.iter().filter(|(id, _)| is_selected(id)).map(|(_, stream)| stream.served).sum()
+    }
+}
+
+impl Observation {
+    pub(crate) fn new(completed_run: &CompletedRun<'_>, history: &History) -> Observation {
+        let CompletedRun { run, trial, clients, .. } = *completed_run;
+        let Trial { case, recording, results } = trial;
+        let operations = history.operations().unwrap_or_default();
+        let freshness = completed_run.freshness(&operations);
+
+        let mut observation = Observation {
+            run: run.clone(),
+            clients: clients.clone(),
+            timeline: Timeline::new(completed_run, &operations, &freshness),
+            verdict: None,
+            inconclusive_reason: None,
+            claim: None,
+            anomalies: Vec::new(),
+            cross_checks: CrossChecks::default(),
+            figures: Figures::default(),
+        };
+        // If the test setup is wrong, for example because no write was ever read back, the history proves nothing.
+        if results.was_checked() || !run.scenario.has_verdict() {
+            observation.figures = measure(completed_run, &operations, &freshness);
+        }
+        if !run.scenario.has_verdict() {
+            return observation;
+        }
+
+        let assessment = Assessment::of_anomalies(case, recording, results, history);
+        let anomalies = anomaly::find_all(trial, &assessment);
+        if run.scenario == Scenario::Probe(Probe::Overwrites { is_skewed: true }) {
+            observation.figures.skew_loss =
+                anomalies.into_iter().find(|loss| loss.name == LOST_WRITE && loss.key.is_some());
+            return observation;
+        }
+
+        // An outage is a result, although it leaves the checkers little to check.
+        let is_outage = observation.timeline.is_disturbed && results.was_checked();
+        observation.inconclusive_reason = match results.overall {
+            Overall::Vacuous if !is_outage => results.vacuous.clone(),
+            Overall::Unknown => Some("a checker could not decide".to_owned()),
+            _ => None,
+        };
+        observation.verdict = Some(results.overall);
+        observation.claim = results.was_checked().then(|| CheckedClaim::new(trial, &assessment));
+        observation.cross_checks = CrossChecks::of_verdicts(case, recording, results);
+        observation.anomalies = anomalies;
+        observation
+    }
+
+    /// Discards the figures and the findings of a run, because the test setup is wrong.
+    pub(crate) fn discard(&mut self) {
+        self.verdict = self.verdict.and(Some(Overall::Vacuous));
+        self.claim = None;
+        self.anomalies.clear();
+        self.cross_checks = CrossChecks::default();
+        self.figures = Figures::default();
+    }
+
+    pub(crate) fn has_anomaly(&self, name: &str) -> bool {
+        self.anomalies.iter().any(|anomaly| anomaly.name == name)
+    }
+}
+
+fn measure(completed_run: &CompletedRun<'_>, operations: &[Operation<'_>], freshness: &Freshness) -> Figures {
+    let CompletedRun { run, trial: Trial { case, recording, .. }, placement, .. } = *completed_run;
+    let mut figures = Figures::default();
+    if let Some(window) = streams::window(completed_run) {
+        figures.streams = streams::measure(completed_run, operations, &window);
+        figures.pause = Pause::new(completed_run, &figures.streams, &window);
+    }
+
+    match &run.scenario {
+        Scenario::Situation(..) => {
+            figures.totals = Totals::new(case, operations);
+            figures.shares = workload_shares(completed_run, operations);
+            // A share of aliases does not depend on the rate, so the probes count too.
+            figures.shares.duplicate_aliases = freshness.duplicate_aliases;
+            figures.claim_error = first_claim_error(completed_run, operations);
+
+            figures.stale_age =
+                has_registers(case.workload).then(|| stale_age::measure(completed_run, operations, freshness));
+            figures.loss = loss::measure(completed_run, operations, freshness);
+            figures.cost = cost::measure(case, &recording.record, placement);
+        }
+        Scenario::Probe(Probe::Staleness) => {
+            figures.aged_reads = staleness::aged_reads(operations, completed_run.main_phase().end);
+        }
+        Scenario::Probe(Probe::OwnWrites { .. }) => {
+            figures.missed_own_writes = staleness::missed_own_writes(operations);
+        }
+        Scenario::Probe(Probe::Convergence { .. }) => {
+            figures.convergence =
+                convergence::measure(operations, completed_run.fault_period().end, placement.nodes.len());
+        }
+        _ => {}
+    }
+    figures
+}
+
+/// Measures only the keys of the workload, because the share of the probes says nothing about a user's requests. The
+/// aliases have a share of their own.
+fn workload_shares(completed_run: &CompletedRun<'_>, operations: &[Operation<'_>]) -> Freshness {
+    let main_phase = completed_run.main_phase();
+    let requests = operations.iter().filter(|request| main_phase.contains(&request.invocation.time));
+    let workload = requests.filter(|request| !completed_run.is_probe(request));
+    let keys: BTreeSet<&Value> = workload.map(|request| &request.invocation.key).collect();
+
+    let mut operations = operations.to_vec();
+    operations.retain(|request| keys.contains(&request.invocation.key) || completed_run.clients.0.is_empty());
+    operations.retain(|request| request.f() != "claim");
+    completed_run.freshness(&operations)
+}
+
+fn first_claim_error(completed_run: &CompletedRun<'_>, operations: &[Operation<'_>]) -> Option<String> {
+    let fault_times_ms = completed_run.trial.case.schedule.iter().map(|step| step.at_ms);
+    let first_fault_at = fault_times_ms.min().map_or(Duration::MAX, Duration::from_millis);
+    let claims = operations.iter().filter(|operation| operation.f() == "claim").filter_map(|claim| claim.completion);
+    claims.filter(|claim| claim.time < first_fault_at).find_map(|claim| claim.error.as_deref().map(str::to_owned))
+}

@@ -1,0 +1,106 @@
+//! Generates the plan of one run.
+//!
+//! Every situation runs the *workload*: a study's reads and updates, the standard mix of a link shortener, or else the
+//! system's own workload. *Probe* requests to other keys time the pauses and reveal the losses. They enter no share of
+//! anomalies.
+//!
+//! | Module | Purpose |
+//! |---|---|
+//! | `run` | Defines the kinds of runs. |
+//! | `conditions` | Gives every system the same links and random faults. |
+//! | `requests` | Defines the standard mix. |
+//! | `planner` | Routes requests to nodes, and distributes them over clients. |
+//! | `load` | Sends the workload and the steady probes. |
+//! | `situations` | Places the faults of each situation. |
+//! | `probes` | Plans the runs that have only probes. |
+//! | `search` | Plans the default runs of `netsplit run`. |
+
+mod conditions;
+mod load;
+mod planner;
+pub(crate) mod probes;
+pub mod requests;
+mod run;
+pub(crate) mod search;
+pub mod situations;
+
+pub(crate) use planner::Clients;
+pub(crate) use run::ATTACK_NAME;
+pub use run::{Probe, Run, Scenario};
+
+use crate::inputs::regions::Placement;
+use crate::inputs::{ComparedSystem, Settings, Situation};
+use crate::plan::case::Case;
+use crate::plan::{BadConfig, Config};
+use planner::Planner;
+
+impl Run {
+    /// Generates the run's plan.
+    pub fn plan(&self, compared_system: &ComparedSystem, settings: &Settings) -> Result<Case, BadConfig> {
+        self.plan_with_clients(compared_system, settings).map(|(case, _)| case)
+    }
+
+    /// Generates the run's plan, and describes its clients too.
+    pub(crate) fn plan_with_clients(
+        &self,
+        compared_system: &ComparedSystem,
+        settings: &Settings,
+    ) -> Result<(Case, Clients), BadConfig> {
+        let config = self.config(compared_system, settings);
+        if let Scenario::Search { is_attack, .. } = self.scenario {
+            return Ok((search::plan(compared_system, self.plan_seed, config, is_attack)?, Clients::default()));
+        }
+
+        let mut case = Case::generate(self.plan_seed, &config, &compared_system.registry)?;
+        // A real program keeps the faults that suit its timeouts.
+        if !compared_system.is_real() {
+            conditions::apply(&mut case, &config)?;
+        }
+        let placement = Placement::new(&case, settings.regions.as_ref())?;
+        conditions::set_links_and_disks(&mut case, &self.scenario, &placement, settings);
+
+        let clients = self.plan_requests(&mut case, &placement, settings)?;
+        if requests::lacks_updates(&case) {
+            requests::replace_updates(&mut case.plan);
+        }
+        if settings.regions.is_some() && !compared_system.is_real() {
+            conditions::shorten_setup(&mut case);
+        }
+        Ok((Case::from_plan(case.plan, &case.registry)?, clients))
+    }
+
+    fn config(&self, ComparedSystem { system, registry, .. }: &ComparedSystem, settings: &Settings) -> Config {
+        let time_limit = match &self.scenario {
+            Scenario::Situation(Situation::Nemesis(_) | Situation::Schedule(_), _) | Scenario::Search { .. } => {
+                settings.duration
+            }
+            _ => settings.warm_up() + self.fault_length(settings),
+        };
+        Config {
+            system: system.name.to_owned(),
+            workload: self.workload.clone(),
+            nemesis: self.scenario.nemesis().to_owned(),
+            nodes: settings.nodes.unwrap_or_else(|| Config::default_nodes(registry)),
+            time_limit,
+            rate: registry.cluster().and_then(|cluster| cluster.rate).unwrap_or(requests::DEFAULT_RATE),
+            latency: settings.latency,
+            ..Config::default()
+        }
+    }
+
+    /// Sets the faults and the requests of the scenario.
+    fn plan_requests(&self, case: &mut Case, placement: &Placement, settings: &Settings) -> Result<Clients, BadConfig> {
+        let is_search = matches!(self.scenario, Scenario::Situation(..)) && !self.scenario.is_in_table(settings);
+        if is_search && settings.traffic.is_none() {
+            requests::apply_default_workload(case, case.length_ms - case.start_ms);
+            return Ok(Clients::default());
+        }
+
+        let planner = Planner::new(case, placement, settings);
+        match &self.scenario {
+            Scenario::Probe(probe) => Ok(probes::plan(planner, probe)),
+            Scenario::Situation(situation, hosts) if !is_search => situations::plan(planner, situation, hosts, self),
+            _ => Ok(situations::plan_workload_only(planner)),
+        }
+    }
+}

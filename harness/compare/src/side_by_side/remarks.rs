@@ -1,0 +1,46 @@
+//! Adds what the table cannot show, and suggests the next comparison.
+
+use netsplit_runtime::system::parameters::Value;
+
+use super::overview::is_aside;
+use crate::report::formatting::format_list;
+use crate::table::Scorecard;
+use crate::table::scorecard::Guarantee;
+use crate::wording::costs;
+
+const CASSANDRA: &str = "Cassandra's QUORUM orders writes by the clock: use `quorum:versions=timestamp`.";
+
+/// The limit of the latencies of a real program, which a reader could otherwise take for a benchmark.
+const LATENCY_LIMIT: &str = "Latencies count network and disk time, and exclude computation.";
+
+/// Returns the sentences below the table.
+pub fn remarks(cards: &[Scorecard]) -> Vec<String> {
+    let mut sentences: Vec<String> = cards.iter().filter(|card| is_aside(card, cards)).map(describe_counter).collect();
+    if has_setting(cards, "versions", "counter") && !has_setting(cards, "versions", "timestamp") {
+        sentences.push(CASSANDRA.to_owned());
+    }
+    if cards.iter().any(|card| card.is_real) {
+        sentences.push(LATENCY_LIMIT.to_owned());
+    }
+    sentences
+}
+
+/// Returns the arguments of a comparison that shows a usual setting which these designs lack.
+pub fn next_comparison(cards: &[Scorecard]) -> Option<&'static str> {
+    let lacks_usual_sync = cards.iter().any(|card| card.label == "redis") && !has_setting(cards, "fsync", "everysec");
+    lacks_usual_sync.then_some("compare redis redis:fsync=everysec")
+}
+
+fn has_setting(cards: &[Scorecard], name: &str, word: &'static str) -> bool {
+    let mut settings = cards.iter().flat_map(|card| &card.settings);
+    settings.any(|setting| setting.name == name && setting.value == Value::Word(word))
+}
+
+fn describe_counter(card: &Scorecard) -> String {
+    let predicate = match &costs::of_design(card)[..] {
+        _ if card.guarantee == Guarantee::Unchecked => "had no valid run".to_owned(),
+        [] => "showed no weakness".to_owned(),
+        costs => format_list(costs),
+    };
+    format!("{} (a replicated counter) {predicate}.", card.label)
+}

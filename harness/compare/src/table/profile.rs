@@ -1,0 +1,214 @@
+//! Holds the runs of one design, and combines their verdicts and their anomalies.
+
+use std::collections::{BTreeMap, BTreeSet};
+
+use netsplit_core::judge::assessment::{AnomalyClass, CrossChecks};
+use netsplit_core::judge::claims::is_trade_off;
+use netsplit_runtime::system::Level;
+
+use crate::inputs::regions::Placement;
+use crate::inputs::{ComparedSystem, Settings};
+use crate::judge::Overall;
+use crate::metrics::anomaly::{Anomaly, LOST_WRITE, STALE_READ};
+use crate::metrics::claim::{CheckedClaim, Observed, level_name};
+use crate::metrics::freshness::Freshness;
+use crate::metrics::observation::Observation;
+use crate::metrics::staleness::Curve;
+use crate::plans::{Run, Scenario};
+use crate::statistics::{Estimate, Ratio, Share};
+
+/// All measurements of one system.
+#[derive(Clone)]
+pub struct Profile {
+    /// The system that was measured.
+    pub compared_system: ComparedSystem,
+    pub(crate) settings: Settings,
+    /// The workload of the situations.
+    pub(crate) workload: &'static str,
+    /// The number of nodes that serve clients.
+    pub(crate) nodes: usize,
+    /// The number of nodes and supporting hosts.
+    pub(crate) hosts: usize,
+    pub(crate) placement: Placement,
+    pub(crate) observations: Vec<Observation>,
+}
+
+/// An anomaly, and a run that had it.
+#[derive(Clone, Copy)]
+pub struct Occurrence<'a> {
+    /// What happened.
+    pub anomaly: &'a Anomaly,
+    pub(crate) run: &'a Run,
+}
+
+impl Profile {
+    /// Returns the heading of the system's column.
+    pub fn label(&self) -> &str {
+        &self.compared_system.label
+    }
+
+    /// Returns the occurrence of each anomaly that makes the best example.
+    pub fn anomalies(&self) -> Vec<Occurrence<'_>> {
+        let mut occurrences = Vec::new();
+        for Observation { run, anomalies, figures, .. } in &self.observations {
+            occurrences.extend(anomalies.iter().chain(&figures.skew_loss).map(|anomaly| Occurrence { anomaly, run }));
+        }
+
+        // The run with overwrites is already small. Without a fault, an allowed anomaly depends on exact timing, which
+        // makes its run hard to shrink. So does the size of a search. A race for an alias has an example of its own.
+        occurrences.sort_by_key(|Occurrence { anomaly, run }| {
+            let difficulty = match &run.scenario {
+                scenario if *scenario == Scenario::OVERWRITES => 0,
+                scenario if *scenario == Scenario::HEALTHY && anomaly.signature.is_none() => 2,
+                Scenario::Situation(..) => 1,
+                _ => 3,
+            };
+            (anomaly.is_race(), difficulty)
+        });
+
+        // An occurrence that the checkers accept can have the same cause as one that they reject.
+        let violations = self.all_anomalies().filter(|anomaly| anomaly.is_safety_finding());
+        let rejected_names: BTreeSet<&String> = violations.map(|anomaly| &anomaly.name).collect();
+        let mut kinds = Vec::new();
+        occurrences.retain(|Occurrence { anomaly, .. }| {
+            let kind = (&anomaly.name, anomaly.status);
+            let is_new =
+                !kinds.contains(&kind) && (anomaly.signature.is_some() || !rejected_names.contains(&anomaly.name));
+            kinds.extend(is_new.then_some(kind));
+            is_new
+        });
+        occurrences
+    }
+
+    /// Returns the results of porcupine-rs for the runs that were checked for linearizability.
+    pub fn cross_checks(&self) -> CrossChecks {
+        let mut total = CrossChecks::default();
+        self.observations.iter().for_each(|observation| total.add(observation.cross_checks));
+        total
+    }
+
+    pub(crate) fn all_anomalies(&self) -> impl Iterator<Item = &Anomaly> {
+        self.observations.iter().flat_map(|observation| &observation.anomalies)
+    }
+
+    /// Returns the weakest guarantee that was refuted, or else the weakest that the main workload was checked for. A
+    /// system can claim less under some faults.
+    pub(crate) fn claim(&self) -> Option<&CheckedClaim> {
+        let main_runs = self.observations.iter().filter(|run| !matches!(run.run.scenario, Scenario::Search { .. }));
+        let mut main_claims = main_runs.filter_map(|observation| observation.claim.as_ref());
+        let refuting_runs = self.observations.iter().filter(|run| run.anomalies.iter().any(Anomaly::refutes_claim));
+        match refuting_runs.filter_map(|observation| observation.claim.as_ref()).max_by_key(|claim| claim.level) {
+            Some(refuted) => {
+                main_claims.find(|claim| claim.level == refuted.level && !claim.is_disclaimed).or(Some(refuted))
+            }
+            None => main_claims.rev().max_by_key(|claim| claim.level),
+        }
+    }
+
+    /// Returns the injected fault families under which the system claims nothing.
+    pub(crate) fn excluded_faults(&self) -> Vec<&str> {
+        let claims = self.observations.iter().filter_map(|observation| observation.claim.as_ref());
+        let families: BTreeSet<&str> = claims.flat_map(|claim| &claim.excluded_faults).map(String::as_str).collect();
+        families.into_iter().collect()
+    }
+
+    pub(crate) fn has_deliberate_bug(&self) -> bool {
+        self.compared_system.system.claims.iter().any(|claim| claim.weakened)
+    }
+
+    /// Returns whether the system is a real configuration that netsplit tests for more than it guarantees, and no run
+    /// showed a bug in it.
+    pub(crate) fn is_trade_off(&self) -> bool {
+        self.has_deliberate_bug()
+            && is_trade_off(self.compared_system.system.name)
+            && self.all_anomalies().all(|anomaly| anomaly.class != AnomalyClass::Bug)
+    }
+
+    pub(crate) fn observed(&self) -> Observed {
+        if self.all_anomalies().any(Anomaly::refutes_claim) {
+            Observed::Refuted
+        } else if self.all_anomalies().any(Anomaly::is_safety_finding) {
+            Observed::FailsBeyondClaim
+        } else if self.runs_with(&[Overall::Valid]).hits > 0 {
+            Observed::NotRefuted
+        } else {
+            Observed::Inconclusive
+        }
+    }
+
+    /// Summarizes the claim and the observations in one word, for the `consistency` column of the CSV file.
+    pub(crate) fn consistency(&self) -> &str {
+        let Some(claim) = self.claim() else { return "unknown" };
+        let has_converged =
+            matches!(self.share(|shares| shares.unreplicated_writes), Share { runs: 1.., total } if total.hits == 0);
+        let is_only_stale = self.all_anomalies().all(|anomaly| anomaly.name == STALE_READ);
+        let is_declared = |loss: &Anomaly| loss.reason.is_some() && claim.level == Level::Eventual;
+        match self.observed() {
+            Observed::Inconclusive => "unknown",
+            _ if self.all_anomalies().any(|anomaly| anomaly.name == LOST_WRITE && !is_declared(anomaly)) => "none",
+            Observed::NotRefuted if claim.is_disclaimed || self.has_deliberate_bug() => "unknown",
+            Observed::NotRefuted => &claim.name,
+            _ if has_converged && is_only_stale && claim.level < Level::Eventual => level_name(Level::Eventual),
+            _ => "none",
+        }
+    }
+
+    /// Removes the uncertainty from a count of no stale reads, if the system's unrefuted guarantee rules them out.
+    pub(super) fn unless_ruled_out(&self, estimate: Estimate) -> Estimate {
+        let is_linearizable =
+            self.claim().is_some_and(|claim| claim.level == Level::Linearizable && !claim.is_disclaimed);
+        let is_ruled_out = is_linearizable && self.observed() != Observed::Refuted && !self.has_deliberate_bug();
+        if is_ruled_out && estimate.value <= 0.0 { Estimate::exact(0.0) } else { estimate }
+    }
+
+    /// Counts the runs that have one of `verdicts`, out of all runs that have a verdict.
+    pub(crate) fn runs_with(&self, verdicts: &[Overall]) -> Ratio {
+        self.observations
+            .iter()
+            .filter_map(|observation| observation.verdict)
+            .map(|verdict| verdicts.contains(&verdict))
+            .collect()
+    }
+
+    /// Counts the runs that were invalid or failed to recover.
+    pub(crate) fn failed_runs(&self) -> u64 {
+        self.runs_with(&[Overall::Invalid, Overall::Liveness]).hits
+    }
+
+    /// Sums one share of anomalies over the runs of the workload that have a verdict.
+    pub(crate) fn share(&self, select: fn(&Freshness) -> Ratio) -> Share {
+        Share::from_runs(self.shares(select))
+    }
+
+    pub(crate) fn shares(&self, select: fn(&Freshness) -> Ratio) -> impl Iterator<Item = Ratio> {
+        self.observations.iter().filter(|run| run.verdict.is_some()).map(move |run| select(&run.figures.shares))
+    }
+
+    pub(crate) fn healthy_runs(&self) -> impl Iterator<Item = &Observation> {
+        self.observations.iter().filter(|observation| observation.run.scenario == Scenario::HEALTHY)
+    }
+
+    /// Returns the reads of the staleness runs by their age.
+    pub(crate) fn staleness(&self) -> Curve {
+        self.observations.iter().flat_map(|observation| &observation.figures.aged_reads).copied().collect()
+    }
+
+    /// Returns the region of the hosts that a run cuts off or powers off.
+    pub(crate) fn faulty_region(&self, observation: &Observation) -> Option<usize> {
+        self.placement.region_of(observation.run.scenario.hosts().first()?)
+    }
+}
+
+/// Returns the measured values of each seed that has any.
+pub(super) fn by_seed<'a, T>(
+    runs: impl Iterator<Item = &'a Observation>,
+    measure: impl Fn(&'a Observation) -> Option<T>,
+) -> impl Iterator<Item = Vec<T>> {
+    let mut seeds: BTreeMap<u64, Vec<T>> = BTreeMap::new();
+    for observation in runs {
+        if let Some(value) = measure(observation) {
+            seeds.entry(observation.run.seed).or_default().push(value);
+        }
+    }
+    seeds.into_values()
+}

@@ -1,0 +1,300 @@
+//! Combines the runs of one design into its table of situations. The screen, the requirements and the page read it.
+
+use std::collections::BTreeMap;
+use std::time::Duration;
+
+use super::figures::{
+    DOWNTIME, Figure, LOST_WRITES, MAX_SYNCS, READ_P50, READ_P99, READS_SERVED, RPO, SITUATION_FIGURES, STALE_AGE,
+    STALE_READS, Scope, Source, WRITE_P50, WRITE_P99, WRITES_SERVED,
+};
+use super::profile::{Profile, by_seed};
+use crate::inputs::Situation;
+use crate::metrics::observation::Observation;
+use crate::metrics::stream::Stream;
+use crate::metrics::streams::{RequestKind, StreamId};
+use crate::statistics::{Distribution, Estimate, fraction, to_f64, to_ms};
+
+/// Sums of weights are exact to one part in this many.
+const PRECISION: f64 = 1e9;
+
+/// Selects kinds of requests.
+pub(crate) type Kinds = fn(RequestKind) -> bool;
+
+/// The figures of one design in one situation. Each is for the worst placement of the fault.
+#[derive(Clone, Debug)]
+pub(crate) struct SituationRow {
+    pub(crate) situation: Situation,
+    /// The position in `Settings::all_situations`.
+    pub(crate) index: usize,
+    /// Each measured figure, by its key and its region.
+    pub(crate) estimates: BTreeMap<(&'static str, Option<usize>), Estimate>,
+    /// The most writes that one run lost.
+    pub(crate) lost_writes: u64,
+}
+
+impl SituationRow {
+    pub(crate) fn estimate(&self, figure: &Figure, region: Option<usize>) -> Option<Estimate> {
+        self.estimates.get(&(figure.key, region)).copied()
+    }
+
+    pub(crate) fn value(&self, figure: &Figure) -> Option<f64> {
+        self.estimate(figure, None).map(|estimate| estimate.value)
+    }
+
+    /// Returns the lower of the shares of successful reads and updates.
+    pub(crate) fn served(&self) -> Option<f64> {
+        [READS_SERVED, WRITES_SERVED].iter().filter_map(|figure| self.value(figure)).reduce(f64::min)
+    }
+
+    /// Returns the runs that add evidence about `figure`.
+    pub(crate) fn source(&self, figure: &Figure) -> Source {
+        let is_failover = [DOWNTIME.key, RPO.key].contains(&figure.key);
+        match self.situation {
+            Situation::NodeLoss if is_failover => Source::HostFailovers,
+            Situation::RegionLoss if is_failover => Source::RegionFailovers,
+            _ if (is_failover || figure.key == STALE_AGE.key) && self.value(figure) > Some(0.0) => {
+                Source::WorstOfSituation(self.index)
+            }
+            _ => Source::Situation(self.index),
+        }
+    }
+}
+
+impl Profile {
+    /// Returns a row for each situation that was measured.
+    pub(super) fn situation_rows(&self) -> Vec<SituationRow> {
+        let situations = self.settings.all_situations().into_iter().enumerate();
+        let rows = situations.map(|(index, situation)| self.runs_in(situation).into_row(index));
+        rows.filter(|row| !row.estimates.is_empty()).collect()
+    }
+
+    pub(crate) fn runs_in(&self, situation: Situation) -> Runs<'_> {
+        let is_included = |run: &&Observation| {
+            run.run.scenario.belongs_to(&situation) && run.run.scenario.is_in_table(&self.settings)
+        };
+        Runs { profile: self, list: self.observations.iter().filter(is_included).collect(), situation }
+    }
+
+    /// Returns each region's number if the figures are split by region, followed by `None` for all clients.
+    pub(super) fn scopes(&self) -> impl Iterator<Item = Option<usize>> + use<> {
+        (0..self.settings.regions.as_ref().map_or(0, |regions| regions.list.len())).map(Some).chain([None])
+    }
+
+    /// Returns the most that the rounding of the round trips and of the disk syncs can have added to a latency.
+    pub(super) fn rounding_ms(&self) -> f64 {
+        // One leads to the node, one to the leader, and two to a quorum.
+        const MAX_ROUND_TRIPS: f64 = 4.0;
+        let syncs = self.settings.sync_ms().zip(self.settings.disk_sync);
+        let sync_rounding_ms = syncs.map_or(0.0, |(ms, time)| to_f64(ms) - to_ms(time));
+        MAX_ROUND_TRIPS * to_ms(self.placement.regions.rounding) + MAX_SYNCS * sync_rounding_ms
+    }
+
+    /// Returns the selected streams of a run, each with its share of the selected clients.
+    fn weighted_streams<'r>(
+        &self,
+        run: &'r Observation,
+        is_selected: impl Fn(&StreamId) -> bool,
+    ) -> Vec<(f64, &'r Stream)> {
+        let read_share = self.settings.traffic.unwrap_or_default().reads;
+        let mut streams = Vec::new();
+        for (id, stream) in run.figures.streams.iter().filter(|(id, stream)| is_selected(id) && stream.served.all > 0) {
+            // Within one site, the clients are spread evenly over the nodes.
+            let is_split = run.run.scenario.belongs_to(&Situation::Partition) && self.placement.sites().len() == 1;
+            let nodes = if is_split { self.placement.count_side(run.run.scenario.hosts(), id.is_cut_off) } else { 1 };
+            let is_in_workload = if id.kind.is_read() { read_share > 0.0 } else { read_share < 1.0 };
+            if is_in_workload {
+                streams
+                    .push((f64::from(self.placement.regions.list[id.region].clients) * to_f64(nodes as u64), stream));
+            }
+        }
+
+        let total: f64 = streams.iter().map(|(weight, _)| weight).sum();
+        streams.into_iter().filter(|_| total > 0.0).map(|(weight, stream)| (weight / total, stream)).collect()
+    }
+
+    /// Returns the share of successful requests in one run, including those of the clients that are cut off.
+    fn served_share(&self, run: &Observation, kinds: Kinds, region: Option<usize>) -> Option<f64> {
+        let streams = self.weighted_streams(run, |id| kinds(id.kind) && is_in(id, region)).into_iter();
+        streams.filter_map(|(weight, stream)| Some(weight * fraction(stream.served)?)).reduce(|a, b| a + b)
+    }
+
+    /// Returns the lower of the shares of successful reads and updates in one run.
+    pub(crate) fn served_in(&self, run: &Observation) -> Option<f64> {
+        let shares = [RequestKind::is_read, RequestKind::is_write].map(|kinds| self.served_share(run, kinds, None));
+        shares.into_iter().flatten().reduce(f64::min).map(round_share)
+    }
+}
+
+fn is_in(id: &StreamId, region: Option<usize>) -> bool {
+    region.is_none_or(|region| region == id.region)
+}
+
+fn round_share(share: f64) -> f64 {
+    (share * PRECISION).round() / PRECISION
+}
+
+/// Returns the latencies of one run. With `has_failures`, a failed request takes forever, so that a short timeout cannot
+/// improve a percentile.
+pub(crate) fn latencies(run: &Observation, kinds: Kinds, region: Option<usize>, has_failures: bool) -> Vec<Duration> {
+    let mut latencies = Vec::new();
+    for (_, stream) in run.figures.streams.iter().filter(|(id, _)| kinds(id.kind) && is_in(id, region)) {
+        latencies.extend(&stream.latencies);
+        latencies.extend((stream.served.hits..stream.served.all).filter(|_| has_failures).map(|_| Duration::MAX));
+    }
+    latencies
+}
+
+/// Some runs of one design in one situation.
+pub(crate) struct Runs<'a> {
+    pub(super) profile: &'a Profile,
+    pub(super) situation: Situation,
+    pub(crate) list: Vec<&'a Observation>,
+}
+
+impl<'a> Runs<'a> {
+    pub(crate) fn iter(&self) -> impl Iterator<Item = &'a Observation> {
+        self.list.iter().copied()
+    }
+
+    /// Keeps the runs in which the fault hits `region`, or all runs.
+    pub(crate) fn hitting(&self, region: Option<usize>) -> Runs<'a> {
+        let list = self.iter().filter(|run| region.is_none() || self.profile.faulty_region(run) == region).collect();
+        Runs { profile: self.profile, situation: self.situation.clone(), list }
+    }
+
+    fn into_row(self, index: usize) -> SituationRow {
+        let mut estimates = BTreeMap::new();
+        for figure in SITUATION_FIGURES {
+            for region in self.profile.scopes().filter(|region| region.is_none() || figure.scope != Scope::System) {
+                estimates.extend(self.estimate(figure, region).map(|estimate| ((figure.key, region), estimate)));
+            }
+        }
+        SituationRow { index, estimates, lost_writes: self.most_lost_writes(), situation: self.situation }
+    }
+
+    /// Computes one of the [`SITUATION_FIGURES`] for the clients of one region, or for all clients.
+    pub(super) fn estimate(&self, figure: &Figure, region: Option<usize>) -> Option<Estimate> {
+        match *figure {
+            READS_SERVED => self.served(RequestKind::is_read, region),
+            WRITES_SERVED => self.served(RequestKind::is_write, region),
+            READ_P50 => self.latency(RequestKind::is_read, region, 50),
+            READ_P99 => self.latency(RequestKind::is_read, region, 99),
+            WRITE_P50 => self.latency(|kind| kind == RequestKind::Write, region, 50),
+            WRITE_P99 => self.latency(|kind| kind == RequestKind::Write, region, 99),
+            DOWNTIME => self.pause(),
+            STALE_READS => self.stale_share(),
+            STALE_AGE => self.worst_case(|run| run.figures.stale_age),
+            LOST_WRITES => self.lost_share(),
+            RPO => self.hitting(region).worst_case(|run| Some(run.figures.loss?.span)),
+            _ => None,
+        }
+    }
+
+    pub(crate) fn most_lost_writes(&self) -> u64 {
+        self.iter().filter_map(|run| run.figures.loss).map(|loss| loss.count).max().unwrap_or_default()
+    }
+
+    fn highest(&self, of_run: impl Fn(&Observation) -> Option<f64>) -> Option<Estimate> {
+        self.iter().filter_map(of_run).reduce(f64::max).map(Estimate::exact)
+    }
+
+    fn worst_case(&self, of_run: impl Fn(&Observation) -> Option<Estimate>) -> Option<Estimate> {
+        worst_case(self.iter(), of_run)
+    }
+
+    /// The worst case is unknown unless the test setup works and every placement of the fault was measured.
+    pub(super) fn pause(&self) -> Option<Estimate> {
+        self.profile.claim()?;
+        if self.iter().any(|run| run.figures.pause.is_none() && !run.run.is_failover) {
+            return None;
+        }
+        self.worst_case(|run| Some(run.figures.pause?.estimate))
+    }
+
+    /// The runs without faults are alike, so their requests are pooled.
+    fn stale_share(&self) -> Option<Estimate> {
+        if self.situation == Situation::Healthy {
+            let share = Estimate::share(self.iter().map(|run| run.figures.shares.stale_reads))?;
+            return Some(self.profile.unless_ruled_out(share));
+        }
+        self.highest(|run| fraction(run.figures.shares.stale_reads))
+    }
+
+    /// One run has too few writes for a share, so the runs are pooled. If no probe lost a write either, the zero is exact.
+    fn lost_share(&self) -> Option<Estimate> {
+        let runs = || self.iter().filter(|run| run.figures.loss.is_some_and(|loss| !loss.is_unreadable()));
+        runs().next()?;
+        let share = Estimate::share(runs().map(|run| run.figures.shares.lost_writes));
+        Some(share.filter(|_| self.most_lost_writes() > 0).unwrap_or(Estimate::exact(0.0)))
+    }
+
+    /// Returns the mean over the seeds of each seed's worst share.
+    fn served(&self, kinds: Kinds, region: Option<usize>) -> Option<Estimate> {
+        let whole_seeds = self.iter().filter(|run| !run.run.is_failover);
+        let seeds = by_seed(whole_seeds, |run| self.profile.served_share(run, kinds, region));
+        let mean = Estimate::mean(seeds.filter_map(|shares| shares.into_iter().reduce(f64::min)))?;
+        Some(Estimate::exact(round_share(mean.value)))
+    }
+
+    /// Estimates a percentile for the clients that are not cut off.
+    pub(super) fn latency(&self, kinds: Kinds, region: Option<usize>, percent: u8) -> Option<Estimate> {
+        let estimate = if self.situation == Situation::Healthy {
+            let runs = self.iter().map(|run| latencies(run, kinds, region, true));
+            Estimate::percentile(&Distribution::from_runs(runs), percent.into())
+        } else {
+            self.highest(|run| {
+                let streams =
+                    self.profile.weighted_streams(run, |id| kinds(id.kind) && is_in(id, region) && !id.is_cut_off);
+                weighted_quantile(&streams, f64::from(percent) / 100.0).filter(|_| !run.run.is_failover).map(to_ms)
+            })
+        };
+        Some(estimate?.with_overestimate(self.profile.rounding_ms()))
+    }
+}
+
+/// Estimates the worst case from the worst run of each seed.
+pub(super) fn worst_case<'a>(
+    runs: impl Iterator<Item = &'a Observation>,
+    of_run: impl Fn(&Observation) -> Option<Estimate>,
+) -> Option<Estimate> {
+    let seeds = by_seed(runs, of_run).filter_map(|runs| runs.into_iter().reduce(Estimate::max));
+    Estimate::worst_case(&seeds.collect::<Vec<_>>())
+}
+
+/// Returns a quantile of the latencies of streams whose weights add up to 1. A failed request takes forever.
+fn weighted_quantile(streams: &[(f64, &Stream)], quantile: f64) -> Option<Duration> {
+    let mut samples = Vec::new();
+    for (weight, Stream { served, latencies, .. }) in streams {
+        let served_weight = weight * fraction(*served)?;
+        samples.extend(latencies.iter().map(|latency| (*latency, served_weight / to_f64(latencies.len() as u64))));
+        samples.push((Duration::MAX, weight - served_weight));
+    }
+    samples.sort_by_key(|(latency, _)| *latency);
+
+    let mut share = 1.0 / PRECISION;
+    for (latency, weight) in samples {
+        share += weight;
+        if share >= quantile {
+            return Some(latency);
+        }
+    }
+    None
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+    use crate::statistics::Ratio;
+
+    #[test]
+    fn a_region_counts_by_its_clients_and_a_failure_takes_forever() {
+        let [fast, slow] = [2, 100].map(Duration::from_millis);
+        let near = Stream { served: Ratio { hits: 2, all: 2 }, latencies: vec![fast; 2], ..Stream::default() };
+        let far = Stream { served: Ratio { hits: 50, all: 100 }, latencies: vec![slow; 50], ..Stream::default() };
+
+        let quantiles =
+            [0.9, 0.91, 0.95, 0.96].map(|quantile| weighted_quantile(&[(0.9, &near), (0.1, &far)], quantile));
+        assert_eq!(quantiles, [fast, slow, slow, Duration::MAX].map(Some));
+        assert_eq!(weighted_quantile(&[], 0.5), None);
+    }
+}

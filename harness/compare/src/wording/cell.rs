@@ -1,0 +1,121 @@
+//! Formats measurements as the cells of a table.
+
+use super::figure_text::format_thousands;
+use crate::report::format_count;
+use crate::statistics::{Distribution, Ratio, Share, to_ms};
+use crate::table::figures::AVAILABLE_PERCENT;
+
+/// One cell of the table.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub struct TableCell {
+    /// The value, formatted for a reader.
+    pub text: String,
+    /// The sample size and the interval, which only the HTML page shows.
+    pub(crate) evidence: Vec<String>,
+    /// Whether the value is a weakness of the system, which the HTML page highlights.
+    pub(crate) is_weakness: bool,
+}
+
+impl TableCell {
+    /// The text of a cell whose metric does not apply to the system.
+    pub const NOT_MEASURED: &str = "–";
+
+    /// Creates a cell without evidence.
+    pub fn new(text: impl Into<String>, is_weakness: bool) -> TableCell {
+        TableCell { text: text.into(), evidence: Vec::new(), is_weakness }
+    }
+
+    /// Creates a cell that is not a weakness.
+    pub fn plain(text: impl Into<String>) -> TableCell {
+        TableCell::new(text, false)
+    }
+
+    /// Returns the cell of a metric that does not apply to the system.
+    pub fn not_measured() -> TableCell {
+        TableCell::plain(TableCell::NOT_MEASURED)
+    }
+
+    /// Formats a count of anomalies exactly, as in `2 of 7,295`, so that rounding never hides one.
+    pub fn anomalies(Ratio { hits, all }: Ratio) -> TableCell {
+        if all == 0 {
+            TableCell::not_measured()
+        } else {
+            TableCell::new(format!("{} of {}", format_thousands(hits), format_thousands(all)), hits > 0)
+        }
+    }
+
+    /// Formats a count of anomalies with its number of runs.
+    pub fn anomaly_share(share: Share) -> TableCell {
+        let evidence = (share.runs > 0).then(|| format!("in {}", format_count(share.runs, "run")));
+        TableCell { evidence: evidence.into_iter().collect(), ..TableCell::anomalies(share.total) }
+    }
+
+    /// Formats a success rate from the worst to the best placement, as in `0–100%`.
+    pub(crate) fn availability([worst, best]: [Share; 2]) -> TableCell {
+        let Some((low, high)) = percent(worst.total).zip(percent(best.total)) else { return TableCell::not_measured() };
+        let describe = |(prefix, share): (&str, Share)| {
+            format!("{prefix}{} in {}", TableCell::anomalies(share.total).text, format_count(share.runs, "run"))
+        };
+        let (text, ends) = if low == high {
+            (format!("{low}%"), vec![("", worst)])
+        } else {
+            (format!("{low}–{high}%"), vec![("worst: ", worst), ("best: ", best)])
+        };
+        TableCell {
+            text,
+            evidence: ends.into_iter().map(describe).collect(),
+            is_weakness: low < u64::from(AVAILABLE_PERCENT),
+        }
+    }
+
+    /// Formats the median and the 99th percentile.
+    pub(crate) fn latency(latencies: &Distribution) -> TableCell {
+        let Some((p50, p99)) = latencies.percentile(50).zip(latencies.percentile(99)) else {
+            return TableCell::not_measured();
+        };
+        let describe = |percent| match latencies.interval(percent).map(|bound| bound.map(to_ms)) {
+            [Some(low), Some(high)] if low < high => Some(format!("p{percent} CI {low:.0}–{high:.0}")),
+            _ => None,
+        };
+        let sample_size = format!(
+            "{} in {}",
+            format_count(latencies.request_count(), "request"),
+            format_count(latencies.run_count(), "run")
+        );
+        TableCell {
+            evidence: std::iter::once(sample_size).chain([50, 99].into_iter().filter_map(describe)).collect(),
+            ..TableCell::plain(format!("{:.0} / {:.0} ms", to_ms(p50), to_ms(p99)))
+        }
+    }
+}
+
+/// Returns a whole percentage, rounded down. It is 0 only if nothing matched, and 100 only if everything did.
+fn percent(Ratio { hits, all }: Ratio) -> Option<u64> {
+    Some((100 * hits).checked_div(all)?.max(u64::from(hits > 0)))
+}
+
+/// Formats a CSV cell, which is empty if the value is not known.
+pub fn format_number(value: Option<f64>) -> String {
+    value.map(|value| format!("{value:.4}")).unwrap_or_default()
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn thousands_are_separated_by_commas() {
+        assert_eq!([0, 999, 1000, 1_234_567].map(format_thousands), ["0", "999", "1,000", "1,234,567"]);
+    }
+
+    #[test]
+    fn rounding_hides_neither_a_success_nor_a_failure() {
+        let share = |hits| Share { total: Ratio { hits, all: 1000 }, runs: 1 };
+        let cell = |worst, best| TableCell::availability([share(worst), share(best)]);
+        assert_eq!([0, 1, 999, 1000].map(|hits| cell(hits, hits).text), ["0%", "1%", "99%", "100%"]);
+        assert_eq!(cell(0, 1000).text, "0–100%");
+        assert!(cell(0, 1000).is_weakness && !cell(1000, 1000).is_weakness);
+        assert_eq!(TableCell::availability([Share::default(); 2]), TableCell::not_measured());
+        assert_eq!(TableCell::anomalies(Ratio { hits: 2, all: 7295 }), TableCell::new("2 of 7,295", true));
+    }
+}

@@ -1,0 +1,316 @@
+//! Puts each fact of a scorecard into the few words of a cell.
+
+use std::collections::BTreeSet;
+
+use netsplit_runtime::system::Offer;
+
+use crate::inputs::Situation;
+use crate::report::formatting::format_list;
+use crate::statistics::Estimate;
+use crate::table::Scorecard;
+use crate::table::durability::{Durability, LossCause};
+use crate::table::figures::{
+    AVAILABLE_SHARE, DOWNTIME, DUPLICATE_ALIASES, Figure, LOST_WRITES, READS_SERVED, REDIRECT_P50, RPO, RTO, STALE_AGE,
+    STALE_READS,
+};
+use crate::table::scorecard::Property;
+use crate::table::scorecard::{APPLICATION, Guarantee, SHORTENER, Staleness};
+use crate::table::service::{Partition, Side, Stop, Stopped};
+use crate::table::situations::SituationRow;
+use crate::wording::cell::TableCell;
+use crate::wording::figure_text::{format_estimate, format_value};
+
+/// The text of a cell whose count is zero, although a checker reported the anomaly.
+pub(crate) const SEEN: &str = "seen";
+
+/// The text for an anomaly that no run showed, but that no guarantee rules out.
+pub(crate) const NONE_SEEN: &str = "none seen";
+
+pub(crate) const IF_CLOCKS_AGREE: &str = "if clocks agree";
+
+fn weakness(text: impl Into<String>) -> TableCell {
+    TableCell::new(text, true)
+}
+
+pub(crate) fn guarantee(card: &Scorecard) -> TableCell {
+    match &card.guarantee {
+        Guarantee::Unchecked => weakness("not checked"),
+        Guarantee::Refuted { .. } => weakness("** REFUTED **"),
+        Guarantee::KnownBug => weakness("known bug"),
+        Guarantee::TradedAway { name, excluded_fault: Some(family), .. } => {
+            weakness(format!("{name}, not under {family}"))
+        }
+        Guarantee::TradedAway { name, .. } => weakness(name),
+        Guarantee::Disclaimed(name) => weakness(format!("less than {name}")),
+        Guarantee::Holds { name, excluded_faults, .. } if !excluded_faults.is_empty() => {
+            weakness(format!("{name}, not under {}", excluded_faults.join(" or ")))
+        }
+        Guarantee::Holds { name, needs_clocks: true, .. } => weakness(format!("{name} {IF_CLOCKS_AGREE}")),
+        Guarantee::Holds { name, .. } if card.is_example => TableCell::plain(name),
+        Guarantee::Holds { name, .. } => TableCell::plain(format!("{name} (no violation seen)")),
+    }
+}
+
+/// Returns the regions that take acknowledged writes with them, as in `virginia`, or `None` if no region does.
+pub(crate) fn regions_with_data_loss(card: &Scorecard) -> Option<String> {
+    let rpo = card.value(&RPO).filter(|rpo| *rpo > 0.0)?;
+    let has_loss = |index: &usize| card.estimate(&RPO, Some(*index)).is_some_and(|rpo| rpo.value > 0.0);
+    let regions: Vec<usize> = (0..card.regions.len()).filter(has_loss).collect();
+    Some(match regions[..] {
+        // The latest writes vanish with the leader, wherever it is.
+        [region] if rpo.is_infinite() || !card.defaults.leader => card.regions[region].clone(),
+        _ => "a region".to_owned(),
+    })
+}
+
+/// Returns a clause for each event that loses writes although the workload lost none, as in `a host fails`.
+pub(crate) fn describe_losses(card: &Scorecard) -> Vec<String> {
+    let causes = &card.durability.causes;
+    let place =
+        if causes.contains(&LossCause::HostLoss) { Some("a host".to_owned()) } else { regions_with_data_loss(card) };
+    let others = [(LossCause::Race, "requests race"), (LossCause::ClockSkew, "clocks differ")];
+
+    let others = others.into_iter().filter(|(cause, _)| causes.contains(cause)).map(|(_, clause)| clause.to_owned());
+    place.map(|place| format!("{place} fails")).into_iter().chain(others).collect()
+}
+
+/// Returns the conditions under which a design whose workload lost no write keeps its writes.
+pub(crate) fn durability_conditions(card: &Scorecard) -> Option<String> {
+    let losses = describe_losses(card);
+    (!losses.is_empty()).then(|| format!("unless {}", losses.join(" or ")))
+}
+
+/// Returns the word for an anomaly that no run showed. Only an example system has been tested enough for a guarantee.
+pub(crate) fn absence(card: &Scorecard, property: Property, if_guaranteed: &'static str) -> &'static str {
+    if card.is_example && card.guarantees(property) { if_guaranteed } else { NONE_SEEN }
+}
+
+/// Returns whether no data can be read without certain hosts.
+fn has_single_copy(card: &Scorecard) -> bool {
+    let rpo = card.during(&Situation::NodeLoss).and_then(|row| row.estimate(&RPO, None));
+    rpo.is_some_and(|rpo| rpo.at_least.is_infinite()) && !card.host_stop.places.is_empty()
+}
+
+pub(crate) fn lost_writes(card: &Scorecard) -> TableCell {
+    let Durability { lost, causes, counted_causes, has_loss, .. } = &card.durability;
+    let name = |cause: &LossCause| match cause {
+        LossCause::NoFault => "normal operation",
+        LossCause::Partition => "partition",
+        LossCause::PowerLoss => "power loss",
+        LossCause::OtherFaults => "random faults",
+        LossCause::HostLoss => "host loss",
+        LossCause::RegionLoss => "region loss",
+        LossCause::Race => "races",
+        LossCause::ClockSkew => "clock skew",
+    };
+    let list = |causes: &BTreeSet<LossCause>| causes.iter().map(name).collect::<Vec<_>>().join(", ");
+    let mut count = TableCell::anomalies(*lost).text;
+    for (word, causes) in [(" by", counted_causes), ("; also by", &(causes - counted_causes))] {
+        count.extend((!causes.is_empty()).then(|| format!("{word} {}", list(causes))));
+    }
+
+    match durability_conditions(card) {
+        _ if lost.hits > 0 => weakness(count),
+        _ if *has_loss => weakness(format!("{SEEN}: {}", list(causes))),
+        _ if lost.all == 0 => TableCell::not_measured(),
+        _ if !causes.is_empty() => weakness(format!("by {}", list(causes))),
+        Some(conditions) => weakness(format!("{} {conditions}", absence(card, Property::Durability, "none"))),
+        None if has_single_copy(card) => {
+            let hosts = card.host_stop.places.join(" or ");
+            weakness(format!("{} unless {hosts} is lost", absence(card, Property::Durability, "none")))
+        }
+        None => TableCell::plain(absence(card, Property::Durability, "none")),
+    }
+}
+
+/// Formats the age of the oldest stale read, rounded up.
+pub(crate) fn format_age(age: Estimate) -> String {
+    if age.value.is_infinite() {
+        format!("{} old", format_estimate(&STALE_AGE, age))
+    } else {
+        format!("up to {} old", format_tenths(age.value))
+    }
+}
+
+/// Formats milliseconds as seconds, rounded up to a tenth.
+fn format_tenths(ms: f64) -> String {
+    format!("{:.1} s", (ms / 100.0).ceil() / 10.0)
+}
+
+/// Returns the age of the oldest stale read in any situation.
+fn oldest_read(card: &Scorecard) -> Option<String> {
+    let ages = card.situations.iter().filter_map(|row| Some((&row.situation, row.estimate(&STALE_AGE, None)?)));
+    let (situation, oldest) =
+        ages.rev().filter(|(_, age)| age.value > 0.0).max_by(|a, b| a.1.value.total_cmp(&b.1.value))?;
+
+    let healthy_ms = card.during(&Situation::Healthy).and_then(|row| row.value(&STALE_AGE)).filter(|ms| *ms > 0.0);
+    let usual = healthy_ms.map(|ms| format!("{}; ", format_tenths(ms))).unwrap_or_default();
+    Some(match situation {
+        Situation::Healthy => format_age(oldest),
+        Situation::Partition if oldest.value.is_infinite() => format!("{usual}unbounded in a partition"),
+        _ => format!("{usual}{} {}", format_age(oldest), during(card, situation)),
+    })
+}
+
+pub(crate) fn stale_reads(card: &Scorecard) -> TableCell {
+    if let Some(age) = oldest_read(card) {
+        return weakness(age);
+    }
+
+    match (card.staleness, card.value(&STALE_READS).filter(|share| *share > 0.0)) {
+        (_, Some(share)) => weakness(format_value(&STALE_READS, share)),
+        (Some(Staleness::WithoutFaults), _) => weakness("rare"),
+        (Some(Staleness::UnderFaults), _) => weakness("under faults"),
+        (Some(Staleness::Never), _) if card.needs_clocks_for_reads() => weakness(format!("none {IF_CLOCKS_AGREE}")),
+        (Some(Staleness::Never), _) => TableCell::plain(absence(card, Property::FreshReads, "none")),
+        (None, _) => TableCell::not_measured(),
+    }
+}
+
+pub(crate) fn duplicate_aliases(card: &Scorecard) -> TableCell {
+    match card.value(&DUPLICATE_ALIASES) {
+        _ if card.missing_features.contains(&Offer::Claim) => weakness("no aliases"),
+        _ if card.has_duplicate_alias
+            && card.durability.causes.first().is_some_and(|cause| *cause < LossCause::HostLoss) =>
+        {
+            weakness("if claims race or are lost")
+        }
+        _ if card.has_duplicate_alias => weakness("if claims race"),
+        Some(_) => TableCell::plain(absence(card, Property::UniqueAliases, "never")),
+        None if card.service == SHORTENER && card.guarantee != Guarantee::Unchecked => gap_with("no alias granted"),
+        None => TableCell::not_measured(),
+    }
+}
+
+pub(crate) fn partition(card: &Scorecard) -> TableCell {
+    let needed_side = match &card.needed_hosts[..] {
+        [host] => format!("{host}'s side"),
+        hosts => format!("side with {}", format_list(hosts)),
+    };
+    let describe = |side| match side {
+        // With regions, a node gets requests only if it is the nearest for some clients.
+        Side::All if !card.regions.is_empty() => "all clients",
+        Side::All => "all nodes",
+        Side::MajorityAndSome => "majority or more",
+        Side::Majority => "majority",
+        Side::Redis => "Redis's side",
+        Side::NeededHosts => &needed_side,
+        Side::Leader => "leader's side",
+        Side::Some => "some requests",
+        Side::None => "nobody",
+    };
+    match card.partition {
+        None => TableCell::not_measured(),
+        Some(Partition { reads, writes }) if reads == writes => TableCell::new(describe(reads), reads != Side::All),
+        Some(Partition { reads, writes }) => {
+            weakness(format!("reads: {}, writes: {}", describe(reads), describe(writes)))
+        }
+    }
+}
+
+pub(crate) fn host_failure(card: &Scorecard) -> TableCell {
+    pause(card.estimate(&DOWNTIME, None), &card.host_stop)
+}
+
+pub(crate) fn region_failure(card: &Scorecard) -> TableCell {
+    pause(card.estimate(&RTO, None), &card.region_stop)
+}
+
+/// Formats a pause in seconds. The worst of several failovers is rounded up, and a single failover is only a lower limit.
+pub(crate) fn format_pause(Estimate { value, high, .. }: Estimate) -> String {
+    if high.is_finite() {
+        format_tenths(value)
+    } else {
+        format!("≥ {:.1} s", (value / 100.0).floor().max(1.0) / 10.0)
+    }
+}
+
+fn pause(estimate: Option<Estimate>, Stop { requests, places, is_partial_elsewhere }: &Stop) -> TableCell {
+    let length = match estimate {
+        None => return TableCell::not_measured(),
+        Some(time) if time.value <= 0.0 => return TableCell::plain("no pause"),
+        Some(time) if time.value.is_finite() => return weakness(format!("{} pause", format_pause(time))),
+        Some(time) if time.at_least.is_finite() => format!(" for over {:.0} s", (time.at_least / 1000.0).floor()),
+        Some(_) => String::new(),
+    };
+    let state = match requests {
+        Stopped::Some => return weakness("partly down"),
+        Stopped::Writes => "no writes",
+        Stopped::Reads => "no reads",
+        Stopped::All => "down",
+    };
+    let elsewhere = if *is_partial_elsewhere { ", else partly" } else { "" };
+    weakness(match places.len() {
+        0 => format!("{state}{length}"),
+        1 | 2 => format!("{state}{length} if {} fails{elsewhere}", places.join(" or ")),
+        _ => format!("{state}{length} at worst"),
+    })
+}
+
+pub(crate) fn latency(card: &Scorecard, figure: &Figure) -> TableCell {
+    if *figure == REDIRECT_P50 && card.missing_features.contains(&Offer::Count) {
+        return weakness("no counts");
+    }
+    let Some(estimate) = card.estimate(figure, None) else { return TableCell::not_measured() };
+    TableCell::new(format_estimate(figure, estimate), estimate.value.is_infinite())
+}
+
+/// Returns the cell of a figure that was not measured, with the reason. A figure without a `situation` uses all runs.
+pub(crate) fn gap(card: &Scorecard, situation: Option<&Situation>) -> TableCell {
+    let reason = match situation {
+        _ if card.guarantee == Guarantee::Unchecked => "no valid run",
+        Some(Situation::Partition) if card.hosts == 1 => "one host",
+        _ if card.has_inconclusive_run && card.service == SHORTENER => "inconclusive",
+        Some(situation) if situation.is_loss_of_hosts() => "no failure measured",
+        _ if card.service == APPLICATION => "needs [links]",
+        Some(Situation::Partition) if card.regions.is_empty() && card.nodes < 3 => "no minority",
+        Some(Situation::Partition) if !card.regions.is_empty() => "uses [discover]",
+        Some(Situation::PowerLoss) if card.service == SHORTENER => "not claimed",
+        _ if card.service == SHORTENER => "too few requests",
+        _ => "other workload",
+    };
+    gap_with(reason)
+}
+
+fn gap_with(reason: &str) -> TableCell {
+    TableCell::plain(format!("{} ({reason})", TableCell::NOT_MEASURED))
+}
+
+/// Names a situation as the heading of a row.
+pub(crate) fn heading(card: &Scorecard, situation: &Situation) -> String {
+    match situation {
+        Situation::Healthy => "Healthy",
+        Situation::NodeLoss => "One host fails",
+        Situation::TwoNodeLoss => "Two hosts fail",
+        Situation::Partition if card.regions.is_empty() => "A minority is cut off",
+        Situation::Partition => "One region is cut off",
+        Situation::RegionLoss => "One region fails",
+        Situation::PowerLoss => "The power fails",
+        Situation::Nemesis(name) | Situation::Schedule(name) => name,
+    }
+    .to_owned()
+}
+
+/// Names a situation after a figure, as in `126 ms if one region fails`.
+pub(crate) fn during(card: &Scorecard, situation: &Situation) -> String {
+    match situation {
+        Situation::Healthy => "without faults".to_owned(),
+        Situation::Nemesis(name) | Situation::Schedule(name) => format!("under {name}"),
+        _ => format!("if {}", heading(card, situation).to_lowercase()),
+    }
+}
+
+/// Says whether the service continues in a situation.
+pub(crate) fn outcome(card: &Scorecard, row: &SituationRow) -> TableCell {
+    match (&row.situation, row.served()) {
+        (Situation::NodeLoss, _) => host_failure(card),
+        (Situation::RegionLoss, _) => region_failure(card),
+        (Situation::TwoNodeLoss, _) => pause(row.estimate(&DOWNTIME, None), &card.pair_stop),
+        (Situation::PowerLoss, _) if row.lost_writes > 0 => weakness("loses writes"),
+        (Situation::PowerLoss, _) if row.value(&LOST_WRITES).is_some() => TableCell::plain("keeps writes"),
+        (_, Some(share)) => {
+            TableCell::new(format!("{} served", format_value(&READS_SERVED, share)), share < AVAILABLE_SHARE)
+        }
+        (_, None) => TableCell::not_measured(),
+    }
+}
