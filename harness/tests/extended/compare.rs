@@ -71,7 +71,7 @@ fn the_default_comparison_equals_a_brute_force_count_and_shows_the_textbook_trad
         |column: &str| ["ping-pong", "redis", "quorum", "crdt"].map(|system| &*cells[&(system.into(), column.into())]);
     assert_eq!(column_values("consistency"), ["eventual", "linearizable", "linearizable", "eventual"]);
     assert_eq!(column_values("runs_valid"), column_values("runs"));
-    assert_eq!(column_values("writes_lost"), ["", "0", "0", ""]);
+    assert_eq!(column_values("writes_lost"), ["0", "0", "0", ""]);
     assert_eq!(column_values("reads_stale").map(|count| count != "0"), [true, false, false, true]);
     assert_eq!(column_values("available_majority"), ["1.0000", "0.0000", "1.0000", "1.0000"]);
     assert_eq!(column_values("majority_best_served"), column_values("majority_best_requests"));
@@ -134,7 +134,7 @@ fn parse_table(stdout: &str) -> Cells {
         }
         for (cell, range) in rows.last_mut().expect("a row has begun").iter_mut().zip(bounds.windows(2)) {
             let part: String = line.iter().take(range[1]).skip(range[0]).collect();
-            *cell = format!("{cell} {}", part.trim()).trim().to_owned();
+            format!("{cell} {}", part.trim()).trim().clone_into(cell);
         }
     }
     to_cells_by_system(&rows)
@@ -313,7 +313,7 @@ fn screen_of(arguments: &str) -> Cells {
 fn the_table_shows_an_outage_of_one_shard() {
     let screen = screen_of("redis redis-ring --nemeses none --seeds 1");
     let row = |label: &str| ["redis", "redis-ring"].map(|system| &*screen[&(system.into(), label.into())]);
-    assert_eq!(row("Up in a partition"), ["Redis's side", "some requests"]);
+    assert_eq!(row("Up in a partition"), ["Redis's side", "reads: Redis's side, writes: some requests"]);
     assert_eq!(row("One host fails"), ["down if Redis fails", "down if Redis fails, else partly"]);
 }
 
@@ -409,7 +409,11 @@ fn latencies_on_a_slow_network_equal_the_round_trips_of_each_design() {
         let cell = |column: &str| &cells[&(system.into(), column.into())];
         let ms: f64 = cell(column).parse().unwrap();
         assert!((ms - 200.0 * round_trips).abs() <= 15.0, "{system}: {column} is {ms}");
-        assert_eq!(cell("runs_valid"), cell("runs"), "{system}");
+    }
+
+    // Without Redis, too few requests succeed for a conclusive run.
+    for run in oracle::read_rows(&dir.path().join("compare-runs/runs.csv")) {
+        assert!(["valid", ""].contains(&&*run["verdict"]) || run["faulty_hosts"] == "redis", "{run:?}");
     }
 }
 

@@ -1,7 +1,6 @@
 //! Applies the metrics to one run, so that its recording can be dropped.
 
 use std::collections::BTreeSet;
-use std::time::Duration;
 
 use netsplit_checker::{History, Operation, Value};
 use netsplit_core::judge::assessment::{Assessment, CrossChecks};
@@ -49,8 +48,6 @@ pub(crate) struct Figures {
     pub(crate) stale_age: Option<Estimate>,
     pub(crate) loss: Option<Loss>,
     pub(crate) cost: Cost,
-    /// The error of the first claim of an alias that failed before any fault.
-    pub(crate) claim_error: Option<String>,
     pub(crate) aged_reads: Vec<AgedRead>,
     pub(crate) missed_own_writes: Ratio,
     pub(crate) convergence: Option<Estimate>,
@@ -141,7 +138,6 @@ fn measure(completed_run: &CompletedRun<'_>, operations: &[Operation<'_>], fresh
             figures.shares = workload_shares(completed_run, operations);
             // A share of aliases does not depend on the rate, so the probes count too.
             figures.shares.duplicate_aliases = freshness.duplicate_aliases;
-            figures.claim_error = first_claim_error(completed_run, operations);
 
             figures.stale_age =
                 has_registers(case.workload).then(|| stale_age::measure(completed_run, operations, freshness));
@@ -175,11 +171,4 @@ fn workload_shares(completed_run: &CompletedRun<'_>, operations: &[Operation<'_>
     operations.retain(|request| keys.contains(&request.invocation.key) || completed_run.clients.0.is_empty());
     operations.retain(|request| request.f() != "claim");
     completed_run.freshness(&operations)
-}
-
-fn first_claim_error(completed_run: &CompletedRun<'_>, operations: &[Operation<'_>]) -> Option<String> {
-    let fault_times_ms = completed_run.trial.case.schedule.iter().map(|step| step.at_ms);
-    let first_fault_at = fault_times_ms.min().map_or(Duration::MAX, Duration::from_millis);
-    let claims = operations.iter().filter(|operation| operation.f() == "claim").filter_map(|claim| claim.completion);
-    claims.filter(|claim| claim.time < first_fault_at).find_map(|claim| claim.error.as_deref().map(str::to_owned))
 }

@@ -1,7 +1,6 @@
 //! Writes the text around the table: its title, its caveats and the descriptions of anomalies.
 
 use netsplit_core::judge::assessment::AnomalyClass;
-use netsplit_core::untrusted::sanitize;
 use netsplit_runtime::catalog::DeliberateBug;
 use netsplit_runtime::node::REDIS_HOST;
 use netsplit_runtime::system::parameters::REGION;
@@ -20,8 +19,6 @@ use crate::report::format_count;
 use crate::statistics::Ratio;
 use crate::table::{Occurrence, Profile, Scorecard};
 use crate::wording::description::{LIMITS, describe_conditions};
-
-const MAX_ERROR_CHARS: usize = 700;
 
 /// Says what is compared, and under which faults.
 pub fn title(profiles: &[Profile], cards: &[Scorecard], settings: &Settings) -> String {
@@ -75,7 +72,6 @@ pub fn grid_title(cards: &[Scorecard], settings: &Settings) -> String {
 pub fn warnings(profiles: &[Profile]) -> Vec<String> {
     let describers = [
         describe_unreadable_writes,
-        describe_failed_claims,
         describe_failed_requests,
         describe_inconclusive,
         describe_cold_cache,
@@ -192,12 +188,6 @@ fn describe_unreadable_writes(profile: &Profile) -> Option<String> {
             "{label}: writes were lost even without faults. If a cache only hides them, set `settle_time` above its lifetime."
         )
     })
-}
-
-fn describe_failed_claims(profile: &Profile) -> Option<String> {
-    let error = profile.observations.iter().find_map(|observation| observation.figures.claim_error.as_deref())?;
-    (profile.share(|shares| shares.duplicate_aliases).total.all == 0)
-        .then(|| format!("{}: no claim of an alias succeeded: {}", profile.label(), sanitize(error, MAX_ERROR_CHARS)))
 }
 
 fn describe_small_sample(profile: &Profile) -> Option<String> {

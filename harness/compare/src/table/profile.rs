@@ -7,7 +7,7 @@ use netsplit_core::judge::claims::is_trade_off;
 use netsplit_runtime::system::Level;
 
 use crate::inputs::regions::Placement;
-use crate::inputs::{ComparedSystem, Settings};
+use crate::inputs::{ComparedSystem, Settings, Situation};
 use crate::judge::Overall;
 use crate::metrics::anomaly::{Anomaly, LOST_WRITE, STALE_READ};
 use crate::metrics::claim::{CheckedClaim, Observed, level_name};
@@ -91,10 +91,12 @@ impl Profile {
         self.observations.iter().flat_map(|observation| &observation.anomalies)
     }
 
-    /// Returns the weakest guarantee that was refuted, or else the weakest that the main workload was checked for. A
-    /// system can claim less under some faults.
+    /// Returns the weakest guarantee that was refuted, or else the weakest that the workload was checked for under the
+    /// faults of the comparison. A system can claim less under some faults, such as the extra blackout.
     pub(crate) fn claim(&self) -> Option<&CheckedClaim> {
-        let main_runs = self.observations.iter().filter(|run| !matches!(run.run.scenario, Scenario::Search { .. }));
+        let main_runs = self.observations.iter().filter(|run| {
+            !matches!(run.run.scenario, Scenario::Search { .. } | Scenario::Situation(Situation::PowerLoss, _))
+        });
         let mut main_claims = main_runs.filter_map(|observation| observation.claim.as_ref());
         let refuting_runs = self.observations.iter().filter(|run| run.anomalies.iter().any(Anomaly::refutes_claim));
         match refuting_runs.filter_map(|observation| observation.claim.as_ref()).max_by_key(|claim| claim.level) {

@@ -223,7 +223,7 @@ impl Run {
         let steady_interval = (4000 / 50) * MS;
         let failures = in_fault(start).filter(|request| !self.succeeded(request));
         let last_failure = failures.map(|request| request.sent).max().unwrap_or(start);
-        if in_fault((middle + end) / 2).all(|request| !self.succeeded(request)) {
+        if in_fault(middle.midpoint(end)).all(|request| !self.succeeded(request)) {
             return Pause::UntilRestart;
         } else if last_failure + 7 * steady_interval >= end {
             return Pause::Partly;

@@ -182,13 +182,15 @@ fn compare(habits: &str, config: &str) -> String {
 
 #[test]
 fn a_column_claims_nothing_that_its_runs_could_not_show() {
-    let output = compare("long-aliases replaces-alias endless-cache", LINKS);
-    let cells = first_column(&output);
-    assert_eq!(cells["Alias given twice"], "– (no alias granted)", "{output}");
-    assert!(cells["Stale reads"].starts_with("more than"), "{output}");
+    let one_line = |output: &str| output.split_whitespace().collect::<Vec<_>>().join(" ");
 
-    let text = output.split_whitespace().collect::<Vec<_>>().join(" ");
-    assert!(text.contains("the alias is too short") && text.contains("set `settle_time`"), "{output}");
+    let output = compare("long-aliases replaces-alias", LINKS);
+    assert_eq!(first_column(&output)["Alias given twice"], "– (no valid run)", "{output}");
+    assert!(one_line(&output).contains("the alias is too short"), "{output}");
+
+    let output = compare("endless-cache", LINKS);
+    assert!(first_column(&output)["Stale reads"].starts_with("more than"), "{output}");
+    assert!(one_line(&output).contains("set `settle_time`"), "{output}");
 }
 
 #[test]
@@ -226,7 +228,7 @@ fn a_shortener_without_updates_gets_a_column_that_explains_its_gaps() {
 
     let column = first_column(&output);
     assert!(column["Lost writes"].contains(" of ") && column["Write (median)"].ends_with(" ms"), "{output}");
-    assert_eq!([column["Stale reads"], column["Up in a partition"]], ["none seen", "– (one host)"], "{output}");
+    assert_eq!([column["Stale reads"], column["Up in a partition"]], ["under faults", "– (one host)"], "{output}");
     assert!(output.contains("(power loss)") && output.matches("computation").count() == 1, "{output}");
 }
 
