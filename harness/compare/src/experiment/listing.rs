@@ -174,9 +174,8 @@ impl Experiment {
             }
         }
 
-        let may_count_clicks =
-            self.compared_system.system.offers.contains(&Offer::Count) || self.compared_system.is_real();
-        if self.settings.traffic.is_some() && self.compared_system.is_shortener() && may_count_clicks {
+        let counts_clicks = self.compared_system.system.offers.contains(&Offer::Count);
+        if self.settings.traffic.is_some() && self.compared_system.is_shortener() && counts_clicks {
             probes.extend((0..HEALTHY_RUNS).map(|number| (Group::Healthy(number), Probe::Redirects)));
         }
 

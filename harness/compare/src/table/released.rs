@@ -111,10 +111,10 @@ impl Profile {
         }
     }
 
-    /// Without click counters, a redirect is a plain read.
+    /// Without click counters, and with `[links]`, a redirect is the same request as a plain read.
     fn redirect_latency(&self, region: Option<usize>, percent: u8) -> Option<Estimate> {
         let mut runs = self.runs_in(Situation::Healthy);
-        if self.lacks(Offer::Count) {
+        if !self.compared_system.system.offers.contains(&Offer::Count) {
             return runs.latency(RequestKind::is_read, region, percent);
         }
         runs.list.extend(self.observations.iter().filter(|run| run.run.scenario == Scenario::Probe(Probe::Redirects)));
