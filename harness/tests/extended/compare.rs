@@ -53,9 +53,7 @@ fn the_default_comparison_equals_a_brute_force_count_and_shows_the_textbook_trad
     assert_eq!(screen[&("crdt".into(), "Lost writes".into())], "by host loss, races, clock skew");
     assert_eq!(screen[&("redis".into(), "Lost writes".into())], "none unless Redis is lost");
     let metrics = std::fs::read_to_string(out_dir.join("metrics.csv")).unwrap();
-    for row in
-        ["crdt,,during.power-loss.lost_writes,share,0.000000", "redis,,during.partition.reads_served,share,0.000000"]
-    {
+    for row in ["crdt,,during.power-loss.rpo,ms,0.000000", "redis,,during.partition.reads_served,share,0.000000"] {
         assert!(metrics.contains(row), "{row}");
     }
     assert_eq!(screen[&("redis".into(), "Models".into())], "appendfsync always");
@@ -314,7 +312,7 @@ fn the_table_shows_an_outage_of_one_shard() {
     let screen = screen_of("redis redis-ring --nemeses none --seeds 1");
     let row = |label: &str| ["redis", "redis-ring"].map(|system| &*screen[&(system.into(), label.into())]);
     assert_eq!(row("Up in a partition"), ["Redis's side", "reads: Redis's side, writes: some requests"]);
-    assert_eq!(row("One host fails"), ["down if Redis fails", "down if Redis fails, else partly"]);
+    assert_eq!(row("One host fails"), ["down if Redis fails", "no writes if Redis fails, else partly"]);
 }
 
 #[test]

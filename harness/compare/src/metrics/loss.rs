@@ -104,7 +104,7 @@ pub(super) fn measure(
             Estimate { high: longest.high + margin, ..longest }
         }
     };
-    Some(Loss { count: freshness.lost_writes.hits, span })
+    Some(Loss { count: times.len() as u64, span })
 }
 
 /// Returns the length of one incident. It is only a lower limit if it includes the first writes after `start`, because

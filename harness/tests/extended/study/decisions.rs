@@ -101,3 +101,10 @@ fn fresh_reads_state_what_they_rest_on() {
     assert_eq!(own_writes, ["met: none seen", "met: guaranteed if clocks agree", "met: guaranteed"]);
     assert!(cells(&results, "raft")[1].ends_with("with 6 ms syncs"), "a read through the log syncs");
 }
+
+#[test]
+fn a_race_for_an_alias_is_not_blamed_on_a_power_loss() {
+    let study = "systems = ['crdt']\nnodes = 3\nseeds = 1\nrequire.survives = 'power-loss'";
+    let results = Results::with_arguments(study, "--study study.toml", 0);
+    assert_eq!(cells(&results, "crdt"), ["met: guaranteed"]);
+}
