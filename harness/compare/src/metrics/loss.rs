@@ -45,14 +45,15 @@ impl CompletedRun<'_> {
         let load = self.load_period();
         let is_late = |request: &Operation<'_>| request.invocation.time >= load.end;
         let mut operations = operations.to_vec();
-        operations.retain(|request| !is_late(request) || self.is_probe(request) && self.is_answered_in_fault(request));
+        operations
+            .retain(|request| !is_late(request) || self.is_probe(request) && self.is_served_during_fault(request));
 
         let first_final_read = operations.iter().find(|request| is_late(request)).map_or(u64::MAX, Operation::index);
         let at_risk = |write: &Operation<'_>| (self.main_phase().start..load.start).contains(&write.invocation.time);
         Freshness::from_data(&Data::new(data_type, &operations, first_final_read), at_risk)
     }
 
-    fn is_answered_in_fault(&self, read: &Operation<'_>) -> bool {
+    fn is_served_during_fault(&self, read: &Operation<'_>) -> bool {
         served_at(read).is_some_and(|time| time < self.fault_period().end)
             && !missed_existing_link(read, &self.trial.case.setup)
     }
@@ -65,7 +66,7 @@ impl CompletedRun<'_> {
 
         let has_lost_redis =
             self.trial.case.system.redis.is_some() && self.run.scenario.hosts().iter().any(|host| host == REDIS_HOST);
-        let is_served = |reads: &Vec<Operation<'_>>| reads.iter().any(|read| self.is_answered_in_fault(read));
+        let is_served = |reads: &Vec<Operation<'_>>| reads.iter().any(|read| self.is_served_during_fault(read));
         has_lost_redis && !reads.is_empty() || !group_by_key(&reads).iter().all(is_served)
     }
 }

@@ -150,7 +150,7 @@ fn longest_wait(attempts: &[Attempt], window: &Window) -> Duration {
         sent_in(attempts, &window.measured()).iter().filter_map(Attempt::latency).collect();
     latencies.sort_unstable();
     // A new connection doubles the latency.
-    let usual_wait = window.interval + 2 * percentile(&latencies, 90).unwrap_or_default();
+    let normal_wait = window.interval + 2 * percentile(&latencies, 90).unwrap_or_default();
 
     let mut longest = Duration::ZERO;
     let mut next_success = None;
@@ -160,7 +160,7 @@ fn longest_wait(attempts: &[Attempt], window: &Window) -> Duration {
             longest = longest.max(next_success.unwrap_or(window.period.end).saturating_sub(attempt.sent_at));
         }
     }
-    if longest > usual_wait { longest } else { Duration::ZERO }
+    if longest > normal_wait { longest } else { Duration::ZERO }
 }
 
 #[cfg(test)]

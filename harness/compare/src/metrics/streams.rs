@@ -201,7 +201,7 @@ impl Pause {
             Downtime::NONE => Estimate::new(0.0, 0.0, to_ms(window.interval)),
             // The service can have resumed at any time since the previous request.
             Downtime::Recovered(length) => Estimate::exact(to_ms(length)).with_overestimate(to_ms(window.interval)),
-            // Only a system with unknown timeouts gets so long a fault, and it could still fail over later.
+            // Only a system with unknown timeouts gets a fault of this length, and it could still fail over later.
             _ if run.fault_length > Some(2 * settings.scaled_fault_length()) => {
                 Estimate::more_than(to_ms(run.fault_length(settings)))
             }

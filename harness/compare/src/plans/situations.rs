@@ -103,7 +103,7 @@ fn choose_start_ms(planner: &mut Planner<'_>, earliest_ms: u64, spread_ms: u64) 
     (earliest_ms + planner.rng.random_range(0..=spread_ms.max(200))).next_multiple_of(planner.case.tick_ms)
 }
 
-/// Cuts `hosts` off and powers them down. While they are still down, the other nodes are asked for the earlier writes.
+/// Cuts `hosts` off and powers them down. While they are still down, clients read the earlier writes at the other nodes.
 fn plan_loss(mut planner: Planner<'_>, hosts: &[String], length_ms: u64) -> Clients {
     let exposure_ms = planner.convergence_ms() + 2 * planner.round_trip_ms();
     let lost_ms = choose_start_ms(&mut planner, 1000 + exposure_ms, exposure_ms);

@@ -26,7 +26,7 @@ pub(crate) enum LossCause {
     ClockSkew,
 }
 
-/// The fate of the acknowledged writes.
+/// The losses of acknowledged writes, and their causes.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub(crate) struct Durability {
     /// The lost writes of the workload, out of its counted writes.

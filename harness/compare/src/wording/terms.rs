@@ -144,11 +144,11 @@ fn oldest_read(card: &Scorecard) -> Option<String> {
         ages.rev().filter(|(_, age)| age.value > 0.0).max_by(|a, b| a.1.value.total_cmp(&b.1.value))?;
 
     let healthy_ms = card.during(&Situation::Healthy).and_then(|row| row.value(&STALE_AGE)).filter(|ms| *ms > 0.0);
-    let usual = healthy_ms.map(|ms| format!("{}; ", format_tenths(ms))).unwrap_or_default();
+    let without_faults = healthy_ms.map(|ms| format!("{}; ", format_tenths(ms))).unwrap_or_default();
     Some(match situation {
         Situation::Healthy => format_age(oldest),
-        Situation::Partition if oldest.value.is_infinite() => format!("{usual}unbounded in a partition"),
-        _ => format!("{usual}{} {}", format_age(oldest), during(card, situation)),
+        Situation::Partition if oldest.value.is_infinite() => format!("{without_faults}unbounded in a partition"),
+        _ => format!("{without_faults}{} {}", format_age(oldest), during(card, situation)),
     })
 }
 

@@ -237,8 +237,8 @@ impl Run {
         let late_successes = in_fault(middle).filter(|request| self.succeeded(request));
         let latencies_ms: Vec<u64> = late_successes.map(|request| (request.done - request.sent) / MS).collect();
         let interval = if has_links { steady_interval } else { 500 * MS };
-        let usual_wait = interval + 2 * u64::from(percentile(&latencies_ms, 90)) * MS;
-        Pause::Ms((last_failure - start).max(if longest_wait > usual_wait { longest_wait } else { 0 }) / MS)
+        let normal_wait = interval + 2 * u64::from(percentile(&latencies_ms, 90)) * MS;
+        Pause::Ms((last_failure - start).max(if longest_wait > normal_wait { longest_wait } else { 0 }) / MS)
     }
 
     fn is_after_warm_up(&self, request: &Request) -> bool {
