@@ -194,7 +194,12 @@ fn run_record(
     let mut record = Record::default();
     record.put("system", profile.label());
     record.put("seed", run.seed);
-    record.put("scenario", if run.is_failover { "failover" } else { run.scenario.name() });
+    let scenario = match run.scenario.situation() {
+        _ if run.is_failover => "failover",
+        Some(Situation::Nemesis(name)) if !profile.settings.nemeses.contains(name) => "nemesis",
+        _ => run.scenario.name(),
+    };
+    record.put("scenario", scenario);
     record.put("workload", &run.workload);
     record.put("nemesis", run.scenario.nemesis());
     record.put("faulty_hosts", run.scenario.hosts().join(" "));
