@@ -4,53 +4,15 @@ use std::collections::BTreeSet;
 
 use serde::Serialize;
 
-use super::evaluation::{Assumption, Evaluation, evaluate_aliases, evaluate_consistency};
+use super::evaluation::{evaluate_aliases, evaluate_consistency};
 use super::failures::{evaluate_during, evaluate_everywhere, evaluate_isolation, evaluate_survival};
+use super::finding::{Finding, Status};
 use super::ranking::rank;
 use super::requirement::{Condition, Requirement};
 use crate::inputs::Situation;
 use crate::table::Scorecard;
 use crate::table::figures::{DOWNTIME, Figure, RTO, Source};
 use crate::table::scorecard::Property;
-
-/// How a design relates to a requirement or to all of them, from best to worst.
-#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Serialize)]
-#[serde(rename_all = "kebab-case")]
-#[non_exhaustive]
-pub enum Status {
-    /// The whole interval is within the limit.
-    Met,
-    /// The interval has the limit inside it.
-    TooClose,
-    /// The comparison has no such figure for the design.
-    NotMeasured,
-    /// The whole interval is beyond the limit, or a run showed a violation.
-    Missed,
-}
-
-/// The result of one requirement for one design.
-#[derive(Clone, Debug, Serialize)]
-#[non_exhaustive]
-pub struct Finding {
-    /// The requirement as the study states it.
-    pub requirement: String,
-    /// Whether the design meets the requirement.
-    pub status: Status,
-    /// The measured result, with any assumption that it depends on.
-    pub evidence: String,
-    #[serde(skip)]
-    pub(super) assumption: Option<Assumption>,
-    /// The runs of which more could change the status.
-    #[serde(skip)]
-    pub(super) open_sources: Vec<Source>,
-    #[serde(skip)]
-    pub(super) is_unproven: bool,
-    /// The property that an attack on the design tries to refute.
-    #[serde(skip)]
-    property: Option<Property>,
-    #[serde(skip)]
-    pub(super) exceeded_in: Option<Situation>,
-}
 
 /// The result for one design.
 #[derive(Clone, Debug, Serialize)]
@@ -77,19 +39,8 @@ impl Decision {
         let required: Vec<Situation> = survivals.filter_map(Requirement::situation).collect();
 
         let to_finding = |requirement @ Requirement { text, condition }: &Requirement| {
-            let Evaluation { status, evidence, assumption, open_sources, is_unproven, trusted_claim, exceeded_in } =
-                evaluate(card, condition, &required).unwrap_or_else(|| Evaluation::new(Status::NotMeasured, ""));
-            let property = requirement.property().or(trusted_claim);
-            Finding {
-                requirement: text.clone(),
-                status,
-                evidence,
-                assumption,
-                open_sources,
-                is_unproven,
-                property,
-                exceeded_in,
-            }
+            let finding = evaluate(card, condition, &required).unwrap_or_else(|| Finding::new(Status::NotMeasured, ""));
+            Finding { requirement: text.clone(), property: requirement.property().or(finding.property), ..finding }
         };
         let results: Vec<Finding> = requirements.iter().map(to_finding).collect();
         Decision {
@@ -127,7 +78,7 @@ impl Decision {
 }
 
 /// Returns `None` if the requirement cannot be evaluated. The design must survive the `required` situations.
-fn evaluate(card: &Scorecard, condition: &Condition, required: &[Situation]) -> Option<Evaluation> {
+fn evaluate(card: &Scorecard, condition: &Condition, required: &[Situation]) -> Option<Finding> {
     match condition {
         Condition::Limit(limit) => evaluate_everywhere(card, *limit, required),
         Condition::During(situation, limit) => evaluate_during(card, situation, *limit),

@@ -4,7 +4,8 @@ use std::collections::BTreeMap;
 
 use netsplit_campaign::jobs::{Jobs, JobsError};
 
-use super::decision::{Decision, Status, open_sources};
+use super::decision::{Decision, open_sources};
+use super::finding::Status;
 use super::requirement::Requirement;
 use crate::experiment::follow_up::ROUNDS;
 use crate::experiment::{Experiment, MeasureError, Save};

@@ -1,7 +1,7 @@
 //! Evaluates requirements against a design's table of situations.
 
-use super::decision::Status;
-use super::evaluation::{Assumption, Evaluation, compare_with_limit, evaluate_limit};
+use super::evaluation::{compare_with_limit, evaluate_limit};
+use super::finding::{Assumption, Finding, Status};
 use super::requirement::Limit;
 use crate::inputs::Situation;
 use crate::table::Scorecard;
@@ -15,7 +15,7 @@ use crate::wording::figure_text::{format_estimate, format_value};
 use crate::wording::terms;
 
 /// Evaluates a limit in one situation. Returns `None` if the figure was not measured there.
-pub(super) fn evaluate_during(card: &Scorecard, situation: &Situation, limit: Limit) -> Option<Evaluation> {
+pub(super) fn evaluate_during(card: &Scorecard, situation: &Situation, limit: Limit) -> Option<Finding> {
     let Limit { figure, region, value } = limit;
     let row = card.during(situation)?;
     let estimate = row.estimate(figure, region)?;
@@ -23,76 +23,70 @@ pub(super) fn evaluate_during(card: &Scorecard, situation: &Situation, limit: Li
     // Such a figure grows for as long as the partition lasts, so it exceeds any limit in the end.
     let is_unbounded = estimate.value.is_infinite() && estimate.at_least.is_finite();
     if is_unbounded && *situation == Situation::Partition && [RPO.key, STALE_AGE.key].contains(&figure.key) {
-        return Some(Evaluation::new(Status::Missed, "unbounded"));
+        return Some(Finding::new(Status::Missed, "unbounded"));
     }
 
     // The probes can reveal a loss that the workload's few writes do not.
     if *figure == LOST_WRITES && value <= 0.0 && row.lost_writes > 0 {
-        return Some(Evaluation::new(Status::Missed, "loses writes"));
+        return Some(Finding::new(Status::Missed, "loses writes"));
     }
 
-    let mut evaluation = compare_with_limit(figure, estimate, value);
+    let mut finding = compare_with_limit(figure, estimate, value);
     // A worst case has an interval, but other figures do not, and another seed can have other faults or another leader.
-    let may_change = evaluation.status == Status::Met && !row.source(figure).is_worst_case();
-    if may_change || !evaluation.open_sources.is_empty() {
-        evaluation.open_sources = vec![row.source(figure)];
+    let may_change = finding.status == Status::Met && !row.source(figure).is_worst_case();
+    if may_change || !finding.open_sources.is_empty() {
+        finding.open_sources = vec![row.source(figure)];
     }
 
     // The attack has only the default faults, so the runs of a nemesis must search for unproven anomalies.
-    let mut evaluation = evaluation.with_grounds(card, limit, row.source(figure));
-    if evaluation.is_unproven && matches!(situation, Situation::Nemesis(_)) && !card.is_real {
-        evaluation.open_sources = vec![Source::WorstOfSituation(row.index)];
+    let mut finding = finding.with_grounds(card, limit, row.source(figure));
+    if finding.is_unproven && matches!(situation, Situation::Nemesis(_)) && !card.is_real {
+        finding.open_sources = vec![Source::WorstOfSituation(row.index)];
     }
-    Some(evaluation)
+    Some(finding)
 }
 
 /// Evaluates a limit that names no situation. A limit on lost data must also hold in the `required` situations. Other
 /// limits need not, but the result shows where they do not.
-pub(super) fn evaluate_everywhere(card: &Scorecard, limit: Limit, required: &[Situation]) -> Option<Evaluation> {
-    let mut evaluation = evaluate_limit(card, limit)?;
+pub(super) fn evaluate_everywhere(card: &Scorecard, limit: Limit, required: &[Situation]) -> Option<Finding> {
+    let mut finding = evaluate_limit(card, limit)?;
     if ![RPO.key, LOST_WRITES.key].contains(&limit.figure.key) {
-        return Some(with_exceeded_limit(evaluation, card, limit, required));
+        return Some(with_exceeded_limit(finding, card, limit, required));
     }
 
     // This includes data that no other region can read.
     let forbids_loss =
         limit.figure.key == LOST_WRITES.key && limit.value <= 0.0 && required.contains(&Situation::RegionLoss);
-    if let Some(region) =
-        terms::regions_with_data_loss(card).filter(|_| forbids_loss && evaluation.status == Status::Met)
+    if let Some(region) = terms::regions_with_data_loss(card).filter(|_| forbids_loss && finding.status == Status::Met)
     {
-        return Some(Evaluation::new(Status::Missed, format!("if {region} fails")));
+        return Some(Finding::new(Status::Missed, format!("if {region} fails")));
     }
 
     let mut highest = card.estimate(limit.figure, limit.region).map(|estimate| estimate.value);
     for situation in required {
         let Some(mut other) = evaluate_during(card, situation, limit) else { continue };
         let value = card.during(situation)?.estimate(limit.figure, limit.region).map(|estimate| estimate.value);
-        if other.status > evaluation.status
-            || other.status == Status::Met && evaluation.status == Status::Met && value > highest
+        if other.status > finding.status
+            || other.status == Status::Met && finding.status == Status::Met && value > highest
         {
             other.evidence = format!("{} {}", other.evidence, terms::during(card, situation));
             highest = value;
-            std::mem::swap(&mut evaluation, &mut other);
+            std::mem::swap(&mut finding, &mut other);
         }
-        if evaluation.status != Status::Missed {
-            evaluation.open_sources.append(&mut other.open_sources);
+        if finding.status != Status::Missed {
+            finding.open_sources.append(&mut other.open_sources);
         }
     }
 
     if limit.figure.key == RPO.key {
         let all_situations: Vec<Situation> = card.situations.iter().map(|row| row.situation.clone()).collect();
-        evaluation = with_exceeded_limit(evaluation, card, limit, &all_situations);
+        finding = with_exceeded_limit(finding, card, limit, &all_situations);
     }
-    Some(evaluation)
+    Some(finding)
 }
 
 /// Adds the worst of `situations` to a limit that is met, if the figure exceeds the limit there.
-fn with_exceeded_limit(
-    mut evaluation: Evaluation,
-    card: &Scorecard,
-    limit: Limit,
-    situations: &[Situation],
-) -> Evaluation {
+fn with_exceeded_limit(mut finding: Finding, card: &Scorecard, limit: Limit, situations: &[Situation]) -> Finding {
     let figure = match limit.figure.key {
         key if key == RTO.key => &DOWNTIME,
         key if key == FRESH_AFTER.key => &STALE_AGE,
@@ -101,61 +95,61 @@ fn with_exceeded_limit(
     let estimates = situations
         .iter()
         .filter_map(|situation| Some((situation, card.during(situation)?.estimate(figure, limit.region)?)));
-    let excesses = estimates.filter(|(_, estimate)| estimate.value > limit.value && evaluation.status == Status::Met);
+    let excesses = estimates.filter(|(_, estimate)| estimate.value > limit.value && finding.status == Status::Met);
     let Some((situation, estimate)) = excesses.max_by(|(_, a), (_, b)| a.value.total_cmp(&b.value)) else {
-        return evaluation;
+        return finding;
     };
 
     let during = terms::during(card, situation);
     if figure.key == RPO.key {
-        evaluation.assumption = Some(Assumption::Condition(format!("except for the RPO {during}")));
+        finding.assumption = Some(Assumption::Condition(format!("except for the RPO {during}")));
     } else {
-        evaluation.exceeded_in = Some(situation.clone());
+        finding.exceeded_in = Some(situation.clone());
     }
-    evaluation.evidence = format!("{}, but {} {during}", evaluation.evidence, format_estimate(figure, estimate));
-    evaluation
+    finding.evidence = format!("{}, but {} {during}", finding.evidence, format_estimate(figure, estimate));
+    finding
 }
 
 /// Returns `None` if the situation was not measured.
-pub(super) fn evaluate_survival(card: &Scorecard, situation: &Situation) -> Option<Evaluation> {
+pub(super) fn evaluate_survival(card: &Scorecard, situation: &Situation) -> Option<Finding> {
     match situation {
         Situation::NodeLoss | Situation::TwoNodeLoss | Situation::RegionLoss => {
             let row = card.during(situation)?;
-            Some(Evaluation::met_unless(row.value(&DOWNTIME)?.is_infinite(), terms::outcome(card, row).text))
+            Some(Finding::met_unless(row.value(&DOWNTIME)?.is_infinite(), terms::outcome(card, row).text))
         }
         Situation::Partition => {
-            Some(Evaluation::met_unless(card.partition?.worst() > Side::Majority, terms::partition(card).text))
+            Some(Finding::met_unless(card.partition?.worst() > Side::Majority, terms::partition(card).text))
         }
         Situation::PowerLoss => {
-            let mut evaluation =
+            let mut finding =
                 evaluate_during(card, situation, Limit { figure: &LOST_WRITES, region: None, value: 0.0 })?;
-            if evaluation.is_unproven {
-                "no loss seen".clone_into(&mut evaluation.evidence);
+            if finding.is_unproven {
+                "no loss seen".clone_into(&mut finding.evidence);
             }
-            Some(evaluation)
+            Some(finding)
         }
         Situation::Healthy | Situation::Nemesis(_) | Situation::Schedule(_) => {
             let row = card.during(situation)?;
             let share = row.served()?;
             let evidence = format!("{} served", format_value(&READS_SERVED, share));
-            Some(Evaluation {
+            Some(Finding {
                 open_sources: vec![row.source(&READS_SERVED)],
-                ..Evaluation::met_unless(share < AVAILABLE_SHARE, evidence)
+                ..Finding::met_unless(share < AVAILABLE_SHARE, evidence)
             })
         }
     }
 }
 
 /// Evaluates whether the other regions are served while any one region is cut off, even if it has the majority.
-pub(super) fn evaluate_isolation(card: &Scorecard) -> Option<Evaluation> {
+pub(super) fn evaluate_isolation(card: &Scorecard) -> Option<Finding> {
     let share_of = |region| {
         let shares = [READS_ELSEWHERE, WRITES_ELSEWHERE].map(|figure| card.estimate(&figure, Some(region)));
         Some((region, shares.into_iter().flatten().map(|share| share.value).reduce(f64::min)?))
     };
     let (region, share) = (0..card.regions.len()).filter_map(share_of).min_by(|a, b| a.1.total_cmp(&b.1))?;
     Some(if share < AVAILABLE_SHARE {
-        Evaluation::new(Status::Missed, format!("others need {}", card.regions[region]))
+        Finding::new(Status::Missed, format!("others need {}", card.regions[region]))
     } else {
-        Evaluation::new(Status::Met, "others are served")
+        Finding::new(Status::Met, "others are served")
     })
 }

@@ -4,7 +4,7 @@
 //! |---|---|
 //! | `entry` | Reads typed values, and locates mistakes. |
 //! | `systems`, `deployment`, `situations`, `requirement` | Read the tables of the file. |
-//! | `evaluation`, `failures`, `decision` | Evaluate each requirement, also under each failure, and decide about each design. |
+//! | `finding`, `evaluation`, `failures`, `decision` | Evaluate each requirement, also under each failure, and decide about each design. |
 //! | `evidence`, `repair` | Add samples, attack the winner, and look for a parameter that repairs a miss. |
 //! | `ranking`, `recommendation` | Choose a design, and explain the choice. |
 //! | `baseline` | Stores the figures, and finds those that have changed since an earlier comparison. |
@@ -16,6 +16,7 @@ mod entry;
 mod evaluation;
 mod evidence;
 mod failures;
+mod finding;
 mod ranking;
 mod recommendation;
 mod repair;
@@ -35,9 +36,10 @@ use toml::de::DeTable;
 use crate::inputs::{NamedSituation, Situation};
 use crate::inputs::{Regions, Traffic};
 pub use baseline::{Baseline, BaselineError, Change, Changes, Direction, METRICS_FILE, metrics_table};
-pub use decision::{Decision, Finding, Status, decide, exit_code};
+pub use decision::{Decision, decide, exit_code};
 use entry::{Entry, Mistake};
 pub use evidence::Investigation;
+pub use finding::{Finding, Status};
 pub use recommendation::recommend;
 pub use repair::find_repair;
 pub use requirement::Requirement;

@@ -1,7 +1,7 @@
 //! Orders the designs of a study from the best choice to the worst.
 
-use super::decision::{Decision, Status};
-use super::evaluation::Assumption;
+use super::decision::Decision;
+use super::finding::{Assumption, Status};
 use crate::table::Scorecard;
 use crate::table::figures::MEAN_LATENCY;
 use crate::table::scorecard::Guarantee;

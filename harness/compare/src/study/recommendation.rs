@@ -1,7 +1,9 @@
 //! Names the design to choose, what it gives up, why the runner-up lost, and the keys of the study that could change the choice.
 
-use super::decision::{Decision, Status};
-use super::evaluation::Assumption;
+use std::collections::BTreeMap;
+
+use super::decision::Decision;
+use super::finding::{Assumption, Status};
 use super::ranking::{Candidate, Risk, rank};
 use crate::report::format_count;
 use crate::report::formatting::format_list;
@@ -158,10 +160,18 @@ fn describe_no_choice(candidates: &[Candidate<'_>]) -> String {
         return format!("No design is known to meet all requirements{reason}.");
     }
 
-    match candidates.first().map(|best| (&best.card.label, best.decision.findings.as_slice())) {
-        Some((label, [miss])) if candidates.len() > 1 => {
-            format!("No design meets all requirements. {label} misses only {}.", miss.requirement)
+    // Designs can miss different requirements, and only the user knows which to relax.
+    let mut near_misses: BTreeMap<&str, Vec<Candidate<'_>>> = BTreeMap::new();
+    for candidate in candidates.iter().filter(|_| candidates.len() > 1) {
+        if let [miss] = &candidate.decision.findings[..] {
+            near_misses.entry(&miss.requirement).or_default().push(*candidate);
         }
-        _ => "No design meets all requirements.".to_owned(),
     }
+
+    let mut sentences = vec!["No design meets all requirements.".to_owned()];
+    for (requirement, designs) in near_misses {
+        let verb = if designs.len() == 1 { "misses" } else { "miss" };
+        sentences.push(format!("{} {verb} only {requirement}.", list(&designs)));
+    }
+    sentences.join(" ")
 }

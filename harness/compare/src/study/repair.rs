@@ -6,8 +6,9 @@ use netsplit_campaign::jobs::{Jobs, JobsError};
 use netsplit_core::system_name::SystemName;
 use netsplit_runtime::system::parameters::{Domain, Parameter, REGION};
 
-use super::decision::{Decision, Status};
+use super::decision::Decision;
 use super::evidence::Investigation;
+use super::finding::Status;
 use super::ranking::rank;
 use super::requirement::Requirement;
 use crate::experiment::{Experiment, MeasureError};

@@ -98,7 +98,7 @@ fn a_sole_miss_is_reported_only_if_all_other_requirements_are_met() {
         let cards = [card("x", figures), card("y", figures)];
         recommend(&cards, &require(&cards, "write_p99 = '10ms'\nrto = '1s'")).join(" ")
     };
-    assert!(recommend_with(&[(WRITE_P99, 50.0), (RTO, 0.0)]).contains("x misses only write_p99"));
+    assert!(recommend_with(&[(WRITE_P99, 50.0), (RTO, 0.0)]).contains("x and y miss only write_p99"));
     assert!(!recommend_with(&[(WRITE_P99, 50.0)]).contains("only"));
 }
 
@@ -139,4 +139,13 @@ fn a_worst_case_needs_more_samples_if_its_margin_is_small_against_its_spread() {
         compare_with_limit(&RTO, Estimate::worst_case(&samples).unwrap(), 4000.0).open_sources.is_empty()
     };
     assert_eq!([1.0, 50.0].map(is_settled), [true, false]);
+}
+
+#[test]
+fn every_design_that_misses_a_single_requirement_is_named() {
+    let designs = [("a", 50.0, 0.0), ("b", 60.0, 0.0), ("c", 5.0, 2000.0), ("d", 50.0, 2000.0)];
+    let cards = designs.map(|(label, write_ms, rto_ms)| card(label, &[(WRITE_P99, write_ms), (RTO, rto_ms)]));
+
+    let answer = &recommend(&cards, &require(&cards, "write_p99 = '10ms'\nrto = '1s'"))[0];
+    assert!(answer.ends_with("c misses only rto = 1s. a and b miss only write_p99 = 10ms."), "{answer}");
 }
