@@ -258,6 +258,12 @@ impl<'a> Planner<'a> {
         writes.map(|request| request.op.key().to_owned()).collect()
     }
 
+    /// Limits the final reads of the standard mix to the keys to which it writes before `end_ms`.
+    pub(super) fn limit_final_reads(&mut self, end_ms: u64) {
+        let keys = self.keys_written_before(end_ms);
+        self.final_reads.retain(|read| keys.contains(read.key()));
+    }
+
     /// Ends the run with its main phase. Call this after the last update has been planned.
     pub(super) fn skip_final_reads(&mut self) {
         self.written_keys.clear();

@@ -81,7 +81,8 @@ pub(super) fn plan_workload_only(mut planner: Planner<'_>) -> Clients {
 }
 
 /// The first fifth of the run is not measured. It opens the connections, and fills the caches if it can.
-fn plan_healthy(planner: Planner<'_>) -> Clients {
+fn plan_healthy(mut planner: Planner<'_>) -> Clients {
+    let usual_length_ms = planner.case.length_ms - planner.case.start_ms;
     let min_length_ms = 5 * (whole_ms(planner.settings.warm_up()).max(cache_fill_ms(&planner)));
     let length_ms = match planner.settings.traffic {
         Some(Traffic { reads, rate, .. }) => {
@@ -90,11 +91,16 @@ fn plan_healthy(planner: Planner<'_>) -> Clients {
             to_u64(1250.0 * requests / f64::from(rate)).max(min_length_ms)
         }
         None if planner.has_links() && planner.case.cluster.is_none() => STANDARD_MIX_MS.max(min_length_ms),
-        None => planner.case.length_ms - planner.case.start_ms,
+        None => usual_length_ms,
     };
+    Load::new(&mut planner).send_workload(&(0..length_ms));
 
-    planner.case.plan.length_ms = planner.case.start_ms + length_ms;
-    plan_workload_only(planner)
+    // The extra time serves the latencies. Its writes would dilute the share that faults lose, and reading them back at
+    // every node takes as many requests as the workload.
+    if length_ms > usual_length_ms {
+        planner.limit_final_reads(usual_length_ms);
+    }
+    planner.finish(length_ms)
 }
 
 /// Returns a time after the warm-up and after `earliest_ms`. The seeds meet different phases of the nodes' timers.
