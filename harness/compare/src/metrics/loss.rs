@@ -18,6 +18,8 @@ const INCIDENT_GAP: Duration = Duration::from_secs(2);
 #[derive(Clone, Copy, Debug)]
 pub(crate) struct Loss {
     pub(crate) count: u64,
+    /// The lost claims of an alias, which `count` and `span` omit. A claim can lose a race in any situation.
+    pub(crate) claims: u64,
     /// The length of the period from which writes are missing, in milliseconds. It is exactly infinite if the remaining
     /// hosts serve no reads. The writes may then still exist, so none is counted.
     pub(crate) span: Estimate,
@@ -79,16 +81,15 @@ pub(super) fn measure(
 ) -> Option<Loss> {
     let scenario = &completed_run.run.scenario;
     if scenario.is_loss() && completed_run.is_unreadable(operations) {
-        return Some(Loss { count: 0, span: Estimate::exact(f64::INFINITY) });
+        return Some(Loss { count: 0, claims: 0, span: Estimate::exact(f64::INFINITY) });
     }
     if freshness.lost_writes.all == 0 {
         return None;
     }
 
-    // A claim can lose a race in any situation, which says nothing about the fault.
-    let lost_writes =
-        operations.iter().filter(|write| !["read", "claim"].contains(&write.f()) && freshness.is_anomaly(write));
-    let mut times: Vec<Duration> = lost_writes.filter_map(served_at).collect();
+    let lost_writes = operations.iter().filter(|write| write.f() != "read" && freshness.is_anomaly(write));
+    let (claims, others): (Vec<_>, Vec<_>) = lost_writes.partition(|write| write.f() == "claim");
+    let mut times: Vec<Duration> = others.into_iter().filter_map(served_at).collect();
     times.sort_unstable();
 
     let load = completed_run.load_period();
@@ -105,7 +106,7 @@ pub(super) fn measure(
             Estimate { high: longest.high + margin, ..longest }
         }
     };
-    Some(Loss { count: times.len() as u64, span })
+    Some(Loss { count: times.len() as u64, claims: claims.len() as u64, span })
 }
 
 /// Returns the length of one incident. It is only a lower limit if it includes the first writes after `start`, because

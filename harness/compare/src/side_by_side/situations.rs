@@ -96,6 +96,7 @@ fn details(row: &SituationRow) -> Vec<String> {
     lines.extend(age.map(|age| format!("data {}", terms::format_age(age))));
     lines.extend(row.estimate(&RPO, None).map(|span| match row.lost_writes {
         _ if span.at_least.is_infinite() => "data unreadable".to_owned(),
+        0 if row.lost_claims > 0 => format!("{} lost", format_count(row.lost_claims, "alias claim")),
         0 => "no write lost".to_owned(),
         count => format!("{} lost, spanning {}", format_count(count, "write"), format_estimate(&RPO, span)),
     }));

@@ -5,7 +5,7 @@ use std::collections::BTreeSet;
 use serde::Serialize;
 
 use super::evaluation::{evaluate_aliases, evaluate_consistency};
-use super::failures::{evaluate_during, evaluate_everywhere, evaluate_isolation, evaluate_survival};
+use super::failures::{evaluate_everywhere, evaluate_isolation, evaluate_named, evaluate_survival};
 use super::finding::{Finding, Status};
 use super::ranking::rank;
 use super::requirement::{Condition, Requirement};
@@ -81,7 +81,7 @@ impl Decision {
 fn evaluate(card: &Scorecard, condition: &Condition, required: &[Situation]) -> Option<Finding> {
     match condition {
         Condition::Limit(limit) => evaluate_everywhere(card, *limit, required),
-        Condition::During(situation, limit) => evaluate_during(card, situation, *limit),
+        Condition::During(situation, limit) => evaluate_named(card, situation, *limit),
         Condition::Consistency(level) => evaluate_consistency(card, *level),
         Condition::UniqueAliases => evaluate_aliases(card),
         Condition::Survives(situation) => evaluate_survival(card, situation),

@@ -21,7 +21,7 @@ use crate::wording::terms;
 const DEFAULT_SYNC_MS: f64 = 6.0;
 
 impl Finding {
-    fn with_condition(self, condition: &str) -> Finding {
+    pub(super) fn with_condition(self, condition: &str) -> Finding {
         let evidence = format!("{} {condition}", self.evidence);
         Finding { evidence, assumption: Some(Assumption::Condition(condition.to_owned())), ..self }
     }
@@ -207,7 +207,7 @@ fn evaluate_lost_writes(card: &Scorecard, limit: Limit) -> Option<Finding> {
 
     let finding = compare_with_limit(&LOST_WRITES, card.estimate(&LOST_WRITES, None)?, limit.value);
     let finding = finding.with_grounds(card, limit, Source::Faults);
-    Some(match terms::durability_conditions(card) {
+    Some(match terms::unless(&terms::describe_losses(card)) {
         Some(condition) if finding.status == Status::Met && card.durability.lost.hits == 0 => {
             finding.with_condition(&condition)
         }

@@ -14,8 +14,19 @@ use crate::table::service::Side;
 use crate::wording::figure_text::{format_estimate, format_value};
 use crate::wording::terms;
 
+/// Evaluates a limit that names its situation. Races and clocks can lose a write in any situation.
+pub(super) fn evaluate_named(card: &Scorecard, situation: &Situation, limit: Limit) -> Option<Finding> {
+    let finding = evaluate_during(card, situation, limit)?;
+    let promises_no_loss = *limit.figure == LOST_WRITES && limit.value <= 0.0 && finding.status == Status::Met;
+
+    Some(match terms::unless(&terms::losses_in_any_situation(card)) {
+        Some(condition) if promises_no_loss => finding.with_condition(&condition),
+        _ => finding,
+    })
+}
+
 /// Evaluates a limit in one situation. Returns `None` if the figure was not measured there.
-pub(super) fn evaluate_during(card: &Scorecard, situation: &Situation, limit: Limit) -> Option<Finding> {
+fn evaluate_during(card: &Scorecard, situation: &Situation, limit: Limit) -> Option<Finding> {
     let Limit { figure, region, value } = limit;
     let row = card.during(situation)?;
     let estimate = row.estimate(figure, region)?;

@@ -28,8 +28,10 @@ pub(crate) struct SituationRow {
     pub(crate) index: usize,
     /// Each measured figure, by its key and its region.
     pub(crate) estimates: BTreeMap<(&'static str, Option<usize>), Estimate>,
-    /// The most writes that one run lost.
+    /// The most writes that one run lost, apart from claims of an alias.
     pub(crate) lost_writes: u64,
+    /// The most claims that one run lost.
+    pub(crate) lost_claims: u64,
 }
 
 impl SituationRow {
@@ -169,7 +171,9 @@ impl<'a> Runs<'a> {
                 estimates.extend(self.estimate(figure, region).map(|estimate| ((figure.key, region), estimate)));
             }
         }
-        SituationRow { index, estimates, lost_writes: self.most_lost_writes(), situation: self.situation }
+
+        let lost_claims = self.iter().filter_map(|run| Some(run.figures.loss?.claims)).max().unwrap_or_default();
+        SituationRow { index, estimates, lost_writes: self.most_lost_writes(), lost_claims, situation: self.situation }
     }
 
     /// Computes one of the [`SITUATION_FIGURES`] for the clients of one region, or for all clients.

@@ -68,15 +68,17 @@ pub(crate) fn describe_losses(card: &Scorecard) -> Vec<String> {
     let causes = &card.durability.causes;
     let place =
         if causes.contains(&LossCause::HostLoss) { Some("a host".to_owned()) } else { regions_with_data_loss(card) };
-    let others = [(LossCause::Race, "requests race"), (LossCause::ClockSkew, "clocks differ")];
-
-    let others = others.into_iter().filter(|(cause, _)| causes.contains(cause)).map(|(_, clause)| clause.to_owned());
-    place.map(|place| format!("{place} fails")).into_iter().chain(others).collect()
+    place.map(|place| format!("{place} fails")).into_iter().chain(losses_in_any_situation(card)).collect()
 }
 
-/// Returns the conditions under which a design whose workload lost no write keeps its writes.
-pub(crate) fn durability_conditions(card: &Scorecard) -> Option<String> {
-    let losses = describe_losses(card);
+/// Returns the clauses for the events that need no failure.
+pub(crate) fn losses_in_any_situation(card: &Scorecard) -> Vec<String> {
+    let clauses = [(LossCause::Race, "requests race"), (LossCause::ClockSkew, "clocks differ")].into_iter();
+    clauses.filter(|(cause, _)| card.durability.causes.contains(cause)).map(|(_, clause)| clause.to_owned()).collect()
+}
+
+/// Turns the clauses about losses into the condition under which a design keeps its writes.
+pub(crate) fn unless(losses: &[String]) -> Option<String> {
     (!losses.is_empty()).then(|| format!("unless {}", losses.join(" or ")))
 }
 
@@ -109,7 +111,7 @@ pub(crate) fn lost_writes(card: &Scorecard) -> TableCell {
         count.extend((!causes.is_empty()).then(|| format!("{word} {}", list(causes))));
     }
 
-    match durability_conditions(card) {
+    match unless(&describe_losses(card)) {
         _ if lost.hits > 0 => weakness(count),
         _ if *has_loss => weakness(format!("{SEEN}: {}", list(causes))),
         _ if lost.all == 0 => TableCell::not_measured(),

@@ -9,6 +9,7 @@ use crate::statistics::Estimate;
 use crate::study::evaluation::compare_with_limit;
 use crate::study::{Decision, Status, Study, decide, recommend};
 use crate::table::Scorecard;
+use crate::table::durability::LossCause;
 use crate::table::figures::{
     DOWNTIME, Figure, LOST_WRITES, MEAN_LATENCY, READ_P50, REDIRECT_P50, RPO, RTO, STALE_READS, WRITE_P99,
 };
@@ -16,7 +17,13 @@ use crate::table::scorecard::{Guarantee, SHORTENER, Staleness};
 use crate::table::situations::SituationRow;
 
 pub(super) fn row(situation: Situation, figure: &Figure, estimate: Estimate) -> SituationRow {
-    SituationRow { situation, index: 0, estimates: BTreeMap::from([((figure.key, None), estimate)]), lost_writes: 0 }
+    SituationRow {
+        situation,
+        index: 0,
+        estimates: BTreeMap::from([((figure.key, None), estimate)]),
+        lost_writes: 0,
+        lost_claims: 0,
+    }
 }
 
 /// Returns a linearizable design that has only these figures.
@@ -148,4 +155,19 @@ fn every_design_that_misses_a_single_requirement_is_named() {
 
     let answer = &recommend(&cards, &require(&cards, "write_p99 = '10ms'\nrto = '1s'"))[0];
     assert!(answer.ends_with("c misses only rto = 1s. a and b miss only write_p99 = 10ms."), "{answer}");
+}
+
+#[test]
+fn a_design_that_loses_races_is_not_preferred_for_keeping_writes_in_a_situation() {
+    let situations = vec![row(Situation::Partition, &LOST_WRITES, Estimate::exact(0.0))];
+    let mut cards = [("racy", 1.0), ("safe", 500.0)]
+        .map(|(label, ms)| Scorecard { situations: situations.clone(), ..card(label, &[(MEAN_LATENCY, ms)]) });
+    let is_first_chosen = |cards: &[Scorecard]| require(cards, "during.partition.lost_writes = 0")[0].chosen;
+
+    cards[0].durability.causes = [LossCause::HostLoss].into();
+    assert!(is_first_chosen(&cards));
+    for cause in [LossCause::Race, LossCause::ClockSkew] {
+        cards[0].durability.causes = [cause].into();
+        assert!(!is_first_chosen(&cards), "{cause:?}");
+    }
 }
