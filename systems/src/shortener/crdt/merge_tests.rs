@@ -6,7 +6,7 @@ use proptest::prelude::*;
 use super::activity::PeerVersion;
 use super::clock::Timestamp;
 use super::link::{Link, Rank};
-use super::replica::Replica;
+use super::replica::{MAX_SORTED_CHANGES, Replica};
 use super::version::{Actor, Dot, VersionVector};
 
 /// An operation on one replica of a link.
@@ -161,6 +161,30 @@ fn pull(destination: &mut Replica, source: &Replica) {
             destination.mark_seen(&chunk.seen);
             return;
         }
+    }
+}
+
+#[test]
+fn a_pull_fetches_exactly_the_missing_links_of_a_small_or_a_large_backlog() {
+    let change_count = 2 * MAX_SORTED_CHANGES as u64;
+    let dot = |time| Dot { at: Timestamp(time), by: actor(0) };
+    let mut source = Replica::default();
+    for time in 1..=change_count {
+        let mut link = Link::default();
+        link.replace_targets(dot(time), "https://one");
+        source.apply_local_change(&time.to_string(), link, dot(time));
+    }
+
+    for last_seen in [1, change_count / 2 - 1, change_count / 2] {
+        let mut seen = VersionVector::default();
+        seen.observe(dot(last_seen));
+        let mut destination = Replica::default();
+        destination.mark_seen(&seen);
+        pull(&mut destination, &source);
+
+        let mut fetched: Vec<u64> = destination.links().keys().map(|code| code.parse().unwrap()).collect();
+        fetched.sort_unstable();
+        assert!(fetched.into_iter().eq(last_seen + 1..=change_count), "{last_seen}");
     }
 }
 

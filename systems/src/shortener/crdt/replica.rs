@@ -19,6 +19,9 @@ use super::version::{Actor, Dot, VersionVector};
 /// The maximum size of the links in one message, in bytes. A single link can exceed this limit.
 const MAX_CHUNK_BYTES: usize = 16 << 10;
 
+/// The most missing changes that a chunk sorts. Sorting a larger backlog again for each chunk would take quadratic time.
+pub(super) const MAX_SORTED_CHANGES: usize = 2048;
+
 /// A map from codes to links.
 type LinksByCode = BTreeMap<SmolStr, Arc<Link>>;
 
@@ -114,14 +117,13 @@ impl Replica {
     /// Returns the links with changes that `peer_version` does not cover. The chunk starts after the code `after_code`
     /// and holds as many links as fit in one message.
     pub(super) fn chunk_newer_than(&self, peer_version: &mut PeerVersion, after_code: Option<&str>) -> Chunk {
-        let mut codes = BTreeSet::new();
-        for (actor, covered_until) in self.activity.ahead_of(peer_version) {
-            if let Some(changes) = self.latest_changes.get(actor) {
-                let unseen_changes = changes.range((Bound::Excluded(covered_until), Bound::Unbounded));
-                codes.extend(unseen_changes.map(|(_, code)| code.as_str()).filter(|code| Some(*code) > after_code));
-            }
-        }
-        let mut chunk = Chunk { seen: self.version_newer_than(peer_version), ..Chunk::default() };
+        let seen = self.version_newer_than(peer_version);
+        let codes: Box<dyn Iterator<Item = &str>> = match self.sort_missing_codes(peer_version, after_code) {
+            Some(codes) => Box::new(codes.into_iter()),
+            None => Box::new(self.scan_missing_codes(&peer_version.vector, after_code)),
+        };
+
+        let mut chunk = Chunk { seen, ..Chunk::default() };
         let mut size_bytes = 0;
         for code in codes {
             let link = self.links[code].clone();
@@ -133,5 +135,33 @@ impl Replica {
             chunk.links.push((code.to_owned(), link));
         }
         chunk
+    }
+
+    /// Finds the links that a peer is missing in the index. Returns `None` if the peer is too far behind.
+    fn sort_missing_codes(&self, peer_version: &mut PeerVersion, after_code: Option<&str>) -> Option<BTreeSet<&str>> {
+        let mut codes = Vec::new();
+        for (actor, covered_until) in self.activity.ahead_of(peer_version) {
+            let Some(changes) = self.latest_changes.get(actor) else { continue };
+            for (_, code) in changes.range((Bound::Excluded(covered_until), Bound::Unbounded)) {
+                if codes.len() == MAX_SORTED_CHANGES {
+                    return None;
+                }
+                codes.push(code.as_str());
+            }
+        }
+        Some(codes.into_iter().filter(|code| Some(*code) > after_code).collect())
+    }
+
+    /// Finds the same links by visiting all links in order, which can stop as soon as a chunk is full.
+    fn scan_missing_codes(&self, seen: &VersionVector, after_code: Option<&str>) -> impl Iterator<Item = &str> {
+        let is_missing = move |code: &SmolStr, link: &Link| {
+            let mut unseen = link.version_vector().iter().filter(|(actor, at)| *at > seen.latest_timestamp(actor));
+            // A node that has lost its disk can reuse a timestamp, and the index then has only one of the links.
+            unseen.any(|(actor, at)| self.latest_changes.get(actor).and_then(|changes| changes.get(&at)) == Some(code))
+        };
+
+        let start = after_code.map_or(Bound::Unbounded, Bound::Excluded);
+        let links = self.links.range::<str, _>((start, Bound::Unbounded));
+        links.filter(move |(code, link)| is_missing(code, link)).map(|(code, _)| code.as_str())
     }
 }
