@@ -71,6 +71,7 @@ impl Design {
         let entry = parameters::Design {
             system: design.system.name,
             parameters: &design.parameters,
+            weaknesses: &[],
             presets: &[],
             described_defaults: |_| Parameters::DEFAULTS,
             has_initial_leader: design.has_initial_leader,

@@ -61,6 +61,8 @@ pub mod registry;
 pub mod regressions;
 pub mod rerun_command;
 pub mod selection;
+#[doc(hidden)]
+pub mod settings;
 pub mod shrink;
 pub mod simulate;
 pub mod system_name;

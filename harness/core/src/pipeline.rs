@@ -3,7 +3,7 @@
 use std::io;
 use std::path::Path;
 
-use crate::capsule::{self, Capsule, OutputFiles, Reports};
+use crate::capsule::{self, Capsule, OutputFiles};
 use crate::config::ProgramCluster;
 use crate::judge::assessment::{Anomaly, Assessment};
 use crate::judge::signature::Signature;
@@ -99,7 +99,7 @@ impl Trial {
     pub fn files_with_reports(
         &self,
         assessment: &Assessment,
-        reports: Reports,
+        reports: OutputFiles,
         redis_version: Option<&str>,
     ) -> io::Result<OutputFiles> {
         let Trial { case, recording, results } = self;
@@ -128,7 +128,7 @@ struct ResultsFile<'a> {
 }
 
 /// The function that renders the HTML and Markdown reports of a run. `netsplit-report` registers it at link time.
-pub struct ReportRenderer(pub fn(&ReportRequest<'_>) -> Reports);
+pub struct ReportRenderer(pub fn(&ReportRequest<'_>) -> OutputFiles);
 
 /// The input of a [`ReportRenderer`].
 #[derive(Clone, Copy)]
@@ -154,7 +154,7 @@ impl<'a> ReportRequest<'a> {
     }
 
     /// Renders the reports. Returns an error if `netsplit-report` is not linked.
-    pub fn render(&self) -> io::Result<Reports> {
+    pub fn render(&self) -> io::Result<OutputFiles> {
         let renderer = inventory::iter::<ReportRenderer>.into_iter().next();
         let ReportRenderer(render) = renderer.ok_or_else(|| io::Error::other("`netsplit-report` is not linked"))?;
         Ok(render(self))

@@ -27,12 +27,12 @@ mod tests;
 
 use std::path::Path;
 
-use netsplit_core::capsule::Reports;
+use netsplit_core::capsule::OutputFiles;
 pub use netsplit_core::pipeline::Frequency;
 use netsplit_core::pipeline::{ReportRenderer, ReportRequest};
 #[cfg(test)]
 use netsplit_core::{capsule, pipeline};
-use netsplit_core::{config, deployment, judge, plan, recording, registry, rerun_command, simulate, untrusted};
+use netsplit_core::{config, deployment, judge, plan, recording, registry, rerun_command, untrusted};
 #[cfg(test)]
 use netsplit_host as _;
 
@@ -134,7 +134,7 @@ impl Report<'_> {
 inventory::submit! { ReportRenderer(render) }
 
 /// Renders the reports that `Trial::files` stores with a run.
-fn render(request: &ReportRequest<'_>) -> Reports {
+fn render(request: &ReportRequest<'_>) -> OutputFiles {
     let capsule = request.directory.join("capsule.json");
     let run = SavedRun::new(request.trial, &Launcher::for_system(request.trial.case.system.name), &capsule);
 
@@ -143,5 +143,5 @@ fn render(request: &ReportRequest<'_>) -> Reports {
     context.directory = Some(request.directory);
     context.frequency = request.frequency;
     context.frequency_command = request.frequency_command;
-    Reports { html: page::html(&context), markdown: markdown::render(&context) }
+    [vec![("report.html", page::html(&context).into_bytes())], markdown::files(&context)].concat()
 }

@@ -118,7 +118,7 @@ fn load_run_dir(
         Ok(_) => "the replay differs from the recorded run".to_owned(),
         Err(error) => error.message,
     };
-    warn(&format!("warning: this report lacks the messages and logs that report.md has: {reason}"));
+    warn(&format!("warning: this report lacks the messages and logs that report.html has: {reason}"));
     Ok((recording, results))
 }
 

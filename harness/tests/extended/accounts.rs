@@ -34,7 +34,8 @@ fn check_first_failure(case_for: impl Fn(u64) -> Case) -> Result<(Vec<&'static s
         &trials.find(|trial| trial.results.overall == Overall::Invalid).ok_or("no seed fails")?;
     let context = ReportContext::new(&Report { case, recording, results, replay: "", frequency: None });
     let account = context.account().ok_or_else(|| format!("{} has no account", context.run_label()))?;
-    assert!(account.figure(&context).0.contains("<rect"));
+    let figure = Report { case, recording, results, replay: "", frequency: None }.cause_figure();
+    assert!(figure.is_some_and(|figure| figure.0.contains("<rect")));
     let kinds = account_oracle::check(&context, &account)?.into_iter().collect();
     Ok((kinds, account_experiment::check(&context, &account)?))
 }
@@ -67,6 +68,6 @@ fn a_users_system_gets_an_account_if_it_reports_its_values() {
         ..Config::default()
     };
     let (kinds, verdicts) = check_first_failure(|seed| Case::generate(seed, &config, &registry).unwrap()).unwrap();
-    assert!(kinds.contains(&"acknowledged") && kinds.contains(&"consulted"), "{kinds:?}");
+    assert!(kinds.contains(&"responded"), "{kinds:?}");
     assert!(!verdicts.is_empty() && !verdicts.contains(&Verdict::Substituted), "{verdicts:?}");
 }

@@ -53,7 +53,7 @@ fn run_and_read_report(dir: &TempDir, config_name: &str, expected_exit_code: i32
         expected_exit_code,
         netsplit().args(flags.split(' ')).arg(format!("{EXAMPLES_DIR}/schedules/schism.toml")).current_dir(dir),
     );
-    std::fs::read_to_string(dir.path().join("runs/latest/report.md")).expect("a run has a report")
+    std::fs::read_to_string(dir.path().join("runs/latest/report.html")).expect("a run has a report")
 }
 
 #[test]

@@ -291,9 +291,9 @@ fn each_report_describes_its_own_anomaly_and_a_cause_that_fits_it() {
         report.replace("\n  ", " ").lines().find(|line| line.starts_with(start)).unwrap().to_owned()
     };
     for (name, start, expected) in [
-        ("crdt-lost", "- **Cause**", "had a lower version (timestamp"),
+        ("crdt-lost", "- **Cause**", "but kept"),
         ("tables-lost", "- **Cause**", "replaced its tables with those of"),
-        ("tables-double-claim", "- **Cause**", "which held no value"),
+        ("tables-double-claim", "- **Cause**", "found no value"),
         ("raft-no-fsync-committed-entry-removed", "# ", "removed a committed entry"),
         ("raft-no-fsync-two-entries-at-one-index", "# ", "two different entries"),
     ] {

@@ -44,7 +44,7 @@ fn lost_broadcast_replays_and_shrinks_to_one_partition_broadcast_and_read() {
         "{shrink_output}"
     );
     let report =
-        Path::new(shrink_output["folder"].as_str().expect("the output names the run directory")).join("report.md");
+        Path::new(shrink_output["folder"].as_str().expect("the output names the run directory")).join("report.html");
     let report = fs::read_to_string(dir.path().join(report)).expect("the run has a report");
     assert!(report.contains("netsplit maelstrom test -w broadcast --bin"), "{report}");
 }
@@ -85,6 +85,6 @@ fn no_shrink_keeps_only_the_original_run_and_duration_sets_the_time_limit() {
     let runs_dir = directory.path().join("results/runs");
     let names: Vec<_> = fs::read_dir(&runs_dir).unwrap().map(|entry| entry.unwrap().file_name()).collect();
     assert!(names.iter().all(|name| !name.to_string_lossy().ends_with("-shrunk")), "{names:?}");
-    let report = fs::read_to_string(runs_dir.join("latest/report.md")).unwrap();
+    let report = fs::read_to_string(runs_dir.join("latest/report.html")).unwrap();
     assert!(report.contains("--time-limit 2 "), "{report}");
 }

@@ -103,7 +103,8 @@ fn report_tries_the_fixed_variant_of_a_built_in_server() {
     let report = std::fs::read_to_string(out_dir.path().join("latest/report.md")).unwrap();
     assert!(
         result.code == 1
-            && report.contains("The variant redis-server has this fix and passes with the same operations and faults"),
+            && report
+                .contains("On `redis-server`, which has this fix, the same operations and faults cause no violation"),
         "{report}"
     );
 }

@@ -22,7 +22,7 @@ fn stored_report(exit_code: i32, arguments: &[&str], report_dir: &str) -> String
 fn a_preset_and_its_parameters_have_the_same_known_cost_and_code() {
     for system in ["redis-everysec", "redis:fsync=everysec", "redis:nodes=3:fsync=everysec"] {
         let output = failure_output(&format!("{system} --nemesis power-loss"));
-        assert!(output.contains("This is a known cost") && !output.contains("does not claim"), "{output}");
+        assert!(output.contains("With `fsync=everysec`") && !output.contains("does not claim"), "{output}");
         assert!(output.contains(" Code systems/"), "{output}");
     }
 }
@@ -31,7 +31,7 @@ fn a_preset_and_its_parameters_have_the_same_known_cost_and_code() {
 fn a_lost_disk_is_not_a_known_cost_of_a_parameter() {
     let output = failure_output("redis:fsync=everysec --nemesis amnesia");
     assert!(output.contains("which the design does not guarantee under amnesia faults"), "{output}");
-    assert!(!output.contains("known cost") && !output.contains(" Code "), "{output}");
+    assert!(!output.contains("With `fsync") && !output.contains(" Code "), "{output}");
 }
 
 #[test]
@@ -41,7 +41,7 @@ fn a_replica_receives_a_write_before_it_replaces_it_at_the_same_instant() {
     let report = stored_report(1, &arguments.split(' ').collect::<Vec<_>>(), "results/runs/latest");
     let (_, summary) = report.split_once("**Cause**").expect(&report);
     let (cause, _) = summary.split_once("\n- ").expect(summary);
-    assert!(cause.find("n2 received").expect(cause) < cause.find("n2 replaced").expect(cause), "{cause}");
+    assert!(cause.find("for &#35;170").expect(cause) < cause.find("for &#35;171").expect(cause), "{cause}");
 }
 
 #[test]

@@ -21,9 +21,7 @@ fn run_directory_and_standalone_capsule_give_the_same_explanation() {
     let out_dir = tempfile::tempdir().unwrap();
     let run_dir = create_failing_run(out_dir.path());
     let run_dir_explanation = run_explain(&["--width", "90"], &run_dir);
-    for expected_text in
-        ["invalid", "Explanation", "no valid order exists", "The variant redis has this fix", "netsplit replay"]
-    {
+    for expected_text in ["invalid", "Explanation", "no valid order exists", "to find the cause", "netsplit replay"] {
         assert!(run_dir_explanation.contains(expected_text), "`{expected_text}` is missing in:\n{run_dir_explanation}");
     }
     let standalone_capsule = out_dir.path().join("capsule.json");

@@ -65,7 +65,7 @@ fn run_check_compare_the_report_and_the_csv_agree_about_one_recording() {
         }
         assert_eq!(run_in(dir, "check copy.jsonl --model durable").code == 1, count > 0, "{scenario}");
 
-        let report = fs::read_to_string(dir.join("latest/report.md")).unwrap();
+        let report = fs::read_to_string(dir.join("latest/report.html")).unwrap();
         assert!(report.to_lowercase().contains(&text), "{scenario}: {report}");
         let results: Value = serde_json::from_slice(&fs::read(dir.join("latest/results.json")).unwrap()).unwrap();
         assert_eq!(results["lost_writes"].as_array().map_or(0, Vec::len), count, "{scenario}");

@@ -130,12 +130,12 @@ fn a_partial_matrix_keeps_the_results_of_other_systems() {
     let flags = "--nemeses none --nodes 2 --seeds 2..3 --quick -o o";
     run_in(&dir, 0, &format!("matrix redis-stale-cache {flags}"));
     let table = read(&dir, "o/matrix.csv");
-    let report = read(&dir, "o/gallery/redis-stale-cache-stale-read/report.md");
+    let report = read(&dir, "o/gallery/redis-stale-cache-stale-read/report.html");
     assert!(report.contains("--seeds 2..3"), "{report}");
 
     run_in(&dir, 0, &format!("matrix ping-pong {flags}"));
     assert_eq!(read(&dir, "o/earlier/matrix-1/matrix.csv"), table);
-    assert_eq!(read(&dir, "o/gallery/redis-stale-cache-stale-read/report.md"), report);
+    assert_eq!(read(&dir, "o/gallery/redis-stale-cache-stale-read/report.html"), report);
     run_in(&dir, 0, "matrix --check -o o");
 }
 

@@ -43,7 +43,7 @@ fn a_failure_under_a_model_shrinks_and_replays() {
     let replay = json_in(dir.path(), 1, "replay crdt-retarget-none-0-shrunk");
     assert_eq!((&replay["same"], &replay["guarantees"]), (&json!(true), &json!(["linearizability"])));
 
-    let report = fs::read_to_string(dir.path().join("crdt-retarget-none-0-shrunk/report.md")).unwrap();
+    let report = fs::read_to_string(dir.path().join("crdt-retarget-none-0-shrunk/report.html")).unwrap();
     assert!(report.contains("run crdt --model linearizable --workload retarget"), "{report}");
 }
 

@@ -278,6 +278,7 @@ impl<M: Machines> Injector<M> {
             for (from, to) in [(&host_a, &host_b), (&host_b, &host_a)] {
                 let (delivery_state, delay) = self.state.packet_delivery(from, to);
                 self.machines.link_conditions().set_link_state(from, to, delivery_state, delay);
+                self.machines.link_conditions().record_passage(from, to, delivery_state, sim.elapsed());
                 if active_fault.fault.affects_messages() {
                     let conditions = self.state.conditions(from, to);
                     self.machines.link_conditions().set(from, to, conditions);

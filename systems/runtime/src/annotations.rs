@@ -105,15 +105,8 @@ pub enum ProtocolStep {
         /// The step.
         step: TransactionStep,
     },
-    /// Recovery stopped at an unreadable record and ignored the rest of the log.
-    IgnoredLogTail {
-        /// The size of the ignored part, including the unreadable record.
-        bytes: usize,
-    },
     /// The node replied in place of the given replica, which had failed or had not responded.
     StoodIn(Arc<str>),
-    /// The node discarded the writes that it held for the given replica, although their delivery was not confirmed.
-    DroppedHints(Arc<str>),
 }
 
 /// A step of a transaction in an atomic commit protocol.

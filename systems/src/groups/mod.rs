@@ -25,6 +25,8 @@ use std::sync::Arc;
 
 use futures::future::try_join;
 
+use netsplit_runtime::annotations::storage::Place;
+
 use crate::membership::roster::{DeadNodePolicy, Roster, RosterRequest, RosterResponse};
 use crate::net::http;
 use crate::net::peers;
@@ -63,11 +65,7 @@ pub const GROUPS_NO_MONITOR: System = System {
                     that node restarts.",
         failures: &[FailureMode {
             anomalies: &["dead-member", "divergence"],
-            steps: &[
-                "A member joins on one node, and all other nodes learn about the member.",
-                "[if crash] The node crashes, which also terminates the member.",
-                "The node restarts without the member, but the other nodes still list it.",
-            ],
+            steps: &[],
             remedy: "Remove a node's members when that node stops responding or restarts.",
             variant: Some("groups"),
             cost: "Heartbeats between all pairs of nodes. Members of a partitioned node are hidden even though they \
@@ -154,7 +152,7 @@ impl GroupService for Groups {
 
 fn start(node: Node, dead_node_policy: DeadNodePolicy) -> NodeFuture {
     Box::pin(async move {
-        let state_log = StateLog::new(&node.id, &node.board);
+        let state_log = StateLog::new(&node.id, &node.board).in_place(Place::Memory);
         let groups = Groups { roster: Roster::start(&node, dead_node_policy).await?, state_log };
         let peer_service = groups.clone();
         let handler = move |from: Arc<str>, message: RosterRequest<LocalMembers>| {

@@ -19,12 +19,7 @@ const FENCING_COST: &str = "The storage must persist the highest token it has se
 /// completes.
 const LATE_WRITE_FAILURE: FailureMode = FailureMode {
     anomalies: SPLIT_BRAIN_ANOMALIES,
-    steps: &[
-        "[if pause] The leader is paused for longer than its lease. [else if delay] The leader's write waits in the \
-         network until the lease expires.",
-        "Another node acquires the lease and runs the job.",
-        "The old leader does not know that its lease has expired. Its write overwrites the new leader's work.",
-    ],
+    steps: &[],
     remedy: FENCING_FIX,
     variant: Some("leader"),
     cost: FENCING_COST,
@@ -66,13 +61,7 @@ pub const LEADER_WALL_CLOCK: System = System {
         failures: &[
             FailureMode {
                 anomalies: SPLIT_BRAIN_ANOMALIES,
-                steps: &[
-                    "The leader holds a lease from a majority.",
-                    "[if skew] The clocks of other nodes jump forward. These nodes consider the lease expired and \
-                     grant a new lease to another node.",
-                    "[if skew] By its own clock, the old leader still holds the lease. Both leaders run the job and \
-                     issue the same numbers.",
-                ],
+                steps: &[],
                 remedy: "Time leases with a monotonic clock. Only fencing tokens also protect against a pause.",
                 variant: Some("leader-no-fence"),
                 cost: "None. A lease needs only elapsed time.",
@@ -106,12 +95,7 @@ pub const LEADER_DOUBLE_VOTE: System = System {
                     voters have seen. A voter does not restore its votes when it restarts.",
         failures: &[FailureMode {
             anomalies: SPLIT_BRAIN_ANOMALIES,
-            steps: &[
-                "A majority grants a token to one node, which becomes leader and runs the job.",
-                "[if crash] Enough voters are restarted that a majority no longer remembers the vote.",
-                "Another node requests the same token or a lower one, and these voters grant it.",
-                "Fencing can no longer tell the new leader from the old leader.",
-            ],
+            steps: &[],
             remedy: "Write each vote to disk before granting it, and restore the vote after a restart.",
             variant: Some("leader"),
             cost: "One fsync per vote.",

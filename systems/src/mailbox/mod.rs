@@ -57,11 +57,7 @@ pub const MAILBOX: System = System {
                     connection.",
         failures: &[FailureMode {
             anomalies: &["reordered"],
-            steps: &[
-                "A node sends two messages in a row.",
-                "[if reordering] The second message overtakes the first in the network.",
-                "The receiver delivers the messages in the order of arrival.",
-            ],
+            steps: &[],
             remedy: "Add sequence numbers, and make the receiver deliver messages in sequence.",
             variant: None,
             cost: "A lost message must be retransmitted, and it blocks all later messages until it arrives.",
@@ -80,11 +76,7 @@ pub const MAILBOX_RESEND: System = System {
         mechanism: "A node sends each message independently and retries until the receiver acknowledges it.",
         failures: &[FailureMode {
             anomalies: &["reordered"],
-            steps: &[
-                "A node sends a message, which does not reach the receiver.",
-                "The node sends a second message, which arrives.",
-                "The node retries the first message, which now arrives after the second.",
-            ],
+            steps: &[],
             remedy: "Send each message only once, and discard late messages from an old connection.",
             variant: Some("mailbox"),
             cost: "Messages sent while a link is down are lost. To guarantee both order and delivery, each message \

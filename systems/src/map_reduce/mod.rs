@@ -76,12 +76,7 @@ pub const MAP_REDUCE_NO_IDS: System = System {
                     and finishes when it has received as many deliveries as there are chunks.",
         failures: &[FailureMode {
             anomalies: &["double-counted", "under-counted"],
-            steps: &[
-                "A worker delivers the counts for a chunk, and the reducer adds them to its totals.",
-                "The acknowledgment is lost or late, or another worker is assigned the same chunk. The counts are \
-                 delivered again.",
-                "The reducer cannot recognize the duplicate and adds the counts a second time.",
-            ],
+            steps: &[],
             remedy: "Send the chunk ID with the counts, and keep one result per chunk.",
             variant: Some("map-reduce"),
             cost: "Each reducer must remember which chunks it has received.",

@@ -50,7 +50,7 @@ impl Reducer {
         deliveries.insert(key, (chunk_index, counts));
 
         let chunks: Vec<String> = deliveries.values().map(|(chunk, _)| chunk.to_string()).collect();
-        self.state_log.record_value(job, Some(format!("chunks {}", chunks.join(" + "))));
+        self.state_log.record_value(job, Some(format!("chunks {}", chunks.join("+"))));
     }
 
     /// Returns the keys of the deliveries received for `job`, and the sum of their counts.

@@ -21,11 +21,7 @@ pub const PING_PONG: System = System {
                     grow-only counter. Counts are exchanged again whenever a node starts or reconnects.",
         failures: &[FailureMode {
             anomalies: &["below-lower-bound", "went-back"],
-            steps: &[
-                "[if allowed] A node serves a read from its own counts, so that it never waits for a peer.",
-                "[if crash] After a restart, it does so before it has fetched the counts of its peers again. [else] \
-                 It acknowledges a ping before its peers have the new count.",
-            ],
+            steps: &[],
             remedy: "Fetch the producer's count during every read.",
             variant: None,
             cost: "A round trip per read, and no response while the producer is unreachable.",
@@ -53,11 +49,7 @@ pub const PING_PONG_VOLATILE: System = System {
                     highest count from each producer.",
         failures: &[FailureMode {
             anomalies: &["below-lower-bound", "went-back"],
-            steps: &[
-                "A producer sends some pings, and the consumers record its count.",
-                "[if crash] The producer crashes and starts counting from zero again.",
-                "The consumers keep the old, higher count, so the new pings are not counted.",
-            ],
+            steps: &[],
             remedy: "Store the producer's count on disk.",
             variant: Some("ping-pong"),
             cost: "One fsync per ping.",

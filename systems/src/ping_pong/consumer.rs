@@ -3,6 +3,8 @@
 use std::collections::BTreeMap;
 use std::sync::{Arc, Mutex, MutexGuard};
 
+use netsplit_runtime::annotations::storage::Place;
+
 use crate::node::disk::{Disk, DiskError};
 use crate::node::journal::{Journal, JournalError};
 use crate::node::monitor::states::StateLog;
@@ -44,7 +46,7 @@ impl Consumer {
     /// Reports the recovered counts and every later count to `state_log`.
     pub(super) fn reporting_to(self, state_log: StateLog) -> Consumer {
         for (producer, count) in &self.lock_state().visible_counts {
-            state_log.record_value(producer, Some(count.to_string()));
+            state_log.in_place(Place::Recovered).record_value(producer, Some(count.to_string()));
         }
         Consumer { state_log, ..self }
     }
@@ -52,12 +54,23 @@ impl Consumer {
     /// Records a producer's count, syncing it to the journal (if any) before making it visible. Counts only grow, so a
     /// lower count is stale and is ignored.
     pub(super) async fn record_count(&self, producer: &Arc<str>, count: u64) -> Result<(), DiskError> {
+        self.record_count_in(Place::Memory, producer, count).await
+    }
+
+    /// Like [`Consumer::record_count`], for a count that this node already has in `place`.
+    pub(super) async fn record_count_in(
+        &self,
+        mut place: Place,
+        producer: &Arc<str>,
+        count: u64,
+    ) -> Result<(), DiskError> {
         self.append_count(producer, count)?;
         if let Some(journal) = &self.journal {
+            place = journal.last_write();
             journal.sync().await?;
         }
         if raise_count(&mut self.lock_state().visible_counts, producer, count) {
-            self.state_log.record_value(producer, Some(count.to_string()));
+            self.state_log.in_place(place).record_value(producer, Some(count.to_string()));
         }
         Ok(())
     }
@@ -76,6 +89,7 @@ impl Consumer {
 
     /// Returns the count for `producer`, or zero if no count has been received.
     pub(super) fn count(&self, producer: &str) -> u64 {
+        self.state_log.report_read(producer);
         self.lock_state().visible_counts.get(producer).copied().unwrap_or_default()
     }
 

@@ -69,7 +69,7 @@ impl PingPongNode {
     async fn record_ping(&self) -> Result<u64, DiskError> {
         let count = self.producer.ping().await?;
         tracing::debug!("has counted ping {count}");
-        self.consumer.record_count(&self.node_id, count).await?;
+        self.consumer.record_count_in(self.producer.place(), &self.node_id, count).await?;
         Ok(count)
     }
 

@@ -3,6 +3,8 @@
 use std::collections::BTreeSet;
 use std::sync::{Arc, Mutex, MutexGuard};
 
+use netsplit_runtime::annotations::storage::Place;
+
 use crate::node::disk::{Disk, DiskError};
 use crate::node::journal::{Journal, JournalError};
 
@@ -20,6 +22,8 @@ struct State {
     appended_count: u64,
     /// The count that may be sent to other nodes.
     published_count: u64,
+    /// Where the published count is, for reports.
+    place: Place,
     /// The peers to which the count is currently being sent.
     sending_to: BTreeSet<Arc<str>>,
 }
@@ -30,7 +34,8 @@ impl Producer {
         let (journal, counts) = Journal::open(disk, "producer")?;
         let count = counts.last().copied().unwrap_or_default();
         journal.rewrite([&count])?;
-        let state = State { appended_count: count, published_count: count, ..State::default() };
+        let state =
+            State { appended_count: count, published_count: count, place: Place::Recovered, ..State::default() };
         // Deliberate bug in `ping-pong-volatile`.
         Ok(Producer { state: Arc::new(Mutex::new(state)), journal: is_durable.then_some(journal) })
     }
@@ -39,15 +44,21 @@ impl Producer {
         self.lock_state().published_count
     }
 
+    pub(super) fn place(&self) -> Place {
+        self.lock_state().place
+    }
+
     /// Counts a ping and returns the new count. The count is synced before it is published, so a published count is
     /// never reused for another ping.
     pub(super) async fn ping(&self) -> Result<u64, DiskError> {
         let new_count = self.append_ping()?;
+        let place = self.journal.as_ref().map_or(Place::Memory, Journal::last_write);
         if let Some(journal) = &self.journal {
             journal.sync().await?;
         }
         let mut state = self.lock_state();
         state.published_count = state.published_count.max(new_count);
+        state.place = place;
         Ok(new_count)
     }
 

@@ -36,7 +36,7 @@ pub(super) fn start(mut node: Node, durability: Durability) -> NodeFuture {
 
         node.board.check_recovered(&node.id, PING_COUNT_LABEL, |_| Some((pinger.producer.count(), 0)));
         // A starting consumer needs the count of every producer, including the local producer.
-        pinger.consumer.record_count(&pinger.node_id, pinger.producer.count()).await?;
+        pinger.consumer.record_count_in(pinger.producer.place(), &pinger.node_id, pinger.producer.count()).await?;
 
         let to_heartbeat = |reply| if let Reply::Beat(heartbeat) = reply { Some(heartbeat) } else { None };
         spawn(pinger.members.clone().run_heartbeats_over(pinger.peers.clone(), Request::Beat, to_heartbeat));

@@ -20,12 +20,7 @@ pub const RAFT_STALE_READ: System = System {
                     the leader.",
         failures: &[FailureMode {
             anomalies: STALE_READ_ANOMALIES,
-            steps: &[
-                "The leader commits a command, applies it and acknowledges it.",
-                "[if partition] Another node has not yet learned of the commit, or is partitioned from the leader. \
-                 [else] Another node has not yet learned of the commit.",
-                "That node serves a read from the state before the command.",
-            ],
+            steps: &[],
             remedy: "Serve a read only after a majority has confirmed the leader and the commit index has been \
                      applied (the read index protocol).",
             variant: Some("raft"),
@@ -56,12 +51,7 @@ pub const RAFT_NO_FSYNC: System = System {
                     disk.",
         failures: &[FailureMode {
             anomalies: LOST_WRITE_ANOMALIES,
-            steps: &[
-                "A majority acknowledges an entry that is only in memory. The leader commits the entry and responds \
-                 to the client.",
-                "[if power-loss] Some of these nodes lose power and forget their unsynced entries and votes.",
-                "A majority elects a new leader that does not have the entry.",
-            ],
+            steps: &[],
             remedy: "Sync the log to disk before sending any message that depends on it.",
             variant: Some("raft"),
             cost: "One fsync before every vote and every acknowledgment.",
@@ -94,12 +84,7 @@ pub const RAFT_REPLY_BEFORE_COMMIT: System = System {
         mechanism: "This variant is Raft, except that the leader responds as soon as the command is in its own log.",
         failures: &[FailureMode {
             anomalies: LOST_WRITE_ANOMALIES,
-            steps: &[
-                "The leader appends a command to its log and acknowledges it.",
-                "The leader is deposed before a majority has the entry.",
-                "The other nodes elect a leader that does not have the entry. The new leader overwrites the old \
-                 leader's log.",
-            ],
+            steps: &[],
             remedy: "Acknowledge a write only after a majority has the entry on disk.",
             variant: Some("raft"),
             cost: "One round trip to a majority before every response.",
@@ -132,13 +117,7 @@ pub const RAFT_MINORITY_COMMIT: System = System {
                     leader and one follower can commit a command.",
         failures: &[FailureMode {
             anomalies: LOST_WRITE_ANOMALIES,
-            steps: &[
-                "[if partition] The leader is partitioned from a majority of the nodes. It still commits a command \
-                 and acknowledges it.",
-                "The majority elects a leader that does not have the command.",
-                "[if partition] The new leader commits a different command at the same index. When the partition \
-                 heals, the first command is overwritten.",
-            ],
+            steps: &[],
             remedy: "Commit an entry only when a majority has it. Any two majorities overlap in at least one node.",
             variant: Some("raft"),
             cost: "Each commit waits for one more follower.",
@@ -168,12 +147,7 @@ pub const RAFT_ANY_LEADER: System = System {
                     of the candidate's log.",
         failures: &[FailureMode {
             anomalies: LOST_WRITE_ANOMALIES,
-            steps: &[
-                "[if partition] A majority commits a command, and the leader acknowledges it. One node is partitioned \
-                 and misses the command.",
-                "That node starts an election and wins votes from nodes that have the command.",
-                "The new leader overwrites their logs with its own, and the committed command is lost.",
-            ],
+            steps: &[],
             remedy: "Vote only for a candidate whose log is at least as up to date as the voter's log (Raft paper, \
                      section 5.4.1).",
             variant: Some("raft"),
@@ -204,11 +178,7 @@ pub const RAFT_REPEATS: System = System {
         mechanism: "This variant is Raft, except that the state machine does not detect duplicate commands in the log.",
         failures: &[FailureMode {
             anomalies: DUPLICATE_EXECUTION_ANOMALIES,
-            steps: &[
-                "A node forwards a command to the leader, which commits it. The response does not arrive in time.",
-                "The node retries, and the command is appended to the log a second time.",
-                "Every node applies the command twice.",
-            ],
+            steps: &[],
             remedy: "Store each result by session and command number, and return it for a duplicate (Raft \
                      dissertation, section 6.3).",
             variant: Some("raft"),

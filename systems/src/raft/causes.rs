@@ -59,7 +59,8 @@ impl BatchCauses {
         }
     }
 
-    fn for_entry(&self, parents: Parents, entry: &Entry<Proposal>) -> Parents {
+    /// Adds the operation that proposed `entry` to `parents`.
+    pub(super) fn for_entry(&self, parents: Parents, entry: &Entry<Proposal>) -> Parents {
         let proposal = entry.command.as_ref();
         parents.with_operation(proposal.and_then(|proposal| self.proposals.get(&proposal.session, proposal.number)))
     }

@@ -8,6 +8,7 @@ use std::sync::{Arc, Mutex};
 use std::time::Duration;
 
 use axum::Router;
+use netsplit_runtime::annotations::storage::Place;
 use netsplit_runtime::causes::Parents;
 use serde::{Deserialize, Serialize};
 use tokio::sync::{mpsc, oneshot};
@@ -136,8 +137,10 @@ pub(super) fn start_serving(node: Node, rules: SafetyRules, build_router: fn(Raf
         }
         node.board.check_log(&node.id, raft.term(), raft.log.last_position().index, |index| raft.log.term_at(index));
         let state_log = StateLog::new(&node.id, &node.board);
+        let causes = BatchCauses::new(node.net.item_operations());
         for (index, entry) in state_log.while_recording(raft.log.entries()) {
-            report_entry(&state_log, index, entry);
+            let parents = causes.for_entry(Parents::of_start(), entry);
+            parents.in_scope(|| report_entry(&state_log.in_place(Place::Recovered), index, entry));
         }
         let replica = Replica {
             raft: Raft { rules, ..raft },
@@ -155,7 +158,7 @@ pub(super) fn start_serving(node: Node, rules: SafetyRules, build_router: fn(Raf
             state_machine,
             pending_requests: PendingRequests::default(),
             speculative_state: None,
-            causes: BatchCauses::new(node.net.item_operations()),
+            causes,
         };
         if !rules.is_enabled(SafetyRule::SyncBeforeSend) {
             spawn(sync_periodically(journal));
@@ -195,7 +198,10 @@ async fn sync_periodically(journal: Journal<Record<Proposal>>) {
 }
 
 /// Computes the result of a read from the committed state.
-type Query = Box<dyn FnOnce(&StateMachine) -> Outcome>;
+struct Query {
+    code: String,
+    read: fn(&StateMachine, &str) -> Outcome,
+}
 
 /// The requests whose replies have not been sent yet.
 #[derive(Default)]
@@ -292,10 +298,13 @@ impl Replica {
             }
             Request::Client(ClientRequest::Done(proposal)) => self.propose(proposal, reply_sender),
             Request::Client(ClientRequest::Redirects(code)) => {
-                self.start_read(Box::new(move |state| Outcome::Redirects(state.redirects(&code))), reply_sender);
+                self.start_read(
+                    Query { code, read: |state, code| Outcome::Redirects(state.redirects(code)) },
+                    reply_sender,
+                );
             }
             Request::Client(ClientRequest::Target(code)) => {
-                self.start_read(Box::new(move |state| Outcome::Target(state.target(&code))), reply_sender);
+                self.start_read(Query { code, read: |state, code| Outcome::Target(state.target(code)) }, reply_sender);
             }
         }
     }
@@ -318,6 +327,7 @@ impl Replica {
                 self.pending_requests.commands.insert(index, reply_sender);
             }
         } else if let Some(index) = self.raft.propose(proposal.clone()) {
+            proposal.command.report_reads(&self.state_log);
             // Deliberate bug in `raft-reply-before-commit`.
             let outcome = self.speculative_state_before(index).apply(&proposal);
             self.pending_requests.replies.push((reply_sender, Reply::Outcome(outcome)));
@@ -346,7 +356,7 @@ impl Replica {
             if let Record::Entry(index, entry) = record {
                 self.causes.of_record(position, entry).in_scope(|| {
                     tracing::debug!("appends entry {index} of term {} to its log", entry.term);
-                    report_entry(&self.state_log, *index, entry);
+                    report_entry(&self.state_log.in_place(self.journal.last_write()), *index, entry);
                 });
             }
         }
@@ -401,6 +411,11 @@ impl Replica {
             parents.in_scope(|| tracing::debug!("applies entry {}, which is committed", self.applied_index));
 
             self.monitor.record_commit_in_term(&self.raft.node_id, self.applied_index, entry.term, self.raft.term());
+            if let Some(proposal) = &entry.command
+                && self.pending_requests.commands.contains_key(&self.applied_index)
+            {
+                parents.in_scope(|| proposal.command.report_reads(&self.state_log));
+            }
             let outcome = entry.command.as_ref().map(|proposal| state_machine.apply(proposal));
             if let Some(proposal) = &entry.command {
                 parents.in_scope(|| state_machine.publish(proposal.command.affected_codes(), &self.state_log));
@@ -415,7 +430,8 @@ impl Replica {
         for read_id in self.raft.take_ready_reads() {
             if let Some((query, reply_sender, parents)) = self.pending_requests.reads.remove(&read_id) {
                 parents.in_scope(|| tracing::debug!("serves the read at entry {}", self.applied_index));
-                let _send_result = reply_sender.send(Reply::Outcome(query(&state_machine)));
+                parents.in_scope(|| self.state_log.report_read(&query.code));
+                let _send_result = reply_sender.send(Reply::Outcome((query.read)(&state_machine, &query.code)));
             }
         }
     }

@@ -3,7 +3,7 @@
 use std::time::Duration;
 
 use netsplit_runtime::system::parameters::{
-    BATCHED_REPLICATION, Consequences, Design, Domain, Parameter, Parameters, REGION, Value,
+    BATCHED_REPLICATION, Consequences, Design, Domain, Parameter, Parameters, REGION, Value, Weakness,
 };
 
 use super::RAFT;
@@ -50,11 +50,7 @@ const WITH_LEASE_READS: System = System {
                     lease. While its clock shows a valid lease, the leader serves reads from its own state.",
         failures: &[FailureMode {
             anomalies: STALE_READ_ANOMALIES,
-            steps: &[
-                "[if skew] The leader loses contact with the majority, and its clock falls behind.",
-                "[if failover] The majority elects a new leader, which commits a write.",
-                "The old leader's clock still shows a valid lease, so the old leader serves the previous value.",
-            ],
+            steps: &[],
             remedy: "Confirm the leadership with a majority before each read (`reads=read-index`).",
             variant: Some("raft"),
             cost: "One round trip to a majority per batch of reads.",
@@ -63,9 +59,29 @@ const WITH_LEASE_READS: System = System {
     ..RAFT
 };
 
+const WEAKNESSES: &[Weakness] = &[
+    Weakness {
+        parameter: READS.name,
+        value: Some(Value::Word("local")),
+        effect: "every node serves reads from its own state without asking the leader",
+        safer_values: &[Value::Word("read-index")],
+        hazard: None,
+        example: Some("raft-stale-read"),
+    },
+    Weakness {
+        parameter: READS.name,
+        value: Some(Value::Word("lease")),
+        effect: "a leader serves reads without asking a majority while its clock shows a valid lease",
+        safer_values: &[Value::Word("read-index")],
+        hazard: None,
+        example: None,
+    },
+];
+
 pub(crate) const DESIGN: Design = Design {
     system: RAFT.name,
     parameters: &[ELECTION_TIMEOUT, READS, REGION],
+    weaknesses: WEAKNESSES,
     presets: &[],
     described_defaults: |_| Parameters(&[(ELECTION_TIMEOUT.name, Value::Duration(ElectionTimeout::DEFAULT.base))]),
     has_initial_leader: false,

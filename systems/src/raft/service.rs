@@ -1,7 +1,7 @@
 //! Lets any node serve any request by forwarding it to the leader and retrying until a timeout. Retries are safe
 //! because the state machine deduplicates commands (`super::state_machine`).
 
-use std::sync::{Arc, Mutex};
+use std::sync::{Arc, Mutex, MutexGuard};
 use std::time::Duration;
 
 use netsplit_runtime::causes::ItemOperations;
@@ -12,6 +12,7 @@ use super::parameters::ReadKind;
 use crate::net::call::CallError;
 use crate::net::call::Unavailable;
 use crate::net::peers::Peers;
+use crate::node::monitor::states::StateLog;
 use crate::node::watched::{Subscriber, WatchedValue};
 use crate::node::{Node, spawn};
 use crate::shortener::commands::{CommandExecutor, unexpected_outcome};
@@ -38,6 +39,7 @@ pub(super) struct Service {
     current_leader: WatchedValue<Option<Arc<str>>>,
     sequence_numbers: SequenceNumbers,
     proposals: ItemOperations,
+    state_log: StateLog,
 }
 
 impl Service {
@@ -56,6 +58,7 @@ impl Service {
             current_leader,
             sequence_numbers: SequenceNumbers::default(),
             proposals: node.net.item_operations(),
+            state_log: StateLog::new(&node.id, &node.board),
         }
     }
 
@@ -137,6 +140,12 @@ pub(crate) struct RaftLinks {
 }
 
 impl RaftLinks {
+    /// Returns this node's own state, for a read of the link `code`.
+    fn read_locally(&self, code: &str) -> MutexGuard<'_, StateMachine> {
+        self.service.state_log.report_read(code);
+        self.local_state.lock().expect("the mutex is not poisoned")
+    }
+
     /// Returns this node's ID and incarnation number.
     pub(crate) fn local_identity(&self) -> (&Arc<str>, u64) {
         (&self.service.node_id, self.service.incarnation)
@@ -159,8 +168,7 @@ impl CommandExecutor for RaftLinks {
     /// Executes a command through the log. Following a link increments a counter, so it is as linearizable as any other
     /// command, unless the node serves reads from its local state.
     async fn execute(&self, command: Command) -> Result<Outcome, Unavailable> {
-        let local_target =
-            |code| Outcome::Target(self.local_state.lock().expect("the mutex is not poisoned").target(code));
+        let local_target = |code| Outcome::Target(self.read_locally(code).target(code));
         match (self.read_kind, &command) {
             (ReadKind::ReadIndex | ReadKind::Lease, Command::Look { code }) => {
                 self.service.forward_to_leader(ClientRequest::Target(code.clone())).await
@@ -180,7 +188,7 @@ impl CommandExecutor for RaftLinks {
 
     async fn redirects(&self, code: &str) -> Result<u64, Unavailable> {
         if matches!(self.read_kind, ReadKind::Local | ReadKind::BeforeLog) {
-            return Ok(self.local_state.lock().expect("the mutex is not poisoned").redirects(code));
+            return Ok(self.read_locally(code).redirects(code));
         }
         match self.service.forward_to_leader(ClientRequest::Redirects(code.into())).await? {
             Outcome::Redirects(redirect_count) => Ok(redirect_count),

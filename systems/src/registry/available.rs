@@ -34,13 +34,7 @@ pub const REGISTRY: System = System {
                     first keeps the name. The other holder is stopped.",
         failures: &[FailureMode {
             anomalies: &["two-holders"],
-            steps: &[
-                "A process registers a name on one node.",
-                "[if partition] Another node has not yet received the registration, or is partitioned from the first \
-                 node. It registers the same name for a local process. [else] Another node has not yet received the \
-                 registration. It registers the same name for a local process.",
-                "Two processes now hold the same name at the same time.",
-            ],
+            steps: &[],
             remedy: "Register names through consensus, so that a majority agrees on each holder.",
             variant: Some("registry-raft"),
             cost: "The minority side of a partition cannot register or call names. A name stays reserved while its \
@@ -61,12 +55,7 @@ pub const REGISTRY_UNRESOLVED: System = System {
                     the registration. Nodes never check for conflicting registrations.",
         failures: &[FailureMode {
             anomalies: &["divergence"],
-            steps: &[
-                "Two nodes register the same name before either node has received the other's registration.",
-                "The nodes exchange their registrations. Each node keeps calling its local holder or the first holder \
-                 it saw.",
-                "Both processes keep the name for as long as they run.",
-            ],
+            steps: &[],
             remedy: "Check for conflicts whenever a node connects or broadcasts its names, and stop all holders but \
                      one.",
             variant: Some("registry"),

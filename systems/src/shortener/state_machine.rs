@@ -85,6 +85,18 @@ impl Command {
         steps.iter().filter_map(to_append).collect()
     }
 
+    /// Reports that a node is about to look up the links of this command.
+    pub(crate) fn report_reads(&self, state_log: &StateLog) {
+        let codes = match self {
+            Command::Look { code } => BTreeSet::from([code.as_str()]),
+            Command::Transact(micro_operations) => micro_operations.iter().flat_map(MicroOperation::codes).collect(),
+            _ => self.affected_codes(),
+        };
+        for code in codes {
+            state_log.report_read(code);
+        }
+    }
+
     /// Returns the codes of the links that this command may change.
     pub(crate) fn affected_codes(&self) -> BTreeSet<&str> {
         match self {

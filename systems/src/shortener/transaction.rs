@@ -53,7 +53,7 @@ impl Write {
 }
 
 impl MicroOperation {
-    fn codes(&self) -> Vec<&str> {
+    pub(crate) fn codes(&self) -> Vec<&str> {
         match self {
             MicroOperation::Read(code) | MicroOperation::Write(code, _) | MicroOperation::Append(code, _) => vec![code],
             MicroOperation::Swap(first_code, second_code) => vec![first_code, second_code],

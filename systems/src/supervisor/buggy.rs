@@ -33,11 +33,7 @@ pub const SUPERVISOR_NO_HANDOFF: System = System {
         mechanism: "This variant is `supervisor`, except that a child moves to its new node without its state.",
         failures: &[FailureMode {
             anomalies: &["lost", "forgotten-promise"],
-            steps: &[
-                "A child completes a job on its current node and acknowledges it.",
-                "The set of reachable nodes changes, and the ring assigns the child to another node.",
-                "The child is stopped and continues on the new node, which does not receive the job in the handoff.",
-            ],
+            steps: &[],
             remedy: "Hand off the child's state before stopping the child, and merge it into the state on the new \
                      node.",
             variant: Some("supervisor"),
@@ -68,11 +64,7 @@ pub const SUPERVISOR_REPLACES: System = System {
                     running.",
         failures: &[FailureMode {
             anomalies: &["lost", "forgotten-promise"],
-            steps: &[
-                "Two nodes cannot reach each other, so both run the same child. Both instances complete jobs.",
-                "The nodes reconnect, and one instance hands off its state.",
-                "The other instance overwrites its own state and loses the jobs that it had completed.",
-            ],
+            steps: &[],
             remedy: "Merge the two states when two instances conflict.",
             variant: Some("supervisor"),
             cost: "The state must be mergeable, such as a set or a per-node counter.",
@@ -104,12 +96,7 @@ pub const SUPERVISOR_NO_RESUME: System = System {
                     disk is never used.",
         failures: &[FailureMode {
             anomalies: &["lost", "not-running"],
-            steps: &[
-                "A child completes a job, which is stored on its node and on the next node in the ring.",
-                "Both nodes go down, and a third node starts the child from an older backup or with no state.",
-                "The two nodes come back but do not resume the child. The job remains on their disks and is never \
-                 handed off.",
-            ],
+            steps: &[],
             remedy: "Resume each child after a restart, so that it hands off its state to the instance that replaced \
                      it.",
             variant: Some("supervisor"),
@@ -140,11 +127,7 @@ pub const SUPERVISOR_BOTH_STAY: System = System {
                     already running it.",
         failures: &[FailureMode {
             anomalies: &["runs-twice", "lost", "divergence"],
-            steps: &[
-                "Two nodes lose contact for a while. Both nodes run the same child and give it jobs.",
-                "The nodes reconnect, and each node sees that the other also runs the child.",
-                "Neither node stops its instance. A client's result depends on which instance it reaches.",
-            ],
+            steps: &[],
             remedy: "Hand off the state of each duplicate to the instance that the ring selects, and then stop the \
                      duplicate.",
             variant: Some("supervisor"),
@@ -175,11 +158,7 @@ pub const SUPERVISOR_NO_FSYNC: System = System {
                     in memory.",
         failures: &[FailureMode {
             anomalies: &["lost", "forgotten-promise", "not-running"],
-            steps: &[
-                "A child starts or completes a job. The change is acknowledged before any node has synced it to disk.",
-                "[if power-loss] The nodes that store the change lose power.",
-                "These nodes restart without a record of the child or the job.",
-            ],
+            steps: &[],
             remedy: "Sync the journal on both nodes before acknowledging a new process or a job.",
             variant: Some("supervisor"),
             cost: "One fsync per job on each of the two nodes, in parallel.",

@@ -7,6 +7,7 @@
 use std::collections::{BTreeMap, BTreeSet};
 use std::sync::{Arc, Mutex, MutexGuard};
 
+use netsplit_runtime::annotations::storage::Place;
 use serde::{Deserialize, Serialize};
 
 use crate::node::disk::{Disk, DiskError};
@@ -86,7 +87,7 @@ impl ChildStore {
     /// Reports the jobs of the recovered children, and every later change, to `state_log`.
     pub(super) fn reporting_to(self, state_log: StateLog) -> ChildStore {
         for (name, child) in self.state().iter() {
-            state_log.record_value(name, Some(child.persistent_state.describe()));
+            state_log.in_place(Place::Recovered).record_value(name, Some(child.persistent_state.describe()));
             if !child.persistent_state.runs {
                 state_log.report_decision(Some(name), format!("restarted and kept \"{name}\" only as a backup"));
             }
@@ -169,7 +170,9 @@ impl ChildStore {
         let result = apply_change(&mut child);
         if child.persistent_state != old_state {
             self.journal.append(&(name.to_owned(), child.persistent_state.clone()))?;
-            self.state_log.record_value(name, Some(child.persistent_state.describe()));
+            self.state_log
+                .in_place(self.journal.last_write())
+                .record_value(name, Some(child.persistent_state.describe()));
             child.backup_node = None;
         }
         state.insert(name.to_owned(), child);

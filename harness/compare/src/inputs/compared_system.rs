@@ -4,10 +4,9 @@ use std::time::Duration;
 
 use netsplit_core::config::ProgramCluster;
 use netsplit_core::system_name::SystemName;
-use netsplit_core::variant::{Variant, parse_value};
-use netsplit_runtime::node::majority;
+use netsplit_core::variant::Variant;
 use netsplit_runtime::system::System;
-use netsplit_runtime::system::parameters::{Domain, REGIONS, Value};
+use netsplit_runtime::system::parameters::{REGIONS, Value};
 use netsplit_workloads::Workload;
 use netsplit_workloads::read_write::REGISTERS;
 use netsplit_workloads::retarget::RETARGET;
@@ -16,15 +15,6 @@ use netsplit_workloads::set::SET;
 use super::regions::Placement;
 use crate::plan::BadConfig;
 use crate::registry::Registry;
-
-/// The value of one parameter of a design.
-#[derive(Clone, Copy, Debug)]
-pub(crate) struct Setting {
-    pub(crate) name: &'static str,
-    pub(crate) value: Value,
-    /// Whether the system's name gives the value. Otherwise it is the default.
-    pub(crate) is_given: bool,
-}
 
 /// Returns whether the clients of a workload can read and update any key.
 pub(crate) fn has_registers(workload: &Workload) -> bool {
@@ -70,28 +60,6 @@ impl ComparedSystem {
         supported.min_by_key(|workload| {
             (workload.name != RETARGET.name, !has_registers(workload), workload.name != SET.name)
         })
-    }
-
-    /// Returns the values of the design's parameters in a cluster of `node_count` nodes.
-    pub(crate) fn settings(&self, node_count: usize) -> Vec<Setting> {
-        let name = self.registry.preset(self.system.name).unwrap_or_else(|| self.system.name.to_owned());
-        let Some(design) = self.registry.design(SystemName::parse(&name).base) else { return Vec::new() };
-        let given =
-            self.registry.variant(&name, Some(node_count)).map(|variant| variant.parameters).unwrap_or_default();
-
-        let mut settings = Vec::new();
-        for parameter in design.parameters {
-            let default = (design.described_defaults)(given).get(parameter);
-            let value = match given.get(parameter).or(default).or(parse_value(parameter, parameter.default).ok()) {
-                Some(Value::Majority) if matches!(parameter.domain, Domain::Quorum) => {
-                    Value::Count(majority(node_count))
-                }
-                Some(value) => value,
-                None => continue,
-            };
-            settings.push(Setting { name: parameter.name, value, is_given: given.get(parameter).is_some() });
-        }
-        settings
     }
 
     /// Gives a real program the time that slow links need, and its clients at least the timeout of the simulated systems.

@@ -33,7 +33,7 @@ pub fn next_comparison(cards: &[Scorecard]) -> Option<&'static str> {
 
 fn has_setting(cards: &[Scorecard], name: &str, word: &'static str) -> bool {
     let mut settings = cards.iter().flat_map(|card| &card.settings);
-    settings.any(|setting| setting.name == name && setting.value == Value::Word(word))
+    settings.any(|setting| setting.parameter.name == name && setting.value == Value::Word(word))
 }
 
 fn describe_counter(card: &Scorecard) -> String {

@@ -4,6 +4,7 @@
 use std::collections::{BTreeMap, BTreeSet};
 
 use netsplit_core::judge::claims::actual_claims;
+use netsplit_core::settings::{Setting, Settings};
 use netsplit_runtime::node::REDIS_HOST;
 use netsplit_runtime::system::{BASELINE_FAULTS, Level, Offer};
 
@@ -12,7 +13,7 @@ use super::figures::{FIGURES, Figure};
 use super::profile::Profile;
 use super::service::{Partition, Stop, needed_hosts};
 use super::situations::SituationRow;
-use crate::inputs::{Setting, Situation};
+use crate::inputs::Situation;
 use crate::metrics::anomaly::{DUPLICATE_ALIAS, STALE_READ};
 use crate::metrics::claim::{Observed, level_name};
 use crate::metrics::observation::Observation;
@@ -146,7 +147,9 @@ impl Scorecard {
 
         Scorecard {
             label: profile.label().to_owned(),
-            settings: compared_system.settings(profile.nodes),
+            settings: Settings::new(&compared_system.registry, compared_system.system.name, profile.nodes)
+                .map(|settings| settings.values)
+                .unwrap_or_default(),
             service: profile.service(),
             nodes: profile.nodes,
             hosts: profile.hosts,

@@ -1,9 +1,9 @@
 //! Says which deployment a design models, in the words of its operators.
 
+use netsplit_core::settings::Setting;
 use netsplit_runtime::system::parameters::Value;
 
 use super::cell::TableCell;
-use crate::inputs::Setting;
 use crate::table::Scorecard;
 
 pub(crate) fn describe(card: &Scorecard) -> TableCell {
@@ -16,7 +16,8 @@ pub(crate) fn describe(card: &Scorecard) -> TableCell {
 }
 
 /// Returns `None` for a default that decides no trade-off.
-fn describe_setting(&Setting { name, value, is_given }: &Setting) -> Option<String> {
+fn describe_setting(&Setting { parameter, value, is_given, .. }: &Setting) -> Option<String> {
+    let name = parameter.name;
     Some(match (name, value) {
         ("fsync", _) => format!("appendfsync {value}"),
         ("ttl", _) => format!("cache TTL {value}"),

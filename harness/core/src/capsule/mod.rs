@@ -287,8 +287,12 @@ pub fn run_dir_name_for(system: &str, plan: &Plan) -> String {
 
 /// The names of the files that a run directory can have.
 #[doc(hidden)]
-pub const RUN_FILES: [&str; 7] =
-    ["capsule.json", "results.json", "history.jsonl", "history.csv", LOG_FILE, "report.html", "report.md"];
+pub const RUN_FILES: [&str; 8] =
+    ["capsule.json", "results.json", "history.jsonl", "history.csv", LOG_FILE, "report.html", "report.md", FIGURE_FILE];
+
+/// The name of the figure that `report.md` embeds.
+#[doc(hidden)]
+pub const FIGURE_FILE: &str = "figure.svg";
 
 /// The output files of a run, as pairs of file name and contents.
 pub type OutputFiles = Vec<(&'static str, Vec<u8>)>;
@@ -311,6 +315,7 @@ pub fn output_files(
     results: &Results,
     reports: Reports,
 ) -> io::Result<OutputFiles> {
+    let reports = vec![("report.html", reports.html.into_bytes()), ("report.md", reports.markdown.into_bytes())];
     serialize_files(capsule, recording, &recording.history, results, reports)
 }
 
@@ -320,21 +325,21 @@ pub(crate) fn serialize_files(
     recording: &Recording,
     history: &History,
     results: &impl Serialize,
-    reports: Reports,
+    reports: OutputFiles,
 ) -> io::Result<OutputFiles> {
     let serialize_history = |format| {
         let mut bytes = Vec::new();
         formats::write(format, history, &mut bytes).map(|()| bytes)
     };
-    Ok(vec![
+    let mut files = vec![
         ("capsule.json", untrusted::pretty_json(&CapsuleFile::new(&capsule.to_stored(), recording)).into_bytes()),
         ("results.json", untrusted::pretty_json(results).into_bytes()),
         ("history.jsonl", serialize_history(Format::Jsonl)?),
         ("history.csv", serialize_history(Format::Csv)?),
         (LOG_FILE, recording.log_with_crashes().into_bytes()),
-        ("report.html", reports.html.into_bytes()),
-        ("report.md", reports.markdown.into_bytes()),
-    ])
+    ];
+    files.extend(reports);
+    Ok(files)
 }
 
 /// Writes a run's output files to `dir`, and removes those of an earlier run. Other files in `dir` are kept, and it is an

@@ -121,7 +121,7 @@ fn describe_removed_entry(node: &str, index: u64, first: &Observation, second: &
         format!("{node} removed the committed entry at index {index} from its log"),
         [
             format!(
-                "The entry from term {} at index {index} was committed at {}, and {node} had stored it.",
+                "{node} stored the entry from term {} at index {index}, which was committed at {}.",
                 first.term,
                 format_timestamp(first.at)
             ),

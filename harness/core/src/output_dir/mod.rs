@@ -19,7 +19,7 @@ use std::io;
 use std::path::{Path, PathBuf};
 
 use manifest::Manifest;
-pub use recognize::GENERATED_CONFIG_HEADER;
+pub use recognize::{GENERATED_CONFIG_HEADER, PAGE_REFERENCE};
 use survey::Survey;
 
 /// A file that is in the way of netsplit's output. It is the payload of an [`io::Error`].

@@ -12,6 +12,10 @@ use crate::untrusted;
 /// The first line of a config that netsplit derives from the user's config.
 pub const GENERATED_CONFIG_HEADER: &str = "# `netsplit grade` overwrites this file.";
 
+/// The last line of `report.md`, which is its only text that `report.html` lacks.
+#[doc(hidden)]
+pub const PAGE_REFERENCE: &str = "Open [report.html](report.html) in a browser for all events and the statistics.\n";
+
 // The beginnings of files. In a pattern, `*` matches any text, `@` matches a number, and `~` matches any spaces.
 pub(super) const PAGE: &str = "<!DOCTYPE html><html lang=\"en\"><head><meta charset=\"utf-8\"><meta \
     http-equiv=\"Content-Security-Policy\" content=\"default-src 'none'; style-src 'unsafe-inline'; script-src";
@@ -39,7 +43,7 @@ const OUTPUTS: &[&[(&str, &str)]] = &[
         ("history.csv", "index,time,process,node,type,"),
         ("finding.json", "{\n  \"signature\": "),
     ],
-    &[("report.html", PAGE), ("report.md", "")],
+    &[("report.html", PAGE), ("report.md", ""), ("figure.svg", "<svg class=\"account\" ")],
     // A run that cannot finish has only its log.
     &[("log.txt", LOG)],
     &[("log.txt", "~@.@s * WARN ")],
@@ -124,6 +128,7 @@ pub(super) fn earlier_output(dir: &Path) -> Vec<String> {
 fn repeats_page(dir: &Path) -> bool {
     let words = |name: &str| -> Option<BTreeSet<Vec<u8>>> {
         let text = untrusted::read_bytes(&dir.join(name), MAX_REPORT_BYTES).ok()?;
+        let text = text.strip_suffix(PAGE_REFERENCE.as_bytes()).unwrap_or(&text);
         Some(text.split(|byte| !byte.is_ascii_alphanumeric()).map(<[u8]>::to_vec).collect())
     };
     read_head(&dir.join("report.md")).starts_with(b"# ")

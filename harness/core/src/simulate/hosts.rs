@@ -39,7 +39,7 @@ pub struct Hosts {
     /// The disk, the clock and the pause gate of each host.
     pub machines: BTreeMap<String, Machine>,
     redis: Redis,
-    link_conditions: LinkConditions,
+    pub(super) link_conditions: LinkConditions,
     connection_faults: ConnectionFaults,
     timeout_scale: u32,
     parameters: Parameters,

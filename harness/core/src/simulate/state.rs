@@ -70,11 +70,13 @@ impl RunState {
 
     /// Removes and returns what the run has recorded. The `stopped_hosts` have exited and were not restarted.
     pub fn take_recording(&self, end: Result<Duration, EarlyTermination>, stopped_hosts: &[String]) -> Recording {
-        let Hosts { recorder, monitor, supervisor, .. } = &self.hosts;
+        let Hosts { recorder, monitor, supervisor, link_conditions, .. } = &self.hosts;
 
         let (message_log, mut contents) = recorder.take_with_contents();
         contents.annotations = monitor.take_annotations();
         contents.annotations.causes.messages = recorder.causes.take_messages();
+        contents.annotations.causes.unsent_requests = recorder.causes.take_unsent_requests();
+        contents.annotations.causes.blockages = link_conditions.take_blockages();
         contents.annotations.errors = error_kinds::take_error_kinds();
         let disks = self.hosts.disks().into_iter();
         contents.annotations.storage.disk_writes =

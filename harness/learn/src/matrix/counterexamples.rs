@@ -1,6 +1,7 @@
 //! Builds the gallery, which has one shrunk run for each combination of system and anomaly.
 
 use super::aggregate::Aggregate;
+use super::tour::{STOPS, Stop};
 use super::{Scope, SweepError};
 #[doc(hidden)]
 pub use crate::compat::in_comparison_counterexamples::*;
@@ -80,11 +81,17 @@ pub fn uncovered_bugs(scope: &Scope, counterexamples: &[Counterexample]) -> Vec<
 /// Returns the counterexample for a buggy variant, given the signatures of each of its runs in seed order. Returns
 /// `None` if no run exposed the bug.
 pub fn from_bug_runs(bug: &Bug, runs: &[Vec<Signature>]) -> Option<Counterexample> {
-    let (seed, signature) = (0..).zip(runs).find_map(|(seed, run)| Some((seed, bug.find_detection(run)?)))?;
+    let signature = runs.iter().find_map(|run| bug.find_detection(run))?;
+    from_runs(&Cell::new(bug.system, bug.workload, bug.nemesis), signature, runs)
+}
+
+/// Returns the first of the runs of `cell` that has `signature`.
+pub(super) fn from_runs(cell: &Cell, signature: Signature, runs: &[Vec<Signature>]) -> Option<Counterexample> {
+    let seed = runs.iter().position(|run| run.contains(&signature))? as u64;
     let matching_runs = runs.iter().filter(|run| run.contains(&signature)).count() as u64;
     Some(Counterexample {
-        workload: bug.workload.to_owned(),
-        nemesis: bug.nemesis.to_owned(),
+        workload: cell.workload.clone(),
+        nemesis: cell.nemesis.clone(),
         seed,
         frequency: Frequency { alike: matching_runs, runs: runs.len() as u64 },
         signature,
@@ -97,11 +104,18 @@ impl Counterexample {
         dir_name(&self.signature.system, &self.signature.anomaly)
     }
 
+    /// Returns the scenario of the run. Only a stricter model shows an anomaly that the design allows.
+    fn cell(&self) -> Cell {
+        let stop = STOPS.iter().find(|stop| dir_name(stop.system, stop.anomaly) == self.dir_name());
+        let cell =
+            stop.and_then(Stop::cell).filter(|cell| cell.workload == self.workload && cell.nemesis == self.nemesis);
+        cell.unwrap_or_else(|| Cell::new(&self.signature.system, &self.workload, &self.nemesis))
+    }
+
     /// Returns the command that repeats the batch of runs in which the counterexample was found.
     pub(crate) fn command_from(&self, first_seed: u64, scope: &Scope) -> String {
-        let cell = Cell::new(&self.signature.system, &self.workload, &self.nemesis);
         scope
-            .run_params(&cell, 0)
+            .run_params(&self.cell(), 0)
             .rerun_command_for_seeds(&format!("{first_seed}..{}", first_seed + self.frequency.runs))
     }
 
@@ -112,8 +126,7 @@ impl Counterexample {
         max_candidates: usize,
         should_stop: &(dyn Fn() -> bool + Sync),
     ) -> Result<ShrinkResult, SweepError> {
-        let cell = Cell::new(&self.signature.system, &self.workload, &self.nemesis);
-        let trial = scope.run_params(&cell, self.seed).run(&scope.registry)?;
+        let trial = scope.run_params(&self.cell(), self.seed).run(&scope.registry)?;
         Ok(counterexamples::shrink_bounded(trial, &self.signature, max_candidates, should_stop)?)
     }
 }
@@ -182,12 +195,22 @@ pub fn render_markdown(gallery_table: &Table, registry: &Registry) -> String {
             format!("{} of {} runs", cell_text("alike"), cell_text("runs")),
         ]);
     }
-    table.rows.sort();
+    table.rows.sort_by_key(|row| (row[1].clone(), row[0].clone()));
+
+    let mut tour = Vec::new();
+    for stop in &STOPS {
+        let name = dir_name(stop.system, stop.anomaly);
+        if gallery_table.rows().any(|row| row.text("exhibit") == name) {
+            tour.push(format!("{}. `{}`: [{}]({name}/report.md)\n", tour.len() + 1, stop.system, stop.lesson));
+        }
+    }
     format!(
-        "# Gallery of anomalies\n\nThe gallery has one shrunk example of each anomaly that each system showed. Follow a link to \
+        "# Gallery of anomalies\n\nEach report explains one small run with a figure.\n\n{}\n## All examples\n\n\
+         The gallery has one shrunk example of each anomaly that each system showed. Follow a link to \
          read the report, or repeat the run with `netsplit replay results/gallery/NAME/capsule.json`. Frequency is the number \
          of seeds that showed the anomaly before shrinking. The [table of buggy variants](../zoo.md) lists more bugs that \
          produce the same anomalies.\n\n{}",
+        tour.concat(),
         table.markdown()
     )
 }

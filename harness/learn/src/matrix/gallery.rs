@@ -5,6 +5,7 @@ use std::path::{Path, PathBuf};
 use super::Scope;
 use super::aggregate::Aggregate;
 use super::counterexamples::{self, Counterexample};
+use super::tour::STOPS;
 use crate::capsule;
 #[doc(hidden)]
 pub use crate::compat::in_comparison_gallery::*;
@@ -16,7 +17,7 @@ use netsplit_campaign::jobs::{Jobs, JobsError};
 /// Finds the first counterexample for each anomaly in `aggregates`.
 ///
 /// If `include_buggy_variants` is `true`, also runs the buggy variants with their own workloads, and adds those that
-/// produce an anomaly that is not yet covered.
+/// produce an anomaly that is not yet covered. It then adds the allowed anomalies with which the gallery starts.
 pub fn find_examples(
     scope: &Scope,
     first_seed: u64,
@@ -35,6 +36,16 @@ pub fn find_examples(
         if let Some(example) = counterexamples::from_bug_runs(&bug, &runs).filter(is_new) {
             examples.push(Counterexample { seed: first_seed + example.seed, ..example });
         }
+    }
+
+    let is_in_scope = |name| include_buggy_variants && scope.systems.iter().any(|system| system.name == name);
+    for stop in STOPS.iter().filter(|stop| is_in_scope(stop.system)) {
+        let Some(cell) = stop.cell() else { continue };
+        let runs = scope.run_from(first_seed, std::slice::from_ref(&cell), jobs, Trial::signatures)?;
+        let runs: Vec<_> = runs.into_iter().map(|(_, signatures)| signatures).collect();
+        let signature = runs.iter().flatten().find(|signature| signature.anomaly == stop.anomaly);
+        let example = signature.and_then(|signature| counterexamples::from_runs(&cell, signature.clone(), &runs));
+        examples.extend(example.map(|example| Counterexample { seed: first_seed + example.seed, ..example }));
     }
     Ok(examples)
 }

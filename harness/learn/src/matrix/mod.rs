@@ -31,6 +31,7 @@ mod partition_sides;
 pub mod row;
 pub(crate) mod service_stats;
 pub mod stored;
+mod tour;
 
 #[cfg(test)]
 mod tests;

@@ -3,8 +3,7 @@
 use std::collections::BTreeSet;
 use std::time::Duration;
 
-use netsplit_runtime::annotations::storage::DiskWrite;
-use netsplit_workloads::ping::PING;
+use netsplit_runtime::annotations::storage::{DiskWrite, Place};
 use serde::Serialize;
 
 use super::faults::ActiveFault;
@@ -77,7 +76,6 @@ pub(super) struct HostHistory<'a> {
     replica: &'a Replica<'a>,
     faults: &'a [ActiveFault<'a>],
     disk_writes: &'a [DiskWrite],
-    counts_pings: bool,
 }
 
 impl<'a> HostHistory<'a> {
@@ -87,8 +85,7 @@ impl<'a> HostHistory<'a> {
         faults: &'a [ActiveFault<'a>],
     ) -> HostHistory<'a> {
         let disk_writes = context.recording.contents.annotations.storage.disk_writes.get(&replica.name);
-        let counts_pings = context.case.workload.needs == PING.needs;
-        HostHistory { replica, faults, disk_writes: disk_writes.map_or(&[], Vec::as_slice), counts_pings }
+        HostHistory { replica, faults, disk_writes: disk_writes.map_or(&[], Vec::as_slice) }
     }
 
     /// Returns each view up to `end_ms`, with the time at which it starts.
@@ -153,11 +150,14 @@ impl<'a> HostHistory<'a> {
     }
 
     fn held_value(&self, values: &mut Values, copy: &ValueCopy<'_>, at: Duration) -> HeldValue {
-        let storage = self.storage(copy, at);
+        let storage = match self.storage(copy.place, at) {
+            Some(Storage::Memory) if copy.value.is_cached => Some(Storage::Cached),
+            storage => storage,
+        };
         let is_unsynced = matches!(storage, Some(Storage::Unsynced | Storage::LostUnsynced));
         let synced_copy = self.replica.copies.iter().rfind(|older| {
             let is_replaced = older.key == copy.key && older.period.end <= copy.period.start;
-            is_unsynced && is_replaced && self.durability(older, at) == Durability::Synced
+            is_unsynced && is_replaced && self.replica.durability(older.place, at) == Durability::Synced
         });
 
         HeldValue {
@@ -175,29 +175,25 @@ impl<'a> HostHistory<'a> {
         let entries: Vec<_> = self.replica.log.iter().filter(|(period, _)| period.contains(&alive_at)).collect();
 
         let mut cells: Vec<LogCell> = Vec::new();
-        for (period, entry) in &entries[entries.len().saturating_sub(MAX_LOG_ENTRIES)..] {
-            let copy = ValueCopy::from_log_entry(period, entry);
-            // A log reaches the disk in order, so an entry is no safer than the entry before it.
-            let inherited = cells.last().and_then(|cell| cell.storage).filter(|storage| *storage != Storage::Synced);
+        for (_, entry) in &entries[entries.len().saturating_sub(MAX_LOG_ENTRIES)..] {
             cells.push(LogCell {
                 index: entry.index,
                 term: entry.term,
-                value: copy.as_ref().map(|copy| values.intern(&copy.value.text)),
-                storage: copy.and_then(|copy| self.storage(&copy, at)).or(inherited),
+                value: entry.write.as_ref().map(|(_, value)| values.intern(value)),
+                storage: self.storage(entry.place, at),
             });
         }
         cells
     }
 
     /// Returns `None` if the recording does not show where the value is.
-    fn storage(&self, copy: &ValueCopy<'_>, at: Duration) -> Option<Storage> {
+    fn storage(&self, place: Place, at: Duration) -> Option<Storage> {
         let downtime = self.last_alive(at)..=at;
         let outages = self.replica.outages.iter().filter(|outage| downtime.contains(&outage.period.start));
         let families: Vec<&str> = outages.map(|outage| outage.family).collect();
 
-        Some(match self.durability(copy, at) {
+        Some(match self.replica.durability(place, at) {
             Durability::Memory if !families.is_empty() => Storage::LostMemory,
-            Durability::Memory if copy.value.is_cached => Storage::Cached,
             Durability::Memory => Storage::Memory,
             _ if families.contains(&"amnesia") => Storage::LostDisk,
             Durability::Unsynced if families.contains(&"power-loss") => Storage::LostUnsynced,
@@ -205,23 +201,5 @@ impl<'a> HostHistory<'a> {
             Durability::Synced => Storage::Synced,
             Durability::Unknown => return None,
         })
-    }
-
-    fn durability(&self, copy: &ValueCopy<'_>, at: Duration) -> Durability {
-        let durability = self.replica.durability(copy, at);
-        if durability != Durability::Unknown || !self.counts_pings {
-            return durability;
-        }
-
-        // A node stores the count of its own pings as a bare number, which `Replica` cannot match with a key.
-        let has_count = |write: &DiskWrite| {
-            write.bytes.trim_ascii_end().ends_with(copy.value.text.as_bytes())
-                && write.synced_at.is_some_and(|time| time <= at)
-        };
-        if copy.key == self.replica.name && self.disk_writes.iter().any(has_count) {
-            Durability::Synced
-        } else {
-            Durability::Memory
-        }
     }
 }

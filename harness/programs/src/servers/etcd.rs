@@ -41,11 +41,7 @@ pub(super) const SERIALIZABLE_READS: BuiltInServer = BuiltInServer {
         mechanism: "A majority commits every write. The member that receives a read serves it from local state.",
         failures: &[FailureMode {
             anomalies: STALE_READ_ANOMALIES,
-            steps: &[
-                "A majority stores a write, and the write is acknowledged.",
-                "A client reads the same key from a member that has not applied the write yet.",
-                "The member responds immediately with the previous value.",
-            ],
+            steps: &[],
             remedy: "Use linearizable reads, which are the default in etcd. The leader confirms its leadership, and the member waits until it has applied all committed writes.",
             variant: Some("etcd"),
             cost: "Every read needs a round trip to a majority, and reads fail without a majority.",

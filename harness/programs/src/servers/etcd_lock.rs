@@ -24,11 +24,7 @@ pub(super) const UNFENCED_LOCK: BuiltInServer = BuiltInServer {
         mechanism: "The lock is a key with a lease. The first client to request the lock holds it until the key is deleted or the lease expires.",
         failures: &[FailureMode {
             anomalies: &["below-lower-bound", "inexact-final-read", "went-back"],
-            steps: &[
-                "A client takes the lock and reads the counter.",
-                "The next request of that client takes longer than the lease, so another client gets the lock.",
-                "Both clients write the value that they computed, and one increment is lost.",
-            ],
+            steps: &[],
             remedy: "Write in a transaction that only succeeds while the lock key exists.",
             variant: Some("etcd-lock-fenced"),
             cost: "The protected data must also be stored in etcd.",

@@ -30,11 +30,7 @@ pub(super) const DEFAULT_CONFIG: BuiltInServer = BuiltInServer {
                     later, and serves reads from the commits that it has applied.",
         failures: &[FailureMode {
             anomalies: STALE_READ_ANOMALIES,
-            steps: &[
-                "All nodes receive a commit, and the commit is acknowledged.",
-                "A client reads the same row from a node that has not applied the commit yet.",
-                "The node responds immediately with the previous value.",
-            ],
+            steps: &[],
             remedy: "Set `wsrep_sync_wait = 1`, so that a node applies all earlier commits before it serves a read.",
             variant: Some("galera-sync-wait"),
             cost: "Reads wait for writes.",

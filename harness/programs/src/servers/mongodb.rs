@@ -31,12 +31,7 @@ pub(super) const WRITE_CONCERN_ONE: BuiltInServer = BuiltInServer {
         mechanism: "The members elect a primary, which acknowledges each write immediately. The secondaries copy its log asynchronously.",
         failures: &[FailureMode {
             anomalies: LOST_WRITE_ANOMALIES,
-            steps: &[
-                "[if partition] The primary is partitioned from the secondaries, and keeps acknowledging writes until \
-                 it detects the partition.",
-                "The secondaries elect a new primary, which does not have these writes.",
-                "The old primary rejoins and rolls back the writes that the new primary does not have.",
-            ],
+            steps: &[],
             remedy: "Use `w: majority`, so that a write is acknowledged only when a majority of the members has it.",
             variant: Some("mongodb-majority"),
             cost: "Every write needs a round trip to a majority.",
@@ -85,11 +80,7 @@ pub(super) const LOCAL_READS: BuiltInServer = BuiltInServer {
         mechanism: "A write is acknowledged when a majority of the members has it. The member that receives a read serves it from local state.",
         failures: &[FailureMode {
             anomalies: STALE_READ_ANOMALIES,
-            steps: &[
-                "A write is acknowledged, or a read from one member returns it.",
-                "A client reads the same document from a member that has not applied the write yet.",
-                "The member responds immediately with the previous value.",
-            ],
+            steps: &[],
             remedy: "Use read concern `linearizable`. The primary then confirms its role with a majority before it responds.",
             variant: Some("mongodb-linearizable"),
             cost: "Every read needs a round trip to a majority.",

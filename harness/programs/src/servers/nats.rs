@@ -30,12 +30,7 @@ pub(super) const DEFAULT_CONFIG: BuiltInServer = BuiltInServer {
                     page cache, because files are only synced every two minutes.",
         failures: &[FailureMode {
             anomalies: LOST_WRITE_ANOMALIES,
-            steps: &[
-                "A majority writes a message without an fsync, and the message is acknowledged.",
-                "[if power-loss] Enough of these servers lose power that the servers without the message can elect a \
-                 leader.",
-                "All servers follow the new leader, and the message is lost.",
-            ],
+            steps: &[],
             remedy: "Set `sync_interval: always`, which requires nats-server 2.10 or later.",
             variant: Some("nats-always"),
             cost: "Every acknowledgment waits for an fsync.",

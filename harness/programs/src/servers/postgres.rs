@@ -52,11 +52,7 @@ pub(super) const READ_COMMITTED: BuiltInServer = BuiltInServer {
         mechanism: "Every statement sees the transactions that committed before the statement began. The next statement can see more commits.",
         failures: &[FailureMode {
             anomalies: &["internal", "fractured-read", "lost-update", "incompatible-order", ANY_CYCLE_ANOMALY],
-            steps: &[
-                "A transaction reads a list.",
-                "A second transaction appends to that list, and possibly to other lists, and commits.",
-                "Later statements of the first transaction see these appends, although its earlier read did not.",
-            ],
+            steps: &[],
             remedy: "Set `default_transaction_isolation = 'serializable'`.",
             variant: Some("postgres"),
             cost: "Some transactions abort and must be retried.",
@@ -85,11 +81,7 @@ pub(super) const ASYNC_STANDBYS: BuiltInServer = BuiltInServer {
         mechanism: "The primary commits locally, and then sends its log to the standbys. A standby serves reads from the log that it has replayed.",
         failures: &[FailureMode {
             anomalies: STALE_READ_ANOMALIES,
-            steps: &[
-                "The primary commits a write and acknowledges it.",
-                "A client reads the same row from a standby that has not received the write yet.",
-                "The standby returns the previous value.",
-            ],
+            steps: &[],
             remedy: "Send reads to the primary.",
             variant: Some("postgres-primary"),
             cost: "The primary handles all of the load.",
@@ -113,11 +105,7 @@ pub(super) const SYNC_STANDBYS: BuiltInServer = BuiltInServer {
         mechanism: "The primary acknowledges a commit and makes it visible when both standbys have applied it. On a standby, the commit is visible as soon as that standby applies it.",
         failures: &[FailureMode {
             anomalies: STALE_READ_ANOMALIES,
-            steps: &[
-                "One standby applies a commit and returns the new value to a client.",
-                "The other standby has not applied the commit yet, so the commit is not acknowledged.",
-                "A later read from that standby or from the primary returns the previous value.",
-            ],
+            steps: &[],
             remedy: "Send reads to the primary.",
             variant: Some("postgres-primary"),
             cost: "The primary handles all of the load.",

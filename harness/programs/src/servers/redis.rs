@@ -30,12 +30,7 @@ pub(super) const SENTINEL: BuiltInServer = BuiltInServer {
                     Sentinels cannot reach the master, they promote a replica.",
         failures: &[FailureMode {
             anomalies: LOST_WRITE_ANOMALIES,
-            steps: &[
-                "The Sentinels cannot reach the master (`+sdown`, then `+odown` when enough Sentinels agree). The master keeps acknowledging writes.",
-                "The Sentinels elect a leader, which promotes a replica (`+selected-slave`, `+switch-master`). There are now two masters.",
-                "When the Sentinels reach the old master again, they make it a replica of the new master (`+convert-to-slave`).",
-                "The old master discards every write that the new master does not have, including acknowledged writes.",
-            ],
+            steps: &[],
             remedy: "`min-replicas-to-write` makes an isolated master reject writes after a few seconds, and WAIT makes clients wait for replicas. Both reduce the loss but do not prevent it. Preventing it requires consensus on every write (Raft).",
             variant: Some("etcd"),
             cost: "Every write needs a round trip to a majority, and writes fail on the minority side of a partition.",
@@ -76,11 +71,7 @@ pub(super) const FSYNC_EVERYSEC: BuiltInServer = BuiltInServer {
         mechanism: "Every write is acknowledged immediately, and the append-only file is synced once per second (`appendfsync everysec`).",
         failures: &[FailureMode {
             anomalies: LOST_WRITE_ANOMALIES,
-            steps: &[
-                "Redis acknowledges writes that are only in the page cache.",
-                "[if power-loss] The machine loses power before the next fsync.",
-                "Redis restarts from the data on disk, which lacks the writes since the last fsync.",
-            ],
+            steps: &[],
             remedy: "Set `appendfsync always`, so that Redis responds only after the write is on disk.",
             variant: Some("redis-server"),
             cost: "Every write waits for an fsync.",

@@ -30,14 +30,7 @@ pub(super) const CLUSTER: BuiltInServer = BuiltInServer {
                     majority of the masters cannot reach a master, they elect one of its replicas to replace it.",
         failures: &[FailureMode {
             anomalies: LOST_WRITE_ANOMALIES,
-            steps: &[
-                "[if partition] A master acknowledges writes that have not reached its replica. If it is partitioned, \
-                 it continues until `cluster-node-timeout` expires. [else] A master acknowledges writes that have not \
-                 reached its replica.",
-                "A majority of the masters mark it as failed (`PFAIL`, then `FAIL`).",
-                "Its replica wins their votes and takes over its slots with a higher configuration epoch.",
-                "The old master rejoins as a replica and discards every write that the new master does not have.",
-            ],
+            steps: &[],
             remedy: "A shorter `cluster-node-timeout`, `min-replicas-to-write` and WAIT reduce the loss but do not prevent it. Preventing it requires consensus on every write (Raft).",
             variant: Some("etcd"),
             cost: "Every write needs a round trip to a majority, and writes fail on the minority side of a partition.",

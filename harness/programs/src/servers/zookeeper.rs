@@ -33,11 +33,7 @@ pub(super) const PLAIN_READS: BuiltInServer = BuiltInServer {
                     read serves it from local state.",
         failures: &[FailureMode {
             anomalies: STALE_READ_ANOMALIES,
-            steps: &[
-                "A majority stores a write, and the write is acknowledged.",
-                "A client reads the same znode from a server that has not applied the write yet.",
-                "The server responds immediately with the previous value.",
-            ],
+            steps: &[],
             remedy: WRITE_BEFORE_READ_FIX,
             variant: Some("zookeeper-write-first"),
             cost: WRITE_BEFORE_READ_COST,
@@ -57,13 +53,7 @@ pub(super) const READ_AFTER_SYNC: BuiltInServer = BuiltInServer {
                     its leadership first.",
         failures: &[FailureMode {
             anomalies: STALE_READ_ANOMALIES,
-            steps: &[
-                "[if pause] The leader is paused. The other servers elect a new leader, which acknowledges a write. \
-                 [else if partition] The leader is partitioned. The other servers elect a new leader, which \
-                 acknowledges a write.",
-                "The old leader receives a `sync`, and responds without contacting a majority.",
-                "The following read returns the value from before the write.",
-            ],
+            steps: &[],
             remedy: WRITE_BEFORE_READ_FIX,
             variant: Some("zookeeper-write-first"),
             cost: WRITE_BEFORE_READ_COST,

@@ -10,18 +10,21 @@ use netsplit_checker::{Evidence, Operation, Outcome};
 use netsplit_core::judge::assessment::{AnomalyClass, Assessment, Basis};
 use netsplit_diagnosis::logins::Logins;
 use netsplit_runtime::annotations::ProtocolEvent;
+use netsplit_runtime::catalog::DeliberateBug;
 use netsplit_runtime::causes::Parents;
 use netsplit_runtime::node::monitor::states::{NodeState, StateChange};
 
 use super::account::Account;
 use super::attribution::Attribution;
-use super::fix_result::FixResult;
 use super::message_trace;
 use crate::judge::signature::RECOVERY_CHECKER;
 use crate::judge::{Overall, Results};
 use crate::plan::case::Case;
 use crate::recording::Recording;
 use crate::{Frequency, Report};
+
+/// The most planned operations in a run that a report repeats. A shrunk run has fewer.
+const MAX_SMALL_RUN_OPERATIONS: usize = 60;
 
 /// The data about a run that all sections of a report share.
 pub struct ReportContext<'a> {
@@ -47,13 +50,10 @@ pub struct ReportContext<'a> {
     pub operations: Vec<Operation<'a>>,
     /// The time at which the run ended.
     pub end: Duration,
-    /// The result of repeating the run on the fixed variant, computed on first use.
-    pub fix_result: OnceCell<Option<FixResult>>,
     /// Maps the history index of each invocation to the position of its operation in `operations`.
     positions_by_index: BTreeMap<u64, usize>,
     pub(crate) logins: Logins,
     pub(crate) attribution: OnceCell<Option<Attribution>>,
-    pub(super) is_write_lost: OnceCell<bool>,
     findings: OnceCell<Vec<Finding>>,
     states: OnceCell<Vec<NodeState>>,
 }
@@ -79,11 +79,9 @@ impl<'a> ReportContext<'a> {
             assessment: OnceCell::new(),
             operations,
             end: last_event_time.max(report.results.simulated),
-            fix_result: OnceCell::new(),
             positions_by_index,
             logins: Logins::from_plan(report.case),
             attribution: OnceCell::new(),
-            is_write_lost: OnceCell::new(),
             findings: OnceCell::new(),
             states: OnceCell::new(),
         }
@@ -126,9 +124,24 @@ impl<'a> ReportContext<'a> {
         Account::new(self)
     }
 
-    /// Returns the role of the system's deliberate bug in the violation. The first call runs experiments.
+    /// Returns the change that removes the violation. The first call runs experiments.
     pub(crate) fn attribution(&self) -> Option<&Attribution> {
         self.attribution.get_or_init(|| Attribution::for_run(self)).as_ref()
+    }
+
+    /// Returns the marked code that an experiment has confirmed as the cause.
+    pub(crate) fn deliberate_bug(&self) -> Option<&'static DeliberateBug> {
+        self.attribution()?.code()
+    }
+
+    /// Returns whether the run is small enough for experiments. A larger run has many violations with different causes.
+    pub(crate) fn is_small(&self) -> bool {
+        self.case.scripts.iter().map(Vec::len).sum::<usize>() <= MAX_SMALL_RUN_OPERATIONS
+    }
+
+    /// Returns the index of the anomalous operation.
+    pub(crate) fn culprit(&self) -> Option<u64> {
+        self.counterexample()?.1.culprit
     }
 
     /// Returns the operation whose invocation has this history index.
@@ -165,11 +178,7 @@ impl<'a> ReportContext<'a> {
 
     /// Returns the times at which the test stopped a node, in ascending order.
     pub(crate) fn stop_times(&self, node: &str) -> Vec<Duration> {
-        let steps = self.case.schedule.iter().filter(|step| step.fault.stops_processes());
-        let node_steps = steps.filter(|step| message_trace::target_hosts(self, step).iter().any(|host| host == node));
-        let mut times: Vec<Duration> =
-            node_steps.map(|step| Duration::from_millis(self.recording.resolve_step(step).at_ms)).collect();
-        times.extend(self.case.dead.iter().any(|dead| dead == node).then(|| self.heal_time()));
+        let mut times: Vec<Duration> = message_trace::downtimes(self, node).map(|(_, period)| period.start).collect();
         times.sort_unstable();
         times
     }

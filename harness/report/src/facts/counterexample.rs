@@ -6,8 +6,8 @@ use std::time::Duration;
 use netsplit_checker::finding::Finding;
 use netsplit_checker::{Evidence, Operation};
 use netsplit_core::judge::assessment::Anomaly;
+use netsplit_runtime::node::monitor::Violation;
 use netsplit_runtime::node::monitor::states::StateChange;
-use netsplit_runtime::node::monitor::{Invariant, Violation};
 
 use super::context::ReportContext;
 use crate::judge::invariants;
@@ -56,35 +56,12 @@ pub(crate) fn is_stale_at_every_node(context: &ReportContext<'_>, evidence: &Evi
     evidence.anomaly == "stale-read" && counted_loss(context, evidence).is_some()
 }
 
-/// The operations of the counterexample, and the time at which the last of them ended.
-pub(crate) struct Scope<'s, 'a> {
-    pub(crate) operations: Vec<&'s Operation<'a>>,
-    pub(crate) end: Duration,
-    /// The item on which nodes contradicted each other, such as the ID of a transaction.
-    pub(crate) item: Option<&'a str>,
-}
-
-impl<'s, 'a> Scope<'s, 'a> {
-    /// Returns `None` if the run has no counterexample that consists of operations or names an item.
-    pub(crate) fn new(context: &'s ReportContext<'a>) -> Option<Scope<'s, 'a>> {
-        let (_, evidence) = context.counterexample()?;
-        if let Some(violation) = find_violation(context, evidence)
-            && let Invariant::Agreed(_, item) | Invariant::Kept(_, _, item) = &violation.invariant
-        {
-            return Some(Scope { operations: Vec::new(), end: violation.second.at, item: Some(item) });
-        }
-
-        let mut indexes: BTreeSet<u64> = evidence.operations.iter().copied().chain(evidence.culprit).collect();
-        indexes.extend(typed_finding(context, evidence).into_iter().flat_map(Finding::supporting_operations));
-        let operations: Vec<_> = indexes.into_iter().filter_map(|index| context.operation(index)).collect();
-        let end = operations.iter().map(|operation| context.end_time(operation)).max()?;
-        Some(Scope { operations, end, item: None })
-    }
-}
-
 /// Returns whether the nodes reported more than one period of leadership before the counterexample ended.
 pub(crate) fn has_failover(context: &ReportContext<'_>) -> bool {
-    let end = Scope::new(context).map_or(context.end, |scope| scope.end);
+    let end = context
+        .culprit()
+        .and_then(|index| context.operation(index))
+        .map_or(context.end, |culprit| context.end_time(culprit));
     let leaderships = context.states().iter().filter(|state| state.at <= end).filter_map(|state| {
         let StateChange::Role(text) = &state.says else { return None };
         let role = context.recording.typed_role(text)?;

@@ -4,10 +4,12 @@
 //! order, so a message has arrived once all bytes up to its end have been delivered.
 
 use std::collections::{BTreeMap, BTreeSet, VecDeque};
+use std::ops::Range;
 use std::time::Duration;
 
 use netsplit_core::text::format_count;
 use netsplit_nemesis::Step;
+use netsplit_runtime::causes::UnsentRequest;
 use netsplit_runtime::net::contents::MessageContents;
 use netsplit_runtime::net::message_log::{Message, MessageEvent};
 use netsplit_runtime::net::message_text;
@@ -29,6 +31,18 @@ pub enum DeliveryOutcome {
     Unread,
 }
 
+/// The fault that dropped a message, or held it up.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub(crate) struct Stop {
+    /// `partition` for a blocked link, `loss` for a dropped message, `connection` for a request that found no
+    /// connection, or the family of the fault that stopped the receiver.
+    pub(crate) family: &'static str,
+    /// The time at which the message met the fault.
+    pub(crate) at: Duration,
+    /// The time at which the way was free again.
+    pub(crate) until: Duration,
+}
+
 /// A message or a connection attempt, together with its delivery outcome.
 #[derive(Clone, Debug)]
 pub struct TracedMessage<'a> {
@@ -40,6 +54,7 @@ pub struct TracedMessage<'a> {
     pub sent_at: Duration,
     /// The delivery outcome.
     pub outcome: DeliveryOutcome,
+    pub(crate) stopped_by: Option<Stop>,
     /// The size of the message, or 0 for a connection attempt.
     pub(crate) size_bytes: u32,
     /// Identifies the connection by the port of the host that opened it, and by whether that host is the sender.
@@ -86,11 +101,6 @@ impl TracedMessage<'_> {
     /// Returns the recorded part of the payload.
     pub(crate) fn content(&self) -> &[u8] {
         self.content
-    }
-
-    /// Returns whether the recorded part of the payload has `word`.
-    pub(crate) fn mentions(&self, word: &str) -> bool {
-        super::replicas::contains_word(self.content, word)
     }
 
     /// Returns whether the message starts with a Redis command.
@@ -170,10 +180,31 @@ pub fn trace_messages<'a>(
     let Recording { record, contents, .. } = context.recording;
     let mut traced_messages = match_deliveries(&record.messages, contents);
     traced_messages.retain(|traced_message| should_include(traced_message.sent_at, traced_message.arrival_time()));
+    for message in &mut traced_messages {
+        message.stopped_by = find_stop(context, message);
+        message.outcome = classify_outcome(context, message);
+    }
     traced_messages
-        .into_iter()
-        .map(|traced_message| TracedMessage { outcome: classify_outcome(context, &traced_message), ..traced_message })
-        .collect()
+}
+
+/// Returns a request that found no connection as a lost message.
+pub(crate) fn trace_unsent<'a>(context: &ReportContext<'a>, request: &'a UnsentRequest) -> Option<TracedMessage<'a>> {
+    let index = |host| u16::try_from(context.recording.record.hosts.iter().position(|own| own == host)?).ok();
+    let mut message = TracedMessage {
+        from: index(&request.from)?,
+        to: index(&request.to)?,
+        sent_at: request.at,
+        outcome: DeliveryOutcome::Unread,
+        stopped_by: None,
+        size_bytes: u32::try_from(request.prefix.len()).ok()?,
+        connection: (0, true),
+        log_index: usize::MAX,
+        content: request.prefix.as_bytes(),
+        texts: vec![request.prefix.clone()],
+    };
+    message.stopped_by =
+        find_stop(context, &message).or(Some(Stop { family: "connection", at: request.at, until: request.at }));
+    Some(message)
 }
 
 /// Matches sends with deliveries and returns one entry per message. The outcomes do not take the fault schedule into
@@ -216,6 +247,7 @@ fn new_traced_message<'a>(log_index: usize, message: &Message, content: &'a [u8]
         to: message.to,
         sent_at: Duration::from_nanos(message.time_ns),
         outcome: DeliveryOutcome::Unread,
+        stopped_by: None,
         size_bytes: message.size_bytes,
         connection: (message.port, message.dialled),
         log_index,
@@ -242,13 +274,11 @@ fn apply_delivery(queue: &mut InFlightQueue, delivery: &Message, mut on_arrival:
 /// Determines the delivery outcome of a message, taking the fault schedule into account.
 fn classify_outcome(context: &ReportContext<'_>, traced_message: &TracedMessage<'_>) -> DeliveryOutcome {
     let expected_arrival = traced_message.sent_at + latency(context, traced_message.from, traced_message.to);
-    let is_blocked_before =
-        |to| is_blocked_by_fault(context, traced_message.from, traced_message.to, traced_message.sent_at, to);
+    let is_stopped = traced_message.stopped_by.is_some();
     match traced_message.arrival_time() {
-        None if matches!(traced_message.outcome, DeliveryOutcome::Lost) => DeliveryOutcome::Lost,
-        Some(at) if is_late(context, traced_message) && is_blocked_before(at) => DeliveryOutcome::Delayed(at),
+        Some(at) if is_stopped => DeliveryOutcome::Delayed(at),
         Some(at) => DeliveryOutcome::Arrived(at),
-        None if is_blocked_before(expected_arrival) => DeliveryOutcome::Lost,
+        None if is_stopped => DeliveryOutcome::Lost,
         // The log does not record whether a connection attempt succeeded. No fault blocked this attempt, so it
         // succeeded.
         None if traced_message.is_connection_attempt() => DeliveryOutcome::Arrived(expected_arrival),
@@ -270,34 +300,55 @@ pub fn latency(context: &ReportContext<'_>, from: u16, to: u16) -> Duration {
     Duration::from_millis(link.map_or(context.case.tick_ms, |link| link.ms))
 }
 
-/// Returns whether a fault blocks the link from `sender` to `receiver`, or stops either host, at any time between
-/// `window_start` and `window_end`.
-fn is_blocked_by_fault(
-    context: &ReportContext<'_>,
-    sender: u16,
-    receiver: u16,
-    window_start: Duration,
-    window_end: Duration,
-) -> bool {
-    let (sender, receiver) = (host_name(context, sender), host_name(context, receiver));
-    context.case.schedule.iter().any(|step| {
-        let fault_start = Duration::from_millis(step.at_ms);
-        let fault_end = Duration::from_millis(step.ends_ms().min(context.case.length_ms));
-        if fault_start > window_end || fault_end < window_start {
-            return false;
-        }
-        let hosts = target_hosts(context, step);
-        let is_down = step.fault.stops_processes() && hosts.iter().any(|host| host == sender || host == receiver);
-        is_down || step.fault.blocks(&hosts, sender, receiver)
+/// Returns the fault that was in the way of a message, unless the message arrived before that fault ended.
+fn find_stop(context: &ReportContext<'_>, message: &TracedMessage<'_>) -> Option<Stop> {
+    if message.outcome == DeliveryOutcome::Lost {
+        return Some(Stop { family: "loss", at: message.sent_at, until: message.sent_at });
+    }
+    if message.arrival_time().is_some() && !is_late(context, message) {
+        return None;
+    }
+
+    let receiver = host_name(context, message.to);
+    // The log does not show whether a connection attempt was still on its way.
+    let transit_time =
+        if message.is_connection_attempt() { Duration::ZERO } else { latency(context, message.from, message.to) };
+    let due_time = message.sent_at + transit_time;
+    let is_in_the_way = |period: &Range<Duration>| {
+        period.start <= due_time
+            && message.sent_at < period.end
+            && message.arrival_time().is_none_or(|at| period.end <= at)
+    };
+
+    let partitions = blockages(context, host_name(context, message.from), receiver).iter();
+    let mut faults = partitions.map(|period| ("partition", period.clone())).chain(downtimes(context, receiver));
+    faults.find(|(_, period)| is_in_the_way(period)).map(|(family, period)| Stop {
+        family,
+        at: period.start.max(message.sent_at),
+        until: period.end,
     })
 }
 
-/// Returns whether a fault blocks the link from `sender` to `receiver` at a time.
-pub(crate) fn is_partitioned(context: &ReportContext<'_>, sender: &str, receiver: &str, at: Duration) -> bool {
-    context.case.schedule.iter().any(|step| {
-        (Duration::from_millis(step.at_ms)..Duration::from_millis(step.ends_ms())).contains(&at)
-            && step.fault.blocks(&target_hosts(context, step), sender, receiver)
-    })
+/// Returns the periods in which the nemesis blocked the link from `sender` to `receiver`.
+pub(crate) fn blockages<'r>(context: &ReportContext<'r>, sender: &str, receiver: &str) -> &'r [Range<Duration>] {
+    let blockages = &context.recording.contents.annotations.causes.blockages;
+    blockages.get(&(sender.to_owned(), receiver.to_owned())).map_or(&[], Vec::as_slice)
+}
+
+/// Returns the periods in which a fault kept the process of `host` stopped, each with the family of the fault.
+pub(crate) fn downtimes(
+    context: &ReportContext<'_>,
+    host: &str,
+) -> impl Iterator<Item = (&'static str, Range<Duration>)> {
+    let steps = context.case.schedule.iter().filter(|step| step.fault.stops_processes());
+    let periods =
+        steps.filter(move |step| target_hosts(context, step).iter().any(|target| target == host)).filter_map(|step| {
+            let (start_ms, end_ms) = context.results.effects.iter().find(|effect| effect.step == step.id)?.window_ms;
+            Some((step.fault.family(), Duration::from_millis(start_ms)..Duration::from_millis(end_ms)))
+        });
+
+    let is_dead = context.case.dead.iter().any(|dead| dead == host);
+    periods.chain(is_dead.then(|| ("crash", context.heal_time()..Duration::MAX)))
 }
 
 /// Returns the hosts that a fault targeted. The recording is used if possible, because a target such as the leader is

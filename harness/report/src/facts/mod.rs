@@ -9,23 +9,19 @@
 //! | [`account`] | The recorded events that led to an anomaly |
 //! | [`survivors`], [`lost_append`] | Decide whether a missed write is lost. |
 //! | [`orders`] | Tests the orders in which operations could have taken effect. |
-//! | [`failure_modes`], [`step_conditions`], [`unclaimed_faults`] | Select the failure mode that matches the run. |
-//! | [`fix_result`] | Repeats the run on the variant that has the fix. |
+//! | [`attribution`], [`control`] | Find the cause by repeating the run with one setting changed. |
 //! | [`plan_command`] | Reconstructs the command that generates the run's plan. |
 
 pub mod account;
 pub(crate) mod attribution;
 pub mod context;
+pub(crate) mod control;
 pub(crate) mod counterexample;
-pub(crate) mod failure_modes;
-pub(crate) mod fix_result;
 pub(crate) mod lost_append;
 pub mod message_trace;
 pub(crate) mod orders;
 pub(crate) mod plan_command;
 mod protocol_decoders;
 pub mod replicas;
-pub(crate) mod step_conditions;
 pub(crate) mod survivors;
 pub(crate) mod transactions;
-pub(crate) mod unclaimed_faults;

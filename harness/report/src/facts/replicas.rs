@@ -6,7 +6,7 @@ use std::ops::Range;
 use std::time::Duration;
 
 use netsplit_runtime::annotations::Role;
-use netsplit_runtime::annotations::storage::{DiskWrite, LogEntry, StoredValue};
+use netsplit_runtime::annotations::storage::{DiskWrite, LogEntry, Place, StoredValue};
 use netsplit_runtime::causes::Parents;
 use netsplit_runtime::net::message_log::MessageEvent;
 use netsplit_runtime::node::monitor::states::{NodeState, StateChange};
@@ -16,12 +16,6 @@ use super::message_trace;
 
 /// The end of a period that lasts until the run ends.
 pub const FOREVER: Duration = Duration::MAX;
-
-/// A shorter value, such as a count, can occur in a disk write by chance.
-const MIN_DISTINCTIVE_LEN: usize = 8;
-
-/// The longest time from a disk write to the report of its value that is assumed.
-const MAX_SYNC_TIME: Duration = Duration::from_millis(500);
 
 /// The state of one host over time.
 #[derive(Clone, Debug)]
@@ -58,6 +52,10 @@ pub struct ValueCopy<'r> {
     pub stored_by: Parents,
     /// The parents of the change that replaced or removed the value.
     pub ended_by: Parents,
+    /// Where the host put the value.
+    pub place: Place,
+    /// The indexes of the states that stored and that ended the value. The end is `usize::MAX` if no state did.
+    pub(crate) states: Range<usize>,
 }
 
 /// A period in which a host's process did not run.
@@ -85,18 +83,6 @@ pub enum Durability {
     Unknown,
 }
 
-impl Durability {
-    fn after(write: Option<&DiskWrite>, at: Duration) -> Durability {
-        match write {
-            Some(write) if write.synced_at.is_some_and(|synced_at| synced_at <= at) => Durability::Synced,
-            Some(write) if write.at <= at => Durability::Unsynced,
-            Some(_) => Durability::Memory,
-            // The file may have an encoding in which the value cannot be recognized.
-            None => Durability::Unknown,
-        }
-    }
-}
-
 impl<'r> Replica<'r> {
     /// Returns every host, with the values of the keys for which `is_wanted` returns true.
     pub fn all(context: &ReportContext<'r>, is_wanted: &dyn Fn(&str) -> bool) -> Vec<Replica<'r>> {
@@ -116,6 +102,8 @@ impl<'r> Replica<'r> {
             name,
         };
 
+        replica.load_log(&storage.log_entries);
+
         let mut latest_copies = BTreeMap::new();
         for (index, state) in context.recording.states.iter().enumerate() {
             if *state.node != *replica.name {
@@ -130,14 +118,13 @@ impl<'r> Replica<'r> {
                 }
                 StateChange::Holds(key, text) if is_wanted(key) => {
                     let value = storage.values.get(&index).cloned().or_else(|| text.as_ref().map(StoredValue::new));
-                    replica.set_value(&mut latest_copies, state.at, key, value, context.parents_of_state(index));
+                    replica.set_value(context, &mut latest_copies, index, key, value);
                 }
                 // A reset has no exact time, so the outages decide when a process forgets.
                 StateChange::Holds(..) | StateChange::Nothing => {}
             }
         }
 
-        replica.load_log(&storage.log_entries);
         replica
     }
 
@@ -161,27 +148,52 @@ impl<'r> Replica<'r> {
     /// `latest_copies` has the position in `copies` of each key's latest value.
     fn set_value(
         &mut self,
+        context: &ReportContext<'_>,
         latest_copies: &mut BTreeMap<&'r str, usize>,
-        at: Duration,
+        index: usize,
         key: &'r str,
         value: Option<StoredValue>,
-        parents: Parents,
     ) {
+        let at = context.recording.states[index].at;
+        let parents = context.parents_of_state(index);
         let period = self.until_stop(at);
         let latest_copy = latest_copies.get(key).map(|position| &mut self.copies[*position]);
         if let Some(copy) = latest_copy.filter(|copy| at <= copy.period.end) {
             if Some(&copy.value) == value.as_ref() {
                 copy.period.end = period.end;
                 copy.ended_by = Parents::default();
+                copy.states.end = usize::MAX;
                 return;
             }
             copy.period.end = at;
             copy.ended_by = parents;
+            copy.states.end = index;
         }
         if let Some(value) = value {
             latest_copies.insert(key, self.copies.len());
-            self.copies.push(ValueCopy { key, value, period, stored_by: parents, ended_by: Parents::default() });
+            let place = if value.is_cached { Place::Memory } else { self.place_of_state(context, index) };
+            self.copies.push(ValueCopy {
+                key,
+                value,
+                period,
+                stored_by: parents,
+                ended_by: Parents::default(),
+                place,
+                states: index..usize::MAX,
+            });
         }
+    }
+
+    /// A value that a log entry has produced is as durable as that entry.
+    fn place_of_state(&self, context: &ReportContext<'_>, index: usize) -> Place {
+        let at = context.recording.states[index].at;
+        let earlier_entries = &self.log[..self.log.partition_point(|(_, entry)| entry.at <= at)];
+        let operation = context.parents_of_state(index).operation;
+        let entry =
+            operation.and_then(|_| earlier_entries.iter().rfind(|(_, entry)| entry.parents.operation == operation));
+
+        let reported_place = context.recording.contents.annotations.storage.places.get(index).copied();
+        entry.map(|(_, entry)| entry.place).or(reported_place).unwrap_or_default()
     }
 
     fn load_log(&mut self, entries: &'r [LogEntry]) {
@@ -204,6 +216,7 @@ impl<'r> Replica<'r> {
                 Some(previous) if previous.value == value && previous.period.end == copy.period.start => {
                     previous.period.end = copy.period.end;
                     previous.ended_by = copy.ended_by;
+                    previous.states.end = copy.states.end;
                 }
                 _ => self.copies.push(ValueCopy { value, ..copy }),
             }
@@ -225,100 +238,51 @@ impl<'r> Replica<'r> {
         self.outages.iter().find(|outage| outage.period.contains(&at))
     }
 
-    /// Returns where a value was at a time.
-    pub fn durability(&self, copy: &ValueCopy<'_>, at: Duration) -> Durability {
-        let Some(writes) = self.disk_writes else { return Durability::Unknown };
-        // A process that wrote nothing while it got the value cannot have stored the value in any encoding.
-        let is_silent = || {
-            writes
-                .iter()
-                .all(|write| write.at.is_zero() || write.at > at || write.at + MAX_SYNC_TIME < copy.period.start)
-        };
-        let is_recovered = self.outages.iter().any(|outage| outage.period.end <= copy.period.start);
-        if copy.value.is_cached
-            || writes.is_empty()
-            || (!is_recovered && self.disk_write(copy).is_none() && is_silent())
-        {
-            return Durability::Memory;
+    /// Returns how safe the data in `place` was at a time.
+    pub fn durability(&self, place: Place, at: Duration) -> Durability {
+        match self.sync_time(place) {
+            Some(sync_time) if sync_time <= at => Durability::Synced,
+            Some(_) if matches!(place, Place::DiskWrite(_)) => Durability::Unsynced,
+            Some(_) => Durability::Memory,
+            None => Durability::Unknown,
         }
-        Durability::after(self.disk_write(copy), at)
     }
 
-    /// Returns where a log entry was at a time.
-    pub fn entry_durability(&self, entry: &LogEntry, at: Duration) -> Durability {
-        Durability::after(self.entry_write(entry), at)
-    }
-
-    /// Returns the disk write that stored a log entry. A node writes an entry when it appends the entry.
-    pub fn entry_write(&self, entry: &LogEntry) -> Option<&'r DiskWrite> {
-        self.disk_writes?.iter().take_while(|write| write.at <= entry.at).last()
-    }
-
-    /// Returns whether an outage destroyed the last disk write before it.
-    pub(crate) fn loses_writes(&self, outage: &Outage) -> bool {
-        let last_write = self.disk_writes.unwrap_or_default().iter().rfind(|write| write.at <= outage.period.start);
-        outage.family == "power-loss" && last_write.is_some_and(|write| write.synced_at.is_none())
-    }
-
-    /// Returns the disk write that stored a value. It is recognized by its contents, so that a node need not report its
-    /// syncs, and cannot be wrong about them.
-    pub fn disk_write(&self, copy: &ValueCopy<'_>) -> Option<&'r DiskWrite> {
-        let writes = self.disk_writes?.iter().filter(|write| contains_word(&write.bytes, copy.key));
-        let text = &copy.value.text;
-        if text.len() < MIN_DISTINCTIVE_LEN || text.contains(' ') {
-            // Only the timing connects such a value with a write: a node reports it when it writes, syncs or loads it.
-            let start = copy.period.start;
-            let is_loaded = self.outages.iter().any(|outage| outage.loaded_at == start);
-            let earlier_writes = writes.take_while(|write| write.at <= start);
-            return earlier_writes
-                .filter(|write| is_loaded || write.at == start || write.synced_at == Some(start))
-                .last();
+    /// Returns the time from which the data in `place` was durable, which can be [`FOREVER`], or `None` if it is unknown.
+    pub(crate) fn sync_time(&self, place: Place) -> Option<Duration> {
+        match place {
+            Place::Recovered => Some(Duration::ZERO),
+            Place::DiskWrite(index) => Some(self.disk_writes?.get(index)?.synced_at.unwrap_or(FOREVER)),
+            Place::Memory => Some(FOREVER),
+            _ => self.disk_writes?.is_empty().then_some(FOREVER),
         }
-        let writes = writes.filter(|write| write.at <= copy.period.end && contains_word(&write.bytes, text));
-        writes.min_by_key(|write| write.synced_at.unwrap_or(FOREVER))
     }
 }
 
-impl<'r> ValueCopy<'r> {
-    /// Returns the value that a log entry writes, as held for `period`.
-    pub fn from_log_entry(period: &Range<Duration>, entry: &'r LogEntry) -> Option<ValueCopy<'r>> {
-        let (key, text) = entry.write.as_ref()?;
-        Some(ValueCopy::logged(key, text, period.clone(), entry))
-    }
-
-    /// Returns one of the values of a log entry.
-    pub(crate) fn logged(key: &'r str, text: &str, period: Range<Duration>, entry: &LogEntry) -> ValueCopy<'r> {
-        ValueCopy { key, value: StoredValue::new(text), period, stored_by: entry.parents, ended_by: Parents::default() }
-    }
-}
-
-fn find_outages(context: &ReportContext<'_>, host: &String) -> Vec<Outage> {
-    let mut outages = Vec::new();
-    for effect in &context.results.effects {
-        if let Some(step) = context.case.schedule.iter().find(|step| step.id == effect.step)
-            && step.fault.stops_processes()
-            && message_trace::target_hosts(context, step).contains(host)
-        {
-            let (start_ms, end_ms) = effect.window_ms;
-            let period = Duration::from_millis(start_ms)..Duration::from_millis(end_ms);
-            outages.push(Outage {
-                loaded_at: find_load_time(context, host, period.end),
-                period,
-                family: step.fault.family(),
-            });
-        }
-    }
-    if context.case.dead.contains(host) {
-        outages.push(Outage { period: context.heal_time()..FOREVER, family: "crash", loaded_at: FOREVER });
-    }
+fn find_outages(context: &ReportContext<'_>, host: &str) -> Vec<Outage> {
+    let mut outages: Vec<Outage> = message_trace::downtimes(context, host)
+        .map(|(family, period)| Outage { loaded_at: find_load_time(context, host, period.end), period, family })
+        .collect();
     outages.sort_by_key(|outage| outage.period.start);
     outages
 }
 
-/// Returns the time of a process's first report after a restart. A report that follows a message is no longer about the
-/// disk, unless the process says that it is still starting.
+/// Returns when a restarted process reported what it had recovered. If it does not say so, that is its first report, unless a
+/// message came first or the process says that it is still starting.
 fn find_load_time(context: &ReportContext<'_>, host: &str, restart: Duration) -> Duration {
     let recording = context.recording;
+    let storage = &recording.contents.annotations.storage;
+    let next_stop =
+        message_trace::downtimes(context, host).map(|(_, period)| period.start).filter(|at| *at > restart).min();
+    let values = recording.states.iter().zip(&storage.places).map(|(state, place)| (state.at, &state.node, *place));
+    let mut items = values.chain(storage.log_entries.iter().map(|entry| (entry.at, &entry.node, entry.place)));
+    let uptime = restart..next_stop.unwrap_or(FOREVER);
+    if let Some((at, ..)) =
+        items.find(|(at, node, place)| *place == Place::Recovered && ***node == *host && uptime.contains(at))
+    {
+        return at;
+    }
+
     let is_report =
         |state: &&NodeState| *state.node == *host && state.at >= restart && state.says != StateChange::Nothing;
     let mut reports = recording.states.iter().filter(is_report);
@@ -335,28 +299,7 @@ fn find_load_time(context: &ReportContext<'_>, host: &str, restart: Duration) ->
     if follows_message { restart } else { first_report.at }
 }
 
-/// Returns whether `text` contains `word`, and not only as part of a longer word or a longer URL.
-pub(crate) fn contains_word(text: impl AsRef<[u8]>, word: &str) -> bool {
-    let text = text.as_ref();
-    let continues_word = |byte: &u8| byte.is_ascii_alphanumeric() || (*byte == b'/' && word.contains('/'));
-    let is_whole = |offset: usize| {
-        // JSON writes a line break as `\n`.
-        (text[..offset].ends_with(b"\\n") || !text[..offset].last().is_some_and(u8::is_ascii_alphanumeric))
-            && !text.get(offset + word.len()).is_some_and(continues_word)
-    };
-    !word.is_empty() && memchr::memmem::find_iter(text, word).any(is_whole)
-}
-
-#[cfg(test)]
-mod tests {
-    use super::contains_word;
-
-    #[test]
-    fn matches_only_whole_values() {
-        for (text, expected) in
-            [("…/42", true), ("[\"…/42\", 1]", true), ("…/421", false), ("…/42/1", false), ("", false)]
-        {
-            assert_eq!(contains_word(text, "…/42"), expected, "{text}");
-        }
-    }
+/// Returns the elements of a reported list, such as `[1, 2]`. Any other value is its only element.
+pub(crate) fn items(value: &StoredValue) -> impl Iterator<Item = &str> {
+    value.text.trim_matches(['[', ']']).split(", ")
 }

@@ -1,10 +1,14 @@
 //! Renders the report as Markdown, for issue trackers and terminals.
 
 use netsplit_checker::escape::is_unprintable;
+use netsplit_core::capsule::{FIGURE_FILE, OutputFiles};
+use netsplit_core::output_dir::PAGE_REFERENCE;
 
 use super::document::{Block, Section};
+use super::figures::account::Figure;
 use super::outline;
 use super::sections::counterexample::TimelinePosition;
+use super::sections::messages;
 use super::table::captioned::CaptionedTable;
 use crate::facts::context::ReportContext;
 use crate::sentences::summary::SummaryLine;
@@ -12,12 +16,38 @@ use crate::sentences::value_names::{Part, ValueNames};
 use crate::sentences::{headline, summary};
 use crate::untrusted;
 
-/// Renders the complete report as Markdown.
+/// The sections of `report.md`. The others are only on the page.
+const MAIN_SECTIONS: [&str; 5] = ["witness", "argument", "statements", "verdicts", "rules"];
+
+/// Returns `report.md`, and the file of its figure if it has one.
+pub(crate) fn files(context: &ReportContext<'_>) -> OutputFiles {
+    let (mut out, figure) = render_summary(context);
+    if let Some(figure) = &figure {
+        out.write_paragraph(&format!("![{}]({FIGURE_FILE})", escaped(&headline::heading(context))));
+        out.write_paragraph(&figure.caption);
+    }
+
+    let chapters = outline::chapters(context, TimelinePosition::Section).into_iter();
+    for Section { id, title, blocks, .. } in
+        chapters.filter(|chapter| !chapter.is_collapsed).flat_map(|chapter| chapter.sections)
+    {
+        if MAIN_SECTIONS.contains(&id) {
+            out.write_paragraph(&format!("## {}", escaped(&title)));
+            out.write_blocks(&blocks);
+        }
+    }
+    out.write_paragraph("## Replay");
+    out.write_blocks(&outline::replay_blocks(context));
+    out.0.push_str(PAGE_REFERENCE);
+
+    let mut files = vec![("report.md", out.0.into_bytes())];
+    files.extend(figure.map(|figure| (FIGURE_FILE, figure.file().into_bytes())));
+    files
+}
+
+/// Renders all sections as one text, without a figure.
 pub(crate) fn render(context: &ReportContext<'_>) -> String {
-    let mut out = MarkdownWriter::default();
-    out.write_paragraph(&format!("# {}", escaped(&headline::heading(context))));
-    out.write_paragraph(&format!("**{}** · {}", headline::badge(context).1, escaped(&context.run_label())));
-    out.write_paragraph(&summary_list(context).join("\n"));
+    let (mut out, _) = render_summary(context);
     for chapter in outline::chapters(context, TimelinePosition::Section) {
         out.write_paragraph(&format!("## {}", chapter.title));
         if chapter.is_collapsed {
@@ -35,20 +65,34 @@ pub(crate) fn render(context: &ReportContext<'_>) -> String {
     out.0
 }
 
-/// Returns the lines of the summary's list.
-fn summary_list(context: &ReportContext<'_>) -> Vec<String> {
+/// Renders the title and the summary. Also returns the figure that has the numbers of the summary's steps.
+fn render_summary(context: &ReportContext<'_>) -> (MarkdownWriter, Option<Figure>) {
     let account = context.account();
     let names = account.as_ref().map(|account| ValueNames::new(context, account)).unwrap_or_default();
+    let lines = summary::lines_for_file(context, account.as_ref());
+    let steps: Vec<_> = lines.iter().flat_map(|line| line.steps.clone()).collect();
+    let figure =
+        account.or_else(|| messages::select(context)).map(|account| Figure::new(context, &account, &names, &steps));
+
+    let mut out = MarkdownWriter::default();
+    out.write_paragraph(&format!("# {}", escaped(&headline::heading(context))));
+    out.write_paragraph(&format!("**{}** · {}", headline::badge(context).1, escaped(&context.run_label())));
+    out.write_paragraph(&summary_list(context, &names, lines).join("\n"));
+    (out, figure)
+}
+
+/// Returns the lines of the summary's list.
+fn summary_list(context: &ReportContext<'_>, names: &ValueNames, summary: Vec<SummaryLine>) -> Vec<String> {
     let with_names = |text: &str| -> String {
         let to_markdown = |part| match part {
-            Part::Text(text) => escaped(text),
+            Part::Text(text) => escaped_with_code(text),
             Part::Value(value) => format!("**{}**", value.name),
         };
         names.split(text).into_iter().map(to_markdown).collect()
     };
 
     let mut lines = Vec::new();
-    for SummaryLine { label, text, steps } in summary::lines_for_file(context, account.as_ref()) {
+    for SummaryLine { label, text, steps } in summary {
         let url = if label == summary::CODE_LABEL { summary::code_url(context) } else { None };
         let text = url.map_or_else(|| with_names(&text), |url| format!("[{}]({url})", escaped(&text)));
         lines.push(format!("- **{label}**: {text}").trim_end().to_owned());
@@ -139,6 +183,17 @@ impl MarkdownWriter {
         self.write_paragraph(table.cells().map_cells(escaped).raw_markdown(table.is_numeric).trim_end());
         self.write_paragraph(&table.omission_note().unwrap_or_default());
     }
+}
+
+/// Like [`escaped`], but keeps the backticks around a setting or a command, whose characters cannot be markup.
+fn escaped_with_code(text: &str) -> String {
+    let is_plain =
+        |code: &str| !code.is_empty() && code.chars().all(|c| c.is_ascii_alphanumeric() || " -=:/".contains(c));
+    let parts: Vec<&str> = text.split('`').collect();
+    if parts.len().is_multiple_of(2) || !parts.iter().skip(1).step_by(2).all(|code| is_plain(code)) {
+        return escaped(text);
+    }
+    parts.into_iter().map(escaped).collect::<Vec<_>>().join("`")
 }
 
 /// Escapes `text` so that a Markdown renderer does not interpret any of it as markup, such as a mention, a link or a

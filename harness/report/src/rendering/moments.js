@@ -19,7 +19,7 @@ for (const panel of document.querySelectorAll(".moments")) {
     return [...reported, description(fault?.[0]), description(event), message && `${message[1]}: ${description(message[0])}`];
   };
 
-  const lines = [...document.querySelectorAll("header svg.zoomable, #witness ~ * svg.zoomable, #messages ~ figure svg")].map(figure => {
+  const lines = [...document.querySelectorAll("header svg.zoomable, #witness ~ * svg.zoomable")].map(figure => {
     const line = document.createElementNS("http://www.w3.org/2000/svg", "line");
     line.setAttribute("class", "now");
     line.setAttribute("y1", 0);

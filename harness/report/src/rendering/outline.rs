@@ -63,7 +63,7 @@ pub(crate) fn chapters(context: &ReportContext<'_>, timeline_position: TimelineP
     chapters
 }
 
-fn replay_blocks(context: &ReportContext<'_>) -> Vec<Block> {
+pub(super) fn replay_blocks(context: &ReportContext<'_>) -> Vec<Block> {
     if let Some(reason) = context.case.settings().no_replay_reason {
         return vec![Block::Text(format!("This run cannot be replayed: {reason}."))];
     }

@@ -150,7 +150,7 @@ fn block_html(block: &Block, scope: &LinkScope) -> Markup {
             },
             Block::OptionalFigure(title, figure) => details { summary { (title) } (block_html(figure, scope)) },
             Block::Link(label, url) => p { a href=(url) rel="noreferrer" { (label) } },
-            Block::Command(command) => pre.command { code { (command) } },
+            Block::Command(command) => pre.command tabindex="0" { code { (command) } },
             Block::Terms(terms) => dl { @for (term, meaning) in terms { dt { (term) } dd { (meaning) } } },
             Block::Subsection(title, blocks) => { h4 { (title) } (blocks_html(blocks, scope)) },
             Block::Details(title, blocks) | Block::LongDetails(title, blocks) => details { summary { (title) } (blocks_html(blocks, scope)) },

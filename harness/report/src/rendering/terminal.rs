@@ -24,7 +24,7 @@ pub struct TerminalOptions {
 }
 
 /// The IDs of the sections that terminal output omits. The HTML report includes them.
-const OMITTED_SECTIONS: [&str; 3] = ["overview", "orders", "others"];
+const OMITTED_SECTIONS: [&str; 4] = ["overview", "messages", "orders", "others"];
 
 /// Renders the whole report as terminal text.
 pub(crate) fn render(context: &ReportContext<'_>, options: TerminalOptions) -> String {

@@ -12,12 +12,11 @@ use netsplit_runtime::node::monitor::{Invariant, Observation, Violation};
 
 use super::formatting;
 use super::programs::checks::FailedCheck;
-use crate::facts::account::is_lost_by_all_replicas;
 use crate::facts::account::operations::{MissedWrite, seen_value, unnamed_stale_read};
 use crate::facts::context::ReportContext;
 use crate::facts::counterexample::{counted_loss, find_violation, is_stale_at_every_node, typed_finding};
 use crate::facts::lost_append::LostAppend;
-use crate::facts::survivors::is_value_held_elsewhere;
+use crate::facts::survivors::{is_kept_as_sibling, is_lost_by_all_replicas, is_value_held_elsewhere};
 use crate::judge::invariants;
 
 /// The maximum length of a summary that does not come from a netsplit template.
@@ -138,7 +137,10 @@ pub(crate) fn title(context: &ReportContext<'_>, evidence: &Evidence) -> String 
     let assessment = context.assessment();
     let is_unreplicated = |counts: &Counts| counts.lost_writes == 0 && counts.unreplicated_writes > 0;
     let is_not_lost = assessment.rules_out_losses() || assessment.counts.as_ref().is_some_and(is_unreplicated);
-    if [LOST_WRITE, "Lost delete"].contains(&name.as_str()) && is_not_lost {
+    if name == "Lost delete" && is_not_lost {
+        return format!("Missing delete: {clause}");
+    }
+    if name == LOST_WRITE && is_not_lost {
         let write =
             if is_value_held_elsewhere(context, evidence) { "a write that a node still has" } else { "a write" };
         return format!("Missing write: {system_name} did not return {write}");
@@ -154,7 +156,7 @@ fn name_anomaly(context: &ReportContext<'_>, evidence: &Evidence, system_name: &
         return parts(LOST_WRITE, "lost an append of a committed transaction");
     }
     let is_lost = is_lost_by_all_replicas(context, evidence);
-    if is_lost && !context.account().is_some_and(|account| account.is_kept_as_sibling()) {
+    if is_lost && !is_kept_as_sibling(context, evidence) {
         return parts(LOST_WRITE, "kept no copy of an acknowledged write");
     }
     if is_lost || is_stale_at_every_node(context, evidence) {

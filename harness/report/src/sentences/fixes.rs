@@ -1,68 +1,41 @@
-//! Describes the fix for a failure, and its result on the same run. The report does not recommend a variant that also
-//! fails.
+//! The `Fix` line: the change that removed the violation in an experiment, and what that change gave up.
 
-use netsplit_core::judge::claims::is_trade_off;
-use netsplit_runtime::system::description::FailureMode;
-
-use super::formatting;
+use super::formatting::format_list;
+use super::guarantee;
+use crate::facts::attribution::{Attribution, Change};
 use crate::facts::context::ReportContext;
-use crate::facts::failure_modes::deliberate_bug;
-use crate::facts::fix_result::{FixResult, cached_fix_result, correct_implementation, fixed_variant};
-use crate::judge::Overall;
+use crate::facts::control::Price;
 
-/// Returns the `Fix` line: the fix, the implementation that has it, and the result of this run on that implementation.
-pub(crate) fn fix_line(context: &ReportContext<'_>, failure: &FailureMode) -> String {
-    let fix = failure.remedy;
-    let Some(variant) = fixed_variant(context, failure) else { return fix.to_owned() };
-    let correct_variant = correct_implementation(context, variant);
-    let is_bug = deliberate_bug(context).is_some_and(|bug| !is_trade_off(bug.system));
-    if correct_variant != variant {
-        return format!("{fix} See {variant} for this fix, and {correct_variant} for the full guarantee.");
+pub(crate) fn fix_line(context: &ReportContext<'_>, Attribution { change, control }: &Attribution) -> String {
+    let variant = control.case.system.name;
+    let advice = match change {
+        Change::Setting { parameter, to, .. } => format!("Set `{}={to}`. On `{variant}`", parameter.name),
+        Change::Remedy(failure, _) => format!("{} On `{variant}`, which has this fix", failure.remedy),
+        Change::Design => format!("Use another design. On `{variant}`"),
+    };
+    let faults = if context.case.schedule.is_empty() { "" } else { " and faults" };
+    let names = |indexes: &[u64]| format_list(&indexes.iter().map(|index| format!("#{index}")).collect::<Vec<_>>());
+    let price = match &control.price {
+        Price::Nothing => String::new(),
+        Price::Slower(first, second) => format!(", but #{first} is slower and has not completed when #{second} starts"),
+        Price::Refused(indexes) => format!(", and it refuses {}", names(indexes)),
+        Price::Unavailable(indexes) => format!(", but it gives up availability: it does not serve {}", names(indexes)),
+    };
+
+    let line = format!("{advice}, the same operations{faults} cause no violation{price}.");
+    let property = guarantee::for_run(context).name;
+    if !control.is_guaranteed {
+        return format!("{line} It still does not guarantee {property}, so other runs may fail.");
     }
-    let subject =
-        if is_bug { format!("The correct implementation, {variant},") } else { format!("The variant {variant}") };
-    let inputs_phrase =
-        if context.case.schedule.is_empty() { "the same operations" } else { "the same operations and faults" };
-    let result_clause = match cached_fix_result(context, failure) {
-        None => String::new(),
-        Some(FixResult { verdict: Overall::Unknown, .. }) => {
-            format!(". With {inputs_phrase}, it shows no violation, but its run is inconclusive")
-        }
-        Some(fix_result) if !fix_result.is_pass() => format!(", but it does not pass with {inputs_phrase}"),
-        Some(FixResult { unacknowledged_op: Some((index, _)), .. }) => {
-            format!(" and passes with {inputs_phrase}, although #{index} does not succeed there")
-        }
-        Some(_) => format!(" and passes with {inputs_phrase}"),
-    };
-    format!("{fix} {subject} has this fix{result_clause}.")
-}
 
-/// Returns a sentence about the repeated run.
-pub(crate) fn describe_fix_result(context: &ReportContext<'_>, fix_result: &FixResult) -> String {
-    let FixResult { variant, .. } = fix_result;
-    let faults_suffix = if context.case.schedule.is_empty() { "" } else { " and faults" };
-    let operations = fix_result.history.operations().unwrap_or_default();
-    let response_of = |index: u64| {
-        let response = formatting::format_response(operations.iter().find(|operation| operation.index() == index)?)?;
-        Some(formatting::truncate(&response))
+    // Shrinking removes nodes, and fixed quorum sizes can be enough for the smaller cluster only.
+    let level = |node_count| {
+        let system = control.case.registry.variant(variant, Some(node_count)).ok()?.system;
+        Some(system.claim_under(&[])?.level)
     };
-    let response_clause = match (fix_result.unacknowledged_op, fix_result.changed_op.and_then(response_of)) {
-        (Some((index, repeated_index)), _) => {
-            format!(", but #{index} is not acknowledged there ({})", response_of(repeated_index).unwrap_or_default())
-        }
-        (None, Some(response)) => format!(", and the operation returns {response}"),
-        (None, None) => String::new(),
-    };
-    if fix_result.is_pass() {
-        format!(
-            "On {variant}, which has this fix, the same operations{faults_suffix} cause no violation{response_clause}."
-        )
-    } else if fix_result.verdict == Overall::Unknown {
-        format!("On {variant}, which has this fix, a run with the same operations{faults_suffix} is inconclusive.")
-    } else {
-        format!(
-            "This fix is not enough here. On {variant}, which has the fix, the same operations{faults_suffix} also \
-             cause a violation."
-        )
+    let node_count = control.case.nodes.len();
+    match (node_count..=node_count + 2).find(|count| level(*count).is_some() && level(*count) != level(node_count)) {
+        Some(count) => format!("{line} This run has {node_count} nodes. With {count}, the variant guarantees less."),
+        None => line,
     }
 }

@@ -8,7 +8,6 @@ use netsplit_core::model;
 use super::formatting;
 use super::programs::checks::FailedCheck;
 use crate::facts::context::ReportContext;
-use crate::facts::failure_modes::deliberate_bug;
 use crate::judge::Overall;
 
 /// Returns the guarantee of the checker that failed. If no checker failed, returns the guarantee of the workload's first
@@ -36,7 +35,7 @@ pub(crate) fn expected_line(context: &ReportContext<'_>) -> String {
     let case = context.case;
     let system = case.system.name;
     let has_known_design = case.settings().has_known_design;
-    let is_bug = deliberate_bug(context).is_some_and(|bug| !is_trade_off(bug.system));
+    let is_bug = context.deliberate_bug().is_some_and(|bug| !is_trade_off(bug.system));
 
     let relation = match context.basis() {
         Basis::RacyClients => {

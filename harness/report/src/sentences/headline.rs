@@ -12,7 +12,6 @@ use crate::facts::account::Account;
 use crate::facts::account::operations::{MissedWrite, seen_value};
 use crate::facts::context::ReportContext;
 use crate::facts::counterexample::{counterexample_operations, typed_finding};
-use crate::facts::failure_modes::deliberate_bug;
 use crate::judge::{CheckerResult, Overall};
 use crate::recording::StuckNode;
 
@@ -123,7 +122,7 @@ pub(crate) fn badge(context: &ReportContext<'_>) -> (&'static str, String) {
         return ("beyond", format!("not {}, allowed by its guarantee", context.case.checked_model().description()));
     }
     // An experiment can show that a deliberate bug caused the violation, whatever else the run had.
-    let has_bug = deliberate_bug(context).is_some_and(|bug| !is_trade_off(bug.system));
+    let has_bug = context.deliberate_bug().is_some_and(|bug| !is_trade_off(bug.system));
     match context.class().filter(|_| !has_bug) {
         Some(AnomalyClass::OutsideClaim) => ("beyond", format!("{}, outside its guarantees", overall.label())),
         Some(AnomalyClass::TradeOff) => ("beyond", format!("{}, a known trade-off", overall.label())),

@@ -7,7 +7,7 @@
 //! | [`anomaly`], [`explanation`], [`unrecovered`] | The violation |
 //! | [`fault_text`], [`trigger`] | The faults, and which of them the failure needs |
 //! | [`cause`], [`step`] | The steps that led to the violation, and the flaw of the design |
-//! | [`account`], [`protocol_trace`], [`transaction_trace`], [`child_trace`] | The steps of a simulated system |
+//! | [`account`], [`child_trace`] | The steps of a simulated system |
 //! | [`programs`] | The steps, rules and logs of real programs |
 //! | [`fixes`] | The fix, and its result on this run |
 //! | [`formatting`], [`labels`], [`value_names`] | Times, operations, and the names of the run and its values |
@@ -25,10 +25,8 @@ pub(crate) mod guarantee;
 pub(crate) mod headline;
 mod labels;
 pub(crate) mod programs;
-mod protocol_trace;
 pub(crate) mod step;
 pub(crate) mod summary;
-mod transaction_trace;
 pub(crate) mod trigger;
 mod unrecovered;
 pub(crate) mod value_names;

@@ -9,13 +9,11 @@ pub(crate) struct Step {
     /// The host on which the event happened, if there is one.
     pub(crate) host: Option<String>,
     pub(crate) text: String,
-    /// Whether the event came before the other events of the same instant.
-    pub(super) is_first_of_instant: bool,
 }
 
 impl Step {
     pub(super) fn new(at: Duration, text: String) -> Step {
-        Step { at, host: None, text, is_first_of_instant: false }
+        Step { at, host: None, text }
     }
 
     pub(super) fn on_host(at: Duration, host: &str, text: String) -> Step {
@@ -23,7 +21,7 @@ impl Step {
     }
 }
 
-/// Sorts steps by time. Other steps of the same instant keep their order.
+/// Sorts steps by time. Steps of the same instant keep their order.
 pub(super) fn sort(steps: &mut [Step]) {
-    steps.sort_by_key(|step| (step.at, !step.is_first_of_instant));
+    steps.sort_by_key(|step| step.at);
 }

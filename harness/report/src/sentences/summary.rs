@@ -8,7 +8,6 @@ use super::step::Step;
 use super::{assessment_text, fixes, formatting, guarantee, headline, trigger, unrecovered};
 use crate::facts::account::Account;
 use crate::facts::context::ReportContext;
-use crate::facts::failure_modes;
 use crate::judge::Overall;
 
 /// An entry of the summary.
@@ -86,7 +85,7 @@ fn capitalize_result(result: &str) -> String {
 /// marker comment instead of its line number.
 pub(crate) fn lines_for_file(context: &ReportContext<'_>, account: Option<&Account<'_>>) -> Vec<SummaryLine> {
     let mut lines = lines(context, account);
-    if let Some(bug) = failure_modes::deliberate_bug(context)
+    if let Some(bug) = context.deliberate_bug()
         && let Some(line) = lines.iter_mut().find(|line| line.label == CODE_LABEL)
     {
         line.text = format!("{}, at the comment that names {}", bug.path, bug.system);
@@ -135,17 +134,15 @@ fn explanation_lines(context: &ReportContext<'_>, cause: &Cause) -> Vec<(&'stati
         return lines;
     }
 
-    let bug = failure_modes::deliberate_bug(context);
-    let known_cause = failure_modes::find_cause(context);
+    let bug = context.deliberate_bug();
     lines.extend(bug.map(|bug| (CODE_LABEL, format!("{}:{}", bug.path, bug.line))));
-    let failure = known_cause.map(|known_cause| known_cause.failure).or_else(|| failure_modes::failure_of_bug(context));
-    lines.extend(failure.map(|failure| ("Fix", fixes::fix_line(context, failure))));
+    lines.extend(context.attribution().map(|attribution| ("Fix", fixes::fix_line(context, attribution))));
     lines
 }
 
 /// Returns the relative URL of the deliberate bug's file, if the report is written inside a copy of the repository.
 pub(crate) fn code_url(context: &ReportContext<'_>) -> Option<String> {
-    let bug = failure_modes::deliberate_bug(context)?;
+    let bug = context.deliberate_bug()?;
     let directory = std::path::absolute(context.directory?).ok()?;
     if directory.components().any(|part| part == std::path::Component::ParentDir) {
         return None;

@@ -4,9 +4,9 @@ use netsplit_runtime::system::Level;
 
 use super::fault_text::FaultWindow;
 use super::formatting;
-use crate::facts::account::is_lost_write;
 use crate::facts::account::operations::is_read;
 use crate::facts::context::ReportContext;
+use crate::facts::survivors::is_lost_write;
 use crate::judge::Overall;
 use crate::judge::experiment::{Change, Experiment};
 use crate::judge::signature::Signature;
@@ -28,7 +28,11 @@ pub(crate) fn trigger(context: &ReportContext<'_>) -> String {
     } else {
         None
     };
-    [faults, disks_text, dead_nodes_text].into_iter().flatten().collect::<Vec<_>>().join(" ")
+    let command = Launcher::for_system(context.case.system.name).command("shrink");
+    let has_advice = faults.as_ref().is_some_and(|text| text.contains(&command));
+    let needs_shrinking = !context.is_small() && !has_advice && !context.case.is_nondeterministic();
+    let advice = needs_shrinking.then(|| format!("Run `{command}` to find the cause."));
+    [faults, disks_text, dead_nodes_text, advice].into_iter().flatten().collect::<Vec<_>>().join(" ")
 }
 
 /// Returns a sentence that names the nodes that the test stops permanently, or `None` if there are no such nodes.

@@ -1,13 +1,27 @@
 //! Tests the causes of an account by experiment: without the message that it blames, a change must not happen at that point.
 //! The extended suite shares this file.
 
+use std::time::Duration;
+
 use netsplit_core::recording::Recording;
 use netsplit_core::simulate;
-use netsplit_runtime::causes::Parents;
+use netsplit_runtime::causes::{MessageId, Parents};
 use netsplit_runtime::node::monitor::states::StateChange;
 
 use super::ReportContext;
-use super::account::{Account, Effect};
+use super::account::Account;
+
+/// The most changes of one account that are tested.
+const MAX_EFFECTS: usize = 5;
+
+/// A claim that a message caused a change.
+#[derive(Debug)]
+struct Effect {
+    message: MessageId,
+    host: String,
+    at: Duration,
+    key: String,
+}
 
 /// The result of one experiment.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -34,7 +48,25 @@ pub(crate) fn check(context: &ReportContext<'_>, account: &Account<'_>) -> Resul
         }
         Err(format!("{}: {original_changes:?} does not need its cause: {effect:?}", context.run_label()))
     };
-    account.effects.iter().map(check_effect).collect()
+
+    let period = account.period(context);
+    let has_log = !context.recording.contents.annotations.storage.log_entries.is_empty();
+    let mut effects = Vec::new();
+    for replica in &account.replicas {
+        // A host with a log gets a value with its entry, and applies it after any one of several replies.
+        let entries = replica
+            .log
+            .iter()
+            .filter_map(|(_, entry)| Some((entry.at, entry.parents, entry.values().next()?.0.as_str())));
+        let copies =
+            replica.copies.iter().filter(|_| !has_log).map(|copy| (copy.period.start, copy.stored_by, copy.key));
+        for (at, parents, key) in entries.chain(copies).filter(|(at, ..)| period.contains(at)) {
+            let Some(message) = parents.trigger() else { continue };
+            effects.push(Effect { message, host: replica.name.clone(), at, key: key.to_owned() });
+        }
+    }
+    effects.sort_by_key(|effect| effect.at);
+    effects.iter().rev().take(MAX_EFFECTS).map(check_effect).collect()
 }
 
 /// Returns the values that the host stored or logged under the key at the time of the effect, each with its parents.

@@ -36,7 +36,7 @@ fn the_figure_follows_one_sentence_and_explains_every_change_and_step() {
         let has_partition =
             trial.case.schedule.iter().any(|step| ["partition", "flapping"].contains(&step.fault.family()));
         assert!(has_partition || !figure.contains("class=\"cut\""), "{name}");
-        assert!(!steps.contains("The partition kept") || figure.contains("class=\"cut\""), "{name}");
+        assert!(!steps.contains("stopped by the partition") || figure.contains("class=\"cut\""), "{name}");
     }
 }
 

@@ -3,38 +3,61 @@
 use std::collections::{BTreeMap, BTreeSet};
 use std::time::Duration;
 
-use netsplit_checker::Outcome;
+use netsplit_checker::Actor;
+use netsplit_core::judge::check_run;
+use netsplit_runtime::annotations::ProtocolStep;
 use netsplit_runtime::annotations::storage::{LogEntry, StoredValue};
 use netsplit_runtime::net::message_log::MessageEvent;
 use netsplit_runtime::node::monitor::states::StateChange;
 
 use super::ReportContext;
-use super::account::{Account, Fact, FactKind, Holder, Obstacle, Reading};
+use super::account::{Account, Entry, Fact, FactKind, HostState};
 use super::replicas::Durability;
 
-/// The variants that acknowledge a write before they sync it. All others must have it on some disk.
-const LAZY_SYNCS: [&str; 3] = ["no-fsync", "no-sync", "everysec"];
+/// A message can meet a fault this long after it was sent.
+const MAX_LATENCY: Duration = Duration::from_millis(15);
 
 struct Oracle<'a, 'r> {
     context: &'a ReportContext<'r>,
-    value: Option<&'a str>,
 }
 
 /// Returns the kinds of the facts, or the first fact that the recording contradicts.
 pub(crate) fn check(context: &ReportContext<'_>, account: &Account<'_>) -> Result<BTreeSet<&'static str>, String> {
     assert!(account.facts.is_sorted_by_key(|fact| fact.at));
-    let oracle = Oracle { context, value: account.missed_value.as_deref() };
+    let oracle = Oracle { context };
     let mut kinds = BTreeSet::new();
     for fact in &account.facts {
         for host in &fact.hosts {
             let (kind, is_true) = oracle.check_fact(fact, host);
-            if !is_true {
+            if !is_true || !fact.states.iter().all(|state| oracle.is_state(state)) {
                 return Err(format!("{}: this is not true for {host}: {fact:?}", context.run_label()));
             }
             kinds.insert(kind);
         }
     }
+    if !is_illegal_alone(context, &account.operations) {
+        return Err(format!(
+            "{}: the operations of the figure are legal: {:?}",
+            context.run_label(),
+            account.operations
+        ));
+    }
     Ok(kinds)
+}
+
+/// Returns whether the checker that failed also rejects the history of only these operations.
+fn is_illegal_alone(context: &ReportContext<'_>, indexes: &[u64]) -> bool {
+    let operations = context.operations.iter().filter(|operation| indexes.contains(&operation.index()));
+    let events = operations.flat_map(|operation| [Some(operation.invocation), operation.completion]).flatten();
+    let kept: BTreeSet<u64> = events.map(|event| event.index).collect();
+
+    let mut recording = context.recording.clone();
+    recording.history.events.retain(|event| matches!(event.process, Actor::Other(_)) || kept.contains(&event.index));
+    for (index, event) in (0..).zip(&mut recording.history.events) {
+        event.index = index;
+    }
+    let (checker, _) = context.results.evidence().next().expect("the run is invalid");
+    check_run(context.case, &recording).evidence().any(|(own, _)| own == checker)
 }
 
 fn has_word(text: &str, word: &str) -> bool {
@@ -47,13 +70,6 @@ fn is_value(text: &str, value: &StoredValue) -> bool {
         0 => text.contains(&value.text) && value.version.iter().all(|version| text.contains(&version.to_string())),
         count => has_word(text, &count.to_string()),
     }
-}
-
-/// Like [`is_value`], but for any version.
-fn has_value(text: &str, value: &StoredValue) -> bool {
-    let mut value = value.clone();
-    value.version = None;
-    is_value(text, &value)
 }
 
 impl Oracle<'_, '_> {
@@ -91,23 +107,11 @@ impl Oracle<'_, '_> {
         let mut log = Vec::new();
         for entry in &self.context.recording.contents.annotations.storage.log_entries {
             if *entry.node == *host && period.contains(&entry.at) {
-                log.truncate(usize::try_from(entry.index).expect("a log is short") - 1);
+                log.retain(|earlier: &&LogEntry| earlier.index < entry.index);
                 log.push(entry);
             }
         }
         log
-    }
-
-    fn serves_write(&self, host: &str, at: Duration) -> bool {
-        let is_write = |text: &&str| {
-            has_word(text.split(", with siblings").next().unwrap_or(text), self.value.unwrap_or_default())
-        };
-        self.value.is_some() && self.values(host, at).values().any(is_write)
-    }
-
-    fn has_write(&self, host: &str, at: Duration) -> bool {
-        let is_logged = |entry: &&LogEntry| entry.values().any(|(_, value)| Some(value.as_str()) == self.value);
-        self.serves_write(host, at) || self.log(host, at).iter().any(is_logged)
     }
 
     fn reported(&self, fact: &Fact, host: &str, value: Option<&StoredValue>) -> bool {
@@ -138,191 +142,103 @@ impl Oracle<'_, '_> {
         operation.invocation.node.as_deref() == Some(host) && (operation.invocation.time..=end).contains(&at)
     }
 
-    fn are_holders(&self, holders: &[Holder], at: Duration) -> bool {
-        let is_listed = |host: &String| holders.iter().any(|holder| holder.host == *host);
-        let hosts = self.context.case.cluster().hosts();
-        hosts.iter().all(|host| if is_listed(host) { self.has_write(host, at) } else { !self.serves_write(host, at) })
+    fn has_entry(&self, host: &str, at: Duration, entry: &Entry) -> bool {
+        self.log(host, at).iter().any(|own| (own.index, own.term) == (entry.index, entry.term))
     }
 
-    /// An operation can read a replica just before, between or just after the changes of one instant.
-    fn is_reading(&self, Reading { host, key, at, value, .. }: &Reading) -> bool {
+    /// An event can be just before, between or just after the changes of one instant.
+    fn is_state(&self, HostState { host, key, at, value, durability, entries, .. }: &HostState) -> bool {
+        let is_key = |own: &str| key.as_ref().is_some_and(|key| own == key || own.strip_prefix("link:") == Some(key));
         let before = self.values(host, at.saturating_sub(Duration::from_nanos(1)));
-        let mut texts = vec![before.get(key.as_str()).copied()];
+        let mut texts = vec![before.iter().find(|(own, _)| is_key(own)).map(|(_, text)| *text)];
         texts.extend(self.reports(host, *at, *at).filter_map(|change| match change {
-            StateChange::Holds(changed_key, text) if changed_key == key => Some(text.as_deref()),
+            StateChange::Holds(own, text) if is_key(own) => Some(text.as_deref()),
             _ => None,
         }));
-        let is_count = self.context.case.workload.name == "counter";
-        match value {
+
+        let is_count = self.context.case.workload.name.starts_with("counter");
+        let is_empty = |text: &str| text == "0" || is_count && !text.contains("followed");
+        let has_value = match value {
             Some(value) => texts.iter().flatten().any(|text| is_value(text, value)),
-            None => {
-                texts.iter().any(|text| text.is_none_or(|text| text == "0" || is_count && !text.contains("followed")))
-            }
-        }
+            None => texts.iter().any(|text| text.is_none_or(is_empty)),
+        };
+        let writes = self.context.recording.contents.annotations.storage.disk_writes.get(host);
+        let has_unsynced_write =
+            writes.into_iter().flatten().any(|write| write.at <= *at && write.synced_at.is_none_or(|time| *at < time));
+
+        has_value
+            && (*durability != Durability::Unsynced || has_unsynced_write)
+            && entries.iter().all(|(entry, _)| self.has_entry(host, *at, entry))
     }
 
     fn check_fact(&self, fact: &Fact, host: &str) -> (&'static str, bool) {
-        let Fact { at, until, .. } = *fact;
-        let storage = &self.context.recording.contents.annotations.storage;
-        let stop = self.stops(host).find(|stop| (at..=until).contains(stop));
-        let syncs_lazily = LAZY_SYNCS.iter().any(|suffix| self.context.case.system.name.ends_with(suffix));
-        match &fact.kind {
-            FactKind::Acknowledged { write, operation, holders } => {
-                let is_durable = holders.iter().any(|holder| holder.durability == Durability::Synced);
-                let may_be_volatile = syncs_lazily
-                    || write != operation
-                    || holders.iter().all(|holder| holder.durability == Durability::Memory);
-                (
-                    "acknowledged",
-                    self.is_running(*operation, host, at)
-                        && self.are_holders(holders, at)
-                        && (is_durable || may_be_volatile),
-                )
-            }
-            FactKind::Committed { index, term, holders } => {
-                let has_entry = |host: &&String| {
-                    self.log(host, at).iter().any(|entry| (entry.index, entry.term) == (*index, *term))
-                };
-                (
-                    "committed",
-                    self.context.case.nodes.iter().filter(has_entry).eq(holders.iter().map(|holder| &holder.host)),
-                )
-            }
-            FactKind::Consulted { operation, readings } => {
-                let is_starting =
-                    self.reports(host, Duration::ZERO, at).last() == Some(&StateChange::Role("starting".into()));
-                let is_true =
-                    self.is_running(*operation, host, at) && readings.iter().all(|reading| self.is_reading(reading));
-                (if is_starting { "starting" } else { "consulted" }, is_true)
-            }
-            FactKind::Stopped { durability, has_restarted, .. } => {
-                let had_write = |stop: Duration| {
-                    self.value.is_none() || self.has_write(host, stop.saturating_sub(Duration::from_nanos(1)))
-                };
-                (
-                    "stopped",
-                    stop.is_some_and(had_write)
-                        && !(syncs_lazily && *has_restarted && *durability == Durability::Synced),
-                )
-            }
-            FactKind::Elected { role, lacks_write } => {
-                let text = role
-                    .term
-                    .map(|(label, term)| format!("{}, {label} {term}", role.name))
-                    .expect("a leader has a term");
-                let is_elected = self.reports(host, at, at).any(|change| *change == StateChange::Role(text.clone()));
-                ("elected", is_elected && !(*lacks_write && self.serves_write(host, at)))
-            }
-            FactKind::Replicated => {
-                let is_logged =
-                    storage.log_entries.iter().any(|entry| *entry.node == *host && (at..=until).contains(&entry.at));
-                ("replicated", is_logged || self.reported(fact, host, self.value.map(StoredValue::new).as_ref()))
-            }
-            FactKind::Replaced { by, .. } => (
-                "replaced",
-                !self.serves_write(host, until) && (by.is_none() || self.reported(fact, host, by.as_ref())),
-            ),
-            FactKind::Rejected { offered, kept } => {
-                let has_kept =
-                    |change: &StateChange| matches!(change, StateChange::Holds(_, Some(text)) if is_value(text, kept));
-                ("rejected", offered.version <= kept.version && self.reports(host, Duration::ZERO, until).any(has_kept))
-            }
-            FactKind::Undelivered(obstacle) => {
-                let is_possible = match obstacle {
-                    Obstacle::Down => self.stops(host).next().is_some(),
-                    Obstacle::Delay => true,
-                    _ => !self.context.case.schedule.is_empty(),
-                };
-                ("undelivered", is_possible && !self.has_write(host, at.saturating_sub(Duration::from_nanos(1))))
-            }
-            _ => self.check_event(fact, host, stop),
-        }
-    }
+        let Fact { at, until, operation, .. } = *fact;
+        let annotations = &self.context.recording.contents.annotations;
+        let storage = &annotations.storage;
+        let is_here = |node: &str, time: Duration| node == host && (at..=until).contains(&time);
+        let steps = || {
+            annotations.protocol_events.iter().filter(|event| is_here(&event.node, event.at)).map(|event| &event.step)
+        };
 
-    /// Checks a fact that is not about the copies of one write. `stop` is the time at which the host stopped.
-    fn check_event(&self, fact: &Fact, host: &str, stop: Option<Duration>) -> (&'static str, bool) {
-        let Fact { at, until, .. } = *fact;
-        let storage = &self.context.recording.contents.annotations.storage;
         match &fact.kind {
-            FactKind::Cached { value, operation } => {
-                // This variant fills its cache before it responds.
-                let fills_at_once = self.context.case.system.name == "redis-stale-cache";
-                let is_filler =
-                    !fills_at_once || operation.is_some_and(|operation| self.is_running(operation, host, at));
-                ("cached", is_filler && self.reported(fact, host, Some(value)))
-            }
+            FactKind::Read => (
+                "read",
+                storage.reads.iter().any(|read| is_here(&read.node, read.at) && read.parents.operation == operation),
+            ),
+            FactKind::Responded => ("responded", operation.is_some_and(|index| self.is_running(index, host, at))),
             FactKind::Changed { value, .. } => ("changed", self.reported(fact, host, value.as_ref())),
-            FactKind::Forgot { key, before, .. } => {
-                let held = |stop: Duration| {
-                    self.values(host, stop.saturating_sub(Duration::from_nanos(1))).get(key.as_str()).copied()
-                };
-                (
-                    "forgot",
-                    stop.is_some_and(|stop| {
-                        before.iter().all(|before| held(stop).is_some_and(|text| is_value(text, before)))
-                    }),
-                )
+            FactKind::Rejected { offered, .. } => (
+                "rejected",
+                storage.rejections.iter().any(|own| is_here(&own.node, own.at) && own.offered.text == offered.text),
+            ),
+            FactKind::Logged(entry) => (
+                "logged entry",
+                storage.log_entries.iter().any(|own| is_here(&own.node, own.at) && own.index == entry.index),
+            ),
+            FactKind::Unlogged(entry) => ("unlogged", !self.has_entry(host, until, entry)),
+            FactKind::Committed(index) => ("committed", self.log(host, at).iter().any(|entry| entry.index == *index)),
+            FactKind::Elected(role) => {
+                let is_role =
+                    |change: &StateChange| matches!(change, StateChange::Role(text) if text.starts_with(&role.name));
+                ("elected", self.reports(host, at, until).any(is_role))
             }
-            FactKind::Ignored { .. } => {
-                ("ignored", self.has_message(MessageEvent::Deliver, host, at, until) && !self.serves_write(host, at))
-            }
-            FactKind::Agreed { value, since, is_final, .. } => {
-                let holds = |at| self.values(host, at).values().any(|text| has_value(text, value));
-                ("agreed", holds(*since) && holds(at) && (!is_final || holds(self.context.end)))
-            }
-            FactKind::StillCached => {
-                ("still cached", self.values(host, at).values().any(|text| text.contains("a copy of")))
-            }
-            FactKind::StillDiffered => {
-                let differs = |other: &String| self.values(other, at) != self.values(host, at);
-                ("still differed", at == self.context.end && fact.hosts.iter().any(differs))
-            }
-            FactKind::Reconnected => {
-                let mut events = self.context.recording.history.events.iter();
-                let is_healed =
-                    events.any(|event| event.f.starts_with("heal") && event.time.abs_diff(at).as_millis() <= 5);
-                ("reconnected", is_healed && !self.has_write(host, at))
-            }
-            FactKind::Overlooked => ("overlooked", self.has_write(host, at)),
-            FactKind::Conflicted { key, value, .. } => {
-                let before = self.values(host, at.saturating_sub(Duration::from_nanos(1)));
-                ("conflicted", before.get(key.as_str()).is_some_and(|text| is_value(text, value)))
-            }
-            FactKind::Unlogged => {
-                let is_logged = |entry: &&LogEntry| entry.values().any(|(_, value)| Some(value.as_str()) == self.value);
-                ("unlogged", !self.log(host, until).iter().any(is_logged))
-            }
-            FactKind::Invalidated => ("invalidated", self.reported(fact, host, None)),
-            FactKind::LostUnsynced | FactKind::BrokePromise { .. } => ("lost unsynced", stop.is_some()),
-            FactKind::Outranked { lower, higher, .. } => ("outranked", lower <= higher),
-            FactKind::CommittedWithout { operation } => {
-                let is_ok = self
-                    .context
-                    .operations
-                    .iter()
-                    .any(|own| own.index() == *operation && matches!(own.outcome(), Outcome::Ok(_)));
-                ("committed without", is_ok && self.is_running(*operation, host, at))
-            }
+            FactKind::Transaction(kind) => (
+                "transaction",
+                steps().any(|own| matches!(own, ProtocolStep::Transaction { step, .. } if step == kind)),
+            ),
+            FactKind::StoodIn => (
+                "stood in",
+                fact.peers.iter().all(|peer| steps().any(|own| *own == ProtocolStep::StoodIn(peer.as_str().into()))),
+            ),
             FactKind::Decided(text) => {
-                ("decided", storage.decisions.iter().any(|decision| *decision.node == *host && decision.text == *text))
+                ("decided", storage.decisions.iter().any(|own| is_here(&own.node, own.at) && own.text == *text))
             }
-            FactKind::Duplicated { .. } => ("duplicated", self.has_message(MessageEvent::Deliver, host, at, until)),
-            FactKind::Resent { sender, .. } => {
-                let events = [MessageEvent::Send, MessageEvent::Lose];
-                ("resent", sender != host && events.iter().any(|event| self.has_message(*event, host, at, until)))
+            FactKind::Stopped("pause") => (
+                "paused",
+                self.context.recording.history.events.iter().any(|event| &*event.f == "pause" && event.time == at),
+            ),
+            FactKind::Stopped(_) => ("stopped", self.stops(host).any(|stop| stop == at)),
+            FactKind::Restarted => ("restarted", self.stops(host).any(|stop| stop < until)),
+            FactKind::Blocked(_) => {
+                let events = [MessageEvent::Send, MessageEvent::Lose, MessageEvent::Connect];
+                let was_sent = |peer: &String| {
+                    events.iter().any(|event| self.has_message(*event, peer, at.saturating_sub(MAX_LATENCY), until))
+                        || annotations
+                            .causes
+                            .unsent_requests
+                            .iter()
+                            .any(|own| *own.to == **peer && is_here(&own.from, own.at))
+                };
+                ("blocked", !self.context.case.schedule.is_empty() && fact.peers.iter().all(was_sent))
             }
-            FactKind::LoggedTwice { indexes, .. } => {
-                let log = self.log(host, until);
-                let writes =
-                    indexes.map(|index| log.iter().find(|entry| entry.index == index).map(|entry| &entry.write));
-                ("logged twice", writes[0].is_some() && writes[0] == writes[1])
-            }
-            FactKind::Uncounted { operation, .. } => ("uncounted", self.is_running(*operation, host, at)),
             other => {
-                let was_sent = [MessageEvent::Send, MessageEvent::Lose]
-                    .iter()
-                    .any(|event| self.has_message(*event, host, at, until));
-                ("dropped", matches!(other, FactKind::Dropped { .. }) && was_sent)
+                let lasts = |state: &HostState| {
+                    let mut state = state.clone();
+                    state.at = self.context.end;
+                    state.durability = Durability::Unknown;
+                    self.is_state(&state)
+                };
+                ("settled", *other == FactKind::Settled && fact.states.iter().all(lasts))
             }
         }
     }

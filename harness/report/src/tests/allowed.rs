@@ -19,17 +19,17 @@ fn cause_of(name: &str) -> String {
     let report = Report { case, recording, results, replay: "", frequency: None };
 
     let context = ReportContext::new(&report);
-    assert!(account_oracle::check(&context, &context.account().unwrap()).unwrap().contains("agreed"), "{name}");
+    assert!(account_oracle::check(&context, &context.account().unwrap()).unwrap().contains("responded"), "{name}");
     report.cause().unwrap()
 }
 
 #[test]
 fn each_anomaly_has_its_own_reason_and_its_ending() {
     for (name, reason, ending) in [
-        ("ping-pong-stale-read", "before its peers have the new count", "agreed on a count of 1"),
-        ("crdt-stale-read", "only when it next pulls", "agreed on \"…/11/123\""),
-        ("crdt-double-claim", "before it accepts a claim", "Claim #2 kept the alias"),
-        ("crdt-lost", "clock skew", "From 1.145 s until the run ended"),
+        ("ping-pong-stale-read", "n4 and n5 was stopped by the partition", "n4 and n5 held a count of 1"),
+        ("crdt-stale-read", "the gossip request from n5 to n1 was stopped", "n4 and n5 held \"…/11/123\""),
+        ("crdt-double-claim", "#2 found no value at n1", "the run ended, n1, n2 and n5 held \"…/3/44\""),
+        ("crdt-lost", "(timestamp 1.055 s) but kept \"…/2/5\" (timestamp 6.010 s)", "#12 found \"…/2/5\""),
     ] {
         let cause = cause_of(name);
         assert!(cause.contains(reason) && cause.contains(ending), "{name}: {cause}");

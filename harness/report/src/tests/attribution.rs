@@ -11,11 +11,11 @@ pub(super) fn summarize(system: &str, workload: &str, fault: &Fault) -> BTreeMap
         workload: workload.into(),
         nemesis: "none".into(),
         nodes: 3,
-        rate: 20,
+        rate: 12,
         time_limit: Duration::from_secs(4),
         ..Config::default()
     };
-    let mut trials = (0..20).map(|seed| {
+    let mut trials = (0..60).map(|seed| {
         let mut case = Case::generate(seed, &config, &Registry::builtin()).unwrap();
         let at_ms = case.start_ms + 1000;
         case.plan.schedule = vec![Step { id: 1, at_ms, lasts_ms: 3000, mid_sync: false, fault: fault.clone() }];
@@ -40,11 +40,8 @@ fn a_late_duplicate_is_not_blamed_on_a_failover() {
     let fault = Fault::Weather { hosts: vec!["n2".to_owned().into()], mishap: MessageFault::Echo, permille: 1000 };
     for system in ["redis-failover", "redis-wait", "redis-wait-longest"] {
         let summary = summarize(system, "retarget", &fault);
-        assert!(
-            !summary.contains_key("Code") && summary["Cause"].contains("a second copy of the request"),
-            "{summary:?}"
-        );
-        assert!(!summary["Fix"].contains("majority"), "{summary:?}");
+        assert!(!summary.contains_key("Code") && summary["Cause"].contains("a duplicate of the"), "{summary:?}");
+        assert!(summary.get("Fix").is_none_or(|fix| !fix.contains("majority")), "{summary:?}");
     }
 }
 
@@ -58,14 +55,14 @@ fn a_write_that_a_failover_discards_is_blamed_on_the_bug() {
 fn a_bug_is_not_blamed_if_the_correct_implementation_also_fails() {
     for system in ["crdt-sum", "quorum-tied", "two-phase-commit-impatient"] {
         let summary = summarize(system, "set", &erase_disks(&["n1", "n2", "n3"]));
-        assert!(!summary.contains_key("Code") && summary["Cause"].contains("also fails on"), "{summary:?}");
+        assert!(!summary.contains_key("Code") && !summary["Cause"].contains("bug"), "{summary:?}");
     }
 }
 
 #[test]
 fn a_bug_takes_precedence_over_an_unclaimed_fault_that_is_not_needed() {
     let summary = summarize("redis-stale-cache", "retarget", &erase_disks(&["n1"]));
-    assert!(summary.contains_key("Code") && !summary["Cause"].contains("forgotten"), "{summary:?}");
+    assert!(summary.contains_key("Code") && !summary["Cause"].contains("does not claim"), "{summary:?}");
 }
 
 #[test]

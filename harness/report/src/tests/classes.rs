@@ -25,7 +25,7 @@ fn a_preset_and_its_parameters_are_the_same_trade_off() {
 #[test]
 fn a_trade_off_is_not_called_a_bug() {
     let summary = summarize("redis-failover", "set", &isolate_n1());
-    assert!(summary["Cause"].contains("a known cost of the design"), "{summary:?}");
+    assert!(summary["Cause"].starts_with("With `"), "{summary:?}");
     assert!(summary.values().all(|line| !line.contains("bug") && !line.contains("correct")), "{summary:?}");
 }
 

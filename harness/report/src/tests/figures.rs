@@ -34,23 +34,32 @@ fn the_diagram_shows_lost_and_delayed_messages() {
     sample.recording.record = log_with_one_lost_message();
     sample.case.plan.latencies = vec![Latency { a: "n1".into(), b: "clients".into(), ms: 5 }];
     let page = sample.html();
-    assert!(page.contains("clients → n1, 70 bytes, sent 0.100 s, arrived: 0.105 s"));
-    assert!(page.contains("n1 → clients, 30 bytes, sent 0.110 s, arrived: 0.120 s"));
-    assert!(page.contains("n1 served <a href=\"#e1-0\" data-op=\"e1-0\">#0</a> from its local state"));
-    assert!(page.contains("clients → n1, 71 bytes, sent 0.130 s, arrived: never read"));
+    // The number of points and the number of marks tell an arrow from a message that ends or waits on its way.
+    let arrows = |page: &str| -> Vec<(usize, usize)> {
+        let groups = page.split("<g class=\"message").skip(1).map(|rest| rest.split_once("</g>").unwrap().0);
+        groups
+            .map(|group| (attribute_values(group, "points")[0].split(' ').count(), group.matches("<path").count()))
+            .collect()
+    };
+    assert_eq!(arrows(&page), [(2, 1), (2, 1), (3, 0)]);
+    assert!(!page.contains("class=\"message lost"));
+
     let partition_schedule = |kind, at_ms| {
         let sides = vec![vec!["n1".to_owned()], vec!["clients".to_owned()]];
         vec![Step { id: 0, at_ms, lasts_ms: 20, mid_sync: false, fault: Fault::Cut { kind, sides } }]
     };
     sample.case.plan.schedule = partition_schedule(CutKind::Drop, 125);
-    assert!(sample.html().contains("sent 0.130 s, arrived: lost"));
+    let blockage = Duration::from_millis(125)..Duration::from_millis(145);
+    sample.recording.contents.annotations.causes.blockages.insert(("clients".into(), "n1".into()), vec![blockage]);
+    assert!(sample.html().contains("class=\"message lost"));
     sample.recording.record.messages.push(Message {
-        time_ns: 170_000_000,
+        time_ns: 150_000_000,
         what: MessageEvent::Deliver,
         ..sample.recording.record.messages[5]
     });
     sample.case.plan.schedule = partition_schedule(CutKind::Stall, 125);
-    assert!(sample.html().contains("sent 0.130 s, arrived: delayed until 0.170 s"));
+    assert_eq!(arrows(&sample.html())[2].1, 1);
+    assert!(!sample.html().contains("class=\"message lost"));
 }
 
 #[test]
@@ -68,7 +77,7 @@ fn the_diagram_accepts_a_label_that_is_wider_than_the_figure() {
     for event in &mut sample.recording.history.events {
         event.f = "action ".repeat(30).into();
     }
-    assert!(sample.html().contains("Space-time diagram"));
+    assert!(sample.html().contains("Message diagram"));
 }
 
 #[test]

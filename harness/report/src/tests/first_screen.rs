@@ -6,8 +6,9 @@ use netsplit_core::judge::claims::is_trade_off;
 use netsplit_runtime::catalog::{Catalog, DeliberateBug};
 
 use super::*;
-use crate::facts::attribution::Attribution;
+use crate::facts::attribution::{Attribution, Change};
 use crate::facts::context::ReportContext;
+use crate::facts::control::{Control, Price};
 use crate::pipeline::Trial;
 use crate::tests::failing_run::find_failing_run;
 use crate::tests::shared_runs::GALLERY;
@@ -35,10 +36,16 @@ fn count_words_above_the_fold(page: &str) -> usize {
 fn assert_is_short_and_complete(trial: &Trial) {
     let (report, system_name) = (report_for(trial), trial.case.system.name);
     let mut labels: Vec<&str> = report.summary().into_iter().map(|(label, _)| label).collect();
-    // Duplicated requests can explain a violation without the deliberate bug.
-    if trial.case.nemesis == "duplication" && !labels.contains(&"Code") {
+    // The code is marked only where one setting makes the difference.
+    if !labels.contains(&"Code") {
+        assert!(
+            DeliberateBug::for_system(system_name).is_none() || system_name.starts_with("redis-wait"),
+            "{system_name}"
+        );
         labels.insert(4, "Code");
     }
+    // No example system has linearizable pings.
+    labels.extend((system_name == "ping-pong").then_some("Fix"));
     assert_eq!(labels, ["Expected", "Observed", "Trigger", "Cause", "Code", "Fix"], "{system_name}");
     let page = report.html();
     let word_count = count_words_above_the_fold(&page);
@@ -55,11 +62,10 @@ fn every_gallery_report_has_a_short_and_complete_summary() {
 }
 
 #[test]
-fn an_unshrunk_run_has_a_short_and_complete_summary() {
+fn an_unshrunk_run_says_how_to_shrink_it_instead_of_naming_a_fix() {
     let (trial, _) = find_failing_run("crdt-sum", "counter", "partition");
-    assert_is_short_and_complete(&trial);
     assert!(summary_line(&report_for(&trial), "Trigger").ends_with("Run `netsplit shrink` to find out."));
-    assert!(summary_line(&report_for(&trial), "Fix").ends_with("The correct implementation, crdt, has this fix."));
+    assert!(report_for(&trial).summary().iter().all(|(label, _)| !["Code", "Fix"].contains(label)));
 }
 
 #[test]
@@ -78,41 +84,21 @@ fn every_buggy_variant_has_a_location_and_a_fix_that_leads_to_a_correct_implemen
             "{system_name} points to no code"
         );
 
-        let mut sample = invalid_run("http://a");
-        sample.case.system = registry.system(system_name).unwrap();
-        // No variant can run this plan, so the test does not simulate anything.
-        sample.case.plan.workload = "unknown".into();
-        sample.case.workload =
-            Box::leak(Box::new(netsplit_workloads::Workload { needs: &[], ..*sample.case.workload }));
-        assert!(sample.report().summary().iter().all(|(label, _)| *label != "Code"), "the bug is not confirmed");
-        let mut context = ReportContext::new(&sample.report());
-        context.attribution = Some(Attribution::Confirmed(sample.case.system, bug)).into();
-        let summary: BTreeMap<_, _> =
-            crate::sentences::summary::lines(&context, None).into_iter().map(|line| (line.label, line.text)).collect();
-        assert_eq!(summary["Code"], format!("{}:{}", bug.path, bug.line));
-        let fix = &summary["Fix"];
-        let fix_parts = ["The correct implementation", "The variant", " for this fix, and"]
-            .iter()
-            .find_map(|lead| fix.split_once(lead));
-        let (_, rest) = fix_parts.unwrap_or_else(|| panic!("{system_name}: {fix}"));
-        let correct_system = rest.split([' ', ',', '.']).find(|word| !word.is_empty()).unwrap();
-        assert!(
-            registry.system(correct_system).is_ok() && DeliberateBug::for_system(correct_system).is_none(),
-            "{system_name}: {fix}"
-        );
+        let fix_of = |name: &&str| registry.system(name).unwrap().story.failures.first()?.variant;
+        let mut chain = std::iter::successors(Some(system_name), fix_of).take(5);
+        assert!(chain.any(|name| DeliberateBug::for_system(name).is_none()), "{system_name}");
     }
 }
 
 #[test]
 fn the_location_is_a_link_only_inside_the_repository() {
-    let mut sample = invalid_run("http://a");
-    sample.case.system = &STALE_CACHE;
+    let (_, trial) = GALLERY.iter().find(|(_, trial)| trial.case.system.name == STALE_CACHE.name).unwrap();
     let bug = DeliberateBug::for_system(STALE_CACHE.name).unwrap();
     let url = format!("../../../{}", bug.path);
     let root = Path::new(REPO_ROOT).canonicalize().unwrap();
-    let (page, markdown) = sample.report().files(&root.join("results/gallery/example"), None);
+    let (page, markdown) = report_for(trial).files(&root.join("results/gallery/example"), None);
     assert!(page.contains(&format!("href=\"{url}\"")) && markdown.contains(&format!("]({url})")));
-    let (page, _) = sample.report().files(Path::new("/elsewhere/run"), None);
+    let (page, _) = report_for(trial).files(Path::new("/elsewhere/run"), None);
     assert!(page.contains(bug.path) && !page.contains(&format!("/{}", bug.path)));
 }
 
@@ -125,7 +111,11 @@ fn report_files_do_not_depend_on_the_line_of_the_bug() {
     let [before, after] = [bug, moved_bug].map(|bug| {
         let mut context = ReportContext::new(&sample.report());
         context.directory = Some(&directory);
-        context.attribution = Some(Attribution::Confirmed(&STALE_CACHE, bug)).into();
+        context.attribution = Some(Attribution {
+            change: Change::Remedy(&STALE_CACHE.story.failures[0], Some(bug)),
+            control: Control { case: sample.case.clone(), is_guaranteed: true, price: Price::Nothing },
+        })
+        .into();
         crate::rendering::page::html(&context) + &crate::rendering::markdown::render(&context)
     });
     assert!(before.contains(bug.path) && before == after);

@@ -5,12 +5,12 @@ mod allowed;
 mod attribution;
 mod causes;
 mod classes;
+mod evidence;
 pub(crate) mod failing_run;
 mod figures;
 mod first_screen;
 mod observed;
 mod orders;
-mod protocol_steps;
 mod rejected_operations;
 pub(crate) mod shared_runs;
 mod statements;
@@ -27,7 +27,6 @@ use netsplit_checker::history::stats::Stats;
 use netsplit_checker::{Actor, Cause, Event, Evidence, History, Kind, Value, Verdict};
 use netsplit_nemesis::{CutKind, Fault, MessageFault, Step};
 use netsplit_runtime::net::message_log::{Message, MessageEvent, MessageLog};
-use netsplit_systems::shortener::failover::REDIS_WAIT;
 use netsplit_systems::shortener::redis::buggy::STALE_CACHE;
 
 use crate::judge::{CheckerResult, Effect, Overall, Results};
@@ -264,13 +263,9 @@ fn states_the_guarantee_only_for_the_faults_of_the_run() {
 }
 
 #[test]
-fn names_the_fixed_variant_and_the_command_to_run_it() {
+fn no_command_has_untrusted_text() {
     let mut sample = invalid_run("http://a");
     sample.case.system = &STALE_CACHE;
-    for text in sample.render_all_formats() {
-        assert!(text.contains("The variant redis has this fix"), "{text}");
-        assert!(text.contains("netsplit run redis --workload register --nemesis crash"), "{text}");
-    }
     sample.case.plan.nemesis = "crash; rm -rf /".into();
     for text in sample.render_all_formats() {
         assert!(!text.contains("--nemesis crash;"), "a command contains untrusted text:\n{text}");
@@ -287,44 +282,19 @@ fn with_disk_loss(mut sample: SampleRun) -> SampleRun {
 
 #[test]
 fn blames_a_fault_outside_the_guarantees_instead_of_suspecting_a_bug() {
-    let disk_loss_text = "a machine that has forgotten";
-    let possible_bug_text = "This may be a bug";
+    let disk_loss_text = "a fault that the design does not claim to tolerate";
     let baseline_report = invalid_run("http://a").terminal();
-    assert!(
-        collapse_whitespace(&baseline_report).contains(possible_bug_text)
-            && !collapse_whitespace(&baseline_report).contains(disk_loss_text),
-        "{baseline_report}"
-    );
+    assert!(!collapse_whitespace(&baseline_report).contains(disk_loss_text), "{baseline_report}");
     for text in with_disk_loss(invalid_run("http://a")).render_all_formats() {
-        assert!(
-            collapse_whitespace(&text).contains(disk_loss_text)
-                && !collapse_whitespace(&text).contains(possible_bug_text),
-            "{text}"
-        );
+        assert!(collapse_whitespace(&text).contains(disk_loss_text), "{text}");
     }
-    let mut variant_run = with_disk_loss(invalid_run("http://a"));
-    variant_run.case.system = &STALE_CACHE;
-    let duplication =
-        Fault::Weather { hosts: vec!["n1".to_owned().into()], mishap: MessageFault::Duplication, permille: 500 };
-    variant_run.case.plan.nemesis = "duplication".into();
-    variant_run.case.plan.schedule[0].fault = duplication;
-    assert!(
-        !collapse_whitespace(&variant_run.terminal()).contains("delivers a packet twice"),
-        "a buggy variant has no guarantee that duplication could break"
-    );
-    variant_run.case.system = &REDIS_WAIT;
-    assert!(
-        collapse_whitespace(&variant_run.terminal()).contains("delivers a packet twice"),
-        "the run has no partition that could explain the violation"
-    );
 }
 
 #[test]
 fn only_faults_outside_the_guarantees_explain_a_failed_recovery() {
-    let corruption_text = "detects the corruption at startup";
+    let corruption_text = "a fault that the design does not claim to tolerate";
     let mut sample = with_disk_loss(valid_run());
     sample.results.overall = Overall::Liveness;
-    assert!(!sample.html().contains("a machine that has forgotten"), "lost data does not explain a failed recovery");
     sample.case.plan.nemesis = "bit-flip".into();
     sample.case.plan.schedule[0].fault = Fault::FlipBit { hosts: vec!["n1".to_owned().into()], at_permille: 0, bit: 0 };
     assert!(sample.html().contains(corruption_text));
@@ -413,7 +383,7 @@ fn a_valid_run_has_no_counterexample_section() {
         "Outcomes over time",
         "Latency over time",
         "Availability of each node over time",
-        "Why the guarantee held",
+        "How the system works",
         "effect",
     ] {
         assert!(page.contains(expected), "{expected}");

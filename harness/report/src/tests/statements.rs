@@ -108,14 +108,14 @@ fn statements_about_time_and_node_state_match_the_recording() {
             let value = format!("\"{}\"", crate::formatting::strip_url_hosts(&named.value));
             text.replace(&format!("**{}**", named.name), &crate::escaped_for_markdown(&value))
         });
-        for step in account.steps(|_| true) {
+        for step in account.steps(&context) {
             assert!(with_values.contains(&crate::escaped_for_markdown(&step.text)), "{}", step.text);
         }
         check_faults(&context, &mut checked_kinds);
         check_event_rows(&context, &markdown, &mut checked_kinds);
     }
     for kind in
-        ["acknowledged", "consulted", "replaced", "down", "elected", "logged", "partitioned", "starting", "stopped"]
+        ["responded", "read", "changed", "blocked", "down", "elected", "logged", "partitioned", "restarted", "stopped"]
     {
         assert!(checked_kinds.contains(kind), "no run has a statement of the kind {kind}");
     }

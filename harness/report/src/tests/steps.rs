@@ -29,10 +29,10 @@ fn cause_of(system: &str) -> String {
 #[test]
 fn a_cause_has_the_step_that_triggered_the_bug() {
     for (system, step) in [
-        ("redis-resend", "n1 had no response from redis, and sent its request for #2 again"),
-        ("raft-repeats", "had #2 in the log twice, as entries 3 and 5"),
-        ("raft-reply-before-commit", "n3 acknowledged #5, but no host had counted it. Only n3 had it in the log"),
-        ("redis-stale-cache", "n1 acknowledged #4, but no host had counted it"),
+        ("redis-resend", "#2 found \"…/l7/148\" at redis"),
+        ("raft-repeats", "entry 3 (#2) and entry 5 (#2) in the log"),
+        ("raft-reply-before-commit", "acknowledged increment #5, while only n3 held entry 3 (#5)"),
+        ("redis-stale-cache", "acknowledged increment #4, while only redis held a count of 1"),
         ("leader-wall-clock", "let the lease of n5 expire early"),
     ] {
         let cause = cause_of(system);
@@ -43,17 +43,28 @@ fn a_cause_has_the_step_that_triggered_the_bug() {
 #[test]
 fn a_write_does_not_consult_the_replicas_to_which_it_only_sends_its_value() {
     let cause = cause_of("tables-local-lock");
-    assert!(cause.contains("#1 consulted only n3, which held no value"), "{cause}");
-    assert!(cause.contains("n1 and n2 replaced #0 with #1's value"), "{cause}");
+    assert!(cause.contains("#1 found no value at n3."), "{cause}");
+    assert!(cause.contains("for #1, after the ask commit reply from n2, and n1 and n2 followed"), "{cause}");
 }
 
 #[test]
 fn the_cause_of_two_conflicting_lists_is_about_that_list() {
     let cause = cause_of("raft-no-fsync");
-    assert!(cause.contains("restarted without #12") && cause.contains("\"h15\"") && !cause.contains("h18"), "{cause}");
+    assert!(
+        cause.contains("restarted, holding no value") && cause.contains("\"h15\"") && !cause.contains("h18"),
+        "{cause}"
+    );
 }
 
 #[test]
 fn a_coordinator_may_forget_a_decision_that_only_its_own_shard_needed() {
     assert_ne!(run("two-phase-commit-forgetful").results.overall, Overall::Invalid);
+}
+
+#[test]
+fn a_recovery_that_ignores_the_end_of_its_log_is_a_step() {
+    let case = Case::from_plan(serde_json::from_str(include_str!("torn_log.json")).unwrap(), &Registry::builtin());
+    let Trial { case, recording, results } = &Trial::run(case.unwrap()).unwrap();
+    let text = Report { case, recording, results, replay: "", frequency: None }.cause().unwrap();
+    assert!(text.contains("stopped reading its log at an unreadable record"), "{text}");
 }

@@ -45,8 +45,9 @@ fn stale_read_after_two_writes(second_write_ms: u64) -> SampleRun {
 fn no_value_is_called_the_newest_after_concurrent_writes() {
     for (second_write_ms, index) in [(130, 2), (110, 1)] {
         let cause = summary_line(&stale_read_after_two_writes(second_write_ms), "Cause").unwrap();
-        let acknowledgment = format!("1. At 0.140 s, when n1 acknowledged #{index}, n2 had it.");
-        assert_eq!(cause, acknowledgment + "\n2. At 0.200 s, #4 consulted only n1, which held \"old\".");
+        let states = "while n1 held \"old\", and n2 held \"new\".";
+        assert!(cause.contains(&format!("At 0.140 s, n1 acknowledged write #{index}, {states}")), "{cause}");
+        assert!(cause.ends_with(&format!("n1 responded to read #4, {states}")), "{cause}");
     }
 }
 
@@ -154,7 +155,8 @@ fn nodes_that_stop_at_the_same_time_are_named_together() {
     let Trial { case, recording, results } = &Trial::run(case).unwrap();
     let lines = Report { case, recording, results, replay: "", frequency: None }.summary();
     let (_, text) = lines.iter().find(|(label, _)| *label == "Cause").unwrap();
-    assert!(text.contains("n1, n2, n3, n4 and n5 lost power, and later restarted without #0"), "{text}");
+    assert!(text.contains("n1, n2, n3, n4 and n5 lost power, holding \"…/1\" (not synced)"), "{text}");
+    assert!(text.contains("n1, n2, n3, n4 and n5 restarted, holding no value"), "{text}");
 }
 
 #[test]

@@ -70,7 +70,9 @@ fn run_with_every_figure(url: &str) -> SampleRun {
 fn escapes_untrusted_text_in_every_figure() {
     for url in MALICIOUS_URLS {
         let page = run_with_every_figure(url).html();
-        for figure in ["Timeline", "Space-time", "Outcomes", "Latency", "Availability", "Clock skew", "Final reads"] {
+        for figure in
+            ["Timeline", "Message diagram", "Outcomes", "Latency", "Availability", "Clock skew", "Final reads"]
+        {
             assert!(page.contains(&format!(">{figure}")), "no {figure} of {url:?}");
         }
         let stripped_page = without_scripts(&page);

@@ -150,7 +150,7 @@ fn regenerate_counterexample(
     let trial = with_experiments(trial, &Signature { system, checker, anomaly }).map_err(CliError::internal)?;
     let parse_count = |column| row.text(column).parse().unwrap_or_default();
     let frequency = Frequency { alike: parse_count("alike"), runs: parse_count("runs") };
-    let cell = Cell::new(row.text("system"), row.text("workload"), row.text("nemesis"));
+    let cell = Cell::new(&trial.case.plan.system, row.text("workload"), row.text("nemesis"));
     let command = scope
         .run_params(&cell, 0)
         .rerun_command_for_seeds(&format!("{first_seed}..{}", first_seed.saturating_add(frequency.runs)));

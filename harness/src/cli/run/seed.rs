@@ -10,7 +10,7 @@ use netsplit_core::pipeline::ReportRequest;
 
 use super::Batch;
 use super::program_notes::ProgramNotes;
-use crate::capsule::{self, Reports};
+use crate::capsule;
 use crate::cli::saved_results::keep_failing_run;
 use crate::cli::{CliError, write_error};
 use crate::judge::coverage::Coverage;
@@ -91,8 +91,7 @@ impl Batch<'_> {
         // The first seed always keeps its report, because the summary links to it if all runs are valid.
         let is_wanted = self.seed_count() <= MAX_RUNS_WITH_REPORTS || case.seed == self.seeds.start || self.print_log;
         let is_complete = is_wanted || results.overall != Overall::Valid || case.is_nondeterministic();
-        let reports =
-            if is_complete { ReportRequest::new(trial, assessment, dir).render()? } else { Reports::default() };
+        let reports = if is_complete { ReportRequest::new(trial, assessment, dir).render()? } else { Vec::new() };
         let mut files = trial.files_with_reports(assessment, reports, redis_version)?;
         files.retain(|(name, _)| is_complete || MINIMAL_FILES.contains(name));
 

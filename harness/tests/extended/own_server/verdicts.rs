@@ -18,7 +18,7 @@ fn run_is_inconclusive_if_the_nodes_never_formed_a_cluster() {
 
 #[test]
 fn nodes_that_never_communicate_count_as_disconnected_only_if_they_share_no_increments() {
-    assert!(Project::with_lost_update().read("runs/latest/report.md").contains("below-lower-bound"));
+    assert!(Project::with_lost_update().read("runs/latest/report.html").contains("below-lower-bound"));
     let disconnected_config = "nodes = 2\nport = 6379\ncommand = 'redis-server --protected-mode no'
         [counter]\nincrement.redis = 'INCR {key}'\nread.redis = 'GET {key}'";
     Project::new(disconnected_config).run(2).assert_output_contains("never formed a cluster");

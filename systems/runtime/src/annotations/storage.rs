@@ -17,6 +17,10 @@ pub struct StorageLog {
     pub reporting_hosts: BTreeSet<Arc<str>>,
     /// The parts of stored values, keyed by the index of the node state that reports the value.
     pub values: BTreeMap<usize, StoredValue>,
+    /// The place of each reported state, in the same order.
+    pub places: Vec<Place>,
+    /// The reads that nodes performed for client operations, in order.
+    pub reads: Vec<Read>,
     /// The entries that nodes appended to a replicated log, in order.
     pub log_entries: Vec<LogEntry>,
     /// The values that replicas received but did not store, in order.
@@ -27,6 +31,37 @@ pub struct StorageLog {
     pub quorum_reads: Vec<QuorumRead>,
     /// The writes to the disk of each host, in order.
     pub disk_writes: BTreeMap<String, Vec<DiskWrite>>,
+}
+
+/// Where a node has put a value or a log entry.
+#[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
+#[non_exhaustive]
+pub enum Place {
+    /// The node did not say.
+    #[default]
+    Unknown,
+    /// Only the memory of the process has it.
+    Memory,
+    /// The node has loaded it from a synced file.
+    Recovered,
+    /// The host's [`DiskWrite`] with this index has it. The disk records the sync, so a node cannot be wrong about it.
+    DiskWrite(usize),
+}
+
+/// A lookup of a key in a node's own state.
+#[derive(Clone, Debug, PartialEq, Eq)]
+#[non_exhaustive]
+pub struct Read {
+    /// The time of the read.
+    pub at: Duration,
+    /// The node.
+    pub node: Arc<str>,
+    /// The key.
+    pub key: String,
+    /// The number of states that all nodes had reported. It orders the read among the changes of the same instant.
+    pub state_count: usize,
+    /// The work that the node was doing.
+    pub parents: Parents,
 }
 
 /// A value as a replica stores it.
@@ -131,6 +166,8 @@ pub struct LogEntry {
     pub write: Option<(String, String)>,
     /// The keys and the elements that the entry appends to lists.
     pub appends: Vec<(String, String)>,
+    /// Where the node has put the entry.
+    pub place: Place,
     /// The work that the node was doing.
     pub parents: Parents,
 }
@@ -150,6 +187,8 @@ pub struct Rejection {
     pub at: Duration,
     /// The replica.
     pub node: Arc<str>,
+    /// The key.
+    pub key: String,
     /// The value that the replica received.
     pub offered: StoredValue,
     /// The value that the replica kept.
@@ -178,12 +217,6 @@ pub struct Decision {
 #[derive(Clone, Debug, PartialEq, Eq)]
 #[non_exhaustive]
 pub struct QuorumRead {
-    /// The time at which the coordinator sent its requests.
-    pub start: Duration,
-    /// The time at which the quorum was complete.
-    pub end: Duration,
-    /// The coordinator.
-    pub node: Arc<str>,
     /// The key.
     pub key: String,
     /// The replicas whose replies counted.
@@ -192,14 +225,12 @@ pub struct QuorumRead {
     pub parents: Parents,
 }
 
-/// Bytes that a process wrote to a file.
+/// A write to a file.
 #[derive(Clone, Debug, PartialEq, Eq)]
 #[non_exhaustive]
 pub struct DiskWrite {
     /// The time of the write.
     pub at: Duration,
-    /// The bytes.
-    pub bytes: Box<[u8]>,
     /// The time at which the bytes became durable, or `None` if they never did.
     pub synced_at: Option<Duration>,
 }

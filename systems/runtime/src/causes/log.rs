@@ -2,6 +2,7 @@
 
 use std::collections::BTreeMap;
 use std::num::NonZeroU32;
+use std::ops::Range;
 use std::sync::{Arc, Mutex, MutexGuard};
 use std::time::Duration;
 
@@ -41,16 +42,41 @@ pub struct SentMessage {
     pub is_duplicate: bool,
 }
 
+/// A request between peers that found no connection, and therefore is not in the message log.
+#[derive(Clone, Debug, PartialEq, Eq)]
+#[non_exhaustive]
+pub struct UnsentRequest {
+    /// The time at which the node tried to send it.
+    pub at: Duration,
+    /// The sender.
+    pub from: Arc<str>,
+    /// The receiver.
+    pub to: Arc<str>,
+    /// The start of the request, as JSON.
+    pub prefix: String,
+    /// The work that the sender was doing.
+    pub parents: Parents,
+}
+
+/// The periods in which a partition blocked each link, keyed by sender and receiver.
+pub type Blockages = BTreeMap<(String, String), Vec<Range<Duration>>>;
+
 /// The parents of everything that the simulated hosts of a run did.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 #[non_exhaustive]
 pub struct CauseLog {
     /// The messages on connections. Datagrams and the packets of real programs are not included.
     pub messages: Vec<SentMessage>,
+    /// The requests that never reached the network.
+    pub unsent_requests: Vec<UnsentRequest>,
     /// The parents of each reported state, in the same order.
     pub states: Vec<Parents>,
     /// The parents of each reported protocol step, in the same order.
     pub steps: Vec<Parents>,
+    /// When the nemesis really blocked the links, which a schedule does not show for a flapping link.
+    pub blockages: Blockages,
+    /// Whether every request between the nodes asks for the changes of a peer.
+    pub has_only_gossip: bool,
 }
 
 impl CauseLog {
@@ -67,6 +93,7 @@ pub struct CauseRecorder(Arc<Mutex<State>>);
 #[derive(Debug, Default)]
 pub(super) struct State {
     messages: Vec<SentMessage>,
+    unsent_requests: Vec<UnsentRequest>,
     withheld_message: Option<MessageId>,
     pub(super) half_open_connections: HalfOpenConnections,
     /// The operation of each item, keyed by the hash of its name and by its number.
@@ -102,6 +129,18 @@ impl CauseRecorder {
     /// Stalls the connection of `message` just before that message. This tests whether the message was really a cause.
     pub fn withhold(&self, message: MessageId) {
         self.lock().withheld_message = Some(message);
+    }
+
+    pub(crate) fn record_unsent(&self, request: UnsentRequest) {
+        let requests = &mut self.lock().unsent_requests;
+        if requests.len() < MAX_RECORDS {
+            requests.push(request);
+        }
+    }
+
+    /// Removes and returns the requests that found no connection.
+    pub fn take_unsent_requests(&self) -> Vec<UnsentRequest> {
+        std::mem::take(&mut self.lock().unsent_requests)
     }
 
     /// Removes and returns the recorded messages.

@@ -15,6 +15,7 @@ use rand::Rng;
 use rand_chacha::ChaCha8Rng;
 use serde::{Deserialize, Serialize};
 
+use crate::causes::Blockages;
 use crate::net::packets::{LinkStates, Passage};
 use crate::net::tcp::Kernel;
 use crate::net::traffic::TrafficTracker;
@@ -105,6 +106,7 @@ pub struct LinkConditions {
     links: Arc<Mutex<Links>>,
     traffic: TrafficTracker,
     link_states: LinkStates,
+    blockages: Arc<Mutex<Blockages>>,
     /// The kernel of each host, or `None` if the hosts use turmoil's own TCP.
     kernels: Option<Arc<Mutex<BTreeMap<String, Kernel>>>>,
 }
@@ -126,7 +128,7 @@ impl LinkConditions {
     /// its own RNG, derived from `seed`.
     pub fn without_faults(seed: u64) -> LinkConditions {
         let (has_conditions, links, traffic, link_states) = Default::default();
-        LinkConditions { seed, has_conditions, links, traffic, link_states, kernels: None }
+        LinkConditions { seed, has_conditions, links, traffic, link_states, blockages: Arc::default(), kernels: None }
     }
 
     /// Gives each host a [`Kernel`]. Every host must then be started with [`crate::net::tcp::boot`].
@@ -145,6 +147,22 @@ impl LinkConditions {
     /// simulated sockets, turmoil provides both.
     pub fn set_link_state(&self, from: &str, to: &str, state: Passage, delay: Duration) {
         self.link_states.set(from, to, state, delay);
+    }
+
+    /// Records the state that a link has from the time `now`.
+    pub fn record_passage(&self, from: &str, to: &str, state: Passage, now: Duration) {
+        let mut blockages = self.blockages.lock().expect("the mutex is not poisoned");
+        let periods = blockages.entry((from.to_owned(), to.to_owned())).or_default();
+        match periods.last_mut().filter(|period| period.end == Duration::MAX) {
+            Some(period) if state == Passage::Free => period.end = now,
+            None if state != Passage::Free => periods.push(now..Duration::MAX),
+            _ => {}
+        }
+    }
+
+    /// Removes and returns the periods in which links were blocked.
+    pub fn take_blockages(&self) -> Blockages {
+        std::mem::take(&mut self.blockages.lock().expect("the mutex is not poisoned"))
     }
 
     pub(super) fn link_states(&self) -> &LinkStates {

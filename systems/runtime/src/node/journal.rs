@@ -9,6 +9,7 @@ use std::marker::PhantomData;
 use serde::Serialize;
 use serde::de::DeserializeOwned;
 
+use crate::annotations::storage::Place;
 #[doc(hidden)]
 pub use crate::compat::in_node_journal::*;
 use crate::net::frame::{DecodeResult, decode_first, encode};
@@ -95,6 +96,12 @@ impl<T: Serialize + DeserializeOwned> Journal<T> {
     /// Appends a record, which is not durable until [`Journal::sync`] completes.
     pub fn append(&self, record: &T) -> Result<(), DiskError> {
         self.disk.append(self.name, &encode(record))
+    }
+
+    /// Returns the place of the record that has just been written, for reports. Call this before the task waits.
+    #[doc(hidden)]
+    pub fn last_write(&self) -> Place {
+        self.disk.last_write()
     }
 
     /// Makes all appended records durable.

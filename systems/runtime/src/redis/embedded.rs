@@ -10,6 +10,7 @@ use tokio::sync::Notify;
 use super::aof::TornTransactionPolicy;
 use super::reply::Reply;
 use super::{Engine, Session, aof, unsupported};
+use crate::annotations::storage::Place;
 use crate::net::debug_log;
 use crate::node::NodeError;
 use crate::node::clock::Clock;
@@ -83,7 +84,7 @@ impl EmbeddedRedis {
     pub fn with_monitor(self, monitor: &InvariantMonitor, host: &Arc<str>) -> EmbeddedRedis {
         let state_log = StateLog::new(host, monitor);
         for (key, value) in state_log.while_recording(self.engine.borrow().describe_all_keys()) {
-            state_log.record_value(&key, value);
+            state_log.in_place(Place::Recovered).record_value(&key, value);
         }
         if let Some(note) = &self.recovery_note {
             state_log.report_decision(None, note.clone());
@@ -106,6 +107,9 @@ impl EmbeddedRedis {
     ) -> Result<(), NodeError> {
         self.expire_keys()?;
 
+        if let Some(key) = command.get(1) {
+            self.state_log.report_read(&String::from_utf8_lossy(key));
+        }
         let output = self.engine.borrow_mut().execute(session, command);
         tracing::debug!("executes {}", describe_command(command, &output.reply));
 
@@ -143,10 +147,13 @@ impl EmbeddedRedis {
         if log.is_empty() {
             return Ok(());
         }
+
+        self.disk.append(AOF_FILE_NAME, log)?;
+        let state_log = self.state_log.in_place(self.disk.last_write());
         for (key, value) in self.engine.borrow().describe_keys_in_log(log) {
-            self.state_log.record_value(&key, value);
+            state_log.record_value(&key, value);
         }
-        Ok(self.disk.append(AOF_FILE_NAME, log)?)
+        Ok(())
     }
 
     /// Makes all commands executed so far durable.

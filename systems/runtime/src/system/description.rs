@@ -15,19 +15,12 @@ pub struct SystemDescription {
     pub failures: &'static [FailureMode],
 }
 
-/// A sequence of events that leads from a system's mechanism to an anomaly.
+/// A way in which a system can fail, and its fix. A report recommends the fix only after it has tried `variant`.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct FailureMode {
     /// The anomalies that this failure explains, using the checkers' names (such as `stale-read` or `lost`).
     pub anomalies: &'static [&'static str],
-    /// The sequence of events, one step per entry.
-    ///
-    /// A step that needs a fault starts with a tag and may have alternatives, for example `[if partition] The update is
-    /// blocked. [else if pause] The sender is paused. [else] The update is late.` A report uses the first alternative
-    /// that fits the faults of the run, and skips the failure if none fits. The conditions are `partition`, `delay`,
-    /// `reordering`, `duplication`, `crash`, `power-loss`, `pause` and `skew`. The condition `failover` holds if the
-    /// nodes reported a change of leadership before the violation, and `allowed` holds if the system's own guarantee
-    /// allows the anomaly.
+    /// Unused. A report lists the recorded events of its run instead of a typical sequence.
     pub steps: &'static [&'static str],
     /// The fix that would have prevented the failure.
     pub remedy: &'static str,

@@ -62,6 +62,19 @@ pub enum Value {
     Word(&'static str),
 }
 
+impl Value {
+    /// Returns the number that this value of `parameter` means in a cluster of `node_count` nodes.
+    pub fn count(self, parameter: &Parameter, node_count: usize) -> Option<usize> {
+        let primary_count = usize::from(matches!(parameter.domain, Domain::OtherReplicas));
+        match self {
+            Value::Count(count) => Some(count),
+            Value::Majority => Some(majority(node_count) - primary_count),
+            Value::All => Some(node_count.saturating_sub(primary_count)),
+            _ => None,
+        }
+    }
+}
+
 impl fmt::Display for Value {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         match self {
@@ -143,13 +156,7 @@ impl Parameters {
 
     /// Returns the number that was given for `parameter`, in a cluster of `node_count` nodes.
     pub fn count(self, parameter: &Parameter, node_count: usize) -> Option<usize> {
-        let primary_count = usize::from(matches!(parameter.domain, Domain::OtherReplicas));
-        match self.get(parameter)? {
-            Value::Count(count) => Some(count),
-            Value::Majority => Some(majority(node_count) - primary_count),
-            Value::All => Some(node_count.saturating_sub(primary_count)),
-            _ => None,
-        }
+        self.get(parameter)?.count(parameter, node_count)
     }
 
     /// Returns the duration that was given for `parameter`.
@@ -180,6 +187,32 @@ impl fmt::Display for Parameters {
     }
 }
 
+/// A value of a parameter that can cause an anomaly. A report blames it only if another value removes the anomaly.
+#[derive(Clone, Copy, Debug)]
+pub struct Weakness {
+    /// The name of the parameter.
+    pub parameter: &'static str,
+    /// The value, or `None` for every count below a safer count, and every duration above a safer duration.
+    pub value: Option<Value>,
+    /// What the design does with the value. This clause follows the setting in a sentence.
+    pub effect: &'static str,
+    /// The values to try instead, cheapest first.
+    pub safer_values: &'static [Value],
+    /// The event without which the value does no harm. Another value can then hide an anomaly only by its timing.
+    pub hazard: Option<Hazard>,
+    /// The variant whose marker comment shows the code.
+    pub example: Option<&'static str>,
+}
+
+/// An event that a [`Weakness`] needs.
+#[derive(Clone, Copy, Debug)]
+pub enum Hazard {
+    /// A fault of this family.
+    Fault(&'static str),
+    /// A change of the leader.
+    Failover,
+}
+
 /// A system that declares parameters.
 #[derive(Clone, Copy)]
 pub struct Design {
@@ -187,6 +220,8 @@ pub struct Design {
     pub system: &'static str,
     /// The parameters, besides [`NODES`] and [`TIMEOUT`].
     pub parameters: &'static [Parameter],
+    /// The values that can cause an anomaly.
+    pub weaknesses: &'static [Weakness],
     /// The name of each preset, and the values that make the design behave the same.
     pub presets: &'static [(&'static str, Parameters)],
     /// Returns the values of the parameters whose [`Parameter::default`] is a description, given the other parameters.

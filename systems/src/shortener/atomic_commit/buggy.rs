@@ -22,14 +22,7 @@ pub const TWO_PHASE_COMMIT_FORGETFUL: System = System {
                     memory.",
         failures: &[FailureMode {
             anomalies: TORN_TRANSACTION_ANOMALIES,
-            steps: &[
-                "All participants vote yes, and the coordinator decides to commit. One participant receives the \
-                 decision and applies its writes.",
-                "[if crash] The coordinator crashes before notifying the second participant, and restarts with no \
-                 record of the decision.",
-                "The second participant asks for the outcome. A missing record means abort, so its writes are never \
-                 applied.",
-            ],
+            steps: &[],
             remedy: "Write the commit decision to disk before notifying any participant.",
             variant: Some("two-phase-commit"),
             cost: "One fsync on the coordinator per transaction.",
@@ -60,12 +53,7 @@ pub const TWO_PHASE_COMMIT_BROKEN_PROMISE: System = System {
                     memory.",
         failures: &[FailureMode {
             anomalies: TORN_TRANSACTION_ANOMALIES,
-            steps: &[
-                "All participants vote yes, and the coordinator decides to commit.",
-                "[if crash] One participant crashes before receiving the decision, and restarts without its prepared \
-                 state.",
-                "That participant has no record of the transaction, so its writes are lost.",
-            ],
+            steps: &[],
             remedy: "Sync the prepared state to disk before voting yes.",
             variant: Some("two-phase-commit"),
             cost: "One fsync on each participant per transaction.",
@@ -95,12 +83,7 @@ pub const TWO_PHASE_COMMIT_EARLY_RELEASE: System = System {
                     votes yes.",
         failures: &[FailureMode {
             anomalies: TORN_TRANSACTION_ANOMALIES,
-            steps: &[
-                "A transaction swaps the URLs of two links. Its participants vote yes and release their locks.",
-                "A second transaction reads the links before both writes are applied, and sees half of the swap.",
-                "The second transaction returns this inconsistent state. If it also swaps links, one URL is \
-                 duplicated and another is lost.",
-            ],
+            steps: &[],
             remedy: "Hold write locks until the decision has been applied (strict two-phase locking).",
             variant: Some("two-phase-commit"),
             cost: "Other transactions wait for the locks, including while the transaction is in doubt.",
@@ -130,13 +113,7 @@ pub const TWO_PHASE_COMMIT_IMPATIENT: System = System {
                     locks when the coordinator does not respond.",
         failures: &[FailureMode {
             anomalies: TORN_TRANSACTION_ANOMALIES,
-            steps: &[
-                "All participants vote yes, and the coordinator decides to commit. One participant receives the \
-                 decision and applies its writes.",
-                "[if partition] The second participant is partitioned before it receives the decision. It times out \
-                 and aborts.",
-                "The decisions are never reconciled, so only half of the transaction is applied.",
-            ],
+            steps: &[],
             remedy: "After voting yes, wait for the coordinator's decision, however long it takes.",
             variant: Some("two-phase-commit"),
             cost: "Links stay locked while the coordinator is unreachable.",
@@ -166,14 +143,7 @@ pub const TWO_PHASE_COMMIT_TORN_LOG: System = System {
                     startup, a node reads its log only up to the first incomplete record.",
         failures: &[FailureMode {
             anomalies: LOST_WRITE_ANOMALIES,
-            steps: &[
-                "[if power-loss] A node loses power in the middle of a write, which leaves a torn record at the end of \
-                 its log.",
-                "The node recovers and appends new records after the torn record. It syncs and acknowledges these \
-                 records.",
-                "[if crash] The node is restarted again. It stops reading at the torn record and loses all later \
-                 records.",
-            ],
+            steps: &[],
             remedy: "Truncate a torn record before appending to the log, and refuse to start if the log is corrupt \
                      elsewhere.",
             variant: Some("two-phase-commit"),

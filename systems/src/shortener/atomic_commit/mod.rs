@@ -37,7 +37,6 @@ use futures::future::try_join;
 use super::api;
 #[doc(hidden)]
 pub use crate::compat::in_shortener_atomic_commit::*;
-use netsplit_runtime::annotations::ProtocolStep;
 
 use crate::hash_ring::HashRing;
 use crate::net::call::CallError;
@@ -45,6 +44,7 @@ use crate::net::http;
 use crate::net::peers::{self, Peers};
 use crate::node::fail_stop::FailStop;
 use crate::node::journal::Journal;
+use crate::node::monitor::states::StateLog;
 use crate::node::{Node, NodeFuture, spawn};
 use crate::system::bugs::{self, Flaw, FlawKind, Trigger, source_file};
 use crate::system::description::{FailureMode, SystemDescription, TORN_TRANSACTION_ANOMALIES};
@@ -131,15 +131,7 @@ pub const THREE_PHASE_COMMIT: System = System {
                     otherwise.",
         failures: &[FailureMode {
             anomalies: TORN_TRANSACTION_ANOMALIES,
-            steps: &[
-                "[if partition] All participants vote yes. The pre-commit message to one participant is delayed, or a \
-                 partition blocks it. [else] All participants vote yes. The pre-commit message to one participant is \
-                 delayed.",
-                "The coordinator and the other participants assume that this participant has failed, and they commit.",
-                "The isolated participant assumes that all other nodes have failed, and it aborts.",
-                "Both decisions are durable. One shard applies the transaction's writes, and the other shard never \
-                 does.",
-            ],
+            steps: &[],
             remedy: "Never let a participant decide alone. After voting yes, it must wait for the coordinator or for \
                      a majority.",
             variant: Some("two-phase-commit"),
@@ -209,7 +201,9 @@ fn start(node: Node, config: ProtocolConfig) -> NodeFuture {
         if !config.enforces(Rule::TruncateTornTail)
             && let bytes @ 1.. = journal.unreadable_bytes()?
         {
-            node.board.report_step(&node.id, ProtocolStep::IgnoredLogTail { bytes });
+            let decision =
+                format!("stopped reading its log at an unreadable record, and ignored the last {bytes} bytes");
+            StateLog::new(&node.id, &node.board).report_decision(None, decision);
         }
         let mut recovered_state = RecoveredState::default();
         recovered_state.extend(records);

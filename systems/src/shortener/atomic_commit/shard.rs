@@ -7,6 +7,7 @@ use std::sync::{Arc, Mutex, MutexGuard};
 use std::time::Duration;
 
 use netsplit_runtime::annotations::TransactionStep;
+use netsplit_runtime::annotations::storage::Place;
 use netsplit_runtime::causes;
 use tokio::sync::Notify;
 use tokio::time::{Instant, timeout_at};
@@ -92,7 +93,7 @@ impl Shard {
             txn_outcomes: std::mem::take(&mut recovered_state.txn_outcomes),
             ..ShardState::default()
         };
-        state.state_machine.publish_all(&reporter.state_log());
+        state.state_machine.publish_all(&reporter.state_log().in_place(Place::Recovered));
         for (txn, (pending_writes, is_pre_committed)) in std::mem::take(&mut recovered_state.prepared_txns) {
             for write in &pending_writes.writes {
                 state.locks.acquire(write.code(), LockMode::Exclusive, &txn);
@@ -125,6 +126,7 @@ impl Shard {
                     .iter()
                     .all(|(code, mode)| state.locks.can_acquire(code, *mode, None))
                 {
+                    proposal.command.report_reads(&self.reporter.state_log());
                     let outcome = state.state_machine.apply(&proposal);
                     state.state_machine.publish(proposal.command.affected_codes(), &self.reporter.state_log());
                     // The state machine itself detects late duplicates with numbers below `settled`.
@@ -145,6 +147,7 @@ impl Shard {
     }
 
     pub(super) async fn redirects(&self, code: &str) -> Result<Reply, DiskError> {
+        self.reporter.state_log().report_read(code);
         let redirect_count = self.state().state_machine.redirects(code);
         self.journal.sync().await?;
         Ok(Reply::Outcome(Outcome::Redirects(redirect_count)))
@@ -171,6 +174,7 @@ impl Shard {
                     }
                     state.reading_txns.insert(txn.clone());
                     let read_link_state = |(code, _): &(String, LockMode)| {
+                        self.reporter.state_log().report_read(code);
                         (state.state_machine.target(code), state.state_machine.history(code))
                     };
                     break requested_locks.iter().map(read_link_state).collect();

@@ -39,12 +39,7 @@ pub const REDIS_CACHE: System = System {
                     entry that is more than 400 ms old, provided that Redis is reachable.",
         failures: &[FailureMode {
             anomalies: STALE_READ_ANOMALIES,
-            steps: &[
-                "A client updates a link through one node, which broadcasts the update.",
-                "[if partition] Another node has not yet received the update, or is partitioned. It serves a read from \
-                 its cache. [else] Another node has not yet received the update. It serves a read from its cache.",
-                "It queries Redis again only when a read finds that the cached entry has expired.",
-            ],
+            steps: &[],
             remedy: "Read from Redis on every request.",
             variant: Some("redis"),
             cost: "One round trip to Redis per read, and no reads while Redis is unreachable.",
@@ -66,13 +61,7 @@ pub const CACHE_FILL_RACE: System = System {
                     afterward.",
         failures: &[FailureMode {
             anomalies: STALE_READ_ANOMALIES,
-            steps: &[
-                "A node has a cache miss and reads the current URL from Redis.",
-                "Before the node caches the URL, another node updates the link and broadcasts an invalidation.",
-                "The invalidation has no effect, because nothing is cached yet. The first node then caches the old \
-                 URL.",
-                "No further invalidation arrives, so the cache entry stays stale forever.",
-            ],
+            steps: &[],
             remedy: "Cache and broadcast each new version, so that a slow read cannot replace it.",
             variant: Some("redis-cache"),
             cost: "Broadcasts carry the URL and version.",
@@ -102,12 +91,7 @@ pub const REDIS_CACHE_DEAF: System = System {
                     the new version once. A cache entry is used until a newer version arrives.",
         failures: &[FailureMode {
             anomalies: STALE_READ_ANOMALIES,
-            steps: &[
-                "[if partition] A client updates a link. The broadcast to some nodes is lost, or a partition blocks \
-                 it. [else] A client updates a link. The broadcast to some nodes is lost.",
-                "The writer does not retry, and these nodes never revalidate their caches.",
-                "These nodes keep serving the old URL after the network recovers.",
-            ],
+            steps: &[],
             remedy: "Revalidate old cache entries against Redis, and revalidate all entries when a peer reconnects.",
             variant: Some("redis-cache"),
             cost: "One Redis read every 400 ms for each link in use.",

@@ -55,14 +55,15 @@ impl Cache {
 
     /// Returns the cached entry for a link, regardless of its age.
     pub(super) fn get_any_age(&self, code: &str) -> Option<Entry> {
-        self.entries().get(code).map(|cached_entry| cached_entry.entry.clone())
+        let entry = self.entries().get(code)?.entry.clone();
+        self.state_log.report_read(code);
+        Some(entry)
     }
 
     /// Returns the cached entry for a link if it does not need revalidation.
     pub(super) fn get_fresh(&self, code: &str) -> Option<Entry> {
-        let entries = self.entries();
-        let cached_entry = entries.get(code)?;
-        (cached_entry.validated_at?.elapsed() <= self.ttl).then(|| cached_entry.entry.clone())
+        let age = self.entries().get(code)?.validated_at?.elapsed();
+        if age <= self.ttl { self.get_any_age(code) } else { None }
     }
 
     /// Stores an entry that recently came from Redis, unless a newer version is cached. Returns the newer of the two
@@ -82,7 +83,10 @@ impl Cache {
 
     /// Removes a link from the cache.
     pub(super) fn remove(&self, code: &str) {
-        self.entries().remove(code);
+        if self.entries().remove(code).is_none() {
+            self.state_log
+                .report_decision(Some(code), "invalidated the link, which was not in the cache yet".to_owned());
+        }
         self.state_log.record_value(code, None);
     }
 

@@ -38,11 +38,7 @@ pub const REDIS_RING: System = System {
                     owner, and fall back to Redis if the owner is unreachable.",
         failures: &[FailureMode {
             anomalies: STALE_READ_ANOMALIES,
-            steps: &[
-                "Redis applies a write, but the owner does not receive the response and keeps its old cache entry.",
-                "The owner serves the old URL until it revalidates the entry, while reads from Redis return the new \
-                 URL.",
-            ],
+            steps: &[],
             remedy: "Read from Redis on every request.",
             variant: Some("redis"),
             cost: "One round trip to Redis per read, and no reads while Redis is unreachable.",
@@ -64,12 +60,7 @@ pub const REDIS_RING_TWICE: System = System {
         mechanism: "This variant is `redis-ring`, except that the owner does not detect duplicate requests.",
         failures: &[FailureMode {
             anomalies: &["never-written", "stale-read", "non-linearizable", "thin-air-read"],
-            steps: &[
-                "[if duplication] A node forwards a write to the link's owner, and the network delivers the request \
-                 twice.",
-                "The owner sends both copies to Redis. One copy fails, and its response arrives first.",
-                "The node reports to the client that the write failed, but the other copy takes effect.",
-            ],
+            steps: &[],
             remedy: "Check each write's idempotency key, and respond to a duplicate with the original result.",
             variant: Some("redis-ring"),
             cost: "The owner must remember the results of each node's recent requests.",

@@ -2,12 +2,14 @@
 
 use std::time::Duration;
 
-use netsplit_runtime::system::parameters::{Consequences, Design, Domain, Parameter, Parameters, REGION};
+use netsplit_runtime::system::parameters::{
+    Consequences, Design, Domain, Parameter, Parameters, REGION, Value, Weakness,
+};
 
 use super::broadcast::REDIS_CACHE;
 use super::owner::REDIS_RING;
 use crate::redis::AppendFsync;
-use crate::shortener::redis::parameters::{FSYNC, WITHOUT_POWER_LOSS};
+use crate::shortener::redis::parameters::{FSYNC, NEVER_SYNCS, SYNCS_EVERY_SECOND, WITHOUT_POWER_LOSS};
 use crate::system::description::SystemDescription;
 use crate::system::{Claim, FsyncPolicy, Level, System};
 
@@ -30,9 +32,23 @@ const BROADCAST: System = System {
     ..REDIS_CACHE
 };
 
+const WEAKNESSES: &[Weakness] = &[
+    SYNCS_EVERY_SECOND,
+    NEVER_SYNCS,
+    Weakness {
+        parameter: TTL.name,
+        value: None,
+        effect: "a node serves a cached link for that long without asking Redis",
+        safer_values: &[Value::Duration(Duration::ZERO)],
+        hazard: None,
+        example: None,
+    },
+];
+
 pub(crate) const BROADCAST_DESIGN: Design = Design {
     system: REDIS_CACHE.name,
     parameters: &[TTL, FSYNC, REGION],
+    weaknesses: WEAKNESSES,
     presets: &[],
     described_defaults: |_| Parameters::DEFAULTS,
     has_initial_leader: false,

@@ -19,11 +19,7 @@ pub const CRDT_LOSSY: System = System {
                     peers. The pulled state overwrites the local state.",
         failures: &[FailureMode {
             anomalies: &["overwritten", "divergence", "lost", "below-lower-bound", "stale-read", "non-linearizable"],
-            steps: &[
-                "Two nodes concurrently update the same link in their local replicas.",
-                "One node pulls the link from the other node and overwrites its own copy.",
-                "The update that the first node had acknowledged is lost.",
-            ],
+            steps: &[],
             remedy: "Merge the two copies instead of overwriting one of them.",
             variant: Some("crdt"),
             cost: "Each copy needs metadata that records which nodes have updated it.",
@@ -57,12 +53,7 @@ pub const CRDT_SUM: System = System {
                     of taking the maximum.",
         failures: &[FailureMode {
             anomalies: &["above-upper-bound", "inexact-final-read"],
-            steps: &[
-                "A node counts a redirect, and a second node pulls the link.",
-                "The link changes again, and the second node pulls it again. The pulled count still includes the \
-                 first redirect.",
-                "The second node adds the first redirect a second time.",
-            ],
+            steps: &[],
             remedy: "Take the maximum of each node's count, which makes the merge idempotent.",
             variant: Some("crdt"),
             cost: "None. The messages stay the same.",
@@ -91,11 +82,7 @@ pub const CRDT_NO_FSYNC: System = System {
         mechanism: "This variant is `crdt`, except that a node acknowledges a write as soon as the write is in memory.",
         failures: &[FailureMode {
             anomalies: &["lost", "below-lower-bound", "inexact-final-read", "divergence"],
-            steps: &[
-                "A node acknowledges a write that is only in its memory.",
-                "[if power-loss] Every node that has the write loses power before syncing it.",
-                "No replica has the write anymore.",
-            ],
+            steps: &[],
             remedy: "Sync the journal to disk before acknowledging a write.",
             variant: Some("crdt"),
             cost: "One fsync per write.",
@@ -125,11 +112,7 @@ pub const CRDT_RESURRECTS: System = System {
                     deleted URLs.",
         failures: &[FailureMode {
             anomalies: &["overwritten", "divergence", "lost"],
-            steps: &[
-                "A node deletes a link and acknowledges the deletion. Another node still has the link.",
-                "The two replicas merge. The merge cannot distinguish a deleted URL from a newly added URL.",
-                "The link reappears on every node.",
-            ],
+            steps: &[],
             remedy: "Track which updates each replica has seen. If a replica has seen a URL and no longer has it, the \
                      URL was deleted.",
             variant: Some("crdt"),

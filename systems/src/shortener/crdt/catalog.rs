@@ -26,44 +26,28 @@ pub const CRDT: System = System {
         failures: &[
             FailureMode {
                 anomalies: &["stale-read", "non-linearizable", "below-lower-bound", "went-back"],
-                steps: &[
-                    "[if allowed] A node serves every request from its own replica, so that it never waits for a peer.",
-                    "It learns of a peer's write only when it next pulls that peer's changes.",
-                ],
+                steps: &[],
                 remedy: "Use a majority quorum for every read and write.",
                 variant: Some("quorum"),
                 cost: "At least one round trip per request, and no service on the minority side of a partition.",
             },
             FailureMode {
                 anomalies: &["lost"],
-                steps: &[
-                    "[if allowed] A node accepts a write without contacting its peers, and takes the timestamp from \
-                     its own clock.",
-                    "[if skew] When replicas merge, the highest timestamp wins, so clock skew lets an earlier write \
-                     beat a later one.",
-                ],
+                steps: &[],
                 remedy: "Order the writes with version numbers from a majority quorum, instead of with clocks.",
                 variant: Some("quorum"),
                 cost: "Two round trips per write, and no service on the minority side of a partition.",
             },
             FailureMode {
                 anomalies: &["lost-delete"],
-                steps: &[
-                    "[if allowed] A delete removes only the URLs that its node has seen, so that it never waits for a \
-                     peer.",
-                    "When replicas merge, a URL that the delete did not see survives.",
-                ],
+                steps: &[],
                 remedy: "Order the deletes and the other writes in one place, or by consensus.",
                 variant: Some("raft"),
                 cost: "A round trip to a majority for each write, and no writes on the minority side of a partition.",
             },
             FailureMode {
                 anomalies: &["lost-update"],
-                steps: &[
-                    "[if allowed] A node checks only its own replica before it accepts a claim, so that it never \
-                     waits for a peer.",
-                    "When replicas merge, only one claim wins, and the other claim is silently lost.",
-                ],
+                steps: &[],
                 remedy: "Decide each claim in one place, or by consensus.",
                 variant: Some("raft"),
                 cost: "A round trip to a majority for each claim, and no claims on the minority side of a partition.",

@@ -49,6 +49,7 @@ struct Pull {
 
 /// Pulls from every peer and serves their pull requests until the host is stopped.
 pub(super) async fn run(node: &Node, store: Store) -> Result<(), NodeError> {
+    node.board.report_gossip();
     let peers = Peers::new(node);
     let mut rng = node.rng.clone();
     let session = rng.random();

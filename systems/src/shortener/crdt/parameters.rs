@@ -2,7 +2,7 @@
 
 use std::time::Duration;
 
-use netsplit_runtime::system::parameters::{Consequences, Design, Domain, Parameter, Parameters};
+use netsplit_runtime::system::parameters::{Consequences, Design, Domain, Parameter, Parameters, Value, Weakness};
 
 use super::CRDT;
 use super::catalog::LOSS_REASONS;
@@ -14,9 +14,19 @@ const GOSSIP: Parameter = Parameter {
     default: "200ms",
 };
 
+const WEAKNESSES: &[Weakness] = &[Weakness {
+    parameter: GOSSIP.name,
+    value: None,
+    effect: "a node waits that long before it pulls the changes of a peer again",
+    safer_values: &[Value::Duration(Duration::from_millis(200))],
+    hazard: None,
+    example: None,
+}];
+
 pub(crate) const DESIGN: Design = Design {
     system: CRDT.name,
     parameters: &[GOSSIP],
+    weaknesses: WEAKNESSES,
     presets: &[],
     described_defaults: |_| Parameters::DEFAULTS,
     has_initial_leader: false,

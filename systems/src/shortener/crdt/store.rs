@@ -4,6 +4,7 @@
 use std::collections::BTreeMap;
 use std::sync::{Arc, Mutex, MutexGuard};
 
+use netsplit_runtime::annotations::storage::Place;
 use netsplit_runtime::causes::{ItemOperations, Parents};
 use serde::{Deserialize, Serialize};
 
@@ -99,7 +100,7 @@ impl Store {
 
         let state_log = StateLog::new(&node.id, &node.board);
         for (code, link) in state_log.while_recording(replica.links()) {
-            state_log.report_value(code, link.describe());
+            state_log.in_place(Place::Recovered).report_value(code, link.describe());
         }
         let local_actor = Actor::new(&node.id, incarnation);
         let state = StoreState { local_actor, clock, replica, record_count, sync_failed: false };
@@ -109,6 +110,7 @@ impl Store {
 
     /// Returns this replica's state for a link.
     pub(super) fn link(&self, code: &str) -> Link {
+        self.state_log.report_read(code);
         self.state().replica.link(code)
     }
 
@@ -128,6 +130,7 @@ impl Store {
         code: &str,
         apply_change: impl FnOnce(&mut Link, Dot) -> Result<T, T>,
     ) -> Result<T, Unavailable> {
+        self.state_log.report_read(code);
         let result = {
             let mut state = self.state();
             let mut link = state.replica.link(code);
@@ -140,7 +143,7 @@ impl Store {
                 .map_err(|error| no_effect_error(&error))?;
             tracing::debug!("changes its own replica of {code}, which peers will pull");
             self.changes.record((code, dot.by.node()), dot.at.0);
-            self.state_log.report_value(code, link.describe());
+            self.state_log.in_place(self.journal.last_write()).report_value(code, link.describe());
             state.replica.apply_local_change(code, link, dot);
             result
         };
@@ -157,7 +160,7 @@ impl Store {
             let merged_link = match self.config.merge_strategy {
                 // Several peers usually send the same changes.
                 MergeStrategy::Merge if local_link.includes(&remote_link) => continue,
-                MergeStrategy::Merge => self.merge(local_link, &remote_link),
+                MergeStrategy::Merge => self.merge(&code, local_link, &remote_link),
                 // Deliberate bug in `crdt-lossy`.
                 MergeStrategy::Replace => self.replace(&code, local_link, remote_link),
                 // Deliberate bug in `crdt-sum`.
@@ -168,7 +171,7 @@ impl Store {
             if merged_link != *local_link {
                 self.log_merged_changes(&code, local_link, &merged_link);
                 self.append(&mut state, &Record::Link(code.clone(), merged_link.clone()))?;
-                self.state_log.report_value(&code, merged_link.describe());
+                self.state_log.in_place(self.journal.last_write()).report_value(&code, merged_link.describe());
                 merged_link.version_vector().iter().for_each(|(_, timestamp)| state.clock.observe(timestamp));
                 state.replica.store_link(&code, merged_link);
             }
@@ -191,12 +194,12 @@ impl Store {
     }
 
     /// Merges two states of a link, and reports if the peer's target loses to the local target.
-    fn merge(&self, local_link: &Link, remote_link: &Link) -> Link {
+    fn merge(&self, code: &str, local_link: &Link, remote_link: &Link) -> Link {
         let merged_link = local_link.merged_with(remote_link);
         if merged_link.winning_url() != remote_link.winning_url()
             && let Some((offered, kept)) = remote_link.describe().zip(local_link.describe())
         {
-            self.state_log.report_rejection(offered, kept);
+            self.state_log.report_rejection(code, offered, kept);
         }
         merged_link
     }

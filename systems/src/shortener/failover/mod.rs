@@ -80,15 +80,7 @@ pub const REDIS_FAILOVER: System = System {
                     replica and start a new epoch.",
         failures: &[FailureMode {
             anomalies: LOST_WRITE_ANOMALIES,
-            steps: &[
-                "A majority of the nodes lose contact with the primary, which keeps acknowledging writes.",
-                "[if failover] The majority declares the primary down and promotes a replica. There are now two \
-                 primaries (split brain).",
-                "The old primary learns of the higher epoch.",
-                "The old primary becomes a replica. Its log has diverged, so it replaces its log with the new \
-                 primary's log.",
-                "Every write that only the old primary had is lost.",
-            ],
+            steps: &[],
             remedy: "Make writes wait for a majority (WAIT). Some can still be lost.",
             variant: Some("redis-wait"),
             cost: "One round trip to a majority per write, and no writes on the minority side. WAIT reduces lost \
@@ -124,13 +116,7 @@ pub const REDIS_WAIT: System = System {
                     with the longest log.",
         failures: &[FailureMode {
             anomalies: LOST_WRITE_ANOMALIES,
-            steps: &[
-                "The primary executes a write but cannot reach a majority, so it reports an unknown outcome. The \
-                 write stays in its log, and other clients can observe it.",
-                "[if failover] At a failover, the longest log wins, whether or not a majority has its entries.",
-                "All other nodes replace their logs with the winning log. Any acknowledged write that is missing from \
-                 that log is lost.",
-            ],
+            steps: &[],
             remedy: "Execute a command only after a majority has logged it, and make every response wait for that \
                      (Raft).",
             variant: Some("raft"),
@@ -165,15 +151,7 @@ pub const REDIS_WAIT_LONGEST: System = System {
                     also wins when two primaries meet after a partition.",
         failures: &[FailureMode {
             anomalies: LOST_WRITE_ANOMALIES,
-            steps: &[
-                "[if partition] The primary is partitioned from the majority. It cannot acknowledge writes, but it \
-                 still executes and logs them.",
-                "[if failover] The majority promotes a replica, which replicates and acknowledges new writes.",
-                "[if partition] The partition heals, and the two primaries meet. The old primary has the longer log, \
-                 because its log includes the unacknowledged writes.",
-                "[if partition] The old primary wins. Its unacknowledged writes replace every write that was \
-                 acknowledged during the partition.",
-            ],
+            steps: &[],
             remedy: "Let the primary with the higher epoch win, regardless of the length of its log.",
             variant: Some("redis-wait"),
             cost: "The old primary's unacknowledged writes are discarded, which is safe.",

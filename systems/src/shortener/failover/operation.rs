@@ -63,6 +63,18 @@ pub(super) fn read_target(engine: &mut Engine, code: &str) -> Option<String> {
 }
 
 impl Operation {
+    pub(super) fn code(&self) -> &str {
+        match self {
+            Operation::Create { code, .. }
+            | Operation::Claim { alias: code, .. }
+            | Operation::Retarget { code, .. }
+            | Operation::CompareAndSet { code, .. }
+            | Operation::Delete { code }
+            | Operation::Follow { code }
+            | Operation::Redirects { code } => code,
+        }
+    }
+
     /// Returns whether the operation would issue a write command, even if that command changes nothing.
     pub(super) fn is_write(&self, engine: &mut Engine) -> bool {
         match self {

@@ -3,14 +3,14 @@
 use std::time::Duration;
 
 use netsplit_runtime::system::parameters::{
-    BATCHED_REPLICATION, Consequences, Design, Domain, Parameter, Parameters, REGION, Value,
+    BATCHED_REPLICATION, Consequences, Design, Domain, Hazard, Parameter, Parameters, REGION, Value, Weakness,
 };
 
 use super::sentinel::MAX_FAILOVER_DELAY;
 use super::{CLAIMS, REDIS_FAILOVER, REDIS_WAIT, Replication, VariantConfig};
 use crate::redis::AppendFsync;
-use crate::shortener::redis::parameters::FSYNC;
-use crate::system::description::{FailureMode, LOST_WRITE_ANOMALIES, SystemDescription};
+use crate::shortener::redis::parameters::{FSYNC, NEVER_SYNCS, SYNCS_EVERY_SECOND};
+use crate::system::description::SystemDescription;
 use crate::system::{Claim, Level, Offer, System};
 
 const WAIT: Parameter = Parameter {
@@ -83,43 +83,36 @@ const WITH_REPLICA_READS: System = System {
         mechanism: "One primary executes every write immediately and replicates its log. Every node serves reads from \
                     its own copy. When a majority of the sentinels agree that the primary is down, they promote a \
                     replica and start a new epoch.",
-        failures: &[REDIS_FAILOVER.story.failures[0], LAGGING_REPLICA],
+        ..REDIS_FAILOVER.story
     },
     ..REDIS_FAILOVER
 };
 
-const LAGGING_REPLICA: FailureMode = FailureMode {
-    anomalies: &["stale-read", "non-linearizable"],
-    steps: &[
-        "The primary acknowledges a write before every replica has applied it.",
-        "A replica serves a read from its own copy, without asking the primary.",
-    ],
-    remedy: "Read from the primary (`reads=primary`). A failover can still cause stale reads.",
-    variant: Some(REDIS_FAILOVER.name),
-    cost: "One round trip to the primary per read, and no reads while it is unreachable.",
-};
-
-/// Source: the Redis documentation, "Safety of replication when master has persistence turned off".
-const UNSYNCED_WRITES: FailureMode = FailureMode {
-    anomalies: LOST_WRITE_ANOMALIES,
-    steps: &[
-        "The primary acknowledges a write before the write is on disk.",
-        "[if power-loss] The primary loses power, and the unsynced part of its log is lost.",
-        "The primary restarts without the write, before the sentinels promote a replica.",
-        "The replicas copy the primary's log, so they lose the write too.",
-    ],
-    remedy: "Sync the log before responding (appendfsync always). A failover can still lose writes.",
-    variant: Some(REDIS_FAILOVER.name),
-    cost: "One fsync per batch of commands, which delays every response.",
-};
-
-const UNSYNCED_FAILURES: &[FailureMode] = &[REDIS_FAILOVER.story.failures[0], UNSYNCED_WRITES];
-const UNSYNCED_REPLICA_FAILURES: &[FailureMode] = &[REDIS_FAILOVER.story.failures[0], UNSYNCED_WRITES, LAGGING_REPLICA];
-const UNSYNCED_WAITING_FAILURES: &[FailureMode] = &[REDIS_WAIT.story.failures[0], UNSYNCED_WRITES];
+const WEAKNESSES: &[Weakness] = &[
+    SYNCS_EVERY_SECOND,
+    NEVER_SYNCS,
+    Weakness {
+        parameter: READS.name,
+        value: Some(Value::Word("replica")),
+        effect: "each node serves reads from its own copy, which can lag behind the primary",
+        safer_values: &[Value::Word("primary")],
+        hazard: None,
+        example: None,
+    },
+    Weakness {
+        parameter: WAIT.name,
+        value: None,
+        effect: "the primary acknowledges a write before a majority has it",
+        safer_values: &[Value::Majority],
+        hazard: Some(Hazard::Failover),
+        example: Some("redis-failover"),
+    },
+];
 
 pub(crate) const DESIGN: Design = Design {
     system: REDIS_FAILOVER.name,
     parameters: &[WAIT, READS, MIN_REPLICAS_TO_WRITE, MIN_REPLICAS_MAX_LAG, DOWN_AFTER, FSYNC, REPLICATION, REGION],
+    weaknesses: WEAKNESSES,
     presets: &[("redis-wait", WAIT_FOR_MAJORITY)],
     described_defaults,
     has_initial_leader: true,
@@ -173,11 +166,6 @@ fn describe_unsynced_writes(system: &mut System, config: VariantConfig) {
         "fresh reads, and durability: a failover or a power loss can lose acknowledged writes"
     } else {
         "durability: a failover or a power loss can lose acknowledged writes"
-    };
-    system.story.failures = match (config.reads_from_replicas, config.replicas_to_wait_for) {
-        (true, _) => UNSYNCED_REPLICA_FAILURES,
-        (false, 0) => UNSYNCED_FAILURES,
-        (false, _) => UNSYNCED_WAITING_FAILURES,
     };
 }
 

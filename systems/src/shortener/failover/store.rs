@@ -7,6 +7,7 @@
 //! entries. Each entry then also carries the primary's incarnation, which distinguishes it from an erased entry.
 
 use bytes::BytesMut;
+use netsplit_runtime::annotations::storage::Place;
 use serde::{Deserialize, Serialize};
 
 use super::operation::{Operation, Outcome, read_target};
@@ -55,13 +56,13 @@ impl Store {
     /// Returns this store, configured to publish the values of its keys to `state_log`.
     pub(super) fn with_state_log(self, state_log: StateLog) -> Store {
         let store = Store { state_log, ..self };
-        store.publish_all();
+        store.publish_all(Place::Recovered);
         store
     }
 
-    fn publish_all(&self) {
+    fn publish_all(&self, place: Place) {
         for (key, value) in self.engine.describe_all_keys() {
-            self.state_log.record_value(&key, value);
+            self.state_log.in_place(place).record_value(&key, value);
         }
     }
 
@@ -91,6 +92,7 @@ impl Store {
         epoch: u64,
         incarnation: Option<u64>,
     ) -> Result<Outcome, DiskError> {
+        self.state_log.report_read(operation.code());
         let (outcome, record) = operation.execute(&mut self.engine);
         if !record.is_empty() {
             let record = String::from_utf8(record).expect("codes and urls are text");
@@ -101,6 +103,7 @@ impl Store {
 
     /// Returns the target of a link without counting a redirect.
     pub(super) fn target(&mut self, code: &str) -> Option<String> {
+        self.state_log.report_read(code);
         read_target(&mut self.engine, code)
     }
 
@@ -119,10 +122,11 @@ impl Store {
     }
 
     fn push_entry(&mut self, entry: Entry) -> Result<(), DiskError> {
-        for (key, value) in self.engine.describe_keys_in_log(entry.record.as_bytes()) {
-            self.state_log.record_value(&key, value);
-        }
         let result = self.journal.append(&entry);
+        let place = if result.is_ok() { self.journal.last_write() } else { Place::Memory };
+        for (key, value) in self.engine.describe_keys_in_log(entry.record.as_bytes()) {
+            self.state_log.in_place(place).record_value(&key, value);
+        }
         self.log.push(entry);
         result
     }
@@ -134,7 +138,7 @@ impl Store {
         for (key, _) in old_engine.describe_all_keys() {
             self.state_log.record_value(&key, None);
         }
-        self.publish_all();
+        self.publish_all(self.journal.last_write());
         self.durable_len = entries.len();
         self.log = entries;
         Ok(())

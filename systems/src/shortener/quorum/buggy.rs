@@ -30,12 +30,7 @@ pub const QUORUM_NO_WRITE_BACK: System = System {
                     majority but does not write that version back.",
         failures: &[FailureMode {
             anomalies: STALE_READ_ANOMALIES,
-            steps: &[
-                "A write has reached only a minority of the replicas. The write is still in progress or has timed \
-                 out.",
-                "A read queries a majority that includes one of these replicas, and returns the new URL.",
-                "A later read queries a majority that the write has not reached, and returns the old URL.",
-            ],
+            steps: &[],
             remedy: "Write the value back to a majority before returning it (read repair).",
             variant: Some("quorum"),
             cost: "A second round trip for reads that overlap a write.",
@@ -66,12 +61,7 @@ pub const QUORUM_WEAK: System = System {
                     replica responds.",
         failures: &[FailureMode {
             anomalies: STALE_READ_ANOMALIES,
-            steps: &[
-                "A write is acknowledged as soon as one replica has stored it.",
-                "[if partition] The messages to the other replicas are still in flight, or a partition blocks them. \
-                 [else] The messages to the other replicas are still in flight.",
-                "One of these replicas serves a read and returns the old URL.",
-            ],
+            steps: &[],
             remedy: "Make the read and write quorums overlap (R + W > N).",
             variant: Some("quorum"),
             cost: "Each request waits for a majority, and the minority side of a partition is unavailable.",
@@ -120,12 +110,7 @@ pub(crate) const QUORUM_LWW_FLAW: Flaw = Flaw {
 
 pub(super) const CLOCK_SKEW_FAILURE: FailureMode = FailureMode {
     anomalies: LOST_WRITE_ANOMALIES,
-    steps: &[
-        "[if skew] The clock of one node is ahead of another node's clock. The first node writes a link with a high \
-         timestamp.",
-        "The second node then writes the same link with a lower timestamp.",
-        "Every replica keeps the value with the higher timestamp. The second write is acknowledged but lost.",
-    ],
+    steps: &[],
     remedy: "Use a version counter that is first read from a majority, instead of a timestamp.",
     variant: Some("quorum"),
     cost: "None in this system, because an update already starts by reading the link. A blind write would need an \
@@ -162,11 +147,7 @@ pub(crate) const QUORUM_SLOPPY_FLAW: Flaw = Flaw {
 
 pub(super) const SLOPPY_QUORUM_FAILURE: FailureMode = FailureMode {
     anomalies: LOST_WRITE_ANOMALIES,
-    steps: &[
-        "[if partition] The network is partitioned. Nodes on each side stand in for the replicas on the other side.",
-        "[if partition] One side acknowledges a write that no node on the other side has.",
-        "[if partition] The other side serves a read from replicas that the write never reached.",
-    ],
+    steps: &[],
     remedy: "Use strict quorums: count only the real replicas, and reject a request that cannot reach a majority.",
     variant: Some("quorum"),
     cost: "The minority side of a partition is unavailable.",
@@ -222,11 +203,7 @@ pub const QUORUM_OFF_BY_ONE: System = System {
                     read quorum.",
         failures: &[FailureMode {
             anomalies: STALE_READ_ANOMALIES,
-            steps: &[
-                "A write is acknowledged when only a minority of the replicas has stored it.",
-                "A read queries a majority, and the replicas without the write respond first.",
-                "The read returns the old URL.",
-            ],
+            steps: &[],
             remedy: "Wait for a majority of the replicas (N / 2 + 1).",
             variant: Some("quorum"),
             cost: "Each write waits for one more replica.",
@@ -260,11 +237,7 @@ pub const QUORUM_NO_FSYNC: System = System {
                     memory.",
         failures: &[FailureMode {
             anomalies: LOST_WRITE_ANOMALIES,
-            steps: &[
-                "A majority stores a write in memory, and the write is acknowledged.",
-                "[if power-loss] Some of these nodes lose power and restart without the write.",
-                "A read queries a majority in which no replica has the write.",
-            ],
+            steps: &[],
             remedy: "Sync the journal to disk before a replica acknowledges a write.",
             variant: Some("quorum"),
             cost: "One fsync before every acknowledgment.",
@@ -294,12 +267,7 @@ pub const QUORUM_TIED: System = System {
                     that read the same version therefore choose the same next version.",
         failures: &[FailureMode {
             anomalies: &["stale-read", "non-linearizable", "divergence"],
-            steps: &[
-                "Two writers read the same highest version from a majority.",
-                "Both writers store different URLs under the same next version. Each replica keeps the write that \
-                 arrives first.",
-                "Reads alternate between the two URLs, depending on which replicas respond.",
-            ],
+            steps: &[],
             remedy: "Break ties by the writer's node name, so that all replicas choose the same winner.",
             variant: Some("quorum"),
             cost: "A few bytes per version.",
@@ -331,12 +299,7 @@ pub const QUORUM_SLOPPY_FORGETFUL: System = System {
         mechanism: "This variant is `quorum-sloppy`, except that a node tries only once to deliver each hint.",
         failures: &[FailureMode {
             anomalies: LOST_WRITE_ANOMALIES,
-            steps: &[
-                "[if partition] The network is partitioned. A node on the minority side stores hints for the \
-                 unreachable replicas and acknowledges a write.",
-                "The node fails to deliver the hints and drops them.",
-                "[if partition] After the partition heals, a read queries a majority that never received the write.",
-            ],
+            steps: &[],
             remedy: "Keep each hint until the target replica has acknowledged it.",
             variant: Some("quorum-sloppy"),
             cost: "Disk space for hints while a replica is unreachable.",

@@ -10,7 +10,6 @@ use super::message::{Reply, Request};
 use super::quorums::Quorum;
 use super::replica::{LINK_VERSION_LABEL, Replica};
 use super::variant::HandoffPolicy;
-use crate::net::message_log;
 use crate::net::peers::{Peers, request_all};
 use crate::node::monitor::InvariantMonitor;
 use crate::node::monitor::states::StateLog;
@@ -65,7 +64,6 @@ impl Coordinator {
         request: &Request,
         quorum: &Quorum,
     ) -> Result<Vec<(Arc<str>, Reply)>, NoQuorumError> {
-        let start_time = message_log::now();
         let is_recipient = |replica_id: &&Arc<str>| matches!(request, Request::Store(_)) || quorum.includes(replica_id);
         let recipients: Vec<Arc<str>> = self.all_nodes.iter().filter(is_recipient).cloned().collect();
         let mut reply_rx = request_all(&recipients, |replica_id| {
@@ -87,7 +85,7 @@ impl Coordinator {
         tracing::debug!("has a quorum: {}", senders.join(", "));
 
         if let Request::Query(code) = request {
-            StateLog::new(&self.node_id, &self.monitor).report_quorum_read(start_time, code, senders.clone());
+            StateLog::new(&self.node_id, &self.monitor).report_quorum_read(code, senders.clone());
         }
         Ok(senders.into_iter().zip(replies).collect())
     }
@@ -147,7 +145,8 @@ impl Coordinator {
                     if is_delivered || policy == HandoffPolicy::Once {
                         hints.mark_delivered(&owner, pending_hints);
                         if !is_delivered {
-                            monitor.report_step(&node_id, ProtocolStep::DroppedHints(owner.clone()));
+                            let decision = format!("dropped the hints for {owner} after a failed delivery");
+                            StateLog::new(&node_id, &monitor).report_decision(None, decision);
                         }
                     }
                 }

@@ -3,7 +3,9 @@
 //! Sources: Gifford, "Weighted voting for replicated data" (1979), for the overlap of quorums, and `DeCandia` et al. 2007
 //! (Dynamo) for timestamps, hints and sloppy quorums.
 
-use netsplit_runtime::system::parameters::{Consequences, Design, Domain, Parameter, Parameters, REGIONS, Value};
+use netsplit_runtime::system::parameters::{
+    Consequences, Design, Domain, Hazard, Parameter, Parameters, REGIONS, Value, Weakness,
+};
 
 use super::QUORUM;
 use super::buggy::{CLOCK_SKEW_FAILURE, QUORUM_NO_WRITE_BACK, QUORUM_WEAK, SLOPPY_QUORUM_FAILURE};
@@ -13,7 +15,7 @@ use super::version::VersionSource;
 use crate::node::majority;
 use crate::shortener::client::UPSERTS;
 use crate::system::Offer;
-use crate::system::description::{FailureMode, SystemDescription};
+use crate::system::description::SystemDescription;
 use crate::system::{BASELINE_FAULTS, Claim, Level, LossReason, System, baseline_faults_without};
 
 const R: Parameter = Parameter {
@@ -72,9 +74,77 @@ pub(super) const LWW: Parameters = Parameters(&[LAST_WRITE_WINS]);
 pub(super) const SLOPPY_QUORUMS: Parameters = Parameters(&[IS_SLOPPY]);
 pub(super) const SLOPPY_LWW: Parameters = Parameters(&[LAST_WRITE_WINS, IS_SLOPPY]);
 
+const WEAKNESSES: &[Weakness] = &[
+    Weakness {
+        parameter: SLOPPY.name,
+        value: Some(Value::Switch(true)),
+        effect: "a node stands in for unreachable replicas, and counts them toward the quorum",
+        safer_values: &[Value::Switch(false)],
+        hazard: None,
+        example: Some("quorum-sloppy"),
+    },
+    Weakness {
+        parameter: VERSIONS.name,
+        value: Some(Value::Word("timestamp-after-read")),
+        effect: "the write with the highest wall-clock timestamp wins, even if it happened first",
+        safer_values: &[Value::Word("counter")],
+        hazard: Some(Hazard::Fault("skew")),
+        example: Some("quorum-lww"),
+    },
+    Weakness {
+        parameter: VERSIONS.name,
+        value: Some(Value::Word("timestamp")),
+        effect: "an update reads no replica first, and the write with the highest wall-clock timestamp wins",
+        safer_values: &[Value::Word("counter")],
+        hazard: Some(Hazard::Fault("skew")),
+        example: Some("quorum-lww"),
+    },
+    Weakness {
+        parameter: READ_REPAIR.name,
+        value: Some(Value::Word("off")),
+        effect: "a read returns a value without first storing it on W replicas",
+        safer_values: &[Value::Word("mismatch"), Value::Word("always")],
+        hazard: None,
+        example: Some("quorum-no-write-back"),
+    },
+    Weakness {
+        parameter: R.name,
+        value: None,
+        effect: "a read does not wait for the other replicas, which may have a newer value",
+        safer_values: &[Value::Majority, Value::All],
+        hazard: None,
+        example: Some("quorum-weak"),
+    },
+    Weakness {
+        parameter: W.name,
+        value: None,
+        effect: "a write is acknowledged without waiting for the other replicas",
+        safer_values: &[Value::Majority, Value::All],
+        hazard: None,
+        example: Some("quorum-weak"),
+    },
+    Weakness {
+        parameter: READ_REPAIR.name,
+        value: Some(Value::Word("mismatch")),
+        effect: "a read whose replies agree returns the value, even if fewer than W replicas have it",
+        safer_values: &[Value::Word("always")],
+        hazard: None,
+        example: None,
+    },
+    Weakness {
+        parameter: HANDOFF.name,
+        value: Some(Value::Switch(false)),
+        effect: "no node resends a write that a replica has missed",
+        safer_values: &[Value::Switch(true)],
+        hazard: None,
+        example: None,
+    },
+];
+
 pub(crate) const DESIGN: Design = Design {
     system: QUORUM.name,
     parameters: &[R, W, READ_REPAIR, VERSIONS, SLOPPY, HANDOFF, REGIONS],
+    weaknesses: WEAKNESSES,
     presets: &[
         ("quorum-no-write-back", NO_WRITE_BACK),
         ("quorum-weak", WEAK),
@@ -145,25 +215,6 @@ const fn claim(level: Level, under: &'static [&'static str]) -> Claim {
 const MECHANISM: &str = "Every node stores a versioned replica of every link. A write completes when W replicas have stored \
                          it, and a read returns the highest version among the first R replies.";
 
-const MISSED_REPLICAS: FailureMode = FailureMode {
-    steps: &[
-        "A write has reached only some of the replicas, but it has been acknowledged or read.",
-        "[if partition] The messages to the other replicas are still in flight, or a partition blocks them. \
-         [else] The messages to the other replicas are still in flight.",
-        "A read gets its replies from these other replicas, and returns the old URL.",
-    ],
-    ..QUORUM_WEAK.story.failures[0]
-};
-
-const MISSING_REPAIR: FailureMode =
-    FailureMode { steps: MISSED_REPLICAS.steps, ..QUORUM_NO_WRITE_BACK.story.failures[0] };
-
-const PARTIAL_REPAIR: FailureMode = FailureMode {
-    remedy: "Let a read store its value on W replicas even if all of its replies agree (`read-repair=always`).",
-    variant: None,
-    ..MISSING_REPAIR
-};
-
 /// Returns the ways in which these settings fail. Each has the fix of the preset with the same flaw.
 fn describe(config: &VariantConfig, region_sizes: &[usize]) -> SystemDescription {
     let mut failures = Vec::new();
@@ -174,9 +225,9 @@ fn describe(config: &VariantConfig, region_sizes: &[usize]) -> SystemDescription
         failures.push(SLOPPY_QUORUM_FAILURE);
     }
     if !config.read_quorum.overlaps(config.write_quorum, region_sizes) {
-        failures.push(MISSED_REPLICAS);
+        failures.push(QUORUM_WEAK.story.failures[0]);
     } else if !config.has_atomic_reads(region_sizes) {
-        failures.push(if config.read_repair == ReadRepair::Off { MISSING_REPAIR } else { PARTIAL_REPAIR });
+        failures.push(QUORUM_NO_WRITE_BACK.story.failures[0]);
     }
     SystemDescription { mechanism: MECHANISM, failures: failures.leak() }
 }

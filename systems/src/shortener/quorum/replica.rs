@@ -6,6 +6,7 @@
 use std::collections::BTreeMap;
 use std::sync::{Arc, Mutex, MutexGuard};
 
+use netsplit_runtime::annotations::storage::Place;
 use serde::{Deserialize, Serialize};
 
 use super::message::{Reply, Request};
@@ -65,7 +66,7 @@ impl Replica {
     /// Returns this replica, configured to publish its contents to `state_log`.
     pub(super) fn with_state_log(self, state_log: StateLog, version_source: VersionSource) -> Replica {
         for (code, value) in state_log.while_recording(self.lock_links().iter()) {
-            state_log.report_value(code, Some(value.describe(version_source)));
+            state_log.in_place(Place::Recovered).report_value(code, Some(value.describe(version_source)));
         }
         Replica { state_log, version_source, ..self }
     }
@@ -73,7 +74,10 @@ impl Replica {
     /// Handles a request from a peer or from this node.
     pub(super) async fn handle_request(&self, request: Request) -> Reply {
         match request {
-            Request::Query(code) => Reply::Held(self.lock_links().get(&code).cloned()),
+            Request::Query(code) => {
+                self.state_log.report_read(&code);
+                Reply::Held(self.lock_links().get(&code).cloned())
+            }
             Request::Store(records) => match self.store(records).await {
                 Ok(()) => Reply::Stored,
                 Err(error) => {
@@ -103,6 +107,7 @@ impl Replica {
         for record in &records {
             self.journal.append(record)?;
         }
+        let state_log = self.state_log.in_place(self.journal.last_write());
         // Deliberate bug in `quorum-no-fsync`.
         if self.sync_before_ack {
             self.fail_stop.unwrap_or_halt(self.journal.sync().await).await;
@@ -111,7 +116,7 @@ impl Replica {
         for record in records {
             // A higher version may have arrived during the sync.
             if self.accepts(&links, &record) {
-                self.state_log.report_value(&record.code, Some(record.held.describe(self.version_source)));
+                state_log.report_value(&record.code, Some(record.held.describe(self.version_source)));
                 links.insert(record.code, record.held);
             }
         }
@@ -124,8 +129,11 @@ impl Replica {
             return true;
         }
         if let Some(kept) = links.get(&record.code).filter(|kept| **kept != record.held) {
-            self.state_log
-                .report_rejection(record.held.describe(self.version_source), kept.describe(self.version_source));
+            self.state_log.report_rejection(
+                &record.code,
+                record.held.describe(self.version_source),
+                kept.describe(self.version_source),
+            );
         }
         false
     }

@@ -20,12 +20,7 @@ pub const REDIS_EVERYSEC: System = System {
                     time. Redis responds from memory and syncs its append-only file only once per second.",
         failures: &[FailureMode {
             anomalies: LOST_WRITE_ANOMALIES,
-            steps: &[
-                "Redis executes a write in memory and acknowledges it immediately.",
-                "The write is in the append-only file, but the next fsync has not happened yet.",
-                "[if power-loss] The Redis host loses power, and the unsynced part of the file is lost.",
-                "Redis restarts from the file, without the acknowledged write.",
-            ],
+            steps: &[],
             remedy: "Sync the append-only file before responding (appendfsync always).",
             variant: Some("redis"),
             cost: "One fsync per batch of commands, which delays every response.",
@@ -61,14 +56,7 @@ pub const REDIS_TORN_MULTI: System = System {
                     transaction in the file.",
         failures: &[FailureMode {
             anomalies: LOST_WRITE_ANOMALIES,
-            steps: &[
-                "[if power-loss] The Redis host loses power while appending a MULTI/EXEC transaction, which leaves a \
-                 torn command at the end of the file.",
-                "On startup, Redis truncates the torn command but keeps the preceding MULTI.",
-                "Redis acknowledges new writes and appends them after the open transaction.",
-                "At the next startup, Redis treats these writes as part of the open transaction. If no EXEC follows, \
-                 it drops them all. If a later EXEC follows, the torn transaction takes effect too.",
-            ],
+            steps: &[],
             remedy: "Truncate the file before the MULTI, as Valkey does since valkey-io/valkey#4342.",
             variant: Some("redis"),
             cost: "None, because the truncated commands were never acknowledged. On a server without this fix, run \
@@ -99,12 +87,7 @@ pub const STALE_CACHE: System = System {
                     all later reads of that link from its local cache.",
         failures: &[FailureMode {
             anomalies: STALE_READ_ANOMALIES,
-            steps: &[
-                "A node reads a link from Redis and caches its URL.",
-                "A client updates the link. Redis stores the new URL, and the write is acknowledged.",
-                "The cache entry is never invalidated and never expires.",
-                "The next read on the first node returns the old URL from the cache.",
-            ],
+            steps: &[],
             remedy: "Read from Redis on every request.",
             variant: Some("redis"),
             cost: "One round trip to Redis per read, and no reads while Redis is unreachable.",
@@ -134,11 +117,7 @@ pub const REDIS_RESEND: System = System {
                     node sends it again.",
         failures: &[FailureMode {
             anomalies: DUPLICATE_EXECUTION_ANOMALIES,
-            steps: &[
-                "Redis executes a command, but the response is delayed or lost.",
-                "The node times out and sends the command again.",
-                "Redis executes the command a second time, which increments a count twice or restores an old URL.",
-            ],
+            steps: &[],
             remedy: "Never retry a command that may already have been executed.",
             variant: Some("redis"),
             cost: "The client gets an unknown outcome after a timeout. Safe retries require an idempotency key.",
@@ -169,12 +148,7 @@ pub const REDIS_CAS_RACE: System = System {
                     write.",
         failures: &[FailureMode {
             anomalies: &["lost-update", "non-linearizable", "stale-read"],
-            steps: &[
-                "A node reads a link for a compare-and-set and finds the expected URL.",
-                "Before that node writes, another node updates the same link.",
-                "Both operations succeed. The compare-and-set overwrites a value that its client never saw (a lost \
-                 update).",
-            ],
+            steps: &[],
             remedy: "Watch the link between the read and the write (WATCH, MULTI, EXEC).",
             variant: Some("redis"),
             cost: "One extra command, and a retry after each conflicting write.",

@@ -1,11 +1,13 @@
 //! The parameters of the designs that have one Redis server, and the guarantee that follows from them.
 
-use netsplit_runtime::system::parameters::{Consequences, Design, Parameter, Parameters, REGION, Value};
+use netsplit_runtime::system::parameters::{
+    Consequences, Design, Hazard, Parameter, Parameters, REGION, Value, Weakness,
+};
 
 use super::REDIS;
 use super::buggy::REDIS_EVERYSEC;
 use crate::redis::AppendFsync;
-use crate::system::description::{FailureMode, SystemDescription};
+use crate::system::description::SystemDescription;
 use crate::system::{Claim, FsyncPolicy, Level, System, baseline_faults_without};
 
 pub(crate) const FSYNC: Parameter = AppendFsync::PARAMETER;
@@ -13,9 +15,28 @@ pub(crate) const FSYNC: Parameter = AppendFsync::PARAMETER;
 /// The faults that a server tolerates if it responds before it syncs.
 pub(crate) const WITHOUT_POWER_LOSS: &[&str] = &baseline_faults_without("power-loss");
 
+pub(crate) const SYNCS_EVERY_SECOND: Weakness = Weakness {
+    parameter: FSYNC.name,
+    value: Some(Value::Word("everysec")),
+    effect: "Redis acknowledges a write at once, but syncs its file only once per second",
+    safer_values: &[Value::Word("always")],
+    hazard: Some(Hazard::Fault("power-loss")),
+    example: Some("redis-everysec"),
+};
+
+pub(crate) const NEVER_SYNCS: Weakness = Weakness {
+    value: Some(Value::Word("no")),
+    effect: "Redis acknowledges a write at once, and leaves it to the kernel to sync its file",
+    example: None,
+    ..SYNCS_EVERY_SECOND
+};
+
+const WEAKNESSES: &[Weakness] = &[SYNCS_EVERY_SECOND, NEVER_SYNCS];
+
 pub(crate) const DESIGN: Design = Design {
     system: REDIS.name,
     parameters: &[FSYNC, REGION],
+    weaknesses: WEAKNESSES,
     presets: &[(REDIS_EVERYSEC.name, Parameters(&[(FSYNC.name, Value::Word("everysec"))]))],
     described_defaults: |_| Parameters::DEFAULTS,
     has_initial_leader: false,
@@ -33,15 +54,7 @@ const WITHOUT_SYNC: System = System {
         mechanism: "Every node sends all reads and writes to a single Redis server, which executes one command at a \
                     time. Redis responds from memory and never syncs its append-only file. The kernel writes the file \
                     to disk every 30 seconds.",
-        failures: &[FailureMode {
-            steps: &[
-                "Redis executes a write in memory and acknowledges it immediately.",
-                "The write is in the append-only file, but the kernel has not written it to disk yet.",
-                "[if power-loss] The Redis host loses power, and the unsynced part of the file is lost.",
-                "Redis restarts from the file, without the acknowledged write.",
-            ],
-            ..REDIS_EVERYSEC.story.failures[0]
-        }],
+        ..REDIS_EVERYSEC.story
     },
     ..EVERY_SECOND
 };

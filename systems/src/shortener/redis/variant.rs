@@ -49,7 +49,9 @@ pub(super) struct Cache {
 
 impl Cache {
     pub(super) fn get(&self, code: &str) -> Option<String> {
-        self.urls.lock().expect("the mutex is not poisoned").get(code).cloned()
+        let url = self.urls.lock().expect("the mutex is not poisoned").get(code)?.clone();
+        self.state_log.report_read(code);
+        Some(url)
     }
 
     pub(super) fn insert(&self, code: &str, url: &str) {

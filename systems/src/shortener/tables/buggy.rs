@@ -26,13 +26,7 @@ pub const TABLES_FORCE_LOAD: System = System {
                     have newer tables. It then force-loads its own replica.",
         failures: &[FailureMode {
             anomalies: LOST_WRITE_ANOMALIES,
-            steps: &[
-                "A node goes down. The other nodes continue to acknowledge writes.",
-                "The other nodes also go down. The first node comes back before them and force-loads its outdated \
-                 replica.",
-                "The other nodes come back and replace their tables with the outdated replica. The writes that the \
-                 first node missed are lost.",
-            ],
+            steps: &[],
             remedy: "Wait for the node that went down last (`wait_for_tables` without a timeout).",
             variant: Some("tables"),
             cost: "The tables are unavailable until that node is back.",
@@ -70,12 +64,7 @@ pub const TABLES_DIRTY_READ: System = System {
                 ANY_CYCLE_ANOMALY,
                 "lost",
             ],
-            steps: &[
-                "A transaction reads one record without locking it, and then waits for the lock on a second record.",
-                "Meanwhile, another transaction writes both records and commits.",
-                "The first transaction continues with the old value of one record and the new value of the other \
-                 (read skew).",
-            ],
+            steps: &[],
             remedy: "Take a read lock inside the transaction (`mnesia:read/1`).",
             variant: Some("tables"),
             cost: "A read waits for any transaction that is writing the record.",
@@ -104,12 +93,7 @@ pub const TABLES_LOCAL_LOCK: System = System {
         mechanism: "This variant is `tables`, except that a transaction takes write locks only on its local replica.",
         failures: &[FailureMode {
             anomalies: TORN_TRANSACTION_ANOMALIES,
-            steps: &[
-                "Two nodes run transactions on the same record. Each node locks its local replica and reads the same \
-                 old value.",
-                "Both transactions commit on all replicas. The later commit overwrites the earlier commit, and the \
-                 order can differ between replicas.",
-            ],
+            steps: &[],
             remedy: "Take each write lock on every active replica.",
             variant: Some("tables"),
             cost: "One round trip to all replicas per written record.",
@@ -138,10 +122,7 @@ pub const TABLES_NO_SYNC: System = System {
         mechanism: "This variant is `tables`, except that a commit is appended to the log without an fsync.",
         failures: &[FailureMode {
             anomalies: LOST_WRITE_ANOMALIES,
-            steps: &[
-                "A commit is acknowledged before any replica has synced it to disk.",
-                "[if power-loss] Nodes lose power and restart without the commit.",
-            ],
+            steps: &[],
             remedy: "Sync the log on every node before acknowledging a commit (`mnesia:sync_log/0`).",
             variant: Some("tables"),
             cost: "One fsync on every node per commit.",
@@ -170,11 +151,7 @@ pub const TABLES_EARLY_START: System = System {
         mechanism: "This variant is `tables`, except that reads do not wait for the tables to load.",
         failures: &[FailureMode {
             anomalies: STALE_READ_ANOMALIES,
-            steps: &[
-                "The running nodes accept writes while another node is down or still starting.",
-                "The starting node serves a read from its own disk, which has none of these writes.",
-                "Shortly afterward, the node loads the tables from an active replica and returns current data again.",
-            ],
+            steps: &[],
             remedy: "Do not serve requests until the tables are loaded (`wait_for_tables`).",
             variant: Some("tables"),
             cost: "A restarted node takes slightly longer to become available.",

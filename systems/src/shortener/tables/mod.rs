@@ -118,39 +118,21 @@ pub const TABLES: System = System {
         failures: &[
             FailureMode {
                 anomalies: &["stale-read", "non-linearizable", "below-lower-bound", "went-back"],
-                steps: &[
-                    "[if partition] The network is partitioned. Each side marks the other side's nodes as down and \
-                     continues without them.",
-                    "[if partition] A client writes on one side and then reads on the other side. The replica that \
-                     serves the read does not have the write.",
-                ],
+                steps: &[],
                 remedy: "Use a majority quorum for reads and writes (Raft).",
                 variant: Some("raft"),
                 cost: "One round trip to a majority per read, and no service on the minority side of a partition.",
             },
             FailureMode {
                 anomalies: &["lost-update"],
-                steps: &[
-                    "[if partition] The network is partitioned. Each side marks the other side's nodes as down and \
-                     continues without them.",
-                    "[if partition] Each side locks only its own replicas, so both sides accept a write that depends \
-                     on the same old value (split brain).",
-                ],
+                steps: &[],
                 remedy: "Reject writes unless a majority of the replicas is active (the `majority` table option).",
                 variant: Some("tables-majority"),
                 cost: "No writes on the minority side of a partition, and no writes at all if no side has a majority.",
             },
             FailureMode {
                 anomalies: LOST_WRITE_ANOMALIES,
-                steps: &[
-                    "[if partition] The network is partitioned. Each side marks the other side's nodes as down and \
-                     continues without them.",
-                    "[if partition] Both sides acknowledge writes that the other side does not see (split brain).",
-                    "[if partition] The partition heals. Mnesia detects the split brain (inconsistent_database, \
-                     running_partitioned_network) but does not merge the tables.",
-                    "An operator chooses the side to keep (set_master_nodes) and restarts the other nodes. These \
-                     nodes load the chosen side's tables, and their own acknowledged writes are lost.",
-                ],
+                steps: &[],
                 remedy: "Reject writes unless a majority of the replicas is active (the `majority` table option).",
                 variant: Some("tables-majority"),
                 cost: "No writes on the minority side of a partition, and no writes at all if no side has a majority.",
@@ -172,12 +154,7 @@ pub const TABLES_MAJORITY: System = System {
                     is active. Every node still serves reads from its local replica.",
         failures: &[FailureMode {
             anomalies: STALE_READ_ANOMALIES,
-            steps: &[
-                "[if partition] The network is partitioned. The minority side aborts every write (no_majority), and \
-                 the majority side continues.",
-                "[if partition] A client reads on the minority side. The local replica has none of the writes made \
-                 since the partition began.",
-            ],
+            steps: &[],
             remedy: "Use a majority quorum for reads too (Raft).",
             variant: Some("raft"),
             cost: "One round trip to a majority per read, and no reads on the minority side of a partition.",

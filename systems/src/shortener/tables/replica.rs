@@ -269,12 +269,13 @@ impl Replica {
             return Ok(());
         }
         state.tables.apply(txn_id, writes);
-        state.tables.publish(writes.iter().filter_map(Write::code), &self.state_log());
         state.recent_commits.insert(txn_id.clone(), writes.to_vec());
         if state.recent_commits.len() > MAX_RECENT_COMMITS {
             state.recent_commits.pop_first();
         }
-        self.append_to_log(&mut state, &Entry::Committed(txn_id.clone(), writes.to_vec()))
+        self.append_to_log(&mut state, &Entry::Committed(txn_id.clone(), writes.to_vec()))?;
+        state.tables.publish(writes.iter().filter_map(Write::code), &self.state_log().in_place(self.log.last_write()));
+        Ok(())
     }
 
     /// Returns the writes of a committed transaction, or `None` if this node has no record of the commit.

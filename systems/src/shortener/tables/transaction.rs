@@ -63,12 +63,14 @@ impl TxnContext {
                 _ => return Err(TxnAbort::Restart),
             }
         }
+        self.replica.state_log().report_read(code);
         Ok(self.replica.state().tables.link(code))
     }
 
     /// Takes a write lock on every active replica and returns the link's record, like `mnesia:wread/1`.
     pub(super) async fn read_for_update(&mut self, code: &str) -> Result<Link, TxnAbort> {
         self.acquire_write_lock(Key::Link(code.into())).await?;
+        self.replica.state_log().report_read(code);
         Ok(self.replica.state().tables.link(code))
     }
 
@@ -242,6 +244,7 @@ impl Replica {
             return match command {
                 // Deliberate bug in `tables-early-start`.
                 Command::Follow { code } if !self.config.enforces(Rule::LoadBeforeServing) => {
+                    self.state_log().report_read(code);
                     Ok(Outcome::Target(self.state().tables.link(code).url))
                 }
                 _ => Err(Unavailable::NoEffect(NOT_LOADED_MESSAGE.into())),
@@ -273,6 +276,7 @@ impl CommandExecutor for Replica {
         if !self.is_running() {
             return Err(Unavailable::NoEffect(NOT_LOADED_MESSAGE.into()));
         }
+        self.state_log().report_read(code);
         Ok(self.state().tables.redirect_count(code))
     }
 }

@@ -1,47 +1,69 @@
 //! Joins the messages of a run with their recorded parents.
 
-use std::collections::BTreeSet;
+use std::collections::BTreeMap;
 use std::ops::Deref;
 
-use netsplit_checker::Operation;
 use netsplit_runtime::causes::{MessageId, Parents};
 
 use crate::facts::context::ReportContext;
-use crate::facts::message_trace::{self, DeliveryOutcome, TracedMessage};
+use crate::facts::message_trace::{self, DeliveryOutcome, TracedMessage, host_name};
+use crate::plan::CLIENTS;
 
 /// A message, and the work that its sender was doing. Its send time is the time at which it left the node's code.
 #[derive(Clone, Debug)]
 pub(crate) struct CausedMessage<'r> {
-    pub(crate) id: MessageId,
+    /// The position in the [`Lineage`].
+    pub(crate) position: usize,
+    pub(crate) sender: &'r str,
+    pub(crate) receiver: &'r str,
     pub(crate) parents: Parents,
     /// Whether the network made the message as a copy of an earlier one.
     pub(crate) is_duplicate: bool,
-    /// Whether the message was read much later than the latency of its link allows.
-    pub(crate) is_late: bool,
+    /// The text for a figure, if the message has no parents from which to derive it.
+    pub(crate) label: Option<String>,
     /// The number of earlier frames in the same write.
     frame_position: usize,
     trace: TracedMessage<'r>,
 }
 
 impl CausedMessage<'_> {
-    /// Returns the kind of the message, such as `consensus append` or `GET`, if its wire format names one.
-    pub(crate) fn kind(&self) -> Option<String> {
+    /// Returns whether the sender opened the connection.
+    pub(crate) fn is_request(&self) -> bool {
+        self.connection.1
+    }
+
+    /// Returns whether the network or the sender sent an earlier request again.
+    pub(super) fn repeats(&self, earlier: &CausedMessage<'_>) -> bool {
+        let is_resent = self.connection != earlier.connection && self.text() == earlier.text();
+        self.is_request() && self.position != earlier.position && (self.is_duplicate || is_resent)
+    }
+
+    pub(crate) fn involves_clients(&self) -> bool {
+        [self.sender, self.receiver].contains(&CLIENTS)
+    }
+
+    /// Returns whether the message is between two hosts, in either direction.
+    pub(crate) fn connects(&self, a: &str, b: &str) -> bool {
+        [[a, b], [b, a]].contains(&[self.sender, self.receiver])
+    }
+
+    /// Returns the name of a request, such as `append` or `GET`, if its wire format has one.
+    fn name(&self) -> Option<String> {
         let text = String::from_utf8_lossy(self.content());
         let mut frames = text.match_indices(r#"{""#).filter_map(|(start, _)| {
             let frame = &text[start + 2..];
-            let numbered = frame.strip_prefix(r#"Ask":["#).or_else(|| frame.strip_prefix(r#"Reply":["#));
-            numbered.and_then(|rest| Some(rest.split_once(',')?.1)).or_else(|| frame.strip_prefix(r#"Tell":"#))
+            let numbered = frame.strip_prefix(r#"Ask":["#).and_then(|rest| Some(rest.split_once(',')?.1));
+            numbered.or_else(|| frame.strip_prefix(r#"Tell":"#))
         });
-        if let Some(payload) = frames.nth(self.frame_position) {
-            return name_variants(payload);
+        if let Some(name) = name_variants(frames.nth(self.frame_position).unwrap_or(&text)) {
+            return Some(name);
         }
 
         // A request of Redis or HTTP starts with its command.
-        let (_, is_request) = self.connection;
         let decoded = self.text();
         let mut commands = decoded.split(" · ").filter_map(|command| command.split(' ').next());
         let command = commands.find(|command| *command != "MULTI")?;
-        (is_request && command.bytes().all(|byte| byte.is_ascii_uppercase())).then(|| command.to_owned())
+        command.bytes().all(|byte| byte.is_ascii_uppercase()).then(|| command.to_owned())
     }
 }
 
@@ -57,7 +79,15 @@ fn name_variants(mut json: &str) -> Option<String> {
         names.push(name);
         json = rest.strip_prefix(':').filter(|rest| rest.starts_with('{')).unwrap_or_default();
     }
-    (!names.is_empty()).then(|| names.join(" ").to_lowercase())
+
+    let mut words = String::new();
+    for letter in names.concat().chars() {
+        if letter.is_ascii_uppercase() && !words.is_empty() {
+            words.push(' ');
+        }
+        words.push(letter.to_ascii_lowercase());
+    }
+    (!words.is_empty()).then_some(words)
 }
 
 impl<'r> Deref for CausedMessage<'r> {
@@ -68,70 +98,113 @@ impl<'r> Deref for CausedMessage<'r> {
     }
 }
 
-/// The messages whose parents were recorded, in the order of their IDs.
+/// What a message is for.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub(crate) enum MessageKind {
+    ConnectionAttempt,
+    /// A request, with its name if it has one.
+    Request(Option<String>),
+    /// The reply to a request with this name.
+    Reply(Option<String>),
+    /// The reply to a request for a peer's changes.
+    Gossip,
+}
+
+/// All messages of a run, in the order in which they reached the network. Those that never did come last.
 #[derive(Debug, Default)]
-pub(crate) struct Lineage<'r>(Vec<CausedMessage<'r>>);
+pub(crate) struct Lineage<'r> {
+    messages: Vec<CausedMessage<'r>>,
+    positions: BTreeMap<MessageId, usize>,
+    has_only_gossip: bool,
+}
 
-impl<'r> Lineage<'r> {
-    pub(crate) fn new(context: &ReportContext<'r>) -> Lineage<'r> {
-        let traces = message_trace::trace_messages(context, |_, _| true);
-        let sent_messages = context.recording.contents.annotations.causes.messages_with_ids();
+impl<'r> Deref for Lineage<'r> {
+    type Target = [CausedMessage<'r>];
 
-        let mut previous_index = None;
-        let mut frame_position = 0;
-        let messages = sent_messages.filter_map(|(id, sent)| {
-            let position = traces.binary_search_by_key(&sent.log_index, |trace| trace.log_index).ok()?;
-            let mut trace = traces[position].clone();
-            if let Some(held_since) = sent.held_since {
-                trace.sent_at = held_since;
-                trace.outcome = trace.arrival_time().map_or(trace.outcome, DeliveryOutcome::Delayed);
-            }
-            let is_late = message_trace::is_late(context, &trace);
-            frame_position =
-                if previous_index.replace(sent.log_index) == Some(sent.log_index) { frame_position + 1 } else { 0 };
-            Some(CausedMessage {
-                id,
-                parents: sent.parents,
-                is_duplicate: sent.is_duplicate,
-                is_late,
-                frame_position,
-                trace,
-            })
-        });
-        Lineage(messages.collect())
-    }
-
-    pub(crate) fn iter(&self) -> impl Iterator<Item = &CausedMessage<'r>> {
-        self.0.iter()
-    }
-
-    pub(crate) fn get(&self, id: MessageId) -> Option<&CausedMessage<'r>> {
-        let position = self.0.binary_search_by_key(&id, |message| message.id).ok()?;
-        Some(&self.0[position])
-    }
-
-    /// Returns the first message that the receiver of `request` sent back on its connection while handling it.
-    pub(crate) fn response_to(&self, request: &CausedMessage<'r>) -> Option<&CausedMessage<'r>> {
-        let (port, is_from_initiator) = request.connection;
-        if !is_from_initiator {
-            return None;
-        }
-
-        let later_messages = &self.0[self.0.partition_point(|message| message.id <= request.id)..];
-        later_messages.iter().find(|message| {
-            message.parents.handles(request.id) && message.to == request.from && message.connection == (port, false)
-        })
+    fn deref(&self) -> &[CausedMessage<'r>] {
+        &self.messages
     }
 }
 
-/// Returns the positions in the message log of the messages that belong to `operations` or to the run's account.
-pub(crate) fn related_log_indexes(context: &ReportContext<'_>, operations: &[&Operation<'_>]) -> BTreeSet<usize> {
-    let indexes: BTreeSet<u64> = operations.iter().map(|operation| operation.index()).collect();
-    let sent_messages = context.recording.contents.annotations.causes.messages.iter();
-    let own_messages =
-        sent_messages.filter(|sent| sent.parents.operation.is_some_and(|index| indexes.contains(&index)));
+impl<'r> Lineage<'r> {
+    pub(crate) fn new(context: &ReportContext<'r>) -> Lineage<'r> {
+        let causes = &context.recording.contents.annotations.causes;
+        let mut lineage = Lineage { has_only_gossip: causes.has_only_gossip, ..Lineage::default() };
+        let mut frames = causes.messages_with_ids().peekable();
 
-    let mut log_indexes: BTreeSet<usize> = own_messages.map(|sent| sent.log_index).collect();
-    log_indexes.extend(context.account().iter().flat_map(|account| &account.messages).map(|message| message.log_index));
-    log_indexes
+        for trace in message_trace::trace_messages(context, |_, _| true) {
+            let write = lineage.wrap(context, trace, Parents::default());
+            while let Some((id, sent)) = frames.next_if(|(_, sent)| sent.log_index == write.log_index) {
+                let mut frame =
+                    CausedMessage { parents: sent.parents, is_duplicate: sent.is_duplicate, ..write.clone() };
+                frame.position = lineage.len();
+                frame.frame_position = frame.position - write.position;
+                if let Some(held_since) = sent.held_since {
+                    frame.trace.sent_at = held_since;
+                    frame.trace.outcome = frame.arrival_time().map_or(frame.outcome, DeliveryOutcome::Delayed);
+                }
+                lineage.positions.insert(id, frame.position);
+                lineage.messages.push(frame);
+            }
+
+            // Connection attempts, datagrams and the packets of real programs have no parents.
+            if lineage.len() == write.position {
+                lineage.messages.push(write);
+            }
+        }
+
+        for request in &causes.unsent_requests {
+            let message = message_trace::trace_unsent(context, request)
+                .map(|trace| lineage.wrap(context, trace, request.parents));
+            lineage.messages.extend(message);
+        }
+        lineage
+    }
+
+    /// Prepares a message for the next position.
+    fn wrap(&self, context: &ReportContext<'r>, trace: TracedMessage<'r>, parents: Parents) -> CausedMessage<'r> {
+        CausedMessage {
+            position: self.len(),
+            sender: host_name(context, trace.from),
+            receiver: host_name(context, trace.to),
+            parents,
+            is_duplicate: false,
+            label: None,
+            frame_position: 0,
+            trace,
+        }
+    }
+
+    fn find(&self, id: Option<MessageId>) -> Option<&CausedMessage<'r>> {
+        Some(&self[*self.positions.get(&id?)?])
+    }
+
+    /// Returns the message to which a host reacted.
+    pub(crate) fn trigger(&self, parents: Parents) -> Option<&CausedMessage<'r>> {
+        self.find(parents.trigger())
+    }
+
+    /// Returns the request that a message responds to.
+    fn request_of(&self, response: &CausedMessage<'_>) -> Option<&CausedMessage<'r>> {
+        let mut parents =
+            [response.parents.request, response.parents.message].into_iter().filter_map(|id| self.find(id));
+        parents.find(|request| request.from == response.to && response.connection == (request.connection.0, false))
+    }
+
+    /// Returns the first message that the receiver of `request` sent back on its connection while handling it.
+    pub(crate) fn response_to(&self, request: &CausedMessage<'_>) -> Option<&CausedMessage<'r>> {
+        let mut later_messages = self[request.position..].iter();
+        later_messages.find(|message| self.request_of(message).is_some_and(|own| own.position == request.position))
+    }
+
+    pub(crate) fn kind(&self, message: &CausedMessage<'_>) -> MessageKind {
+        let is_gossip = self.has_only_gossip && !message.involves_clients();
+        match (message.is_request(), is_gossip) {
+            _ if message.is_connection_attempt() => MessageKind::ConnectionAttempt,
+            (true, true) => MessageKind::Request(Some("gossip".to_owned())),
+            (true, false) => MessageKind::Request(message.name()),
+            (false, true) => MessageKind::Gossip,
+            (false, false) => MessageKind::Reply(self.request_of(message).and_then(CausedMessage::name)),
+        }
+    }
 }

@@ -1,12 +1,14 @@
 //! What an operation wrote and what it saw, according to the history alone.
 
+use std::cmp::Reverse;
+use std::collections::BTreeMap;
+
 use netsplit_checker::data::transaction_steps;
 use netsplit_checker::finding::Finding;
 use netsplit_checker::{Evidence, Operation, Outcome, Value};
 
 use crate::facts::context::{ReportContext, is_ok};
 use crate::facts::counterexample::{counterexample_operations, typed_finding};
-use crate::facts::replicas::contains_word;
 
 /// The anomalies that can be a missed write. The writes of other anomalies, such as increments, have no unique values.
 const MISSED_WRITE_ANOMALIES: [&str; 5] = ["lost", "stale-read", "non-linearizable", "lost-update", "overwritten"];
@@ -89,16 +91,6 @@ impl<'r> MissedWrite<'r> {
         (seen.is_nil() || !sources.is_empty()) && sources.iter().all(is_older)
     }
 
-    /// Returns the write whose value the observer saw, as a write that this write may have missed in turn.
-    pub(super) fn predecessor(&self, context: &ReportContext<'r>) -> Option<MissedWrite<'r>> {
-        let value = text(seen_value(&self.observer)?);
-        let operations: Vec<_> =
-            context.operations.iter().filter(|other| other.invocation.key == self.write.invocation.key).collect();
-        let write = **operations.iter().find(|write| written_value(write).as_ref() == Some(&value))?;
-        let witness = find_witness(&operations, &write, &value).filter(|witness| precedes(witness, &self.write))?;
-        Some(MissedWrite { write, key: self.key.clone(), value, witness, observer: self.write })
-    }
-
     /// Finds an append that a transaction did not see, although the writer committed first. `list` limits the keys.
     fn between_transactions(
         writers: &[&Operation<'r>],
@@ -108,7 +100,7 @@ impl<'r> MissedWrite<'r> {
         let mut candidates = Vec::new();
         for &&write in writers.iter().filter(|write| is_ok(write)) {
             let appends = transaction_steps(&write.invocation.value, "append");
-            for (key, element) in appends.filter(|(key, _)| list.is_none_or(|list| contains_word(list, &text(key)))) {
+            for (key, element) in appends.filter(|(key, _)| list.is_none_or(|list| list == key.to_string())) {
                 let observers = readers.iter().filter(|other| other.index() != write.index() && is_ok(other));
                 for &&observer in observers.filter(|observer| may_miss(observer, &write, key, element)) {
                     candidates.push(MissedWrite {
@@ -155,6 +147,28 @@ fn may_miss(observer: &Operation<'_>, write: &Operation<'_>, key: &Value, elemen
     }
 }
 
+/// Returns the other transactions that show in which order two of the transactions appended to a list.
+pub(super) fn order_witnesses(context: &ReportContext<'_>, transactions: &[&Operation<'_>]) -> Vec<u64> {
+    let mut appends: BTreeMap<&Value, BTreeMap<u64, &Value>> = BTreeMap::new();
+    for transaction in transactions {
+        for (key, element) in transaction_steps(&transaction.invocation.value, "append") {
+            appends.entry(key).or_default().insert(transaction.index(), element);
+        }
+    }
+
+    let witnesses = appends.iter().filter(|(_, elements)| elements.len() > 1).filter_map(|(key, elements)| {
+        let seen_count = |reader: &&Operation<'_>| {
+            let Outcome::Ok(result) = reader.outcome() else { return 0 };
+            let list = transaction_steps(result, "r").filter(|(own_key, _)| own_key == key).last();
+            let list = list.and_then(|(_, list)| list.as_list()).unwrap_or_default();
+            elements.values().filter(|element| list.contains(element)).count()
+        };
+        let readers = transactions.iter().copied().chain(&context.operations);
+        readers.filter(|reader| seen_count(reader) > 0).min_by_key(|reader| Reverse(seen_count(reader)))
+    });
+    witnesses.map(Operation::index).filter(|index| transactions.iter().all(|own| own.index() != *index)).collect()
+}
+
 fn find_witness<'r>(operations: &[&Operation<'r>], write: &Operation<'r>, value: &str) -> Option<Operation<'r>> {
     let readers = operations.iter().copied().filter(|read| seen_value(read).is_some_and(|seen| includes(seen, value)));
     readers.chain(is_ok(write).then_some(write)).min_by_key(|witness| witness.completed_at).copied()
@@ -168,6 +182,11 @@ pub(crate) fn precedes(first: &Operation<'_>, second: &Operation<'_>) -> bool {
 /// Returns whether an operation only reads.
 pub(crate) fn is_read(operation: &Operation<'_>) -> bool {
     matches!(operation.f(), "read" | "snapshot")
+}
+
+/// Returns whether an operation is a read, or a write that was refused.
+pub(crate) fn only_observes(operation: &Operation<'_>) -> bool {
+    is_read(operation) || matches!(operation.outcome(), Outcome::Ok(result) if result.as_refused().is_some())
 }
 
 /// Returns the single value that an operation wrote or may have written.
@@ -205,7 +224,11 @@ pub(crate) fn seen_value<'r>(operation: &Operation<'r>) -> Option<&'r Value> {
 
 /// Returns whether `whole` is the value `part`, or a collection that has it.
 pub(crate) fn includes(whole: &Value, part: &str) -> bool {
-    contains_word(whole.to_string(), part)
+    match whole {
+        Value::List(items) => items.iter().any(|item| includes(item, part)),
+        Value::Map(entries) => entries.iter().any(|(key, value)| includes(key, part) || includes(value, part)),
+        _ => text(whole) == part,
+    }
 }
 
 /// Returns a value as a node would report it, without quotes.

@@ -6,8 +6,6 @@ pub(crate) mod axis;
 pub(super) mod clocks;
 pub(super) mod convergence_chart;
 pub(super) mod latency;
-mod log_marks;
 pub(super) mod rates;
 mod shapes;
-pub(super) mod space_time;
 pub(super) mod timeline;

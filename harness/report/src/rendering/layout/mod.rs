@@ -8,6 +8,8 @@ use sha2::{Digest, Sha256};
 
 use crate::untrusted::escape_for_file;
 
+pub(crate) const COLORS: &str = include_str!("colors.css");
+pub(crate) const FIGURE_STYLE: &str = include_str!("figure.css");
 const STYLE: &str = include_str!("page.css");
 
 /// The script that sorts and filters table rows.
@@ -38,7 +40,7 @@ impl Page<'_> {
                     meta http-equiv="Content-Security-Policy" content=(content_security_policy(self.scripts, self.allows_forms));
                     meta name="viewport" content="width=device-width, initial-scale=1";
                     title { (escape_for_file(self.title)) }
-                    style { (PreEscaped(STYLE)) (PreEscaped(self.style)) }
+                    style { @for style in [COLORS, FIGURE_STYLE, STYLE, self.style] { (PreEscaped(style)) } }
                 }
                 body class=[class] {
                     header { (header) }

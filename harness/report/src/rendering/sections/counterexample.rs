@@ -3,12 +3,12 @@
 
 use netsplit_checker::{Evidence, Operation};
 
-use super::{events, order_picker};
+use super::{events, messages, order_picker};
 use crate::facts::context::ReportContext;
 use crate::facts::counterexample::counterexample_operations;
 use crate::facts::orders::{LegalOrder, OrderChecker};
 use crate::rendering::document::{Block, LinkScope, Section};
-use crate::rendering::figures::{space_time, timeline};
+use crate::rendering::figures::{account, timeline};
 use crate::rendering::table::captioned::{AttributedRow, CaptionedTable};
 use crate::sentences::step::Step;
 use crate::sentences::value_names::ValueNames;
@@ -84,10 +84,11 @@ pub(crate) fn sections(context: &ReportContext<'_>, timeline_position: TimelineP
     if let Some(blocks) = events::blocks(context, evidence, &first_counterexample.operations) {
         sections.push(Section::new("events", "Sequence of events", with_scope(blocks)));
     }
-    if let Some(blocks) =
-        space_time::blocks(context, &first_counterexample.operations, &first_counterexample.link_scope)
+    if timeline_position != TimelinePosition::Collapsed
+        && let Some(messages) = messages::select(context)
     {
-        sections.push(Section::new("messages", "Message diagram", with_scope(blocks)));
+        let figure = account::Figure::new(context, &messages, &ValueNames::default(), &[]);
+        sections.push(Section::new("messages", "Message diagram", vec![Block::Figure(figure.svg(), figure.caption)]));
     }
     sections.extend(other_violations_section(context));
     sections

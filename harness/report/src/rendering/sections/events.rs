@@ -13,8 +13,6 @@ use netsplit_checker::{Evidence, Operation, Value};
 use serde::Serialize;
 
 use super::node_states;
-use crate::facts::account::lineage::related_log_indexes;
-use crate::facts::account::operations::written_value;
 use crate::facts::context::ReportContext;
 use crate::facts::message_trace::{self, DeliveryOutcome, SearchTerms, TracedMessage, host_name};
 use crate::plan::CLIENTS;
@@ -325,10 +323,16 @@ fn log_events(context: &ReportContext<'_>, window_start: Duration, window_end: D
 }
 
 /// Returns the keys and values of the counterexample, in the form in which they appear in messages.
-fn search_terms(context: &ReportContext<'_>, evidence: &Evidence, operations: &[&Operation<'_>]) -> BTreeSet<String> {
+pub(super) fn search_terms(
+    context: &ReportContext<'_>,
+    evidence: &Evidence,
+    operations: &[&Operation<'_>],
+) -> BTreeSet<String> {
     let node_kind = context.case.node_kind();
     let strings_in = |value: &Value| match value.as_list() {
         Some(items) => items.iter().filter_map(|item| item.as_text().map(str::to_owned)).collect(),
+        // A smaller number occurs in many messages by chance.
+        None if matches!(value, Value::Int(100..)) => vec![value.to_string()],
         None => value.as_text().map(str::to_owned).into_iter().collect::<Vec<String>>(),
     };
     let protocol = node_kind.message_protocol();
@@ -349,20 +353,20 @@ fn related_messages<'r>(
 ) -> Vec<(TracedMessage<'r>, String)> {
     let messages = message_trace::trace_messages(context, |sent, _| window.contains(&sent)).into_iter();
 
-    // The messages of real programs have no recorded parents, so only their contents can tell.
-    if context.case.plan.cluster.is_some() {
+    // If the hosts report no state, only the contents of a message can tell which write it carries.
+    if context.case.plan.cluster.is_some() || context.recording.states.is_empty() {
         // A single character would match every message.
         let terms = SearchTerms::new(terms.iter().filter(|name| name.len() > 1));
         return messages.filter_map(|message| message.text_mentioning(&terms).map(|text| (message, text))).collect();
     }
 
-    let log_indexes = related_log_indexes(context, operations);
+    let mut log_indexes = BTreeSet::new();
+    let is_own = |index| operations.iter().any(|operation| Some(operation.index()) == index);
+    let sent_messages = context.recording.contents.annotations.causes.messages.iter();
+    log_indexes.extend(sent_messages.filter(|sent| is_own(sent.parents.operation)).map(|sent| sent.log_index));
+    log_indexes.extend(context.account().iter().flat_map(|account| &account.messages).map(|message| message.log_index));
 
-    // A batch or a datagram can carry a write without having its operation as a parent.
-    let values: Vec<String> =
-        operations.iter().filter_map(|write| written_value(write)).filter(|value| value.len() > 1).collect();
-    let values = SearchTerms::new(&values);
-    let related = messages.filter(|message| log_indexes.contains(&message.log_index) || message.has_word(&values));
+    let related = messages.filter(|message| log_indexes.contains(&message.log_index));
     related.map(|message| (message.clone(), message.text())).collect()
 }
 

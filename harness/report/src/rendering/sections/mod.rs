@@ -6,6 +6,7 @@ pub(super) mod experiments;
 pub(super) mod frequency;
 pub(super) mod glossary;
 pub(super) mod mechanism;
+pub(crate) mod messages;
 pub(crate) mod model;
 mod node_states;
 mod order_picker;

@@ -23,12 +23,12 @@ use serde::{Deserialize, Serialize};
 use serde_json::value::{RawValue, to_raw_value};
 use tokio::sync::mpsc;
 
-use crate::causes::Parents;
+use crate::causes::{Parents, UnsentRequest};
 #[doc(hidden)]
 pub use crate::compat::in_net_peers::*;
 use crate::net::call::CallError;
 use crate::net::debug_log::log_step;
-use crate::net::{Net, Stream};
+use crate::net::{Net, Stream, message_log};
 use crate::node::{Node, NodeError, PEER_PORT, spawn};
 use connection::{Connection, split_stream};
 
@@ -45,6 +45,9 @@ const SILENCE_TIMEOUT: Duration = Duration::from_secs(1);
 
 /// The maximum number of characters of a body in a log line.
 const MAX_LOGGED_CHARS: usize = 200;
+
+/// The length of the start of a body that has the name of its request.
+const MAX_NAME_CHARS: usize = 48;
 
 fn log_body(action: &str, peer: &str, body: &Body) {
     log_step(format_args!("{action} {peer}: {:.MAX_LOGGED_CHARS$}", body.get()));
@@ -135,9 +138,7 @@ impl<Q: Message, R: Message> Peers<Q, R> {
 impl Links {
     async fn request(&self, peer: &Arc<str>, request: Body, timeout: Duration) -> Result<Body, CallError> {
         let start_time = tokio::time::Instant::now();
-        let connect_result = tokio::time::timeout(timeout, self.get_or_connect(peer, timeout)).await;
-        let connection =
-            connect_result.map_err(|_| CallError::NotSent(format!("no link to {peer} within {timeout:?}")))??;
+        let connection = self.connection_for(peer, &request, timeout).await?;
         let remaining_time = timeout.saturating_sub(start_time.elapsed());
         let reply_result =
             tokio::time::timeout(remaining_time, connection.request(request, start_time + timeout)).await;
@@ -153,9 +154,28 @@ impl Links {
     }
 
     async fn send_one_way(&self, peer: &Arc<str>, message: Body, timeout: Duration) {
-        if let Ok(Ok(connection)) = tokio::time::timeout(timeout, self.get_or_connect(peer, timeout)).await {
+        if let Ok(connection) = self.connection_for(peer, &message, timeout).await {
             connection.send_one_way(message);
         }
+    }
+
+    /// Returns the connection on which to send `body`. If there is none in time, reports learn what was not sent.
+    async fn connection_for(&self, peer: &Arc<str>, body: &Body, timeout: Duration) -> Result<Connection, CallError> {
+        let start_time = tokio::time::Instant::now();
+        let result = tokio::time::timeout(timeout, self.get_or_connect(peer, timeout)).await;
+        let result =
+            result.unwrap_or_else(|_| Err(CallError::NotSent(format!("no link to {peer} within {timeout:?}"))));
+
+        if let (Err(_), Some(recorder)) = (&result, self.net.cause_recorder()) {
+            recorder.record_unsent(UnsentRequest {
+                at: message_log::now().saturating_sub(start_time.elapsed()),
+                from: self.node_id.clone(),
+                to: peer.clone(),
+                prefix: body.get().chars().take(MAX_NAME_CHARS).collect(),
+                parents: Parents::current(),
+            });
+        }
+        result
     }
 
     async fn get_or_connect(&self, peer: &Arc<str>, timeout: Duration) -> Result<Connection, CallError> {

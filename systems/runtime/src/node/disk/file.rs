@@ -50,7 +50,7 @@ impl File {
 
     pub(super) fn append(&mut self, bytes: &[u8], log: &mut WriteLog) {
         self.bytes.extend_from_slice(bytes);
-        self.pending_appends.extend(log.record(bytes, self.bytes.len()));
+        self.pending_appends.extend(log.record(self.bytes.len()));
     }
 
     /// Writes at `offset`, and fills any gap before it with zeros.
@@ -62,7 +62,7 @@ impl File {
 
         let end = self.bytes.len().min(offset + bytes.len());
         let old_bytes = self.bytes.splice(offset..end, bytes.iter().copied()).collect();
-        let log_entry = log.record(bytes, self.bytes.len());
+        let log_entry = log.record(self.bytes.len());
         self.pending_overwrites.push(Overwrite { number: self.overwrite_count, offset, old_bytes, log_entry });
         self.overwrite_count += 1;
     }

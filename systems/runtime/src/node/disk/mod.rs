@@ -16,6 +16,7 @@ use std::sync::Arc;
 use futures::future::BoxFuture;
 
 #[doc(hidden)]
+use crate::annotations::storage::Place;
 pub use simulated::{DiskFault, SimulatedDisk};
 
 #[doc(hidden)]
@@ -80,6 +81,11 @@ impl Disk {
     /// Returns the directories and files of a simulated disk.
     pub(crate) fn file_system(&self) -> Option<file_system::FileSystem> {
         self.0.as_simulated().cloned().map(file_system::FileSystem)
+    }
+
+    /// Returns the place of the data that has just been written to any file.
+    pub(crate) fn last_write(&self) -> Place {
+        self.0.as_simulated().map_or(Place::Unknown, |disk| disk.lock_state().write_log.last_write())
     }
 
     /// Appends to a file, creating it if it does not exist. The data is not durable until [`Disk::sync`] completes.

@@ -1,17 +1,16 @@
 //! Records the writes to a simulated disk, and when each became durable. Reports use the log to say whether a value was
 //! on disk.
 
-use crate::annotations::storage::DiskWrite;
+use crate::annotations::storage::{DiskWrite, Place};
 use crate::net::message_log::now;
 
-/// The limit on the recorded bytes of one disk. It covers about an hour at the standard load.
-const MAX_BYTES: usize = 64 << 20;
+/// The limit on the recorded writes of one disk. It covers several hours at the standard load.
+const MAX_WRITES: usize = 1_000_000;
 
 /// The writes to one disk.
 #[derive(Debug, Default)]
 pub(super) struct WriteLog {
     writes: Vec<DiskWrite>,
-    size_bytes: usize,
 }
 
 /// A write to a file that no sync has covered.
@@ -24,13 +23,16 @@ pub(super) struct PendingWrite {
 
 impl WriteLog {
     /// Records a write. Returns `None` if the log is full.
-    pub(super) fn record(&mut self, bytes: &[u8], end_offset: usize) -> Option<PendingWrite> {
-        self.size_bytes = self.size_bytes.saturating_add(bytes.len());
-        if self.size_bytes > MAX_BYTES {
+    pub(super) fn record(&mut self, end_offset: usize) -> Option<PendingWrite> {
+        if self.writes.len() == MAX_WRITES {
             return None;
         }
-        self.writes.push(DiskWrite { at: now(), bytes: bytes.into(), synced_at: None });
+        self.writes.push(DiskWrite { at: now(), synced_at: None });
         Some(PendingWrite { log_index: self.writes.len() - 1, end_offset })
+    }
+
+    pub(super) fn last_write(&self) -> Place {
+        self.writes.len().checked_sub(1).map_or(Place::Unknown, Place::DiskWrite)
     }
 
     /// Records that these writes have just become durable.
@@ -44,6 +46,6 @@ impl WriteLog {
 
     /// Removes and returns the writes. Returns `None` if the log is incomplete.
     pub(super) fn take(&mut self) -> Option<Vec<DiskWrite>> {
-        (self.size_bytes <= MAX_BYTES).then(|| std::mem::take(&mut self.writes))
+        (self.writes.len() < MAX_WRITES).then(|| std::mem::take(&mut self.writes))
     }
 }

@@ -5,7 +5,7 @@ use std::sync::Arc;
 use std::time::Duration;
 
 use super::{InvariantMonitor, State};
-use crate::annotations::storage::{Decision, LogEntry, QuorumRead, Rejection, StoredValue};
+use crate::annotations::storage::{Decision, LogEntry, Place, QuorumRead, Read, Rejection, StoredValue};
 use crate::annotations::{
     Annotations, PlacementChange, PlacementEvent, ProtocolEvent, ProtocolStep, QuorumSizes, Role,
 };
@@ -18,6 +18,9 @@ use crate::net::message_log;
 /// The limit on the recorded changes of a run. A node reports all of its values again after each restart, so the changes of
 /// a long run grow faster than its history. A run that reaches the limit keeps none, because a part would mislead reports.
 const MAX_CHANGES: usize = 1_000_000;
+
+/// The limit on the recorded reads. Reports explain shrunk runs, which have far fewer.
+const MAX_READS: usize = 50_000;
 
 /// A change in the state that a node reports.
 #[derive(Clone, Debug, PartialEq, Eq)]
@@ -43,11 +46,12 @@ pub enum StateChange {
 
 impl State {
     /// Records a change and returns its index, unless the run has too many changes.
-    fn publish(&mut self, change: NodeState) -> Option<usize> {
+    fn publish(&mut self, change: NodeState, place: Place) -> Option<usize> {
         if self.published_changes.len() >= MAX_CHANGES {
             self.has_discarded_changes = true;
             self.published_changes = Vec::new();
             self.annotations.causes.states = Vec::new();
+            self.annotations.storage.places = Vec::new();
             self.annotations.versions.clear();
             self.annotations.storage.values.clear();
             self.annotations.storage.log_entries = Vec::new();
@@ -58,6 +62,7 @@ impl State {
 
         self.published_changes.push(change);
         self.annotations.causes.states.push(Parents::current());
+        self.annotations.storage.places.push(place);
         Some(self.published_changes.len() - 1)
     }
 }
@@ -65,20 +70,20 @@ impl State {
 impl InvariantMonitor {
     /// Records the role of `node` as text, such as `follower, term 3`.
     pub fn record_role(&self, node: &Arc<str>, role: impl Into<String>) {
-        self.record_change(node, StateChange::Role(role.into()));
+        self.record_change(node, StateChange::Role(role.into()), Place::Memory);
     }
 
     /// Records a description of the value that `node` stores under `key`, or `None` if the key was removed.
     pub fn record_value(&self, node: &Arc<str>, key: impl Into<String>, value: Option<String>) {
-        self.publish_value(node, key.into(), value);
+        self.publish_value(node, key.into(), value, Place::Unknown);
     }
 
-    fn publish_value(&self, node: &Arc<str>, key: String, value: Option<String>) -> Option<usize> {
+    fn publish_value(&self, node: &Arc<str>, key: String, value: Option<String>, place: Place) -> Option<usize> {
         match &value {
             Some(value) => log_step(format_args!("now stores {key} = {}", value.escape_debug())),
             None => log_step(format_args!("no longer stores {key}")),
         }
-        self.record_change(node, StateChange::Holds(key, value))
+        self.record_change(node, StateChange::Holds(key, value), place)
     }
 
     /// Records that the process of `node` stopped or is starting, which clears its leadership and its in-memory state.
@@ -87,7 +92,7 @@ impl InvariantMonitor {
         self.record_follower(node);
         let mut state = self.lock_state();
         let time = state.published_changes.last().map_or(Duration::ZERO, |last_state| last_state.at);
-        state.publish(NodeState { at: time, node: node.clone(), says: StateChange::Nothing });
+        state.publish(NodeState { at: time, node: node.clone(), says: StateChange::Nothing }, Place::Memory);
     }
 
     /// Removes and returns all recorded state changes, in order.
@@ -106,6 +111,12 @@ impl InvariantMonitor {
     #[doc(hidden)]
     pub fn report_quorum_sizes(&self, read: usize, write: usize) {
         self.lock_state().annotations.quorum_sizes = Some(QuorumSizes { read, write });
+    }
+
+    /// Reports that the nodes exchange only gossip, whose messages have no name on the wire.
+    #[doc(hidden)]
+    pub fn report_gossip(&self) {
+        self.lock_state().annotations.causes.has_only_gossip = true;
     }
 
     /// Reports the role of `node` both as text and as an annotation.
@@ -135,9 +146,9 @@ impl InvariantMonitor {
         annotations.causes.steps.push(Parents::current());
     }
 
-    fn record_change(&self, node: &Arc<str>, change: StateChange) -> Option<usize> {
+    fn record_change(&self, node: &Arc<str>, change: StateChange, place: Place) -> Option<usize> {
         let time = message_log::now();
-        self.lock_state().publish(NodeState { at: time, node: node.clone(), says: change })
+        self.lock_state().publish(NodeState { at: time, node: node.clone(), says: change }, place)
     }
 }
 
@@ -147,13 +158,38 @@ impl InvariantMonitor {
 pub struct StateLog {
     node: Arc<str>,
     monitor: InvariantMonitor,
+    /// The place of the values and log entries that this handle reports.
+    place: Place,
 }
 
 impl StateLog {
     /// Creates a log that reports the state of `node` to `monitor`. A key that the node does not report is then absent.
     pub fn new(node: &Arc<str>, monitor: &InvariantMonitor) -> StateLog {
         monitor.lock_state().annotations.storage.reporting_hosts.insert(node.clone());
-        StateLog { node: node.clone(), monitor: monitor.clone() }
+        StateLog { node: node.clone(), monitor: monitor.clone(), place: Place::Unknown }
+    }
+
+    /// Returns a handle for the values and log entries that are in `place`.
+    #[must_use]
+    pub fn in_place(&self, place: Place) -> StateLog {
+        StateLog { place, ..self.clone() }
+    }
+
+    /// Reports that the node looks up `key` in its own state, if it does so for a client operation.
+    pub fn report_read(&self, key: &str) {
+        let parents = Parents::current();
+        let state = &mut *self.monitor.lock_state();
+        let reads = &mut state.annotations.storage.reads;
+        if parents.operation.is_some() && reads.len() < MAX_READS {
+            let state_count = state.published_changes.len();
+            reads.push(Read {
+                at: message_log::now(),
+                node: self.node.clone(),
+                key: key.to_owned(),
+                state_count,
+                parents,
+            });
+        }
     }
 
     /// Yields `values` until the run stops recording states, which spares a restarted node from describing all its data.
@@ -163,19 +199,13 @@ impl StateLog {
 
     /// See [`InvariantMonitor::record_value`].
     pub fn record_value(&self, key: &str, value: Option<String>) {
-        self.monitor.record_value(&self.node, key, value);
-    }
-
-    /// Reports a stored value together with its version number, if it has a version.
-    pub fn record_versioned_value(&self, key: &str, value: String, version: Option<u64>) {
-        let index = self.monitor.publish_value(&self.node, key.to_owned(), Some(value));
-        self.monitor.lock_state().annotations.versions.extend(index.zip(version));
+        self.monitor.publish_value(&self.node, key.to_owned(), value, self.place);
     }
 
     /// Reports a stored value both as text and as an annotation, or `None` if the key was removed.
     pub fn report_value(&self, key: &str, value: Option<StoredValue>) {
         let text = value.as_ref().map(StoredValue::to_string);
-        let index = self.monitor.publish_value(&self.node, key.to_owned(), text);
+        let index = self.monitor.publish_value(&self.node, key.to_owned(), text, self.place);
         if let Some((index, value)) = index.zip(value) {
             let state = &mut *self.monitor.lock_state();
             state.annotations.versions.extend(value.version.as_ref().map(|version| (index, version.number())));
@@ -184,10 +214,16 @@ impl StateLog {
     }
 
     /// Reports that the node received the value `offered`, and preferred its own value.
-    pub fn report_rejection(&self, offered: StoredValue, kept: StoredValue) {
+    pub fn report_rejection(&self, key: &str, offered: StoredValue, kept: StoredValue) {
         log_step(format_args!("keeps {kept} instead of {offered}"));
-        let rejection =
-            Rejection { at: message_log::now(), node: self.node.clone(), offered, kept, parents: Parents::current() };
+        let rejection = Rejection {
+            at: message_log::now(),
+            node: self.node.clone(),
+            key: key.to_owned(),
+            offered,
+            kept,
+            parents: Parents::current(),
+        };
         self.monitor.lock_state().annotations.storage.rejections.push(rejection);
     }
 
@@ -223,21 +259,15 @@ impl StateLog {
             term,
             write,
             appends,
+            place: self.place,
             parents: Parents::current(),
         };
         self.monitor.lock_state().annotations.storage.log_entries.push(entry);
     }
 
-    /// Reports the replicas whose replies have just completed a read that began at `start`.
-    pub fn report_quorum_read(&self, start: Duration, key: &str, replicas: Vec<Arc<str>>) {
-        let read = QuorumRead {
-            start,
-            end: message_log::now(),
-            node: self.node.clone(),
-            key: key.to_owned(),
-            replicas,
-            parents: Parents::current(),
-        };
+    /// Reports the replicas whose replies have just completed a read.
+    pub fn report_quorum_read(&self, key: &str, replicas: Vec<Arc<str>>) {
+        let read = QuorumRead { key: key.to_owned(), replicas, parents: Parents::current() };
         self.monitor.lock_state().annotations.storage.quorum_reads.push(read);
     }
 

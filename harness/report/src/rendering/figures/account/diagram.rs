@@ -8,27 +8,28 @@ use std::time::Duration;
 use netsplit_runtime::annotations::storage::Version;
 use netsplit_runtime::causes::Wakeup;
 
+use super::columns::{self, Column};
 use super::labels;
 use super::lanes::{self, Bar, BarKind, Lane};
 use super::rows::{Moment, Phase, RowBuilder, Rows};
 use crate::facts::account::Account;
 use crate::facts::account::lineage::CausedMessage;
 use crate::facts::context::ReportContext;
-use crate::facts::message_trace::{DeliveryOutcome, host_name, latency, target_hosts};
+use crate::facts::message_trace::{blockages, target_hosts};
 use crate::plan::CLIENTS;
 use crate::sentences::formatting::truncate_to;
 use crate::sentences::step::Step;
 use crate::sentences::value_names::ValueNames;
 
 /// The width of the margin that has the times and the numbers of the steps.
-pub(super) const MARGIN: u64 = 70;
+pub(super) const MARGIN: u64 = 76;
 const MIN_WIDTH: u64 = 440;
 const MIN_COLUMN_WIDTH: u64 = 58;
 const HEADER_HEIGHT: u64 = 24;
 const TRACK_WIDTH: u64 = 12;
 const OPERATION_WIDTH: u64 = 6;
 const HUE_COUNT: usize = 8;
-const MAX_ARROWS: usize = 48;
+const MAX_ARROWS: usize = 64;
 const MAX_LABEL_CHARS: usize = 46;
 /// A longer label is shortened to `REPEATED_CHARS` when it occurs again.
 const MAX_REPEATED_CHARS: usize = 14;
@@ -69,7 +70,7 @@ pub(super) struct Arrow {
 #[derive(Clone, Copy, PartialEq, Eq)]
 pub(super) enum ArrowEnd {
     Arrival(Moment),
-    /// The message arrived after the figure ends.
+    /// The message was not read before the figure ends.
     Late,
     Lost,
 }
@@ -93,8 +94,7 @@ pub(super) struct Number {
 #[derive(Default)]
 pub(super) struct Diagram {
     pub(super) width: u64,
-    /// The name and the center of each column.
-    pub(super) columns: Vec<(String, u64)>,
+    pub(super) columns: Vec<Column>,
     pub(super) strips: Vec<Strip>,
     pub(super) cuts: Vec<Cut>,
     pub(super) arrows: Vec<Arrow>,
@@ -129,7 +129,7 @@ pub(super) fn build<'a>(
     let period = account.period(context);
     let times = steps.iter().map(|step| step.at).chain([*period.start(), *period.end()]);
     let window = times.clone().min().unwrap_or_default()..=times.max().unwrap_or_default();
-    let mut lanes = lanes::build(context, account, names, &window);
+    let lanes = lanes::build(context, account, names, &window);
     let mut builder = Builder {
         context,
         account,
@@ -142,11 +142,12 @@ pub(super) fn build<'a>(
         first_times: find_first_times(&lanes),
     };
 
-    builder.add_columns(&mut lanes);
+    builder.add_columns(&lanes);
     builder.add_faults();
     for lane in &lanes {
         builder.add_lane(lane);
     }
+    builder.add_cuts();
     builder.add_arrows();
     builder.add_operations();
     builder.add_readings();
@@ -156,7 +157,13 @@ pub(super) fn build<'a>(
 
 impl Builder<'_, '_> {
     fn x_of(&self, host: &str) -> Option<u64> {
-        self.diagram.columns.iter().find(|(name, _)| name == host).map(|(_, x)| *x)
+        self.diagram.columns.iter().find(|column| column.name == host).map(|column| column.x)
+    }
+
+    /// Returns the center of the column from which `host` talks to `peer`. Clients are on the side of their node.
+    fn x_toward(&self, host: &str, peer: &str) -> Option<u64> {
+        let mut columns = self.diagram.columns.iter().filter(|column| column.name == host);
+        columns.find(|column| column.side.iter().any(|own| own == peer)).map(|column| column.x).or(self.x_of(host))
     }
 
     fn column_width(&self) -> u64 {
@@ -187,42 +194,26 @@ impl Builder<'_, '_> {
         }
     }
 
-    /// Returns whether a fault separates two hosts, in either direction.
-    fn separates(&self, step_id: u32, a: &str, b: &str) -> bool {
-        self.context.case.schedule.iter().filter(|step| step.id == step_id).any(|step| {
-            let targets = target_hosts(self.context, step);
-            step.fault.blocks(&targets, a, b) || step.fault.blocks(&targets, b, a)
-        })
-    }
-
-    /// Orders the hosts so that each side of the first partition is contiguous.
-    fn add_columns(&mut self, lanes: &mut [Lane]) {
+    fn add_columns(&mut self, lanes: &[Lane]) {
         let hosts: Vec<String> = lanes.iter().map(|lane| lane.name.clone()).collect();
-        let mut faults = self.context.faults().filter(|fault| self.overlaps(fault.start_time, fault.end_time));
-        let partition =
-            faults.find(|fault| hosts.iter().any(|a| hosts.iter().any(|b| self.separates(fault.step_id, a, b))));
-        if let Some(partition) = partition {
-            lanes
-                .sort_by_key(|lane| hosts.iter().position(|host| !self.separates(partition.step_id, host, &lane.name)));
-        }
+        let operations = self.account.operations.iter().filter_map(|index| self.context.operation(*index));
+        let entry_nodes: Vec<&str> = operations.filter_map(|operation| operation.invocation.node.as_deref()).collect();
+        self.diagram.columns = columns::arrange(self.context, &hosts, &entry_nodes, &self.window);
 
-        let has_clients = !self.account.operations.is_empty() || lanes.is_empty();
-        let names = has_clients.then_some(CLIENTS).into_iter().chain(lanes.iter().map(|lane| lane.name.as_str()));
-        let count = lanes.len() as u64 + u64::from(has_clients);
-        let column_width = ((MIN_WIDTH - MARGIN) / count).max(MIN_COLUMN_WIDTH);
+        let count = self.diagram.columns.len().max(1) as u64;
+        let name_widths = hosts.iter().map(|host| label_width(host));
+        let column_width = name_widths.fold((MIN_WIDTH - MARGIN) / count, u64::max).max(MIN_COLUMN_WIDTH);
         self.diagram.width = MARGIN + column_width * count;
-        self.diagram.columns = (0..)
-            .zip(names)
-            .map(|(index, name)| (name.to_owned(), MARGIN + column_width * index + column_width / 2))
-            .collect();
+        for (index, column) in (0..).zip(&mut self.diagram.columns) {
+            column.x = MARGIN + column_width * index + column_width / 2;
+        }
     }
 
     fn overlaps(&self, start: Duration, end: Duration) -> bool {
         start <= *self.window.end() && *self.window.start() < end
     }
 
-    /// Adds the faults that do not stop a process. A partition is a line between lanes, and any other fault shades its
-    /// hosts.
+    /// Labels the faults that do not stop a process, and shades their hosts.
     fn add_faults(&mut self) {
         for fault in self.context.faults() {
             let step = self.context.case.schedule.iter().find(|step| step.id == fault.step_id);
@@ -231,26 +222,52 @@ impl Builder<'_, '_> {
                 continue;
             }
 
-            let neighbors =
-                self.diagram.columns.windows(2).filter(|pair| self.separates(step.id, &pair[0].0, &pair[1].0));
-            let cuts: Vec<u64> = neighbors.map(|pair| pair[0].1.midpoint(pair[1].1)).collect();
             let targets: Vec<u64> =
                 target_hosts(self.context, step).iter().filter_map(|host| self.x_of(host)).collect();
             let moments =
                 self.add_moment(fault.start_time, Phase::Fault)..self.add_moment(fault.end_time, Phase::Fault);
-            for x in &cuts {
-                self.diagram.cuts.push(Cut { x: *x, moments: moments.clone() });
-            }
-            for x in targets.iter().filter(|_| cuts.is_empty()) {
+            let is_partition = ["partition", "one-way", "flapping"].contains(&step.fault.family());
+            for x in targets.iter().filter(|_| !is_partition) {
                 self.add_strip(*x, self.column_width(), moments.clone(), "band");
             }
 
-            let center = cuts.first().or(targets.first()).copied().unwrap_or(self.diagram.width / 2);
+            let center = targets.first().copied().unwrap_or(MARGIN.midpoint(self.diagram.width));
             self.add_label(moments.start, center, &fault.label, "fault");
-            if !cuts.is_empty() {
+            if is_partition {
                 self.add_label(moments.end, center, "healed", "fault");
             }
         }
+    }
+
+    /// Draws a line between two sides while their link is blocked. If a message of the figure gets past that place, as with a
+    /// bridge or a one-way partition, only the stopped messages get a piece of the line.
+    fn add_cuts(&mut self) {
+        let mut cuts = Vec::new();
+        for pair in self.diagram.columns.windows(2).filter(|pair| pair[0].side != pair[1].side) {
+            let [left, right] = [&pair[0].side[0], &pair[1].side[0]];
+            let periods = blockages(self.context, left, right).iter().chain(blockages(self.context, right, left));
+            cuts.extend(periods.map(|period| (pair[0].x.midpoint(pair[1].x), period)));
+        }
+        cuts.sort_by_key(|(x, period)| (*x, period.start));
+        cuts.dedup();
+
+        for (x, period) in cuts {
+            let is_crossed = self.messages.iter().any(|message| {
+                let is_during =
+                    message.sent_at < period.end && message.arrival_time().is_some_and(|at| period.start < at);
+                let is_across = self.ends(message).is_some_and(|(from, to)| (from < x) != (to < x));
+                is_during && is_across && message.stopped_by.is_none()
+            });
+            if self.overlaps(period.start, period.end) && !is_crossed {
+                let moments = self.add_moment(period.start, Phase::Fault)..self.add_moment(period.end, Phase::Fault);
+                self.diagram.cuts.push(Cut { x, moments });
+            }
+        }
+    }
+
+    /// Returns the columns of the sender and the receiver.
+    fn ends(&self, message: &CausedMessage<'_>) -> Option<(u64, u64)> {
+        self.x_toward(message.sender, message.receiver).zip(self.x_toward(message.receiver, message.sender))
     }
 
     fn add_lane(&mut self, lane: &Lane) {
@@ -310,14 +327,15 @@ impl Builder<'_, '_> {
 
     /// Shows the message that caused a change. If there is no arrow for it, returns the reason in words.
     fn explain_change(&mut self, bar: &Bar) -> Option<String> {
-        let message = bar.parents.trigger().and_then(|id| self.account.lineage.get(id));
+        let message = self.account.lineage.trigger(bar.parents);
         match (bar.parents.wakeup, message) {
             (Some(Wakeup::Timer(name)), _) => Some(name.to_owned()),
             (Some(Wakeup::Start), _) => Some("at startup".to_owned()),
             (_, Some(message)) => {
-                let sender = host_name(self.context, message.from);
-                let is_drawn = self.messages.iter().any(|drawn| drawn.id == message.id);
-                if self.x_of(sender).is_none() || (!is_drawn && self.messages.len() >= MAX_ARROWS) {
+                let sender = message.sender;
+                let is_drawn = self.messages.iter().any(|drawn| drawn.position == message.position);
+                let is_foreign = sender == CLIENTS && !is_drawn;
+                if is_foreign || self.x_of(sender).is_none() || (!is_drawn && self.messages.len() >= MAX_ARROWS) {
                     return Some(format!("from {sender}"));
                 }
                 self.messages.extend((!is_drawn).then_some(message));
@@ -339,29 +357,25 @@ impl Builder<'_, '_> {
         HUE_COUNT - free_count + position % free_count
     }
 
-    fn culprit(&self) -> Option<u64> {
-        self.context.counterexample().and_then(|(_, evidence)| evidence.culprit)
-    }
-
     fn add_arrows(&mut self) {
         let mut labeled_sends = BTreeSet::new();
         for message in self.messages.clone().into_iter().take(MAX_ARROWS) {
-            let [sender, receiver] = [message.from, message.to].map(|host| host_name(self.context, host));
-            let Some((from_x, to_x)) = self.x_of(sender).zip(self.x_of(receiver)) else { continue };
+            let CausedMessage { sender, receiver, .. } = *message;
+            let Some((from_x, to_x)) = self.ends(message) else { continue };
             let operation = message.parents.operation.and_then(|index| self.context.operation(index));
             let is_anomalous =
-                receiver == CLIENTS && message.parents.operation == self.culprit() && operation.is_some();
+                receiver == CLIENTS && message.parents.operation == self.context.culprit() && operation.is_some();
             let text = match operation {
                 Some(operation) if sender == CLIENTS => labels::request(self.names, operation),
                 Some(operation) if receiver == CLIENTS => labels::response(self.account, self.names, operation),
-                _ => labels::message(self.account, self.names, message),
+                _ => message.label.clone().unwrap_or_else(|| labels::message(self.account, self.names, message)),
             };
 
             let sent = self.add_moment(message.sent_at, Phase::Send);
             let end = match message.arrival_time() {
                 Some(at) if at <= *self.window.end() => ArrowEnd::Arrival(self.add_moment(at, Phase::Change)),
-                Some(_) => ArrowEnd::Late,
-                None => ArrowEnd::Lost,
+                _ if message.stopped_by.is_some() => ArrowEnd::Lost,
+                _ => ArrowEnd::Late,
             };
             let cut = self.find_cut(message, from_x, to_x);
             self.diagram.arrows.push(Arrow { from_x, to_x, sent, end, cut, is_anomalous, title: message.text() });
@@ -376,33 +390,37 @@ impl Builder<'_, '_> {
         }
     }
 
-    /// Returns the first cut on the way of a message that did not arrive normally.
-    fn find_cut(&self, message: &CausedMessage<'_>, from_x: u64, to_x: u64) -> Option<Cut> {
-        if matches!(message.outcome, DeliveryOutcome::Arrived(_)) {
-            return None;
+    /// Returns the line at which a partition stopped a message, and adds a piece of it if there is none.
+    fn find_cut(&mut self, message: &CausedMessage<'_>, from_x: u64, to_x: u64) -> Option<Cut> {
+        let stop = message.stopped_by.filter(|stop| stop.family == "partition")?;
+        let cuts = self
+            .diagram
+            .cuts
+            .iter()
+            .filter(|cut| (from_x < cut.x) != (to_x < cut.x) && cut.moments.end.0 == stop.until);
+        if let Some(cut) = cuts.min_by_key(|cut| cut.x.abs_diff(from_x)) {
+            return Some(cut.clone());
         }
 
-        let is_in_the_way = |cut: &&Cut| {
-            (from_x.min(to_x)..from_x.max(to_x)).contains(&cut.x)
-                && message.sent_at < cut.moments.end.0
-                && cut.moments.start.0 <= message.sent_at + latency(self.context, message.from, message.to)
-                && message.arrival_time().is_none_or(|at| cut.moments.end.0 <= at)
-        };
-        self.diagram.cuts.iter().filter(is_in_the_way).min_by_key(|cut| cut.x.abs_diff(from_x)).cloned()
+        let x = if from_x < to_x { to_x - self.column_width() / 2 } else { to_x + self.column_width() / 2 };
+        let sent = (message.sent_at, Phase::Send);
+        self.diagram.cuts.push(Cut { x, moments: sent..sent });
+        self.diagram.cuts.last().cloned()
     }
 
     /// Adds a bar for each operation. Its request and its response get a label here if they have no arrow.
     fn add_operations(&mut self) {
-        let Some(center) = self.x_of(CLIENTS) else { return };
         let mut track_ends: Vec<Duration> = Vec::new();
         for operation in self.account.operations.iter().filter_map(|index| self.context.operation(*index)) {
+            let node = operation.invocation.node.as_deref().unwrap_or_default();
+            let Some(center) = self.x_toward(CLIENTS, node) else { continue };
             let start = operation.invocation.time;
             let end = operation.completion.map_or(self.context.end, |completion| completion.time);
             let track = track_ends.iter().position(|track_end| *track_end <= start).unwrap_or(track_ends.len());
             track_ends.resize(track_ends.len().max(track + 1), end);
             track_ends[track] = end;
 
-            let is_anomalous = Some(operation.index()) == self.culprit();
+            let is_anomalous = Some(operation.index()) == self.context.culprit();
             let moments = self.add_moment(start, Phase::Send)..self.add_moment(end, Phase::Change);
             let x = center.saturating_sub(track as u64 * (OPERATION_WIDTH + 2)).max(MARGIN);
             self.add_strip(
@@ -414,9 +432,7 @@ impl Builder<'_, '_> {
 
             let own_messages = self.messages.iter().take(MAX_ARROWS);
             let own_messages = own_messages.filter(|message| message.parents.operation == Some(operation.index()));
-            let links: Vec<[&str; 2]> = own_messages
-                .map(|message| [message.from, message.to].map(|host| host_name(self.context, host)))
-                .collect();
+            let links: Vec<[&str; 2]> = own_messages.map(|message| [message.sender, message.receiver]).collect();
             if links.iter().all(|[sender, _]| *sender != CLIENTS) {
                 self.add_label(moments.start, x, &labels::request(self.names, operation), "note");
             }

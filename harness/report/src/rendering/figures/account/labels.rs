@@ -1,10 +1,9 @@
 //! The labels of the operations and the messages in the figure.
 
 use netsplit_checker::{Operation, Outcome, Value};
-use netsplit_runtime::annotations::storage::Version;
 
 use super::lanes::name_of;
-use crate::facts::account::lineage::CausedMessage;
+use crate::facts::account::lineage::{CausedMessage, MessageKind};
 use crate::facts::account::operations::{includes, is_read, text, written_value};
 use crate::facts::account::scene::client_key;
 use crate::facts::account::{Account, FactKind};
@@ -53,35 +52,26 @@ fn describe_result(account: &Account<'_>, names: &ValueNames, result: &Value) ->
     }
 }
 
-/// Returns the kind of a message between hosts, followed by the named values that it carries.
+/// Returns the kind of a message between hosts, followed by the named values that its receiver stored or refused.
 pub(super) fn message(account: &Account<'_>, names: &ValueNames, message: &CausedMessage<'_>) -> String {
-    let carried = names.all().iter().filter(|named| message.mentions(&named.value));
-    let values: Vec<&str> = carried.map(|named| named.name).take(MAX_VALUES_IN_LABEL).collect();
-
-    let (_, is_request) = message.connection;
-    let request = message.parents.request.and_then(|id| account.lineage.get(id));
-    let kind = match request.and_then(CausedMessage::kind) {
-        _ if is_request => message.kind().unwrap_or_else(|| "request".to_owned()),
-        Some(kind) if values.is_empty() => format!("{} reply", kind.rsplit(' ').next().unwrap_or_default()),
-        _ => "reply".to_owned(),
+    let kind = match account.lineage.kind(message) {
+        MessageKind::Request(Some(name)) if name != "gossip" => name,
+        _ => account.name_message(message),
     };
 
-    let mut parts = vec![truncate_to(&kind, MAX_KIND_CHARS)];
-    parts.extend((!values.is_empty()).then(|| values.join(", ")));
-    parts.extend(rejected_version(account, message).map(|version| format!("({version})")));
+    // A host with a log stores a value when it learns of the commit, and that message does not carry the value.
+    let copies = account.replicas.iter().filter(|replica| replica.log.is_empty()).flat_map(|replica| &replica.copies);
+    let stored = copies
+        .filter(|copy| account.lineage.trigger(copy.stored_by).is_some_and(|own| own.position == message.position));
+    let refused = account.facts.iter().find_map(|fact| match &fact.kind {
+        FactKind::Rejected { offered, .. } if fact.messages.contains(&message.position) => Some(offered),
+        _ => None,
+    });
+    let value = refused.into_iter().chain(stored.map(|copy| &copy.value)).find_map(|value| names.get(&value.text));
+
+    let mut parts = vec![kind];
+    parts.extend(value.map(|named| named.name.to_owned()));
+    parts.extend(refused.and_then(|value| value.version.as_ref()).map(|version| format!("({version})")));
     parts.extend(message.is_duplicate.then(|| "(duplicate)".to_owned()));
     parts.join(" ")
-}
-
-/// Returns the version of the missed write, if the message offered it to replicas and none stored it.
-fn rejected_version<'a>(account: &'a Account<'_>, message: &CausedMessage<'_>) -> Option<&'a Version> {
-    let missed = account.missed_value.as_ref().filter(|missed| message.mentions(missed))?;
-    if account.replicas.iter().flat_map(|replica| &replica.copies).any(|copy| copy.value.text == *missed) {
-        return None;
-    }
-
-    account.facts.iter().find_map(|fact| match &fact.kind {
-        FactKind::Rejected { offered, .. } => offered.version.as_ref(),
-        _ => None,
-    })
 }

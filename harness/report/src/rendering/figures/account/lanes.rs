@@ -4,22 +4,19 @@ use std::collections::BTreeSet;
 use std::ops::{Range, RangeInclusive};
 use std::time::Duration;
 
-use netsplit_runtime::annotations::TransactionStep;
 use netsplit_runtime::annotations::storage::Version;
 use netsplit_runtime::causes::Parents;
 
 use crate::facts::account::scene::client_key;
 use crate::facts::account::{Account, FactKind};
 use crate::facts::context::ReportContext;
-use crate::facts::message_trace::host_name;
-use crate::facts::replicas::{Durability, Replica, ValueCopy};
+use crate::facts::replicas::{Replica, ValueCopy};
 use crate::facts::transactions;
-use crate::sentences::account::{describe_role, describe_stop, describe_value, shorten};
+use crate::sentences::account::{describe_role, describe_stop, describe_transaction_step, describe_value, shorten};
 use crate::sentences::value_names::ValueNames;
 
 /// A larger cluster shows only the replicas that the account mentions.
-const MAX_REPLICAS: usize = 5;
-const MAX_MENTIONED_REPLICAS: usize = 12;
+const MAX_REPLICAS: usize = 6;
 /// In a longer track, the changes that no fact mentions are merged.
 const MAX_BARS_IN_TRACK: usize = 3;
 
@@ -35,7 +32,7 @@ pub(super) struct Lane {
 pub(super) struct Bar {
     pub(super) period: Range<Duration>,
     pub(super) label: String,
-    /// The version of the value, if it decides a conflict.
+    /// The version of the value.
     pub(super) version: Option<Version>,
     pub(super) kind: BarKind,
     /// The parents of the change that started the bar.
@@ -76,7 +73,7 @@ pub(super) fn build(
     let overlaps_window = |period: &Range<Duration>| period.start <= *window.end() && *window.start() < period.end;
     let to_lane = |replica: &Replica<'_>| {
         let mut tracks = vec![role_track(replica), transaction_track(context, account, replica)];
-        tracks.push(log_track(account, names, replica));
+        tracks.push(log_track(names, replica));
         for key in replica.copies.iter().map(|copy| copy.key).collect::<BTreeSet<_>>() {
             tracks.push(value_track(account, names, replica, key));
         }
@@ -99,28 +96,24 @@ pub(super) fn build(
 }
 
 fn shown_replicas<'a, 'r>(context: &ReportContext<'_>, account: &'a Account<'r>) -> Vec<&'a Replica<'r>> {
-    let endpoints = account.messages.iter().flat_map(|message| [message.from, message.to]);
-    let mut mentioned: BTreeSet<&str> = endpoints.map(|host| host_name(context, host)).collect();
+    let mut mentioned: BTreeSet<&str> =
+        account.messages.iter().flat_map(|message| [message.sender, message.receiver]).collect();
     mentioned.extend(account.facts.iter().flat_map(|fact| &fact.hosts).map(String::as_str));
-    mentioned.extend(account.readings().map(|reading| reading.host.as_str()));
-    for fact in &account.facts {
-        if let FactKind::Acknowledged { holders, .. } | FactKind::Committed { holders, .. } = &fact.kind {
-            mentioned.extend(holders.iter().map(|holder| holder.host.as_str()));
-        }
-    }
+    mentioned
+        .extend(account.operations.iter().filter_map(|index| context.operation(*index)?.invocation.node.as_deref()));
 
     let needs_lane = |replica: &&Replica<'_>| {
-        let has_state = !replica.copies.is_empty() || !replica.log.is_empty();
+        let has_state = !replica.copies.is_empty() || !replica.log.is_empty() || account.facts.is_empty();
         mentioned.contains(replica.name.as_str()) || (has_state && account.replicas.len() <= MAX_REPLICAS)
     };
-    account.replicas.iter().filter(needs_lane).take(MAX_MENTIONED_REPLICAS).collect()
+    account.replicas.iter().filter(needs_lane).collect()
 }
 
 /// Every value is briefly not on disk. That matters only if something happened in the meantime.
 fn hide_brief_volatility(account: &Account<'_>, bar: &mut Bar) {
     let Some(end) = bar.volatile_until.filter(|end| *end < bar.period.end) else { return };
     let mut facts = account.facts.iter().filter(|fact| (bar.period.start..end).contains(&fact.at));
-    if !facts.any(|fact| matches!(fact.kind, FactKind::Acknowledged { .. } | FactKind::Committed { .. })) {
+    if !facts.any(|fact| matches!(fact.kind, FactKind::Responded | FactKind::Committed(_))) {
         bar.volatile_until = None;
     }
 }
@@ -167,33 +160,27 @@ fn role_track(replica: &Replica<'_>) -> Vec<Bar> {
 /// Shows the latest step that a replica took in the transactions of the account.
 fn transaction_track(context: &ReportContext<'_>, account: &Account<'_>, replica: &Replica<'_>) -> Vec<Bar> {
     let mut bars: Vec<Bar> = Vec::new();
-    for step in transactions::steps_at(context, &replica.name) {
-        if !account.operations.contains(&step.operation) {
+    for step in transactions::steps(context) {
+        if step.node != replica.name || !account.operations.contains(&step.operation) {
             continue;
         }
 
-        let verb = match step.kind {
-            TransactionStep::Prepared => "votes for",
-            TransactionStep::DecidedToCommit => "commits",
-            TransactionStep::Applied => "applies",
-            TransactionStep::Aborted => "aborts",
-        };
         if let Some(previous) = bars.last_mut() {
             previous.period.end = previous.period.end.min(step.at);
         }
-        let label = format!("{verb} #{}", step.operation);
+        let label = format!("{} #{}", describe_transaction_step(step.kind), step.operation);
         bars.push(Bar::new(replica.until_stop(step.at), label, BarKind::Role, step.parents));
     }
     bars
 }
 
-fn log_track(account: &Account<'_>, names: &ValueNames, replica: &Replica<'_>) -> Vec<Bar> {
+fn log_track(names: &ValueNames, replica: &Replica<'_>) -> Vec<Bar> {
     let bars = replica.log.iter().map(|(period, entry)| {
-        let (label, text) = match &account.missed_value {
-            Some(value) => (format!("log: {}", name_of(names, value)), value.clone()),
+        let (label, text) = match entry.values().next() {
+            Some((_, value)) => (format!("log: {}", name_of(names, value)), value.clone()),
             None => (format!("entry {}, term {}", entry.index, entry.term), entry.term.to_string()),
         };
-        let volatile_until = replica.entry_write(entry).map(|write| write.synced_at.unwrap_or(period.end));
+        let volatile_until = replica.sync_time(entry.place);
         Bar { volatile_until, ..Bar::new(period.clone(), label, BarKind::Value(text), entry.parents) }
     });
     bars.collect()
@@ -208,13 +195,8 @@ fn value_track(account: &Account<'_>, names: &ValueNames, replica: &Replica<'_>,
         let label = prefix.clone() + &value_label(account, names, copy);
         let kind =
             BarKind::Value(if copy.value.visits > 0 { describe_value(&copy.value) } else { copy.value.text.clone() });
-        let volatile_until = match replica.durability(copy, copy.period.start) {
-            Durability::Synced | Durability::Unknown => None,
-            Durability::Memory | Durability::Unsynced => {
-                Some(replica.disk_write(copy).and_then(|write| write.synced_at).unwrap_or(copy.period.end))
-            }
-        };
-        let version = copy.value.version.clone().filter(|version| decides_conflict(account, version));
+        let volatile_until = replica.sync_time(copy.place);
+        let version = account.abridge(&copy.value).version;
         bars.push(Bar { version, volatile_until, ..Bar::new(copy.period.clone(), label, kind, copy.stored_by) });
 
         let next_start = copies.get(position + 1).map_or(Duration::MAX, |next| next.period.start);
@@ -228,22 +210,6 @@ fn value_track(account: &Account<'_>, names: &ValueNames, replica: &Replica<'_>,
         }
     }
     bars
-}
-
-fn decides_conflict(account: &Account<'_>, version: &Version) -> bool {
-    let is_missed = || {
-        let mut copies = account.replicas.iter().flat_map(|replica| &replica.copies);
-        copies.any(|copy| {
-            copy.value.version.as_ref() == Some(version) && account.missed_value.as_ref() == Some(&copy.value.text)
-        })
-    };
-    account.facts.iter().any(|fact| match &fact.kind {
-        FactKind::Rejected { kept: winner, .. } | FactKind::Replaced { by: Some(winner), .. } => {
-            winner.version.as_ref() == Some(version) || is_missed()
-        }
-        FactKind::Outranked { lower, higher, .. } => version == lower || version == higher,
-        _ => false,
-    })
 }
 
 fn value_label(account: &Account<'_>, names: &ValueNames, copy: &ValueCopy<'_>) -> String {

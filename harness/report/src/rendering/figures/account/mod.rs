@@ -4,8 +4,9 @@
 //! | Module | Purpose |
 //! |---|---|
 //! | `lanes`, `labels` | Select the content of the figure. |
-//! | `diagram`, `rows` | Place it. |
+//! | `diagram`, `columns`, `rows` | Place it. |
 
+mod columns;
 mod diagram;
 mod labels;
 mod lanes;
@@ -13,24 +14,69 @@ mod rows;
 
 use std::collections::BTreeSet;
 
-use maud::{Markup, html};
+use maud::{Markup, PreEscaped, html};
 
 use super::shapes::{BADGE_SIZE, arrowhead, cross, render_badge};
 use crate::facts::account::Account;
 use crate::facts::context::ReportContext;
+use crate::rendering::layout::{COLORS, FIGURE_STYLE};
 use crate::sentences::formatting::{format_timestamp, truncate};
 use crate::sentences::step::Step;
 use crate::sentences::value_names::{NamedValue, ValueNames};
+use crate::untrusted::escape_for_file;
+use columns::Column;
 use diagram::{Arrow, ArrowEnd, Cut, Diagram, Label, MARGIN, Strip};
 use rows::{LINE_HEIGHT, Phase, Rows};
 
-const CAPTION: &str = "Time runs downward, not to scale. A colored bar is a value that a host holds.";
+const PADDING: u64 = 8;
 
-impl Account<'_> {
-    /// Renders the account as an SVG element. It needs the style sheet of a report.
-    pub fn figure(&self, context: &ReportContext<'_>) -> Markup {
-        let (diagram, rows) = diagram::build(context, self, &ValueNames::default(), &[]);
-        render(&diagram, &rows)
+/// A placed diagram.
+pub(crate) struct Figure {
+    diagram: Diagram,
+    rows: Rows,
+    /// The sentences that explain the symbols.
+    pub(crate) caption: String,
+}
+
+impl Figure {
+    /// Places an account, with the numbers of `steps`.
+    pub(crate) fn new(
+        context: &ReportContext<'_>,
+        account: &Account<'_>,
+        names: &ValueNames,
+        steps: &[Step],
+    ) -> Figure {
+        let (diagram, rows) = diagram::build(context, account, names, steps);
+        let copies = || account.replicas.iter().flat_map(|replica| &replica.copies);
+        let legend = [
+            (true, "Time runs down, not to scale."),
+            (copies().next().is_some(), "A bar is a stored value."),
+            (diagram.strips.iter().any(|strip| strip.class == "volatile"), "Dashed bars are not on disk."),
+            (copies().any(|copy| !copy.value.siblings.is_empty()), "A plus sign adds a sibling."),
+            (!diagram.readings.is_empty(), "A ring is a read."),
+            (!diagram.cuts.is_empty(), "A zigzag line is a partition."),
+        ];
+        let sentences: Vec<&str> = legend.into_iter().filter(|(is_shown, _)| *is_shown).map(|(_, text)| text).collect();
+        Figure { diagram, rows, caption: sentences.join(" ") }
+    }
+
+    /// Renders an SVG element, which needs the style sheet of a page.
+    pub(crate) fn svg(&self) -> Markup {
+        let view_box = format!("0 0 {} {}", self.diagram.width, self.rows.bottom + PADDING);
+        html! { svg.account viewBox=(view_box) role="img" aria-label=(self.caption) { (render(&self.diagram, &self.rows)) } }
+    }
+
+    /// Renders an SVG file. It has its own background, because it cannot know that of the page around it.
+    pub(crate) fn file(&self) -> String {
+        let [width, height] = [self.diagram.width, self.rows.bottom].map(|length| length + 2 * PADDING);
+        let file = html! {
+            svg.account xmlns="http://www.w3.org/2000/svg" width=(width) height=(height) viewBox=(format!("0 0 {width} {height}")) {
+                style { (PreEscaped(COLORS)) (PreEscaped(FIGURE_STYLE)) }
+                rect.paper width=(width) height=(height) rx=(PADDING) {}
+                g transform=(format!("translate({PADDING} {PADDING})")) { (render(&self.diagram, &self.rows)) }
+            }
+        };
+        escape_for_file(&file.0) + "\n"
     }
 }
 
@@ -41,18 +87,12 @@ pub(crate) fn render_with_caption(
     names: &ValueNames,
     steps: &[Step],
 ) -> Markup {
-    let (diagram, rows) = diagram::build(context, account, names, steps);
-    let has_volatile_value = diagram.strips.iter().any(|strip| strip.class == "volatile");
-    let mut copies = account.replicas.iter().flat_map(|replica| &replica.copies);
-    let has_siblings = copies.any(|copy| !copy.value.siblings.is_empty());
+    let figure = Figure::new(context, account, names, steps);
     html! {
         figure {
-            (render(&diagram, &rows))
+            (figure.svg())
             figcaption {
-                (CAPTION)
-                @if has_volatile_value { " A dashed outline means that it is not on disk." }
-                @if has_siblings { " A plus sign adds a sibling." }
-                @if !diagram.readings.is_empty() { " A ring is a read." }
+                (figure.caption)
                 @if !names.all().is_empty() { " Values:" }
                 @for named in names.all() { br; (render_chip(named)) " " (truncate(&named.value)) }
             }
@@ -67,18 +107,16 @@ pub(crate) fn render_chip(named: &NamedValue) -> Markup {
 
 fn render(diagram: &Diagram, rows: &Rows) -> Markup {
     html! {
-        svg.account viewBox=(format!("0 0 {} {}", diagram.width, rows.bottom + 8)) role="img" aria-label=(CAPTION) {
-            @for (name, x) in &diagram.columns {
-                text.name x=(x) y="14" text-anchor="middle" { (name) }
-                line.lifeline x1=(x) y1=(rows.top - 4) x2=(x) y2=(rows.bottom) {}
-            }
-            (render_margin(diagram, rows))
-            @for strip in &diagram.strips { (render_strip(rows, strip)) }
-            @for cut in &diagram.cuts { (render_cut(rows, cut)) }
-            @for arrow in &diagram.arrows { (render_arrow(rows, arrow)) }
-            @for label in &diagram.labels { (render_label(rows, label)) }
-            @for (x, moment) in &diagram.readings { circle.consulted cx=(x) cy=(rows.top_of(*moment)) r="4" {} }
+        @for Column { name, x, .. } in &diagram.columns {
+            text.name x=(x) y="14" text-anchor="middle" { (name) }
+            line.lifeline x1=(x) y1=(rows.top - 4) x2=(x) y2=(rows.bottom) {}
         }
+        (render_margin(diagram, rows))
+        @for strip in &diagram.strips { (render_strip(rows, strip)) }
+        @for cut in &diagram.cuts { (render_cut(rows, cut)) }
+        @for arrow in &diagram.arrows { (render_arrow(rows, arrow)) }
+        @for label in &diagram.labels { (render_label(rows, label)) }
+        @for (x, moment) in &diagram.readings { circle.consulted cx=(x) cy=(rows.top_of(*moment)) r="4" {} }
     }
 }
 
@@ -106,7 +144,9 @@ fn render_strip(rows: &Rows, strip: &Strip) -> Markup {
 /// Renders a partition as a zigzag line.
 fn render_cut(rows: &Rows, cut: &Cut) -> Markup {
     let [top, bottom] = [cut.moments.start, cut.moments.end].map(|moment| rows.top_of(moment));
-    let teeth = "l6 5l-6 5".repeat(usize::try_from((bottom - top) / 10).unwrap_or_default());
+    let [top, bottom] =
+        if cut.moments.is_empty() { [top + 10, rows.bottom_of(cut.moments.end) + 14] } else { [top, bottom] };
+    let teeth = "l6 5l-6 5".repeat(usize::try_from(bottom.saturating_sub(top) / 10).unwrap_or_default());
     html! { path.cut d=(format!("M{} {top}{teeth}", cut.x - 3)) {} }
 }
 

@@ -1,0 +1,67 @@
+//! The value that each parameter of a design has in one variant, including the defaults.
+
+use std::collections::BTreeMap;
+
+use netsplit_runtime::node::majority;
+use netsplit_runtime::system::parameters::{Design, Domain, Parameter, Parameters, Value};
+
+use crate::registry::Registry;
+use crate::system_name::SystemName;
+use crate::variant::parse_value;
+
+/// The settings of a variant.
+#[non_exhaustive]
+pub struct Settings {
+    /// The design, also if the variant is a preset.
+    pub design: &'static Design,
+    /// The values, without those whose default is only a description.
+    pub values: Vec<Setting>,
+    given: Parameters,
+}
+
+/// The value of one parameter of a design.
+#[derive(Clone, Copy, Debug)]
+#[non_exhaustive]
+pub struct Setting {
+    /// The parameter.
+    pub parameter: &'static Parameter,
+    /// The value. A quorum of a majority is a count.
+    pub value: Value,
+    /// Whether the system's name gives the value. Otherwise it is the default.
+    pub is_given: bool,
+}
+
+impl Settings {
+    /// Returns the settings of the variant `name` in a cluster of `node_count` nodes, or `None` if it has no design.
+    pub fn new(registry: &Registry, name: &str, node_count: usize) -> Option<Settings> {
+        let base = SystemName::parse(name).base;
+        let name = registry.preset(base).map_or(name.to_owned(), |preset| name.replacen(base, &preset, 1));
+        let design = registry.design(SystemName::parse(&name).base)?;
+        let given = registry.variant(&name, Some(node_count)).map(|variant| variant.parameters).unwrap_or_default();
+
+        let mut values = Vec::new();
+        for parameter in design.parameters {
+            let default = (design.described_defaults)(given).get(parameter);
+            let value = match given.get(parameter).or(default).or(parse_value(parameter, parameter.default).ok()) {
+                Some(Value::Majority) if matches!(parameter.domain, Domain::Quorum) => {
+                    Value::Count(majority(node_count))
+                }
+                Some(value) => value,
+                None => continue,
+            };
+            values.push(Setting { parameter, value, is_given: given.get(parameter).is_some() });
+        }
+        Some(Settings { design, values, given })
+    }
+
+    /// Returns the name of the variant that differs only in the value of `parameter`.
+    pub fn name_with(&self, parameter: &Parameter, value: Value) -> String {
+        // The default of a choice can depend on the other parameters, so the name keeps it fixed.
+        let defaults = (self.design.described_defaults)(self.given).0.iter();
+        let choices = defaults.filter(|(_, value)| matches!(value, Value::Word(_)));
+
+        let mut values: BTreeMap<&str, Value> = choices.chain(self.given.0).copied().collect();
+        values.insert(parameter.name, value);
+        values.iter().fold(self.design.system.to_owned(), |text, (name, value)| format!("{text}:{name}={value}"))
+    }
+}
