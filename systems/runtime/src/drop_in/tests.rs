@@ -112,6 +112,24 @@ fn service_client_uses_the_workload_network() {
     assert_eq!((line.as_deref(), error.kind()), (Ok("\"HELLO 1\""), std::io::ErrorKind::Unsupported));
 }
 
+#[test]
+fn aborting_the_task_that_owns_the_write_half_ends_the_stream() {
+    use super::tokio::io::{AsyncReadExt, AsyncWriteExt};
+    use super::tokio::net::{TcpListener, TcpStream};
+
+    let exchange = async {
+        let listener = TcpListener::bind("127.0.0.1:9").await?;
+        let (mut reader, writer) = TcpStream::connect("127.0.0.1:9").await?.into_split();
+        let (mut peer, _) = listener.accept().await?;
+        super::spawn(async { (writer, std::future::pending::<()>().await) }).abort();
+
+        tokio::time::timeout(Duration::from_secs(1), peer.read_to_end(&mut Vec::new())).await??;
+        peer.write_u8(7).await?;
+        reader.read_u8().await
+    };
+    assert_eq!(Cluster::start_node(0, |_| unreachable!()).run_client(|net| run_as_client(net, exchange)).unwrap(), 7);
+}
+
 #[tokio::test]
 async fn error_outside_a_simulation_explains_how_to_start_the_service() {
     let error = super::tokio::net::TcpListener::bind("0.0.0.0:80")

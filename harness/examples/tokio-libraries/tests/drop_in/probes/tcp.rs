@@ -40,5 +40,9 @@ pub async fn probe() -> io::Result<Vec<String>> {
     let (mut reader, mut writer) = client.into_split();
     observe!(writer.write_u8(1).await, writer.shutdown().await);
     observe!(server.read_to_end(&mut received).await, server.write_u8(2).await, reader.read_u8().await);
+
+    let (_server_reader, server_writer) = server.into_split();
+    drop(server_writer);
+    observe!(reader.read_to_end(&mut received).await);
     Ok(lines)
 }

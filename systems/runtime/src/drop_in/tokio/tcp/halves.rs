@@ -4,10 +4,19 @@ use std::ops::Deref;
 
 use super::TcpStream;
 
+#[cfg(any(test, feature = "half-close"))]
+pub(super) use super::owned_halves::split;
+#[cfg(any(test, feature = "half-close"))]
+pub use super::owned_halves::{OwnedReadHalf, OwnedWriteHalf};
+#[cfg(not(any(test, feature = "half-close")))]
+pub(super) use ::tokio::io::split;
+
 /// The read half of a connection.
+#[cfg(not(any(test, feature = "half-close")))]
 pub type OwnedReadHalf = ::tokio::io::ReadHalf<TcpStream>;
 
-/// The write half of a connection. The peer reads the end of the stream after `shutdown`, or once both halves are dropped.
+/// The write half of a connection. Dropping it ends the stream only with the Cargo feature `half-close`.
+#[cfg(not(any(test, feature = "half-close")))]
 pub type OwnedWriteHalf = ::tokio::io::WriteHalf<TcpStream>;
 
 /// The borrowed read half of a connection.

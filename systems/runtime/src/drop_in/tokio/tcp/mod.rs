@@ -2,6 +2,8 @@
 
 pub(super) mod halves;
 mod listener;
+#[cfg(any(test, feature = "half-close"))]
+mod owned_halves;
 mod readiness;
 mod stream;
 

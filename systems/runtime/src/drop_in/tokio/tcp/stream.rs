@@ -178,7 +178,7 @@ impl TcpStream {
 
     /// Splits the stream into a read half and a write half that separate tasks can own.
     pub fn into_split(self) -> (OwnedReadHalf, OwnedWriteHalf) {
-        ::tokio::io::split(self)
+        super::halves::split(self)
     }
 }
 
@@ -192,6 +192,8 @@ macro_rules! impl_async_read {
     )*};
 }
 impl_async_read!(TcpStream, ReadHalf<'_>);
+#[cfg(any(test, feature = "half-close"))]
+impl_async_read!(OwnedReadHalf);
 
 macro_rules! impl_async_write {
     ($($writer:ty),*) => {$(
@@ -211,3 +213,5 @@ macro_rules! impl_async_write {
     )*};
 }
 impl_async_write!(TcpStream, WriteHalf<'_>);
+#[cfg(any(test, feature = "half-close"))]
+impl_async_write!(OwnedWriteHalf);
