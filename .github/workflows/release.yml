@@ -23,6 +23,8 @@ jobs:
           fetch-depth: 0
       - name: Check that the tag matches the crate version
         run: grep -qx "version = \"${GITHUB_REF_NAME#v}\"" Cargo.toml
+      # Ubuntu 24.04 denies capabilities in unprivileged user namespaces, in which tests compare the network with Linux.
+      - run: sudo sysctl kernel.apparmor_restrict_unprivileged_userns=0
       - run: .ci/release
 
   release:

@@ -35,6 +35,9 @@ jobs:
       - name: Install the servers that the tests run
         if: matrix.runner == 'ubuntu-24.04'
         run: .ci/install
+      # Ubuntu 24.04 denies capabilities in unprivileged user namespaces, in which tests compare the network with Linux.
+      - run: sudo sysctl kernel.apparmor_restrict_unprivileged_userns=0
+        if: runner.os == 'Linux'
       - run: cargo clippy --workspace --all-targets --locked -- -D warnings
       - name: Check the API docs and the builds without default features
         if: matrix.runner == 'ubuntu-24.04'
