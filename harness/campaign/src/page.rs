@@ -100,7 +100,7 @@ fn render_finding(finding: &Finding, outcome: &Outcome, triggers: &OtherTriggers
             ul { @for commit in range.commits() { li { (commit) } } }
         }
         p { (render_inline_code(next_steps::INSTRUCTIONS)) }
-        pre { code { (next_steps::commands(finding, outcome)) } }
+        pre tabindex="0" { code { (next_steps::commands(finding, outcome)) } }
     }
 }
 

@@ -74,20 +74,20 @@ pub(super) fn render_section() -> Markup {
             @for Exercise { question, command, answer } in &EXERCISES {
                 li {
                     (question)
-                    pre.command { code { (command) } }
+                    pre.command tabindex="0" { code { (command) } }
                     details { summary { "Show the answer" } p { (answer) } }
                 }
             }
         }
         h2 #playground { "Break a cluster yourself" }
         p { "The playground opens in your browser. Crash nodes, cut links and solve its challenges:" }
-        pre.command { code { "netsplit playground --open" } }
+        pre.command tabindex="0" { code { "netsplit playground --open" } }
         h2 #programming { "Write your own server" }
         p {
             "The programming exercises are a ping counter and a link shortener. "
             "Create a starter, and let netsplit grade each stage:"
         }
-        pre.command { code { "netsplit new --exercise shortener\ncd shortener\nnetsplit grade" } }
+        pre.command tabindex="0" { code { "netsplit new --exercise shortener\ncd shortener\nnetsplit grade" } }
         h2 #teachers { "For teachers" }
         ul {
             li { "Each lesson is a self-contained HTML file that works offline, on a phone and in print. You can share this directory or a single file." }

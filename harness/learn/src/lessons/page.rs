@@ -148,11 +148,11 @@ fn render_reproduction_steps(runs: &[LessonRun]) -> Markup {
                 }
             }
             p { "To replay the first run and print each message:" }
-            pre.command { code { "netsplit explain " (capsule_path(&runs[0])) } }
+            pre.command tabindex="0" { code { "netsplit explain " (capsule_path(&runs[0])) } }
             p { "To change the first run yourself, in a browser:" }
-            pre.command { code { "netsplit playground " (capsule_path(&runs[0])) } }
+            pre.command tabindex="0" { code { "netsplit playground " (capsule_path(&runs[0])) } }
             p { "To regenerate all lessons:" }
-            pre.command { code { "netsplit matrix --lessons" } }
+            pre.command tabindex="0" { code { "netsplit matrix --lessons" } }
         }
     }
 }

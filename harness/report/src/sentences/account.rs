@@ -235,7 +235,7 @@ fn describe_time(fact: &Fact) -> String {
 fn describe_followers(fact: &Fact) -> String {
     match &fact.hosts[1..] {
         [] => String::new(),
-        followers if fact.until == fact.at => format!(", as did {}", format_hosts(followers)),
+        followers if fact.until == fact.at => format!(", and {} followed", format_hosts(followers)),
         followers => format!(", and {} followed by {}", format_hosts(followers), format_timestamp(fact.until)),
     }
 }
