@@ -16,6 +16,7 @@ use super::outcome::Outcome;
 use super::regressions::{Regression, RegressionStatus};
 use super::spec::{Cell, Spec};
 use super::{CampaignError, archives, commits};
+use crate::code::Code;
 #[doc(hidden)]
 pub use crate::compat::in_since::*;
 use crate::known_issues::KnownIssue;
@@ -124,6 +125,15 @@ impl EarlierCampaign {
         let mut candidates: Vec<(SystemTime, PathBuf)> = candidates.filter_map(pair_with_end_time).collect();
         candidates.sort();
         candidates.iter().rev().find_map(|(_, path)| EarlierCampaign::read(path).ok())
+    }
+
+    /// Returns whether a campaign has the same runs as this one.
+    pub(super) fn is_repeated_by(&self, spec: &Spec, code: &Code) -> bool {
+        let identity = |spec: &Spec| (spec.netsplit.clone(), spec.cluster.as_ref().map(|cluster| cluster.date.clone()));
+        let earlier = &self.outcome.campaign;
+        earlier.is_same_as(spec)
+            && identity(earlier) == identity(spec)
+            && Code::read(&self.dir).difference(code).is_none()
     }
 
     /// Gives the findings the name that their application has in `spec`, if both campaigns test the same config.

@@ -10,7 +10,7 @@ use super::changes::EarlierCampaign;
 use super::clock::BudgetClock;
 use super::code::Code;
 use super::directory::{self, JOURNAL_FILE, RESULTS_FILE, write_atomic};
-use super::findings::{self, Finding, PendingFinding};
+use super::findings::{self, Finding, FirstRun, PendingFinding};
 use super::occurrences::Occurrences;
 use super::outcome::{KnownBugs, MissingParts, Outcome};
 use super::pool::Pool;
@@ -18,7 +18,7 @@ use super::protocol::{Reply, Request, ShrinkRequest, ShrinkSummary};
 use super::regressions::{Regression, RegressionStatus};
 use super::run::Event;
 use super::runs_table::{RUNS_FILE, RunsTable};
-use super::spec::Spec;
+use super::spec::{RunParams, Spec};
 use super::worker::WorkerError;
 use super::{CampaignError, coverage, github, junit, page, summary, triggers};
 use crate::jobs::{Jobs, JobsError};
@@ -27,6 +27,9 @@ use crate::untrusted;
 /// The file that describes a finding in its directory. If the file exists, the finding does not need to be shrunk
 /// again.
 const FINDING_FILE: &str = "finding.json";
+
+const REPETITION_WARNING: &str =
+    "this campaign repeats the seeds of the previous one on the same code; choose new ones with `--seeds`";
 
 /// The inputs for computing a campaign's outcome from its finished runs.
 pub(super) struct Finalizer<'a> {
@@ -137,6 +140,9 @@ impl Finalizer<'_> {
             .or_else(|| search_abandoned.load(Ordering::Relaxed).then(shrink_interrupted_message));
         gaps.cut_short.extend(interruption_reason.clone());
         let mut outcome = Outcome::from_journal(spec, &journal_path, all_findings, known_bugs, gaps)?;
+        if baseline.as_ref().is_some_and(|earlier| earlier.is_repeated_by(spec, &self.code)) {
+            outcome.guesses.push(REPETITION_WARNING.to_owned());
+        }
         outcome.commit = self.code.commit;
         let coverage = coverage::tables(&outcome, &journal_path)?;
         if self.ignore_sometimes {
@@ -220,6 +226,17 @@ impl FindingShrinker<'_> {
         Ok(finding)
     }
 
+    /// Returns the parameters of a run, with the date of the shard that executed it.
+    fn run_params(&self, run: &FirstRun) -> RunParams {
+        let mut params = self.spec.run_params(&run.cell, run.seed);
+        let mut shards = self.shard_dirs.iter().filter_map(|dir| directory::read_spec(dir).ok());
+        let original = shards.find_map(|shard| shard.task(run.number)?.draw.cluster);
+        if let Some((cluster, original)) = params.cluster.as_mut().zip(original) {
+            cluster.date = original.date;
+        }
+        params
+    }
+
     /// Shrinks the run. If shrinking fails, saves the original run instead. If that also fails, returns a finding
     /// without files.
     fn shrink(&self, pending: &PendingFinding, dir: &Path, dir_name: &str, batch_size: usize) -> Finding {
@@ -241,7 +258,7 @@ impl FindingShrinker<'_> {
             if time_limit.is_some_and(|time_limit| time_limit.is_zero()) { 0 } else { self.spec.candidates };
         let request_shrink = |max_candidates| {
             let request = Request::Shrink(ShrinkRequest {
-                draw: self.spec.run_params(&pending.first.cell, pending.first.seed),
+                draw: self.run_params(&pending.first),
                 without_faults: pending.families.is_empty(),
                 signature: pending.signature.clone(),
                 most: max_candidates,

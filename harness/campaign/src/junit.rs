@@ -63,7 +63,10 @@ fn render_suites(name: &str, simulated_ms: u64, suites: Vec<Suite>) -> String {
         suite.add_test_cases(cases.iter().map(|case| case.to_junit(&name)));
         report.add_test_suite(suite);
     }
-    report.to_string().expect("writing to memory does not fail")
+
+    // The schema of Jenkins's xUnit plugin forbids this attribute on the root element.
+    let skipped = format!(" skipped=\"{}\"", report.skipped);
+    report.to_string().expect("writing to memory does not fail").replacen(&skipped, "", 1)
 }
 
 struct Suite {

@@ -123,9 +123,14 @@ fn read_shards(dirs: &[PathBuf]) -> Result<(Spec, Vec<ShardDir<'_>>), CampaignEr
         }
         shards.push((spec.shard, dir));
         let (shard_count, spec) = (spec.shard.count(), Spec { shard: Shard::default(), ..spec });
-        match &spec_and_shard_count {
+        match &mut spec_and_shard_count {
             None => spec_and_shard_count = Some((spec, shard_count)),
-            Some((existing, expected_count)) if existing.is_same_as(&spec) && *expected_count == shard_count => {}
+            Some((existing, expected_count)) if existing.is_same_as(&spec) && *expected_count == shard_count => {
+                // Shards that started on different days have no common date. Each capsule has its own.
+                if let Some((cluster, other)) = existing.cluster.as_mut().zip(spec.cluster) {
+                    cluster.date.take_if(|date| other.date.as_ref() != Some(date));
+                }
+            }
             Some(_) => {
                 return Err(shard_error(format!("this shard and {} belong to different campaigns", dirs[0].display())));
             }

@@ -70,7 +70,8 @@ pub(crate) fn commands(finding: &Finding, outcome: &Outcome) -> String {
     if let Some(dir) = project_subdirectory(outcome) {
         add("Enter the project's directory", format!("cd \"$(git rev-parse --show-toplevel)\"/{}", shell_quote(&dir)));
     }
-    if finding.runs > 0 {
+    // Without its date, a seed does not identify a run of real programs.
+    if finding.runs > 0 && outcome.campaign.cluster.as_ref().is_none_or(|cluster| cluster.date.is_some()) {
         let params = outcome.campaign.run_params(&finding.first.cell, finding.first.seed);
         add("Reproduce the original run", params.rerun_command());
     }

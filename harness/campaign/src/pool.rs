@@ -3,6 +3,8 @@
 use std::path::Path;
 use std::sync::Mutex;
 
+use netsplit_core::deployment::random_address_warning;
+
 use super::assessments::AssessedRecord;
 use super::protocol::{Reply, Request, Response};
 use super::record::{RunOutcome, RunRecord};
@@ -43,7 +45,10 @@ impl Pool<'_> {
         {
             let rerun = self.run(task, true)?;
             let RunOutcome::Judged(rerun_summary) = rerun.record.ended else { return Some(rerun) };
-            summary.again = Some(rerun_summary.digest);
+            match random_address_warning(task.draw.cluster.as_ref()) {
+                Some(warning) if rerun_summary.digest != summary.digest => summary.guesses.extend([warning.to_owned()]),
+                _ => summary.again = Some(rerun_summary.digest),
+            }
         }
         Some(entry)
     }

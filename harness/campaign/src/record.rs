@@ -164,6 +164,12 @@ impl RunRecord {
             && matches!(&self.ended, RunOutcome::Judged(summary) if !matches!(summary.overall, Overall::Vacuous | Overall::Unknown))
     }
 
+    /// Returns whether the run tested nothing, and showed no problem of netsplit either.
+    pub(crate) fn is_wasted(&self) -> bool {
+        let RunOutcome::Judged(summary) = &self.ended else { return false };
+        summary.overall == Overall::Vacuous && !summary.has_digest_mismatch()
+    }
+
     /// Returns `true` if the run found a bug in a system under test. Canary runs do not count.
     pub fn has_finding(&self) -> bool {
         !self.canary && matches!(&self.ended, RunOutcome::Judged(summary) if !summary.found.is_empty())

@@ -18,6 +18,7 @@ use super::pool::Pool;
 use super::record::{RunOutcome, RunRecord};
 use super::regressions::{self, Regression, RegressionStatus};
 use super::spec::Spec;
+use super::tasks::Task;
 use crate::capsule;
 use crate::jobs::Jobs;
 
@@ -229,6 +230,20 @@ fn is_new_failure(record: &RunRecord, known_issues: &[KnownIssue]) -> bool {
     !record.canary && signatures.any(|signature| known_issues.iter().all(|issue| issue.signature != signature))
 }
 
+/// Executes a run. If its faults made it test nothing, the first replacement that tests something takes its place.
+fn execute_or_replace(pool: &Pool<'_>, spec: &Spec, task: &Task) -> Option<AssessedRecord> {
+    let original = pool.execute_and_assess(task)?;
+    if original.record.is_wasted() {
+        for task in spec.replacements(task) {
+            let replacement = pool.execute_and_assess(&task)?;
+            if !replacement.record.is_wasted() {
+                return Some(replacement);
+            }
+        }
+    }
+    Some(original)
+}
+
 /// Executes the remaining runs in parallel and writes them to the journal in order. Returns a progress message if the
 /// campaign was interrupted.
 fn execute_runs(
@@ -249,8 +264,7 @@ fn execute_runs(
         remaining.positions(),
         |position| match spec.task(remaining.number_at(position)) {
             _ if clock.should_stop_runs(has_findings.load(Ordering::Relaxed)) => TaskResult::Stopped,
-            Some(task) => pool
-                .execute_and_assess(&task)
+            Some(task) => execute_or_replace(&pool, spec, &task)
                 .map_or(TaskResult::Stopped, |entry| TaskResult::Completed(Box::new(entry))),
             None => TaskResult::OtherShard,
         },

@@ -1,5 +1,6 @@
 //! A campaign's full configuration with all defaults applied, as stored in `campaign.json`.
 
+use std::collections::BTreeMap;
 use std::fmt;
 
 use netsplit_core::model::Model;
@@ -131,7 +132,7 @@ impl Spec {
             what: FILE_TYPE.into(),
             netsplit: env!("CARGO_PKG_VERSION").into(),
             name: validate_name(options.name.as_deref().unwrap_or(DEFAULT_NAME))?,
-            cells: scenarios.cells,
+            cells: if options.budget.is_some() { in_turns(scenarios.cells) } else { scenarios.cells },
             cluster: registry.cluster().cloned(),
             size: RunSize {
                 nodes: options.nodes.unwrap_or(default_nodes),
@@ -229,6 +230,18 @@ impl Spec {
         let end = self.seeds.map(|seeds| self.first_seed.saturating_add(seeds).to_string());
         format!("{}..{}", self.first_seed, end.unwrap_or_default())
     }
+}
+
+/// Lets the systems take turns, so that a campaign that ends early has tested them all.
+fn in_turns(cells: Vec<Cell>) -> Vec<Cell> {
+    let mut counts: BTreeMap<String, usize> = BTreeMap::new();
+    let mut turns: BTreeMap<usize, Vec<Cell>> = BTreeMap::new();
+    for cell in cells {
+        let count = counts.entry(cell.system.clone()).or_default();
+        *count += 1;
+        turns.entry(*count).or_default().push(cell);
+    }
+    turns.into_values().flatten().collect()
 }
 
 /// Checks that a campaign name is usable as a directory name, and returns it.

@@ -1,12 +1,14 @@
 //! Numbers the runs of a campaign. The canary runs come first, followed by one run of every cell for each seed in turn.
 //! The runs execute in another order, which `run_order` defines.
 
+use std::collections::BTreeMap;
+
 use netsplit_runtime::node::rng::labeled_rng;
 use rand::Rng;
 
 use super::canary;
 use super::spec::{RunParams, Spec};
-use crate::plan::default_mix;
+use crate::plan::{default_mix, seeds};
 
 /// One in this many runs is repeated in a second process to check determinism. Canary runs are never repeated.
 const RERUN_INTERVAL: u64 = 20;
@@ -49,10 +51,25 @@ impl Spec {
         Some(Task { number, cell: Some(cell_index), draw: params, again: should_rerun })
     }
 
-    /// Returns what the cell at `cell_index` adds to the seeds of the campaign.
+    /// Returns the tasks that take the place of `task` if it tests nothing, in the order in which to try them.
+    pub(crate) fn replacements(&self, task: &Task) -> impl Iterator<Item = Task> {
+        let RunParams { cell, seed, .. } = &task.draw;
+        let seeds = seeds::replacements(*seed, &cell.nemesis).take(seeds::MAX_REPLACEMENTS);
+        seeds.filter(|_| task.cell.is_some()).map(|seed| Task { draw: self.run_params(cell, seed), ..task.clone() })
+    }
+
+    /// Returns what the cell at `cell_index` adds to the seeds of the campaign. It counts the cells system by system, so
+    /// that a run has the same seed if the systems take turns.
     fn seed_offset(&self, cell_index: usize) -> u64 {
-        let is_enumerated = default_mix::enumerates_scenarios(&self.cells[cell_index].nemesis);
-        if is_enumerated { 0 } else { cell_index as u64 * CELL_SEED_STRIDE }
+        if default_mix::enumerates_scenarios(&self.cells[cell_index].nemesis) {
+            return 0;
+        }
+
+        let mut first_cells = BTreeMap::new();
+        let ranks: Vec<_> = (self.cells.iter().enumerate())
+            .map(|(index, cell)| (*first_cells.entry(&cell.system).or_insert(index), index))
+            .collect();
+        ranks.iter().filter(|rank| **rank < ranks[cell_index]).count() as u64 * CELL_SEED_STRIDE
     }
 
     /// Returns whether run `number` can have `seed`. In the journals of earlier releases, cells have no offsets.
@@ -60,6 +77,7 @@ impl Spec {
         self.task(number).is_some_and(|task| {
             let offset = task.cell.map_or(0, |cell_index| self.seed_offset(cell_index));
             [seed, seed.wrapping_add(offset)].contains(&task.draw.seed)
+                || self.replacements(&task).any(|other| other.draw.seed == seed)
         })
     }
 

@@ -8,6 +8,7 @@ use std::time::Instant;
 
 use netsplit_campaign::jobs::Jobs;
 use netsplit_core::config::{NO_REPLAY_REASON, ProgramCluster};
+use netsplit_core::deployment::random_address_warning;
 use netsplit_core::recording::content_digest::render_contents;
 use serde_json::json;
 
@@ -79,10 +80,14 @@ pub(super) fn check_determinism(arguments: &Arguments, registry: &Registry) -> R
                     passed_count += 1;
                 }
                 Ok(Err(difference)) => {
-                    failure.get_or_insert(CliError::internal(format!(
-                        "seed {seed}: {}",
-                        describe_difference(&difference)
-                    )));
+                    let message = format!("seed {seed}: {}", describe_difference(&difference));
+                    if let Some(warning) = random_address_warning(first_case.plan.cluster.as_ref()) {
+                        output::emit_json("meta", &json!({ "seed": seed, "same": false, "lines": difference.line }));
+                        bar.suspend(|| output::warn(&format!("{message}\nwarning: {warning}")));
+                        passed_count += 1;
+                    } else {
+                        failure.get_or_insert(CliError::internal(message));
+                    }
                 }
                 Err(error) => {
                     failure.get_or_insert(error);

@@ -3,6 +3,7 @@
 mod header;
 mod ignored;
 mod inline_faults;
+pub(super) mod start_date;
 
 use std::path::{Path, PathBuf};
 use std::time::Duration;
@@ -18,11 +19,13 @@ use super::programs::{self, with_measured_startup, with_observed_timeouts};
 use crate::plan::case::Case;
 use crate::plan::default_mix::{self, choose_workload_and_nemeses};
 use crate::plan::schedule::{self, ScheduleError, ScheduleFile};
+use crate::plan::seeds;
 use crate::plan::{BadConfig, Config, LinkLatency, MANUAL_NEMESIS, Plan, RedisKind};
 use crate::registry::Registry;
 use crate::report::format_count;
 use crate::rerun_command::Launcher;
-use crate::{date, untrusted};
+use crate::untrusted;
+pub(super) use start_date::DateArgument;
 
 /// The maximum size of a fault schedule file.
 const MAX_SCHEDULE_BYTES: u64 = 4 << 20;
@@ -97,9 +100,8 @@ pub(super) struct PlanArguments {
     /// cannot be replayed, and the programs are not isolated from the host
     #[arg(long)]
     real_time: bool,
-    /// The date that real programs see at the start of a run, such as 2027-03-01 [default: today]
-    #[arg(long, value_name = "DATE", value_parser = parse_date)]
-    date: Option<String>,
+    #[command(flatten)]
+    date: DateArgument,
     /// Allow `--nemesis swarm` (a random mix of faults) to inject faults that the system does not claim to tolerate
     #[arg(long = "unclaimed-faults", alias = "beyond")]
     beyond: bool,
@@ -177,17 +179,11 @@ impl PlanArguments {
 
     /// Adds the flags for real programs, and what a probe observes, to the registry's config. Rust nodes have no config.
     fn complete_cluster(&self, registry: Registry) -> Result<Registry, CliError> {
+        let registry = self.date.apply(registry)?;
         let Some(mut cluster) = registry.cluster().cloned() else {
-            if self.date.is_none() && !self.real_time {
-                return Ok(registry);
-            }
-            let flag = if self.date.is_some() { "--date" } else { "--real-time" };
-            return Err(CliError::usage(format!(
-                "`{flag}` applies only to real programs; use it with a config file or a built-in server"
-            )));
+            return if self.real_time { Err(needs_programs("--real-time")) } else { Ok(registry) };
         };
 
-        cluster.date = self.date.clone().or(cluster.date);
         if self.real_time {
             cluster = cluster.into_real_time();
         }
@@ -244,7 +240,9 @@ pub(super) fn resolve_registry(
     let Some(file) = config_file else {
         let builtin_server = registry.builtin_servers().iter().find(|server| Some(server.name) == system_name);
         return Ok(match builtin_server {
-            Some(server) => registry.with_cluster(&server.cluster().with_default_date(&default_date()?)),
+            Some(server) => {
+                registry.with_cluster(&server.cluster().with_default_date(&start_date::for_built_in_server()?))
+            }
             None => registry.clone(),
         });
     };
@@ -253,15 +251,11 @@ pub(super) fn resolve_registry(
         super::output::print_progress(&format!("note: {warning}"));
     }
     config_file.allow();
-    Ok(registry.with_cluster(&config_file.with_default_date(&default_date()?)))
+    Ok(registry.with_cluster(&config_file.with_default_date(&start_date::for_config()?)))
 }
 
-/// Returns the date on which real programs start if neither `--date` nor their config sets one.
-fn default_date() -> Result<String, CliError> {
-    let Some(value) = std::env::var_os("NETSPLIT_DATE").filter(|value| !value.is_empty()) else {
-        return Ok(date::today());
-    };
-    parse_date(&value.to_string_lossy()).map_err(|problem| CliError::usage(format!("NETSPLIT_DATE: {problem}")))
+fn needs_programs(flag: &str) -> CliError {
+    CliError::usage(format!("`{flag}` applies only to real programs; use it with a config file or a built-in server"))
 }
 
 /// Describes how the operations of a plan with setup actions are divided. The history has the operations of all phases,
@@ -272,11 +266,6 @@ fn describe_action_phases(plan: &Plan) -> Option<String> {
         let (setup, main_phase) = (format_count(size.setup, "setup operation"), size.operations);
         format!("the plan has {setup}, {main_phase} in the main phase, and then each action once per replica")
     })
-}
-
-/// Validates the value of `--date` or `NETSPLIT_DATE`.
-fn parse_date(text: &str) -> Result<String, String> {
-    date::parse_date(text).map(|_| text.to_owned())
 }
 
 impl PlanSource {
@@ -390,6 +379,17 @@ impl PlanSource {
         let case = Case::generate(seed, &self.config_for_seed(seed), &self.registry)?;
         let Some(ScheduleFile { schedule, syncs_ms }) = self.manual_schedule.clone() else { return Ok(case) };
         case.with_plan(Plan { schedule, syncs_ms, nemesis: MANUAL_NEMESIS.into(), ..case.plan.clone() })
+    }
+
+    /// Returns the seeds that run the same workload under the same nemesis as `case`, with other random faults.
+    pub(super) fn replacement_seeds(&self, case: &Case) -> impl Iterator<Item = u64> {
+        let scenario = |seed| {
+            let config = self.config_for_seed(seed);
+            (config.workload, config.nemesis)
+        };
+        let own_scenario = scenario(case.seed);
+        let candidates = seeds::replacements(case.seed, &case.nemesis).filter(|_| self.manual_schedule.is_none());
+        candidates.filter(move |seed| scenario(*seed) == own_scenario).take(seeds::MAX_REPLACEMENTS)
     }
 
     /// Returns the command that runs `case` with faults from a schedule file.

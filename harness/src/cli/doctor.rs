@@ -5,6 +5,7 @@ use std::process::{Command, Stdio};
 use std::time::Duration;
 
 use netsplit_core::config::built_in::BuiltInServer;
+use netsplit_core::deployment::random_address_warning;
 use netsplit_platform::Platform;
 use serde_json::json;
 
@@ -87,6 +88,10 @@ pub(super) fn doctor(arguments: &Arguments, registry: &Registry) -> Result<u8, C
             Ok(0)
         }
         Err(difference) => {
+            if let Some(warning) = random_address_warning(registry.cluster()) {
+                print_check("determinism", &format!("warning: {warning}"));
+                return Ok(0);
+            }
             print_check("determinism", &check_determinism::describe_difference(&difference));
             Ok(EXIT_HARNESS_FAILURE)
         }

@@ -283,8 +283,12 @@ impl Batch<'_> {
                     }
                     seen_signatures.extend(signatures);
 
+                    if run.case.seed != seed {
+                        let note = format!("Seed {seed} tested too little, so seed {} replaces it.", run.case.seed);
+                        bar.suspend(|| print_info(&note));
+                    }
                     bar.suspend(|| self.print_seed(&run));
-                    table.add(&cell_of(&run.case), seed, &run.outcome, &run.assessment);
+                    table.add(&cell_of(&run.case), run.case.seed, &run.outcome, &run.assessment);
                     finished_runs.push(run);
                     return true;
                 }
@@ -307,7 +311,7 @@ impl Batch<'_> {
 
         let has_failed = AtomicBool::new(false);
         let run_seed = |seed| {
-            let result = self.run_seed(seed);
+            let result = self.run_or_replace(seed);
             has_failed.fetch_or(!matches!(&result, Ok(run) if !is_failure(run.results.overall)), Ordering::Relaxed);
             result
         };

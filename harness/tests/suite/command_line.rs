@@ -20,12 +20,13 @@ fn old_and_new_spellings_give_the_same_plan() {
 fn the_environment_sets_the_date_unless_a_flag_does() {
     let print_plan = |exit_code: i32, date: &str, flags: &[&str]| {
         let mut command = netsplit();
-        command.args(["plan", "examples/python-store/", "--nemesis", "none"]).args(flags).env("NETSPLIT_DATE", date);
+        command.args(["plan", "etcd", "--nemesis", "none"]).args(flags).env("NETSPLIT_DATE", date);
         run_expecting_exit(exit_code, command.current_dir(env!("CARGO_MANIFEST_DIR"))).combined_output()
     };
     let plan = print_plan(0, "2020-02-03", &[]);
     assert!(plan.contains(" --date 2020-02-03 "), "{plan}");
     assert_eq!(print_plan(0, "2021-04-05", &["--date", "2020-02-03"]), plan);
+    assert!(print_plan(0, "", &[]).contains(" --date 2027-01-02 "), "a built-in server has a fixed date");
     assert!(print_plan(64, "Monday", &[]).contains("NETSPLIT_DATE: `Monday` is not a valid date"));
 }
 

@@ -2,6 +2,7 @@
 //!
 //! The tests share one binary, because linking a binary for each file would take longer than running the tests.
 
+mod alarms;
 mod analyses;
 mod bad_input;
 #[path = "../support/cases.rs"]

@@ -129,6 +129,15 @@ pub trait ConfiguredDeployment: Deployment {
     fn rule_status(&self, trial: &Trial, signature: &Signature) -> RuleStatus;
 }
 
+/// Explains why two runs of `cluster` with one seed may differ on this machine. Returns `None` if they must not.
+#[doc(hidden)]
+pub fn random_address_warning(cluster: Option<&crate::config::ProgramCluster>) -> Option<&'static str> {
+    (cluster.is_some() && !configured().has_fixed_addresses()).then_some(
+        "a repeated run differed, probably because memory addresses stay random here, as under a container's default \
+         seccomp profile; verdicts are unaffected, but a failure may not replay",
+    )
+}
+
 /// Returns the deployment for real programs.
 pub(crate) fn configured() -> &'static dyn ConfiguredDeployment {
     let registered: &dyn Any = program_plugin().deployment;

@@ -1,6 +1,21 @@
-//! Parses seeds and seed ranges from user input.
+//! Parses seeds and seed ranges from user input, and derives the seeds of replacement runs.
 
 use std::ops::Range;
+
+/// The most runs that replace one wasted run.
+#[doc(hidden)]
+pub const MAX_REPLACEMENTS: usize = 3;
+
+/// The distance between a seed and its replacements. It is prime, so that they differ in every choice that cycles.
+const REPLACEMENT_STRIDE: u64 = 1_000_000_000_039;
+
+/// Returns the seeds that may replace a run whose faults hit nothing or let too few requests through. There are none
+/// unless the seed chose the faults at random.
+#[doc(hidden)]
+pub fn replacements(seed: u64, nemesis: &str) -> impl Iterator<Item = u64> + use<> {
+    let is_random = nemesis != netsplit_nemesis::NONE.name && !super::default_mix::enumerates_scenarios(nemesis);
+    (1..if is_random { 1000 } else { 1 }).map(move |step| seed.wrapping_add(step * REPLACEMENT_STRIDE))
+}
 
 /// Parses a single seed such as `7`, or a range such as `0..50`. The end of a range is exclusive.
 pub fn parse(text: &str) -> Result<Range<u64>, String> {

@@ -247,6 +247,8 @@ fn describe_result(total: &Total, run_count: u64) -> String {
     let matching_runs = if total.violated > 0 { total.violated } else { total.kept };
     if matching_runs == total.runs() {
         format!("{result} in {}", format_count(matching_runs, "run"))
+    } else if total.violated == 0 {
+        format!("yes in {}, and inconclusive in {}", format_count(total.kept, "run"), total.undecided)
     } else {
         format!("{result} in {matching_runs} of {}", format_count(total.runs(), "run"))
     }

@@ -18,7 +18,7 @@ use netsplit_core::model::Model;
 use netsplit_workloads::quiet::covers_whole_api;
 
 use super::arguments::{FailFastArgument, JobsArgument};
-use super::config::{ModelArgument, resolve_registry};
+use super::config::{DateArgument, ModelArgument, resolve_registry};
 use super::ignored_flags;
 use super::{CliError, interrupt, print_info};
 use crate::registry::Registry;
@@ -96,6 +96,8 @@ pub(super) struct Arguments {
     seed: Option<Range<u64>>,
     #[command(flatten)]
     model: ModelArgument,
+    #[command(flatten)]
+    date: DateArgument,
     /// Run only one part of the campaign, such as `3/8`. That is the third of eight shards. Use `netsplit merge`
     /// to combine the results
     #[arg(help_heading = "Execution", long)]
@@ -136,6 +138,7 @@ pub(super) fn campaign(arguments: &Arguments, registry: &Registry) -> Result<u8,
         );
     }
     let registry = resolve_registry(options.cluster.as_deref(), single_system(&options.systems), registry)?;
+    let registry = arguments.date.apply(registry)?;
     // The regression tests read the config again in worker processes.
     registry.cluster().inspect(|cluster| cluster.allow_persistently());
     let registry = &super::programs::with_observed_timeouts(registry);
@@ -158,10 +161,14 @@ pub(super) fn campaign(arguments: &Arguments, registry: &Registry) -> Result<u8,
         if !saved_spec.cells.iter().any(|cell| covers_whole_api(&cell.workload)) {
             spec.cells.retain(|cell| !covers_whole_api(&cell.workload));
         }
-        if has_default_faults {
+        // In earlier releases, the systems did not take turns.
+        if has_default_faults || spec.cells.len() == saved_spec.cells.len() {
             restore_default_scenarios(&mut spec, &saved_spec);
         }
         if let Some((cluster, saved_cluster)) = spec.cluster.as_mut().zip(saved_spec.cluster) {
+            if cluster.date != saved_cluster.date {
+                ignored_flags::warn(&["--date"], "to a resumed campaign, which keeps its date");
+            }
             cluster.date = saved_cluster.date;
         }
     }

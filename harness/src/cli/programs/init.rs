@@ -12,6 +12,7 @@ use std::path::{Path, PathBuf};
 use netsplit_programs::application::compose::{self, ComposeServices, LikelyFix, LocalProgram, override_header};
 use netsplit_programs::application::images;
 
+use crate::cli::config::start_date;
 use crate::cli::output::print_verbatim;
 use crate::cli::{CliError, doctor, print_info};
 use crate::untrusted::shell_quote;
@@ -63,15 +64,17 @@ pub(in crate::cli) fn create_config(compose_file: Option<&Path>) -> Result<u8, C
         Some(name) => Some(name.to_string_lossy().into_owned()),
         None => find_compose_file()?,
     };
+    let date_line =
+        format!("date = \"{}\" # With a fixed date, a seed gives the same run every day.\n", start_date::for_config()?);
     if let Some(value) = compose_value {
         let first_line = format!("compose = {}\n", toml::Value::from(value));
         let original = compose::load(&path, &first_line).map_err(CliError::usage)?;
-        let settings = first_line + &config_text::compose_settings(&original);
+        let settings = first_line + &date_line + &config_text::compose_settings(&original);
         let project = compose::load(&path, &settings).map_err(CliError::usage)?;
         write_new_file(&path, &(settings + &config_text::for_compose(&project)))?;
         print_services(&project, &original);
     } else {
-        write_new_file(&path, &config_text::without_compose(Path::new(".")))?;
+        write_new_file(&path, &(date_line + "\n" + &config_text::without_compose(Path::new("."))))?;
         print_info("to do   there is no Compose file here, so check `command` and `port` in the config");
     }
     let config = shell_quote(&path.display().to_string());

@@ -59,8 +59,22 @@ pub(in crate::cli) struct FinishedRun {
 }
 
 impl Batch<'_> {
+    /// Runs one seed. In a range of seeds, a run whose random faults made it test nothing gives way to a replacement.
+    pub(super) fn run_or_replace(&self, seed: u64) -> Result<FinishedRun, SeedError> {
+        let original = self.run_seed(seed)?;
+        if original.results.overall == Overall::Vacuous && self.seed_count() > 1 {
+            for seed in self.source.replacement_seeds(&original.case) {
+                let replacement = self.run_seed(seed)?;
+                if replacement.results.overall != Overall::Vacuous {
+                    return Ok(replacement);
+                }
+            }
+        }
+        Ok(original)
+    }
+
     /// Plans, runs, checks and saves one seed.
-    pub(super) fn run_seed(&self, seed: u64) -> Result<FinishedRun, SeedError> {
+    fn run_seed(&self, seed: u64) -> Result<FinishedRun, SeedError> {
         let case = self.source.generate_case(seed).map_err(|error| SeedError::Run(error.to_string()))?;
         let dir = self.out_dir.join(self.dir_name(&case));
 
@@ -89,7 +103,8 @@ impl Batch<'_> {
         let redis_version = self.redis_version.as_deref();
 
         // The first seed always keeps its report, because the summary links to it if all runs are valid.
-        let is_wanted = self.seed_count() <= MAX_RUNS_WITH_REPORTS || case.seed == self.seeds.start || self.print_log;
+        let may_be_first = case.seed == self.seeds.start || !self.seeds.contains(&case.seed);
+        let is_wanted = self.seed_count() <= MAX_RUNS_WITH_REPORTS || may_be_first || self.print_log;
         let is_complete = is_wanted || results.overall != Overall::Valid || case.is_nondeterministic();
         let reports = if is_complete { ReportRequest::new(trial, assessment, dir).render()? } else { Vec::new() };
         let mut files = trial.files_with_reports(assessment, reports, redis_version)?;
