@@ -18,7 +18,7 @@ fn slow_disks_are_blamed_only_after_a_run_with_normal_disks() {
         let lines = Report { case, recording, results, replay: "", frequency: None }.summary();
         lines.into_iter().find(|(name, _)| *name == "Trigger").expect("an invalid run has a trigger").1
     };
-    assert!(trigger_line(&trial).ends_with("Normal disks were not tested."), "{}", trigger_line(&trial));
+    assert!(trigger_line(&trial).contains("Normal disks were not tested. Run `"), "{}", trigger_line(&trial));
     let options = Options { jobs: 2, budget: Duration::from_hours(1), stop: &|| false, progress: &|_, _| () };
     let shrunk_trial = shrink(trial, &signature, &options).expect("the run needs no external program").trial;
     assert!(
@@ -46,7 +46,7 @@ fn reports_a_fix_that_passes_by_rejecting_requests() {
         count_acknowledged(&fixed_trial.recording.history) < count_acknowledged(&recording.history),
         "a minority is refused"
     );
-    assert!(text.contains(" is not acknowledged there ("), "{text}");
+    assert!(text.contains("it gives up availability: it does not serve"), "{text}");
 }
 
 /// Shrinks failing runs of systems with a known weakness, and then repeats each run without each fault that the report
