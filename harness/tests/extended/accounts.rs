@@ -8,6 +8,7 @@ use netsplit::pipeline::Trial;
 use netsplit::plan::Config;
 use netsplit::plan::case::Case;
 use netsplit::registry::Registry;
+use netsplit::shrink::{Options, shrink};
 use netsplit::sweep::planted_bugs::bugs::BUGS;
 use netsplit_report::context::ReportContext;
 use netsplit_report::{Report, account, replicas};
@@ -26,12 +27,24 @@ mod own_system;
 /// The gallery and the detection table use only seeds below 500.
 const FIRST_SEED: u64 = 90_000;
 
+/// A counterexample with dozens of increments does not fit in a figure, so only its shrunk run has an account.
+fn shrink_if_too_large(trial: Trial) -> Trial {
+    let Trial { case, recording, results } = &trial;
+    if ReportContext::new(&Report { case, recording, results, replay: "", frequency: None }).account().is_some() {
+        return trial;
+    }
+
+    let signature = trial.signatures().remove(0);
+    let options = Options { jobs: 1, budget: Duration::MAX, stop: &|| false, progress: &|_, _| () };
+    shrink(trial, &signature, &options).expect("the run needs no program").trial
+}
+
 /// Checks the account of the first invalid run. Returns the kinds of its facts, and the results of its experiments.
 fn check_first_failure(case_for: impl Fn(u64) -> Case) -> Result<(Vec<&'static str>, Vec<Verdict>), String> {
     let mut trials =
         (FIRST_SEED..FIRST_SEED + 500).map(|seed| Trial::run(case_for(seed)).expect("the run needs no program"));
-    let Trial { case, recording, results } =
-        &trials.find(|trial| trial.results.overall == Overall::Invalid).ok_or("no seed fails")?;
+    let trial = trials.find(|trial| trial.results.overall == Overall::Invalid).ok_or("no seed fails")?;
+    let Trial { case, recording, results } = &shrink_if_too_large(trial);
     let context = ReportContext::new(&Report { case, recording, results, replay: "", frequency: None });
     let account = context.account().ok_or_else(|| format!("{} has no account", context.run_label()))?;
     let figure = Report { case, recording, results, replay: "", frequency: None }.cause_figure();
