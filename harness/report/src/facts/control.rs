@@ -26,7 +26,7 @@ pub(crate) struct Control {
     pub(crate) price: Price,
 }
 
-/// What a control gave up to avoid the violation, from the least to the most. Each index is from the original run.
+/// The cost at which a control avoids the violation, in ascending order. Each index is from the original run.
 #[derive(Clone, Debug, PartialEq, Eq, PartialOrd, Ord)]
 pub(crate) enum Price {
     Nothing,

@@ -24,7 +24,7 @@ pub(super) fn abridge(scene: &Scene<'_, '_>, mut facts: Vec<Fact>) -> Vec<Fact> 
     joined
 }
 
-/// Keeps the operations, then the fate of the missed write, and then the events next to those. Sorts the events by time.
+/// Keeps the operations, then the outcome of the missed write, and then the events next to those. Sorts the events by time.
 fn limit(scene: &Scene<'_, '_>, facts: &mut Vec<Fact>, count: usize) {
     let is_central = |fact: &Fact| matches!(fact.kind, FactKind::Read | FactKind::Responded | FactKind::Committed(_));
     let mut anchors: Vec<_> = facts.iter().filter(|fact| is_central(fact)).map(|fact| fact.at).collect();

@@ -47,7 +47,7 @@ fn is_recovered(replica: &Replica<'_>, copy: &ValueCopy<'_>) -> bool {
     copy.place == Place::Recovered || replica.outages.iter().any(|outage| outage.loaded_at == copy.period.start)
 }
 
-/// The states at a response show the usual entry of a write, so only other entries are events of their own.
+/// The states at a response show the normal entry of a write, so only other entries are events of their own.
 fn log_changes(scene: &Scene<'_, '_>, replica: &Replica<'_>) -> Vec<Fact> {
     let mut facts = Vec::new();
     for (period, entry) in &replica.log {

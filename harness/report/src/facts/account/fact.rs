@@ -23,7 +23,7 @@ pub struct Fact {
     pub operation: Option<u64>,
     /// The other hosts that the event is about, such as the receivers of a message.
     pub peers: Vec<String>,
-    /// What the hosts held at the time.
+    /// The states of the hosts at the time.
     pub states: Vec<HostState>,
     /// The position in the lineage of the message to which the first host reacted, or which a fault stopped.
     pub(crate) trigger: Option<usize>,

@@ -10,7 +10,7 @@ use crate::facts::replicas::Replica;
 
 const INSTANT: Duration = Duration::from_nanos(1);
 
-/// Returns the stops of hosts. If a host came back with another state, the events have both states.
+/// Returns the stops of hosts. If a host restarted with another state, the events have both states.
 pub(super) fn outages(scene: &Scene<'_, '_>) -> Vec<Fact> {
     let mut facts = Vec::new();
     for replica in &scene.replicas {
