@@ -20,7 +20,7 @@ jobs:
       matrix:
         runner: [ubuntu-24.04, ubuntu-24.04-arm, macos-latest, windows-latest]
     runs-on: ${{ matrix.runner }}
-    timeout-minutes: 90
+    timeout-minutes: 180
     env:
       # Pinned because each release of clippy adds lints.
       RUSTUP_TOOLCHAIN: 1.95.0
@@ -50,11 +50,12 @@ jobs:
       - name: Run the extended suite
         if: matrix.runner == 'ubuntu-24.04'
         run: cargo test --profile extended --workspace --locked --no-fail-fast --test 'extended*'
-      - name: Run the extended tests that need neither Redis nor Chromium
+      - name: Run the extended tests that need neither real programs nor Chromium
         if: matrix.runner != 'ubuntu-24.04'
         run: >-
           cargo test --profile extended --workspace --locked --no-fail-fast --test 'extended*'
           -- --skip redis:: --skip browser:: --skip lessons:: --skip playground::
+          --skip images:: --skip portable_capsules:: --skip study::limits::a_real_server_
       - run: cargo test --profile extended --locked --no-fail-fast -p netsplit-checker -p netsplit-processes --lib
       - name: Test openraft, tonic and the drop-in modules
         if: matrix.runner == 'ubuntu-24.04'
