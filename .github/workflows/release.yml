@@ -23,6 +23,10 @@ jobs:
           fetch-depth: 0
       - name: Check that the tag matches the crate version
         run: grep -qx "version = \"${GITHUB_REF_NAME#v}\"" Cargo.toml
+      # The same version as in test.yml, because each release of clippy adds lints.
+      - run: |
+          rustup toolchain install 1.95.0 --profile minimal --component clippy,rustfmt --no-self-update
+          rustup default 1.95.0
       # Ubuntu 24.04 denies capabilities in unprivileged user namespaces, in which tests compare the network with Linux.
       - run: sudo sysctl kernel.apparmor_restrict_unprivileged_userns=0
       - run: .ci/release
