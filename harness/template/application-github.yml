@@ -15,10 +15,11 @@ permissions:
 # env:
 #   API_TOKEN: ${{ secrets.API_TOKEN }}
 
+# The servers come from Ubuntu's packages, so a fixed Ubuntu release keeps their major versions the same.
 jobs:
   regressions:
     if: github.event_name == 'pull_request'
-    runs-on: ubuntu-latest
+    runs-on: ubuntu-24.04
     timeout-minutes: 90
     steps:
       - uses: actions/checkout@v7
@@ -41,7 +42,7 @@ jobs:
 
   shard:
     if: github.event_name != 'pull_request'
-    runs-on: ubuntu-latest
+    runs-on: ubuntu-24.04
     timeout-minutes: 120
     strategy:
       fail-fast: false
@@ -70,7 +71,7 @@ jobs:
   merge:
     if: ${{ !cancelled() && github.event_name != 'pull_request' }}
     needs: shard
-    runs-on: ubuntu-latest
+    runs-on: ubuntu-24.04
     timeout-minutes: 120
     permissions:
       contents: read
