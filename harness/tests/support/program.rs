@@ -12,6 +12,8 @@ pub(crate) const START_DATE: &str = "2027-01-02";
 pub(crate) fn netsplit() -> Command {
     let mut command = Command::new(NETSPLIT_BINARY);
     command.env("NETSPLIT_DATE", START_DATE);
+    // On GitHub, the tests' campaigns would otherwise annotate the job that runs the tests.
+    command.env_remove("GITHUB_ACTIONS").env_remove("GITHUB_STEP_SUMMARY");
     command
 }
 

@@ -28,8 +28,11 @@ use crate::{Bounds, Engine, Event, Machine, NodeId, Program};
 /// Returns the path of a program. Panics with an installation hint if the program is missing.
 #[track_caller]
 fn find_program(name: &str) -> PathBuf {
-    let dirs = ["/usr/bin", "/usr/local/bin", "/bin", "/usr/lib/postgresql/15/bin"];
-    let program_path = dirs.iter().map(|dir| PathBuf::from(dir).join(name)).find(|path| path.exists());
+    let mut dirs = ["/usr/bin", "/usr/local/bin", "/bin"].map(PathBuf::from).to_vec();
+    let postgres_versions = std::fs::read_dir("/usr/lib/postgresql").into_iter().flatten().flatten();
+    dirs.extend(postgres_versions.map(|version| version.path().join("bin")));
+
+    let program_path = dirs.iter().map(|dir| dir.join(name)).find(|path| path.exists());
     program_path.unwrap_or_else(|| panic!("this test needs `{name}` in one of {dirs:?}; install it with `.ci/install`"))
 }
 
