@@ -5,6 +5,7 @@
 //! partitioned never makes enough progress to lose a write in a crash.
 
 use std::collections::BTreeSet;
+use std::time::Duration;
 
 use rand::Rng;
 use rand::seq::IndexedRandom;
@@ -65,6 +66,13 @@ pub fn generate_mix(rng: &mut ChaCha8Rng, allowed_families: &BTreeSet<&str>, nem
         );
     }
     members
+}
+
+/// Returns the time at the start of a phase of `length` in which `mix` injects no fault.
+///
+/// The faults of a large mix overlap without a break, so a system that one fault can stop would never get to work.
+pub fn lead_in(mix: &[SwarmMember], length: Duration) -> Duration {
+    if mix.len() > MAX_SMALL_MIX_FAMILIES { length / 4 } else { Duration::ZERO }
 }
 
 /// With at least this many allowed families, a mix contains either a few of them or most of them.

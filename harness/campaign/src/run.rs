@@ -21,6 +21,7 @@ use super::spec::Spec;
 use super::tasks::Task;
 use crate::capsule;
 use crate::jobs::Jobs;
+use crate::plan::seeds;
 
 /// A campaign's configuration and output directory.
 ///
@@ -233,15 +234,8 @@ fn is_new_failure(record: &RunRecord, known_issues: &[KnownIssue]) -> bool {
 /// Executes a run. If its faults made it test nothing, the first replacement that tests something takes its place.
 fn execute_or_replace(pool: &Pool<'_>, spec: &Spec, task: &Task) -> Option<AssessedRecord> {
     let original = pool.execute_and_assess(task)?;
-    if original.record.is_wasted() {
-        for task in spec.replacements(task) {
-            let replacement = pool.execute_and_assess(&task)?;
-            if !replacement.record.is_wasted() {
-                return Some(replacement);
-            }
-        }
-    }
-    Some(original)
+    let replacements = spec.replacements(task).map(|task| pool.execute_and_assess(&task).ok_or(()));
+    seeds::replace_if_wasted(original, replacements, |entry| entry.record.is_wasted()).ok()
 }
 
 /// Executes the remaining runs in parallel and writes them to the journal in order. Returns a progress message if the

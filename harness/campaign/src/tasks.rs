@@ -54,7 +54,7 @@ impl Spec {
     /// Returns the tasks that take the place of `task` if it tests nothing, in the order in which to try them.
     pub(crate) fn replacements(&self, task: &Task) -> impl Iterator<Item = Task> {
         let RunParams { cell, seed, .. } = &task.draw;
-        let seeds = seeds::replacements(*seed, &cell.nemesis).take(seeds::MAX_REPLACEMENTS);
+        let seeds = seeds::replacements(*seed, &cell.nemesis);
         seeds.filter(|_| task.cell.is_some()).map(|seed| Task { draw: self.run_params(cell, seed), ..task.clone() })
     }
 

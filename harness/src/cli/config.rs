@@ -382,14 +382,14 @@ impl PlanSource {
     }
 
     /// Returns the seeds that run the same workload under the same nemesis as `case`, with other random faults.
-    pub(super) fn replacement_seeds(&self, case: &Case) -> impl Iterator<Item = u64> {
-        let scenario = |seed| {
+    pub(super) fn replacement_seeds(&self, case: &Case) -> impl Iterator<Item = u64> + use<'_> {
+        let scenario = move |seed| {
             let config = self.config_for_seed(seed);
             (config.workload, config.nemesis)
         };
         let own_scenario = scenario(case.seed);
         let candidates = seeds::replacements(case.seed, &case.nemesis).filter(|_| self.manual_schedule.is_none());
-        candidates.filter(move |seed| scenario(*seed) == own_scenario).take(seeds::MAX_REPLACEMENTS)
+        candidates.filter(move |seed| scenario(*seed) == own_scenario)
     }
 
     /// Returns the command that runs `case` with faults from a schedule file.

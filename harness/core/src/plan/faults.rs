@@ -7,18 +7,18 @@ use std::time::Duration;
 use netsplit_nemesis::application::{APPLICATION, CALLS, COMMAND, RESET, UPGRADE};
 use netsplit_nemesis::family::Family;
 use netsplit_nemesis::leader::LEADER;
-use netsplit_nemesis::message_faults::{DUPLICATION, LOSS, REORDERING};
+use netsplit_nemesis::message_faults::{DUPLICATION, REORDERING};
 use netsplit_nemesis::single_host::partition_from_clients;
 use netsplit_nemesis::swarm::{self, SWARM, SwarmMember};
 use netsplit_nemesis::target::sample_hosts;
 use netsplit_nemesis::uneven_disks::{self, BUSY_DISKS, UNEVEN_DISKS};
-use netsplit_nemesis::{Cluster, Nemesis, Phase, Schedule, durations};
+use netsplit_nemesis::{Cluster, Nemesis, Phase, Schedule, Step, durations};
 use netsplit_runtime::node::rng::labeled_rng;
 use netsplit_runtime::system::System;
 use rand::seq::IndexedRandom;
 use rand_chacha::ChaCha8Rng;
 
-use super::{BadConfig, Config};
+use super::{BadConfig, Config, to_millis};
 use crate::registry::Registry;
 
 /// Ends the search for a swarm with faults, which a system that claims no faults never gets.
@@ -76,27 +76,54 @@ impl<'a> FaultRequest<'a> {
         GeneratedFaults { swarm, schedule, dead_nodes, fsync_latencies_ms: self.generate_slow_disks() }
     }
 
-    /// Draws the swarm again while the schedule is empty. A mix can have no member, or gaps that exceed the phase.
+    /// Draws the swarm again while its faults could not affect the run. A mix can have no member, or gaps that exceed the
+    /// phase.
     fn generate_swarm_and_schedule(
         &self,
         length: Duration,
         timeouts: Option<&[Duration]>,
     ) -> (Vec<SwarmMember>, Schedule) {
-        let schedule_with = |swarm: &[SwarmMember]| {
-            generate_schedule(self.seed, &self.nemeses_with_gaps(swarm), &self.cluster, length, timeouts)
+        let default_gap = self.registry.node_kind().settings().fault_gap_permille;
+        let nemeses: Vec<_> = self.nemeses.iter().map(|nemesis| (*nemesis, default_gap)).collect();
+        let requested = generate_schedule(self.seed, &nemeses, &self.cluster, length, timeouts);
+        if !self.includes(&SWARM) {
+            return (Vec::new(), requested);
+        }
+
+        // Nodes talk to Redis over TCP, which hides duplicated and reordered packets.
+        let can_take_effect = |step: &Step| {
+            self.system.redis.is_none() || ![DUPLICATION.name, REORDERING.name].contains(&step.fault.family())
         };
 
-        if self.includes(&SWARM) {
-            let mut rng = labeled_rng(self.seed, SWARM.name);
-            for _ in 0..MAX_SWARM_DRAWS {
-                let swarm = generate_swarm(&mut rng, self.system, self.config.beyond, self.registry);
-                let schedule = schedule_with(&swarm);
-                if !schedule.is_empty() {
-                    return (swarm, schedule);
-                }
+        let mut rng = labeled_rng(self.seed, SWARM.name);
+        let mut last_draw = (Vec::new(), Schedule::new());
+        for _ in 0..MAX_SWARM_DRAWS {
+            let swarm = generate_swarm(&mut rng, self.system, self.config.beyond, self.registry);
+            let schedule = number_steps([requested.clone(), self.swarm_schedule(&swarm, length, timeouts)].concat());
+            if schedule.iter().any(can_take_effect) {
+                return (swarm, schedule);
+            }
+            if !schedule.is_empty() {
+                last_draw = (swarm, schedule);
             }
         }
-        (Vec::new(), schedule_with(&[]))
+        last_draw
+    }
+
+    fn swarm_schedule(&self, swarm: &[SwarmMember], length: Duration, timeouts: Option<&[Duration]>) -> Schedule {
+        let with_gap = |member: &SwarmMember| {
+            let nemesis = self.registry.nemesis(&member.nemesis).expect("the swarm only has registered nemeses");
+            (nemesis, member.calm_permille)
+        };
+        let nemeses: Vec<_> = swarm.iter().map(with_gap).collect();
+
+        let lead_in = swarm::lead_in(swarm, length);
+        let mut schedule =
+            generate_schedule(self.seed, &nemeses, &self.cluster, length.saturating_sub(lead_in), timeouts);
+        for step in &mut schedule {
+            step.at_ms += to_millis(lead_in);
+        }
+        schedule
     }
 
     /// Returns whether the settings name `nemesis`.
@@ -120,18 +147,6 @@ impl<'a> FaultRequest<'a> {
             }
         }
         Ok(())
-    }
-
-    /// Pairs each nemesis with the length of the gaps between its faults, in thousandths of the default length.
-    fn nemeses_with_gaps(&self, swarm: &[SwarmMember]) -> Vec<(&'static Nemesis, u32)> {
-        let default_gap = self.registry.node_kind().settings().fault_gap_permille;
-        let mut pairs: Vec<_> = self.nemeses.iter().map(|nemesis| (*nemesis, default_gap)).collect();
-
-        for member in swarm {
-            let nemesis = self.registry.nemesis(&member.nemesis).expect("the swarm only has registered nemeses");
-            pairs.push((nemesis, member.calm_permille));
-        }
-        pairs
     }
 
     fn generate_slow_disks(&self) -> BTreeMap<String, u64> {
@@ -162,16 +177,7 @@ fn generate_swarm(
     }
     allowed_families.retain(|family| *family != "none" && is_mixed_by_default(registry, family));
 
-    let mut members = swarm::generate_mix(rng, &allowed_families, &registry.swarm_nemeses());
-    let is_hidden_by_tcp = |member: &SwarmMember| HIDDEN_BY_TCP.iter().any(|nemesis| nemesis.name == member.nemesis);
-    if system.redis.is_some()
-        && !members.is_empty()
-        && members.iter().all(is_hidden_by_tcp)
-        && allowed_families.contains(LOSS.name)
-    {
-        members.push(SwarmMember { nemesis: LOSS.name.to_owned(), calm_permille: 1000 });
-    }
-    members
+    swarm::generate_mix(rng, &allowed_families, &registry.swarm_nemeses())
 }
 
 /// Returns whether default mixes and swarms have faults of `family`. The programs of a config get the faults of programs
@@ -179,10 +185,6 @@ fn generate_swarm(
 pub(super) fn is_mixed_by_default(registry: &Registry, family: &str) -> bool {
     if registry.cluster().is_some() { !Family::is_implied(family) } else { !Family::is_program_only(family) }
 }
-
-/// The nemeses whose effects TCP hides. Nodes talk to Redis over TCP, so a run with only these nemeses would test
-/// nothing.
-const HIDDEN_BY_TCP: [Nemesis; 2] = [DUPLICATION, REORDERING];
 
 /// Selects random nodes to kill permanently, leaving the smallest possible majority alive.
 fn choose_dead_nodes(seed: u64, cluster: &Cluster) -> Vec<String> {
@@ -240,21 +242,31 @@ mod tests {
     use crate::registry::Registry;
     use crate::simulate;
 
+    fn redis_swarms(seeds: std::ops::Range<u64>) -> impl Iterator<Item = Case> {
+        let config = Config {
+            workload: "set".into(),
+            nemesis: "swarm".into(),
+            time_limit: Duration::from_secs(16),
+            rate: 1,
+            ..Config::default()
+        };
+        seeds.map(move |seed| Case::generate(seed, &config, &Registry::builtin()).unwrap())
+    }
+
     #[test]
     fn redis_swarm_never_consists_only_of_faults_hidden_by_tcp() {
-        let registry = Registry::builtin();
-        let mut rng = super::labeled_rng(0, "swarm");
-        let swarms = (0..300)
-            .map(|_| super::generate_swarm(&mut rng, &netsplit_systems::shortener::redis::REDIS, false, &registry));
-        let mut loss_added_count = 0;
-        for swarm in swarms {
-            let names: Vec<&str> = swarm.iter().map(|member| member.nemesis.as_str()).collect();
-            let hidden_count = names.iter().filter(|name| ["reordering", "duplication"].contains(name)).count();
-            assert!(hidden_count == 0 || hidden_count < names.len(), "{names:?}");
-            loss_added_count +=
-                u32::from(hidden_count > 0 && hidden_count + 1 == names.len() && names.last() == Some(&"loss"));
+        for case in redis_swarms(0..400) {
+            let mut families = case.schedule.iter().map(|step| step.fault.family());
+            assert!(families.any(|family| !["reordering", "duplication"].contains(&family)), "seed {}", case.seed);
         }
-        assert!(loss_added_count > 0, "no seed needed the extra `loss` nemesis");
+    }
+
+    #[test]
+    fn only_a_large_swarm_leaves_the_first_quarter_without_faults() {
+        let (large, small): (Vec<_>, Vec<_>) = redis_swarms(0..40).partition(|case| case.swarm.len() > 3);
+        let starts_early = |case: &Case| case.schedule[0].at_ms < case.start_ms + 4000;
+        assert!(!large.is_empty() && !large.iter().any(starts_early));
+        assert!(small.iter().any(starts_early));
     }
 
     #[test]

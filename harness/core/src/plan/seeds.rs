@@ -3,8 +3,7 @@
 use std::ops::Range;
 
 /// The most runs that replace one wasted run.
-#[doc(hidden)]
-pub const MAX_REPLACEMENTS: usize = 3;
+const MAX_REPLACEMENTS: usize = 3;
 
 /// The distance between a seed and its replacements. It is prime, so that they differ in every choice that cycles.
 const REPLACEMENT_STRIDE: u64 = 1_000_000_000_039;
@@ -15,6 +14,20 @@ const REPLACEMENT_STRIDE: u64 = 1_000_000_000_039;
 pub fn replacements(seed: u64, nemesis: &str) -> impl Iterator<Item = u64> + use<> {
     let is_random = nemesis != netsplit_nemesis::NONE.name && !super::default_mix::enumerates_scenarios(nemesis);
     (1..if is_random { 1000 } else { 1 }).map(move |step| seed.wrapping_add(step * REPLACEMENT_STRIDE))
+}
+
+/// Returns `original` unless it is wasted. Otherwise, returns the first of the next few `replacements` that is not wasted. If
+/// they all are, the system probably does not work, and `original` shows that.
+#[doc(hidden)]
+pub fn replace_if_wasted<T, E>(
+    original: T,
+    replacements: impl Iterator<Item = Result<T, E>>,
+    is_wasted: impl Fn(&T) -> bool,
+) -> Result<T, E> {
+    if !is_wasted(&original) {
+        return Ok(original);
+    }
+    replacements.take(MAX_REPLACEMENTS).find(|run| !run.as_ref().is_ok_and(&is_wasted)).unwrap_or(Ok(original))
 }
 
 /// Parses a single seed such as `7`, or a range such as `0..50`. The end of a range is exclusive.

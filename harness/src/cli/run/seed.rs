@@ -62,15 +62,9 @@ impl Batch<'_> {
     /// Runs one seed. In a range of seeds, a run whose random faults made it test nothing gives way to a replacement.
     pub(super) fn run_or_replace(&self, seed: u64) -> Result<FinishedRun, SeedError> {
         let original = self.run_seed(seed)?;
-        if original.results.overall == Overall::Vacuous && self.seed_count() > 1 {
-            for seed in self.source.replacement_seeds(&original.case) {
-                let replacement = self.run_seed(seed)?;
-                if replacement.results.overall != Overall::Vacuous {
-                    return Ok(replacement);
-                }
-            }
-        }
-        Ok(original)
+        let replacements = self.source.replacement_seeds(&original.case).map(|seed| self.run_seed(seed));
+        let is_wasted = |run: &FinishedRun| run.results.overall == Overall::Vacuous && self.seed_count() > 1;
+        netsplit_core::plan::seeds::replace_if_wasted(original, replacements, is_wasted)
     }
 
     /// Plans, runs, checks and saves one seed.
