@@ -19,6 +19,7 @@ mod guesses;
 mod hostile_output;
 mod isolation;
 mod keys;
+mod nights;
 mod pipeline;
 mod protocols;
 mod recovery;

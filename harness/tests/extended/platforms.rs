@@ -6,19 +6,24 @@ use crate::program::run_expecting_exit;
 
 /// Returns a command for a netsplit whose calls of ptrace fail with `errno`.
 pub(crate) fn netsplit_without_ptrace(errno: &str) -> std::process::Command {
-    /// A Python script that runs a command under a seccomp filter. The filter makes ptrace (system call 101) fail with
-    /// the errno given as the first argument.
-    const DENY_PTRACE_SCRIPT: &str = r#"
+    netsplit_without_call(101, errno)
+}
+
+/// Returns a command for a netsplit in which the system call `number` fails with `errno`.
+pub(crate) fn netsplit_without_call(number: u32, errno: &str) -> std::process::Command {
+    /// A Python script that runs a command under a seccomp filter.
+    const DENY_CALL_SCRIPT: &str = r#"
 import ctypes, os, struct, sys
-rules = [(0x20, 0, 0, 0), (0x15, 0, 1, 101), (0x06, 0, 0, 0x50000 | int(sys.argv[1])), (0x06, 0, 0, 0x7FFF0000)]
+number, errno = map(int, sys.argv[1:3])
+rules = [(0x20, 0, 0, 0), (0x15, 0, 1, number), (0x06, 0, 0, 0x50000 | errno), (0x06, 0, 0, 0x7FFF0000)]
 code = ctypes.create_string_buffer(b"".join(struct.pack("HBBI", *rule) for rule in rules))
 prctl, PR_SET_SECCOMP, PR_SET_NO_NEW_PRIVS = ctypes.CDLL(None).prctl, 22, 38
 assert prctl(PR_SET_NO_NEW_PRIVS, 1, 0, 0, 0) == 0
 assert prctl(PR_SET_SECCOMP, 2, struct.pack("HP", len(rules), ctypes.addressof(code)), 0, 0) == 0
-os.execv(sys.argv[2], sys.argv[2:])
+os.execv(sys.argv[3], sys.argv[3:])
 "#;
     let mut command = std::process::Command::new("/usr/bin/python3");
-    command.args(["-c", DENY_PTRACE_SCRIPT, errno, crate::program::NETSPLIT_BINARY]);
+    command.args(["-c", DENY_CALL_SCRIPT, &number.to_string(), errno, crate::program::NETSPLIT_BINARY]);
     command
 }
 
