@@ -11,10 +11,10 @@ use crate::episodes::fault_per_episode;
 use crate::target::TargetSpec;
 use crate::{Cluster, Fault, MessageFault, Nemesis, Phase, Schedule};
 
-/// Drops messages.
+/// Drops packets.
 pub const LOSS: Nemesis = Nemesis {
     name: "loss",
-    about: "drops some messages",
+    about: "drops some packets, which TCP retransmits",
     families: &["loss"],
     schedule: |rng, cluster, phase| message_fault_schedule(rng, cluster, phase, MessageFault::Loss),
 };
@@ -35,10 +35,10 @@ pub const REORDERING: Nemesis = Nemesis {
     schedule: |rng, cluster, phase| message_fault_schedule(rng, cluster, phase, MessageFault::Reordering),
 };
 
-/// Corrupts messages.
+/// Corrupts packets.
 pub const CORRUPTION: Nemesis = Nemesis {
     name: "corruption",
-    about: "corrupts some messages, which checksums must detect",
+    about: "corrupts some packets, which the receiver's checksum rejects",
     families: &["corruption"],
     schedule: |rng, cluster, phase| message_fault_schedule(rng, cluster, phase, MessageFault::Corruption),
 };

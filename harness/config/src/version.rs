@@ -31,7 +31,8 @@ pub const RETRY_FORMAT: u32 = 9;
 #[doc(hidden)]
 pub const KERNEL_FORMAT: u32 = 10;
 
-/// The first plan format in which a create cannot undo an update, and a design needs a reason to lose a write.
+/// The first plan format in which a create cannot undo an update, a design needs a reason to lose a write, and the
+/// TCP of Linux loses packets and carries the requests to real programs.
 #[doc(hidden)]
 pub const DURABILITY_FORMAT: u32 = 11;
 

@@ -26,7 +26,7 @@ use netsplit_workloads::{Op, Script, quiet};
 use serde::{Deserialize, Serialize};
 
 use crate::config::application::action_record::ACTIONS_WORKLOAD;
-use crate::config::{KERNEL_FORMAT, ProgramCluster};
+use crate::config::{DURABILITY_FORMAT, KERNEL_FORMAT, ProgramCluster};
 use crate::deployment::Settings;
 use crate::model::Model;
 use crate::registry::{Registry, UnknownNameError, UnsupportedWorkloadError};
@@ -304,11 +304,10 @@ impl Plan {
         SystemName::parse(&self.system).model
     }
 
-    /// Returns whether the hosts have the TCP of Linux, and the clients wait until the cluster is ready. Older plans use
-    /// turmoil's TCP, and real programs have a network of their own.
+    /// Returns whether the hosts have the TCP of Linux. Older plans use turmoil's TCP.
     #[doc(hidden)]
     pub fn has_kernels(&self) -> bool {
-        self.format >= KERNEL_FORMAT && self.cluster.is_none()
+        self.format >= if self.cluster.is_some() { DURABILITY_FORMAT } else { KERNEL_FORMAT }
     }
 
     /// Returns an upper bound on the end time of the run. After the recovery time, each final read is attempted at most

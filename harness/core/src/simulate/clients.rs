@@ -9,7 +9,6 @@ use std::time::Duration;
 use netsplit_checker::{Kind, Outcome};
 use netsplit_runtime::causes::Parents;
 use netsplit_runtime::net::Net;
-use netsplit_runtime::net::tcp::boot;
 use netsplit_runtime::node::process::Process;
 use netsplit_runtime::node::rng::labeled_rng;
 use netsplit_workloads::{Client, Op, PlannedOp, Workload, outcome, quiet};
@@ -33,11 +32,8 @@ pub const RETRY_DELAY: Duration = Duration::from_millis(FINAL_READ_RETRY_MS);
 /// Registers the client host, which runs one task for each script. The simulation ends when they have all finished.
 pub fn start(sim: &mut Sim<'_>, state: &RunState) {
     let net = state.hosts.net(CLIENTS);
-    let state = state.clone();
-    let kernel = state.hosts.kernel(CLIENTS);
-
-    let process = async move { Process::for_clients(net.clone()).run(run_clients(state, net)).await };
-    sim.client(CLIENTS, boot(kernel, || process));
+    let clients = run_clients(state.clone(), net.clone());
+    state.hosts.start_client(sim, CLIENTS, async move { Process::for_clients(net).run(clients).await });
 }
 
 async fn run_clients(state: RunState, net: Net) -> turmoil::Result {

@@ -81,8 +81,10 @@ impl Hosts {
         }
 
         let mut link_conditions = LinkConditions::without_faults(case.seed);
-        if case.has_kernels() {
+        if case.format >= DURABILITY_FORMAT {
             link_conditions = link_conditions.with_kernels();
+        } else if case.has_kernels() {
+            link_conditions = link_conditions.with_lossless_kernels();
         }
 
         Hosts {
@@ -174,6 +176,11 @@ impl Hosts {
     {
         let kernel = self.kernel(name);
         sim.host(name, move || boot(kernel.clone(), &start));
+    }
+
+    /// Registers a host that no fault stops. The simulation ends when all such hosts have finished their `task`.
+    pub fn start_client(&self, sim: &mut Sim<'_>, name: &str, task: impl Future<Output = turmoil::Result> + 'static) {
+        sim.client(name, boot(self.kernel(name), || task));
     }
 
     /// Returns the kernel of `host`, if the hosts of this run have kernels.

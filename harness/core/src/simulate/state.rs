@@ -77,6 +77,7 @@ impl RunState {
         contents.annotations.causes.messages = recorder.causes.take_messages();
         contents.annotations.causes.unsent_requests = recorder.causes.take_unsent_requests();
         contents.annotations.causes.blockages = link_conditions.take_blockages();
+        contents.annotations.causes.lost_segments = link_conditions.take_lost_segments();
         contents.annotations.errors = error_kinds::take_error_kinds();
         let disks = self.hosts.disks().into_iter();
         contents.annotations.storage.disk_writes =

@@ -49,9 +49,11 @@ impl ProgramHosts {
         true
     }
 
-    /// Returns the programs, unless the connections belong to simulated kernels, as those from Rust nodes to a real Redis do.
+    /// Returns the programs, unless the connections between the nodes belong to simulated kernels, as those from Rust nodes
+    /// to a real Redis do.
     fn connection_owner(&self) -> Option<&Programs> {
-        self.programs.as_ref().filter(|_| !self.state.case.has_kernels())
+        let plan = &self.state.case.plan;
+        self.programs.as_ref().filter(|_| plan.cluster.is_some() || !plan.has_kernels())
     }
 
     /// Returns the programs and the node index of `host`, if the host runs a real program.
@@ -110,7 +112,7 @@ impl Machines for ProgramHosts {
     }
 
     fn reconnected(&mut self, a: &str, b: &str) {
-        if let Some(programs) = self.connection_owner() {
+        if let Some(programs) = self.programs.as_ref().filter(|_| !self.state.case.has_kernels()) {
             programs.lose_connections(a, b);
         }
     }

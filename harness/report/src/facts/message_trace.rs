@@ -9,6 +9,7 @@ use std::time::Duration;
 
 use netsplit_core::text::format_count;
 use netsplit_nemesis::Step;
+use netsplit_platform::tcp_timers::MIN_RTO;
 use netsplit_runtime::causes::UnsentRequest;
 use netsplit_runtime::net::contents::MessageContents;
 use netsplit_runtime::net::message_log::{Message, MessageEvent};
@@ -322,11 +323,24 @@ fn find_stop(context: &ReportContext<'_>, message: &TracedMessage<'_>) -> Option
 
     let partitions = blockages(context, host_name(context, message.from), receiver).iter();
     let mut faults = partitions.map(|period| ("partition", period.clone())).chain(downtimes(context, receiver));
-    faults.find(|(_, period)| is_in_the_way(period)).map(|(family, period)| Stop {
-        family,
-        at: period.start.max(message.sent_at),
-        until: period.end,
-    })
+    match faults.find(|(_, period)| is_in_the_way(period)) {
+        Some((family, period)) => Some(Stop { family, at: period.start.max(message.sent_at), until: period.end }),
+        None => find_packet_loss(context, message),
+    }
+}
+
+/// Returns the packet loss that a late or missing message waited for: of its own segment, or of one just before it.
+fn find_packet_loss(context: &ReportContext<'_>, message: &TracedMessage<'_>) -> Option<Stop> {
+    let lookback = if message.is_connection_attempt() { Duration::ZERO } else { MIN_RTO };
+    let segments = &context.recording.contents.annotations.causes.lost_segments;
+    let start = segments.partition_point(|segment| segment.at + lookback < message.sent_at);
+
+    let link = (host_name(context, message.from), host_name(context, message.to));
+    let mut candidates = segments[start..].iter().take_while(|segment| segment.at <= message.sent_at);
+    candidates.find(|segment| segment.connection == message.connection && (&*segment.from, &*segment.to) == link)?;
+
+    let until = message.arrival_time().unwrap_or(message.sent_at);
+    Some(Stop { family: "loss", at: message.sent_at, until })
 }
 
 /// Returns the periods in which the nemesis blocked the link from `sender` to `receiver`.

@@ -64,6 +64,9 @@ impl Account<'_> {
                 let message = trigger.map(|message| self.name_message(message)).unwrap_or_default();
                 let fate = match *family {
                     "partition" => "was stopped by the partition",
+                    "loss" if trigger.is_some_and(|message| message.arrival_time().is_some()) => {
+                        "was delayed by packet loss"
+                    }
                     "loss" => "was lost",
                     "connection" => "found no connection",
                     _ => "reached no running process",

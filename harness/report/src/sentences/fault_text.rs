@@ -154,8 +154,10 @@ fn label_and_clause(fault: &Fault, subject: &str, host_count: usize) -> (String,
             let probability = formatting::format_percent(Some(u32::from(*permille)));
             // A client's TCP connection hides duplicated and reordered packets.
             let messages = match mishap {
-                MessageFault::Duplication | MessageFault::Reordering | MessageFault::Echo => "internal message",
-                MessageFault::Loss | MessageFault::Corruption | MessageFault::Delay => "message",
+                MessageFault::Loss | MessageFault::Corruption => "packet",
+                MessageFault::Duplication | MessageFault::Reordering | MessageFault::Delay | MessageFault::Echo => {
+                    "internal message"
+                }
             };
             (
                 format!("{noun} at {subject}"),

@@ -76,3 +76,20 @@ fn startup_failure_skips_the_remaining_seeds_only_on_the_first_seed() {
     assert!(run_seeds("0..10").contains("10 runs: 9 valid, 1 could not run"), "more than can be in flight");
     assert!(run_seeds("1..20").contains(" skipped"), "requests in flight may complete");
 }
+
+#[test]
+fn clients_are_refused_by_a_killed_server_and_get_no_response_through_a_dead_link() {
+    let errors_during = |fault: &str| {
+        let project = Project::with_store_server("plain", "request_timeout = '200ms'", "");
+        let run = project.with_fault(&format!("at = '2s'\nfor = '1s'\n{fault}")).run(0);
+        run.events.iter().filter_map(|event| event["error"].as_str()).collect::<Vec<_>>().join("\n")
+    };
+
+    let errors = errors_during("crash = 'n2'");
+    assert!(errors.contains("connection refused") && !errors.contains(" within "), "{errors}");
+
+    for fault in ["cut = [['n2'], ['clients']]\nkind = 'drop'", "weather = 'n2'\nmishap = 'loss'\npermille = 1000"] {
+        let errors = errors_during(fault);
+        assert!(errors.contains("no connection to n2 within") && !errors.contains("refused"), "{errors}");
+    }
+}

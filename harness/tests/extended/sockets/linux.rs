@@ -118,6 +118,7 @@ fn begin(fault: Fault, network: &Network, server: &mut Process) {
         Fault::DropBoth => network.drop_packets(""),
         Fault::DropRequests => network.drop_packets(&format!("ip daddr {SERVER_ADDRESS}")),
         Fault::DropResponses => network.drop_packets(&format!("ip saddr {SERVER_ADDRESS}")),
+        Fault::Loss(permille) => network.drop_packets(&format!("numgen random mod 1000 le {}", permille - 1)),
         // The machine that returns is a new namespace, whose kernel knows none of the connections.
         Fault::PowerLoss => {
             network.drop_packets("");
@@ -132,7 +133,7 @@ fn heal(fault: Fault, network: &Network, server: &mut Process) {
     match fault {
         Fault::Kill => *server = Process::start(&network.server, "server"),
         Fault::Pause => server.signal("CONT"),
-        Fault::PowerLoss | Fault::DropBoth | Fault::DropRequests | Fault::DropResponses => network.pass_packets(),
+        _ => network.pass_packets(),
     }
 }
 

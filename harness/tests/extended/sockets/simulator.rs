@@ -4,7 +4,7 @@ use std::sync::Mutex;
 use std::time::Duration;
 
 use netsplit::drop_in::tokio::net::{TcpListener, TcpStream};
-use netsplit::nemesis::{CutKind, Fault, Step, Target};
+use netsplit::nemesis::{CutKind, Fault, MessageFault, Step, Target};
 use netsplit::plan::case::Case;
 use netsplit::plan::{Config, LinkLatency, Plan};
 use netsplit::prelude::*;
@@ -83,6 +83,7 @@ fn to_fault(fault: table::Fault, client: &str) -> Fault {
         table::Fault::Kill => Fault::Crash { hosts },
         table::Fault::PowerLoss => Fault::PowerLoss { hosts, torn_permille: 0 },
         table::Fault::Pause => Fault::Pause { hosts },
+        table::Fault::Loss(permille) => Fault::Weather { hosts, mishap: MessageFault::Loss, permille },
         table::Fault::DropBoth => Fault::Cut { kind: CutKind::Drop, sides: vec![clients, servers] },
         table::Fault::DropRequests => Fault::OneWay { from: clients, to: servers },
         table::Fault::DropResponses => Fault::OneWay { from: servers, to: clients },

@@ -2,7 +2,7 @@
 
 use super::probe::Call::{self, Connect, Flood, Read, Send, Shutdown};
 use super::probe::Request::{Close, Echo, Ignore, StopReading};
-use Fault::{DropBoth, DropRequests, DropResponses, Kill, Pause, PowerLoss};
+use Fault::{DropBoth, DropRequests, DropResponses, Kill, Loss, Pause, PowerLoss};
 
 /// A failure of the server or of the link to it.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -13,6 +13,8 @@ pub(super) enum Fault {
     DropBoth,
     DropRequests,
     DropResponses,
+    /// Each packet is lost with this chance, in thousandths.
+    Loss(u16),
 }
 
 /// The time at which every fault begins.
@@ -99,4 +101,12 @@ pub(super) const ROWS: &[Row] = &[
     row("connect while responses are dropped", Some((DropResponses, 1600)), &[(1100, Connect, "ok")], 2100),
     row("write while requests are dropped", Some((DropRequests, 2200)), ECHO, 2600).within(800),
     row("write while responses are dropped", Some((DropResponses, 2200)), ECHO, 2600).within(800),
+
+    // Packet loss
+    row("connect while all packets are lost", Some((Loss(1000), 9000)), &[(1500, Connect, "blocks")], 5000),
+    row("write while all packets are lost", Some((Loss(1000), 9000)), &[OPEN, (1100, Send(Echo), "ok"), (0, Read, "blocks")], 5000),
+    row("write until the loss ends", Some((Loss(1000), 2200)), ECHO, 2600).within(800),
+    row("connect until the loss ends", Some((Loss(1000), 1600)), &[(1100, Connect, "ok")], 2100),
+    row("writes while some packets are lost", Some((Loss(300), 2200)),
+        &[OPEN, (1100, Send(Echo), "ok"), (0, Read, "ok"), (0, Send(Echo), "ok"), (0, Read, "ok"), (8000, Send(Echo), "ok"), (0, Read, "ok")], 8000),
 ];

@@ -58,6 +58,20 @@ pub struct UnsentRequest {
     pub parents: Parents,
 }
 
+/// A SYN, or a segment with a payload, that packet loss or corruption destroyed. TCP retransmits it.
+#[derive(Clone, Debug, PartialEq, Eq)]
+#[non_exhaustive]
+pub struct LostSegment {
+    /// The time at which it was sent.
+    pub at: Duration,
+    /// The sender.
+    pub from: String,
+    /// The receiver.
+    pub to: String,
+    /// The connection as in the message log: the initiator's port or 0 for a SYN, and whether the initiator is the sender.
+    pub connection: (u16, bool),
+}
+
 /// The periods in which a partition blocked each link, keyed by sender and receiver.
 pub type Blockages = BTreeMap<(String, String), Vec<Range<Duration>>>;
 
@@ -75,6 +89,8 @@ pub struct CauseLog {
     pub steps: Vec<Parents>,
     /// When the nemesis really blocked the links, which a schedule does not show for a flapping link.
     pub blockages: Blockages,
+    /// The lost segments, ordered by time.
+    pub lost_segments: Vec<LostSegment>,
     /// Whether every request between the nodes asks for the changes of a peer.
     pub has_only_gossip: bool,
 }

@@ -24,7 +24,7 @@ mod stream;
 mod tests;
 
 pub use batches::ItemOperations;
-pub use log::{Blockages, CauseLog, CauseRecorder, MessageId, SentMessage, UnsentRequest};
+pub use log::{Blockages, CauseLog, CauseRecorder, LostSegment, MessageId, SentMessage, UnsentRequest};
 pub use parents::{Parents, Wakeup, sleep};
 pub(crate) use stream::Outgoing;
 pub use stream::StreamCauses;

@@ -1,10 +1,9 @@
 //! Per-link network faults: message loss, duplication, reordering and corruption, and bandwidth limits. turmoil
 //! implements partitions and link latency.
 //!
-//! Messages between nodes are frames on an unreliable link, so every fault applies to them. HTTP and Redis use TCP,
-//! which turns these faults into latency: a lost or corrupted segment is retransmitted after a timeout, and duplicates
-//! are discarded (RFC 9293; Linux's initial retransmission timeout). On a bandwidth-limited link, both frames and
-//! segments queue behind earlier data.
+//! Loss and corruption strike packets. TCP retransmits a lost or corrupted segment (RFC 9293), and UDP does not. TCP also
+//! hides duplicated and reordered segments, so those faults apply to datagrams and to the frames between peers instead.
+//! On a bandwidth-limited link, all data queues behind earlier data.
 
 use std::collections::BTreeMap;
 use std::sync::atomic::{AtomicBool, Ordering};
@@ -15,7 +14,7 @@ use rand::Rng;
 use rand_chacha::ChaCha8Rng;
 use serde::{Deserialize, Serialize};
 
-use crate::causes::Blockages;
+use crate::causes::{Blockages, LostSegment};
 use crate::net::packets::{LinkStates, Passage};
 use crate::net::tcp::Kernel;
 use crate::net::traffic::TrafficTracker;
@@ -75,6 +74,17 @@ pub(crate) enum DeliveryOutcome {
     Echoed(Duration),
 }
 
+/// The kind of data for which an outcome is chosen.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+enum Unit {
+    /// A packet that is a whole message, so that every fault applies.
+    Datagram,
+    /// A packet of TCP, which hides every fault but loss and corruption.
+    Segment,
+    /// A message on a connection between peers, whose segments take the loss and the corruption.
+    Frame,
+}
+
 /// The range of delays for delayed and echoed messages. It spans from less than a timeout to more than an election.
 const DELAY_RANGE_MS: std::ops::RangeInclusive<u64> = 50..=2500;
 
@@ -98,7 +108,7 @@ pub struct MessageFaultCounts {
 }
 
 /// The conditions on all links in a run. Clones share the same state.
-#[derive(Clone, Debug)]
+#[derive(Clone, Debug, Default)]
 pub struct LinkConditions {
     seed: u64,
     /// Whether conditions were ever set on any link. Until then, sending a message skips the lock.
@@ -107,8 +117,11 @@ pub struct LinkConditions {
     traffic: TrafficTracker,
     link_states: LinkStates,
     blockages: Arc<Mutex<Blockages>>,
+    lost_segments: Arc<Mutex<Vec<LostSegment>>>,
     /// The kernel of each host, or `None` if the hosts use turmoil's own TCP.
     kernels: Option<Arc<Mutex<BTreeMap<String, Kernel>>>>,
+    /// Whether the kernels lose segments. In older plans, a loss delays a write or removes a frame instead.
+    has_lossy_kernels: bool,
 }
 
 /// The state of each link, keyed by sender and then by receiver.
@@ -127,20 +140,28 @@ impl LinkConditions {
     /// Creates a network that has no faults until [`LinkConditions::set`] is called. Each direction of each link has
     /// its own RNG, derived from `seed`.
     pub fn without_faults(seed: u64) -> LinkConditions {
-        let (has_conditions, links, traffic, link_states) = Default::default();
-        LinkConditions { seed, has_conditions, links, traffic, link_states, blockages: Arc::default(), kernels: None }
+        LinkConditions { seed, ..LinkConditions::default() }
     }
 
     /// Gives each host a [`Kernel`]. Every host must then be started with [`crate::net::tcp::boot`].
     #[must_use]
     pub fn with_kernels(self) -> LinkConditions {
+        LinkConditions { has_lossy_kernels: true, ..self.with_lossless_kernels() }
+    }
+
+    /// Gives each host the kernel of plan format 10, which loses no segment and delivers a large write at once.
+    #[must_use]
+    pub fn with_lossless_kernels(self) -> LinkConditions {
         LinkConditions { kernels: Some(Arc::default()), ..self }
     }
 
     /// Returns the kernel of `host`, if the hosts have kernels.
     pub fn kernel(&self, host: &str) -> Option<Kernel> {
         let mut kernels = self.kernels.as_ref()?.lock().expect("the mutex is not poisoned");
-        Some(kernels.entry(host.to_owned()).or_insert_with(|| Kernel::new(host)).clone())
+
+        // A kernel that referred to the kernels would never be freed.
+        let links = || self.has_lossy_kernels.then(|| LinkConditions { kernels: None, ..self.clone() });
+        Some(kernels.entry(host.to_owned()).or_insert_with(|| Kernel::new(host, links())).clone())
     }
 
     /// Sets the link state and the additional latency for packets that real programs send from `from` to `to`. For
@@ -163,6 +184,22 @@ impl LinkConditions {
     /// Removes and returns the periods in which links were blocked.
     pub fn take_blockages(&self) -> Blockages {
         std::mem::take(&mut self.blockages.lock().expect("the mutex is not poisoned"))
+    }
+
+    /// Removes and returns the segments that the kernels have lost, ordered by time.
+    pub fn take_lost_segments(&self) -> Vec<LostSegment> {
+        let mut segments: Vec<_> = self.lost_segments.lock().expect("the mutex is not poisoned").drain(..).collect();
+        segments.sort_by_key(|segment| segment.at);
+        segments
+    }
+
+    pub(super) fn record_lost_segment(&self, segment: LostSegment) {
+        self.lost_segments.lock().expect("the mutex is not poisoned").push(segment);
+    }
+
+    /// Returns whether conditions were ever set on any link.
+    pub(super) fn has_conditions(&self) -> bool {
+        self.has_conditions.load(Ordering::Relaxed)
     }
 
     pub(super) fn link_states(&self) -> &LinkStates {
@@ -224,47 +261,61 @@ impl LinkConditions {
 
     /// Locks the link table. Returns `None` without locking if conditions were never set on any link.
     fn lock_links_if_configured(&self) -> Option<MutexGuard<'_, Links>> {
-        self.has_conditions.load(Ordering::Relaxed).then(|| self.links.lock().expect("the mutex is not poisoned"))
+        self.has_conditions().then(|| self.links.lock().expect("the mutex is not poisoned"))
     }
 
-    /// Randomly chooses the outcome for a frame between nodes.
+    /// Randomly chooses the outcome for a datagram.
+    pub(crate) fn sample_datagram_outcome(&self, from: &str, to: &str) -> DeliveryOutcome {
+        self.sample_outcome(from, to, Unit::Datagram).unwrap_or(DeliveryOutcome::Delivered)
+    }
+
+    /// Randomly chooses the outcome for a frame between peers.
     pub(crate) fn sample_frame_outcome(&self, from: &str, to: &str) -> DeliveryOutcome {
-        self.sample_outcome(from, to, true).unwrap_or(DeliveryOutcome::Delivered)
+        let unit = if self.has_lossy_kernels { Unit::Frame } else { Unit::Datagram };
+        self.sample_outcome(from, to, unit).unwrap_or(DeliveryOutcome::Delivered)
     }
 
-    /// Randomly decides whether TCP must retransmit a segment.
-    pub(crate) fn sample_retransmission(&self, from: &str, to: &str) -> bool {
-        matches!(self.sample_outcome(from, to, false), Some(DeliveryOutcome::Lost | DeliveryOutcome::Corrupted(_)))
+    /// Randomly decides whether a TCP segment is lost, or discarded because its checksum is wrong.
+    pub(crate) fn loses_segment(&self, from: &str, to: &str) -> bool {
+        let outcome = self.sample_outcome(from, to, Unit::Segment);
+        matches!(outcome, Some(DeliveryOutcome::Lost | DeliveryOutcome::Corrupted(_)))
     }
 
-    /// Chooses and counts the outcome for one message. Returns `None` if the link has no faults. Duplication and
-    /// reordering are counted only for frames, because TCP hides both.
-    fn sample_outcome(&self, from: &str, to: &str, is_frame: bool) -> Option<DeliveryOutcome> {
+    /// Randomly decides whether a write waits for a retransmission, which is how older plans imitate a lost segment.
+    pub(crate) fn delays_write(&self, from: &str, to: &str) -> bool {
+        !self.has_lossy_kernels && self.loses_segment(from, to)
+    }
+
+    /// Chooses and counts the outcome for one message. Returns `None` if the link has no faults.
+    fn sample_outcome(&self, from: &str, to: &str, unit: Unit) -> Option<DeliveryOutcome> {
         let mut links = self.lock_links_if_configured()?;
         let Link { conditions, rng, counts, .. } = links.get_mut(from)?.get_mut(to)?;
         if *conditions == Conditions::default() {
             return None;
         }
+
+        let is_packet = unit != Unit::Frame;
+        let is_message = unit != Unit::Segment;
         let mut fault_occurs = |permille: u16, count: &mut u64, is_observable: bool| {
             let fault_occurs = rng.random_range(0..1000) < permille;
             *count += u64::from(fault_occurs && is_observable);
             fault_occurs
         };
-        Some(if fault_occurs(conditions.loss_permille, &mut counts.lost, true) {
+        Some(if is_packet && fault_occurs(conditions.loss_permille, &mut counts.lost, true) {
             DeliveryOutcome::Lost
-        } else if fault_occurs(conditions.duplication_permille, &mut counts.doubled, is_frame) {
+        } else if fault_occurs(conditions.duplication_permille, &mut counts.doubled, is_message) {
             DeliveryOutcome::Duplicated
-        } else if fault_occurs(conditions.reordering_permille, &mut counts.overtaken, is_frame) {
+        } else if fault_occurs(conditions.reordering_permille, &mut counts.overtaken, is_message) {
             DeliveryOutcome::Reordered
-        } else if fault_occurs(conditions.corruption_permille, &mut counts.damaged, true) {
+        } else if is_packet && fault_occurs(conditions.corruption_permille, &mut counts.damaged, true) {
             DeliveryOutcome::Corrupted(rng.random())
-        } else if is_frame
+        } else if is_message
             && conditions.delay_permille > 0
             && fault_occurs(conditions.delay_permille, &mut counts.delayed, true)
         {
             // The RNG is not used when the delay rate is zero, so stored plans without this fault replay unchanged.
             DeliveryOutcome::Delayed(Duration::from_millis(rng.random_range(DELAY_RANGE_MS)))
-        } else if is_frame
+        } else if is_message
             && conditions.echo_permille > 0
             && fault_occurs(conditions.echo_permille, &mut counts.echoed, true)
         {
@@ -286,12 +337,12 @@ mod tests {
         let links = LinkConditions::without_faults(7);
         links.set("a", "b", Conditions { loss_permille: 500, ..Conditions::default() });
         let sample_outcomes =
-            |links: &LinkConditions| (0..100).map(|_| links.sample_frame_outcome("a", "b")).collect::<Vec<_>>();
+            |links: &LinkConditions| (0..100).map(|_| links.sample_datagram_outcome("a", "b")).collect::<Vec<_>>();
         let first_outcomes = sample_outcomes(&links);
         let lost_count = first_outcomes.iter().filter(|outcome| **outcome == DeliveryOutcome::Lost).count();
         assert!((30..70).contains(&lost_count), "{lost_count} of 100");
         assert_eq!(links.fault_counts("a", "b").lost, lost_count as u64);
-        assert_eq!(links.sample_frame_outcome("b", "a"), DeliveryOutcome::Delivered);
+        assert_eq!(links.sample_datagram_outcome("b", "a"), DeliveryOutcome::Delivered);
         let same_seed_links = LinkConditions::without_faults(7);
         same_seed_links.set("b", "a", Conditions { loss_permille: 500, ..Conditions::default() });
         same_seed_links.set("a", "b", Conditions { loss_permille: 500, ..Conditions::default() });

@@ -87,8 +87,10 @@ impl DatagramSocket {
         let connection = Connection { port: number, is_initiator: !is_response };
         let mut logged_bytes = display_bytes.to_vec();
         logged_bytes.resize(bytes.len(), b' ');
+        let Backend::Simulated { links, .. } = &net.backend else { unreachable!("only a simulated host can bind") };
+        let outcome = links.sample_datagram_outcome(&net.local_host, host);
         // A corrupted datagram fails its checksum and is discarded.
-        let (event, delivery_delays) = match net.sample_frame_outcome(host) {
+        let (event, delivery_delays) = match outcome {
             DeliveryOutcome::Lost | DeliveryOutcome::Corrupted(_) => (MessageEvent::Lose, Vec::new()),
             DeliveryOutcome::Delivered => (MessageEvent::Send, vec![Duration::ZERO]),
             DeliveryOutcome::Duplicated => (MessageEvent::Send, vec![Duration::ZERO; 2]),
@@ -98,17 +100,11 @@ impl DatagramSocket {
         };
         net.record_event(&net.local_host, host, connection, event, &logged_bytes);
         net.report(self.port(), (host, destination.1), false, SocketAction::Datagram(bytes, delivery_delays.len()));
-        let departure_time = self.enqueue(host, bytes.len());
+        let departure_time = links.enqueue(&net.local_host, host, bytes.len(), now());
         let packet: Rc<[u8]> = [&number.to_le_bytes()[..], &[u8::from(is_response)], bytes].concat().into();
         for delay in delivery_delays {
             self.clone().schedule_send((host.clone(), destination.1), packet.clone(), departure_time, latency + delay);
         }
-    }
-
-    /// Returns the time at which a message leaves the link's queue, or `None` if the link has no bandwidth limit.
-    fn enqueue(&self, to: &str, size_bytes: usize) -> Option<Duration> {
-        let Backend::Simulated { links, .. } = &self.0.net.backend else { return None };
-        links.enqueue(&self.0.net.local_host, to, size_bytes, now())
     }
 
     /// Sends `packet` once `delay` has elapsed since it left the queue. The packet leaves the queue early if the

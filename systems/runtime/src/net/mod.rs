@@ -227,18 +227,8 @@ impl Net {
         Ok(Stream::new(socket, connection, host.clone(), self.clone()))
     }
 
-    fn sample_frame_outcome(&self, to: &str) -> DeliveryOutcome {
-        match &self.backend {
-            Backend::Simulated { links, .. } => links.sample_frame_outcome(&self.local_host, to),
-            Backend::Real(_) => DeliveryOutcome::Delivered,
-        }
-    }
-
-    fn sample_retransmission(&self, to: &str) -> bool {
-        match &self.backend {
-            Backend::Simulated { links, .. } => links.sample_retransmission(&self.local_host, to),
-            Backend::Real(_) => false,
-        }
+    fn delays_write(&self, to: &str) -> bool {
+        matches!(&self.backend, Backend::Simulated { links, .. } if links.delays_write(&self.local_host, to))
     }
 
     /// Adds a segment to the queue of the link to `to`, and returns the segment's state.
@@ -319,7 +309,7 @@ pub struct Stream {
     peer: Arc<str>,
     net: Net,
     segment_state: SegmentState,
-    /// Whether the stream carries frames. If so, faults apply to each frame instead of each segment.
+    /// Whether the stream carries frames. The caller then chooses an outcome for each frame.
     is_framed: bool,
     tap: Option<Box<StreamTap>>,
     causes: StreamCauses,
@@ -330,7 +320,7 @@ pub struct Stream {
 enum SegmentState {
     /// No fault has been chosen for the segment yet.
     Undecided,
-    /// The segment was lost, and TCP retransmits it when the timer fires.
+    /// In a plan before format 11, the segment counts as lost until the timer fires.
     AwaitingRetransmission(Pin<Box<Sleep>>),
     /// The segment is queued on a bandwidth-limited link until the given time. The timer periodically rechecks whether
     /// the limit still applies.
@@ -373,7 +363,15 @@ impl Stream {
         self.socket.set_user_timeout(timeout);
     }
 
-    /// Disables per-segment faults on the stream. The caller must instead choose an outcome for each frame, and tell
+    /// Resets the connection, as closing a socket with a linger time of zero does. Only a kernel's socket supports this.
+    #[doc(hidden)]
+    pub fn abort(self) {
+        if let Socket::Simulated(stream) = &self.socket {
+            stream.abort();
+        }
+    }
+
+    /// Marks the stream as one that carries frames. The caller must choose an outcome for each frame, and tell
     /// [`Stream::causes`] about the frames that it writes and reads.
     pub(crate) fn into_framed(mut self) -> Stream {
         self.is_framed = true;
@@ -385,13 +383,14 @@ impl Stream {
         let (net, peer, connection) = (self.net.clone(), self.peer.clone(), self.connection);
         let causes = self.causes();
         move |frame, origin| {
-            let outcome = net.sample_frame_outcome(&peer);
+            let Backend::Simulated { links, .. } = &net.backend else { return DeliveryOutcome::Delivered };
+            let outcome = links.sample_frame_outcome(&net.local_host, &peer);
             if outcome == DeliveryOutcome::Lost {
                 if let Some(log_index) = net.record_event(&net.local_host, &peer, connection, MessageEvent::Lose, frame)
                 {
                     causes.record_loss(origin, log_index);
                 }
-            } else if let Backend::Simulated { links, .. } = &net.backend {
+            } else {
                 links.traffic().record_frame(&net.local_host, &peer, frame);
             }
             outcome
@@ -402,7 +401,7 @@ impl Stream {
     fn poll_link(&mut self, cx: &mut Context<'_>, size_bytes: usize) -> Poll<()> {
         loop {
             self.segment_state = match &mut self.segment_state {
-                SegmentState::Undecided if !self.is_framed && self.net.sample_retransmission(&self.peer) => {
+                SegmentState::Undecided if !self.is_framed && self.net.delays_write(&self.peer) => {
                     SegmentState::AwaitingRetransmission(Box::pin(tokio::time::sleep(MIN_RTO)))
                 }
                 SegmentState::Undecided => self.net.enqueue(&self.peer, size_bytes),

@@ -92,8 +92,8 @@ impl Net {
         let Backend::Simulated { recorder, links } = &self.backend else { return vec![latency] };
         let Packet { from, to, bytes, .. } = *packet;
         let outcome = if packet.is_datagram {
-            links.sample_frame_outcome(from, to)
-        } else if links.sample_retransmission(from, to) {
+            links.sample_datagram_outcome(from, to)
+        } else if links.loses_segment(from, to) {
             DeliveryOutcome::Lost
         } else {
             DeliveryOutcome::Delivered

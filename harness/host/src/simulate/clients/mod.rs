@@ -36,7 +36,7 @@ pub(in crate::simulate) fn start(sim: &mut Sim<'_>, hosts: ProgramHosts, checks:
     let ProgramHosts { state, programs, leader_tracker } = hosts;
     let net = state.hosts.net(CLIENTS);
 
-    sim.client(CLIENTS, async move {
+    state.hosts.clone().start_client(sim, CLIENTS, async move {
         let case = &state.case;
         let mut start_time = Instant::now();
         if let Some(programs) = &programs {

@@ -98,8 +98,8 @@ impl Programs {
         Ok((endpoint, state.register_connection(endpoint, node_index, peer.clone())))
     }
 
-    /// Breaks the connections between two hosts and notifies their programs. Data that was lost on these connections is
-    /// never retransmitted.
+    /// Breaks the connections between two hosts and notifies their programs. Older plans need this, because
+    /// turmoil's TCP never retransmits.
     pub(crate) fn lose_connections(&self, a: &str, b: &str) {
         let ProgramsState { connections, nodes, .. } = &*self.0.borrow();
         for connection in connections.values() {
@@ -115,10 +115,10 @@ impl Programs {
     pub(super) async fn forward_connection(
         self,
         endpoint: End,
-        stream: Stream,
+        mut stream: Stream,
         events: UnboundedReceiver<ConnectionEvent>,
     ) {
-        let (reader, writer) = tokio::io::split(stream);
+        let (reader, writer) = tokio::io::split(&mut stream);
         let (open_halves, watch) = (Cell::new(2), self.watch_connection(endpoint));
         let result = tokio::try_join!(
             self.forward_to_program(endpoint, reader, &open_halves, &watch),
@@ -126,10 +126,10 @@ impl Programs {
         );
         let state = &mut *self.0.borrow_mut();
         state.connections.remove(&endpoint);
-        if let Err(CloseReason::Broken) = result
-            && let Err(error) = state.engine.reset(endpoint)
-        {
-            state.fail(error);
+        match result {
+            Err(CloseReason::Broken) => state.engine.reset(endpoint).unwrap_or_else(|error| state.fail(error)),
+            Err(CloseReason::ResetByProgram) => stream.abort(),
+            Ok(_) | Err(CloseReason::Closed) => {}
         }
     }
 
@@ -137,7 +137,7 @@ impl Programs {
     async fn forward_to_program(
         &self,
         endpoint: End,
-        mut reader: ReadHalf<Stream>,
+        mut reader: ReadHalf<&mut Stream>,
         open_halves: &Cell<u8>,
         watch: &ConnectionWatch,
     ) -> Result<(), CloseReason> {
@@ -166,7 +166,7 @@ impl Programs {
     async fn forward_to_client(
         &self,
         endpoint: End,
-        mut writer: WriteHalf<Stream>,
+        mut writer: WriteHalf<&mut Stream>,
         mut events: UnboundedReceiver<ConnectionEvent>,
         open_halves: &Cell<u8>,
         watch: &ConnectionWatch,

@@ -93,8 +93,8 @@ impl Programs {
             match self.accept_connection(node_index, port, &stream) {
                 Ok((endpoint, events)) => spawn_task(self.clone().forward_connection(endpoint, stream, events)),
                 Err(Refusal::TimedOut) => spawn_task(self.clone().retry_connection(node_index, port, stream)),
-                // Dropping the stream closes the connection for the client.
-                Err(_) => {}
+                // The program has closed its listener, which the engine notices only now.
+                Err(_) => stream.abort(),
             }
         }
     }
@@ -107,7 +107,7 @@ impl Programs {
             match self.accept_connection(node_index, port, &stream) {
                 Ok((end, events)) => return self.forward_connection(end, stream, events).await,
                 Err(Refusal::TimedOut) => {}
-                Err(_) => return,
+                Err(_) => return stream.abort(),
             }
         }
     }

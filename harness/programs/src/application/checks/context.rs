@@ -107,7 +107,7 @@ pub fn start(sim: &mut Sim<'_>, state: &RunState, progress: CheckProgress) {
     };
     let checks = Box::pin(run_checks(context));
     progress.0.set(Stage::Workload);
-    sim.client(CHECKS_HOST, async move {
+    state.hosts.start_client(sim, CHECKS_HOST, async move {
         checks.await?;
         progress.0.set(Stage::Finished);
         Ok(())

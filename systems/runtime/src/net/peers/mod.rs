@@ -1,8 +1,7 @@
 //! Links between nodes, which carry requests, replies and one-way messages as frames and reconnect after a failure.
 //!
-//! A link preserves order while its connection is open, unless a fault reorders frames. Frames may be lost or
-//! duplicated. Corrupted frames fail their checksum and are discarded. A peer that presents a different cookie is
-//! rejected.
+//! A link preserves order while its connection is open, unless a fault reorders frames. A fault can also duplicate
+//! frames, and a connection that breaks loses those in flight. A peer that presents a different cookie is rejected.
 //!
 //! A link replaces its connection when a request times out, even if the caller has stopped waiting, and when the peer does not
 //! acknowledge its data.

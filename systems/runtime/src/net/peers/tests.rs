@@ -61,13 +61,14 @@ fn rejects_a_peer_with_a_different_cookie() {
 }
 
 #[test]
-fn lost_frame_times_out_and_the_next_request_reconnects() {
+fn request_times_out_under_heavy_loss_and_the_next_request_reconnects() {
     let mut cluster = Cluster::start_node(2, |node| start_doubling_node(node, None));
-    cluster.links.set("n1", "n2", Conditions { loss_permille: 300, ..Conditions::default() });
+    cluster.links.set("n1", "n2", Conditions { loss_permille: 500, ..Conditions::default() });
     let responses = cluster.run_client(|net| request_doubles(net, 40));
-    let lost_count = responses.iter().filter(|response| response.contains("did not reply")).count();
+    let has_timed_out = |response: &str| response.contains("did not reply") || response.contains(" within ");
+    let lost_count = responses.iter().filter(|response| has_timed_out(response)).count();
     assert!((3..30).contains(&lost_count), "{lost_count} of 40");
-    for (index, response) in responses.iter().enumerate().filter(|(_, response)| !response.contains("did not reply")) {
+    for (index, response) in responses.iter().enumerate().filter(|(_, response)| !has_timed_out(response)) {
         assert_eq!(*response, format!("Ok({})", (index + 1) * 2));
     }
 }

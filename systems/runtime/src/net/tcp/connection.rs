@@ -33,6 +33,7 @@ pub(super) struct Connection {
     pub(super) state: State,
     /// The fields that all outgoing segments share.
     pub(super) header: Header,
+    max_payload_bytes: usize,
     sender: Sender,
     receiver: Receiver,
     /// The error that the next call returns.
@@ -52,10 +53,11 @@ pub(super) struct Connection {
 
 impl Connection {
     /// Starts a handshake with the SYN or the SYN-ACK in `header`.
-    pub(super) fn new(header: Header) -> Connection {
+    pub(super) fn new(header: Header, max_payload_bytes: usize) -> Connection {
         Connection {
             state: State::Handshake,
             header,
+            max_payload_bytes,
             sender: Sender::default(),
             receiver: Receiver::default(),
             error: None,
@@ -183,7 +185,7 @@ impl Connection {
             Kind::Data | Kind::Fin => {
                 self.establish(now);
                 self.sender.acknowledge(header.ack, now.saturating_sub(header.sent_at));
-                self.receiver.receive(now, header, payload);
+                self.receiver.receive(now, header, payload, self.max_payload_bytes);
 
                 if self.receiver.has_unread_bytes() || self.receiver.is_finished() {
                     self.read_waker.take().into_iter().for_each(Waker::wake);
@@ -243,7 +245,7 @@ impl Connection {
 
     fn transmit_data(&mut self, now: Duration, mut send: impl FnMut(&Header, &[u8])) {
         let header = Header { kind: Kind::Data, ack: self.receiver.ack(), sent_at: now, ..self.header };
-        while let Some(chunk) = self.sender.next_chunk(now) {
+        while let Some(chunk) = self.sender.next_chunk(now, self.max_payload_bytes) {
             send(&Header { kind: chunk.kind, sequence: chunk.sequence, ..header }, chunk.payload);
             self.receiver.ack_at = None;
         }

@@ -8,7 +8,7 @@ use std::time::Duration;
 
 use futures::future::LocalBoxFuture;
 use tokio::sync::Notify;
-use tokio::task::spawn_local;
+use tokio::task::{spawn_local, yield_now};
 use tokio::time::timeout;
 use turmoil::net::UdpSocket;
 
@@ -16,6 +16,7 @@ use super::connection::Connection;
 use super::segment::MAX_SEGMENT_BYTES;
 use super::table::{ConnectionId, Table};
 use super::wire::Wire;
+use crate::net::conditions::LinkConditions;
 use crate::node::PEER_PORT;
 
 /// The kernel of a simulated host, which outlives the host's process. Clones refer to the same kernel.
@@ -24,6 +25,8 @@ pub struct Kernel(Arc<Shared>);
 
 struct Shared {
     host: String,
+    /// The faults of the links, or `None` in plan format 10.
+    links: Option<LinkConditions>,
     state: Mutex<State>,
     /// Wakes the timer task before its time.
     alarm: Notify,
@@ -75,8 +78,8 @@ pub fn boot<F: Future + 'static>(
 }
 
 impl Kernel {
-    pub(in crate::net) fn new(host: &str) -> Kernel {
-        Kernel(Arc::new(Shared { host: host.to_owned(), state: Mutex::default(), alarm: Notify::new() }))
+    pub(in crate::net) fn new(host: &str, links: Option<LinkConditions>) -> Kernel {
+        Kernel(Arc::new(Shared { host: host.to_owned(), links, state: Mutex::default(), alarm: Notify::new() }))
     }
 
     /// Locks the state for a call that sends nothing.
@@ -156,8 +159,9 @@ impl Kernel {
     /// Starts the tasks of the kernel, outside of the process's pause gate.
     fn start_tasks(&self) {
         let state = &mut *self.lock();
-        let wire = state.wire.get_or_insert_with(|| Wire::open(&self.0.host));
+        let wire = state.wire.get_or_insert_with(|| Wire::open(&self.0.host, self.0.links.clone()));
         wire.restart_clock();
+        state.table.max_payload_bytes = wire.max_payload_bytes();
         if std::mem::take(&mut state.has_lost_power) {
             wire.discard_datagrams();
         }
@@ -169,7 +173,15 @@ impl Kernel {
     async fn receive_segments(self, socket: Arc<UdpSocket>) {
         let mut buffer = vec![0; MAX_SEGMENT_BYTES];
         while let Ok((size_bytes, source)) = socket.recv_from(&mut buffer).await {
-            self.with_wire(|table, now, wire| table.receive(now, source.ip(), &buffer[..size_bytes], wire));
+            let datagram = &buffer[..size_bytes];
+            let ends_piece = self.with_wire(|table, now, wire| {
+                table.receive(now, source.ip(), datagram, wire);
+                wire.ends_piece(datagram)
+            });
+
+            if ends_piece {
+                yield_now().await;
+            }
         }
     }
 
@@ -177,13 +189,14 @@ impl Kernel {
         loop {
             let alarm = self.0.alarm.notified();
             match self.do_due_work() {
+                Some(Duration::ZERO) => yield_now().await,
                 Some(delay) => drop(timeout(delay, alarm).await),
                 None => alarm.await,
             }
         }
     }
 
-    /// Delivers and sends everything that is due. Returns the time until more is due.
+    /// Sends everything that is due, and delivers up to one piece. Returns the time until more is due.
     fn do_due_work(&self) -> Option<Duration> {
         let state = &mut *self.lock();
         let wire = state.wire.as_mut().expect("the host has booted");
@@ -191,6 +204,9 @@ impl Kernel {
 
         while let Some((address, datagram)) = wire.receive_loopback(now) {
             state.table.receive(now, address, &datagram, wire);
+            if wire.ends_piece(&datagram) {
+                break;
+            }
         }
         state.table.transmit_due(now, wire);
 

@@ -4,13 +4,17 @@ use std::time::Duration;
 
 use bytes::Buf;
 
-/// The maximum payload of a segment.
-pub(super) const MAX_PAYLOAD_BYTES: usize = 32 << 10;
+/// The maximum payload of a segment. It equals the ten Ethernet frames of Linux's initial congestion window (RFC 6928), which
+/// is the most that arrives at once on a new connection.
+pub(super) const MAX_PAYLOAD_BYTES: usize = 10 * 1448;
+
+/// The maximum payload of a segment in plan format 10.
+pub(super) const FORMAT_10_PAYLOAD_BYTES: usize = 32 << 10;
 
 /// The maximum size of an encoded segment.
-pub(super) const MAX_SEGMENT_BYTES: usize = HEADER_BYTES + MAX_PAYLOAD_BYTES;
+pub(super) const MAX_SEGMENT_BYTES: usize = HEADER_BYTES + FORMAT_10_PAYLOAD_BYTES;
 
-const HEADER_BYTES: usize = 2 + 2 * size_of::<u16>() + 5 * size_of::<u64>();
+pub(super) const HEADER_BYTES: usize = 2 + 2 * size_of::<u16>() + 5 * size_of::<u64>();
 
 /// The purpose of a segment.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]

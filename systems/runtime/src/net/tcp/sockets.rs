@@ -71,6 +71,11 @@ impl TcpStream {
         self.change(|connection| connection.user_timeout = Some(timeout));
     }
 
+    /// Discards the unsent data, and resets the connection.
+    pub(in crate::net) fn abort(&self) {
+        self.change(Connection::abort);
+    }
+
     fn change(&self, change: impl FnOnce(&mut Connection)) {
         self.kernel.change(|table| table.change(self.id).map(change));
     }

@@ -36,6 +36,8 @@ struct Listener {
 /// The TCP state of a host.
 #[derive(Debug, Default)]
 pub(super) struct Table {
+    /// The limit for the segments of new connections. The kernel sets it when it boots.
+    pub(super) max_payload_bytes: usize,
     connections: BTreeMap<ConnectionId, Box<Connection>>,
     listeners: BTreeMap<u16, Listener>,
     /// The local ports of the outgoing connections.
@@ -79,7 +81,7 @@ impl Table {
 
     fn insert(&mut self, peer: IpAddr, header: Header) -> ConnectionId {
         let id = ConnectionId { serial: header.serial, is_initiator: header.is_from_initiator, peer };
-        self.connections.insert(id, Box::new(Connection::new(header)));
+        self.connections.insert(id, Box::new(Connection::new(header, self.max_payload_bytes)));
         self.changed.insert(id);
         id
     }

@@ -2,13 +2,15 @@
 
 use std::time::Duration;
 
+use futures::FutureExt;
 use rand::Rng;
 use tokio::io::{AsyncReadExt, AsyncWriteExt};
 
 use crate::net::Net;
 use crate::net::call::CallError;
+use crate::net::conditions::Conditions;
 use crate::node::rng::labeled_rng;
-use crate::node::{Node, NodeFuture, spawn};
+use crate::node::{Node, NodeError, NodeFuture, spawn};
 use crate::test_cluster::Cluster;
 
 const PORT: u16 = 9000;
@@ -22,6 +24,10 @@ fn start_echo_server(node: Node) -> NodeFuture {
             spawn(async move { drop(tokio::io::copy(&mut reader, &mut writer).await) });
         }
     })
+}
+
+fn loss(loss_permille: u16) -> Conditions {
+    Conditions { loss_permille, ..Conditions::default() }
 }
 
 /// Sends `chunks` with a pause after each, and returns all bytes that come back.
@@ -50,10 +56,16 @@ fn bytes_arrive_once_and_in_order_whatever_the_network_does() {
         let change_network = |cluster: &mut Cluster, now_ms| {
             let (sim, a, b) = (&cluster.sim, "client-0", "n1");
             match if now_ms < 3000 { rng.random_range(0..40) } else { 0 } {
-                0..=3 => sim.release(a, b),
+                0..=3 => {
+                    sim.release(a, b);
+                    cluster.links.set(a, b, loss(0));
+                    cluster.links.set(b, a, loss(0));
+                }
                 4 => sim.partition_oneway(a, b),
                 5 => sim.partition_oneway(b, a),
                 6 => sim.hold(a, b),
+                16 => cluster.links.set(a, b, loss(rng.random_range(0..500))),
+                17 => cluster.links.set(b, a, loss(rng.random_range(0..500))),
                 7..=15 => sim.set_link_latency(a, b, Duration::from_millis(rng.random_range(5..200))),
                 _ => {}
             }
@@ -62,6 +74,42 @@ fn bytes_arrive_once_and_in_order_whatever_the_network_does() {
         let bytes = cluster.run_client_with_hook(|net| echo(net, "n1", chunks.clone()), change_network);
         assert!(bytes == chunks.concat(), "seed {seed}");
     }
+}
+
+#[test]
+fn nothing_crosses_a_link_that_loses_or_corrupts_every_packet() {
+    let corruption = Conditions { corruption_permille: 1000, ..Conditions::default() };
+    for (from, to, conditions) in [("client-0", "n1", loss(1000)), ("n1", "client-0", corruption)] {
+        let mut cluster = Cluster::start_node(1, start_echo_server);
+        let change_network = |cluster: &mut Cluster, now_ms| {
+            cluster.links.set(from, to, if (15..3000).contains(&now_ms) { conditions } else { loss(0) });
+        };
+
+        let bytes = cluster.run_client_with_hook(|net| echo(net, "n1", vec![vec![7]; 2]), change_network);
+        assert_eq!(bytes, [7, 7]);
+        assert!(cluster.sim.elapsed() > Duration::from_secs(3), "{conditions:?}");
+    }
+}
+
+#[test]
+fn a_waiting_reader_gets_a_large_write_in_pieces() {
+    let first_read = |host: &'static str, size_bytes| {
+        let start_writer = move |node: Node| -> NodeFuture { Box::pin(write_once(node.net, size_bytes)) };
+        Cluster::start_node(1, start_writer).run_client(|net| async move {
+            spawn(write_once(net.clone(), size_bytes).map(drop));
+            let mut stream = net.connect(&host.into(), PORT, TIMEOUT).await.unwrap();
+            stream.read(&mut vec![0; size_bytes]).await.unwrap()
+        })
+    };
+
+    for host in ["n1", "127.0.0.1"] {
+        assert_eq!([14_480, 14_481, 100_000].map(|size_bytes| first_read(host, size_bytes)), [14_480; 3], "{host}");
+    }
+}
+
+async fn write_once(net: Net, size_bytes: usize) -> Result<(), NodeError> {
+    net.listen(PORT).await?.accept().await?.write_all(&vec![0; size_bytes]).await?;
+    std::future::pending().await
 }
 
 #[test]

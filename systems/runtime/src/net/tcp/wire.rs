@@ -1,4 +1,5 @@
-//! Carries the segments of one host, as turmoil datagrams to other hosts and through a queue to the host itself.
+//! Carries the segments of one host, as turmoil datagrams to other hosts and through a queue to the host itself. Packet
+//! loss strikes here, so it affects every connection alike, including its handshake and its acknowledgments.
 
 use std::collections::VecDeque;
 use std::net::{IpAddr, Ipv4Addr};
@@ -9,7 +10,9 @@ use futures::FutureExt;
 use tokio::time::Instant;
 use turmoil::net::{TcpListener, UdpSocket};
 
-use super::segment::{Header, Kind};
+use super::segment::{FORMAT_10_PAYLOAD_BYTES, HEADER_BYTES, Header, Kind, MAX_PAYLOAD_BYTES};
+use crate::causes::LostSegment;
+use crate::net::conditions::LinkConditions;
 use crate::net::message_log;
 
 /// The UDP port that carries the segments. It is unassigned, and equals the protocol number of TCP.
@@ -22,6 +25,9 @@ const LOOPBACK_LATENCY: Duration = Duration::from_millis(1);
 pub(super) struct Wire {
     pub(super) socket: Arc<UdpSocket>,
     pub(super) address: IpAddr,
+    host: String,
+    /// The faults of the links, or `None` in plan format 10.
+    links: Option<LinkConditions>,
     /// The datagrams from this host to itself, with their arrival times and addresses.
     loopback: VecDeque<(Duration, IpAddr, Vec<u8>)>,
     /// The buffer in which each datagram is encoded.
@@ -32,11 +38,13 @@ pub(super) struct Wire {
 
 impl Wire {
     /// Opens the wire of the current host.
-    pub(super) fn open(host: &str) -> Wire {
+    pub(super) fn open(host: &str, links: Option<LinkConditions>) -> Wire {
         let socket = UdpSocket::bind((Ipv4Addr::UNSPECIFIED, WIRE_PORT)).now_or_never().and_then(Result::ok);
         Wire {
             socket: Arc::new(socket.expect("the kernel starts before the process, and binding does not wait")),
             address: turmoil::lookup(host),
+            host: host.to_owned(),
+            links,
             loopback: VecDeque::new(),
             datagram: Vec::new(),
             boot_time: (Instant::now(), message_log::now()),
@@ -53,6 +61,15 @@ impl Wire {
         self.boot_time.1 + self.boot_time.0.elapsed()
     }
 
+    pub(super) fn max_payload_bytes(&self) -> usize {
+        if self.links.is_some() { MAX_PAYLOAD_BYTES } else { FORMAT_10_PAYLOAD_BYTES }
+    }
+
+    /// Returns whether the readers get a turn after `datagram`. On Linux, they wake up while a large write is arriving.
+    pub(super) fn ends_piece(&self, datagram: &[u8]) -> bool {
+        self.links.is_some() && datagram.len() == HEADER_BYTES + MAX_PAYLOAD_BYTES
+    }
+
     /// Sends a segment. Returns `false` if no host has the address.
     pub(super) fn send(&mut self, now: Duration, address: IpAddr, header: &Header, payload: &[u8]) -> bool {
         header.encode(payload, &mut self.datagram);
@@ -60,7 +77,28 @@ impl Wire {
             self.loopback.push_back((now + LOOPBACK_LATENCY, address, self.datagram.clone()));
             return true;
         }
-        self.socket.try_send_to(&self.datagram, (address, WIRE_PORT)).is_ok()
+        self.loses(now, address, header, payload)
+            || self.socket.try_send_to(&self.datagram, (address, WIRE_PORT)).is_ok()
+    }
+
+    /// Randomly decides whether the link to `address` loses a segment.
+    fn loses(&self, now: Duration, address: IpAddr, header: &Header, payload: &[u8]) -> bool {
+        let Some(links) = self.links.as_ref().filter(|links| links.has_conditions()) else { return false };
+        let Some(peer) = turmoil::reverse_lookup(address) else { return false };
+        if !links.loses_segment(&self.host, &peer) {
+            return false;
+        }
+
+        // Reports explain late messages with these records. A lost acknowledgment delays no message.
+        let port = match header.kind {
+            Kind::Syn => 0,
+            _ if payload.is_empty() => return true,
+            _ if header.is_from_initiator => header.source_port,
+            _ => header.destination_port,
+        };
+        let connection = (port, header.is_from_initiator);
+        links.record_lost_segment(LostSegment { at: now, from: self.host.clone(), to: peer, connection });
+        true
     }
 
     /// Responds to a segment that no socket takes.
