@@ -60,7 +60,8 @@ impl Deployment for RealPrograms {
     }
 
     fn record(&self, case: &Case, cancel_flag: &AtomicBool) -> Result<Recording, UnfinishedRun> {
-        record(case, Purpose::Test, &DebugOptions::default(), cancel_flag).result
+        netsplit_core::simulate::on_run_thread(|| record(case, Purpose::Test, &DebugOptions::default(), cancel_flag))
+            .result
     }
 
     fn history_checks<'h>(&self, case: &Case, history: &'h History, errors: &ErrorKinds) -> HistoryChecks<'h> {

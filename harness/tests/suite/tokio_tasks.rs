@@ -244,3 +244,19 @@ fn a_test_warns_once_about_a_nondeterministic_system() {
         assert!(output.starts_with("warning: probe, seed 0") && output.contains("deterministic-deps"), "{output}");
     });
 }
+
+#[test]
+fn a_task_that_never_yields_ends_the_run() {
+    let trial = run("", |_| {
+        Box::pin(async {
+            sleep(Duration::from_secs(1)).await;
+            loop {
+                std::thread::park();
+            }
+        })
+    });
+
+    assert_eq!(trial.results.overall.exit_code(), 2);
+    let message = trial.recording.panicked.expect("the run was aborted").message;
+    assert!(message.starts_with("a task never yields: simulated time stood at 1000 ms"), "{message}");
+}

@@ -64,7 +64,7 @@ pub trait Deployment: Sync {
         Ok(case)
     }
 
-    /// Executes a case on the current thread. The run ends early if another thread sets `cancel_flag`.
+    /// Executes a case on a new thread, so that no thread-local state leaks between runs. The run ends early if another thread sets `cancel_flag`.
     fn record(&self, case: &Case, cancel_flag: &AtomicBool) -> Result<Recording, UnfinishedRun>;
 
     /// Returns the checkers for `history`.

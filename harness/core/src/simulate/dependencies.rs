@@ -1,6 +1,27 @@
 //! Makes the dependencies of a node follow the run's seed and clocks, if the Cargo feature `deterministic-deps` is on.
 
+use std::collections::BTreeMap;
+use std::sync::{Arc, Mutex, OnceLock};
+
+use crate::plan::case::Case;
+use crate::system_name::SystemName;
 pub(super) use interposed::{has_stuck_job, run_deterministically};
+
+/// Calls `run` if `case` is the first run of its system, and discards the result unless it is an error.
+///
+/// Initializing a lazy `static` can use up a `HashMap` key or a random number, so the first execution would differ from all
+/// later ones.
+pub(super) fn warm_up<T, E>(case: &Case, run: impl FnOnce() -> Result<T, E>) -> Result<(), E> {
+    static WARM_UPS: Mutex<BTreeMap<&str, Arc<OnceLock<()>>>> = Mutex::new(BTreeMap::new());
+
+    let mut result = Ok(());
+    if are_deterministic() {
+        let system = SystemName::parse(case.system.name).base;
+        let warm_up = WARM_UPS.lock().expect("the mutex is not poisoned").entry(system).or_default().clone();
+        warm_up.get_or_init(|| result = run().map(drop));
+    }
+    result
+}
 
 /// Returns whether this build makes dependencies deterministic.
 pub const fn are_deterministic() -> bool {
@@ -21,8 +42,6 @@ pub(crate) const NONDETERMINISM_HINT: &str = if !are_deterministic() {
 
 #[cfg(all(feature = "deterministic-deps", target_os = "linux", target_env = "gnu"))]
 mod interposed {
-    use std::collections::BTreeMap;
-    use std::sync::{Arc, Mutex, OnceLock};
     use std::time::Duration;
 
     use netsplit_interpose::Clocks;
@@ -30,27 +49,14 @@ mod interposed {
     use netsplit_runtime::node::clock::START_TIME;
     use netsplit_runtime::node::process::Process;
 
-    use crate::plan::case::Case;
     use crate::recording::log;
-    use crate::simulate::on_run_thread;
-    use crate::system_name::SystemName;
 
     /// turmoil advances each new runtime by this time, after the runtime has copied the monotonic clock.
     const RUNTIME_HEAD_START: Duration = Duration::from_millis(1);
 
     /// Calls `run`, which must be the first work of its thread.
-    ///
-    /// The first run of each system is executed twice. Initializing a lazy `static` can use up a `HashMap` key or a random
-    /// number, so that execution would differ from all later ones.
-    pub(crate) fn run_deterministically<T>(case: &Case, run: impl Fn() -> T + Sync) -> T {
-        static WARM_UPS: Mutex<BTreeMap<&str, Arc<OnceLock<()>>>> = Mutex::new(BTreeMap::new());
-        let simulate = || netsplit_interpose::simulate(case.seed, read_clocks, &run);
-
-        let system = SystemName::parse(case.system.name).base;
-        let warm_up = WARM_UPS.lock().expect("the mutex is not poisoned").entry(system).or_default().clone();
-        warm_up.get_or_init(|| on_run_thread(|| drop(simulate())));
-
-        simulate()
+    pub(crate) fn run_deterministically<T>(seed: u64, run: impl FnOnce() -> T) -> T {
+        netsplit_interpose::simulate(seed, read_clocks, run)
     }
 
     fn read_clocks() -> Clocks {
@@ -68,9 +74,7 @@ mod interposed {
 
 #[cfg(not(all(feature = "deterministic-deps", target_os = "linux", target_env = "gnu")))]
 mod interposed {
-    use crate::plan::case::Case;
-
-    pub(crate) fn run_deterministically<T>(_case: &Case, run: impl Fn() -> T + Sync) -> T {
+    pub(crate) fn run_deterministically<T>(_seed: u64, run: impl FnOnce() -> T) -> T {
         run()
     }
 

@@ -10,6 +10,7 @@
 //! | [`shared_history`], [`progress`] | Record the history, and the nodes that failed their final reads |
 //! | [`dependencies`] | Gives the run's seed and clocks to code that does not know about netsplit |
 //! | `supervisor` | Restarts processes that exit on their own |
+//! | `watchdog` | Ends a run in which a task never yields |
 //! | `panics` | Catches panics in node code and reports them as findings |
 //! | [`redis_kind`], [`redis_server`] | The simulated or real Redis of a run |
 //! | [`direct`] | Injects faults into a plain turmoil simulation |
@@ -30,7 +31,9 @@ pub mod redis_server;
 pub mod shared_history;
 mod state;
 mod supervisor;
+mod watchdog;
 
+use std::ops::ControlFlow;
 use std::sync::atomic::{AtomicBool, Ordering};
 use std::time::{Duration, SystemTime};
 
@@ -45,6 +48,7 @@ pub use error::{ProgramError, SimulationError, UnfinishedRun};
 use hosts::Hosts;
 use main_loop::Driver;
 pub use state::RunState;
+use watchdog::Watch;
 
 /// Runs a case on a dedicated thread, so that thread-local state never leaks between runs.
 pub fn run(case: &Case) -> Result<Recording, SimulationError> {
@@ -53,14 +57,13 @@ pub fn run(case: &Case) -> Result<Recording, SimulationError> {
 
 /// Like [`run`], but the error includes the log of a run that did not finish.
 pub(crate) fn run_with_log(case: &Case) -> Result<Recording, UnfinishedRun> {
-    on_run_thread(|| case.deployment().record(case, &AtomicBool::new(false)))
+    case.deployment().record(case, &AtomicBool::new(false))
 }
 
 /// Like [`run`], but returns `None` as soon as another thread sets `cancel_flag`.
 #[doc(hidden)]
 pub fn run_unless_canceled(case: &Case, cancel_flag: &AtomicBool) -> Result<Option<Recording>, SimulationError> {
-    let result = on_run_thread(|| case.deployment().record(case, cancel_flag));
-    let recording = result.map_err(|unfinished_run| unfinished_run.reason)?;
+    let recording = case.deployment().record(case, cancel_flag).map_err(|unfinished_run| unfinished_run.reason)?;
 
     if cancel_flag.load(Ordering::Relaxed) {
         return Ok(None);
@@ -71,16 +74,19 @@ pub fn run_unless_canceled(case: &Case, cancel_flag: &AtomicBool) -> Result<Opti
 /// Repeats the run of a simulated system, but never lets the network take `message`. This tests a recorded cause.
 #[doc(hidden)]
 pub fn run_without_message(case: &Case, message: MessageId) -> Recording {
-    on_run_thread(|| record_without(Some(message), case, &AtomicBool::new(false)))
+    record_without(Some(message), case, &AtomicBool::new(false))
 }
 
 /// Calls `work` on a new thread that is suitable for a run.
 pub fn on_run_thread<T: Send>(work: impl FnOnce() -> T + Send) -> T {
-    let thread_builder = std::thread::Builder::new().name("run".into()).stack_size(16 << 20);
     std::thread::scope(|scope| {
-        let handle = thread_builder.spawn_scoped(scope, work).expect("a thread can be spawned");
+        let handle = run_thread().spawn_scoped(scope, work).expect("a thread can be spawned");
         handle.join().unwrap_or_else(|panic| std::panic::resume_unwind(panic))
     })
+}
+
+fn run_thread() -> std::thread::Builder {
+    std::thread::Builder::new().name("run".into()).stack_size(16 << 20)
 }
 
 /// Executes a case whose hosts are all Rust code.
@@ -89,21 +95,30 @@ pub(crate) fn record(case: &Case, cancel_flag: &AtomicBool) -> Recording {
 }
 
 fn record_without(withheld_message: Option<MessageId>, case: &Case, cancel_flag: &AtomicBool) -> Recording {
-    dependencies::run_deterministically(case, || {
-        let state = RunState::new(case);
-        if let Some(message) = withheld_message {
-            state.hosts.recorder.causes.withhold(message);
-        }
+    let record = || {
+        let case = case.clone();
+        watchdog::watch(cancel_flag, watchdog::MAX_STEP_TIME, move |watch| {
+            dependencies::run_deterministically(case.seed, || {
+                let state = RunState::new(case);
+                if let Some(message) = withheld_message {
+                    state.hosts.recorder.causes.withhold(message);
+                }
 
-        let end = state.simulate(&mut RustHosts, cancel_flag);
-        state.take_recording(end, &[])
-    })
+                let end = state.simulate(&mut RustHosts(watch), &watch.cancel_flag);
+                watch.end_step();
+                state.take_recording(end, &[])
+            })
+        })
+    };
+
+    let result = dependencies::warm_up(case, record).and_then(|()| record());
+    result.unwrap_or_else(|stall| Recording { log: stall.to_string(), panicked: Some(stall), ..Recording::default() })
 }
 
 /// Drives a run in which turmoil's steps do all the work.
-struct RustHosts;
+struct RustHosts<'w>(&'w Watch);
 
-impl Driver for RustHosts {
+impl Driver for RustHosts<'_> {
     type Machines = Hosts;
 
     fn start(&mut self, sim: &mut Sim<'_>, state: &RunState) -> Hosts {
@@ -115,12 +130,16 @@ impl Driver for RustHosts {
 
         state.hosts.clone()
     }
+
+    fn before_step(&mut self, now: Duration) -> ControlFlow<()> {
+        self.0.begin_step(now);
+        ControlFlow::Continue(())
+    }
 }
 
 /// Steps the hosts of a case for `duration` without any activity. This measures turmoil's own overhead.
 pub fn run_idle(case: &Case, duration: Duration) {
-    let thread_builder = std::thread::Builder::new().name("idle".into());
-    let step_idle_hosts = || {
+    on_run_thread(|| {
         let mut sim = build_sim(case);
         for host in case.cluster().hosts() {
             sim.host(host, std::future::pending::<Result<(), NodeError>>);
@@ -130,10 +149,6 @@ pub fn run_idle(case: &Case, duration: Duration) {
         while sim.elapsed() < duration {
             sim.step().expect("idle hosts cannot fail");
         }
-    };
-    std::thread::scope(|scope| {
-        let handle = thread_builder.spawn_scoped(scope, step_idle_hosts).expect("a thread can be spawned");
-        handle.join().unwrap_or_else(|panic| std::panic::resume_unwind(panic));
     });
 }
 

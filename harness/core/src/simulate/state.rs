@@ -36,11 +36,11 @@ pub struct RunState {
 
 impl RunState {
     /// Creates the hosts of `case` without starting them.
-    pub fn new(case: &Case) -> RunState {
+    pub fn new(case: Case) -> RunState {
         RunState {
-            case: Rc::new(case.clone()),
-            hosts: Hosts::new(case),
-            history: SharedHistory::for_plan(case),
+            hosts: Hosts::new(&case),
+            history: SharedHistory::for_plan(&case),
+            case: Rc::new(case),
             progress: ProgressTracker::default(),
             log: Log::default(),
             impacts: FaultImpacts::default(),

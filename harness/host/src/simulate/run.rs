@@ -58,7 +58,7 @@ pub fn run_with_debugging(case: &Case, options: &DebugOptions) -> (Result<Record
 /// Executes a case on the current thread, and masks the project's secrets in the outcome.
 pub(crate) fn record(case: &Case, purpose: Purpose, options: &DebugOptions, cancel_flag: &AtomicBool) -> RunOutcome {
     let secrets = Secrets::read(case.plan.cluster.as_ref());
-    let state = RunState::new(case);
+    let state = RunState::new(case.clone());
 
     let mut run = ProgramRun {
         state: &state,

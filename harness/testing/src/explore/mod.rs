@@ -35,6 +35,7 @@ use netsplit_core::pipeline::Trial;
 use netsplit_core::plan::Config;
 use netsplit_core::plan::case::Case;
 use netsplit_core::plan::seeds;
+use netsplit_core::recording::EarlyEnd;
 use netsplit_core::registry::Registry;
 use netsplit_core::regressions::{self, RegressionStatus};
 use netsplit_core::rerun_command::Launcher;
@@ -236,7 +237,9 @@ impl Exploration {
         for (index, seed) in selected_seeds.unwrap_or_else(|error| panic!("{error}")).enumerate() {
             let case = Case::generate(seed, &self.config, &self.registry).unwrap_or_else(|error| panic!("{error}"));
             let trial = run_case(case);
-            if is_deterministic && index < REPEATED_SEED_COUNT {
+            // A run that was aborted ends the test anyway, and may have taken long to give up.
+            let is_aborted = trial.recording.panicked.as_ref().is_some_and(|end| end.end == EarlyEnd::CutOff);
+            if is_deterministic && index < REPEATED_SEED_COUNT && !is_aborted {
                 is_deterministic = check_determinism(&trial);
             }
 
