@@ -106,7 +106,7 @@ pub(super) struct Arguments {
     /// servers.md and servers.csv
     #[arg(long, conflicts_with_all = ["check", "render_only", "quick", "messages", "lessons"])]
     servers: bool,
-    /// Measure only these systems again, or these servers with --servers. The other saved results are kept, and the
+    /// Measure only these systems or faults again, or these servers with --servers. The other saved results are kept, and the
     /// gallery keeps its examples
     #[arg(long, value_name = "NAMES", value_delimiter = ',', conflicts_with_all = ["check", "render_only", "messages", "lessons"])]
     only: Vec<String>,

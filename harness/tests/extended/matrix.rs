@@ -81,6 +81,9 @@ fn only_the_named_systems_are_measured_again() {
     assert_eq!(run_matrix(dir.path(), &["--only=redis", "--nodes=3"]).0, 64);
     assert_eq!(run_matrix(dir.path(), &["--only=redis"]).0, 0);
     assert_eq!(read_table(), table.replacen("register+", "outdated+", 1));
+
+    assert_eq!(run_matrix(dir.path(), &["--only=none"]).0, 0, "a fault selects its rows too");
+    assert_eq!(read_table(), table);
 }
 
 #[test]

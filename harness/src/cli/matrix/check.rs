@@ -76,7 +76,7 @@ pub(super) fn check(arguments: &Arguments, registry: &Registry, sample_size: usi
     Ok(1)
 }
 
-/// Measures the rows of the systems in `--only` again, and regenerates the pages.
+/// Measures the rows of the systems and the faults in `--only` again, and regenerates the pages.
 pub(super) fn measure_again(arguments: &Arguments, registry: &Registry) -> Result<u8, CliError> {
     let out_dir = arguments.out_dir();
     let saved_scope = SavedScope::read(out_dir)?;
@@ -86,11 +86,17 @@ pub(super) fn measure_again(arguments: &Arguments, registry: &Registry) -> Resul
         return Err(CliError::usage("`--only` needs the settings of the saved matrix; remove the options that differ"));
     }
     let mut rows = stored::parse_rows(&read_table(out_dir, "matrix.csv")?);
-    if let Some(name) = arguments.only.iter().find(|name| rows.iter().all(|row| row.system != **name)) {
+    let is_unknown = |name: &&String| rows.iter().all(|row| ![&row.system, &row.nemesis].contains(name));
+    if let Some(name) = arguments.only.iter().find(is_unknown) {
         return Err(CliError::usage(format!("matrix.csv has no system `{name}`; for a real server, add `--servers`")));
     }
+
+    // `leader` is both a system and a fault, and means the system.
+    let names_system = |name: &String| rows.iter().any(|row| row.system == *name);
     let mut cells = scope.cells();
-    cells.retain(|cell| arguments.only.contains(&cell.system));
+    cells.retain(|cell| {
+        arguments.only.contains(&cell.system) || arguments.only.contains(&cell.nemesis) && !names_system(&cell.nemesis)
+    });
     let new_rows =
         with_bar(arguments.parallelism(), |jobs, _| scope.measure_from(saved_arguments.seeds().start, &cells, jobs))?;
     for row in &mut rows {
