@@ -25,7 +25,7 @@ fn runs(dir: &TempDir, campaign: &str) -> Vec<(String, u64)> {
 #[test]
 fn a_wasted_run_is_replaced_unless_the_user_chose_its_seed() {
     let dir = TempDir::new().unwrap();
-    let scenario = "redis --workload lock --nemesis swarm --nodes 2 --duration 3s --rate 30 --clients 2";
+    let scenario = "redis --workload set --nemesis loss --nodes 2 --duration 1s --rate 10 --clients 2";
     let output = run_in(&dir, 0, &format!("run {scenario} --seeds 0..20"));
     let (before, _) = output.split_once(" tested too little").expect(&output);
     let seed: u64 = before.rsplit(' ').next().unwrap().parse().unwrap();
