@@ -16,8 +16,9 @@ use hyper::Uri;
 use hyper_util::rt::TokioIo;
 use tokio::io::{DuplexStream, copy_bidirectional, duplex};
 
+use super::current_net;
 use super::tokio::net::{TcpListener, TcpStream, ToSocketAddrs};
-use crate::node::{HTTP_PORT, spawn};
+use crate::node::HTTP_PORT;
 
 /// The size of the buffer between a connection and the server, in each direction.
 const BUFFER_BYTES: usize = 64 << 10;
@@ -64,7 +65,7 @@ async fn accept(listener: &TcpListener) -> io::Result<DuplexStream> {
     let (mut connection, _) = listener.accept().await?;
     let (mut relay_end, server_end) = duplex(BUFFER_BYTES);
 
-    spawn(async move {
+    current_net()?.spawn(async move {
         if let Err(error) = copy_bidirectional(&mut connection, &mut relay_end).await {
             tracing::debug!("connection closed: {error}");
         }

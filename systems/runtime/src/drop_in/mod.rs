@@ -29,8 +29,8 @@
 //! Hosts are named `n1`, `n2` and so on, and addresses use these names: `n2:8080`. See [`Node`] for sources of
 //! nondeterminism, such as an observable `HashMap` iteration order or a random ID.
 //!
-//! Outside a simulation, `UdpSocket`, `lookup_host` and `spawn_local` behave like tokio's items. The other replacements
-//! fail there. If other tests in the crate need them, gate the import on a Cargo feature instead of `test`.
+//! Outside a simulation, the replacements use the real network and real files, so the crate's plain `#[tokio::test]`s keep
+//! working. There, `reqwest` rejects `https`, and `spawn` needs the default, single-threaded runtime.
 
 pub mod axum;
 pub mod grpc;
@@ -42,7 +42,9 @@ pub mod tokio;
 use std::future::Future;
 use std::io;
 
-use ::tokio::task::JoinHandle;
+use ::tokio::runtime::{Handle, RuntimeFlavor};
+use ::tokio::task::{JoinHandle, LocalSet};
+use send_wrapper::SendWrapper;
 
 #[doc(hidden)]
 pub use crate::compat::in_drop_in::*;
@@ -90,6 +92,16 @@ fn current_context() -> io::Result<HostContext> {
     Ok(HostContext { net: process.net.clone(), disk: process.node.as_ref().map(|node| node.disk.clone()) })
 }
 
+/// Returns whether the caller runs outside of any simulation and any node, as a plain test does.
+fn is_standalone() -> bool {
+    !turmoil::in_simulation() && current_context().is_err()
+}
+
+/// Returns the network of the current host, which is the real network for a plain test.
+fn current_net() -> io::Result<Net> {
+    if is_standalone() { Ok(Net::standalone()) } else { Ok(current_context()?.net) }
+}
+
 /// Returns the network of the current host, or `None` outside a simulation.
 fn simulated_net() -> Option<Net> {
     current_context().ok().map(|context| context.net).filter(|net| !net.is_real())
@@ -103,9 +115,28 @@ fn bind_to_current_node<T: 'static>(task: impl Future<Output = T> + 'static) -> 
     PauseGate::current().run_gated(Box::pin(HOST_CONTEXT.scope(context, task)))
 }
 
-/// Spawns a task on the current simulated node.
+/// Calls `spawn` with a set of local tasks, which then runs on the runtime of a plain test. That runtime has no set of its own,
+/// and the drop-in futures need not be `Send`.
+#[track_caller]
+fn spawn_standalone<T>(spawn: impl FnOnce(&LocalSet) -> T) -> T {
+    assert!(
+        Handle::current().runtime_flavor() == RuntimeFlavor::CurrentThread,
+        "netsplit's drop-in `spawn` needs a single-threaded runtime: remove `flavor = \"multi_thread\"` from this test"
+    );
+
+    let tasks = LocalSet::new();
+    let handle = spawn(&tasks);
+    Net::standalone().spawn(SendWrapper::new(tasks));
+    handle
+}
+
+/// Spawns a task on the current simulated node. Outside a simulation, spawns it on the current runtime.
 #[track_caller]
 pub fn spawn<T: 'static>(task: impl Future<Output = T> + 'static) -> JoinHandle<T> {
+    if is_standalone() {
+        return spawn_standalone(|tasks| tasks.spawn_local(task));
+    }
+
     let _guard = process::allow_local_tasks();
     ::tokio::task::spawn_local(bind_to_current_node(task))
 }

@@ -131,11 +131,67 @@ fn aborting_the_task_that_owns_the_write_half_ends_the_stream() {
 }
 
 #[tokio::test]
-async fn error_outside_a_simulation_explains_how_to_start_the_service() {
-    let error = super::tokio::net::TcpListener::bind("0.0.0.0:80")
-        .await
-        .expect_err("binding outside a simulated node should fail");
-    assert!(error.to_string().contains("call it from an async task of a netsplit node"), "{error}");
+async fn a_plain_test_serves_and_sends_real_requests() {
+    use super::{axum, reqwest, tokio};
+
+    let listener = tokio::net::TcpListener::bind("127.0.0.1:0").await.unwrap();
+    let address = listener.local_addr().unwrap();
+    let (stop, stopped) = tokio::sync::oneshot::channel();
+    let server = axum::serve(listener, axum::Router::new().route("/", axum::routing::get("hello")));
+    let server = tokio::spawn(server.with_graceful_shutdown(async { stopped.await.unwrap() }).into_future());
+
+    let mut requests = tokio::task::JoinSet::new();
+    requests.spawn(async move { reqwest::get(format!("http://{address}")).await?.text().await });
+    assert_eq!(requests.join_next().await.unwrap().unwrap().unwrap(), "hello");
+    assert!(reqwest::get(format!("https://{address}")).await.unwrap_err().is_builder());
+
+    stop.send(()).unwrap();
+    server.await.unwrap().unwrap();
+    assert!(std::net::TcpStream::connect(address).is_err());
+}
+
+#[test]
+fn tcp_streams_know_their_addresses_and_end_with_their_write_half() {
+    use super::tokio::io::AsyncReadExt;
+    use super::tokio::net::{TcpListener, TcpStream};
+
+    on_both_networks(|| async {
+        let listener = TcpListener::bind("127.0.0.1:0").await.unwrap();
+        let port = listener.local_addr().unwrap().port();
+        let (reader, writer) = TcpStream::connect(("localhost", port)).await.unwrap().into_split();
+        let (mut peer, peer_address) = listener.accept().await.unwrap();
+        assert_eq!(peer_address, reader.local_addr().unwrap());
+        assert_eq!(peer.local_addr().unwrap(), reader.peer_addr().unwrap());
+
+        drop(writer);
+        assert_eq!(peer.read_to_end(&mut Vec::new()).await.unwrap(), 0);
+    });
+}
+
+#[tokio::test]
+async fn a_plain_test_uses_real_files() {
+    use super::tokio::fs;
+    use super::tokio::io::{AsyncReadExt, AsyncSeekExt, AsyncWriteExt};
+
+    let root = tempfile::tempdir().unwrap();
+    let dir = root.path().join("a/b");
+    fs::create_dir_all(&dir).await.unwrap();
+    fs::write(dir.join("old"), "hello").await.unwrap();
+    fs::rename(dir.join("old"), dir.join("new")).await.unwrap();
+
+    let mut file = fs::File::options().read(true).write(true).open(dir.join("new")).await.unwrap();
+    assert_eq!(file.seek(std::io::SeekFrom::End(-4)).await.unwrap(), 1);
+    file.write_all(b"a").await.unwrap();
+    assert_eq!(file.read_u8().await.unwrap(), b'l');
+    file.set_len(4).await.unwrap();
+    file.sync_all().await.unwrap();
+    assert_eq!(std::fs::read(dir.join("new")).unwrap(), b"hall");
+    assert_eq!(fs::read(dir.join("new")).await.unwrap(), b"hall");
+
+    let entry = fs::read_dir(&dir).await.unwrap().next_entry().await.unwrap().unwrap();
+    assert_eq!((entry.file_name(), entry.metadata().await.unwrap().len()), ("new".into(), 4));
+    fs::remove_dir_all(&dir).await.unwrap();
+    assert!(!dir.exists() && !fs::try_exists(&dir).await.unwrap());
 }
 
 #[tokio::test]

@@ -52,7 +52,7 @@ pub(crate) async fn serve_connection(stream: Stream, router: Router) {
 fn traced_service(
     stream: &Stream,
     router: Router,
-) -> impl Service<Request<Incoming>, Response = axum::response::Response, Error = Infallible> + use<> {
+) -> impl Service<Request<Incoming>, Response = axum::response::Response, Error = Infallible, Future: Send> + use<> {
     let router = TowerToHyperService::new(router);
     let causes = stream.causes();
     let peer = stream.peer().clone();
@@ -179,8 +179,9 @@ impl Client {
 
 pub(crate) async fn handshake(stream: Stream) -> hyper::Result<Connection> {
     let causes = stream.causes();
+    let net = stream.net.clone();
     let (sender, connection) = hyper::client::conn::http1::handshake(TokioIo::new(stream)).await?;
-    spawn(async move {
+    net.spawn(async move {
         if let Err(error) = connection.await {
             tracing::trace!("connection closed: {error}");
         }

@@ -91,8 +91,12 @@ pub struct Net {
 
 #[derive(Clone, Debug)]
 enum Backend {
-    Simulated { recorder: Recorder, links: LinkConditions },
-    Real(Arc<AddressBook>),
+    Simulated {
+        recorder: Recorder,
+        links: LinkConditions,
+    },
+    /// The sockets of this machine. Without an address book, host names have their ordinary meaning.
+    Real(Option<Arc<AddressBook>>),
 }
 
 impl Net {
@@ -107,7 +111,17 @@ impl Net {
     /// port on each host.
     #[doc(hidden)]
     pub fn real(local_host: Arc<str>, address_book: Arc<AddressBook>) -> Net {
-        Net::new(local_host, Backend::Real(address_book))
+        Net::new(local_host, Backend::Real(Some(address_book)))
+    }
+
+    /// Creates a handle to the real network for code that belongs to no cluster, such as a plain test.
+    pub(crate) fn standalone() -> Net {
+        Net::new("localhost".into(), Backend::Real(None))
+    }
+
+    /// Returns `true` for a handle from [`Net::standalone`].
+    pub(crate) fn is_standalone(&self) -> bool {
+        matches!(self.backend, Backend::Real(None))
     }
 
     fn new(local_host: Arc<str>, backend: Backend) -> Net {
@@ -158,6 +172,16 @@ impl Net {
         self.timeout_scale
     }
 
+    /// Spawns a task that serves a connection of this host.
+    pub(crate) fn spawn(&self, task: impl Future<Output = ()> + Send + 'static) {
+        if self.is_standalone() {
+            #[expect(clippy::disallowed_methods, reason = "this task is outside of any simulation")]
+            tokio::spawn(task);
+        } else {
+            crate::node::spawn(task);
+        }
+    }
+
     /// Returns `true` if this handle uses real sockets.
     pub(crate) fn is_real(&self) -> bool {
         matches!(self.backend, Backend::Real(_))
@@ -192,9 +216,10 @@ impl Net {
     pub async fn listen(&self, port: u16) -> io::Result<Listener> {
         let acceptor = match &self.backend {
             Backend::Simulated { .. } => Acceptor::bind_simulated(self.kernel.as_ref(), port).await?,
-            Backend::Real(address_book) => {
+            Backend::Real(Some(address_book)) => {
                 Acceptor::bind_real(lookup_address(address_book, &self.local_host, port)?).await?
             }
+            Backend::Real(None) => Acceptor::bind_real((&*self.local_host, port)).await?,
         };
         Ok(Listener { acceptor, net: self.clone() })
     }
@@ -220,7 +245,10 @@ impl Net {
                 tap.finish(result.is_ok());
                 result?
             }
-            Backend::Real(address_book) => Socket::connect_real(lookup_address(address_book, host, port)?).await?,
+            Backend::Real(Some(address_book)) => {
+                Socket::connect_real(lookup_address(address_book, host, port)?).await?
+            }
+            Backend::Real(None) => Socket::connect_real((host.trim_matches(['[', ']']), port)).await?,
         };
 
         let connection = Connection { port: socket.ports()?.local, is_initiator: true };
@@ -286,12 +314,18 @@ pub struct Listener {
 }
 
 impl Listener {
-    pub(crate) fn port(&self) -> io::Result<u16> {
-        let address = match &self.acceptor {
-            Acceptor::Simulated { turmoil_listener, .. } => turmoil_listener.local_addr()?,
-            Acceptor::Real(listener) => listener.local_addr()?,
-        };
-        Ok(address.port())
+    /// Listens on a real address, for a host that is [standalone](Net::standalone).
+    pub(crate) async fn bind_standalone(addresses: &[SocketAddr]) -> io::Result<Listener> {
+        Ok(Listener { acceptor: Acceptor::bind_real(addresses).await?, net: Net::standalone() })
+    }
+
+    pub(crate) fn local_address(&self) -> io::Result<SocketAddr> {
+        match &self.acceptor {
+            Acceptor::Simulated { turmoil_listener, .. } => {
+                Ok((turmoil::lookup(&*self.net.local_host), turmoil_listener.local_addr()?.port()).into())
+            }
+            Acceptor::Real(listener) => listener.local_addr(),
+        }
     }
 
     /// Waits for the next connection.
@@ -307,7 +341,7 @@ pub struct Stream {
     socket: Socket,
     connection: Connection,
     peer: Arc<str>,
-    net: Net,
+    pub(crate) net: Net,
     segment_state: SegmentState,
     /// Whether the stream carries frames. The caller then chooses an outcome for each frame.
     is_framed: bool,
@@ -349,6 +383,19 @@ impl Stream {
     /// Returns the name of the remote host.
     pub fn peer(&self) -> &Arc<str> {
         &self.peer
+    }
+
+    /// Returns the local and the remote address.
+    pub(crate) fn addresses(&self) -> io::Result<[SocketAddr; 2]> {
+        if let Socket::Real(stream) = &self.socket {
+            return Ok([stream.local_addr()?, stream.peer_addr()?]);
+        }
+
+        let ports = self.socket.ports()?;
+        let local_ip = turmoil::lookup(&*self.net.local_host);
+        let peer_ip = turmoil::lookup(&*self.peer);
+        let is_loopback = peer_ip.is_loopback() && !self.net.is_legacy();
+        Ok([(if is_loopback { peer_ip } else { local_ip }, ports.local).into(), (peer_ip, ports.remote).into()])
     }
 
     /// Returns the port of the host that opened the connection.

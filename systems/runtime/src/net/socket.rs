@@ -9,6 +9,7 @@ use std::time::Duration;
 
 use futures::future::OptionFuture;
 use tokio::io::{AsyncRead, AsyncWrite, ReadBuf};
+use tokio::net::ToSocketAddrs;
 
 use super::tcp::{self, Kernel};
 use crate::node::process;
@@ -63,7 +64,7 @@ impl Socket {
     }
 
     /// Connects to a real address.
-    pub(super) async fn connect_real(address: SocketAddr) -> io::Result<Socket> {
+    pub(super) async fn connect_real(address: impl ToSocketAddrs) -> io::Result<Socket> {
         let stream = tokio::net::TcpStream::connect(address).await?;
         stream.set_nodelay(true)?;
         Ok(Socket::Real(stream))
@@ -101,7 +102,7 @@ impl Acceptor {
         Ok(Acceptor::Simulated { turmoil_listener, listener: kernel.map(|kernel| tcp::TcpListener::new(kernel, port)) })
     }
 
-    pub(super) async fn bind_real(address: SocketAddr) -> io::Result<Acceptor> {
+    pub(super) async fn bind_real(address: impl ToSocketAddrs) -> io::Result<Acceptor> {
         tokio::net::TcpListener::bind(address).await.map(Acceptor::Real)
     }
 

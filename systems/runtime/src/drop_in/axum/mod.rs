@@ -2,7 +2,7 @@
 
 mod make_router;
 
-use std::future::{Future, IntoFuture};
+use std::future::{Future, IntoFuture, pending};
 use std::io;
 use std::net::SocketAddr;
 
@@ -10,15 +10,16 @@ use std::net::SocketAddr;
 pub use ::axum::*;
 use futures::future::LocalBoxFuture;
 
-use super::spawn;
 use super::tokio::net::TcpListener;
+use super::{is_standalone, spawn};
+use crate::net::Net;
 use crate::net::http::serve_connection;
 use make_router::MakeRouter;
 
 /// Creates a server for the connections that `listener` accepts. `service` is a `Router`, a `MethodRouter`, or the result
 /// of `into_make_service` or `into_make_service_with_connect_info`.
 pub fn serve(listener: TcpListener, service: impl MakeRouter) -> Serve {
-    Serve { listener, service: Box::new(service) }
+    Serve { listener, service: Box::new(service), shutdown: Box::pin(pending()) }
 }
 
 /// An HTTP server that starts when it is awaited.
@@ -26,10 +27,19 @@ pub fn serve(listener: TcpListener, service: impl MakeRouter) -> Serve {
 pub struct Serve {
     listener: TcpListener,
     service: Box<dyn MakeRouter>,
+    shutdown: LocalBoxFuture<'static, ()>,
 }
 
 impl Serve {
-    /// Only logs a warning. A simulated node never receives signals and stops only by crashing.
+    /// Outside a simulation, makes the server stop accepting connections and return when `signal` completes. A simulated
+    /// node never receives signals and stops only by crashing.
+    #[cfg(any(test, feature = "exact-drop-ins"))]
+    pub fn with_graceful_shutdown(self, signal: impl Future<Output = ()> + 'static) -> Serve {
+        if is_standalone() { Serve { shutdown: Box::pin(signal), ..self } } else { self }
+    }
+
+    /// Only logs a warning, unless the Cargo feature `exact-drop-ins` is on.
+    #[cfg(not(any(test, feature = "exact-drop-ins")))]
     pub fn with_graceful_shutdown(self, _signal: impl Future<Output = ()>) -> Serve {
         tracing::warn!("`with_graceful_shutdown` has no effect in a simulation");
         self
@@ -48,8 +58,18 @@ impl IntoFuture for Serve {
     fn into_future(mut self) -> Self::IntoFuture {
         Box::pin(async move {
             loop {
-                let (stream, peer) = self.listener.accept_stream().await?;
-                spawn(serve_connection(stream, self.service.make_router(peer)));
+                let (stream, peer) = tokio::select! {
+                    biased;
+                    () = &mut self.shutdown => return Ok(()),
+                    connection = self.listener.accept_stream() => connection?,
+                };
+
+                let task = serve_connection(stream, self.service.make_router(peer));
+                if is_standalone() {
+                    Net::standalone().spawn(task);
+                } else {
+                    spawn(task);
+                }
             }
         })
     }

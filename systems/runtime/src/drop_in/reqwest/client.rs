@@ -8,7 +8,7 @@ use super::legacy::LegacyClient;
 use super::redirect::{self, Policy};
 use super::timeouts::Timeouts;
 use super::{ClientBuilder, Error, IntoUrl, Method, Request, RequestBuilder, Response, Result};
-use crate::drop_in::current_context;
+use crate::drop_in::{current_context, current_net};
 use crate::net::Net;
 
 /// An HTTP client. Clones share the same connections.
@@ -40,7 +40,7 @@ impl Default for Client {
 }
 
 impl Client {
-    /// Creates a client with the default settings. Its requests fail outside a simulation.
+    /// Creates a client with the default settings.
     pub fn new() -> Client {
         Client::with_settings(ClientBuilder::new())
     }
@@ -90,8 +90,8 @@ impl Shared {
             return legacy.send(request).await;
         }
 
-        let net = match current_context() {
-            Ok(context) => context.net,
+        let net = match current_net() {
+            Ok(net) => net,
             Err(error) => self.net.clone().ok_or(Error::new(Kind::Connect, error))?,
         };
         let timeouts = Timeouts::start(request.timeout.or(self.settings.timeout), self.settings.read_timeout);

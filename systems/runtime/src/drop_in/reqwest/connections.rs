@@ -38,9 +38,12 @@ struct Route {
 }
 
 impl Route {
-    fn new(url: &Url) -> Result<Route> {
+    fn new(url: &Url, net: &Net) -> Result<Route> {
         // TLS is not simulated, so `https` means plain HTTP, also on the default port.
         let host = match (url.scheme(), url.host_str()) {
+            ("https", _) if net.is_standalone() => {
+                return Err(Error::builder("netsplit's drop-in `reqwest` has no TLS").with_url(url.clone()));
+            }
             ("http" | "https", Some("localhost")) => "127.0.0.1",
             ("http" | "https", Some(host)) => host,
             _ => return Err(Error::builder("URL scheme is not allowed").with_url(url.clone())),
@@ -81,7 +84,7 @@ impl Connections {
         request: &Request,
     ) -> Result<hyper::Response<Incoming>> {
         let url = &request.url;
-        let route = Route::new(url)?;
+        let route = Route::new(url, net)?;
         let mut request = request.to_http(&url[Position::BeforePath..Position::AfterQuery])?.map(Full::new);
         let authority = &url[Position::BeforeHost..Position::AfterPort];
         request.headers_mut().entry(ACCEPT).or_insert(HeaderValue::from_static("*/*"));

@@ -45,6 +45,10 @@ pub mod task {
         /// Spawns a task on the current simulated node and adds it to the set.
         #[track_caller]
         pub fn spawn(&mut self, task: impl Future<Output = T> + 'static) -> AbortHandle {
+            if crate::drop_in::is_standalone() {
+                return crate::drop_in::spawn_standalone(|tasks| self.0.spawn_local_on(task, tasks));
+            }
+
             let _guard = crate::node::process::allow_local_tasks();
             self.0.spawn_local(crate::drop_in::bind_to_current_node(task))
         }

@@ -1,6 +1,6 @@
 //! An open file and its cursor.
 
-use std::io::{self, ErrorKind, SeekFrom};
+use std::io::{self, ErrorKind, Read, Seek, SeekFrom};
 use std::path::Path;
 use std::pin::Pin;
 use std::sync::{Arc, Mutex, MutexGuard};
@@ -85,7 +85,7 @@ impl File {
     /// Truncates the file to `size_bytes`, or extends it with zeros. The cursor does not move.
     pub async fn set_len(&self, size_bytes: u64) -> io::Result<()> {
         let size_bytes = usize::try_from(size_bytes).map_err(io::Error::other)?;
-        if self.lock_cursor().log_read_offset.is_some() {
+        if self.lock_cursor().log_read_offset.is_some() || self.storage.as_real().is_some() {
             return self.storage.truncate_durably(size_bytes);
         }
         if !self.options.is_writable() {
@@ -133,7 +133,7 @@ impl File {
 
     fn write_at_cursor(&self, bytes: &[u8]) -> io::Result<()> {
         let mut cursor = self.lock_cursor();
-        if cursor.log_read_offset.is_some() {
+        if cursor.log_read_offset.is_some() || self.storage.as_real().is_some() {
             self.storage.append(bytes)?;
             cursor.offset = self.storage.inode().map_or(cursor.offset + bytes.len(), Inode::size_bytes);
             return Ok(());
@@ -159,6 +159,10 @@ impl File {
 
 impl AsyncRead for File {
     fn poll_read(self: Pin<&mut Self>, _cx: &mut Context<'_>, buffer: &mut ReadBuf<'_>) -> Poll<io::Result<()>> {
+        if let Some(mut file) = self.storage.as_real() {
+            return Poll::Ready(file.read(buffer.initialize_unfilled()).map(|count| buffer.advance(count)));
+        }
+
         let mut cursor = self.lock_cursor();
         if !self.options.read && cursor.log_read_offset.is_none() {
             return Poll::Ready(Err(io::Error::other("the file is not open for reading")));
@@ -196,6 +200,10 @@ impl AsyncWrite for File {
 
 impl AsyncSeek for File {
     fn start_seek(self: Pin<&mut Self>, position: SeekFrom) -> io::Result<()> {
+        if let Some(mut file) = self.storage.as_real() {
+            return file.seek(position).map(drop);
+        }
+
         let mut cursor = self.lock_cursor();
         let offset = match position {
             SeekFrom::Start(offset) => Some(offset),
@@ -209,6 +217,9 @@ impl AsyncSeek for File {
     }
 
     fn poll_complete(self: Pin<&mut Self>, _cx: &mut Context<'_>) -> Poll<io::Result<u64>> {
-        Poll::Ready(Ok(self.lock_cursor().offset as u64))
+        Poll::Ready(match self.storage.as_real() {
+            Some(mut file) => file.stream_position(),
+            None => Ok(self.lock_cursor().offset as u64),
+        })
     }
 }

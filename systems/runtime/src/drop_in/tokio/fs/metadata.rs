@@ -42,6 +42,12 @@ impl Metadata {
     }
 }
 
+impl From<std::fs::Metadata> for Metadata {
+    fn from(metadata: std::fs::Metadata) -> Metadata {
+        Metadata { is_dir: metadata.is_dir(), size_bytes: usize::try_from(metadata.len()).unwrap_or(usize::MAX) }
+    }
+}
+
 /// The type of a directory entry.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Hash)]
 #[non_exhaustive]

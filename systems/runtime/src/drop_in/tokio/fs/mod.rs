@@ -1,5 +1,5 @@
 //! A drop-in replacement for the files and directories of `tokio::fs`, backed by the disk of a simulated node. There are
-//! no links, permissions or timestamps.
+//! no links, permissions or timestamps. Outside a simulation, the calls use real files.
 //!
 //! A crash loses nothing. A power loss can undo the writes since a file's last sync, and the changes to directories
 //! since the last sync of any file or directory.
@@ -18,7 +18,7 @@ mod tests;
 use std::io::{self, ErrorKind};
 use std::path::{Path, PathBuf};
 
-use crate::drop_in::current_context;
+use crate::drop_in::{current_context, is_standalone};
 use crate::node::disk::Disk;
 use crate::node::disk::file_system::FileSystem;
 pub use file::File;
@@ -48,11 +48,16 @@ async fn current_file_system() -> io::Result<FileSystem> {
     current_volume().await?.disk.file_system().ok_or_else(storage::append_only_error)
 }
 
-/// Runs a call that makes one change to a directory.
+/// Runs a call that makes one change to a directory: `change` in a simulation, and otherwise `real_change`.
 async fn change_directory(
     path: &Path,
     change: impl FnOnce(&FileSystem, &Path) -> io::Result<()> + Send + 'static,
+    real_change: impl FnOnce(&Path) -> io::Result<()> + Send,
 ) -> io::Result<()> {
+    if is_standalone() {
+        return real_change(path);
+    }
+
     let path = path.to_owned();
     job::run(async move {
         let file_system = current_file_system().await?;
@@ -98,26 +103,32 @@ async fn copy_file(from: PathBuf, to: PathBuf) -> io::Result<u64> {
 
 /// Atomically renames a file or directory, and replaces `to`. This syncs neither the data nor the new name.
 pub async fn rename(from: impl AsRef<Path>, to: impl AsRef<Path>) -> io::Result<()> {
-    let to = to.as_ref().to_owned();
-    change_directory(from.as_ref(), move |file_system, from| file_system.rename(from, &to)).await
+    let to = to.as_ref();
+    let target = to.to_owned();
+    let change = move |file_system: &FileSystem, from: &Path| file_system.rename(from, &target);
+    change_directory(from.as_ref(), change, |from| std::fs::rename(from, to)).await
 }
 
 /// Removes the name of a file. An open [`File`] keeps working.
 pub async fn remove_file(path: impl AsRef<Path>) -> io::Result<()> {
-    change_directory(path.as_ref(), FileSystem::remove_file).await
+    change_directory(path.as_ref(), FileSystem::remove_file, |path| std::fs::remove_file(path)).await
 }
 
 /// Creates a directory whose parent exists.
 pub async fn create_dir(path: impl AsRef<Path>) -> io::Result<()> {
-    change_directory(path.as_ref(), FileSystem::create_dir).await
+    change_directory(path.as_ref(), FileSystem::create_dir, |path| std::fs::create_dir(path)).await
 }
 
-/// Creates a directory and its missing parents. Does nothing without a simulated disk.
+/// Creates a directory and its missing parents. Does nothing on a client.
 pub async fn create_dir_all(path: impl AsRef<Path>) -> io::Result<()> {
     job::run(create_missing_dirs(path.as_ref().to_owned())).await
 }
 
 async fn create_missing_dirs(path: PathBuf) -> io::Result<()> {
+    if is_standalone() {
+        return std::fs::create_dir_all(path);
+    }
+
     let Ok(volume) = current_volume().await else { return Ok(()) };
     let Some(file_system) = volume.disk.file_system() else { return Ok(()) };
 
@@ -133,16 +144,19 @@ async fn create_missing_dirs(path: PathBuf) -> io::Result<()> {
 
 /// Removes an empty directory.
 pub async fn remove_dir(path: impl AsRef<Path>) -> io::Result<()> {
-    change_directory(path.as_ref(), FileSystem::remove_dir).await
+    change_directory(path.as_ref(), FileSystem::remove_dir, |path| std::fs::remove_dir(path)).await
 }
 
 /// Removes a directory and its contents.
 pub async fn remove_dir_all(path: impl AsRef<Path>) -> io::Result<()> {
-    change_directory(path.as_ref(), FileSystem::remove_dir_all).await
+    change_directory(path.as_ref(), FileSystem::remove_dir_all, |path| std::fs::remove_dir_all(path)).await
 }
 
 /// Returns the type and size of a file or directory.
 pub async fn metadata(path: impl AsRef<Path>) -> io::Result<Metadata> {
+    if is_standalone() {
+        return std::fs::metadata(path).map(Metadata::from);
+    }
     File::open(path).await?.metadata().await
 }
 

@@ -5,6 +5,7 @@ use std::path::{Path, PathBuf};
 
 use super::storage::{Storage, append_only_error};
 use super::{File, Volume, current_volume, job};
+use crate::drop_in::is_standalone;
 use crate::node::disk::file_system::FileSystem;
 
 /// Options that control how a file is opened.
@@ -72,8 +73,11 @@ impl OpenOptions {
     }
 
     async fn open_on_current_volume(self, path: PathBuf) -> io::Result<File> {
-        let Volume { disk, is_legacy } = current_volume().await?;
+        if is_standalone() {
+            return self.open_real(&path);
+        }
 
+        let Volume { disk, is_legacy } = current_volume().await?;
         match disk.file_system() {
             Some(file_system) if is_legacy && !self.create_new => self.open_legacy(&file_system, &path),
             Some(file_system) => self.open_simulated(&file_system, &path).await,
@@ -91,6 +95,13 @@ impl OpenOptions {
             return self.read && !(self.create || self.create_new || self.truncate);
         }
         self.create_new || !(self.append && self.truncate)
+    }
+
+    fn open_real(&self, path: &Path) -> io::Result<File> {
+        let mut options = std::fs::OpenOptions::new();
+        options.read(self.read).write(self.write).append(self.append);
+        options.create(self.create).create_new(self.create_new).truncate(self.truncate);
+        Ok(File::new(Storage::Real(options.open(path)?), self))
     }
 
     async fn open_simulated(&self, file_system: &FileSystem, path: &Path) -> io::Result<File> {

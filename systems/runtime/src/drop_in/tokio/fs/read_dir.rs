@@ -5,11 +5,16 @@ use std::io;
 use std::path::{Path, PathBuf};
 
 use super::{FileType, Metadata, current_file_system};
+use crate::drop_in::is_standalone;
 
 /// Lists the entries of a directory. As on a real disk, they are not sorted by name.
 pub async fn read_dir(path: impl AsRef<Path>) -> io::Result<ReadDir> {
-    let mut names = current_file_system().await?.read_dir(path.as_ref())?;
-    names.sort_by_key(|name| crc32fast::hash(name.as_bytes()));
+    let mut names: Vec<OsString> = if is_standalone() {
+        std::fs::read_dir(&path)?.map(|entry| Ok(entry?.file_name())).collect::<io::Result<_>>()?
+    } else {
+        current_file_system().await?.read_dir(path.as_ref())?.into_iter().map(OsString::from).collect()
+    };
+    names.sort_by_key(|name| crc32fast::hash(name.as_encoded_bytes()));
     Ok(ReadDir { directory: path.as_ref().to_owned(), names })
 }
 
@@ -18,13 +23,13 @@ pub async fn read_dir(path: impl AsRef<Path>) -> io::Result<ReadDir> {
 #[non_exhaustive]
 pub struct ReadDir {
     directory: PathBuf,
-    names: Vec<String>,
+    names: Vec<OsString>,
 }
 
 impl ReadDir {
     /// Returns the next entry, or `None` at the end.
     pub async fn next_entry(&mut self) -> io::Result<Option<DirEntry>> {
-        Ok(self.names.pop().map(|name| DirEntry { path: self.directory.join(&name), name: name.into() }))
+        Ok(self.names.pop().map(|name| DirEntry { path: self.directory.join(&name), name }))
     }
 }
 
@@ -49,6 +54,9 @@ impl DirEntry {
 
     /// Returns the entry's type and size.
     pub async fn metadata(&self) -> io::Result<Metadata> {
+        if is_standalone() {
+            return super::metadata(&self.path).await;
+        }
         Ok(Metadata::of(&current_file_system().await?.open(&self.path)?))
     }
 

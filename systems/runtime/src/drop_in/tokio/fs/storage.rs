@@ -1,6 +1,6 @@
 //! The place where an open file keeps its data.
 
-use std::io::{self, ErrorKind};
+use std::io::{self, ErrorKind, Write};
 
 use super::Metadata;
 use crate::net::debug_log::log_step;
@@ -18,6 +18,8 @@ pub(super) enum Storage {
         disk: Disk,
         name: String,
     },
+    /// A file of a plain test, which has its own cursor. Calls block the test's thread.
+    Real(std::fs::File),
 }
 
 pub(super) fn append_only_error() -> io::Error {
@@ -25,18 +27,28 @@ pub(super) fn append_only_error() -> io::Error {
 }
 
 impl Storage {
+    pub(super) fn as_real(&self) -> Option<&std::fs::File> {
+        if let Storage::Real(file) = self { Some(file) } else { None }
+    }
+
     pub(super) fn metadata(&self) -> io::Result<Metadata> {
         match self {
             Storage::Simulated { inode, .. } => Ok(Metadata::of(inode)),
             Storage::AppendOnly { .. } => Ok(Metadata { is_dir: false, size_bytes: self.read(<[u8]>::len)? }),
+            Storage::Real(file) => file.metadata().map(Metadata::from),
         }
     }
 
-    /// Passes the contents to `reader`.
+    /// Passes the contents to `reader`. A real file passes the rest after its cursor.
     pub(super) fn read<T>(&self, reader: impl FnOnce(&[u8]) -> T) -> io::Result<T> {
         match self {
             Storage::Simulated { inode, .. } => inode.read(reader),
             Storage::AppendOnly { disk, name } => Ok(reader(&disk.read(name).map_err(DiskError::into_io)?)),
+            Storage::Real(file) => {
+                let mut bytes = Vec::new();
+                io::copy(&mut &*file, &mut bytes)?;
+                Ok(reader(&bytes))
+            }
         }
     }
 
@@ -44,6 +56,7 @@ impl Storage {
         match self {
             Storage::Simulated { inode, .. } => inode.write_at(inode.size_bytes(), bytes),
             Storage::AppendOnly { disk, name } => disk.append(name, bytes).map_err(DiskError::into_io),
+            Storage::Real(file) => (&*file).write_all(bytes),
         }
     }
 
@@ -51,6 +64,7 @@ impl Storage {
         match self {
             Storage::Simulated { inode, .. } => inode.truncate_durably(size_bytes),
             Storage::AppendOnly { disk, name } => disk.truncate(name, size_bytes).map_err(DiskError::into_io),
+            Storage::Real(file) => file.set_len(size_bytes as u64),
         }
     }
 
@@ -62,6 +76,7 @@ impl Storage {
                 Ok(())
             }
             Storage::AppendOnly { disk, name } => disk.sync(name).await.map_err(DiskError::into_io),
+            Storage::Real(file) => file.sync_all(),
         }
     }
 
@@ -69,7 +84,7 @@ impl Storage {
     pub(super) fn inode(&self) -> io::Result<&Inode> {
         match self {
             Storage::Simulated { inode, .. } => Ok(inode),
-            Storage::AppendOnly { .. } => Err(append_only_error()),
+            Storage::AppendOnly { .. } | Storage::Real(_) => Err(append_only_error()),
         }
     }
 }

@@ -4,19 +4,19 @@ use std::ops::Deref;
 
 use super::TcpStream;
 
-#[cfg(any(test, feature = "half-close"))]
+#[cfg(any(test, feature = "exact-drop-ins"))]
 pub(super) use super::owned_halves::split;
-#[cfg(any(test, feature = "half-close"))]
+#[cfg(any(test, feature = "exact-drop-ins"))]
 pub use super::owned_halves::{OwnedReadHalf, OwnedWriteHalf};
-#[cfg(not(any(test, feature = "half-close")))]
+#[cfg(not(any(test, feature = "exact-drop-ins")))]
 pub(super) use ::tokio::io::split;
 
 /// The read half of a connection.
-#[cfg(not(any(test, feature = "half-close")))]
+#[cfg(not(any(test, feature = "exact-drop-ins")))]
 pub type OwnedReadHalf = ::tokio::io::ReadHalf<TcpStream>;
 
-/// The write half of a connection. Dropping it ends the stream only with the Cargo feature `half-close`.
-#[cfg(not(any(test, feature = "half-close")))]
+/// The write half of a connection. Dropping it ends the stream only with the Cargo feature `exact-drop-ins`.
+#[cfg(not(any(test, feature = "exact-drop-ins")))]
 pub type OwnedWriteHalf = ::tokio::io::WriteHalf<TcpStream>;
 
 /// The borrowed read half of a connection.

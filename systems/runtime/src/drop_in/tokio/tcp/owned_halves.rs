@@ -1,4 +1,4 @@
-//! The owned halves of a `TcpStream` with the Cargo feature `half-close`. Without it, they are the halves of
+//! The owned halves of a `TcpStream` with the Cargo feature `exact-drop-ins`. Without it, they are the halves of
 //! `tokio::io::split`, on which released programs may rely.
 
 use std::ops::Deref;
@@ -39,8 +39,8 @@ impl OwnedWriteHalf {
 
 impl Drop for OwnedWriteHalf {
     fn drop(&mut self) {
-        // At the end of a run, the tasks outlive the network.
-        let has_network = turmoil::in_simulation() || crate::drop_in::current_context().is_ok();
+        // At the end of a run, the tasks outlive the simulated network.
+        let has_network = !crate::drop_in::is_standalone() || self.lock().stream.net.is_real();
         if self.shuts_down_on_drop && has_network {
             let _already_closed = Pin::new(self).poll_shutdown(&mut Context::from_waker(Waker::noop()));
         }

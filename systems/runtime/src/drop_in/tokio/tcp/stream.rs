@@ -14,7 +14,7 @@ use netsplit_platform::tcp_timers::CONNECT_TIMEOUT;
 
 use super::halves::{OwnedReadHalf, OwnedWriteHalf, ReadHalf, WriteHalf};
 use super::readiness::PeekableStream;
-use crate::drop_in::current_context;
+use crate::drop_in::current_net;
 use crate::drop_in::tokio::net::{ToSocketAddrs, parse_host_and_port};
 use crate::net::{Net, Stream};
 
@@ -23,13 +23,18 @@ const DEFAULT_TTL: u32 = 64;
 
 /// Connects to `host`, which is a name or an IP address.
 pub(in crate::drop_in) async fn open_stream(net: &Net, host: &str, port: u16) -> io::Result<Stream> {
+    // A paused clock would let the timeout pass at once.
+    if net.is_standalone() {
+        return net.open_stream(&host.into(), port).await;
+    }
+
     let simulated_ip = host.parse::<IpAddr>().ok().filter(|_| !net.is_real());
     let name = simulated_ip.and_then(turmoil::reverse_lookup);
     let host = name.as_deref().unwrap_or(host).into();
     ::tokio::time::timeout(CONNECT_TIMEOUT, net.open_stream(&host, port)).await?
 }
 
-/// A TCP connection on the simulated network.
+/// A TCP connection on the simulated network. Outside a simulation, it is a real connection.
 #[derive(Debug)]
 pub struct TcpStream {
     stream: Mutex<PeekableStream>,
@@ -40,36 +45,25 @@ pub struct TcpStream {
 }
 
 impl TcpStream {
-    pub(super) fn new(
-        stream: Stream,
-        mut local_address: SocketAddr,
-        peer_address: SocketAddr,
-        is_legacy: bool,
-    ) -> TcpStream {
-        if peer_address.ip().is_loopback() && !is_legacy {
-            local_address.set_ip(peer_address.ip());
-        }
+    pub(super) fn new(stream: Stream) -> io::Result<TcpStream> {
+        let [local_address, peer_address] = stream.addresses()?;
         let stream = Mutex::new(PeekableStream::new(stream));
-        TcpStream { stream, local_address, peer_address, nodelay: false.into(), ttl: DEFAULT_TTL.into() }
+        Ok(TcpStream { stream, local_address, peer_address, nodelay: false.into(), ttl: DEFAULT_TTL.into() })
     }
 
-    fn lock(&self) -> MutexGuard<'_, PeekableStream> {
+    pub(super) fn lock(&self) -> MutexGuard<'_, PeekableStream> {
         self.stream.lock().expect("the mutex is not poisoned")
     }
 
     /// Opens a connection to the first address that accepts it.
     pub async fn connect(address: impl ToSocketAddrs) -> io::Result<TcpStream> {
-        let net = current_context()?.net;
+        let net = current_net()?;
 
         let mut last_error = io::Error::new(ErrorKind::InvalidInput, "could not resolve to any address");
         for address in address.texts() {
             let (host, port) = parse_host_and_port(&address)?;
             match open_stream(&net, &host, port).await {
-                Ok(stream) => {
-                    let local_address = SocketAddr::new(turmoil::lookup(&**net.host()), stream.port());
-                    let peer_address = SocketAddr::new(turmoil::lookup(host), port);
-                    return Ok(TcpStream::new(stream, local_address, peer_address, net.is_legacy()));
-                }
+                Ok(stream) => return TcpStream::new(stream),
                 Err(error) => last_error = error,
             }
         }
@@ -192,7 +186,7 @@ macro_rules! impl_async_read {
     )*};
 }
 impl_async_read!(TcpStream, ReadHalf<'_>);
-#[cfg(any(test, feature = "half-close"))]
+#[cfg(any(test, feature = "exact-drop-ins"))]
 impl_async_read!(OwnedReadHalf);
 
 macro_rules! impl_async_write {
@@ -213,5 +207,5 @@ macro_rules! impl_async_write {
     )*};
 }
 impl_async_write!(TcpStream, WriteHalf<'_>);
-#[cfg(any(test, feature = "half-close"))]
+#[cfg(any(test, feature = "exact-drop-ins"))]
 impl_async_write!(OwnedWriteHalf);
