@@ -174,7 +174,12 @@ fn the_documented_defaults_are_the_defaults_of_the_parser() {
 
 #[test]
 fn every_example_in_the_manual_parses_and_matches_the_schema() {
-    let pages = [CONFIG_REFERENCE, include_str!("../../docs/requests.md"), include_str!("../../docs/real-programs.md")];
+    let pages = [
+        CONFIG_REFERENCE,
+        include_str!("../../docs/requests.md"),
+        include_str!("../../docs/outcomes.md"),
+        include_str!("../../docs/real-programs.md"),
+    ];
     let schema = schema();
     for example in pages.into_iter().flat_map(toml_examples) {
         if example.starts_with("# nightly.toml") {
