@@ -1,4 +1,4 @@
-//! The default faults for applications. Each seed runs one *scenario*: a few related faults that are aimed at one
+//! The default faults for applications. Each seed runs one scenario, whose few related faults are aimed at one
 //! service or one link.
 //!
 //! The bugs of an application lie between a program and its dependencies, and a dense mix of faults hides them. A later
