@@ -24,7 +24,7 @@
 //! | [`swarm`] | Selects a different mix of fault families for each seed. |
 //! | [`inject`] | Starts and ends the steps of a schedule in a running simulation. |
 //!
-//! The manual page "Extending netsplit" lists the steps to add a kind of fault.
+//! This crate's README lists the steps to add a kind of fault.
 //!
 //! **Architecture invariant:** the nemesis sees only the state that a node publishes to its `InvariantMonitor`. Every
 //! step heals its own fault when it ends.
