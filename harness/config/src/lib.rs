@@ -17,7 +17,7 @@
 //! | `external` | The values from the environment, which stored files omit |
 //! | `mounts` | The host directories that nodes see |
 //! | `identity` | The hashes of programs and files, which a capsule stores |
-//! | `version` | The client behavior of each plan format |
+//! | `format` | The behaviors of each plan format |
 //! | [`drills`] | The names of the short runs that grade a config with an `api` |
 //! | [`untrusted`], [`suggestions`], [`date`] | Limits, error messages and dates for every file that users write |
 
@@ -30,6 +30,7 @@ mod compat;
 pub mod date;
 pub mod drills;
 pub mod external;
+mod format;
 mod identity;
 pub mod maelstrom;
 mod mounts;
@@ -43,7 +44,6 @@ mod string_or_list;
 pub mod suggestions;
 pub mod template;
 pub mod untrusted;
-mod version;
 pub mod words;
 
 use std::collections::BTreeMap;
@@ -55,15 +55,12 @@ use serde::{Deserialize, Deserializer, Serialize};
 
 use application::Application;
 use clients::{ClientProgram, Counter, Discover, Lists, Registers, Retry, Set, Transactions};
+pub use format::{Behavior, ClientVersion, LATEST_FORMAT, PROGRAMS_FORMAT};
 pub use identity::{ProgramDigests, describe_program_changes, file_digest, find_installed_program, list_recursively};
 use maelstrom::Maelstrom;
 pub use mounts::Mounts;
 use request::Request;
 use template::{NodeContext, PeerContext, Template};
-pub use version::{
-    CONTAINER_FORMAT, ClientVersion, DURABILITY_FORMAT, EVIDENCE_FORMAT, KERNEL_FORMAT, LATEST_FORMAT,
-    MOUNTED_PROJECT_FORMAT, PORTABLE_FORMAT, PROGRAMS_FORMAT, RETRY_FORMAT,
-};
 use words::Words;
 
 /// The message that explains why a real-time run cannot be replayed.

@@ -5,7 +5,7 @@ use std::path::{Component, Path, PathBuf};
 
 use netsplit_platform::PROJECT_DIRECTORY;
 
-use crate::{MOUNTED_PROJECT_FORMAT, PORTABLE_FORMAT, ProgramCluster};
+use crate::{Behavior, LATEST_FORMAT, ProgramCluster};
 
 /// The host directories that are mounted for the nodes of a run.
 #[derive(Clone, Debug, Default)]
@@ -22,12 +22,13 @@ impl ProgramCluster {
     /// Returns the mounts for a plan of the given format.
     #[doc(hidden)]
     pub fn mounts(&self, plan_format: u32) -> Mounts {
-        let outer_dir = self.outer_project_dir().filter(|_| plan_format >= PORTABLE_FORMAT && !self.real_time);
+        let outer_dir =
+            self.outer_project_dir().filter(|_| Behavior::OuterProject.is_in(plan_format) && !self.real_time);
         let project_dir = match (&self.file, &self.maelstrom) {
             // Real-time runs have no private file system.
             _ if self.real_time => None,
             // Older capsules were recorded with the host's path, and may only replay with that path.
-            _ if plan_format < MOUNTED_PROJECT_FORMAT => None,
+            _ if !Behavior::MountedProject.is_in(plan_format) => None,
             (Some(_), _) => Some(outer_dir.as_ref().map_or_else(|| self.config_dir(), |(dir, _)| dir.clone())),
             // `netsplit maelstrom test` has no config file, only the absolute path of a program.
             (None, Some(_)) => Path::new(self.command[0].as_str()).parent().map(Path::to_owned),
@@ -68,7 +69,7 @@ impl ProgramCluster {
     #[doc(hidden)]
     pub fn checkout_dir(&self) -> Option<PathBuf> {
         self.file.as_ref()?;
-        let project_dir = self.mounts(PORTABLE_FORMAT).project_dir?.canonicalize().ok()?;
+        let project_dir = self.mounts(LATEST_FORMAT).project_dir?.canonicalize().ok()?;
         let git_checkout = project_dir.ancestors().find(|dir| is_git_checkout(dir) && !is_system_directory(dir));
         Some(git_checkout.unwrap_or(&project_dir).to_owned())
     }

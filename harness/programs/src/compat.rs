@@ -12,11 +12,14 @@ pub(crate) mod in_cluster_ready_made {
 
 /// The released paths of the items for real programs.
 pub mod cluster {
+    /// The first plan format whose programs do not see the details of the host.
+    pub const PORTABLE_FORMAT: u32 = netsplit_core::config::Behavior::HiddenHost.first_format();
+
     #[expect(deprecated, reason = "the names are released")]
     pub use netsplit_core::config::{Also, Instead};
     pub use netsplit_core::config::{
-        ClientVersion, ConsistencyGuarantee, ExtraNodes, MAX_NODES, Mounts, NodeOverride, PORTABLE_FORMAT,
-        PROGRAMS_FORMAT, ProgramCluster, ProgramDigests, ProgramsNotAllowedError, Timeout, application, clients,
+        ClientVersion, ConsistencyGuarantee, ExtraNodes, MAX_NODES, Mounts, NodeOverride, PROGRAMS_FORMAT,
+        ProgramCluster, ProgramDigests, ProgramsNotAllowedError, Timeout, application, clients,
         describe_program_changes, file_digest, find_installed_program, list_recursively, maelstrom, node_program,
         nodes, plugin, request, request_config, template, words,
     };

@@ -10,7 +10,7 @@ use std::sync::{Once, OnceLock};
 
 use super::Capsule;
 use crate::config::template::Template;
-use crate::config::{self, MOUNTED_PROJECT_FORMAT, ProgramCluster, ProgramDigests};
+use crate::config::{self, Behavior, ProgramCluster, ProgramDigests};
 use crate::notice;
 use crate::untrusted::sanitize;
 
@@ -140,7 +140,7 @@ impl Capsule {
         if recorded.is_absolute() && recorded.is_file() {
             // A checkout with the same config is a copy, and takes precedence over the original. Programs in older
             // plans see the path of the project, so they need the original.
-            let digest = config::file_digest(recorded).ok().filter(|_| self.plan.format >= MOUNTED_PROJECT_FORMAT)?;
+            let digest = config::file_digest(recorded).ok().filter(|_| self.plan.has(Behavior::MountedProject))?;
             let local = suffixes.iter().map(|suffix| cwd.join(suffix)).filter(is_project);
             return local.chain(nearby).find(|anchor| config::file_digest(anchor).is_ok_and(|other| other == digest));
         }

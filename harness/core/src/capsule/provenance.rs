@@ -11,7 +11,7 @@ use std::path::Path;
 use serde::{Deserialize, Serialize};
 
 use super::{Bug, Capsule, MAX_CAPSULE_BYTES};
-use crate::config::{PORTABLE_FORMAT, ProgramDigests};
+use crate::config::{Behavior, ProgramDigests};
 use crate::deployment;
 use crate::judge::Overall;
 use crate::plan::Plan;
@@ -90,7 +90,7 @@ impl From<StoredCapsule> for Capsule {
 impl<'a> CapsuleFile<'a> {
     /// Adds the provenance of a run to its capsule, unless the plan has a format that older versions can read.
     pub(super) fn new(capsule: &'a Capsule, recording: &Recording) -> CapsuleFile<'a> {
-        let provenance = (capsule.plan.format >= PORTABLE_FORMAT && capsule.engine.is_some()).then(|| Provenance {
+        let provenance = (capsule.plan.has(Behavior::Provenance) && capsule.engine.is_some()).then(|| Provenance {
             contents: ContentDigest::new(recording),
             host: Host::current(),
             search_paths: recording.contents.annotations.search_paths.clone(),
@@ -117,7 +117,7 @@ impl Provenance {
     pub fn read(path: &Path) -> Option<Provenance> {
         let bytes = untrusted::strip_bom(untrusted::read_bytes(path, MAX_CAPSULE_BYTES).ok()?).ok()?;
         let stored: StoredCapsule = serde_json::from_slice(&bytes).ok()?;
-        stored.provenance.filter(|_| stored.plan.format >= PORTABLE_FORMAT)
+        stored.provenance.filter(|_| Behavior::Provenance.is_in(stored.plan.format))
     }
 
     /// Describes each way in which this machine differs from the machine that recorded the run. The texts are safe to

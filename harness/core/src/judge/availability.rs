@@ -12,7 +12,7 @@ use netsplit_checker::{Evidence, History, Operation, Outcome, Value, Verdict};
 use netsplit_runtime::system::Offer;
 
 use super::{CheckerResult, durability, unanswered};
-use crate::config::DURABILITY_FORMAT;
+use crate::config::Behavior;
 use crate::config::application::action_record::is_success;
 use crate::plan::case::Case;
 use crate::untrusted::sanitize;
@@ -179,7 +179,7 @@ pub(super) fn find_missing_writes(case: &Case, history: &History) -> Option<Stri
 /// Returns the reason if the setup ended before every link existed, although no fault disturbed it.
 pub(super) fn find_unfinished_setup(case: &Case, history: &History) -> Option<String> {
     let is_disturbed = case.schedule.iter().any(|step| step.at_ms < case.start_ms);
-    if is_disturbed || case.format < DURABILITY_FORMAT || !case.workload.needs.contains(&Offer::Links) {
+    if is_disturbed || !case.has(Behavior::CheckedLinks) || !case.workload.needs.contains(&Offer::Links) {
         return None;
     }
     find_missing_links(case, &history.operations().ok()?)

@@ -15,7 +15,7 @@ use super::assessment::{Assessment, Run};
 use super::availability::find_missing_writes;
 use super::precedence::{self, Finding, Judgment};
 use super::{CheckerResult, HistoryChecks, Overall, Results, sources};
-use crate::config::DURABILITY_FORMAT;
+use crate::config::Behavior;
 use crate::model::Model;
 use crate::plan::Config;
 use crate::plan::case::Case;
@@ -45,7 +45,7 @@ pub struct Label {
 impl Label {
     /// Returns the history of a run as it is stored.
     pub fn attach<'h>(history: &'h History, case: &Case, results: &Results) -> Cow<'h, History> {
-        if case.format < DURABILITY_FORMAT || !is_ping_pong_or_shortener(case.system) {
+        if !case.has(Behavior::HistoryLabel) || !is_ping_pong_or_shortener(case.system) {
             return Cow::Borrowed(history);
         }
 

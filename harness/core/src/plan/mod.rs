@@ -26,7 +26,7 @@ use netsplit_workloads::{Op, Script, quiet};
 use serde::{Deserialize, Serialize};
 
 use crate::config::application::action_record::ACTIONS_WORKLOAD;
-use crate::config::{DURABILITY_FORMAT, KERNEL_FORMAT, ProgramCluster};
+use crate::config::{Behavior, ProgramCluster};
 use crate::deployment::Settings;
 use crate::model::Model;
 use crate::registry::{Registry, UnknownNameError, UnsupportedWorkloadError};
@@ -35,9 +35,6 @@ pub use latency::LinkLatency;
 
 /// The oldest plan format. New plans have format 11.
 pub const FORMAT: u32 = 4;
-
-/// The first format in which the variants that replicate in batches in format 4 replicate at once.
-pub(crate) const PROMPT_REPLICATION_FORMAT: u32 = 5;
 
 /// The nemesis name of a plan with a hand-written schedule. The fault families of such a plan are derived from its
 /// faults.
@@ -304,10 +301,16 @@ impl Plan {
         SystemName::parse(&self.system).model
     }
 
+    /// Returns whether the plan's format has `behavior`.
+    #[doc(hidden)]
+    pub fn has(&self, behavior: Behavior) -> bool {
+        behavior.is_in(self.format)
+    }
+
     /// Returns whether the hosts have the TCP of Linux. Older plans use turmoil's TCP.
     #[doc(hidden)]
     pub fn has_kernels(&self) -> bool {
-        self.format >= if self.cluster.is_some() { DURABILITY_FORMAT } else { KERNEL_FORMAT }
+        self.has(if self.cluster.is_some() { Behavior::ProgramKernels } else { Behavior::Kernels })
     }
 
     /// Returns an upper bound on the end time of the run. After the recovery time, each final read is attempted at most

@@ -3,7 +3,7 @@
 use netsplit_nemesis::{Fault, Step};
 
 use super::Plan;
-use crate::config::{CONTAINER_FORMAT, ProgramCluster};
+use crate::config::{Behavior, ProgramCluster};
 
 /// The default time between the stop signal and `SIGKILL`, as for containers.
 const DEFAULT_GRACE_MS: u64 = 10_000;
@@ -17,7 +17,7 @@ impl Plan {
     /// Returns the time by which every fault has ended. Only a grace period can outlast the main phase.
     #[doc(hidden)]
     pub fn faults_end_ms(&self) -> u64 {
-        let steps = self.schedule.iter().filter(|step| self.format >= CONTAINER_FORMAT && step.at_ms < self.length_ms);
+        let steps = self.schedule.iter().filter(|step| self.has(Behavior::Containers) && step.at_ms < self.length_ms);
         steps.filter_map(|step| self.grace_end_ms(step)).fold(self.length_ms, u64::max)
     }
 

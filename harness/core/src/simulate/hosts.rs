@@ -24,8 +24,7 @@ use turmoil::Sim;
 
 use super::connection_faults::ConnectionFaults;
 use super::supervisor::Supervisor;
-use crate::config::DURABILITY_FORMAT;
-use crate::plan::PROMPT_REPLICATION_FORMAT;
+use crate::config::Behavior;
 use crate::plan::case::Case;
 use crate::recording::log;
 use crate::simulate::redis_kind::Redis;
@@ -71,17 +70,14 @@ impl Hosts {
         }
 
         let variant = case.variant();
-        let mut parameters = if case.format < PROMPT_REPLICATION_FORMAT {
-            variant.parameters_with_batches()
-        } else {
-            variant.parameters
-        };
-        if case.format < DURABILITY_FORMAT {
+        let mut parameters =
+            if case.has(Behavior::PromptReplication) { variant.parameters } else { variant.parameters_with_batches() };
+        if !case.has(Behavior::FixedShorteners) {
             parameters = Parameters([parameters.0, &[FORMAT_10_BUGS]].concat().leak());
         }
 
         let mut link_conditions = LinkConditions::without_faults(case.seed);
-        if case.format >= DURABILITY_FORMAT {
+        if case.has(Behavior::LossyKernels) {
             link_conditions = link_conditions.with_kernels();
         } else if case.has_kernels() {
             link_conditions = link_conditions.with_lossless_kernels();

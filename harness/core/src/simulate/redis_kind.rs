@@ -8,7 +8,7 @@ use netsplit_runtime::redis::EmbeddedRedis;
 use netsplit_runtime::redis::aof::TornTransactionPolicy;
 use netsplit_runtime::system::FsyncPolicy;
 
-use crate::config::KERNEL_FORMAT;
+use crate::config::Behavior;
 use crate::plan::case::Case;
 
 /// A former name of [`SimulationError`](super::SimulationError), kept for compatibility.
@@ -32,7 +32,7 @@ impl Redis {
         Redis {
             disk: SimulatedDisk::with_sync_latency(case.sync_latency(REDIS_HOST)),
             on_torn_transaction: torn_transaction_policy,
-            is_legacy: case.format < KERNEL_FORMAT,
+            is_legacy: !case.has(Behavior::RedisExpiry),
         }
     }
 

@@ -9,7 +9,7 @@ use netsplit_checker::{Actor, Event, History, Kind, Value};
 use netsplit_nemesis::Step;
 use netsplit_runtime::net::message_log;
 
-use crate::config::EVIDENCE_FORMAT;
+use crate::config::Behavior;
 use crate::plan::Plan;
 use crate::recording::Exit;
 
@@ -42,7 +42,7 @@ pub(crate) struct ClientEvent<'a> {
 impl SharedHistory {
     pub(super) fn for_plan(plan: &Plan) -> SharedHistory {
         let allows_loss = plan.recovery_settings().is_some_and(|settings| settings.max_data_loss.is_some());
-        SharedHistory { lists_fault_hosts: allows_loss && plan.format >= EVIDENCE_FORMAT, ..SharedHistory::default() }
+        SharedHistory { lists_fault_hosts: allows_loss && plan.has(Behavior::Evidence), ..SharedHistory::default() }
     }
 
     /// Records a client's invocation or completion at the current time.

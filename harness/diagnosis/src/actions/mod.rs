@@ -7,7 +7,7 @@ use std::collections::BTreeMap;
 use std::time::Duration;
 
 use netsplit_checker::{Event, History, Kind, Verdict};
-use netsplit_core::config::EVIDENCE_FORMAT;
+use netsplit_core::config::Behavior;
 use netsplit_core::config::application::action_record::{ActionRecord, CLIENT_SETUP, PlannedAction, SETUP};
 use netsplit_core::config::application::actions::Action;
 use netsplit_core::judge::CheckerResult;
@@ -234,7 +234,7 @@ impl<'r> ActionOutcomes<'r> {
 
     /// Returns whether a step of the action lists the response in `refused` or `unknown`.
     fn is_listed(&self, Completion { event, record, .. }: &Completion<'_>) -> bool {
-        if self.case.format >= EVIDENCE_FORMAT {
+        if self.case.has(Behavior::Evidence) {
             return record.listed;
         }
         // An older history names neither the step nor the whole response.

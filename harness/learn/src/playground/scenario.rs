@@ -2,7 +2,7 @@
 
 use std::collections::BTreeSet;
 
-use netsplit_core::config::{LATEST_FORMAT, RETRY_FORMAT};
+use netsplit_core::config::LATEST_FORMAT;
 use netsplit_runtime::node::REDIS_HOST;
 use netsplit_runtime::system::{Offer, System};
 use netsplit_workloads::Workload;
@@ -240,15 +240,18 @@ impl SavedRun {
     }
 }
 
+/// The plan format of the first release with a playground, whose addresses name no format.
+const FIRST_FORMAT: u32 = 9;
+
 /// Reads the format of an address. Steps without a format were made for the last format before this field existed.
 fn parse_format(query: Query<'_>) -> Result<u32, BadRequest> {
     if query.get("steps").is_none() {
         return Ok(LATEST_FORMAT);
     }
 
-    let format = query.number("format")?.unwrap_or(RETRY_FORMAT);
-    if !(RETRY_FORMAT..=LATEST_FORMAT).contains(&format) {
-        return Err(BadRequest::new(format_args!("“format” must be from {RETRY_FORMAT} to {LATEST_FORMAT}.")));
+    let format = query.number("format")?.unwrap_or(FIRST_FORMAT);
+    if !(FIRST_FORMAT..=LATEST_FORMAT).contains(&format) {
+        return Err(BadRequest::new(format_args!("“format” must be from {FIRST_FORMAT} to {LATEST_FORMAT}.")));
     }
     Ok(format)
 }

@@ -5,7 +5,7 @@ use std::rc::Rc;
 use std::time::Duration;
 
 use netsplit_core::config::node_program::NodeProgram;
-use netsplit_core::config::{KERNEL_FORMAT, Mounts, ProgramsNotAllowedError};
+use netsplit_core::config::{Behavior, Mounts, ProgramsNotAllowedError};
 use netsplit_core::plan::RedisKind;
 use netsplit_core::plan::case::Case;
 use netsplit_runtime::node::clock::START_TIME;
@@ -55,7 +55,7 @@ impl InstalledPrograms {
 
 /// Returns the real Redis server behind Rust nodes.
 fn redis_server(case: &Case, policy: FsyncPolicy) -> InstalledPrograms {
-    let is_legacy = case.format < KERNEL_FORMAT;
+    let is_legacy = !case.has(Behavior::RedisExpiry);
     let databases = if is_legacy { "1" } else { "16" };
     let appendfsync = AppendFsync::of_host(policy, case.variant().parameters).as_str();
     let port = REDIS_PORT.to_string();

@@ -5,7 +5,7 @@
 
 use std::ops::RangeInclusive;
 
-use netsplit_core::config::{ClientVersion, EVIDENCE_FORMAT, KERNEL_FORMAT};
+use netsplit_core::config::{Behavior, ClientVersion};
 
 use super::outcome::ResponseClass::{self, Ok as Success, Refused, Unknown};
 use super::protocol::sql::Columns;
@@ -51,10 +51,12 @@ impl Sender {
     }
 
     pub(crate) fn for_action(plan_format: u32) -> Sender {
-        match plan_format {
-            KERNEL_FORMAT.. => Sender::Action,
-            EVIDENCE_FORMAT.. => Sender::Format9Action,
-            _ => Sender::Format6Action,
+        if Behavior::AnyStatus.is_in(plan_format) {
+            Sender::Action
+        } else if Behavior::Evidence.is_in(plan_format) {
+            Sender::Format9Action
+        } else {
+            Sender::Format6Action
         }
     }
 

@@ -8,7 +8,7 @@ use std::collections::BTreeMap;
 use std::time::Duration;
 
 use cookie::Cookie;
-use netsplit_core::config::RETRY_FORMAT;
+use netsplit_core::config::Behavior;
 use time::OffsetDateTime;
 
 /// The maximum number of cookies per client, and the maximum size of a cookie. Browsers have similar limits.
@@ -37,7 +37,11 @@ struct StoredCookie {
 
 impl CookieJar {
     pub(crate) fn new(initial_clock_time: Duration, plan_format: u32) -> CookieJar {
-        CookieJar { initial_clock_time, sorts_by_name: plan_format < RETRY_FORMAT, ..CookieJar::default() }
+        CookieJar {
+            initial_clock_time,
+            sorts_by_name: !Behavior::BrowserCookieOrder.is_in(plan_format),
+            ..CookieJar::default()
+        }
     }
 
     /// Applies a `Set-Cookie` header from the response to a request for `request_path`.

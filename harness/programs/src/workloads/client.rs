@@ -4,8 +4,8 @@ use std::collections::BTreeSet;
 use std::sync::Arc;
 use std::time::Duration;
 
+use netsplit_core::config::Behavior;
 use netsplit_core::config::application::Application;
-use netsplit_core::config::{EVIDENCE_FORMAT, KERNEL_FORMAT};
 use netsplit_core::deployment::ClientRun;
 use netsplit_runtime::net::Net;
 use netsplit_runtime::net::call::CallError;
@@ -68,15 +68,15 @@ impl ClusterView<'_> {
         let version = self.client_version(run.plan_format);
         let mut requester =
             Requester::new(net, self.port, run.request_timeout).with_routes(Routes::new(self, run.nodes, version));
-        if run.plan_format >= EVIDENCE_FORMAT {
+        if Behavior::Evidence.is_in(run.plan_format) {
             requester.follow_pages();
         }
-        if run.plan_format >= KERNEL_FORMAT {
+        if Behavior::AnyStatus.is_in(run.plan_format) {
             requester.accept_outside_redirects();
         }
         let Application { setup, client_setup, values, .. } = &self.application;
-        let has_login =
-            run.plan_format >= EVIDENCE_FORMAT && (setup.is_some() || client_setup.is_some() || !values.is_empty());
+        let has_login = Behavior::Evidence.is_in(run.plan_format)
+            && (setup.is_some() || client_setup.is_some() || !values.is_empty());
         Box::new(ClusterClient {
             request_table: table,
             login: has_login.then(|| Login::of_setup(self, run, net).into_next_client()),

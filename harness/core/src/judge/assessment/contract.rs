@@ -12,7 +12,7 @@ use netsplit_workloads::set_rmw::SET_RMW;
 use serde::{Deserialize, Serialize};
 
 use super::{AnomalyKind, Basis};
-use crate::config::DURABILITY_FORMAT;
+use crate::config::Behavior;
 use crate::judge::claims::intended_claims;
 use crate::model::{self, Model};
 use crate::plan::case::Case;
@@ -92,7 +92,7 @@ impl Contract {
 
 /// A preset has the reasons of its parameters, and another variant has those of its correct system.
 fn declared_loss_reasons(case: &Case) -> Option<&'static [LossReason]> {
-    if case.format < DURABILITY_FORMAT {
+    if !case.has(Behavior::LossReasons) {
         return None;
     }
 

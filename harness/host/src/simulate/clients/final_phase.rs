@@ -9,8 +9,8 @@ use std::time::Duration;
 
 use futures::future::join_all;
 use netsplit_checker::History;
+use netsplit_core::config::Behavior;
 use netsplit_core::config::application::recovery::RecoverySettings;
-use netsplit_core::config::{EVIDENCE_FORMAT, RETRY_FORMAT};
 use netsplit_core::judge::run_checkers;
 use netsplit_core::plan::case::Case;
 use netsplit_core::plan::{Plan, to_millis};
@@ -133,7 +133,7 @@ impl RecoveryPhase<'_> {
     async fn retry_failed_actions(&mut self) {
         let periods = healed_periods(self.case);
         let Some(first_period) = periods.first() else { return };
-        if !self.case.runs_actions() || self.case.format < RETRY_FORMAT {
+        if !self.case.runs_actions() || !self.case.has(Behavior::ActionRetries) {
             return;
         }
 
@@ -145,7 +145,7 @@ impl RecoveryPhase<'_> {
 
     /// Returns the end of `recovery.within` after the last fault, unless the load continued long enough to test it.
     fn untested_bound(&self) -> Option<Duration> {
-        let bound = self.settings.within.filter(|_| self.case.format >= EVIDENCE_FORMAT)?;
+        let bound = self.settings.within.filter(|_| self.case.has(Behavior::Evidence))?;
         let time = healed_periods(self.case).last()?.start + bound;
         (time + MIN_LOAD_AFTER_BOUND > Duration::from_millis(self.case.length_ms)).then(|| time.max(self.load_end()))
     }

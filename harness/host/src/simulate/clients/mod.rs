@@ -7,7 +7,7 @@ use std::rc::Rc;
 use std::sync::Arc;
 use std::time::Duration;
 
-use netsplit_core::config::EVIDENCE_FORMAT;
+use netsplit_core::config::Behavior;
 use netsplit_core::config::application::action_record::ActionRecord;
 use netsplit_core::plan::case::Case;
 use netsplit_core::plan::{CLIENTS, Plan};
@@ -129,7 +129,7 @@ pub(super) async fn run_final_reads(task: &mut ClientTask, case: &Case, start_ms
 /// Performs a final operation, and repeats it a few times if it is an action that is refused unexpectedly.
 async fn invoke_final(task: &mut ClientTask, plan: &Plan, node: &Arc<str>, op: &Op) -> Result<(), String> {
     task.invoke(node, op).await?;
-    if !plan.runs_actions() || plan.format < EVIDENCE_FORMAT {
+    if !plan.runs_actions() || !plan.has(Behavior::Evidence) {
         return Ok(());
     }
 

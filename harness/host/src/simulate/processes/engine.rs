@@ -9,7 +9,7 @@ use std::sync::Arc;
 use std::time::Duration;
 
 use netsplit_core::config::node_program::{NodeProgram, client_address, node_address};
-use netsplit_core::config::{Mounts, PORTABLE_FORMAT};
+use netsplit_core::config::{Behavior, Mounts};
 use netsplit_core::plan::case::Case;
 use netsplit_core::plan::{CLIENTS, DEFAULT_SYNC_LATENCY, Plan};
 use netsplit_core::recording::MonotonicReading;
@@ -124,7 +124,7 @@ fn new_virtual_engine(plan: &Plan, dir: &Path, date: Option<Duration>) -> Result
     if plan.cluster.as_ref().is_some_and(|cluster| cluster.application.accelerate_clock_polling) {
         engine.accelerate_clock_polling();
     }
-    if plan.format >= PORTABLE_FORMAT && plan.recovery_settings().is_some() {
+    if plan.has(Behavior::Keepalive) && plan.recovery_settings().is_some() {
         engine.set_keepalive_time(KEEPALIVE_SECONDS);
     }
     Ok(engine)
@@ -189,7 +189,7 @@ impl Programs {
             );
         }
         let (mut carrier, mut links) = (Carrier::default(), SimulatedLinks::new(case));
-        if case.format < PORTABLE_FORMAT {
+        if !case.has(Behavior::Keepalive) {
             carrier.keep_half_open_connections();
         }
         for node in &nodes {

@@ -5,7 +5,7 @@
 
 use std::time::Duration;
 
-use netsplit_core::config::{CONTAINER_FORMAT, RETRY_FORMAT};
+use netsplit_core::config::Behavior;
 use netsplit_core::plan::{DEFAULT_SYNC_LATENCY, Plan, to_millis};
 use netsplit_nemesis::Fault;
 use netsplit_nemesis::inject::Machine;
@@ -52,7 +52,7 @@ impl MachineState {
     /// Lets the `mid_sync` crashes of an application's own program happen between two file operations. Such a program
     /// may never sync. The same applies to the server in a drill.
     pub(super) fn with_kills_of(self, plan: &Plan, node: &String) -> MachineState {
-        let is_own_program = plan.format >= CONTAINER_FORMAT
+        let is_own_program = plan.has(Behavior::KillsBetweenFileCalls)
             && plan.cluster.as_ref().is_some_and(|cluster| {
                 let service = cluster.service_name_of(node).and_then(|name| cluster.find_service(name));
                 let is_drill = netsplit_core::config::drills::find(&plan.nemesis).is_some();
@@ -73,7 +73,7 @@ impl MachineState {
     /// Makes the files that a server with an `api` creates at its first start durable. The exercises promise this.
     pub(super) fn with_startup_sync_of(self, plan: &Plan) -> MachineState {
         let has_api = plan.cluster.as_ref().is_some_and(|cluster| cluster.application.api.is_some());
-        MachineState { needs_startup_sync: has_api && plan.format >= RETRY_FORMAT, ..self }
+        MachineState { needs_startup_sync: has_api && plan.has(Behavior::StartupSync), ..self }
     }
 
     /// Applies the nemesis's changes to the node in the engine.

@@ -9,7 +9,7 @@ use std::collections::BTreeMap;
 use std::rc::Rc;
 use std::time::Duration;
 
-use netsplit_core::config::EVIDENCE_FORMAT;
+use netsplit_core::config::Behavior;
 use netsplit_core::plan::Plan;
 use netsplit_core::untrusted::sanitize;
 use netsplit_diagnosis::recovery::periods::healed_periods;
@@ -85,14 +85,14 @@ impl RecoveryWatch {
             && !leaves_half_open_connections(&plan.schedule);
         let hold_from = if !is_enabled {
             None
-        } else if plan.format >= EVIDENCE_FORMAT {
+        } else if plan.has(Behavior::Evidence) {
             Some(Duration::from_millis(plan.start_ms))
         } else {
             healed_periods(plan).first().map(|period| period.outage_start)
         };
         RecoveryWatch(Rc::new(RefCell::new(WatchState {
             hold_from,
-            ignores_shutdown: plan.format < netsplit_core::config::CONTAINER_FORMAT,
+            ignores_shutdown: !plan.has(Behavior::Containers),
             ..WatchState::default()
         })))
     }

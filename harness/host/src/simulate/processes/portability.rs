@@ -5,8 +5,8 @@ use std::path::Path;
 use std::sync::Once;
 use std::time::Duration;
 
+use netsplit_core::config::Behavior;
 use netsplit_core::config::node_program::NodeProgram;
-use netsplit_core::config::{CONTAINER_FORMAT, PORTABLE_FORMAT, RETRY_FORMAT};
 use netsplit_core::notice;
 use netsplit_core::plan::Plan;
 use netsplit_processes::{Bounds, Engine, Error, PROJECT_DIRECTORY};
@@ -22,12 +22,12 @@ pub(super) fn new_engine(seed: u64, dir: &Path, plan_format: u32, date: Option<D
     if let Some(since_epoch) = date {
         engine.set_date(since_epoch);
     }
-    if plan_format < CONTAINER_FORMAT {
+    if !Behavior::SecondEngineRevision.is_in(plan_format) {
         engine.keep_legacy_behavior();
-    } else if plan_format < RETRY_FORMAT {
+    } else if !Behavior::ThirdEngineRevision.is_in(plan_format) {
         engine.keep_format_8_behavior();
     }
-    let low_limits = if plan_format >= PORTABLE_FORMAT { engine.hide_host_details()? } else { Vec::new() };
+    let low_limits = if Behavior::HiddenHost.is_in(plan_format) { engine.hide_host_details()? } else { Vec::new() };
     if !low_limits.is_empty() {
         WARNING.call_once(|| {
             notice::emit(&format!(

@@ -17,7 +17,7 @@ use std::time::Duration;
 
 use netsplit_core::config::application::lookup::ServiceInfo;
 use netsplit_core::config::application::service::{RestartPolicy, Service, StartCondition};
-use netsplit_core::config::{CONTAINER_FORMAT, ProgramCluster};
+use netsplit_core::config::{Behavior, ProgramCluster};
 use netsplit_core::plan::Plan;
 use netsplit_core::recording::log::with_host;
 use tokio::time::sleep;
@@ -54,7 +54,7 @@ pub(super) struct Services {
     pub(super) measured_startup: Option<MeasuredStartup>,
     /// Whether the setup waits for the health check of every service.
     setup_needs_health: bool,
-    /// Whether the plan is older than [`CONTAINER_FORMAT`].
+    /// Whether the plan lacks [`Behavior::Containers`].
     is_legacy: bool,
     /// The tmpfs mounts, keyed by service.
     tmpfs: BTreeMap<String, Vec<std::path::PathBuf>>,
@@ -104,8 +104,8 @@ impl Services {
             nodes: plan.nodes.iter().enumerate().filter_map(new_node).collect(),
             main_phase_start: Duration::from_millis(plan.start_ms),
             is_probe: purpose == Purpose::Probe && cluster.application.measure_startup,
-            setup_needs_health: plan.format >= CONTAINER_FORMAT && !plan.setup.is_empty(),
-            is_legacy: plan.format < CONTAINER_FORMAT,
+            setup_needs_health: plan.has(Behavior::Containers) && !plan.setup.is_empty(),
+            is_legacy: !plan.has(Behavior::Containers),
             tmpfs: cluster.application.tmpfs.clone(),
             ..Services::default()
         };

@@ -17,7 +17,7 @@ use netsplit_checker::Value;
 use netsplit_core::config::application::action_record::PlannedAction;
 use netsplit_core::config::application::actions::Action;
 use netsplit_core::config::application::links::Links;
-use netsplit_core::config::{DURABILITY_FORMAT, ProgramCluster};
+use netsplit_core::config::{Behavior, ProgramCluster};
 use netsplit_core::deployment::ClientRun;
 use netsplit_core::recording::error_kinds::{ErrorKind, record_error_kind};
 use netsplit_runtime::net::Net;
@@ -80,7 +80,7 @@ pub(crate) fn create_client(
         net,
         config: cluster.application.links.clone().expect("the config has `[links]`").into(),
         keys_are_aliases: workload.needs.contains(&Offer::Claim),
-        trusts_refusals: run.plan_format >= DURABILITY_FORMAT,
+        trusts_refusals: Behavior::CheckedLinks.is_in(run.plan_format),
         first_node: None,
     })
 }

@@ -1,0 +1,132 @@
+//! The one table from a plan's format to its behaviors.
+//!
+//! A stored capsule must replay exactly, so a change that a run can observe applies only from a new format on. Code asks for
+//! the [`Behavior`] by name, and never compares a format number.
+
+use crate::ProgramCluster;
+
+/// The plan format of new runs.
+#[doc(hidden)]
+pub const LATEST_FORMAT: u32 = 11;
+
+/// The plan format of new runs of real programs.
+pub const PROGRAMS_FORMAT: u32 = LATEST_FORMAT;
+
+/// Defines [`Behavior`] from the behaviors that each format introduced.
+macro_rules! behaviors {
+    ($($format:literal => { $($(#[$doc:meta])* $name:ident,)* })*) => {
+        /// Something that the plans of older formats lack.
+        #[doc(hidden)]
+        #[derive(Clone, Copy, Debug, PartialEq, Eq)]
+        #[non_exhaustive]
+        pub enum Behavior {
+            $($($(#[$doc])* $name,)*)*
+        }
+
+        impl Behavior {
+            /// Returns the oldest format that has this behavior.
+            pub const fn first_format(self) -> u32 {
+                match self {
+                    $($(Behavior::$name)|* => $format,)*
+                }
+            }
+        }
+    };
+}
+
+behaviors! {
+    5 => {
+        /// The variants that used to replicate in batches replicate at once.
+        PromptReplication,
+        /// Programs see the project at a fixed path.
+        MountedProject,
+        /// The clients of real programs behave as [`ClientVersion::Current`].
+        CurrentClients,
+    }
+    6 => {
+        /// Programs do not see the host's resource limits, CPU features and file metadata.
+        HiddenHost,
+        /// The mounted project includes the files above the config that it refers to.
+        OuterProject,
+        /// A capsule records the host and the contents of the messages.
+        Provenance,
+        /// TCP keepalive detects a peer that has forgotten a connection.
+        Keepalive,
+    }
+    7 => {
+        /// Rules run until the very end and follow pages, and clients notice every kind of lost login.
+        Evidence,
+    }
+    8 => {
+        /// Services stop and restart as containers do.
+        Containers,
+        /// A crash of an application's own program can fall between two file operations.
+        KillsBetweenFileCalls,
+        /// The engine has none of the differences from Linux of formats 4 to 7.
+        SecondEngineRevision,
+    }
+    9 => {
+        /// The engine has none of the differences from Linux of format 8.
+        ThirdEngineRevision,
+        /// The recovery checks retry the failed actions.
+        ActionRetries,
+        /// The files that an exercise's server creates at its first start are durable.
+        StartupSync,
+        /// A client sends its cookies in the order that a browser does.
+        BrowserCookieOrder,
+    }
+    10 => {
+        /// Simulated nodes have the TCP of Linux instead of turmoil's.
+        Kernels,
+        /// Redis has expiry and 16 databases.
+        RedisExpiry,
+        /// An action accepts every status as a refusal, and a redirect to a host outside the cluster.
+        AnyStatus,
+    }
+    11 => {
+        /// Packet loss drops the segments of TCP, and a large write arrives in pieces.
+        LossyKernels,
+        /// The clients of real programs have the TCP of Linux.
+        ProgramKernels,
+        /// A create cannot undo an update, and the Redis pool discards closed connections.
+        FixedShorteners,
+        /// A design needs a declared reason to lose a write.
+        LossReasons,
+        /// A stored history ends with the label of its run.
+        HistoryLabel,
+        /// The setup must create every link, and the refusals of `[links]` are checked.
+        CheckedLinks,
+    }
+}
+
+impl Behavior {
+    /// Returns whether a plan of `format` has this behavior.
+    pub const fn is_in(self, format: u32) -> bool {
+        format >= self.first_format()
+    }
+}
+
+/// The behavior of the clients in a plan.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub enum ClientVersion {
+    /// Format 4 without a date. Clients behave as in `Format4`, but they do not retry by default, and a client program
+    /// is restarted after an `info` outcome.
+    Format4Undated,
+    /// Clients retry a write after HTTP 429, treat any 2xx status or non-null reply as success, omit `Content-Length`
+    /// when the body is empty, and do not probe set membership.
+    Format4,
+    /// The behavior of new plans.
+    Current,
+}
+
+impl ProgramCluster {
+    /// Returns the client behavior for this cluster in a plan of the given format.
+    #[doc(hidden)]
+    pub fn client_version(&self, plan_format: u32) -> ClientVersion {
+        match self.date {
+            _ if Behavior::CurrentClients.is_in(plan_format) => ClientVersion::Current,
+            Some(_) => ClientVersion::Format4,
+            None => ClientVersion::Format4Undated,
+        }
+    }
+}
