@@ -7,19 +7,41 @@ use std::io::{self, ErrorKind};
 use std::path::{Path, PathBuf};
 use std::time::SystemTime;
 
+use netsplit_core::output_dir;
+
 use super::CampaignError;
-use super::directory::{self, OTHER_ENTRIES, RESULTS_FILE, SPEC_FILE};
-use super::runs_table::RUNS_FILE;
+use super::directory::{OTHER_ENTRIES, RESULTS_FILE, RUNS_FILE, SPEC_FILE};
 
 /// The subdirectory that contains the archived campaigns.
 const ARCHIVE_DIR: &str = "earlier";
+
+/// Returns whether `dir` has a campaign that has not been moved to the archive, even in part.
+pub(super) fn has_campaign(dir: &Path) -> bool {
+    has_spec(dir) && incomplete_archive(dir).is_none()
+}
+
+/// Returns whether `dir` has a [`SPEC_FILE`] that netsplit wrote. The user may have another file with that name.
+fn has_spec(dir: &Path) -> bool {
+    dir.join(SPEC_FILE).exists() && output_dir::require_replaceable(dir, &[SPEC_FILE]).is_ok()
+}
+
+/// Archives a finished campaign in `dir`. An unfinished campaign is an error.
+pub(super) fn archive_finished_campaign(dir: &Path) -> Result<(), CampaignError> {
+    if has_campaign(dir) && !dir.join(RESULTS_FILE).exists() {
+        return Err(CampaignError::Unusable(format!(
+            "{} contains an unfinished campaign; add --resume to continue it, delete the directory, or choose a different --out",
+            dir.display()
+        )));
+    }
+    archive(dir)
+}
 
 /// Moves the campaign in `dir`, if there is one, into the archive.
 ///
 /// If the process was killed during an earlier move, this completes that move. [`SPEC_FILE`] is moved last, so that an
 /// incomplete move can be detected.
 pub(super) fn archive(dir: &Path) -> Result<(), CampaignError> {
-    if !directory::has_spec(dir) {
+    if !has_spec(dir) {
         return Ok(());
     }
     if dir.join(ARCHIVE_DIR).symlink_metadata().is_ok_and(|metadata| !metadata.is_dir()) {
@@ -45,7 +67,7 @@ fn rename_if_exists(from: &Path, to: &Path) -> io::Result<()> {
 }
 
 /// Returns the newest archive directory if the move into it is incomplete.
-pub(super) fn incomplete_archive(dir: &Path) -> Option<PathBuf> {
+fn incomplete_archive(dir: &Path) -> Option<PathBuf> {
     list_archives(dir).pop().map(|(_, newest_dir)| newest_dir).filter(|newest_dir| !newest_dir.join(SPEC_FILE).exists())
 }
 
@@ -88,6 +110,7 @@ fn list_archives(dir: &Path) -> Vec<(u64, PathBuf)> {
 #[cfg(test)]
 mod tests {
     use super::*;
+    use crate::directory;
 
     fn write_campaign(dir: &Path, contents: &str) {
         let claim = directory::claim(dir).unwrap();

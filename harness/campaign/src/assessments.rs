@@ -6,17 +6,17 @@ use std::collections::BTreeMap;
 use std::path::Path;
 
 use netsplit_core::judge::assessment::{Assessment, CrossChecks};
-use netsplit_core::judge::scenario_coverage::{RunCoverage, ScenarioCoverage};
+use netsplit_core::judge::scenario_coverage::ScenarioCoverage;
 use netsplit_core::model;
 use netsplit_report::assessment_text;
 use netsplit_report::formatting::format_list;
 use netsplit_runtime::system::Level;
-use serde::{Deserialize, Serialize};
+use serde::Serialize;
 
 use crate::directory::JOURNAL_FILE;
 use crate::journal::{self, JournalError};
 use crate::outcome::Outcome;
-use crate::record::RunRecord;
+use crate::record::AssessedRecord;
 use crate::untrusted::sanitize;
 
 /// The number of guarantees that a table cell names.
@@ -24,17 +24,6 @@ const MAX_NAMED_GUARANTEES: usize = 1;
 
 /// The limit on a guarantee's name. A journal may be a download.
 const MAX_NAME_CHARS: usize = 60;
-
-/// A line of the journal. A canary run and a run of an older version have no assessment.
-#[derive(Clone, Debug, Serialize, Deserialize)]
-pub(crate) struct AssessedRecord {
-    #[serde(flatten)]
-    pub(crate) record: RunRecord,
-    #[serde(default, skip_serializing_if = "Option::is_none")]
-    pub(crate) assessment: Option<Assessment>,
-    #[serde(flatten)]
-    pub(crate) coverage: RunCoverage,
-}
 
 /// The sum of the assessments of each system's runs.
 #[derive(Clone, Debug, Default, Serialize)]

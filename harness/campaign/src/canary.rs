@@ -4,7 +4,7 @@
 //! detection is broken in the nemesis, the client, the history or the checker. If it appears too often, the behavior of
 //! runs has changed. The canary uses the campaign's own seeds, so each nightly campaign tests different runs.
 
-use super::spec::{Cell, RunParams, RunSize, Spec};
+use super::cell::{Cell, RunParams, RunSize};
 #[doc(hidden)]
 pub use crate::compat::in_canary::*;
 use crate::plan::case::Case;
@@ -23,31 +23,6 @@ const FALSE_POSITIVE_RATE: f64 = 1e-4;
 /// The default number of canary runs in a large campaign. It is the smallest round number for which zero detections
 /// falls outside the expected interval.
 pub const DEFAULT_RUNS: u64 = 1000;
-
-/// The number of operations on the cheapest example system, `ping-pong`, that cost as much as ten canary runs.
-const OPERATIONS_PER_CANARY_RUN: u64 = 1000;
-
-/// The number of runs of real programs for each canary run. Starting the programs dominates their cost.
-const PROGRAM_RUNS_PER_CANARY_RUN: u64 = 2;
-
-/// Returns the number of the campaign's own runs for each canary run, which keeps the canary below a tenth of the CPU
-/// time. The cost is estimated instead of measured, because all shards must agree on it.
-pub(crate) fn spacing(spec: &Spec) -> u64 {
-    if spec.cluster.is_some() {
-        return PROGRAM_RUNS_PER_CANARY_RUN;
-    }
-
-    let sizes = spec.cells.iter().map(|cell| spec.run_params(cell, spec.first_seed).size);
-    let operations = sizes.map(|size| size.length_ms.saturating_mul(size.rate.into()) / 1000).min();
-    OPERATIONS_PER_CANARY_RUN.div_ceil(operations.unwrap_or(0).max(1))
-}
-
-/// Returns the default number of canary runs across all shards.
-pub(crate) fn default_runs(spec: &Spec) -> u64 {
-    let Some(seed_count) = spec.seeds else { return DEFAULT_RUNS };
-    let run_count = seed_count.saturating_mul(spec.cells.len() as u64);
-    (run_count / spacing(spec)).clamp(1, DEFAULT_RUNS)
-}
 
 /// Returns the parameters of the canary run for `seed`. The node resends requests that may already have executed, so a
 /// redirect is counted twice if the node pauses at the wrong moment.
@@ -112,6 +87,7 @@ impl std::fmt::Display for CanaryResult {
 mod tests {
     use super::*;
     use crate::options::CampaignOptions;
+    use crate::spec::Spec;
 
     /// Returns the number of canary runs in a sharded campaign with two scenarios and the given TOML settings.
     fn canary_runs(settings: &str) -> u64 {

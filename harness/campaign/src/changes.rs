@@ -8,11 +8,9 @@
 use std::path::{Component, Path, PathBuf};
 use std::time::SystemTime;
 
-use serde::{Deserialize, Serialize};
-
 use super::directory::{self, RESULTS_FILE};
 use super::findings::Finding;
-use super::outcome::Outcome;
+use super::outcome::{CampaignDiff, FindingChange, HistoryEntry, Outcome};
 use super::regressions::{Regression, RegressionStatus};
 use super::spec::{Cell, Spec};
 use super::{CampaignError, archives, commits};
@@ -25,67 +23,6 @@ use crate::untrusted;
 
 /// The maximum number of campaigns kept in the history.
 const MAX_HISTORY_LEN: usize = 30;
-
-/// The status of one finding across campaigns.
-#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
-pub struct FindingChange {
-    /// The title of the finding.
-    pub finding: String,
-    /// The date on which an ongoing finding first appeared, or on which a reappearing finding was last fixed. `None`
-    /// for a finding that has never been seen before.
-    #[serde(default, skip_serializing_if = "Option::is_none")]
-    pub since: Option<String>,
-    /// The reason why the finding's status is unknown.
-    #[serde(default, skip_serializing_if = "Option::is_none")]
-    pub why: Option<String>,
-}
-
-/// The changes in findings since an earlier campaign.
-#[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
-pub struct CampaignDiff {
-    /// The date of the earlier campaign.
-    pub date: String,
-    /// The commit that the earlier campaign tested.
-    pub commit: Option<String>,
-    /// The netsplit version that the earlier campaign used.
-    pub netsplit: String,
-    /// Findings that the earlier campaign did not have.
-    pub new: Vec<FindingChange>,
-    /// Earlier findings that still occur.
-    pub still: Vec<FindingChange>,
-    /// Earlier findings that no longer occur.
-    pub gone: Vec<FindingChange>,
-    /// Earlier findings whose status could not be determined.
-    pub unclear: Vec<FindingChange>,
-    /// Earlier findings that are not known to be fixed, with their files. These are the unclear findings and the
-    /// findings that this campaign did not test. The next campaign checks them again.
-    #[serde(default, skip_serializing_if = "Vec::is_empty")]
-    pub open: Vec<Finding>,
-    /// The latest commits since the earlier campaign, with their subjects. Empty unless there are new findings.
-    #[serde(default, skip_serializing_if = "Vec::is_empty")]
-    pub commits: Vec<String>,
-}
-
-/// A one-line summary of a campaign, kept in the history of recent campaigns.
-#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
-pub struct HistoryEntry {
-    /// The date of the campaign.
-    pub date: String,
-    /// The commit that the campaign tested.
-    pub commit: Option<String>,
-    /// The campaign's verdict.
-    pub verdict: String,
-    /// The number of runs.
-    pub runs: u64,
-    /// The total simulated time of the runs, in milliseconds.
-    pub simulated_ms: u64,
-    /// The number of findings.
-    pub findings: u64,
-    /// The titles of the new findings.
-    pub new: Vec<String>,
-    /// The titles of the fixed findings.
-    pub gone: Vec<String>,
-}
 
 /// The results and the directory of an earlier campaign.
 pub struct EarlierCampaign {

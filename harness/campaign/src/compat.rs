@@ -78,7 +78,7 @@ pub(crate) mod in_shard {
 
 /// Old names of items in `crate::changes`.
 pub(crate) mod in_since {
-    pub use crate::changes::{CampaignDiff as Since, FindingChange as Change, HistoryEntry as Night};
+    pub use crate::outcome::{CampaignDiff as Since, FindingChange as Change, HistoryEntry as Night};
 }
 
 /// Old names of items in `crate::spec`.
@@ -93,9 +93,9 @@ pub(crate) mod in_statistics {
 
 /// Old names of items in `crate::summary`.
 pub(crate) mod in_summary {
-    pub use crate::summary::render_markdown as markdown;
+    pub use crate::next_steps::bisect_command as bisect;
     pub use crate::summary::{
-        bisect_command as bisect, change_lines as changes, issue_body as body, known_issue_lines as accepted,
+        change_lines as changes, issue_body as body, known_issue_lines as accepted, render_markdown as markdown,
         summary_lines as lines, systems_table as systems,
     };
 }

@@ -6,11 +6,10 @@ use std::path::Path;
 use netsplit_diagnosis::checks::{checker_name, is_reported_as};
 use netsplit_diagnosis::records::checks::CheckKind;
 
-use crate::assessments::AssessedRecord;
 use crate::config::ProgramCluster;
 use crate::journal::{self, JournalError};
 use crate::outcome::Outcome;
-use crate::record::{RunOutcome, RunRecord};
+use crate::record::{AssessedRecord, RunOutcome, RunRecord};
 use crate::registry::Registry;
 use crate::report::table::Table;
 

@@ -9,13 +9,10 @@
 use std::collections::{BTreeMap, BTreeSet};
 use std::path::Path;
 
-use serde::{Deserialize, Serialize};
-
+pub use super::finding::{Finding, FirstRun};
 use super::journal::{self, JournalError};
 use super::known_issues::KnownIssue;
-use super::protocol::ShrinkSummary;
 use super::record::{RunOutcome, RunRecord};
-use super::spec::Cell;
 #[doc(hidden)]
 pub use crate::compat::in_findings::*;
 use crate::judge::signature::Signature;
@@ -28,60 +25,6 @@ const MAX_SHRUNK_RUNS_FOR_KNOWN_ISSUE: usize = 12;
 
 /// The maximum number of signatures to shrink. For further signatures, only the first run is reported.
 const MAX_SHRUNK_SIGNATURES: usize = 50;
-
-/// A distinct failure that occurred in one or more runs of a campaign.
-#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
-pub struct Finding {
-    /// The system, checker and anomaly.
-    pub signature: Signature,
-    /// The fault families that are needed to trigger the failure.
-    pub families: BTreeSet<String>,
-    /// The number of runs with this failure.
-    pub runs: u64,
-    /// The first run with this failure.
-    pub first: FirstRun,
-    /// Maps each type of anomalous operation to the first run in which it occurred. This distinguishes, for example, a
-    /// stale `read` from a `cas` that wrongly succeeded.
-    #[serde(default, skip_serializing_if = "BTreeMap::is_empty")]
-    pub shown_by: BTreeMap<String, FirstRun>,
-    /// The smallest run that reproduces the failure, if one is available.
-    pub shrunk: Option<ShrinkSummary>,
-    /// The reason that the run was not shrunk.
-    pub not_shrunk: Option<String>,
-    /// The directory of the finding's report and capsule, relative to the campaign's directory.
-    pub folder: Option<String>,
-}
-
-impl Finding {
-    /// Returns the finding's title, such as `raft/linearizable/stale-read under crash, partition`.
-    ///
-    /// The wording must not change, because the title identifies the finding in stored results and in GitHub issues.
-    pub fn title(&self) -> String {
-        format!("{} under {}", self.signature, self.faults())
-    }
-
-    /// Returns the signature in a title. Stored results name earlier findings only by their titles.
-    pub(crate) fn signature_in(title: &str) -> &str {
-        title.rsplit_once(" under ").map_or(title, |(signature, _)| signature)
-    }
-
-    pub(crate) fn faults(&self) -> String {
-        let families: Vec<&str> = self.families.iter().map(String::as_str).collect();
-        if families.is_empty() { "no fault".to_owned() } else { families.join(", ") }
-    }
-}
-
-/// Identifies the first run in which a failure occurred.
-#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
-pub struct FirstRun {
-    /// The run's number within the campaign.
-    pub number: u64,
-    /// The run's scenario.
-    #[serde(flatten)]
-    pub cell: Cell,
-    /// The run's seed.
-    pub seed: u64,
-}
 
 /// A failing run that matches no existing finding, and is waiting to be shrunk.
 #[derive(Clone, Debug, PartialEq, Eq)]
@@ -253,6 +196,7 @@ fn scan_journal(
 #[cfg(test)]
 mod tests {
     use super::*;
+    use crate::cell::Cell;
     use crate::journal::Journal;
     use crate::judge::Overall;
     use crate::record::{RunFinding, RunSummary};

@@ -11,8 +11,7 @@ use std::path::{Path, PathBuf};
 
 use netsplit_core::judge::scenario_coverage::RunCoverage;
 
-use super::assessments::AssessedRecord;
-use super::record::RunRecord;
+use super::record::{AssessedRecord, RunRecord};
 use super::run_order::RunOrder;
 use super::spec::Spec;
 #[doc(hidden)]

@@ -1,20 +1,19 @@
 //! Renders a campaign's outcome as `JUnit` XML for CI systems, with one test suite per system and one test case per
 //! scenario.
 
-use std::path::{Path, PathBuf};
+use std::path::Path;
 use std::time::Duration;
 
 use netsplit_diagnosis::checks::goals::describe_miss;
 use quick_junit::{NonSuccessKind, Report, TestCaseStatus, TestSuite};
 
-use super::exercises::{Exercise, StageResult, StageStatus};
 use super::findings::{Finding, FirstRun};
 use super::known_issues::KnownIssueReport;
+use super::next_steps;
 use super::occurrences::Occurrences;
 use super::outcome::{CellOutcome, Outcome};
 use super::regressions::RegressionStatus;
 use super::spec::Spec;
-use super::summary;
 #[doc(hidden)]
 pub use crate::compat::in_junit::*;
 use crate::report::format_count;
@@ -35,26 +34,7 @@ pub(crate) fn render_with_occurrences(outcome: &Outcome, occurrences: &Occurrenc
     render_suites(&name, outcome.runs.simulated_ms, suites)
 }
 
-/// Returns the `JUnit` report of an exercise, with one test case for each stage.
-pub fn render_stages(exercise: Exercise, results: &[StageResult]) -> String {
-    let to_case = |result: &StageResult| TestCase {
-        name: result.stage.name.to_owned(),
-        output: result.stage.goal.to_owned(),
-        status: match &result.status {
-            StageStatus::Passed => TestStatus::Passed,
-            StageStatus::Failed(reason) => {
-                let to_report = |dir: &PathBuf| format!("Report: {}/{}/report.html", result.stage.name, dir.display());
-                TestStatus::Failure(reason.clone(), result.run_dir.as_ref().map(to_report).unwrap_or_default())
-            }
-            StageStatus::NotRun(reason) => TestStatus::Error(reason.clone(), String::new()),
-        },
-        simulated_ms: 0,
-    };
-    let suite = Suite { name: exercise.name().to_owned(), cases: results.iter().map(to_case).collect() };
-    render_suites(exercise.name(), 0, vec![suite])
-}
-
-fn render_suites(name: &str, simulated_ms: u64, suites: Vec<Suite>) -> String {
+pub(crate) fn render_suites(name: &str, simulated_ms: u64, suites: Vec<Suite>) -> String {
     let mut report = Report::new(escape_for_file(name));
     report.set_time(Duration::from_millis(simulated_ms));
     for Suite { name, cases } in suites {
@@ -69,21 +49,21 @@ fn render_suites(name: &str, simulated_ms: u64, suites: Vec<Suite>) -> String {
     report.to_string().expect("writing to memory does not fail").replacen(&skipped, "", 1)
 }
 
-struct Suite {
-    name: String,
-    cases: Vec<TestCase>,
+pub(crate) struct Suite {
+    pub(crate) name: String,
+    pub(crate) cases: Vec<TestCase>,
 }
 
-struct TestCase {
-    name: String,
+pub(crate) struct TestCase {
+    pub(crate) name: String,
     /// The text of the `<system-out>` element.
-    output: String,
-    status: TestStatus,
+    pub(crate) output: String,
+    pub(crate) status: TestStatus,
     /// The total simulated time of the runs. Unlike real time, it is the same on every machine.
-    simulated_ms: u64,
+    pub(crate) simulated_ms: u64,
 }
 
-enum TestStatus {
+pub(crate) enum TestStatus {
     Passed,
     /// The reason that the test case was skipped.
     Skipped(String),
@@ -176,14 +156,14 @@ fn scenario_case(outcome: &Outcome, cell: &CellOutcome, occurrences: &Occurrence
 
 /// Describes a finding and how to reproduce it. The caller adds the title.
 fn describe_finding(finding: &Finding, outcome: &Outcome) -> String {
-    let mut lines = vec![format!("{}, first with seed {}", summary::describe_frequency(finding), finding.first.seed)];
+    let mut lines = vec![format!("{}, first with seed {}", finding.describe_frequency(), finding.first.seed)];
     if let Some(shrunk) = &finding.shrunk {
         lines.push(shrunk.summary.clone());
         lines.extend(shrunk.steps.iter().map(|step| format!("- {step}")));
     }
     lines.extend(finding.not_shrunk.clone());
-    lines.extend(finding.folder.as_ref().map(|folder| summary::replay_command(finding, folder)));
-    lines.extend(finding.folder.as_ref().and_then(|dir| summary::debug_command(finding, Path::new(dir), outcome)));
+    lines.extend(finding.folder.as_ref().map(|folder| next_steps::replay_command(finding, folder)));
+    lines.extend(finding.folder.as_ref().and_then(|dir| next_steps::debug_command(finding, Path::new(dir), outcome)));
     lines.join("\n")
 }
 

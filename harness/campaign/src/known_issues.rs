@@ -16,7 +16,7 @@ use std::path::Path;
 use serde::{Deserialize, Serialize};
 
 use super::CampaignError;
-use super::findings::{Finding, FirstRun};
+use super::finding::{Finding, FirstRun};
 use crate::builtin;
 #[doc(hidden)]
 pub use crate::compat::in_accepted::*;
@@ -155,7 +155,6 @@ impl KnownIssueReport {
 
 #[cfg(test)]
 mod tests {
-    use super::super::findings::FirstRun;
     use super::*;
     use crate::cell::Cell;
     use crate::judge::signature::Signature;

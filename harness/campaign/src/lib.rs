@@ -48,8 +48,10 @@ mod compat;
 pub mod counterexamples;
 mod coverage;
 pub mod directory;
+mod event;
 pub mod exercises;
 mod finalize;
+mod finding;
 pub mod findings;
 pub mod github;
 pub mod jobs;
@@ -59,7 +61,7 @@ pub mod known_issues;
 mod lock;
 mod memory;
 pub mod merge;
-mod next_steps;
+pub mod next_steps;
 #[cfg(test)]
 mod nightly_simulation;
 mod occurrences;
@@ -86,6 +88,7 @@ pub mod tally;
 pub mod tasks;
 #[cfg(test)]
 mod tests;
+mod totals;
 pub mod triggers;
 mod verdict;
 pub mod worker;

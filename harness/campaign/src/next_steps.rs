@@ -3,12 +3,13 @@
 
 use std::path::Path;
 
-use crate::changes::HistoryEntry;
+use netsplit_diagnosis::violation_time::{SAVE_FLAGS, SHELL_FLAGS};
+
 use crate::commits;
 use crate::findings::Finding;
-use crate::outcome::Outcome;
+use crate::outcome::{HistoryEntry, Outcome};
+use crate::registry::Registry;
 use crate::rerun_command::Launcher;
-use crate::summary::{abbreviate_commit, bisect_command, debug_command, replay_command};
 use crate::untrusted::shell_quote;
 
 /// The campaign's directory in a shell command. A campaign cannot know where its artifact will be unpacked.
@@ -21,7 +22,7 @@ pub(crate) const INSTRUCTIONS: &str = "Set `CAMPAIGN` to the directory with thes
 /// The two campaigns between which a finding appeared.
 pub(crate) struct SuspectRange<'a> {
     good_date: &'a str,
-    pub(crate) good_commit: &'a str,
+    good_commit: &'a str,
     bad_commit: &'a str,
 }
 
@@ -98,6 +99,37 @@ pub(crate) fn commands(finding: &Finding, outcome: &Outcome) -> String {
         add("Stop the recorded run at the violation, and inspect it", command);
     }
     lines.concat()
+}
+
+/// Returns the command that replays a finding from the campaign directory.
+pub(super) fn replay_command(finding: &Finding, dir: &str) -> String {
+    Launcher::for_system(&finding.signature.system).replay_command(&Path::new(dir).join("capsule.json"))
+}
+
+/// Returns the command that stops the run in `dir` at its violation. Returns `None` if the run cannot be replayed.
+pub fn debug_command(finding: &Finding, dir: &Path, outcome: &Outcome) -> Option<String> {
+    let (system, cluster) = (&finding.signature.system, outcome.campaign.cluster.as_ref());
+    let is_server =
+        cluster.is_some() || Registry::builtin().builtin_servers().iter().any(|server| server.name == system);
+    let flags = if is_server { SHELL_FLAGS } else { SAVE_FLAGS };
+    let command = Launcher::for_system(system).debug_command(&dir.join("capsule.json"), flags);
+    command.filter(|_| !cluster.is_some_and(|cluster| cluster.real_time))
+}
+
+/// Returns the command that finds the commit that introduced a finding, if a good commit is known.
+pub fn bisect_command(finding: &Finding, dir: &Path, outcome: &Outcome) -> Option<String> {
+    let good_commit = abbreviate_commit(last_good_commit(finding, outcome)?);
+    Some(format!("{} --good {good_commit}", Launcher::for_system(&finding.signature.system).bisect_command(dir)))
+}
+
+/// Returns the commit of the last campaign from before a finding appeared.
+pub fn last_good_commit<'a>(finding: &Finding, outcome: &'a Outcome) -> Option<&'a str> {
+    SuspectRange::find(finding, &outcome.nights).map(|range| range.good_commit)
+}
+
+/// Abbreviates a commit hash to 12 characters.
+pub(crate) fn abbreviate_commit(commit: &str) -> &str {
+    commits::parse_hash(commit).and_then(|commit| commit.get(..12)).unwrap_or(commit)
 }
 
 /// Returns the working directory relative to the root of its repository, if it is below that root and the path of the

@@ -2,33 +2,16 @@
 //!
 //! The results are computed from the completed runs and contain no information about the machine that executed them.
 
-use std::collections::{BTreeMap, BTreeSet};
-use std::path::Path;
-
-use netsplit_diagnosis::checks::goals::Goals;
 use serde::{Deserialize, Serialize};
 
 use super::canary::CanaryResult;
-use super::changes::{CampaignDiff, HistoryEntry};
-use super::commits;
 use super::findings::{Finding, FirstRun};
-use super::journal::{self, JournalError};
 use super::known_issues::{KnownIssue, KnownIssueReport, KnownIssueState};
-use super::record::{RunOutcome, RunRecord};
 use super::regressions::{Regression, RegressionStatus};
 use super::spec::{Cell, Spec};
 use super::tally::Tally;
 #[doc(hidden)]
 pub use crate::compat::in_outcome::*;
-use crate::date;
-use crate::report::format_count;
-
-/// The value of the `what` field, which identifies the file type of `results.json`.
-const FILE_TYPE: &str = "netsplit campaign results";
-
-/// The limits on the guesses in the results. A journal may be a download.
-const MAX_GUESSES: usize = 50;
-const MAX_GUESS_CHARS: usize = 1000;
 
 /// The schema version of `results.json`.
 pub const SCHEMA: u32 = 1;
@@ -154,6 +137,67 @@ pub struct UnfinishedRuns {
     pub command: String,
 }
 
+/// The status of one finding across campaigns.
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+pub struct FindingChange {
+    /// The title of the finding.
+    pub finding: String,
+    /// The date on which an ongoing finding first appeared, or on which a reappearing finding was last fixed. `None`
+    /// for a finding that has never been seen before.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub since: Option<String>,
+    /// The reason why the finding's status is unknown.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub why: Option<String>,
+}
+
+/// The changes in findings since an earlier campaign.
+#[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
+pub struct CampaignDiff {
+    /// The date of the earlier campaign.
+    pub date: String,
+    /// The commit that the earlier campaign tested.
+    pub commit: Option<String>,
+    /// The netsplit version that the earlier campaign used.
+    pub netsplit: String,
+    /// Findings that the earlier campaign did not have.
+    pub new: Vec<FindingChange>,
+    /// Earlier findings that still occur.
+    pub still: Vec<FindingChange>,
+    /// Earlier findings that no longer occur.
+    pub gone: Vec<FindingChange>,
+    /// Earlier findings whose status could not be determined.
+    pub unclear: Vec<FindingChange>,
+    /// Earlier findings that are not known to be fixed, with their files. These are the unclear findings and the
+    /// findings that this campaign did not test. The next campaign checks them again.
+    #[serde(default, skip_serializing_if = "Vec::is_empty")]
+    pub open: Vec<Finding>,
+    /// The latest commits since the earlier campaign, with their subjects. Empty unless there are new findings.
+    #[serde(default, skip_serializing_if = "Vec::is_empty")]
+    pub commits: Vec<String>,
+}
+
+/// A one-line summary of a campaign, kept in the history of recent campaigns.
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+pub struct HistoryEntry {
+    /// The date of the campaign.
+    pub date: String,
+    /// The commit that the campaign tested.
+    pub commit: Option<String>,
+    /// The campaign's verdict.
+    pub verdict: String,
+    /// The number of runs.
+    pub runs: u64,
+    /// The total simulated time of the runs, in milliseconds.
+    pub simulated_ms: u64,
+    /// The number of findings.
+    pub findings: u64,
+    /// The titles of the new findings.
+    pub new: Vec<String>,
+    /// The titles of the fixed findings.
+    pub gone: Vec<String>,
+}
+
 /// The project's regression test results and known issues, which are available before a campaign's runs start.
 #[derive(Clone, Debug, Default)]
 pub struct KnownBugs {
@@ -172,93 +216,7 @@ pub struct MissingParts {
     pub cut_short: Vec<String>,
 }
 
-/// The maximum number of nondeterministic runs that the results list.
-const MAX_LISTED_MISMATCHES: usize = 10;
-
-/// Totals accumulated over all runs in the journal.
-struct Totals {
-    /// The run counts for each cell.
-    cells: BTreeMap<Cell, Tally>,
-    canary: CanaryResult,
-    determinism: DeterminismCheck,
-    /// The runs without a verdict, grouped by system name and kind of failure.
-    unfinished_groups: BTreeMap<(String, &'static str), UnfinishedRuns>,
-    goals: Goals,
-    guesses: BTreeSet<String>,
-}
-
 impl Outcome {
-    /// Computes the results from the journal at `journal_path` and the findings collected from its runs.
-    pub fn from_journal(
-        spec: &Spec,
-        journal_path: &Path,
-        findings: Vec<Finding>,
-        known_bugs: KnownBugs,
-        gaps: MissingParts,
-    ) -> Result<Outcome, JournalError> {
-        let totals = Totals::from_journal(spec, journal_path)?;
-        let mut total_tally = Tally::default();
-        let cell = |cell: &Cell| {
-            let tally = totals.cells.get(cell).copied().unwrap_or_default();
-            CellOutcome {
-                cell: cell.clone(),
-                runs: tally,
-                bound: tally.failure_rate_bound().filter(|_| tally.conclusive_runs() > 0),
-            }
-        };
-        let cells: Vec<CellOutcome> = spec.cells.iter().map(cell).collect();
-        for cell in &cells {
-            total_tally.add(&cell.runs);
-        }
-        let (min_detections, max_detections) = super::canary::expected_range(totals.canary.runs);
-        let CanaryResult { runs: canary_runs, shown: detections } = totals.canary;
-        let canary = CanaryOutcome {
-            runs: canary_runs,
-            shown: detections,
-            least: min_detections,
-            most: max_detections,
-            alive: totals.canary.passed(),
-        };
-        // A campaign with a time budget is expected to stop early, so its remaining runs do not count as missing.
-        let planned_runs = spec.shard_scenario_runs().filter(|_| spec.budget_seconds.is_none());
-        let mut cut_short = gaps.cut_short;
-        if planned_runs == Some(total_tally.runs()) && canary_runs < spec.shard_canary_runs() {
-            cut_short.push(format!("the canary completed {canary_runs} of {} runs", spec.shard_canary_runs()));
-        }
-
-        let mut outcome = Outcome {
-            what: FILE_TYPE.into(),
-            schema: SCHEMA,
-            campaign: spec.to_stored(),
-            verdict: String::new(),
-            exit_code: 0,
-            reasons: Vec::new(),
-            runs: total_tally,
-            cells,
-            canary,
-            again: totals.determinism,
-            accepted: known_bugs
-                .accepted
-                .iter()
-                .map(|known_issue| known_issue.evaluate(&findings, &date::today()))
-                .collect(),
-            findings,
-            unfinished: totals.unfinished_groups.into_values().collect(),
-            regressions: known_bugs.regressions,
-            date: date::today(),
-            commit: commits::current_commit(Path::new(".")),
-            since: None,
-            nights: Vec::new(),
-            missing: planned_runs.map_or(0, |planned_runs| planned_runs.saturating_sub(total_tally.runs())),
-            missing_shards: gaps.shards,
-            cut_short,
-            never_observed: if spec.shard.is_partial() { Vec::new() } else { totals.goals.missed() },
-            guesses: totals.guesses.iter().take(MAX_GUESSES).cloned().collect(),
-        };
-        super::verdict::set_verdict(&mut outcome);
-        Ok(outcome)
-    }
-
     /// Returns the run counts for one system, excluding canary runs.
     pub fn tally_for_system(&self, system: &str) -> Tally {
         let mut tally = Tally::default();
@@ -291,20 +249,6 @@ impl Outcome {
         self.findings.iter().filter(|finding| self.known_issue_for(finding).is_none())
     }
 
-    /// Formats the verdict, with the number of known issues and the shard where they apply. For example:
-    /// `valid except for 1 known issue, shard 3/8`.
-    pub fn describe(&self) -> String {
-        let known_issues = self.accepted.iter().filter(|issue| issue.state == KnownIssueState::Known).count();
-        let verdict = super::verdict::describe(self);
-        let text = if self.exit_code == 0 && known_issues > 0 {
-            format!("{verdict} except for {}", format_count(known_issues, "known issue"))
-        } else {
-            verdict.to_owned()
-        };
-        let shard = self.campaign.shard;
-        if shard.is_partial() { format!("{text}, shard {shard}") } else { text }
-    }
-
     /// Returns an informational message for each regression test that has the given status.
     pub fn regression_messages(&self, status: RegressionStatus) -> impl Iterator<Item = String> {
         let matching_regressions = self.regressions.iter().filter(move |regression| regression.kept == status);
@@ -319,56 +263,5 @@ impl Outcome {
     /// Serializes the results as the contents of `results.json`.
     pub fn to_json(&self) -> String {
         crate::untrusted::pretty_json(self)
-    }
-}
-
-impl Totals {
-    fn from_journal(spec: &Spec, journal_path: &Path) -> Result<Totals, JournalError> {
-        let mut totals = Totals {
-            cells: BTreeMap::new(),
-            canary: CanaryResult { runs: 0, shown: 0 },
-            determinism: DeterminismCheck::default(),
-            unfinished_groups: BTreeMap::new(),
-            goals: Goals::default(),
-            guesses: BTreeSet::new(),
-        };
-        for record in journal::records(journal_path)? {
-            totals.add(spec, record?);
-        }
-        Ok(totals)
-    }
-
-    fn add(&mut self, spec: &Spec, record: RunRecord) {
-        let RunRecord { number, canary: is_canary, cell, seed, ended: outcome } = record;
-        let run_id = FirstRun { number, cell: cell.clone(), seed };
-        if let Some(kind) = outcome.failure_kind() {
-            let run_params = if is_canary { super::canary::run_params(seed) } else { spec.run_params(&cell, seed) };
-            let new_group = || UnfinishedRuns {
-                kind: kind.into(),
-                runs: 0,
-                first: run_id.clone(),
-                why: outcome.to_string(),
-                command: run_params.rerun_command(),
-            };
-            self.unfinished_groups.entry((cell.system.clone(), kind)).or_insert_with(new_group).runs += 1;
-        }
-        if is_canary {
-            self.canary.runs += 1;
-        } else {
-            self.cells.entry(cell).or_default().add_run(&outcome);
-        }
-        let RunOutcome::Judged(summary) = outcome else { return };
-        if is_canary && summary.found.iter().any(|finding| super::canary::is_canary_anomaly(&finding.anomaly)) {
-            self.canary.shown += 1;
-        }
-        self.goals.merge(&summary.sometimes);
-        self.guesses.extend(summary.guesses.iter().map(|guess| crate::untrusted::sanitize(guess, MAX_GUESS_CHARS)));
-        self.determinism.runs += u64::from(summary.again.is_some());
-        if summary.has_digest_mismatch() {
-            self.determinism.differing += 1;
-            if self.determinism.differ.len() < MAX_LISTED_MISMATCHES {
-                self.determinism.differ.push(run_id);
-            }
-        }
     }
 }

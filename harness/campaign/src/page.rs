@@ -34,7 +34,7 @@ pub(crate) fn render(
         p {
             span class=(format!("badge {}", outcome.verdict)) { (outcome.describe()) }
             " " (outcome.date) ", " (format_count(outcome.runs.runs(), "run")) ", seeds " (outcome.campaign.format_seeds())
-            @if let Some(commit) = &outcome.commit { ", commit " code { (summary::abbreviate_commit(commit)) } }
+            @if let Some(commit) = &outcome.commit { ", commit " code { (next_steps::abbreviate_commit(commit)) } }
         }
     };
     let main = html! {
@@ -86,7 +86,7 @@ fn render_finding(finding: &Finding, outcome: &Outcome, triggers: &OtherTriggers
         h3 { span.badge.invalid[known_issue.is_none()] { (status) } " " (finding.signature) }
         @if let Some(shrunk) = &finding.shrunk { p { "In the shrunk run, " (render_inline_code(&shrunk.summary)) } }
         p.note {
-            "In this campaign, " (summary::describe_frequency(finding)) "."
+            "In this campaign, " (finding.describe_frequency()) "."
             @if let Some(date) = ongoing.and_then(|change| change.since.as_ref()) { " First seen on " (date) "." }
             @if let Some(date) = fix_date { " It reappeared after a fix on " (date) "." }
             @if let Some(issue) = known_issue { " Known issue until " (issue.accepted.until) ": " (issue.accepted.reason) }

@@ -5,9 +5,8 @@ use std::sync::Mutex;
 
 use netsplit_core::deployment::random_address_warning;
 
-use super::assessments::AssessedRecord;
 use super::protocol::{Reply, Request, Response};
-use super::record::{RunOutcome, RunRecord};
+use super::record::{AssessedRecord, RunOutcome, RunRecord};
 use super::regressions::{self, Regression, RegressionStatus};
 use super::spec::{Limits, RunParams};
 use super::tasks::Task;

@@ -4,6 +4,8 @@
 
 use std::collections::BTreeSet;
 
+use netsplit_core::judge::assessment::Assessment;
+use netsplit_core::judge::scenario_coverage::RunCoverage;
 use netsplit_core::system_name::SystemName;
 use netsplit_diagnosis::checks::goals::Goals;
 use netsplit_diagnosis::records::node_errors::CRASH_ERROR_KIND;
@@ -35,6 +37,17 @@ pub struct RunRecord {
     /// How the run ended.
     #[serde(flatten)]
     pub ended: RunOutcome,
+}
+
+/// A line of the journal. A canary run and a run of an older version have no assessment.
+#[derive(Clone, Debug, Serialize, Deserialize)]
+pub(crate) struct AssessedRecord {
+    #[serde(flatten)]
+    pub(crate) record: RunRecord,
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub(crate) assessment: Option<Assessment>,
+    #[serde(flatten)]
+    pub(crate) coverage: RunCoverage,
 }
 
 /// The outcome of a run.

@@ -3,25 +3,26 @@
 use std::path::{Path, PathBuf};
 use std::sync::atomic::{AtomicBool, Ordering};
 
-use super::CampaignError;
-use super::assessments::AssessedRecord;
 use super::changes::EarlierCampaign;
 use super::clock::BudgetClock;
-use super::directory::{self, JOURNAL_FILE};
+use super::code::Code;
+use super::directory::{self, CODE_FILE, JOURNAL_FILE, SPEC_FILE};
+pub use super::event::Event;
 use super::finalize::Finalizer;
-use super::findings::Finding;
-use super::journal::{self, OpenJournal};
+use super::journal::{self, Journal, OpenJournal};
 use super::known_issues::KnownIssue;
 use super::lock::lock_dir;
 use super::outcome::{KnownBugs, MissingParts, Outcome};
 use super::pool::Pool;
-use super::record::{RunOutcome, RunRecord};
+use super::record::{AssessedRecord, RunOutcome, RunRecord};
 use super::regressions::{self, Regression, RegressionStatus};
 use super::spec::Spec;
 use super::tasks::Task;
+use super::{CampaignError, archives};
 use crate::capsule;
 use crate::jobs::Jobs;
 use crate::plan::seeds;
+use crate::report::format_count;
 
 /// A campaign's configuration and output directory.
 ///
@@ -70,25 +71,6 @@ pub struct RunOptions {
     pub stop_at_first_failure: bool,
 }
 
-/// A progress event from a running campaign.
-#[derive(Clone, Copy, Debug)]
-pub enum Event<'a> {
-    /// The output directory is ready. Holds the number of runs that were already complete, without the canary.
-    Begins(u64),
-    /// Regression tests are about to be replayed. Holds their directory and their count.
-    Replays(&'a Path, usize),
-    /// The regression test in this file was replayed.
-    Replayed(&'a Path, &'a Regression),
-    /// A run finished and was written to the journal.
-    Ran(&'a RunRecord),
-    /// This directory cannot be merged as a shard, for the given reason.
-    LeftOut(&'a Path, &'a str),
-    /// The run that produced this finding in an earlier campaign is about to be retried.
-    TriesAgain(&'a Finding),
-    /// This many findings are about to be shrunk.
-    Shrinks(usize),
-}
-
 /// The result of processing one run number.
 enum TaskResult {
     /// The run belongs to another shard.
@@ -134,13 +116,13 @@ impl Campaign {
         let baseline = options.baseline.as_deref().map(EarlierCampaign::read).transpose()?;
         let clock = BudgetClock::new(spec);
         let _lock = lock_dir(dir)?;
-        let code = crate::code::Code::current(spec);
-        let resumes = self.resume && directory::has_campaign(dir);
+        let code = Code::current(spec);
+        let resumes = self.resume && archives::has_campaign(dir);
         if !resumes {
-            directory::archive_finished_campaign(dir)?;
+            archives::archive_finished_campaign(dir)?;
         }
         let _claim = directory::claim(dir)?;
-        let open = if resumes { directory::resume_campaign } else { directory::start_campaign };
+        let open = if resumes { resume_campaign } else { start_campaign };
         let open_journal = open(dir, spec, &code)?;
         on_event(Event::Begins(open_journal.completed_runs));
         // Only the first shard replays the regression tests.
@@ -165,6 +147,39 @@ impl Campaign {
         };
         finalizer.run(known_bugs, MissingParts::default(), on_event)
     }
+}
+
+/// Starts a new campaign in `dir`, which has no campaign.
+fn start_campaign(dir: &Path, spec: &Spec, code: &Code) -> Result<OpenJournal, CampaignError> {
+    directory::write_atomic(dir, CODE_FILE, &code.to_json())?;
+    directory::write_atomic(dir, SPEC_FILE, &directory::spec_json(spec))?;
+    Ok(OpenJournal::create(&dir.join(JOURNAL_FILE), spec)?)
+}
+
+/// Resumes the interrupted campaign in `dir`.
+fn resume_campaign(dir: &Path, spec: &Spec, code: &Code) -> Result<OpenJournal, CampaignError> {
+    let saved_spec = directory::read_spec(dir)?;
+    if let Some(difference) = Code::read(dir).difference(code) {
+        return Err(CampaignError::Unusable(format!(
+            "the campaign in {} tested other code: {difference}; restore that code, or choose a different --out",
+            dir.display()
+        )));
+    }
+    if !saved_spec.is_same_as(spec) {
+        return Err(CampaignError::Unusable(format!(
+            "{} contains a different campaign ({}, seeds {}); --resume requires the same options as the original command, and the same config",
+            dir.display(),
+            format_count(saved_spec.cells.len(), "scenario"),
+            saved_spec.format_seeds()
+        )));
+    }
+
+    // The campaign may have been killed before it created its journal.
+    let path = dir.join(JOURNAL_FILE);
+    if !path.exists() {
+        return Ok(OpenJournal::create(&path, spec)?);
+    }
+    Journal::reopen(&path, spec).map_err(|error| CampaignError::Unusable(error.to_string()))
 }
 
 fn run_regression_tests(

@@ -2,7 +2,6 @@
 
 use std::ops::Range;
 
-use crate::canary;
 use crate::spec::Spec;
 
 /// The numbers of the runs that remain. One canary run follows every `spacing` runs of the scenarios, until either kind
@@ -18,7 +17,7 @@ impl RunOrder {
         RunOrder {
             canary: 0..spec.canary_runs,
             scenarios: spec.canary_runs..spec.total_runs().unwrap_or(u64::MAX),
-            spacing: canary::spacing(spec),
+            spacing: spec.canary_spacing(),
         }
     }
 

@@ -15,14 +15,10 @@ use netsplit_runtime::system::Offer;
 use netsplit_workloads::Workload;
 
 use crate::CampaignError;
-use crate::assessments::AssessedRecord;
 use crate::cell::Cell;
-use crate::directory::JOURNAL_FILE;
+use crate::directory::{JOURNAL_FILE, RUNS_FILE};
 use crate::journal;
-use crate::record::{RunOutcome, RunSummary};
-
-/// The name of the file.
-pub const RUNS_FILE: &str = "runs.csv";
+use crate::record::{AssessedRecord, RunOutcome, RunSummary};
 
 const COLUMNS: [&str; 16] = [
     "system",

@@ -5,7 +5,7 @@ use netsplit_core::model::Model;
 use netsplit_core::selection::Selection;
 use netsplit_runtime::system::System;
 
-use super::spec::Cell;
+use super::cell::Cell;
 #[doc(hidden)]
 pub use crate::compat::in_cells::*;
 use crate::plan::{LinkLatency, default_mix};

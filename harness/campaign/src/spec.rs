@@ -29,6 +29,12 @@ pub(crate) const DEFAULT_NAME: &str = "campaign";
 /// merged.
 const COMPATIBLE_VERSIONS: [&str; 2] = ["0.1.0", env!("CARGO_PKG_VERSION")];
 
+/// The number of operations on the cheapest example system, `ping-pong`, that cost as much as ten canary runs.
+const OPERATIONS_PER_CANARY_RUN: u64 = 1000;
+
+/// The number of runs of real programs for each canary run. Starting the programs dominates their cost.
+const PROGRAM_RUNS_PER_CANARY_RUN: u64 = 2;
+
 /// The resource limits for a single run.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(deny_unknown_fields)]
@@ -160,8 +166,27 @@ impl Spec {
         // An error in one plan would affect every plan, so report it before the campaign starts.
         spec.run_params(cell, first_seed).generate_case(registry).map_err(|error| config_error(&error))?;
 
-        spec.canary_runs = options.canary_runs.unwrap_or_else(|| canary::default_runs(&spec));
+        spec.canary_runs = options.canary_runs.unwrap_or_else(|| spec.default_canary_runs());
         Ok((spec, scenarios.left_out))
+    }
+
+    /// Returns the number of the campaign's own runs for each canary run, which keeps the canary below a tenth of the CPU
+    /// time. The cost is estimated instead of measured, because all shards must agree on it.
+    pub(crate) fn canary_spacing(&self) -> u64 {
+        if self.cluster.is_some() {
+            return PROGRAM_RUNS_PER_CANARY_RUN;
+        }
+
+        let sizes = self.cells.iter().map(|cell| self.run_params(cell, self.first_seed).size);
+        let operations = sizes.map(|size| size.length_ms.saturating_mul(size.rate.into()) / 1000).min();
+        OPERATIONS_PER_CANARY_RUN.div_ceil(operations.unwrap_or(0).max(1))
+    }
+
+    /// Returns the default number of canary runs across all shards.
+    fn default_canary_runs(&self) -> u64 {
+        let Some(seed_count) = self.seeds else { return canary::DEFAULT_RUNS };
+        let run_count = seed_count.saturating_mul(self.cells.len() as u64);
+        (run_count / self.canary_spacing()).clamp(1, canary::DEFAULT_RUNS)
     }
 
     /// Returns `true` if this netsplit version generates the same runs as the version that started the campaign.

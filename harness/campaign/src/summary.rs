@@ -1,29 +1,23 @@
 //! Formats a campaign's results as Markdown, for `summary.md` and CI job pages, and as text for the terminal.
 
 use std::fmt::Write;
-use std::path::Path;
 use std::time::Duration;
 
-use netsplit_diagnosis::violation_time::{SAVE_FLAGS, SHELL_FLAGS};
 use netsplit_report::table::Table;
 
 use super::assessments::{self, Assessments};
-use super::canary::CanaryResult;
-use super::changes::FindingChange;
 use super::findings::Finding;
 use super::known_issues::KnownIssueState;
-use super::next_steps::{self, SuspectRange};
-use super::outcome::Outcome;
+use super::next_steps::{self, SuspectRange, abbreviate_commit};
+use super::outcome::{FindingChange, Outcome};
 use super::protocol::PlanSize;
 use super::regressions::RegressionStatus;
 use super::spec::DEFAULT_NAME;
 use super::triggers::{OtherTriggers, describe_trigger};
-use super::{commits, verdict};
+use super::verdict;
 #[doc(hidden)]
 pub use crate::compat::in_summary::*;
-use crate::registry::Registry;
 use crate::report::{escaped_for_markdown, format_count};
-use crate::rerun_command::Launcher;
 
 const WRITE_CANNOT_FAIL: &str = "writing to memory does not fail";
 
@@ -94,13 +88,12 @@ pub fn summary_lines(outcome: &Outcome) -> Vec<String> {
 
 fn summary_entries(outcome: &Outcome) -> Vec<Entry> {
     let tally = &outcome.runs;
-    let canary = CanaryResult { runs: outcome.canary.runs, shown: outcome.canary.shown };
     let count_with_status = |count_with_status: RegressionStatus| {
         outcome.regressions.iter().filter(|regression| regression.kept == count_with_status).count()
     };
     let mut lines = vec![
         ("result", tally.describe()),
-        ("canary", canary.to_string()),
+        ("canary", outcome.canary.to_canary().to_string()),
         (
             "repeated",
             format!(
@@ -172,11 +165,6 @@ fn describe_change(change: &FindingChange, date_prefix: &str) -> String {
     let date_suffix = change.since.as_ref().map(|date| format!(" ({date_prefix} {date})")).unwrap_or_default();
     let reason_suffix = change.why.as_ref().map(|reason_suffix| format!(": {reason_suffix}")).unwrap_or_default();
     format!("{}{date_suffix}{reason_suffix}", change.finding)
-}
-
-/// Abbreviates a commit hash to 12 characters.
-pub(crate) fn abbreviate_commit(commit: &str) -> &str {
-    commits::parse_hash(commit).and_then(|commit| commit.get(..12)).unwrap_or(commit)
 }
 
 /// Returns a table of recent campaigns, newest first.
@@ -289,14 +277,6 @@ pub fn known_issue_lines(outcome: &Outcome) -> impl Iterator<Item = String> {
     })
 }
 
-/// Describes how often a finding occurred, such as `3 runs failed`.
-pub fn describe_frequency(finding: &Finding) -> String {
-    match finding.runs {
-        0 => "a failing run from an earlier campaign still fails".to_owned(),
-        runs => format!("{} failed", format_count(runs, "run")),
-    }
-}
-
 fn write_finding(finding: &Finding, outcome: &Outcome, triggers: &OtherTriggers, text: &mut String) {
     write!(text, "\n### {}\n\n", escaped_for_markdown(&finding.title())).expect(WRITE_CANNOT_FAIL);
     text.push_str(&issue_body(finding, outcome));
@@ -313,33 +293,6 @@ pub(crate) fn list_triggers(finding: &Finding, outcome: &Outcome, triggers: &Oth
             .expect(WRITE_CANNOT_FAIL);
     }
     if text.is_empty() { text } else { format!("\nThe same failure also occurred under other faults:\n\n{text}") }
-}
-
-/// Returns the command that replays a finding from the campaign directory.
-pub(super) fn replay_command(finding: &Finding, dir: &str) -> String {
-    Launcher::for_system(&finding.signature.system).replay_command(&Path::new(dir).join("capsule.json"))
-}
-
-/// Returns the command that stops the run in `dir` at its violation. Returns `None` if the run cannot be replayed.
-pub fn debug_command(finding: &Finding, dir: &Path, outcome: &Outcome) -> Option<String> {
-    let (system, cluster) = (&finding.signature.system, outcome.campaign.cluster.as_ref());
-    let is_server =
-        cluster.is_some() || Registry::builtin().builtin_servers().iter().any(|server| server.name == system);
-    let flags = if is_server { SHELL_FLAGS } else { SAVE_FLAGS };
-    let command = Launcher::for_system(system).debug_command(&dir.join("capsule.json"), flags);
-    command.filter(|_| !cluster.is_some_and(|cluster| cluster.real_time))
-}
-
-/// Returns the command that finds the commit that introduced a finding, if a good commit is known.
-pub fn bisect_command(finding: &Finding, dir: &Path, outcome: &Outcome) -> Option<String> {
-    let good_commit = abbreviate_commit(last_good_commit(finding, outcome)?);
-    Some(format!("{} --good {good_commit}", Launcher::for_system(&finding.signature.system).bisect_command(dir)))
-}
-
-/// Returns the commit of the last campaign from before a finding appeared.
-#[doc(hidden)]
-pub fn last_good_commit<'a>(finding: &Finding, outcome: &'a Outcome) -> Option<&'a str> {
-    SuspectRange::find(finding, &outcome.nights).map(|range| range.good_commit)
 }
 
 /// Formats a finding as the body of an issue: its frequency, its evidence and the commands that reproduce it.

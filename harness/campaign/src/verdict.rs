@@ -8,7 +8,6 @@ use netsplit_diagnosis::records::node_errors::CRASH_ERROR_KIND;
 use super::known_issues::KnownIssueState;
 use super::outcome::Outcome;
 use super::regressions::RegressionStatus;
-use super::summary;
 use crate::judge::worst_exit_code;
 use crate::report::format_count;
 use crate::rerun_command::Launcher;
@@ -34,8 +33,24 @@ pub(super) fn display_name(verdict: &str) -> &str {
     }
 }
 
+impl Outcome {
+    /// Formats the verdict, with the number of known issues and the shard where they apply. For example:
+    /// `valid except for 1 known issue, shard 3/8`.
+    pub fn describe(&self) -> String {
+        let known_issues = self.accepted.iter().filter(|issue| issue.state == KnownIssueState::Known).count();
+        let verdict = verdict_name(self);
+        let text = if self.exit_code == 0 && known_issues > 0 {
+            format!("{verdict} except for {}", format_count(known_issues, "known issue"))
+        } else {
+            verdict.to_owned()
+        };
+        let shard = self.campaign.shard;
+        if shard.is_partial() { format!("{text}, shard {shard}") } else { text }
+    }
+}
+
 /// Names the verdict of `outcome`. A service that does not start has the exit code of an internal error, but not its name.
-pub(super) fn describe(outcome: &Outcome) -> &str {
+fn verdict_name(outcome: &Outcome) -> &str {
     if outcome.exit_code != 70 {
         return display_name(&outcome.verdict);
     }
@@ -114,7 +129,7 @@ fn violations(outcome: &Outcome) -> Vec<Reason> {
                 let noun = if finding.signature.anomaly == CRASH_ERROR_KIND { "crashes" } else { "operations" };
                 format!("; its known-issue entry does not cover `{function}` {noun} (first: seed {})", first_run.seed)
             });
-        let frequency = summary::describe_frequency(finding);
+        let frequency = finding.describe_frequency();
         (
             if is_liveness_failure { 3 } else { 1 },
             format!("{}: {frequency}{expired_note}{uncovered_note}", finding.title()),

@@ -10,7 +10,7 @@ use crate::pipeline::Trial;
 use crate::registry::Registry;
 use crate::untrusted;
 use netsplit_campaign::outcome::Outcome;
-use netsplit_campaign::{regressions, summary};
+use netsplit_campaign::{next_steps, regressions};
 
 const EXAMPLES: &str = "\
 Examples:
@@ -243,7 +243,7 @@ fn last_good_commit(path: &Path) -> Option<String> {
     let outcome: Outcome = untrusted::read_json(&campaign_dir.join("results.json")).ok()?;
     let is_run_dir = |dir: &String| dir.ends_with(&format!("/{finding_dir_name}"));
     let finding = outcome.findings.iter().find(|finding| finding.folder.as_ref().is_some_and(is_run_dir))?;
-    summary::last_good_commit(finding, &outcome).map(str::to_owned)
+    next_steps::last_good_commit(finding, &outcome).map(str::to_owned)
 }
 
 /// Resolves a revision name to a full commit hash.

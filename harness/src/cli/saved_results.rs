@@ -5,7 +5,7 @@ use std::fs;
 use std::io;
 use std::path::{Path, PathBuf};
 
-use netsplit_campaign::runs_table::RUNS_FILE;
+use netsplit_campaign::directory::{self, RUNS_FILE};
 use netsplit_core::capsule::{self, OutputFiles, RUN_FILES};
 use netsplit_report::table::{Row, Table};
 use serde::Deserialize;
@@ -70,7 +70,7 @@ pub(super) fn has_other_system(path: &Path, new_table: &Table) -> bool {
 
 /// Returns whether `index.html` and `runs.csv` in `dir` belong to a campaign.
 pub(super) fn has_campaign(dir: &Path) -> bool {
-    netsplit_campaign::directory::read_spec(dir).is_ok()
+    directory::read_spec(dir).is_ok()
 }
 
 /// The parts of a capsule that identify a run.

@@ -13,6 +13,7 @@ use toml::{Table, Value};
 
 use super::CampaignError;
 use super::cell::Cell;
+use super::junit::{Suite, TestCase, TestStatus, render_suites};
 use super::options::CampaignOptions;
 use super::outcome::Outcome;
 use super::shard::Shard;
@@ -160,6 +161,25 @@ impl Stage {
     fn scenario(&self, nemesis: &str) -> Option<&'static Scenario> {
         self.scenarios.iter().find(|scenario| scenario.nemesis == nemesis)
     }
+}
+
+/// Returns the `JUnit` report of an exercise, with one test case for each stage.
+pub fn render_junit(exercise: Exercise, results: &[StageResult]) -> String {
+    let to_case = |result: &StageResult| TestCase {
+        name: result.stage.name.to_owned(),
+        output: result.stage.goal.to_owned(),
+        status: match &result.status {
+            StageStatus::Passed => TestStatus::Passed,
+            StageStatus::Failed(reason) => {
+                let to_report = |dir: &PathBuf| format!("Report: {}/{}/report.html", result.stage.name, dir.display());
+                TestStatus::Failure(reason.clone(), result.run_dir.as_ref().map(to_report).unwrap_or_default())
+            }
+            StageStatus::NotRun(reason) => TestStatus::Error(reason.clone(), String::new()),
+        },
+        simulated_ms: 0,
+    };
+    let suite = Suite { name: exercise.name().to_owned(), cases: results.iter().map(to_case).collect() };
+    render_suites(exercise.name(), 0, vec![suite])
 }
 
 fn describe_finding(signature: &Signature, scenario: Option<&Scenario>) -> String {

@@ -18,7 +18,7 @@ use netsplit_campaign::outcome::Outcome;
 use netsplit_campaign::regressions::RegressionStatus;
 use netsplit_campaign::run::Event;
 use netsplit_campaign::triggers::OtherTriggers;
-use netsplit_campaign::{CampaignError, github, summary};
+use netsplit_campaign::{CampaignError, github, next_steps, summary};
 use netsplit_report::table::Table;
 
 /// Options for reporting a campaign, in addition to its output directory and the terminal.
@@ -124,7 +124,7 @@ pub(in crate::cli) fn report_outcome(
     }
     let triggers = OtherTriggers::read(dir);
     for finding in outcome.new_findings() {
-        print_important(&format!("finding  {}: {}", finding.title(), summary::describe_frequency(finding)));
+        print_important(&format!("finding  {}: {}", finding.title(), finding.describe_frequency()));
         if let Some(other_triggers) = triggers.describe(finding, outcome) {
             print_important(&format!("         {other_triggers}"));
         }
@@ -138,10 +138,10 @@ pub(in crate::cli) fn report_outcome(
                 "         {}",
                 Launcher::current().replay_command(&finding_dir.join("capsule.json"))
             ));
-            if let Some(debug_command) = summary::debug_command(finding, &finding_dir, outcome) {
+            if let Some(debug_command) = next_steps::debug_command(finding, &finding_dir, outcome) {
                 print_important_verbatim(&format!("         {debug_command}"));
             }
-            if let Some(bisect_command) = summary::bisect_command(finding, &finding_dir, outcome) {
+            if let Some(bisect_command) = next_steps::bisect_command(finding, &finding_dir, outcome) {
                 print_important_verbatim(&format!("         {bisect_command}"));
             }
         }

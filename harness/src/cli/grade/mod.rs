@@ -6,9 +6,8 @@ mod failure;
 use std::collections::BTreeSet;
 use std::path::{Path, PathBuf};
 
-use netsplit_campaign::exercises::{Exercise, Stage, StageResult, StageStatus};
+use netsplit_campaign::exercises::{Exercise, Stage, StageResult, StageStatus, render_junit};
 use netsplit_campaign::jobs::Jobs;
-use netsplit_campaign::junit;
 use netsplit_campaign::run::{Campaign, RunOptions};
 use netsplit_core::config::find_installed_program;
 use netsplit_core::output_dir;
@@ -113,7 +112,7 @@ pub(super) fn grade(arguments: &Arguments, registry: &Registry) -> Result<u8, Cl
     }
 
     let junit_path = arguments.out.join(JUNIT_FILE);
-    write_file(&junit_path, &junit::render_stages(exercise, &results))?;
+    write_file(&junit_path, &render_junit(exercise, &results))?;
 
     let first_failure = results.iter().find(|result| has_failed(result));
     if let Some(result) = first_failure {
