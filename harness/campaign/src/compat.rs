@@ -1,5 +1,35 @@
 //! Hidden aliases that keep the names of earlier releases compiling. New code should not use these names.
 
+use std::path::Path;
+use std::time::Duration;
+
+use crate::canary::CanaryResult;
+use crate::cell::{Cell, RunParams, RunSize};
+use crate::exercises::{Stage, StageResult};
+use crate::findings::{Finding, FirstRun, PendingFinding};
+use crate::github::{Artifact, Issue};
+use crate::jobs::Jobs;
+use crate::journal::{Journal, JournalError};
+use crate::known_issues::{KnownIssue, KnownIssueReport};
+use crate::options::CampaignOptions;
+use crate::outcome::{KnownBugs, MissingParts, Outcome};
+use crate::pipeline::Trial;
+use crate::plan::BadConfig;
+use crate::plan::case::Case;
+use crate::pool::Pool;
+use crate::protocol::{Reply, Request};
+use crate::record::{RunOutcome, RunRecord, RunSummary};
+use crate::registry::{Registry, UnknownNameError};
+use crate::regressions::RegressionStatus;
+use crate::run::{Campaign, Event};
+use crate::scenarios::{ScenarioSelection, SelectedScenarios};
+use crate::shard::Shard;
+use crate::spec::Spec;
+use crate::tally::Tally;
+use crate::tasks::Task;
+use crate::worker::{Worker, WorkerError};
+use crate::{CampaignError, SweepError};
+
 /// Old names of items in `crate::known_issues`.
 pub(crate) mod in_accepted {
     pub use crate::known_issues::{
@@ -9,10 +39,9 @@ pub(crate) mod in_accepted {
 
 /// Old names of items in `crate::canary`.
 pub(crate) mod in_canary {
-    pub use crate::canary::{CanaryResult as Canary, test_case as case};
     pub use crate::canary::{
-        DEFAULT_RUNS as RUNS, EXPECTED_RATE as SHARE, expected_range as interval, is_canary_anomaly as is_shown_by,
-        run_params as draw,
+        CanaryResult as Canary, DEFAULT_RUNS as RUNS, EXPECTED_RATE as SHARE, expected_range as interval,
+        is_canary_anomaly as is_shown_by, run_params as draw, test_case as case,
     };
 }
 
@@ -33,8 +62,7 @@ pub(crate) mod in_counterexamples {
 
 /// Old names of items in `crate::findings`.
 pub(crate) mod in_findings {
-    pub use crate::findings::group_runs as gather;
-    pub use crate::findings::{FirstRun as First, PendingFinding as Due};
+    pub use crate::findings::{FirstRun as First, PendingFinding as Due, group_runs as gather};
 }
 
 /// Old names of items in `crate::directory`.
@@ -49,14 +77,14 @@ pub(crate) mod in_jobs {
 
 /// Old names of items in `crate::journal`.
 pub(crate) mod in_journal {
-    pub use crate::journal::JournalError as BadJournal;
-    pub use crate::journal::merge_journals as join;
+    pub use crate::journal::{JournalError as BadJournal, merge_journals as join};
 }
 
 /// Old names of items in `crate::outcome`.
 pub(crate) mod in_outcome {
-    pub use crate::outcome::MissingParts as Gaps;
-    pub use crate::outcome::{DeterminismCheck as Again, KnownBugs as Known, UnfinishedRuns as Unfinished};
+    pub use crate::outcome::{
+        DeterminismCheck as Again, KnownBugs as Known, MissingParts as Gaps, UnfinishedRuns as Unfinished,
+    };
 }
 
 /// Old names of items in `crate::protocol`.
@@ -102,262 +130,7 @@ pub(crate) mod in_summary {
 
 /// Old names of items in `crate::worker`.
 pub(crate) mod in_worker {
-    pub use crate::worker::WORKER_SUBCOMMAND as COMMAND;
-    pub use crate::worker::WorkerError as Lost;
-}
-
-impl crate::known_issues::KnownIssue {
-    #[doc(hidden)]
-    pub fn is(&self, finding: &crate::findings::Finding) -> bool {
-        self.matches(finding)
-    }
-
-    #[doc(hidden)]
-    pub fn others<'a>(
-        &'a self,
-        finding: &'a crate::findings::Finding,
-    ) -> impl Iterator<Item = (&'a String, &'a crate::findings::FirstRun)> {
-        self.unaccepted_operations(finding)
-    }
-}
-
-impl crate::canary::CanaryResult {
-    #[doc(hidden)]
-    pub fn is_alive(self) -> bool {
-        self.passed()
-    }
-
-    #[doc(hidden)]
-    pub fn tells_blindness(self) -> bool {
-        self.has_enough_runs()
-    }
-}
-
-impl crate::cell::RunSize {
-    #[doc(hidden)]
-    pub fn of_length(length: std::time::Duration) -> crate::cell::RunSize {
-        Self::with_length(length)
-    }
-}
-
-impl crate::cell::RunParams {
-    #[doc(hidden)]
-    pub fn case(
-        &self,
-        registry: &netsplit_core::registry::Registry,
-    ) -> Result<netsplit_core::plan::case::Case, netsplit_core::plan::BadConfig> {
-        self.generate_case(registry)
-    }
-
-    #[doc(hidden)]
-    pub fn command(&self) -> String {
-        self.rerun_command()
-    }
-
-    #[doc(hidden)]
-    pub fn command_for(&self, seeds: &str) -> String {
-        self.rerun_command_for_seeds(seeds)
-    }
-
-    #[doc(hidden)]
-    pub fn trial(
-        &self,
-        registry: &netsplit_core::registry::Registry,
-    ) -> Result<netsplit_core::pipeline::Trial, crate::SweepError> {
-        self.run(registry)
-    }
-}
-
-impl crate::options::CampaignOptions {
-    #[doc(hidden)]
-    pub fn read(text: &str) -> Result<crate::options::CampaignOptions, String> {
-        Self::parse(text)
-    }
-}
-
-impl crate::findings::PendingFinding {
-    #[doc(hidden)]
-    pub fn folder(&self) -> String {
-        self.dir_name()
-    }
-}
-
-impl crate::github::Artifact {
-    #[doc(hidden)]
-    pub fn at(url: &str) -> Option<crate::github::Artifact> {
-        Self::from_url(url)
-    }
-}
-
-impl crate::outcome::Outcome {
-    #[doc(hidden)]
-    pub fn of(
-        spec: &crate::spec::Spec,
-        runs: &std::path::Path,
-        findings: Vec<crate::findings::Finding>,
-        known: crate::outcome::KnownBugs,
-        gaps: crate::outcome::MissingParts,
-    ) -> Result<crate::outcome::Outcome, crate::journal::JournalError> {
-        Self::from_journal(spec, runs, findings, known, gaps)
-    }
-
-    #[doc(hidden)]
-    pub fn of_system(&self, system: &str) -> crate::tally::Tally {
-        self.tally_for_system(system)
-    }
-
-    #[doc(hidden)]
-    pub fn accepted(&self, finding: &crate::findings::Finding) -> Option<&crate::known_issues::KnownIssueReport> {
-        self.known_issue_for(finding)
-    }
-
-    #[doc(hidden)]
-    pub fn remarks(&self, status: netsplit_core::regressions::RegressionStatus) -> impl Iterator<Item = String> {
-        self.regression_messages(status)
-    }
-
-    #[doc(hidden)]
-    pub fn json(&self) -> String {
-        self.to_json()
-    }
-}
-
-impl crate::pool::Pool<'_> {
-    #[doc(hidden)]
-    pub fn record(&self, task: &crate::tasks::Task) -> Option<crate::record::RunRecord> {
-        self.execute(task)
-    }
-
-    #[doc(hidden)]
-    pub fn ask(
-        &self,
-        request: &crate::protocol::Request,
-        fresh_worker: bool,
-    ) -> Result<crate::protocol::Reply, crate::worker::WorkerError> {
-        self.send(request, fresh_worker)
-    }
-}
-
-impl crate::record::RunOutcome {
-    #[doc(hidden)]
-    pub fn kind(&self) -> Option<&'static str> {
-        self.failure_kind()
-    }
-}
-
-impl crate::record::RunRecord {
-    #[doc(hidden)]
-    pub fn strange_name(&self) -> Option<&str> {
-        self.find_invalid_name()
-    }
-}
-
-impl crate::record::RunSummary {
-    #[doc(hidden)]
-    pub fn of(trial: &netsplit_core::pipeline::Trial) -> crate::record::RunSummary {
-        Self::from_trial(trial)
-    }
-
-    #[doc(hidden)]
-    pub fn differs(&self) -> bool {
-        self.has_digest_mismatch()
-    }
-}
-
-impl crate::shard::Shard {
-    #[doc(hidden)]
-    pub fn part(self) -> u64 {
-        self.index()
-    }
-
-    #[doc(hidden)]
-    pub fn of(self) -> u64 {
-        self.count()
-    }
-
-    #[doc(hidden)]
-    pub fn is_part(self) -> bool {
-        self.is_partial()
-    }
-
-    #[doc(hidden)]
-    pub fn has(self, number: u64) -> bool {
-        self.owns(number)
-    }
-}
-
-impl crate::spec::Spec {
-    #[doc(hidden)]
-    pub fn of(
-        options: crate::options::CampaignOptions,
-        shard: crate::shard::Shard,
-        registry: &netsplit_core::registry::Registry,
-    ) -> Result<(crate::spec::Spec, Vec<String>), crate::CampaignError> {
-        Self::from_options(options, shard, registry)
-    }
-
-    #[doc(hidden)]
-    pub fn goes_on_here(&self) -> bool {
-        self.is_version_compatible()
-    }
-
-    #[doc(hidden)]
-    pub fn total(&self) -> Option<u64> {
-        self.total_runs()
-    }
-
-    #[doc(hidden)]
-    pub fn draw(&self, cell: &crate::cell::Cell, seed: u64) -> crate::cell::RunParams {
-        self.run_params(cell, seed)
-    }
-
-    #[doc(hidden)]
-    pub fn seeds_in_words(&self) -> String {
-        self.format_seeds()
-    }
-
-    #[doc(hidden)]
-    pub fn own_total(&self) -> Option<u64> {
-        self.shard_runs()
-    }
-}
-
-impl crate::tally::Tally {
-    #[doc(hidden)]
-    pub fn without_verdict(&self) -> u64 {
-        self.runs_without_verdict()
-    }
-
-    #[doc(hidden)]
-    pub fn count(&mut self, outcome: &crate::record::RunOutcome) {
-        self.add_run(outcome);
-    }
-
-    #[doc(hidden)]
-    pub fn broken(&self) -> u64 {
-        self.failed_runs()
-    }
-
-    #[doc(hidden)]
-    pub fn telling(&self) -> u64 {
-        self.conclusive_runs()
-    }
-
-    #[doc(hidden)]
-    pub fn bound(&self) -> Option<f64> {
-        self.failure_rate_bound()
-    }
-}
-
-impl crate::worker::Worker {
-    #[doc(hidden)]
-    pub fn ask(
-        &mut self,
-        request: &crate::protocol::Request,
-        should_stop: &dyn Fn() -> bool,
-    ) -> Result<crate::protocol::Reply, crate::worker::WorkerError> {
-        self.send(request, should_stop)
-    }
+    pub use crate::worker::{WORKER_SUBCOMMAND as COMMAND, WorkerError as Lost};
 }
 
 /// Old names of items in `crate`.
@@ -377,51 +150,262 @@ pub(crate) mod in_junit {
     pub use crate::junit::render_xml as xml;
 }
 
-impl crate::scenarios::ScenarioSelection {
-    #[doc(hidden)]
-    pub fn cells(
-        &self,
-        registry: &netsplit_core::registry::Registry,
-    ) -> Result<crate::scenarios::SelectedScenarios, netsplit_core::registry::UnknownNameError> {
+#[doc(hidden)]
+impl KnownIssue {
+    pub fn is(&self, finding: &Finding) -> bool {
+        self.matches(finding)
+    }
+
+    pub fn others<'a>(&'a self, finding: &'a Finding) -> impl Iterator<Item = (&'a String, &'a FirstRun)> {
+        self.unaccepted_operations(finding)
+    }
+}
+
+#[doc(hidden)]
+impl CanaryResult {
+    pub fn is_alive(self) -> bool {
+        self.passed()
+    }
+
+    pub fn tells_blindness(self) -> bool {
+        self.has_enough_runs()
+    }
+}
+
+#[doc(hidden)]
+impl RunSize {
+    pub fn of_length(length: Duration) -> RunSize {
+        Self::with_length(length)
+    }
+}
+
+#[doc(hidden)]
+impl RunParams {
+    pub fn case(&self, registry: &Registry) -> Result<Case, BadConfig> {
+        self.generate_case(registry)
+    }
+
+    pub fn command(&self) -> String {
+        self.rerun_command()
+    }
+
+    pub fn command_for(&self, seeds: &str) -> String {
+        self.rerun_command_for_seeds(seeds)
+    }
+
+    pub fn trial(&self, registry: &Registry) -> Result<Trial, SweepError> {
+        self.run(registry)
+    }
+}
+
+#[doc(hidden)]
+impl CampaignOptions {
+    pub fn read(text: &str) -> Result<CampaignOptions, String> {
+        Self::parse(text)
+    }
+}
+
+#[doc(hidden)]
+impl PendingFinding {
+    pub fn folder(&self) -> String {
+        self.dir_name()
+    }
+}
+
+#[doc(hidden)]
+impl Artifact {
+    pub fn at(url: &str) -> Option<Artifact> {
+        Self::from_url(url)
+    }
+}
+
+#[doc(hidden)]
+impl Outcome {
+    pub fn of(
+        spec: &Spec,
+        runs: &Path,
+        findings: Vec<Finding>,
+        known: KnownBugs,
+        gaps: MissingParts,
+    ) -> Result<Outcome, JournalError> {
+        Self::from_journal(spec, runs, findings, known, gaps)
+    }
+
+    pub fn of_system(&self, system: &str) -> Tally {
+        self.tally_for_system(system)
+    }
+
+    pub fn accepted(&self, finding: &Finding) -> Option<&KnownIssueReport> {
+        self.known_issue_for(finding)
+    }
+
+    pub fn remarks(&self, status: RegressionStatus) -> impl Iterator<Item = String> {
+        self.regression_messages(status)
+    }
+
+    pub fn json(&self) -> String {
+        self.to_json()
+    }
+}
+
+#[doc(hidden)]
+impl Pool<'_> {
+    pub fn record(&self, task: &Task) -> Option<RunRecord> {
+        self.execute(task)
+    }
+
+    pub fn ask(&self, request: &Request, fresh_worker: bool) -> Result<Reply, WorkerError> {
+        self.send(request, fresh_worker)
+    }
+}
+
+#[doc(hidden)]
+impl RunOutcome {
+    pub fn kind(&self) -> Option<&'static str> {
+        self.failure_kind()
+    }
+}
+
+#[doc(hidden)]
+impl RunRecord {
+    pub fn strange_name(&self) -> Option<&str> {
+        self.find_invalid_name()
+    }
+}
+
+#[doc(hidden)]
+impl RunSummary {
+    pub fn of(trial: &Trial) -> RunSummary {
+        Self::from_trial(trial)
+    }
+
+    pub fn differs(&self) -> bool {
+        self.has_digest_mismatch()
+    }
+}
+
+#[doc(hidden)]
+impl Shard {
+    pub fn part(self) -> u64 {
+        self.index()
+    }
+
+    pub fn of(self) -> u64 {
+        self.count()
+    }
+
+    pub fn is_part(self) -> bool {
+        self.is_partial()
+    }
+
+    pub fn has(self, number: u64) -> bool {
+        self.owns(number)
+    }
+}
+
+#[doc(hidden)]
+impl Spec {
+    pub fn of(
+        options: CampaignOptions,
+        shard: Shard,
+        registry: &Registry,
+    ) -> Result<(Spec, Vec<String>), CampaignError> {
+        Self::from_options(options, shard, registry)
+    }
+
+    pub fn goes_on_here(&self) -> bool {
+        self.is_version_compatible()
+    }
+
+    pub fn total(&self) -> Option<u64> {
+        self.total_runs()
+    }
+
+    pub fn draw(&self, cell: &Cell, seed: u64) -> RunParams {
+        self.run_params(cell, seed)
+    }
+
+    pub fn seeds_in_words(&self) -> String {
+        self.format_seeds()
+    }
+
+    pub fn own_total(&self) -> Option<u64> {
+        self.shard_runs()
+    }
+}
+
+#[doc(hidden)]
+impl Tally {
+    pub fn without_verdict(&self) -> u64 {
+        self.runs_without_verdict()
+    }
+
+    pub fn count(&mut self, outcome: &RunOutcome) {
+        self.add_run(outcome);
+    }
+
+    pub fn broken(&self) -> u64 {
+        self.failed_runs()
+    }
+
+    pub fn telling(&self) -> u64 {
+        self.conclusive_runs()
+    }
+
+    pub fn bound(&self) -> Option<f64> {
+        self.failure_rate_bound()
+    }
+}
+
+#[doc(hidden)]
+impl Worker {
+    pub fn ask(&mut self, request: &Request, should_stop: &dyn Fn() -> bool) -> Result<Reply, WorkerError> {
+        self.send(request, should_stop)
+    }
+}
+
+#[doc(hidden)]
+impl ScenarioSelection {
+    pub fn cells(&self, registry: &Registry) -> Result<SelectedScenarios, UnknownNameError> {
         self.expand(registry)
     }
 }
 
-impl crate::github::Issue {
-    #[doc(hidden)]
+#[doc(hidden)]
+impl Issue {
     pub fn file(&self) -> std::io::Result<bool> {
         self.open_if_absent()
     }
 }
 
-impl crate::journal::Journal {
-    #[doc(hidden)]
-    pub fn add(&mut self, record: &crate::record::RunRecord) -> std::io::Result<()> {
+#[doc(hidden)]
+impl Journal {
+    pub fn add(&mut self, record: &RunRecord) -> std::io::Result<()> {
         self.append(record)
     }
 }
 
-impl crate::run::Campaign {
-    #[doc(hidden)]
+#[doc(hidden)]
+impl Campaign {
     pub fn run_since(
         &self,
-        baseline: Option<&std::path::Path>,
-        jobs: &crate::jobs::Jobs<'_>,
-        on_event: &mut dyn FnMut(crate::run::Event<'_>),
-    ) -> Result<crate::outcome::Outcome, crate::CampaignError> {
+        baseline: Option<&Path>,
+        jobs: &Jobs<'_>,
+        on_event: &mut dyn FnMut(Event<'_>),
+    ) -> Result<Outcome, CampaignError> {
         self.run_with_baseline(baseline, jobs, on_event)
     }
 }
 
 #[doc(hidden)]
-impl crate::exercises::Stage {
+impl Stage {
     pub fn run_in_real_time(
         &'static self,
-        registry: &crate::registry::Registry,
+        registry: &Registry,
         seed_count: u64,
-        dir: &std::path::Path,
-        jobs: &crate::jobs::Jobs<'_>,
-    ) -> Result<(crate::exercises::StageResult, Option<crate::pipeline::Trial>), crate::CampaignError> {
+        dir: &Path,
+        jobs: &Jobs<'_>,
+    ) -> Result<(StageResult, Option<Trial>), CampaignError> {
         self.run_seeds_in_real_time(registry, 0..seed_count, dir, jobs)
     }
 }
