@@ -1,8 +1,6 @@
 //! Paths of earlier releases that are not part of the documented API. The crate root re-exports them.
 
 #[doc(hidden)]
-pub use netsplit_campaign as campaign;
-#[doc(hidden)]
 pub use netsplit_campaign::{counterexamples as gallery, statistics};
 #[doc(hidden)]
 pub use netsplit_core::judge::{convergence, coverage, effects, signature};
@@ -24,10 +22,27 @@ pub use netsplit_testing::{direct, explore};
 #[doc(hidden)]
 pub use crate::{capsule as store, cli as program, pipeline as trial};
 
+/// The modules of a campaign.
+#[doc(hidden)]
+pub mod campaign {
+    pub use netsplit_campaign::{
+        CampaignError, canary, changes as since, directory as folder, github, journal, junit, known_issues as accepted,
+        merge, options as file, outcome, pool, protocol, record, regressions, run, scenarios as cells, serve, shard,
+        spec, summary, tally, tasks, worker,
+    };
+
+    /// Groups the failing runs of a campaign.
+    pub mod findings {
+        pub use netsplit_campaign::findings::{
+            Finding, FirstRun as First, PendingFinding as Due, group_runs as gather,
+        };
+    }
+}
+
 /// The modules that execute batches of runs.
 #[doc(hidden)]
 pub mod sweep {
-    pub use netsplit_campaign as campaign;
+    pub use super::campaign;
     pub use netsplit_campaign::{SweepError as NotRun, cell, counterexamples, jobs, statistics};
     pub use netsplit_learn::{matrix as comparison, planted_bugs, servers, speed};
     pub use netsplit_report::table;

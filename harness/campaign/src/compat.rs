@@ -60,11 +60,6 @@ pub(crate) mod in_counterexamples {
     pub use crate::counterexamples::shrink_bounded as smallest;
 }
 
-/// Old names of items in `crate::findings`.
-pub(crate) mod in_findings {
-    pub use crate::findings::{FirstRun as First, PendingFinding as Due, group_runs as gather};
-}
-
 /// Old names of items in `crate::directory`.
 pub(crate) mod in_folder {
     pub use crate::directory::default_dir as usual;
@@ -131,13 +126,6 @@ pub(crate) mod in_summary {
 /// Old names of items in `crate::worker`.
 pub(crate) mod in_worker {
     pub use crate::worker::{WORKER_SUBCOMMAND as COMMAND, WorkerError as Lost};
-}
-
-/// Old names of items in `crate`.
-pub(crate) mod in_root {
-    pub use crate::{
-        changes as since, directory as folder, known_issues as accepted, options as file, scenarios as cells,
-    };
 }
 
 /// Old names of items in `crate::github`.

@@ -13,8 +13,6 @@ pub use super::finding::{Finding, FirstRun};
 use super::journal::{self, JournalError};
 use super::known_issues::KnownIssue;
 use super::record::{RunOutcome, RunRecord};
-#[doc(hidden)]
-pub use crate::compat::in_findings::*;
 use crate::judge::signature::Signature;
 
 /// The number of runs that are shrunk for one signature. Further runs keep all of their faults as their trigger.

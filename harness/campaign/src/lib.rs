@@ -107,8 +107,6 @@ use netsplit_report as report;
 #[cfg(test)]
 use netsplit_systems as _;
 
-#[doc(hidden)]
-pub use crate::compat::in_root::*;
 use journal::JournalError;
 pub use sweep_error::SweepError;
 
