@@ -25,11 +25,11 @@ pub use crate::{capsule as store, cli as program, pipeline as trial};
 /// The modules of a campaign.
 #[doc(hidden)]
 pub mod campaign {
-    pub use netsplit_campaign::{
-        CampaignError, canary, changes as since, directory as folder, github, journal, junit, known_issues as accepted,
-        merge, options as file, outcome, pool, protocol, record, regressions, run, scenarios as cells, serve, shard,
-        spec, summary, tally, tasks, worker,
-    };
+    pub use netsplit_campaign::execution::{directory as folder, journal, pool, protocol, record, serve, worker};
+    pub use netsplit_campaign::findings::{changes as since, known_issues as accepted, outcome, tally};
+    pub use netsplit_campaign::output::{github, junit, summary};
+    pub use netsplit_campaign::specification::{canary, options as file, scenarios as cells, shard, spec, tasks};
+    pub use netsplit_campaign::{CampaignError, merge, regressions, run};
 
     /// Groups the failing runs of a campaign.
     pub mod findings {
@@ -43,7 +43,8 @@ pub mod campaign {
 #[doc(hidden)]
 pub mod sweep {
     pub use super::campaign;
-    pub use netsplit_campaign::{SweepError as NotRun, cell, counterexamples, jobs, statistics};
+    pub use netsplit_campaign::specification::cell;
+    pub use netsplit_campaign::{SweepError as NotRun, counterexamples, jobs, statistics};
     pub use netsplit_learn::{matrix as comparison, planted_bugs, servers, speed};
     pub use netsplit_report::table;
     pub use netsplit_testing::explore;

@@ -3,56 +3,56 @@
 use std::path::Path;
 use std::time::Duration;
 
-use crate::canary::CanaryResult;
-use crate::cell::{Cell, RunParams, RunSize};
+use crate::execution::journal::{Journal, JournalError};
+use crate::execution::pool::Pool;
+use crate::execution::protocol::{Reply, Request};
+use crate::execution::record::{RunOutcome, RunRecord, RunSummary};
+use crate::execution::worker::{Worker, WorkerError};
 use crate::exercises::{Stage, StageResult};
+use crate::findings::known_issues::{KnownIssue, KnownIssueReport};
+use crate::findings::outcome::{KnownBugs, MissingParts, Outcome};
+use crate::findings::tally::Tally;
 use crate::findings::{Finding, FirstRun, PendingFinding};
-use crate::github::{Artifact, Issue};
 use crate::jobs::Jobs;
-use crate::journal::{Journal, JournalError};
-use crate::known_issues::{KnownIssue, KnownIssueReport};
-use crate::options::CampaignOptions;
-use crate::outcome::{KnownBugs, MissingParts, Outcome};
+use crate::output::github::{Artifact, Issue};
 use crate::pipeline::Trial;
 use crate::plan::BadConfig;
 use crate::plan::case::Case;
-use crate::pool::Pool;
-use crate::protocol::{Reply, Request};
-use crate::record::{RunOutcome, RunRecord, RunSummary};
 use crate::registry::{Registry, UnknownNameError};
 use crate::regressions::RegressionStatus;
 use crate::run::{Campaign, Event};
-use crate::scenarios::{ScenarioSelection, SelectedScenarios};
-use crate::shard::Shard;
-use crate::spec::Spec;
-use crate::tally::Tally;
-use crate::tasks::Task;
-use crate::worker::{Worker, WorkerError};
+use crate::specification::canary::CanaryResult;
+use crate::specification::cell::{Cell, RunParams, RunSize};
+use crate::specification::options::CampaignOptions;
+use crate::specification::scenarios::{ScenarioSelection, SelectedScenarios};
+use crate::specification::shard::Shard;
+use crate::specification::spec::Spec;
+use crate::specification::tasks::Task;
 use crate::{CampaignError, SweepError};
 
-/// Old names of items in `crate::known_issues`.
+/// Old names of items in `crate::findings::known_issues`.
 pub(crate) mod in_accepted {
-    pub use crate::known_issues::{
+    pub use crate::findings::known_issues::{
         DEFAULT_FILE as FILE, KnownIssue as Accepted, KnownIssueReport as Seen, KnownIssueState as State,
     };
 }
 
-/// Old names of items in `crate::canary`.
+/// Old names of items in `crate::specification::canary`.
 pub(crate) mod in_canary {
-    pub use crate::canary::{
+    pub use crate::specification::canary::{
         CanaryResult as Canary, DEFAULT_RUNS as RUNS, EXPECTED_RATE as SHARE, expected_range as interval,
         is_canary_anomaly as is_shown_by, run_params as draw, test_case as case,
     };
 }
 
-/// Old names of items in `crate::cell`.
+/// Old names of items in `crate::specification::cell`.
 pub(crate) mod in_cell {
-    pub use crate::cell::RunParams as Draw;
+    pub use crate::specification::cell::RunParams as Draw;
 }
 
-/// Old names of items in `crate::scenarios`.
+/// Old names of items in `crate::specification::scenarios`.
 pub(crate) mod in_cells {
-    pub use crate::scenarios::{ScenarioSelection as Choice, SelectedScenarios as Chosen};
+    pub use crate::specification::scenarios::{ScenarioSelection as Choice, SelectedScenarios as Chosen};
 }
 
 /// Old names of items in `crate::counterexamples`.
@@ -60,9 +60,9 @@ pub(crate) mod in_counterexamples {
     pub use crate::counterexamples::shrink_bounded as smallest;
 }
 
-/// Old names of items in `crate::directory`.
+/// Old names of items in `crate::execution::directory`.
 pub(crate) mod in_folder {
-    pub use crate::directory::default_dir as usual;
+    pub use crate::execution::directory::default_dir as usual;
 }
 
 /// Old names of items in `crate::jobs`.
@@ -70,43 +70,43 @@ pub(crate) mod in_jobs {
     pub use crate::jobs::JobsError as Halted;
 }
 
-/// Old names of items in `crate::journal`.
+/// Old names of items in `crate::execution::journal`.
 pub(crate) mod in_journal {
-    pub use crate::journal::{JournalError as BadJournal, merge_journals as join};
+    pub use crate::execution::journal::{JournalError as BadJournal, merge_journals as join};
 }
 
-/// Old names of items in `crate::outcome`.
+/// Old names of items in `crate::findings::outcome`.
 pub(crate) mod in_outcome {
-    pub use crate::outcome::{
+    pub use crate::findings::outcome::{
         DeterminismCheck as Again, KnownBugs as Known, MissingParts as Gaps, UnfinishedRuns as Unfinished,
     };
 }
 
-/// Old names of items in `crate::protocol`.
+/// Old names of items in `crate::execution::protocol`.
 pub(crate) mod in_protocol {
-    pub use crate::protocol::{PlanSize as Sizes, ShrinkRequest as Shrink, ShrinkSummary as Shrunk};
+    pub use crate::execution::protocol::{PlanSize as Sizes, ShrinkRequest as Shrink, ShrinkSummary as Shrunk};
 }
 
-/// Old names of items in `crate::record`.
+/// Old names of items in `crate::execution::record`.
 pub(crate) mod in_record {
-    pub use crate::record::{
+    pub use crate::execution::record::{
         RunFinding as Found, RunOutcome as Ended, RunSummary as Numbers, fault_families as families,
     };
 }
 
-/// Old names of items in `crate::shard`.
+/// Old names of items in `crate::specification::shard`.
 pub(crate) mod in_shard {
-    pub use crate::shard::gitlab_matrix_job as matrix_job;
+    pub use crate::specification::shard::gitlab_matrix_job as matrix_job;
 }
 
-/// Old names of items in `crate::changes`.
+/// Old names of items in `crate::findings::changes`.
 pub(crate) mod in_since {
-    pub use crate::outcome::{CampaignDiff as Since, FindingChange as Change, HistoryEntry as Night};
+    pub use crate::findings::outcome::{CampaignDiff as Since, FindingChange as Change, HistoryEntry as Night};
 }
 
-/// Old names of items in `crate::spec`.
+/// Old names of items in `crate::specification::spec`.
 pub(crate) mod in_spec {
-    pub use crate::spec::{FILE_TYPE as MARK, RunParams as Draw};
+    pub use crate::specification::spec::{FILE_TYPE as MARK, RunParams as Draw};
 }
 
 /// Old names of items in `crate::statistics`.
@@ -114,28 +114,28 @@ pub(crate) mod in_statistics {
     pub use crate::statistics::wilson_interval as wilson;
 }
 
-/// Old names of items in `crate::summary`.
+/// Old names of items in `crate::output::summary`.
 pub(crate) mod in_summary {
-    pub use crate::next_steps::bisect_command as bisect;
-    pub use crate::summary::{
+    pub use crate::output::next_steps::bisect_command as bisect;
+    pub use crate::output::summary::{
         change_lines as changes, issue_body as body, known_issue_lines as accepted, render_markdown as markdown,
         summary_lines as lines, systems_table as systems,
     };
 }
 
-/// Old names of items in `crate::worker`.
+/// Old names of items in `crate::execution::worker`.
 pub(crate) mod in_worker {
-    pub use crate::worker::{WORKER_SUBCOMMAND as COMMAND, WorkerError as Lost};
+    pub use crate::execution::worker::{WORKER_SUBCOMMAND as COMMAND, WorkerError as Lost};
 }
 
-/// Old names of items in `crate::github`.
+/// Old names of items in `crate::output::github`.
 pub(crate) mod in_github {
-    pub use crate::github::close_issue as close;
+    pub use crate::output::github::close_issue as close;
 }
 
-/// Old names of items in `crate::junit`.
+/// Old names of items in `crate::output::junit`.
 pub(crate) mod in_junit {
-    pub use crate::junit::render_xml as xml;
+    pub use crate::output::junit::render_xml as xml;
 }
 
 #[doc(hidden)]

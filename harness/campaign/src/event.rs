@@ -2,9 +2,9 @@
 
 use std::path::Path;
 
-use super::findings::Finding;
-use super::record::RunRecord;
-use super::regressions::Regression;
+use crate::execution::record::RunRecord;
+use crate::findings::Finding;
+use crate::regressions::Regression;
 
 /// A progress event from a running campaign.
 #[derive(Clone, Copy, Debug)]

@@ -5,23 +5,25 @@ use std::collections::BTreeMap;
 use std::path::{Path, PathBuf};
 use std::sync::atomic::{AtomicBool, Ordering};
 
-use super::assessments::Assessments;
-use super::changes::EarlierCampaign;
-use super::clock::BudgetClock;
-use super::code::Code;
-use super::directory::{self, JOURNAL_FILE, RESULTS_FILE, RUNS_FILE, write_atomic};
-use super::event::Event;
-use super::findings::{self, Finding, FirstRun, PendingFinding};
-use super::occurrences::Occurrences;
-use super::outcome::{KnownBugs, MissingParts, Outcome};
-use super::pool::Pool;
-use super::protocol::{Reply, Request, ShrinkRequest, ShrinkSummary};
-use super::regressions::{Regression, RegressionStatus};
-use super::runs_table::RunsTable;
-use super::spec::{RunParams, Spec};
-use super::worker::WorkerError;
-use super::{CampaignError, coverage, github, junit, page, summary, triggers};
+use crate::CampaignError;
+use crate::event::Event;
+use crate::execution::clock::BudgetClock;
+use crate::execution::directory::{self, JOURNAL_FILE, RESULTS_FILE, RUNS_FILE, write_atomic};
+use crate::execution::pool::Pool;
+use crate::execution::protocol::{Reply, Request, ShrinkRequest, ShrinkSummary};
+use crate::execution::worker::WorkerError;
+use crate::findings::assessments::Assessments;
+use crate::findings::changes::EarlierCampaign;
+use crate::findings::code::Code;
+use crate::findings::occurrences::Occurrences;
+use crate::findings::outcome::{KnownBugs, MissingParts, Outcome};
+use crate::findings::triggers;
+use crate::findings::{self, Finding, FirstRun, PendingFinding};
 use crate::jobs::{Jobs, JobsError};
+use crate::output::runs_table::RunsTable;
+use crate::output::{coverage, github, junit, page, summary};
+use crate::regressions::{Regression, RegressionStatus};
+use crate::specification::spec::{RunParams, Spec};
 use crate::untrusted;
 
 /// The file that describes a finding in its directory. If the file exists, the finding does not need to be shrunk
@@ -113,7 +115,7 @@ impl Finalizer<'_> {
             // A recheck decides the verdict, so the time budget does not end it.
             let pool = Pool::new(spec.limits, jobs.stop);
             let is_conclusive = other_checkout.is_none()
-                && crate::journal::records(&journal_path)?.flatten().any(|record| record.is_conclusive());
+                && crate::execution::journal::records(&journal_path)?.flatten().any(|record| record.is_conclusive());
             baseline.compare(spec, dir, known_issues, is_conclusive, &mut all_findings, |file, finding| {
                 if let Some(difference) = &other_checkout {
                     let why = format!("this checkout is not the code that the runs tested: {difference}");

@@ -4,20 +4,21 @@
 use std::collections::BTreeSet;
 use std::path::{Path, PathBuf};
 
-use super::changes::EarlierCampaign;
-use super::clock::BudgetClock;
-use super::code::Code;
-use super::directory::{self, JOURNAL_FILE, RESULTS_FILE, SPEC_FILE};
-use super::event::Event;
-use super::finalize::Finalizer;
-use super::known_issues::KnownIssue;
-use super::lock::lock_dir;
-use super::outcome::{KnownBugs, MissingParts, Outcome};
-use super::regressions::Regression;
-use super::shard::Shard;
-use super::spec::Spec;
-use super::{CampaignError, archives, journal};
+use crate::CampaignError;
+use crate::event::Event;
+use crate::execution::clock::BudgetClock;
+use crate::execution::directory::{self, JOURNAL_FILE, RESULTS_FILE, SPEC_FILE};
+use crate::execution::lock::lock_dir;
+use crate::execution::{archives, journal};
+use crate::finalize::Finalizer;
+use crate::findings::changes::EarlierCampaign;
+use crate::findings::code::Code;
+use crate::findings::known_issues::KnownIssue;
+use crate::findings::outcome::{KnownBugs, MissingParts, Outcome};
 use crate::jobs::Jobs;
+use crate::regressions::Regression;
+use crate::specification::shard::Shard;
+use crate::specification::spec::Spec;
 use crate::untrusted;
 
 /// Merges `shard_dirs` into the directory `output_dir`. `known_issues` lists the known issues.

@@ -10,19 +10,19 @@ use std::path::{Path, PathBuf};
 use netsplit_runtime::node::rng::labeled_rng;
 use rand::Rng;
 
-use super::changes::EarlierCampaign;
-use super::directory::{JOURNAL_FILE, RESULTS_FILE};
-use super::findings::{self, Finding, PendingFinding};
-use super::journal::{self, Journal, JournalError};
-use super::known_issues::KnownIssue;
-use super::outcome::{KnownBugs, MissingParts, Outcome};
-use super::record::{RunFinding, RunOutcome, RunRecord, RunSummary};
-use super::regressions::{Regression, RegressionStatus};
-use super::shard::Shard;
-use super::spec::{Cell, Spec};
-use super::summary;
-use super::tests::test_spec;
+use crate::execution::directory::{JOURNAL_FILE, RESULTS_FILE};
+use crate::execution::journal::{self, Journal, JournalError};
+use crate::execution::record::{RunFinding, RunOutcome, RunRecord, RunSummary};
+use crate::findings::changes::EarlierCampaign;
+use crate::findings::known_issues::KnownIssue;
+use crate::findings::outcome::{KnownBugs, MissingParts, Outcome};
+use crate::findings::{self, Finding, PendingFinding};
 use crate::judge::Overall;
+use crate::output::summary;
+use crate::regressions::{Regression, RegressionStatus};
+use crate::specification::shard::Shard;
+use crate::specification::spec::{Cell, Spec};
+use crate::tests::test_spec;
 
 /// A bug in the simulated service.
 struct Bug {
@@ -264,10 +264,10 @@ fn nightly_summaries_report_changes_correctly() {
                 .filter_map(|title| Some(format!("{title} (since {})", date_of(first_seen_days.get(title)?))));
             let fixed_titles: Vec<String> =
                 first_seen_days.keys().filter(|title| !present_titles.contains(*title)).cloned().collect();
-            let page = crate::page::render(
+            let page = crate::output::page::render(
                 &outcome,
-                &crate::triggers::OtherTriggers::default(),
-                &crate::assessments::Assessments::default(),
+                &crate::findings::triggers::OtherTriggers::default(),
+                &crate::findings::assessments::Assessments::default(),
                 &[],
             );
             let has_reappeared = new_titles.clone().any(|title| title.contains("reappeared"));
@@ -311,7 +311,8 @@ fn a_finding_is_fixed_only_if_none_of_its_triggers_remains() {
     let second_trigger = Finding { families: ["crash".to_owned()].into(), ..outcome.findings[0].clone() };
     let dir = root.path().join("04");
     fs::write(dir.join(RESULTS_FILE), outcome.to_json()).unwrap();
-    fs::write(dir.join(crate::directory::TRIGGERS_FILE), serde_json::to_string(&[second_trigger]).unwrap()).unwrap();
+    fs::write(dir.join(crate::execution::directory::TRIGGERS_FILE), serde_json::to_string(&[second_trigger]).unwrap())
+        .unwrap();
     for (results, ongoing_fixed_unclear) in [
         ([Differs, Differs], [0, 1, 0]),
         ([Differs, Broken], [1, 0, 0]),

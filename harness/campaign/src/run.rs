@@ -3,34 +3,37 @@
 use std::path::{Path, PathBuf};
 use std::sync::atomic::{AtomicBool, Ordering};
 
-use super::changes::EarlierCampaign;
-use super::clock::BudgetClock;
-use super::code::Code;
-use super::directory::{self, CODE_FILE, JOURNAL_FILE, SPEC_FILE};
-pub use super::event::Event;
-use super::finalize::Finalizer;
-use super::journal::{self, Journal, OpenJournal};
-use super::known_issues::KnownIssue;
-use super::lock::lock_dir;
-use super::outcome::{KnownBugs, MissingParts, Outcome};
-use super::pool::Pool;
-use super::record::{AssessedRecord, RunOutcome, RunRecord};
-use super::regressions::{self, Regression, RegressionStatus};
-use super::spec::Spec;
-use super::tasks::Task;
-use super::{CampaignError, archives};
+use crate::CampaignError;
 use crate::capsule;
+pub use crate::event::Event;
+use crate::execution::archives;
+use crate::execution::clock::BudgetClock;
+use crate::execution::directory::{self, CODE_FILE, JOURNAL_FILE, SPEC_FILE};
+use crate::execution::journal::{self, Journal, OpenJournal};
+use crate::execution::lock::lock_dir;
+use crate::execution::pool::Pool;
+use crate::execution::record::{AssessedRecord, RunOutcome, RunRecord};
+use crate::finalize::Finalizer;
+use crate::findings::changes::EarlierCampaign;
+use crate::findings::code::Code;
+use crate::findings::known_issues::KnownIssue;
+use crate::findings::outcome::{KnownBugs, MissingParts, Outcome};
 use crate::jobs::Jobs;
 use crate::plan::seeds;
+use crate::regressions::{self, Regression, RegressionStatus};
 use crate::report::format_count;
+use crate::specification::spec::Spec;
+use crate::specification::tasks::Task;
 
 /// A campaign's configuration and output directory.
 ///
 /// ```no_run
 /// use netsplit_core::registry::Registry;
-/// use netsplit_campaign::options::CampaignOptions;
+/// use netsplit_campaign::specification::options::CampaignOptions;
 /// use netsplit_campaign::run::Campaign;
-/// use netsplit_campaign::{CampaignError, directory, serve, shard::Shard, spec::Spec};
+/// use netsplit_campaign::CampaignError;
+/// use netsplit_campaign::execution::{directory, serve};
+/// use netsplit_campaign::specification::{shard::Shard, spec::Spec};
 /// use netsplit_campaign::jobs::Jobs;
 ///
 /// fn main() -> Result<(), CampaignError> {
@@ -85,7 +88,7 @@ impl Campaign {
     /// Runs the whole campaign and returns its results.
     ///
     /// The runs execute in worker processes, which are new instances of the current executable. Its `main` function
-    /// must therefore be `netsplit::main`, or start by calling [`super::serve::serve_if_worker`].
+    /// must therefore be `netsplit::main`, or start by calling [`crate::execution::serve::serve_if_worker`].
     pub fn run(&self, jobs: &Jobs<'_>, on_event: &mut dyn FnMut(Event<'_>)) -> Result<Outcome, CampaignError> {
         self.run_with_baseline(None, jobs, on_event)
     }

@@ -1,7 +1,7 @@
 //! A campaign configuration shared by the unit tests.
 
-use super::shard::Shard;
-use super::spec::{Cell, FILE_TYPE, Limits, RunSize, Spec};
+use crate::specification::shard::Shard;
+use crate::specification::spec::{Cell, FILE_TYPE, Limits, RunSize, Spec};
 
 /// Returns a configuration with the given numbers of cells and seeds, and seven canary runs.
 pub(crate) fn test_spec(cell_count: usize, seed_count: u64) -> Spec {

@@ -4,7 +4,7 @@
 use std::time::Duration;
 
 use netsplit_campaign::SweepError;
-use netsplit_campaign::cell::{Cell, RunParams, RunSize};
+use netsplit_campaign::specification::cell::{Cell, RunParams, RunSize};
 use netsplit_systems::catalog::FLAWS;
 use netsplit_systems::system::bugs::Trigger;
 

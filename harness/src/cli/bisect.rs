@@ -9,8 +9,9 @@ use crate::capsule::capsule_path;
 use crate::pipeline::Trial;
 use crate::registry::Registry;
 use crate::untrusted;
-use netsplit_campaign::outcome::Outcome;
-use netsplit_campaign::{next_steps, regressions};
+use netsplit_campaign::findings::outcome::Outcome;
+use netsplit_campaign::output::next_steps;
+use netsplit_campaign::regressions;
 
 const EXAMPLES: &str = "\
 Examples:

@@ -10,8 +10,8 @@ use std::path::{Path, PathBuf};
 use std::time::Duration;
 
 use clap::Args;
-use netsplit_campaign::cell::RunSize;
 use netsplit_campaign::jobs::JobsError;
+use netsplit_campaign::specification::cell::RunSize;
 use netsplit_core::config::ProgramCluster;
 use netsplit_core::output_dir;
 use netsplit_learn::lessons;

@@ -61,8 +61,9 @@ use std::path::Path;
 use std::process::ExitCode;
 
 use clap::{CommandFactory, FromArgMatches, Parser, Subcommand};
+use netsplit_campaign::execution::worker;
 use netsplit_campaign::jobs::JobsError;
-use netsplit_campaign::{CampaignError, SweepError, worker};
+use netsplit_campaign::{CampaignError, SweepError};
 use netsplit_checker::Evidence;
 
 use crate::judge::{EXIT_HARNESS_FAILURE, worst_exit_code};
@@ -286,7 +287,7 @@ fn run_command(registry: &Registry) -> ExitCode {
         Command::Serve(arguments) => serve::serve(&arguments, registry),
         Command::Guard(arguments) => serve::guard(&arguments),
         Command::Campaign(arguments) => campaign::campaign(&arguments, registry),
-        Command::Worker => netsplit_campaign::serve::serve(registry),
+        Command::Worker => netsplit_campaign::execution::serve::serve(registry),
         Command::Merge(arguments) => merge::merge(&arguments),
         Command::Bisect(arguments) => bisect::bisect(&arguments, registry),
         Command::Matrix(arguments) => matrix::matrix(&arguments, registry),

@@ -10,11 +10,11 @@ use std::ops::Range;
 use std::path::{Path, PathBuf};
 use std::sync::atomic::{AtomicBool, Ordering};
 
-use netsplit_campaign::cell::Cell;
-use netsplit_campaign::directory::RUNS_FILE;
+use netsplit_campaign::execution::directory::RUNS_FILE;
+use netsplit_campaign::execution::record::RunOutcome;
 use netsplit_campaign::jobs::Jobs;
-use netsplit_campaign::record::RunOutcome;
-use netsplit_campaign::runs_table::RunsTable;
+use netsplit_campaign::output::runs_table::RunsTable;
+use netsplit_campaign::specification::cell::Cell;
 use netsplit_core::capsule::run_dir_name_for;
 use netsplit_core::deployment::Server;
 use netsplit_core::judge::assessment::{Assessment, DISAGREEMENT};

@@ -5,7 +5,7 @@ use std::fs;
 use std::io;
 use std::path::{Path, PathBuf};
 
-use netsplit_campaign::directory::{self, RUNS_FILE};
+use netsplit_campaign::execution::directory::{self, RUNS_FILE};
 use netsplit_core::capsule::{self, OutputFiles, RUN_FILES};
 use netsplit_report::table::{Row, Table};
 use serde::Deserialize;

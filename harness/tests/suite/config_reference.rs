@@ -9,7 +9,7 @@ use std::path::{Path, PathBuf};
 
 use netsplit::cluster::{self, ProgramCluster};
 use netsplit::registry::NEMESES;
-use netsplit_campaign::options::CampaignOptions;
+use netsplit_campaign::specification::options::CampaignOptions;
 use serde_json::{Value, json};
 
 use crate::program::{netsplit, run_expecting_exit};

@@ -11,14 +11,14 @@ use netsplit_core::judge::signature::Signature;
 use netsplit_core::output_dir::GENERATED_CONFIG_HEADER;
 use toml::{Table, Value};
 
-use super::CampaignError;
-use super::cell::Cell;
-use super::junit::{Suite, TestCase, TestStatus, render_suites};
-use super::options::CampaignOptions;
-use super::outcome::Outcome;
-use super::shard::Shard;
-use super::spec::Spec;
+use crate::CampaignError;
+use crate::findings::outcome::Outcome;
+use crate::output::junit::{Suite, TestCase, TestStatus, render_suites};
 use crate::registry::Registry;
+use crate::specification::cell::Cell;
+use crate::specification::options::CampaignOptions;
+use crate::specification::shard::Shard;
+use crate::specification::spec::Spec;
 use stages::{PING_PONG_STAGES, SHORTENER_STAGES};
 pub use stages::{Rule, Scenario};
 

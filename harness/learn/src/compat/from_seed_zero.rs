@@ -5,8 +5,8 @@
 use std::path::Path;
 
 use netsplit_campaign::SweepError;
-use netsplit_campaign::cell::{Cell, RunParams};
 use netsplit_campaign::jobs::{Jobs, JobsError};
+use netsplit_campaign::specification::cell::{Cell, RunParams};
 
 use crate::matrix::aggregate::Aggregate;
 use crate::matrix::counterexamples::Counterexample;

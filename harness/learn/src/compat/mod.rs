@@ -142,7 +142,11 @@ impl crate::matrix::measure::Measurement {
 
 impl crate::matrix::Scope {
     #[doc(hidden)]
-    pub fn draw(&self, cell: &netsplit_campaign::cell::Cell, seed: u64) -> netsplit_campaign::cell::RunParams {
+    pub fn draw(
+        &self,
+        cell: &netsplit_campaign::specification::cell::Cell,
+        seed: u64,
+    ) -> netsplit_campaign::specification::cell::RunParams {
         self.run_params(cell, seed)
     }
 }

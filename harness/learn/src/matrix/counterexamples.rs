@@ -10,8 +10,8 @@ use crate::planted_bugs::bugs::{BUGS, Bug};
 use crate::registry::Registry;
 use crate::report::Frequency;
 use crate::shrink::{ShrinkResult, Size};
-use netsplit_campaign::cell::Cell;
 use netsplit_campaign::counterexamples;
+use netsplit_campaign::specification::cell::Cell;
 pub use netsplit_compare::experiment::example::dir_name;
 use netsplit_report::table::{Row, Table};
 
@@ -220,7 +220,7 @@ mod tests {
     use std::time::Duration;
 
     use super::*;
-    use netsplit_campaign::cell;
+    use netsplit_campaign::specification::cell;
 
     #[test]
     fn comparing_one_system_includes_only_its_own_buggy_variants() {

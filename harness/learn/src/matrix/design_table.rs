@@ -2,8 +2,8 @@
 
 use std::collections::BTreeSet;
 
-use netsplit_campaign::cell::RunSize;
 use netsplit_campaign::jobs::{Jobs, JobsError};
+use netsplit_campaign::specification::cell::RunSize;
 use netsplit_compare::experiment::{Experiment, MeasureError};
 use netsplit_compare::inputs::{ComparedSystem, Settings};
 use netsplit_compare::side_by_side::{Summary, overview};

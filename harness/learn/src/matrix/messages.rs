@@ -10,8 +10,8 @@ use super::{Scope, workloads};
 #[doc(hidden)]
 pub use crate::compat::in_comparison_messages::*;
 use netsplit_campaign::SweepError;
-use netsplit_campaign::cell::{Cell, RunParams, RunSize};
 use netsplit_campaign::jobs::{Jobs, JobsError};
+use netsplit_campaign::specification::cell::{Cell, RunParams, RunSize};
 use netsplit_report::table::Table;
 use netsplit_workloads::retarget::RETARGET;
 

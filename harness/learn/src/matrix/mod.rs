@@ -57,8 +57,8 @@ use crate::simulate;
 use aggregate::Aggregate;
 use measure::{Measurement, ServiceStats};
 use netsplit_campaign::SweepError;
-use netsplit_campaign::cell::{Cell, RunParams, RunSize};
 use netsplit_campaign::jobs::{Jobs, JobsError};
+use netsplit_campaign::specification::cell::{Cell, RunParams, RunSize};
 use netsplit_core::config::ProgramCluster;
 
 /// The names of the register workloads.

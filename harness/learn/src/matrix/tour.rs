@@ -1,6 +1,6 @@
 //! The examples with which the gallery starts: the anomalies of ping-pong and the shorteners, in teaching order.
 
-use netsplit_campaign::cell::Cell;
+use netsplit_campaign::specification::cell::Cell;
 
 /// An example, and what it teaches.
 pub(super) struct Stop {

@@ -8,12 +8,13 @@ mod targets;
 use std::ops::Range;
 use std::path::PathBuf;
 
+use netsplit_campaign::CampaignError;
+use netsplit_campaign::execution::directory;
 use netsplit_campaign::jobs::Jobs;
-use netsplit_campaign::options::CampaignOptions;
 use netsplit_campaign::run::{Campaign, Event};
-use netsplit_campaign::shard::{Shard, gitlab_matrix_job};
-use netsplit_campaign::spec::Spec;
-use netsplit_campaign::{CampaignError, directory};
+use netsplit_campaign::specification::options::CampaignOptions;
+use netsplit_campaign::specification::shard::{Shard, gitlab_matrix_job};
+use netsplit_campaign::specification::spec::Spec;
 use netsplit_core::model::Model;
 use netsplit_workloads::quiet::covers_whole_api;
 

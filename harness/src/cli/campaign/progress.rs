@@ -8,8 +8,8 @@ use indicatif::{ProgressBar, ProgressStyle};
 
 use super::super::print_info;
 use crate::report::format_count;
-use netsplit_campaign::record::{RunOutcome, RunRecord};
-use netsplit_campaign::spec::Spec;
+use netsplit_campaign::execution::record::{RunOutcome, RunRecord};
+use netsplit_campaign::specification::spec::Spec;
 
 /// The interval between status lines when the output is not a terminal.
 const STATUS_INTERVAL: Duration = Duration::from_mins(1);
@@ -123,8 +123,8 @@ fn now() -> Instant {
 
 #[cfg(test)]
 mod tests {
-    use netsplit_campaign::shard::Shard;
-    use netsplit_campaign::spec::{Cell, FILE_TYPE, Limits, RunSize};
+    use netsplit_campaign::specification::shard::Shard;
+    use netsplit_campaign::specification::spec::{Cell, FILE_TYPE, Limits, RunSize};
 
     use super::*;
 

@@ -5,7 +5,7 @@ use std::path::{Path, PathBuf};
 use super::super::{CliError, print_info};
 use crate::registry::Registry;
 use crate::report::format_count;
-use netsplit_campaign::known_issues::{self, KnownIssue};
+use netsplit_campaign::findings::known_issues::{self, KnownIssue};
 use netsplit_campaign::regressions::{self, DEFAULT_DIR, RegressionStatus};
 
 /// Returns the regression test directory, or `None` if no directory was specified and the default directory does not

@@ -2,7 +2,7 @@
 
 use std::path::{Path, PathBuf};
 
-use netsplit_campaign::options::CampaignOptions;
+use netsplit_campaign::specification::options::CampaignOptions;
 
 use crate::cli::CliError;
 use crate::cli::arguments::split_systems;

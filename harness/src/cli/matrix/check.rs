@@ -17,7 +17,7 @@ use crate::judge::signature::Signature;
 use crate::registry::Registry;
 use crate::report::{Frequency, format_count};
 use crate::shrink::with_experiments;
-use netsplit_campaign::cell::Cell;
+use netsplit_campaign::specification::cell::Cell;
 use netsplit_learn::lessons;
 use netsplit_learn::matrix::aggregate::Aggregate;
 use netsplit_learn::matrix::row::MatrixRow;

@@ -4,7 +4,7 @@ use std::ops::Range;
 use std::path::{Path, PathBuf};
 
 use clap::{Args, FromArgMatches};
-use netsplit_campaign::cell::RunSize;
+use netsplit_campaign::specification::cell::RunSize;
 use netsplit_learn::matrix::{Scope, describe};
 use serde::{Deserialize, Serialize};
 

@@ -7,7 +7,7 @@ use std::collections::BTreeSet;
 use std::time::Duration;
 
 use clap::{Arg, ArgAction, Args, Command};
-use netsplit_campaign::options::CampaignOptions;
+use netsplit_campaign::specification::options::CampaignOptions;
 use netsplit_core::model::Model;
 use serde_json::Value;
 

@@ -3,7 +3,7 @@
 use std::io;
 use std::path::{Path, PathBuf};
 
-use netsplit_campaign::record::{RunOutcome, RunSummary};
+use netsplit_campaign::execution::record::{RunOutcome, RunSummary};
 use netsplit_core::judge::assessment::Assessment;
 use netsplit_core::judge::availability::MainPhase;
 use netsplit_core::pipeline::ReportRequest;

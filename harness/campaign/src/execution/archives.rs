@@ -1,0 +1,152 @@
+//! Archives the earlier campaigns in an output directory, so that netsplit never deletes their findings.
+//!
+//! For example, `DIR/earlier/0007-2026-12-23` holds the seventh campaign, which ended on that date.
+
+use std::fs;
+use std::io::{self, ErrorKind};
+use std::path::{Path, PathBuf};
+use std::time::SystemTime;
+
+use netsplit_core::output_dir;
+
+use super::directory::{OTHER_ENTRIES, RESULTS_FILE, RUNS_FILE, SPEC_FILE};
+use crate::CampaignError;
+
+/// The subdirectory that contains the archived campaigns.
+const ARCHIVE_DIR: &str = "earlier";
+
+/// Returns whether `dir` has a campaign that has not been moved to the archive, even in part.
+pub(crate) fn has_campaign(dir: &Path) -> bool {
+    has_spec(dir) && incomplete_archive(dir).is_none()
+}
+
+/// Returns whether `dir` has a [`SPEC_FILE`] that netsplit wrote. The user may have another file with that name.
+fn has_spec(dir: &Path) -> bool {
+    dir.join(SPEC_FILE).exists() && output_dir::require_replaceable(dir, &[SPEC_FILE]).is_ok()
+}
+
+/// Archives a finished campaign in `dir`. An unfinished campaign is an error.
+pub(crate) fn archive_finished_campaign(dir: &Path) -> Result<(), CampaignError> {
+    if has_campaign(dir) && !dir.join(RESULTS_FILE).exists() {
+        return Err(CampaignError::Unusable(format!(
+            "{} contains an unfinished campaign; add --resume to continue it, delete the directory, or choose a different --out",
+            dir.display()
+        )));
+    }
+    archive(dir)
+}
+
+/// Moves the campaign in `dir`, if there is one, into the archive.
+///
+/// If the process was killed during an earlier move, this completes that move. [`SPEC_FILE`] is moved last, so that an
+/// incomplete move can be detected.
+pub(crate) fn archive(dir: &Path) -> Result<(), CampaignError> {
+    if !has_spec(dir) {
+        return Ok(());
+    }
+    if dir.join(ARCHIVE_DIR).symlink_metadata().is_ok_and(|metadata| !metadata.is_dir()) {
+        let path = dir.join(ARCHIVE_DIR);
+        return Err(CampaignError::Unusable(format!("{} is not a directory; move it", path.display())));
+    }
+    let destination = match incomplete_archive(dir) {
+        Some(destination) => destination,
+        None => next_archive_dir(dir),
+    };
+    let result = fs::create_dir_all(&destination).and_then(|()| {
+        let mut names = OTHER_ENTRIES.iter().chain(&[RUNS_FILE, RESULTS_FILE, SPEC_FILE]);
+        names.try_for_each(|name| rename_if_exists(&dir.join(name), &destination.join(name)))
+    });
+    result.map_err(|error| CampaignError::Files(destination, error))
+}
+
+fn rename_if_exists(from: &Path, to: &Path) -> io::Result<()> {
+    match fs::rename(from, to) {
+        Err(error) if error.kind() == ErrorKind::NotFound => Ok(()),
+        result => result,
+    }
+}
+
+/// Returns the newest archive directory if the move into it is incomplete.
+fn incomplete_archive(dir: &Path) -> Option<PathBuf> {
+    list_archives(dir).pop().map(|(_, newest_dir)| newest_dir).filter(|newest_dir| !newest_dir.join(SPEC_FILE).exists())
+}
+
+/// Returns the directories of the completely archived campaigns, oldest first.
+pub(crate) fn archived_campaigns(dir: &Path) -> Vec<PathBuf> {
+    list_archives(dir)
+        .into_iter()
+        .map(|(_, archive_dir)| archive_dir)
+        .filter(|archive_dir| archive_dir.join(SPEC_FILE).exists())
+        .collect()
+}
+
+fn next_archive_dir(dir: &Path) -> PathBuf {
+    let number = list_archives(dir).last().map_or(1, |(number, _)| number.saturating_add(1));
+    let metadata = fs::metadata(dir.join(RESULTS_FILE)).or_else(|_| fs::metadata(dir.join(SPEC_FILE)));
+    let end_date = metadata.and_then(|file| file.modified()).map(format_date).unwrap_or_default();
+    dir.join(ARCHIVE_DIR).join(format!("{number:04}-{end_date}"))
+}
+
+/// Formats the UTC date of `time`, such as `2026-12-23`.
+fn format_date(time: SystemTime) -> String {
+    humantime::format_rfc3339(time).to_string().chars().take_while(|c| *c != 'T').collect()
+}
+
+/// Returns all numbered archive directories, sorted by number.
+fn list_archives(dir: &Path) -> Vec<(u64, PathBuf)> {
+    let entries = fs::read_dir(dir.join(ARCHIVE_DIR)).into_iter().flatten().flatten();
+    let numbered_dirs = entries.filter_map(|entry| {
+        let name = entry.file_name().into_string().ok()?;
+        // The user may have a directory such as `2025-notes` here.
+        let (number, date) = name.split_once('-')?;
+        let is_date = date.is_empty() || humantime::parse_rfc3339(&format!("{date}T00:00:00Z")).is_ok();
+        is_date.then_some((number.parse().ok()?, entry.path()))
+    });
+    let mut archives: Vec<(u64, PathBuf)> = numbered_dirs.collect();
+    archives.sort();
+    archives
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+    use crate::execution::directory;
+
+    fn write_campaign(dir: &Path, contents: &str) {
+        let claim = directory::claim(dir).unwrap();
+        for name in [SPEC_FILE, RESULTS_FILE, "findings/a/capsule.json"] {
+            claim.write(name, contents).unwrap();
+        }
+    }
+
+    #[test]
+    fn archives_each_campaign_and_leaves_unrelated_files() {
+        let temp_dir = tempfile::tempdir().unwrap();
+        fs::write(temp_dir.path().join("notes.txt"), "mine").unwrap();
+        for contents in ["one", "two", "three"] {
+            archive(temp_dir.path()).unwrap();
+            assert!(!temp_dir.path().join("findings").exists());
+            write_campaign(temp_dir.path(), contents);
+        }
+        let read_capsule =
+            |archive_dir: &PathBuf| fs::read_to_string(archive_dir.join("findings/a/capsule.json")).unwrap();
+        assert_eq!(archived_campaigns(temp_dir.path()).iter().map(read_capsule).collect::<Vec<_>>(), ["one", "two"]);
+        assert_eq!(fs::read_to_string(temp_dir.path().join("notes.txt")).unwrap(), "mine");
+    }
+
+    #[test]
+    fn resumes_an_interrupted_move() {
+        let temp_dir = tempfile::tempdir().unwrap();
+        write_campaign(temp_dir.path(), "one");
+        let archive_dir = next_archive_dir(temp_dir.path());
+        fs::create_dir_all(&archive_dir).unwrap();
+        fs::rename(temp_dir.path().join(RESULTS_FILE), archive_dir.join(RESULTS_FILE)).unwrap();
+        assert_eq!(incomplete_archive(temp_dir.path()), Some(archive_dir.clone()));
+        archive(temp_dir.path()).unwrap();
+        assert_eq!(
+            (incomplete_archive(temp_dir.path()), archived_campaigns(temp_dir.path())),
+            (None, vec![archive_dir.clone()])
+        );
+        assert!(archive_dir.join("findings/a/capsule.json").exists());
+    }
+}

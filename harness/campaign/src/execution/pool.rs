@@ -1,0 +1,131 @@
+//! A pool of worker processes. Each worker executes one run at a time.
+
+use std::path::Path;
+use std::sync::Mutex;
+
+use netsplit_core::deployment::random_address_warning;
+
+use super::protocol::{Reply, Request, Response};
+use super::record::{AssessedRecord, RunOutcome, RunRecord};
+use super::worker::{Worker, WorkerError};
+use crate::judge::signature::Signature;
+use crate::regressions::{self, Regression, RegressionStatus};
+use crate::specification::spec::{Limits, RunParams};
+use crate::specification::tasks::Task;
+
+/// The maximum number of runs per worker process. Replacing workers keeps memory and handle leaks from accumulating.
+const MAX_RUNS_PER_WORKER: usize = 200;
+
+/// A pool of idle workers, each stored with the number of runs that it has executed.
+pub struct Pool<'a> {
+    idle_workers: Mutex<Vec<(Worker, usize)>>,
+    limits: Limits,
+    should_stop: &'a (dyn Fn() -> bool + Sync),
+}
+
+impl Pool<'_> {
+    /// Creates an empty pool. Workers are started on demand. Once `should_stop` returns `true`, requests in progress
+    /// are abandoned and no new request starts.
+    pub fn new(limits: Limits, should_stop: &(dyn Fn() -> bool + Sync)) -> Pool<'_> {
+        Pool { idle_workers: Mutex::default(), limits, should_stop }
+    }
+
+    /// Executes a run, and repeats it in a new process if the task includes a determinism check. Returns `None` if the
+    /// pool was stopped.
+    pub fn execute(&self, task: &Task) -> Option<RunRecord> {
+        self.execute_and_assess(task).map(|entry| entry.record)
+    }
+
+    /// Like [`Pool::execute`], but includes the assessment.
+    pub(crate) fn execute_and_assess(&self, task: &Task) -> Option<AssessedRecord> {
+        let mut entry = self.run(task, false)?;
+        if let RunOutcome::Judged(summary) = &mut entry.record.ended
+            && task.again
+        {
+            let rerun = self.run(task, true)?;
+            let RunOutcome::Judged(rerun_summary) = rerun.record.ended else { return Some(rerun) };
+            match random_address_warning(task.draw.cluster.as_ref()) {
+                Some(warning) if rerun_summary.digest != summary.digest => summary.guesses.extend([warning.to_owned()]),
+                _ => summary.again = Some(rerun_summary.digest),
+            }
+        }
+        Some(entry)
+    }
+
+    /// Replays a regression test, executing up to `jobs` runs in parallel.
+    pub fn replay(&self, file: &Path, jobs: usize) -> Regression {
+        self.send_replay(file, &Request::Replay(file.to_owned(), jobs))
+    }
+
+    /// Like [`Self::replay`], but looks for the bug identified by `signature`.
+    pub fn replay_for(&self, file: &Path, signature: &Signature, jobs: usize) -> Regression {
+        self.send_replay(file, &Request::ReplayFor(file.to_owned(), signature.clone(), jobs))
+    }
+
+    fn send_replay(&self, file: &Path, request: &Request) -> Regression {
+        let (status, reason) = match self.send(request, false) {
+            Ok(Reply::Kept(status)) => return status,
+            Ok(unexpected_reply) => {
+                (RegressionStatus::Stale, format!("unexpected response from a worker process: {unexpected_reply:?}"))
+            }
+            Err(WorkerError::Stopped) => {
+                (RegressionStatus::Unreached, "the campaign ran out of time or was interrupted".to_owned())
+            }
+            Err(error) => (RegressionStatus::Stale, error.to_string()),
+        };
+        Regression { file: regressions::file_name(file), kept: status, why: reason }
+    }
+
+    fn run(&self, task: &Task, fresh_worker: bool) -> Option<AssessedRecord> {
+        let request = match task.cell {
+            Some(_) => Request::Run(task.draw.clone()),
+            None => Request::Canary(task.draw.seed),
+        };
+        let mut response = self.exchange(&request, fresh_worker);
+        let assessment = response.as_mut().ok().and_then(|response| response.assessment.take());
+        let coverage = response.as_ref().map(|response| response.coverage.clone()).unwrap_or_default();
+
+        let outcome = match response.map(|response| response.reply) {
+            Ok(Reply::Ran(summary)) => RunOutcome::Judged(summary),
+            Ok(Reply::Failed(reason)) => RunOutcome::NotRun { why: reason },
+            Ok(unexpected_reply) => {
+                RunOutcome::NotRun { why: format!("unexpected response from a worker process: {unexpected_reply:?}") }
+            }
+            Err(WorkerError::Stopped) => return None,
+            Err(WorkerError::Hung) => RunOutcome::Hung { seconds: self.limits.seconds },
+            Err(WorkerError::OutOfMemory) => RunOutcome::OutOfMemory { memory_mib: self.limits.memory_mib },
+            Err(WorkerError::Ended(exit_description)) => RunOutcome::Aborted { how: exit_description },
+        };
+
+        let RunParams { cell, seed, .. } = task.draw.clone();
+        let record = RunRecord { number: task.number, canary: task.cell.is_none(), cell, seed, ended: outcome };
+        Some(AssessedRecord { record, assessment, coverage })
+    }
+
+    /// Sends a request to a worker and waits for the response.
+    ///
+    /// If `fresh_worker` is `true`, a new worker handles the request and then exits. Otherwise an idle worker is used
+    /// if there is one, and the worker returns to the pool afterward.
+    pub fn send(&self, request: &Request, fresh_worker: bool) -> Result<Reply, WorkerError> {
+        self.exchange(request, fresh_worker).map(|response| response.reply)
+    }
+
+    fn exchange(&self, request: &Request, fresh_worker: bool) -> Result<Response, WorkerError> {
+        if (self.should_stop)() {
+            return Err(WorkerError::Stopped);
+        }
+        let idle_worker =
+            if fresh_worker { None } else { self.idle_workers.lock().expect("the lock is not poisoned").pop() };
+        let (mut worker, run_count) = if let Some(worker) = idle_worker {
+            worker
+        } else {
+            let start_result = Worker::start(self.limits);
+            (start_result.map_err(|error| WorkerError::Ended(format!("cannot start a worker process: {error}")))?, 0)
+        };
+        let response = worker.exchange(request, self.should_stop)?;
+        if !fresh_worker && run_count + 1 < MAX_RUNS_PER_WORKER {
+            self.idle_workers.lock().expect("the lock is not poisoned").push((worker, run_count + 1));
+        }
+        Ok(response)
+    }
+}

@@ -1,0 +1,222 @@
+//! The worker side of a campaign: the process that executes the runs.
+
+use std::io::{self, Write};
+use std::sync::mpsc;
+use std::time::{Duration, Instant};
+
+use netsplit_core::judge::assessment::DISAGREEMENT;
+use netsplit_core::judge::scenario_coverage::RunCoverage;
+
+use super::protocol::{self, Reply, Request, Response, ShrinkRequest, ShrinkSummary};
+use super::record::{self, RunSummary};
+use super::worker::WORKER_SUBCOMMAND;
+use crate::capsule;
+use crate::config::ProgramCluster;
+use crate::counterexamples;
+use crate::pipeline::Trial;
+use crate::plan::case::Case;
+use crate::registry::Registry;
+use crate::regressions;
+use crate::shrink::Size;
+use crate::specification::canary;
+use crate::specification::spec::RunParams;
+
+/// If a campaign started this process as a worker, serves the campaign's requests and never returns. Otherwise does
+/// nothing.
+///
+/// A campaign starts its workers by running the current executable again. A program that runs a campaign without
+/// `netsplit::main` must therefore call this function first in its own `main`.
+pub fn serve_if_worker(registry: &Registry) {
+    if std::env::args().nth(1).is_some_and(|first_arg| first_arg == WORKER_SUBCOMMAND) {
+        serve(registry);
+    }
+}
+
+/// Serves requests until standard input closes, then exits even if a run is in progress.
+pub fn serve(registry: &Registry) -> ! {
+    // Ctrl-C reaches every process in the terminal, but a worker should exit only when its parent is done with it. If
+    // the handler cannot be installed, the current run is lost and the parent reports that.
+    drop(ctrlc::set_handler(|| ()));
+    ignore_sigterm();
+    let (sender, requests) = mpsc::channel();
+    std::thread::spawn(move || {
+        for line in io::stdin().lines() {
+            let Ok(line) = line else { break };
+            if let Some(request) = protocol::parse_request(&line)
+                && sender.send(request).is_err()
+            {
+                break;
+            }
+        }
+        // The parent is gone. Exit from this thread, because the main thread may be in a run that never ends.
+        std::process::exit(0);
+    });
+    for request in requests {
+        send(&respond(request, registry).unwrap_or_else(|reason| Reply::Failed(reason).into()));
+    }
+    std::process::exit(0);
+}
+
+fn respond(request: Request, registry: &Registry) -> Result<Response, String> {
+    let reply = match request {
+        Request::Run(run_params) => return run_and_summarize(generate_case(&run_params, registry)?),
+        Request::Canary(seed) => Reply::Ran(RunSummary::from_trial(&run_case(canary::test_case(seed))?)),
+        Request::Shrink(shrink_request) => Reply::Shrunk(shrink_run(&shrink_request, registry)?),
+        Request::Replay(file, jobs) => Reply::Kept(regressions::replay(&file, registry, jobs, &send_heartbeat)),
+        Request::ReplayFor(file, signature, jobs) => {
+            Reply::Kept(regressions::replay_for_signature(&file, Some(signature), registry, jobs, &send_heartbeat))
+        }
+    };
+    Ok(reply.into())
+}
+
+/// Ignores `SIGTERM`, which CI systems send to every process of a canceled job.
+fn ignore_sigterm() {
+    #[cfg(unix)]
+    if let Ok(runtime) = tokio::runtime::Builder::new_current_thread().enable_io().build() {
+        let _guard = runtime.enter();
+        // Registering a listener disables the signal's default action for the rest of the process.
+        drop(tokio::signal::unix::signal(tokio::signal::unix::SignalKind::terminate()));
+    }
+}
+
+fn send_heartbeat() {
+    send(&Reply::Alive.into());
+}
+
+fn send(response: &Response) {
+    let mut output = io::stdout().lock();
+    let write_result = output.write_all(protocol::encode_line(response).as_bytes()).and_then(|()| output.flush());
+    if write_result.is_err() {
+        std::process::exit(0);
+    }
+}
+
+fn generate_case(run_params: &RunParams, registry: &Registry) -> Result<Case, String> {
+    // The parent process chose these programs, so they are allowed to run.
+    run_params.cluster.iter().for_each(ProgramCluster::allow);
+    run_params.generate_case(registry).map_err(|error| error.to_string())
+}
+
+fn run_case(case: Case) -> Result<Trial, String> {
+    Trial::run(case).map_err(|error| error.to_string())
+}
+
+/// Executes a run and returns its summary.
+///
+/// A run with findings is repeated without faults. A bug that needs no fault is distinct from a bug that needs one, and
+/// the faults would hide that distinction.
+fn run_and_summarize(case: Case) -> Result<Response, String> {
+    let trial = run_case(case)?;
+    let assessment = trial.assess();
+    if assessment.porcupine.disagreed > 0 {
+        return Err(keep_disputed_run(&trial));
+    }
+
+    let mut summary = RunSummary::from_trial(&trial);
+    if !summary.found.is_empty()
+        && let Some(fault_free_case) = record::without_faults(&trial.case)
+    {
+        send_heartbeat();
+        let fault_free_signatures =
+            self::run_case(fault_free_case).map(|fault_free_trial| fault_free_trial.signatures()).unwrap_or_default();
+        for finding in &mut summary.found {
+            finding.without_faults = fault_free_signatures.contains(&finding.signature(trial.case.system.name));
+        }
+    }
+    Ok(Response {
+        reply: Reply::Ran(summary),
+        assessment: Some(assessment),
+        coverage: RunCoverage::new(&trial.case, &trial.results),
+    })
+}
+
+/// Writes a run on which the two checkers disagree, and returns the error that names its directory. A worker does not
+/// know the campaign's directory.
+fn keep_disputed_run(trial: &Trial) -> String {
+    let dir =
+        std::env::temp_dir().join(format!("netsplit-{}-{}", std::process::id(), capsule::run_dir_name(&trial.case)));
+    match trial.files(&dir, None, None).and_then(|files| capsule::write_run_dir(&dir, &files)) {
+        Ok(()) => format!("{DISAGREEMENT} with the files in {}", dir.display()),
+        Err(error) => format!("{DISAGREEMENT}; cannot write {}: {error}", dir.display()),
+    }
+}
+
+fn shrink_run(request: &ShrinkRequest, registry: &Registry) -> Result<ShrinkSummary, String> {
+    let case = generate_case(&request.draw, registry)?;
+    let fault_free_case = if request.without_faults { record::without_faults(&case) } else { None };
+    let trial = run_case(fault_free_case.unwrap_or(case))?;
+    let original_size = Size::from_plan(&trial.case);
+    let start_time = now();
+    let heartbeat_and_check_timeout = || {
+        send_heartbeat();
+        request.most_ms.is_some_and(|timeout_ms| start_time.elapsed() >= Duration::from_millis(timeout_ms))
+    };
+    let shrunk = counterexamples::shrink_bounded(trial, &request.signature, request.most, &heartbeat_and_check_timeout);
+    let mut shrunk = shrunk.map_err(|error| error.to_string())?;
+    shrunk.trial.results.put_first(&request.signature);
+    let files = shrunk.trial.files(&request.name, None, None);
+    let write_result = files.and_then(|files| capsule::write_run_dir(&request.folder, &files));
+    write_result.map_err(|error| format!("cannot write {}: {error}", request.folder.display()))?;
+    let signature = &request.signature;
+    let mut evidence = shrunk.trial.results.evidence();
+    let matching_evidence =
+        evidence.find(|(checker, candidate)| *checker == signature.checker && candidate.anomaly == signature.anomaly);
+    let liveness_summary = || shrunk.trial.results.stuck.first().map(ToString::to_string).unwrap_or_default();
+    Ok(ShrinkSummary {
+        families: record::fault_families(&shrunk.trial.case),
+        culprit: record::culprit_function(&shrunk.trial, signature),
+        sizes: (original_size.into(), Size::from_plan(&shrunk.trial.case).into()),
+        is_minimal: shrunk.is_minimal,
+        summary: truncate_text(
+            &matching_evidence.map_or_else(liveness_summary, |(_, evidence)| evidence.summary.clone()),
+        ),
+        steps: matching_evidence
+            .iter()
+            .flat_map(|(_, evidence)| &evidence.steps)
+            .take(MAX_STEPS)
+            .map(|step| truncate_text(step))
+            .collect(),
+    })
+}
+
+#[expect(clippy::disallowed_methods, reason = "a campaign's budget is measured in real time")]
+fn now() -> Instant {
+    Instant::now()
+}
+
+/// Limits that keep a response within one protocol line. A response from the system under test can be megabytes long,
+/// and the run's files contain the full text.
+const MAX_STEPS: usize = 100;
+const MAX_TEXT_CHARS: usize = 1000;
+
+fn truncate_text(text: &str) -> String {
+    match text.char_indices().nth(MAX_TEXT_CHARS) {
+        Some((end, _)) => format!("{}…", &text[..end]),
+        None => text.to_owned(),
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+    use crate::execution::worker::MAX_LINE_BYTES;
+
+    #[test]
+    fn shrink_summary_fits_in_one_line_despite_long_responses() {
+        let long_text = "ü".repeat(1 << 20);
+        let steps = (0..MAX_STEPS).map(|_| truncate_text(&long_text)).collect();
+        let size = protocol::PlanSize { faults: 1, operations: 1, nodes: 1, length_ms: 1 };
+        let (families, sizes) = (std::collections::BTreeSet::new(), (size, size));
+        let (culprit, summary) = (None, truncate_text(&long_text));
+        let shrunk = ShrinkSummary { families, culprit, sizes, is_minimal: true, summary, steps };
+        let line = protocol::encode_line(&Response::from(Reply::Shrunk(shrunk)));
+        assert!((line.len() as u64) < MAX_LINE_BYTES);
+        assert!(matches!(protocol::parse_reply(line.trim_start()), Some(Response { reply: Reply::Shrunk(_), .. })));
+        let truncated = &line.trim_start()[..100];
+        assert!(
+            matches!(protocol::parse_reply(truncated), Some(Response { reply: Reply::Failed(_), .. })),
+            "a truncated response is an error"
+        );
+    }
+}

@@ -1,0 +1,161 @@
+//! The units of work in a sweep. A cell combines a system, a workload and a nemesis, and every cell runs with the same
+//! seeds.
+
+use std::fmt;
+use std::time::Duration;
+
+use netsplit_core::system_name::SystemName;
+use serde::{Deserialize, Serialize};
+
+use crate::SweepError;
+#[doc(hidden)]
+pub use crate::compat::in_cell::*;
+use crate::config::ProgramCluster;
+use crate::deployment;
+use crate::pipeline::Trial;
+use crate::plan::case::Case;
+use crate::plan::{BadConfig, Config, LinkLatency};
+use crate::registry::Registry;
+use crate::rerun_command::Launcher;
+
+/// A combination of a system, a workload and a nemesis, which is run once per seed.
+#[derive(Clone, Debug, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize)]
+pub struct Cell {
+    /// The name of the system, followed by the model if one was chosen, as in `crdt@linearizable`.
+    pub system: String,
+    /// The name of the workload.
+    pub workload: String,
+    /// The comma-separated names of the nemeses that inject faults.
+    pub nemesis: String,
+}
+
+impl Cell {
+    /// Creates a cell from the names of its parts.
+    pub fn new(system: &str, workload: &str, nemesis: &str) -> Cell {
+        Cell { system: system.into(), workload: workload.into(), nemesis: nemesis.into() }
+    }
+
+    /// Returns the name of the system, without a model.
+    pub(crate) fn system_name(&self) -> &str {
+        SystemName::parse(&self.system).variant
+    }
+}
+
+/// Formats the cell as, for example, `raft/register/swarm`.
+impl fmt::Display for Cell {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        write!(f, "{}/{}/{}", self.system, self.workload, self.nemesis.replace(',', "+"))
+    }
+}
+
+/// The size and load of each run.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
+#[serde(deny_unknown_fields)]
+pub struct RunSize {
+    /// The number of nodes.
+    pub nodes: usize,
+    /// The number of clients.
+    pub clients: usize,
+    /// The length of the main phase, in milliseconds of simulated time.
+    pub length_ms: u64,
+    /// The total number of operations per second across all clients.
+    pub rate: u32,
+    /// Whether the `swarm` nemesis also injects faults that the system does not claim to tolerate.
+    #[serde(default, skip_serializing_if = "std::ops::Not::not")]
+    pub beyond: bool,
+    /// The latency of the network links.
+    #[serde(default, skip_serializing_if = "LinkLatency::is_default")]
+    pub latency: LinkLatency,
+}
+
+impl Default for RunSize {
+    fn default() -> RunSize {
+        RunSize::with_length(Config::default().time_limit)
+    }
+}
+
+impl RunSize {
+    /// Returns the default size with a main phase of the given length.
+    pub fn with_length(length: Duration) -> RunSize {
+        let Config { nodes, clients, rate, beyond, latency, .. } = Config::default();
+        RunSize {
+            nodes,
+            clients,
+            length_ms: u64::try_from(length.as_millis()).unwrap_or(u64::MAX),
+            rate,
+            beyond,
+            latency,
+        }
+    }
+}
+
+/// The parameters of one run. The same parameters generate the same plan on every machine.
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+pub struct RunParams {
+    /// The system, workload and nemesis.
+    pub cell: Cell,
+    /// The size and load of the run.
+    pub size: RunSize,
+    /// The seed from which the plan is generated.
+    pub seed: u64,
+    /// The cluster configuration, if the system consists of real programs.
+    #[serde(
+        default,
+        skip_serializing_if = "Option::is_none",
+        deserialize_with = "ProgramCluster::deserialize_optional"
+    )]
+    pub cluster: Option<ProgramCluster>,
+}
+
+impl RunParams {
+    /// Generates the test case for these parameters.
+    pub fn generate_case(&self, registry: &Registry) -> Result<Case, BadConfig> {
+        Case::generate(self.seed, &self.config(), &registry.with_optional_cluster(self.cluster.as_ref()))
+    }
+
+    /// Executes the run and checks its history.
+    pub fn run(&self, registry: &Registry) -> Result<Trial, SweepError> {
+        Ok(Trial::run(self.generate_case(registry)?)?)
+    }
+
+    fn config(&self) -> Config {
+        let RunParams { cell, size, .. } = self.clone();
+        Config {
+            system: cell.system,
+            workload: cell.workload,
+            nemesis: cell.nemesis,
+            nodes: size.nodes,
+            clients: size.clients,
+            time_limit: Duration::from_millis(size.length_ms),
+            rate: size.rate,
+            beyond: size.beyond,
+            latency: size.latency,
+            ..Config::default()
+        }
+    }
+
+    /// Returns the command that reproduces this run.
+    pub fn rerun_command(&self) -> String {
+        self.rerun_command_for_seeds(&self.seed.to_string())
+    }
+
+    /// Returns the command that runs these parameters with the given seed or seed range.
+    pub fn rerun_command_for_seeds(&self, seeds: &str) -> String {
+        let RunParams { cell, size, cluster, .. } = self;
+        let duration_arg =
+            humantime::format_duration(Duration::from_millis(size.length_ms)).to_string().replace(' ', "");
+        let latency_flag =
+            if size.latency.is_default() { String::new() } else { format!(" --latency {}", size.latency) };
+        let args = format!(
+            "run {} --workload {} --nemesis {} --nodes {} --clients {} --duration {duration_arg} --rate {}{}{latency_flag}",
+            deployment::format_system_flags(cluster.as_ref(), &cell.system),
+            cell.workload,
+            cell.nemesis.replace(',', "+"),
+            size.nodes,
+            size.clients,
+            size.rate,
+            if size.beyond { " --unclaimed-faults" } else { "" },
+        );
+        Launcher::for_system(&cell.system).run_command(&args, seeds)
+    }
+}
