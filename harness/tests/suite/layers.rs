@@ -49,6 +49,17 @@ fn import_graph(directory: &str) -> ImportGraph {
     imports
 }
 
+/// Asserts that `stages` lists every module of `imports`, and that no module uses a later module.
+fn assert_one_way_order(imports: &ImportGraph, stages: &[&str]) {
+    assert_eq!(imports.keys().map(String::as_str).collect::<BTreeSet<_>>(), stages.iter().copied().collect());
+
+    for (index, stage) in stages.iter().enumerate() {
+        for later_stage in &stages[index..] {
+            assert!(!imports[*stage].contains(*later_stage), "`{stage}` must not use `{later_stage}`");
+        }
+    }
+}
+
 /// Returns the netsplit crates that the crate in `directory` depends on outside its tests, without their common prefix.
 fn netsplit_dependencies(directory: &str) -> BTreeSet<String> {
     let path = Path::new(env!("CARGO_MANIFEST_DIR")).join(directory).join("Cargo.toml");
@@ -93,13 +104,18 @@ fn each_stage_of_a_comparison_uses_only_earlier_stages() {
         ["statistics", "inputs", "plans", "metrics", "table", "experiment", "wording", "study", "side_by_side"];
     let mut imports = import_graph("compare");
     imports.remove("bugs");
-    assert_eq!(imports.keys().map(String::as_str).collect::<BTreeSet<_>>(), BTreeSet::from(STAGES));
+    assert_one_way_order(&imports, &STAGES);
+}
 
-    for (index, stage) in STAGES.iter().enumerate() {
-        for later_stage in &STAGES[index..] {
-            assert!(!imports[*stage].contains(*later_stage), "`{stage}` must not use `{later_stage}`");
-        }
-    }
+#[test]
+fn each_stage_of_a_campaign_uses_only_earlier_stages() {
+    let shared = ["counterexamples", "jobs", "statistics", "sweep_error"];
+    let stages = ["specification", "execution", "findings", "output"];
+    let drivers = ["event", "finalize", "run", "merge", "exercises", "nightly_simulation"];
+    let imports = import_graph("campaign");
+    assert!(imports["output"].contains("findings"), "{imports:?}");
+
+    assert_one_way_order(&imports, &[&shared[..], &stages, &drivers].concat());
 }
 
 #[test]
