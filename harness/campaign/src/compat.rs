@@ -8,7 +8,6 @@ use crate::execution::pool::Pool;
 use crate::execution::protocol::{Reply, Request};
 use crate::execution::record::{RunOutcome, RunRecord, RunSummary};
 use crate::execution::worker::{Worker, WorkerError};
-use crate::exercises::{Stage, StageResult};
 use crate::findings::known_issues::{KnownIssue, KnownIssueReport};
 use crate::findings::outcome::{KnownBugs, MissingParts, Outcome};
 use crate::findings::tally::Tally;
@@ -106,7 +105,7 @@ pub(crate) mod in_since {
 
 /// Old names of items in `crate::specification::spec`.
 pub(crate) mod in_spec {
-    pub use crate::specification::spec::{FILE_TYPE as MARK, RunParams as Draw};
+    pub use crate::specification::spec::{FILE_TYPE as MARK, RunParams as Draw, RunSize as Size};
 }
 
 /// Old names of items in `crate::statistics`.
@@ -382,18 +381,5 @@ impl Campaign {
         on_event: &mut dyn FnMut(Event<'_>),
     ) -> Result<Outcome, CampaignError> {
         self.run_with_baseline(baseline, jobs, on_event)
-    }
-}
-
-#[doc(hidden)]
-impl Stage {
-    pub fn run_in_real_time(
-        &'static self,
-        registry: &Registry,
-        seed_count: u64,
-        dir: &Path,
-        jobs: &Jobs<'_>,
-    ) -> Result<(StageResult, Option<Trial>), CampaignError> {
-        self.run_seeds_in_real_time(registry, 0..seed_count, dir, jobs)
     }
 }

@@ -6,8 +6,6 @@ use std::fmt;
 use netsplit_core::model::Model;
 use serde::{Deserialize, Serialize};
 
-#[doc(hidden)]
-pub use super::cell::RunSize as Size;
 pub use super::cell::{Cell, RunParams, RunSize};
 use super::options::{CampaignOptions, Seeds};
 use super::scenarios::ScenarioSelection;
