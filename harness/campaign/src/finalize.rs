@@ -9,6 +9,7 @@ use crate::CampaignError;
 use crate::event::Event;
 use crate::execution::clock::BudgetClock;
 use crate::execution::directory::{self, JOURNAL_FILE, RESULTS_FILE, RUNS_FILE, write_atomic};
+use crate::execution::journal;
 use crate::execution::pool::Pool;
 use crate::execution::protocol::{Reply, Request, ShrinkRequest, ShrinkSummary};
 use crate::execution::worker::WorkerError;
@@ -17,11 +18,11 @@ use crate::findings::changes::EarlierCampaign;
 use crate::findings::code::Code;
 use crate::findings::occurrences::Occurrences;
 use crate::findings::outcome::{KnownBugs, MissingParts, Outcome};
-use crate::findings::triggers;
-use crate::findings::{self, Finding, FirstRun, PendingFinding};
+use crate::findings::{self, Finding, FirstRun, PendingFinding, triggers};
 use crate::jobs::{Jobs, JobsError};
 use crate::output::runs_table::RunsTable;
 use crate::output::{coverage, github, junit, page, summary};
+use crate::plan::to_millis;
 use crate::regressions::{Regression, RegressionStatus};
 use crate::specification::spec::{RunParams, Spec};
 use crate::untrusted;
@@ -115,7 +116,7 @@ impl Finalizer<'_> {
             // A recheck decides the verdict, so the time budget does not end it.
             let pool = Pool::new(spec.limits, jobs.stop);
             let is_conclusive = other_checkout.is_none()
-                && crate::execution::journal::records(&journal_path)?.flatten().any(|record| record.is_conclusive());
+                && journal::records(&journal_path)?.flatten().any(|record| record.is_conclusive());
             baseline.compare(spec, dir, known_issues, is_conclusive, &mut all_findings, |file, finding| {
                 if let Some(difference) = &other_checkout {
                     let why = format!("this checkout is not the code that the runs tested: {difference}");
@@ -264,7 +265,7 @@ impl FindingShrinker<'_> {
                 without_faults: pending.families.is_empty(),
                 signature: pending.signature.clone(),
                 most: max_candidates,
-                most_ms: time_limit.map(|time_limit| u64::try_from(time_limit.as_millis()).unwrap_or(u64::MAX)),
+                most_ms: time_limit.map(to_millis),
                 folder: dir.to_owned(),
                 name: dir_name.into(),
             });
@@ -293,10 +294,7 @@ impl FindingShrinker<'_> {
 /// Loads the finding that an earlier search saved at `path`.
 fn load_saved_finding(path: &Path, pending: &PendingFinding) -> Result<Finding, CampaignError> {
     let file_error = |reason: &dyn std::fmt::Display| {
-        CampaignError::Unusable(format!(
-            "{}: {reason}; delete its directory to shrink the finding again",
-            path.display()
-        ))
+        CampaignError::at(path, format!("{reason}; delete its directory to shrink the finding again"))
     };
     let finding: Finding = untrusted::read_json(path).map_err(|error| file_error(&error))?;
     let is_match = finding.signature == pending.signature && finding.first == pending.first;

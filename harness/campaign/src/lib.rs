@@ -45,8 +45,9 @@ mod sweep_error;
 #[cfg(test)]
 mod tests;
 
+use std::fmt::Display;
 use std::io;
-use std::path::PathBuf;
+use std::path::{Path, PathBuf};
 
 use netsplit_core::{
     builtin, capsule, config, date, deployment, judge, pipeline, plan, real_duration, registry, rerun_command, shrink,
@@ -77,4 +78,11 @@ pub enum CampaignError {
     /// The campaign was interrupted. The message gives the location of the partial results and explains how to resume.
     #[error("{0}")]
     Stopped(String),
+}
+
+impl CampaignError {
+    /// Returns the error for a file or a directory that cannot be used.
+    fn at(path: &Path, reason: impl Display) -> CampaignError {
+        CampaignError::Unusable(format!("{}: {reason}", path.display()))
+    }
 }

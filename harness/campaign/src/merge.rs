@@ -59,7 +59,7 @@ pub fn merge(
     let read_errors = journal::merge_journals(&journal_paths, &output_dir.join(JOURNAL_FILE))
         .map_err(|error| CampaignError::Unusable(error.to_string()))?;
     directory::write_atomic(output_dir, directory::CODE_FILE, &code.to_json())?;
-    directory::write_atomic(output_dir, SPEC_FILE, &directory::spec_json(&spec))?;
+    directory::write_spec(output_dir, &spec)?;
     let mut gaps = MissingParts {
         shards: missing_shards(&loaded_shards),
         cut_short: read_errors.iter().map(ToString::to_string).collect(),
@@ -118,9 +118,8 @@ fn read_shards(dirs: &[PathBuf]) -> Result<(Spec, Vec<ShardDir<'_>>), CampaignEr
     let mut shards: Vec<ShardDir<'_>> = Vec::new();
     for dir in dirs {
         let spec = directory::read_spec(dir)?;
-        let shard_error = |reason: String| CampaignError::Unusable(format!("{}: {reason}", dir.display()));
         if shards.iter().any(|(existing, _)| existing.index() == spec.shard.index()) {
-            return Err(shard_error(format!("shard {} was given twice", spec.shard)));
+            return Err(CampaignError::at(dir, format!("shard {} was given twice", spec.shard)));
         }
         shards.push((spec.shard, dir));
         let (shard_count, spec) = (spec.shard.count(), Spec { shard: Shard::default(), ..spec });
@@ -133,7 +132,10 @@ fn read_shards(dirs: &[PathBuf]) -> Result<(Spec, Vec<ShardDir<'_>>), CampaignEr
                 }
             }
             Some(_) => {
-                return Err(shard_error(format!("this shard and {} belong to different campaigns", dirs[0].display())));
+                return Err(CampaignError::at(
+                    dir,
+                    format!("this shard and {} belong to different campaigns", dirs[0].display()),
+                ));
             }
         }
     }

@@ -8,7 +8,7 @@ use crate::capsule;
 pub use crate::event::Event;
 use crate::execution::archives;
 use crate::execution::clock::BudgetClock;
-use crate::execution::directory::{self, CODE_FILE, JOURNAL_FILE, SPEC_FILE};
+use crate::execution::directory::{self, CODE_FILE, JOURNAL_FILE};
 use crate::execution::journal::{self, Journal, OpenJournal};
 use crate::execution::lock::lock_dir;
 use crate::execution::pool::Pool;
@@ -155,7 +155,7 @@ impl Campaign {
 /// Starts a new campaign in `dir`, which has no campaign.
 fn start_campaign(dir: &Path, spec: &Spec, code: &Code) -> Result<OpenJournal, CampaignError> {
     directory::write_atomic(dir, CODE_FILE, &code.to_json())?;
-    directory::write_atomic(dir, SPEC_FILE, &directory::spec_json(spec))?;
+    directory::write_spec(dir, spec)?;
     Ok(OpenJournal::create(&dir.join(JOURNAL_FILE), spec)?)
 }
 
@@ -192,8 +192,7 @@ fn run_regression_tests(
     jobs: &Jobs<'_>,
     on_event: &mut dyn FnMut(Event<'_>),
 ) -> Result<Vec<Regression>, CampaignError> {
-    let files = regressions::list_capsules(dir)
-        .map_err(|error| CampaignError::Unusable(format!("{}: {error}", dir.display())))?;
+    let files = regressions::list_capsules(dir).map_err(|error| CampaignError::at(dir, error))?;
     let should_stop = || (jobs.stop)() || clock.should_stop_regressions();
     let pool = Pool::new(spec.limits, &should_stop);
     on_event(Event::Replays(dir, files.len()));

@@ -62,8 +62,8 @@ fn time_left(budget: Duration, elapsed: Duration, percent: u32) -> Duration {
     (budget * percent / 100).saturating_sub(elapsed)
 }
 
-#[expect(clippy::disallowed_methods, reason = "a campaign's budget is measured in real time")]
-fn now() -> Instant {
+#[expect(clippy::disallowed_methods, reason = "budgets and timeouts are measured in real time")]
+pub(super) fn now() -> Instant {
     Instant::now()
 }
 

@@ -54,7 +54,7 @@ pub(crate) fn claim(dir: &Path) -> Result<Claim, CampaignError> {
 /// Reads the campaign specification in `dir`. Fails if it is missing, invalid or from an incompatible version.
 pub fn read_spec(dir: &Path) -> Result<Spec, CampaignError> {
     let path = dir.join(SPEC_FILE);
-    let file_error = |reason: &dyn std::fmt::Display| CampaignError::Unusable(format!("{}: {reason}", path.display()));
+    let file_error = |reason: &dyn std::fmt::Display| CampaignError::at(&path, reason);
     let spec: Spec = untrusted::read_json(&path).map_err(|error| match error.kind() {
         ErrorKind::NotFound => file_error(&"file not found; pass an output directory of `netsplit campaign`"),
         _ => file_error(&error),
@@ -82,9 +82,10 @@ pub(crate) fn write_atomic(dir: &Path, name: &str, text: &str) -> Result<(), Cam
     capsule::write_atomically(&path, text).map_err(|error| CampaignError::Files(path, error))
 }
 
-/// Serializes the specification for the [`SPEC_FILE`] file.
-pub(crate) fn spec_json(spec: &Spec) -> String {
-    serde_json::to_string_pretty(&spec.to_stored()).expect("a campaign spec serializes to JSON") + "\n"
+/// Writes the specification to [`SPEC_FILE`].
+pub(crate) fn write_spec(dir: &Path, spec: &Spec) -> Result<(), CampaignError> {
+    let json = serde_json::to_string_pretty(&spec.to_stored()).expect("a campaign spec serializes to JSON");
+    write_atomic(dir, SPEC_FILE, &(json + "\n"))
 }
 
 /// Copies the regular files of one directory to another, without recursing.

@@ -68,9 +68,7 @@ impl Pool<'_> {
             Ok(unexpected_reply) => {
                 (RegressionStatus::Stale, format!("unexpected response from a worker process: {unexpected_reply:?}"))
             }
-            Err(WorkerError::Stopped) => {
-                (RegressionStatus::Unreached, "the campaign ran out of time or was interrupted".to_owned())
-            }
+            Err(error @ WorkerError::Stopped) => (RegressionStatus::Unreached, error.to_string()),
             Err(error) => (RegressionStatus::Stale, error.to_string()),
         };
         Regression { file: regressions::file_name(file), kept: status, why: reason }

@@ -14,6 +14,7 @@ use super::record::RunSummary;
 #[doc(hidden)]
 pub use crate::compat::in_protocol::*;
 use crate::judge::signature::Signature;
+use crate::plan::to_millis;
 use crate::regressions::Regression;
 use crate::shrink::Size;
 use crate::specification::spec::RunParams;
@@ -111,7 +112,7 @@ impl From<Size> for PlanSize {
             faults: size.faults,
             operations: size.operations,
             nodes: size.nodes,
-            length_ms: u64::try_from(size.length.as_millis()).unwrap_or(u64::MAX),
+            length_ms: to_millis(size.length),
         }
     }
 }

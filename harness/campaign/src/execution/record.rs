@@ -17,8 +17,8 @@ pub use crate::compat::in_record::*;
 use crate::judge::signature::Signature;
 use crate::judge::{Overall, total_operations};
 use crate::pipeline::Trial;
-use crate::plan::Plan;
 use crate::plan::case::Case;
+use crate::plan::{Plan, to_millis};
 use crate::specification::spec::Cell;
 
 /// The record of one run, stored as a line of `runs.jsonl`.
@@ -223,7 +223,7 @@ impl RunSummary {
             operations: total_operations(operation_counts),
             answered: operation_counts.ok,
             messages: results.messages,
-            simulated_ms: u64::try_from(results.simulated.as_millis()).unwrap_or(u64::MAX),
+            simulated_ms: to_millis(results.simulated),
             faults: results.effects.len() as u64,
             effective: results.effects.iter().filter(|effect| effect.is_effective()).count() as u64,
             families: if findings.is_empty() { BTreeSet::new() } else { fault_families(case) },

@@ -2,11 +2,12 @@
 
 use std::io::{self, Write};
 use std::sync::mpsc;
-use std::time::{Duration, Instant};
+use std::time::Duration;
 
 use netsplit_core::judge::assessment::DISAGREEMENT;
 use netsplit_core::judge::scenario_coverage::RunCoverage;
 
+use super::clock::now;
 use super::protocol::{self, Reply, Request, Response, ShrinkRequest, ShrinkSummary};
 use super::record::{self, RunSummary};
 use super::worker::WORKER_SUBCOMMAND;
@@ -178,11 +179,6 @@ fn shrink_run(request: &ShrinkRequest, registry: &Registry) -> Result<ShrinkSumm
             .map(|step| truncate_text(step))
             .collect(),
     })
-}
-
-#[expect(clippy::disallowed_methods, reason = "a campaign's budget is measured in real time")]
-fn now() -> Instant {
-    Instant::now()
 }
 
 /// Limits that keep a response within one protocol line. A response from the system under test can be megabytes long,

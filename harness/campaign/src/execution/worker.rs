@@ -11,10 +11,11 @@ use std::process::{Child, ChildStdin, Command, Stdio};
 use std::sync::mpsc::{self, Receiver, RecvTimeoutError};
 use std::sync::{Arc, Mutex};
 use std::thread::JoinHandle;
-use std::time::{Duration, Instant};
+use std::time::Duration;
 
 use netsplit_platform::between_runs;
 
+use super::clock::now;
 use super::memory;
 use super::protocol::{self, Reply, Request, Response};
 #[doc(hidden)]
@@ -31,28 +32,20 @@ const STDERR_TAIL_BYTES: usize = 2000;
 pub(crate) const MAX_LINE_BYTES: u64 = 1 << 20;
 
 /// The reason why a request got no response. The worker process is no longer running.
-#[derive(Clone, Debug, PartialEq, Eq)]
+#[derive(Clone, Debug, PartialEq, Eq, thiserror::Error)]
 pub enum WorkerError {
     /// The worker did not respond within the time limit.
+    #[error("a run timed out (see --run-timeout)")]
     Hung,
     /// The worker exceeded the memory limit.
+    #[error("a run exceeded the memory limit (see --memory)")]
     OutOfMemory,
     /// The request was canceled.
+    #[error("the campaign ran out of time or was interrupted")]
     Stopped,
     /// The worker exited unexpectedly. Holds its exit status and the end of its standard error.
+    #[error("a worker process failed: {0}")]
     Ended(String),
-}
-
-/// Formats the error as a message for the user.
-impl std::fmt::Display for WorkerError {
-    fn fmt(&self, f: &mut std::fmt::Formatter<'_>) -> std::fmt::Result {
-        match self {
-            WorkerError::Hung => write!(f, "a run timed out (see --run-timeout)"),
-            WorkerError::OutOfMemory => write!(f, "a run exceeded the memory limit (see --memory)"),
-            WorkerError::Stopped => write!(f, "the campaign ran out of time or was interrupted"),
-            WorkerError::Ended(exit_description) => write!(f, "a worker process failed: {exit_description}"),
-        }
-    }
 }
 
 /// A child process that executes runs.
@@ -184,9 +177,4 @@ fn capture_tail(mut stderr: impl Read, tail: &Mutex<VecDeque<u8>>) {
         let excess_bytes = tail.len().saturating_sub(STDERR_TAIL_BYTES);
         tail.drain(..excess_bytes);
     }
-}
-
-#[expect(clippy::disallowed_methods, reason = "hung runs are detected with the real clock")]
-fn now() -> Instant {
-    Instant::now()
 }

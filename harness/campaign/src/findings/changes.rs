@@ -37,17 +37,13 @@ impl EarlierCampaign {
         let file = if path.is_dir() { path.join(RESULTS_FILE) } else { path.to_owned() };
         let outcome: Result<Outcome, _> = untrusted::read_json(&file);
         let mut outcome = outcome.map_err(|error| {
-            CampaignError::Unusable(format!(
-                "{}: {error}; pass the output directory of a finished campaign",
-                file.display()
-            ))
+            CampaignError::at(&file, format!("{error}; pass the output directory of a finished campaign"))
         })?;
         let dir = file.parent().map(Path::to_owned).unwrap_or_default();
         outcome.findings.extend(OtherTriggers::read(&dir).0.into_iter().filter(|trigger| trigger.folder.is_some()));
         if let Some(text) = outcome.reported_strings().find(|text| !is_safe_text(text)) {
-            let message =
-                format!("{}: `{}` is too long or contains invalid characters", file.display(), text.escape_debug());
-            return Err(CampaignError::Unusable(message));
+            let message = format!("`{}` is too long or contains invalid characters", text.escape_debug());
+            return Err(CampaignError::at(&file, message));
         }
         Ok(EarlierCampaign { dir, outcome })
     }

@@ -85,9 +85,8 @@ struct KnownIssuesFile {
 
 /// Reads the known issues from the file at `path`.
 pub fn read(path: &Path) -> Result<Vec<KnownIssue>, CampaignError> {
-    let file_error = |error: &dyn std::fmt::Display| CampaignError::Unusable(format!("{}: {error}", path.display()));
-    let text = untrusted::read_text(path, MAX_FILE_BYTES).map_err(|error| file_error(&error))?;
-    parse(&text).map_err(|error| file_error(&error))
+    let text = untrusted::read_text(path, MAX_FILE_BYTES).map_err(|error| CampaignError::at(path, error))?;
+    parse(&text).map_err(|error| CampaignError::at(path, error))
 }
 
 /// Parses the file, and replaces the aliases in `fault_names` with the names of their fault families.

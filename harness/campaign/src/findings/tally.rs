@@ -63,31 +63,35 @@ impl Tally {
             Overall::Invalid => &mut self.invalid,
         };
         *counter += 1;
-        self.operations = self.operations.saturating_add(summary.operations);
-        self.answered = self.answered.saturating_add(summary.answered);
-        self.messages = self.messages.saturating_add(summary.messages);
-        self.simulated_ms = self.simulated_ms.saturating_add(summary.simulated_ms);
-        self.faults = self.faults.saturating_add(summary.faults);
-        self.effective = self.effective.saturating_add(summary.effective);
+
+        let RunSummary { operations, answered, messages, simulated_ms, faults, effective, .. } = *summary;
+        self.add(&Tally { operations, answered, messages, simulated_ms, faults, effective, ..Tally::default() });
     }
 
     /// Adds the counters of `other` to this tally.
     pub fn add(&mut self, other: &Tally) {
-        self.valid = self.valid.saturating_add(other.valid);
-        self.vacuous = self.vacuous.saturating_add(other.vacuous);
-        self.unknown = self.unknown.saturating_add(other.unknown);
-        self.liveness = self.liveness.saturating_add(other.liveness);
-        self.invalid = self.invalid.saturating_add(other.invalid);
-        self.hung = self.hung.saturating_add(other.hung);
-        self.out_of_memory = self.out_of_memory.saturating_add(other.out_of_memory);
-        self.aborted = self.aborted.saturating_add(other.aborted);
-        self.not_run = self.not_run.saturating_add(other.not_run);
-        self.operations = self.operations.saturating_add(other.operations);
-        self.answered = self.answered.saturating_add(other.answered);
-        self.messages = self.messages.saturating_add(other.messages);
-        self.simulated_ms = self.simulated_ms.saturating_add(other.simulated_ms);
-        self.faults = self.faults.saturating_add(other.faults);
-        self.effective = self.effective.saturating_add(other.effective);
+        let counters = [
+            (&mut self.valid, other.valid),
+            (&mut self.vacuous, other.vacuous),
+            (&mut self.unknown, other.unknown),
+            (&mut self.liveness, other.liveness),
+            (&mut self.invalid, other.invalid),
+            (&mut self.hung, other.hung),
+            (&mut self.out_of_memory, other.out_of_memory),
+            (&mut self.aborted, other.aborted),
+            (&mut self.not_run, other.not_run),
+            (&mut self.operations, other.operations),
+            (&mut self.answered, other.answered),
+            (&mut self.messages, other.messages),
+            (&mut self.simulated_ms, other.simulated_ms),
+            (&mut self.faults, other.faults),
+            (&mut self.effective, other.effective),
+        ];
+
+        // A journal may be a download, so its counts can be arbitrarily large.
+        for (total, count) in counters {
+            *total = total.saturating_add(count);
+        }
     }
 
     /// Returns the total number of runs.

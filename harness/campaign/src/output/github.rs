@@ -99,10 +99,7 @@ fn compute_finding_id(title: &str) -> String {
 pub fn close_issue(finding_title: &str, comment: &str) -> io::Result<bool> {
     // Older versions derived the ID from the whole title.
     for name in [Finding::signature_in(finding_title), finding_title] {
-        let finding_id = compute_finding_id(&issue_title(name));
-        let issue = find_open_issue(&format!("in:body {finding_id}"), |issue| {
-            json_string_contains(&issue["body"], &finding_id)
-        })?;
+        let issue = find_by_id(&compute_finding_id(&issue_title(name)))?;
         if let Some(number) = issue.and_then(|issue| issue["number"].as_u64()) {
             run_gh(&["issue", "close", &number.to_string(), "--comment", comment], "")?;
             return Ok(true);
@@ -115,14 +112,9 @@ impl Issue {
     /// Opens the issue with the GitHub CLI. Returns `false` if the issue is already open.
     pub fn open_if_absent(&self) -> io::Result<bool> {
         // Issues from netsplit 0.1.0 have no finding ID, so also search by title.
-        let find_by_id = || {
-            find_open_issue(&format!("in:body {}", self.finding_id), |issue| {
-                json_string_contains(&issue["body"], &self.finding_id)
-            })
-        };
         let find_by_title =
             || find_open_issue(&format!("in:title \"{}\"", self.title_prefix()), |issue| issue["title"] == *self.title);
-        if find_by_id()?.is_some() || find_by_title()?.is_some() {
+        if find_by_id(&self.finding_id)?.is_some() || find_by_title()?.is_some() {
             return Ok(false);
         }
         // Pass the body on standard input, because it may exceed the length limit for an argument.
@@ -154,8 +146,10 @@ fn find_open_issue(search: &str, predicate: impl Fn(&Value) -> bool) -> io::Resu
     Ok(open_issues.into_iter().find(predicate))
 }
 
-fn json_string_contains(text: &Value, needle: &str) -> bool {
-    text.as_str().is_some_and(|text| text.contains(needle))
+/// Returns the open issue whose body contains `finding_id`.
+fn find_by_id(finding_id: &str) -> io::Result<Option<Value>> {
+    let has_id = |issue: &Value| issue["body"].as_str().is_some_and(|body| body.contains(finding_id));
+    find_open_issue(&format!("in:body {finding_id}"), has_id)
 }
 
 /// An artifact of a GitHub Actions workflow run.

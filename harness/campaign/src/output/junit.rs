@@ -12,7 +12,7 @@ use super::next_steps;
 pub use crate::compat::in_junit::*;
 use crate::findings::known_issues::KnownIssueReport;
 use crate::findings::occurrences::Occurrences;
-use crate::findings::outcome::{CellOutcome, Outcome};
+use crate::findings::outcome::{CellOutcome, Outcome, UnfinishedRuns};
 use crate::findings::{Finding, FirstRun};
 use crate::regressions::RegressionStatus;
 use crate::report::format_count;
@@ -74,6 +74,11 @@ pub(crate) enum TestStatus {
 }
 
 impl TestCase {
+    /// Returns a test case that has no output and no duration.
+    fn new(name: String, status: TestStatus) -> TestCase {
+        TestCase { name, output: String::new(), status, simulated_ms: 0 }
+    }
+
     /// Control characters become visible escape sequences, because XML 1.0 cannot represent most of them.
     fn to_junit(&self, suite_name: &str) -> quick_junit::TestCase {
         let (mut status, message, body) = match &self.status {
@@ -124,10 +129,7 @@ fn scenario_case(outcome: &Outcome, cell: &CellOutcome, occurrences: &Occurrence
         let message = tally.describe();
         TestStatus::Failure(message, "The finding is described under an earlier test case of this system.".into())
     } else if let Some(entry) = unfinished_group {
-        TestStatus::Error(
-            format!("{}: {}", entry.kind, format_count(entry.runs, "run")),
-            format!("{}\n{}", entry.why, entry.command),
-        )
+        unfinished_status(entry)
     } else if tally.runs_without_verdict() > 0 {
         TestStatus::Error(
             format!("{} did not finish", format_count(tally.runs_without_verdict(), "run")),
@@ -154,6 +156,11 @@ fn scenario_case(outcome: &Outcome, cell: &CellOutcome, occurrences: &Occurrence
     }
 }
 
+fn unfinished_status(group: &UnfinishedRuns) -> TestStatus {
+    let message = format!("{}: {}", group.kind, format_count(group.runs, "run"));
+    TestStatus::Error(message, format!("{}\n{}", group.why, group.command))
+}
+
 /// Describes a finding and how to reproduce it. The caller adds the title.
 fn describe_finding(finding: &Finding, outcome: &Outcome) -> String {
     let mut lines = vec![format!("{}, first with seed {}", finding.describe_frequency(), finding.first.seed)];
@@ -175,6 +182,7 @@ fn self_check_suite(outcome: &Outcome) -> Suite {
     } else {
         TestStatus::Error("the canary self-check failed".into(), canary.to_string())
     };
+
     let repeated_runs = &outcome.again;
     let determinism_status = match repeated_runs.differ.first() {
         None => TestStatus::Passed,
@@ -183,6 +191,7 @@ fn self_check_suite(outcome: &Outcome) -> Suite {
             format!("First occurrence: {}, seed {}", first_mismatch.cell, first_mismatch.seed),
         ),
     };
+
     let mut cases = vec![
         TestCase { name: "canary".into(), output: canary.to_string(), status: canary_status, simulated_ms: 0 },
         TestCase {
@@ -197,44 +206,36 @@ fn self_check_suite(outcome: &Outcome) -> Suite {
             (format!("shard {}", outcome.campaign.shard), "Run `netsplit merge` to combine the shards.".into());
         cases.push(TestCase { name, output, status: TestStatus::Passed, simulated_ms: 0 });
     }
-    cases.extend(outcome.since.iter().flat_map(|diff| &diff.unclear).map(|change| TestCase {
-        name: change.finding.clone(),
-        output: String::new(),
-        status: TestStatus::Skipped(format!("inconclusive: {}", change.why.as_deref().unwrap_or_default())),
-        simulated_ms: 0,
-    }));
-    cases.extend(outcome.never_observed.iter().map(|name| TestCase {
-        name: format!("sometimes: {name}"),
-        output: String::new(),
-        status: TestStatus::Skipped(format!("inconclusive: {}", describe_miss(name))),
-        simulated_ms: 0,
-    }));
+
+    for change in outcome.since.iter().flat_map(|diff| &diff.unclear) {
+        let reason = format!("inconclusive: {}", change.why.as_deref().unwrap_or_default());
+        cases.push(TestCase::new(change.finding.clone(), TestStatus::Skipped(reason)));
+    }
+    for name in &outcome.never_observed {
+        let reason = format!("inconclusive: {}", describe_miss(name));
+        cases.push(TestCase::new(format!("sometimes: {name}"), TestStatus::Skipped(reason)));
+    }
+
     let is_outside_scenarios = |first_run: &FirstRun| outcome.cells.iter().all(|cell| cell.cell != first_run.cell);
-    cases.extend(outcome.unfinished.iter().filter(|entry| is_outside_scenarios(&entry.first)).map(|entry| TestCase {
-        name: format!("{} in {}", entry.kind, entry.first.cell),
-        output: String::new(),
-        status: TestStatus::Error(
-            format!("{}: {}", entry.kind, format_count(entry.runs, "run")),
-            format!("{}\n{}", entry.why, entry.command),
-        ),
-        simulated_ms: 0,
-    }));
+    for entry in outcome.unfinished.iter().filter(|entry| is_outside_scenarios(&entry.first)) {
+        cases.push(TestCase::new(format!("{} in {}", entry.kind, entry.first.cell), unfinished_status(entry)));
+    }
+
     // A finding that is carried over from an earlier campaign may belong to a scenario that this campaign does not
     // have.
-    let carried_findings = outcome.new_findings().filter(|finding| is_outside_scenarios(&finding.first));
-    cases.extend(carried_findings.map(|finding| TestCase {
-        name: finding.title(),
-        output: String::new(),
-        status: TestStatus::Failure(finding.title(), describe_finding(finding, outcome)),
-        simulated_ms: 0,
-    }));
+    for finding in outcome.new_findings().filter(|finding| is_outside_scenarios(&finding.first)) {
+        let status = TestStatus::Failure(finding.title(), describe_finding(finding, outcome));
+        cases.push(TestCase::new(finding.title(), status));
+    }
+
     if outcome.missing > 0 || !outcome.missing_shards.is_empty() || !outcome.cut_short.is_empty() {
         let mut reason = format!("Missing runs: {}", outcome.missing);
         outcome.missing_shards.iter().for_each(|shard| reason.extend(["\nMissing shard: ", shard]));
         outcome.cut_short.iter().for_each(|message| reason.extend(["\n", message]));
         let status = TestStatus::Error("the campaign is incomplete".into(), reason);
-        cases.push(TestCase { name: "completeness".into(), output: String::new(), status, simulated_ms: 0 });
+        cases.push(TestCase::new("completeness".into(), status));
     }
+
     cases.extend(outcome.regressions.iter().map(|entry| {
         let status = match entry.kept {
             RegressionStatus::Same | RegressionStatus::Differs => TestStatus::Passed,

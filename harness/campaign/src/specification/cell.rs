@@ -14,7 +14,7 @@ use crate::config::ProgramCluster;
 use crate::deployment;
 use crate::pipeline::Trial;
 use crate::plan::case::Case;
-use crate::plan::{BadConfig, Config, LinkLatency};
+use crate::plan::{BadConfig, Config, LinkLatency, to_millis};
 use crate::registry::Registry;
 use crate::rerun_command::Launcher;
 
@@ -78,14 +78,7 @@ impl RunSize {
     /// Returns the default size with a main phase of the given length.
     pub fn with_length(length: Duration) -> RunSize {
         let Config { nodes, clients, rate, beyond, latency, .. } = Config::default();
-        RunSize {
-            nodes,
-            clients,
-            length_ms: u64::try_from(length.as_millis()).unwrap_or(u64::MAX),
-            rate,
-            beyond,
-            latency,
-        }
+        RunSize { nodes, clients, length_ms: to_millis(length), rate, beyond, latency }
     }
 }
 

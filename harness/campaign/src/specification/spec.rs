@@ -15,7 +15,7 @@ use crate::CampaignError;
 #[doc(hidden)]
 pub use crate::compat::in_spec::*;
 use crate::config::ProgramCluster;
-use crate::plan::{Config, default_mix};
+use crate::plan::{Config, default_mix, to_millis};
 use crate::registry::Registry;
 
 /// The value of the `what` field, which identifies the file type of `campaign.json`.
@@ -119,7 +119,7 @@ impl Spec {
         // Runs of real programs are much slower, so they get a longer timeout and fewer shrink candidates.
         let (default_timeout_secs, default_candidates) =
             if registry.node_kind().settings().has_expensive_runs { (300, 200) } else { (60, 2000) };
-        let length_ms = options.time_limit.map(|duration| u64::try_from(duration.as_millis()).unwrap_or(u64::MAX));
+        let length_ms = options.time_limit.map(to_millis);
         let depends_on_seed = registry.cluster().is_some_and(seed_load::applies_to);
         if depends_on_seed && (options.clients == Some(0) || length_ms == Some(0) || options.rate == Some(0)) {
             return Err(config_error(&"the number of clients, the duration and the rate must be greater than 0"));

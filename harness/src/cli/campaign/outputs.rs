@@ -13,6 +13,7 @@ use crate::cli::{CliError, write_error};
 use crate::report::format_count;
 use crate::rerun_command::Launcher;
 use netsplit_campaign::CampaignError;
+use netsplit_campaign::execution::directory::PAGE_FILE;
 use netsplit_campaign::findings::assessments::Assessments;
 use netsplit_campaign::findings::outcome::Outcome;
 use netsplit_campaign::findings::triggers::OtherTriggers;
@@ -158,7 +159,7 @@ pub(in crate::cli) fn report_outcome(
         print_important_verbatim(&format!("         {}", unfinished_group.command));
     }
     print_verbatim(&format!("summary  {}", dir.join("summary.md").display()));
-    print_verbatim(&format!("page     {}", dir.join(netsplit_campaign::execution::directory::PAGE_FILE).display()));
+    print_verbatim(&format!("page     {}", dir.join(PAGE_FILE).display()));
     let print_verdict = if outcome.exit_code == 0 { print_info } else { print_important };
     print_verdict(&format!("verdict  {}", outcome.describe()));
     for reason in &outcome.reasons {
@@ -167,7 +168,7 @@ pub(in crate::cli) fn report_outcome(
     for warning in outcome.warnings() {
         print_important(&format!("warning  {warning}"));
     }
-    options.open.show_file(&dir.join(netsplit_campaign::execution::directory::PAGE_FILE));
+    options.open.show_file(&dir.join(PAGE_FILE));
     publish_summary(dir)?;
     if std::env::var_os("GITHUB_ACTIONS").is_some() {
         for line in github::annotations(outcome) {
