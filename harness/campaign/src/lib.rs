@@ -35,8 +35,6 @@ mod finalize;
 pub mod findings;
 pub mod jobs;
 pub mod merge;
-#[cfg(test)]
-mod nightly_simulation;
 pub mod output;
 pub mod run;
 pub mod specification;

@@ -1,4 +1,6 @@
-//! A campaign configuration shared by the unit tests.
+//! The tests that span several stages, and a campaign configuration that the unit tests share.
+
+mod nightly_simulation;
 
 use crate::specification::shard::Shard;
 use crate::specification::spec::{Cell, FILE_TYPE, Limits, RunSize, Spec};
