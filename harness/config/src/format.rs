@@ -86,7 +86,7 @@ behaviors! {
     11 => {
         /// Packet loss drops the segments of TCP, and a large write arrives in pieces.
         LossyKernels,
-        /// The clients of real programs have the TCP of Linux.
+        /// The clients of real programs have the TCP of Linux, and a lost SYN-ACK has the timer of a handshake.
         ProgramKernels,
         /// A create cannot undo an update, and the Redis pool discards closed connections.
         FixedShorteners,

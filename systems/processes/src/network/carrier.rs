@@ -26,6 +26,8 @@ pub struct Carrier {
     pub(super) next_idle_check: Option<Duration>,
     /// Whether a keepalive probe succeeds even if the peer has forgotten the connection.
     pub(super) keeps_half_open_connections: bool,
+    /// Whether a lost SYN-ACK has the short timer of data.
+    pub(super) repeats_syn_ack_early: bool,
     pub(super) client_events: Vec<NetworkEvent>,
     pub(super) tap: Option<Tap>,
 }
@@ -68,6 +70,13 @@ impl Carrier {
     #[doc(hidden)]
     pub fn keep_half_open_connections(&mut self) {
         self.keeps_half_open_connections = true;
+    }
+
+    /// Repeats a lost SYN-ACK after 200 ms. Linux waits a second, so call this method only to replay runs that were recorded
+    /// with this behavior.
+    #[doc(hidden)]
+    pub fn repeat_syn_ack_early(&mut self) {
+        self.repeats_syn_ack_early = true;
     }
 
     /// Returns the time of the next scheduled network action.

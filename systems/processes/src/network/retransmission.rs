@@ -18,7 +18,10 @@ impl Carrier {
     pub(super) fn mark_lost(&mut self, now: Duration, side: Side, deadline: Option<Duration>) {
         let Some(flow) = self.flows.get_mut(&side) else { return };
         flow.in_flight.iter_mut().for_each(|in_flight| in_flight.arrives_at = None);
-        let first_rto = if flow.is_established { MIN_RTO } else { HANDSHAKE_RTO };
+
+        let is_syn_ack = flow.in_flight.front().is_some_and(|lost| matches!(lost.segment, Segment::SynAck));
+        let is_handshake = !flow.is_established || is_syn_ack && !self.repeats_syn_ack_early;
+        let first_rto = if is_handshake { HANDSHAKE_RTO } else { MIN_RTO };
         let retransmit_at = now + backoff(first_rto, flow.loss_count);
         flow.loss_count += 1;
         self.schedule_step(
@@ -128,5 +131,25 @@ impl Carrier {
         }
         self.next_idle_check = (!self.flows.is_empty()).then_some(now + IDLE_CHECK_INTERVAL);
         timed_out_sides.into_iter().try_for_each(|side| self.time_out_connection(side, hosts))
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::super::flow::{Flow, InFlightSegment};
+    use super::*;
+
+    #[test]
+    fn a_lost_syn_ack_waits_for_the_timer_of_a_handshake() {
+        for (segment, expected_ms) in [(Segment::SynAck, 1000), (Segment::Bytes(vec![1]), 200)] {
+            let address = "10.0.0.1:80".parse().unwrap();
+            let mut flow = Flow::new(Duration::ZERO, address, address, Some(Side::Kernel(1)));
+            flow.in_flight.push_back(InFlightSegment { sent_at: Duration::ZERO, arrives_at: None, segment });
+
+            let mut carrier = Carrier::default();
+            carrier.flows.insert(Side::Kernel(0), flow);
+            carrier.mark_lost(Duration::ZERO, Side::Kernel(0), None);
+            assert_eq!(carrier.next(), Some(Duration::from_millis(expected_ms)));
+        }
     }
 }

@@ -192,6 +192,9 @@ impl Programs {
         if !case.has(Behavior::Keepalive) {
             carrier.keep_half_open_connections();
         }
+        if !case.has(Behavior::ProgramKernels) {
+            carrier.repeat_syn_ack_early();
+        }
         for node in &nodes {
             carrier.add_host(node.address, node.id);
             links.add_host(node.address, &node.name);
