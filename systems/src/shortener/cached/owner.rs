@@ -78,7 +78,7 @@ pub(crate) const REDIS_RING_TWICE_FLAW: Flaw = Flaw {
     source: source_file!("shortener/cached/owner.rs"),
     triggers: &[Trigger {
         workload: "lifecycle",
-        nemesis: "swarm",
+        nemesis: "late",
         anomalies: &["never-written", "thin-air-read", "non-linearizable"],
     }],
 };
