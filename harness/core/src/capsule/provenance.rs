@@ -166,9 +166,13 @@ impl Host {
             let features: Vec<&str> = left.difference(right).copied().collect();
             differences.extend((!features.is_empty()).then(|| format!("this CPU {verb} {}", features.join(", "))));
         }
-        for (machine, host) in [("the recording machine", self), ("this machine", current)] {
-            differences.extend((!host.fixed_addresses).then(|| format!("{machine} randomizes memory addresses")));
-        }
+        let randomizers = match (self.fixed_addresses, current.fixed_addresses) {
+            (true, true) => return differences,
+            (false, true) => "the recording machine randomizes",
+            (true, false) => "this machine randomizes",
+            (false, false) => "each run has other addresses, because both machines randomize",
+        };
+        differences.push(format!("{randomizers} memory addresses"));
         differences
     }
 }

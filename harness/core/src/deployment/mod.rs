@@ -133,8 +133,8 @@ pub trait ConfiguredDeployment: Deployment {
 #[doc(hidden)]
 pub fn random_address_warning(cluster: Option<&crate::config::ProgramCluster>) -> Option<&'static str> {
     (cluster.is_some() && !configured().has_fixed_addresses()).then_some(
-        "a repeated run differed, probably because memory addresses stay random here, as under a container's default \
-         seccomp profile; verdicts are unaffected, but a failure may not replay",
+        "a repeated run differed and does not count, probably because memory addresses stay random here, as under a \
+         container's default seccomp profile; verdicts are unaffected, but a failure may not replay",
     )
 }
 

@@ -65,7 +65,7 @@ impl Account<'_> {
                 let fate = match *family {
                     "partition" => "was stopped by the partition",
                     "loss" if trigger.is_some_and(|message| message.arrival_time().is_some()) => {
-                        "was delayed by packet loss"
+                        "arrived late, after a retransmission"
                     }
                     "loss" => "was lost",
                     "connection" => "found no connection",
