@@ -85,7 +85,7 @@ fn clients_are_refused_by_a_killed_server_and_get_no_response_through_a_dead_lin
         run.events.iter().filter_map(|event| event["error"].as_str()).collect::<Vec<_>>().join("\n")
     };
 
-    let errors = errors_during("crash = 'n2'");
+    let errors = errors_during("crash = ['n1', 'n2']");
     assert!(errors.contains("connection refused") && !errors.contains(" within "), "{errors}");
 
     for fault in ["cut = [['n2'], ['clients']]\nkind = 'drop'", "weather = 'n2'\nmishap = 'loss'\npermille = 1000"] {

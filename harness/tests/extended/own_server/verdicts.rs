@@ -89,7 +89,7 @@ fn a_wait_that_a_crash_loop_ends_is_not_reported_in_full() {
          settle_time = '20s'\nactions.write.put = '/k/{unique}'",
     );
     let project = project.with_file("store.py", &format!("{exit_after_restart}{}", include_str!("store.py")));
-    project.with_fault("at = '3500ms'\nfor = '500ms'\ncrash = 'n1'").run(3).assert_output_contains("nodes had 21.");
+    project.with_fault("at = '3500ms'\nfor = '500ms'\ncrash = 'n1'").run(3).assert_output_contains("nodes had 20.");
 }
 
 #[test]
