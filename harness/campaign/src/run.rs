@@ -252,7 +252,12 @@ fn is_new_failure(record: &RunRecord, known_issues: &[KnownIssue]) -> bool {
 fn execute_or_replace(pool: &Pool<'_>, spec: &Spec, task: &Task) -> Option<AssessedRecord> {
     let original = pool.execute_and_assess(task)?;
     let replacements = spec.replacements(task).map(|task| pool.execute_and_assess(&task).ok_or(()));
-    seeds::replace_if_wasted(original, replacements, |entry| entry.record.is_wasted()).ok()
+    let mut entry = seeds::replace_if_wasted(original, replacements, AssessedRecord::is_wasted).ok()?;
+
+    if let Some(assessment) = &mut entry.assessment {
+        assessment.replacements = u64::from(entry.record.seed != task.draw.seed);
+    }
+    Some(entry)
 }
 
 /// Executes the remaining runs in parallel and writes them to the journal in order. Returns a progress message if the

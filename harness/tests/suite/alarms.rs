@@ -33,6 +33,9 @@ fn a_wasted_run_is_replaced_unless_the_user_chose_its_seed() {
 
     for _resumption in 0..2 {
         run_in(&dir, 0, &format!("campaign {scenario} --seed {seed} --canary-runs 1 --resume -o c"));
+        assert!(
+            fs::read_to_string(dir.path().join("c/summary.md")).unwrap().contains("1 run whose faults hit nothing")
+        );
         let [(_, replacement)] = runs(&dir, "c")[..] else { panic!("the campaign has one run") };
         assert!(output.contains(&format!("Seed {seed} tested too little, so seed {replacement} ")), "{output}");
     }

@@ -50,6 +50,14 @@ pub(crate) struct AssessedRecord {
     pub(crate) coverage: RunCoverage,
 }
 
+impl AssessedRecord {
+    /// Returns whether the faults wasted the run, and the run showed no problem of netsplit either.
+    pub(crate) fn is_wasted(&self) -> bool {
+        let RunOutcome::Judged(summary) = &self.record.ended else { return false };
+        self.assessment.as_ref().is_some_and(|assessment| assessment.is_wasted) && !summary.has_digest_mismatch()
+    }
+}
+
 /// The outcome of a run.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(tag = "ended", rename_all = "kebab-case")]
@@ -175,12 +183,6 @@ impl RunRecord {
     pub(crate) fn is_conclusive(&self) -> bool {
         !self.canary
             && matches!(&self.ended, RunOutcome::Judged(summary) if !matches!(summary.overall, Overall::Vacuous | Overall::Unknown))
-    }
-
-    /// Returns whether the run tested nothing, and showed no problem of netsplit either.
-    pub(crate) fn is_wasted(&self) -> bool {
-        let RunOutcome::Judged(summary) = &self.ended else { return false };
-        summary.overall == Overall::Vacuous && !summary.has_digest_mismatch()
     }
 
     /// Returns `true` if the run found a bug in a system under test. Canary runs do not count.

@@ -153,6 +153,16 @@ impl<'h> MainPhase<'h> {
     }
 }
 
+/// Returns whether several requests ended before the first fault, and none of them succeeded.
+pub(super) fn fails_without_faults(case: &Case, history: &History) -> bool {
+    let first_fault = case.schedule.iter().map(|step| Duration::from_millis(step.at_ms)).min();
+    let operations = history.operations().unwrap_or_default();
+    let mut completions: Vec<_> = operations.iter().filter_map(|operation| operation.completion).collect();
+    completions.retain(|completion| first_fault.is_none_or(|time| completion.time < time));
+
+    completions.len() >= MIN_TIMEOUTS && !completions.into_iter().any(is_success)
+}
+
 /// Returns the reason if no write took effect. Reads of data that never changed agree with every model.
 pub(super) fn find_missing_writes(case: &Case, history: &History) -> Option<String> {
     let operations = history.operations().ok()?;

@@ -37,6 +37,10 @@ pub fn rows(assessment: &Assessment) -> Vec<(String, String)> {
     }
 
     rows.extend(standard_rows(assessment).into_iter().map(|(label, result)| (label.to_owned(), result)));
+    if assessment.replacements > 0 {
+        let runs = format_count(assessment.replacements, "run");
+        rows.push(("Replaced".to_owned(), format!("{runs} whose faults hit nothing or let too few requests through")));
+    }
     rows
 }
 

@@ -63,7 +63,7 @@ impl Batch<'_> {
     pub(super) fn run_or_replace(&self, seed: u64) -> Result<FinishedRun, SeedError> {
         let original = self.run_seed(seed)?;
         let replacements = self.source.replacement_seeds(&original.case).map(|seed| self.run_seed(seed));
-        let is_wasted = |run: &FinishedRun| run.results.overall == Overall::Vacuous && self.seed_count() > 1;
+        let is_wasted = |run: &FinishedRun| run.assessment.is_wasted && self.seed_count() > 1;
         netsplit_core::plan::seeds::replace_if_wasted(original, replacements, is_wasted)
     }
 

@@ -43,6 +43,13 @@ pub struct Assessment {
     /// The anomalies that clients saw, grouped by whether and why the design allows them.
     #[serde(skip_serializing_if = "Vec::is_empty")]
     pub anomalies: Vec<Anomaly>,
+    /// Whether the only run is inconclusive because of its faults: they hit nothing, or left a working system no time.
+    #[doc(hidden)]
+    #[serde(skip_serializing_if = "std::ops::Not::not")]
+    pub is_wasted: bool,
+    /// The number of runs that took the place of a wasted run.
+    #[serde(skip_serializing_if = "is_zero")]
+    pub replacements: u64,
     /// The details of a single run. A sum and a stored assessment lack them.
     #[serde(skip)]
     pub rulings: Rulings,
@@ -154,6 +161,7 @@ impl Assessment {
     /// Adds the runs of `other`. The sums saturate, because a campaign's journal is untrusted.
     pub fn add(&mut self, other: &Assessment) {
         self.runs = self.runs.saturating_add(other.runs);
+        self.replacements = self.replacements.saturating_add(other.replacements);
         other.checks.iter().for_each(|check| add_check(&mut self.checks, check));
         other.other_checks.iter().for_each(|check| add_check(&mut self.other_checks, check));
 
@@ -204,6 +212,11 @@ impl Assessment {
     pub fn allows_all_violations(&self) -> bool {
         self.all_checks().all(|check| check.violated == 0 || check.basis == Basis::NotGuaranteed)
     }
+}
+
+#[expect(clippy::trivially_copy_pass_by_ref, reason = "serde passes a reference")]
+fn is_zero(count: &u64) -> bool {
+    *count == 0
 }
 
 fn add_check(checks: &mut Vec<Check>, other: &Check) {

@@ -9,6 +9,7 @@ use netsplit_runtime::system::{BASELINE_FAULTS, Level};
 
 use super::contract::{Contract, expects_faults};
 use super::{Assessment, Basis, Check, CrossChecks, Rulings, anomalies};
+use crate::judge::availability::fails_without_faults;
 use crate::judge::claims::intended_claims;
 use crate::judge::guarantee::Guarantee;
 use crate::judge::{CheckerResult, Overall, Results, SETUP_CHECKER, durability, overall_verdict, run_checkers};
@@ -20,7 +21,8 @@ use crate::recording::error_kinds::ErrorKinds;
 impl Assessment {
     /// Assesses a run of `case`.
     pub fn of_run(case: &Case, recording: &Recording, results: &Results) -> Assessment {
-        Run::new(case, &Contract::of(case), recording, results).assess()
+        let is_wasted = results.overall == Overall::Vacuous && !fails_without_faults(case, &recording.history);
+        Assessment { is_wasted, ..Run::new(case, &Contract::of(case), recording, results).assess() }
     }
 
     /// Like [`Assessment::of_run`], but without the extra check for linearizability and without porcupine-rs. The
