@@ -150,3 +150,11 @@ fn an_experiment_with_one_variant_leaves_the_reference_table_alone() {
     assert_eq!(read(&dir, "results/zoo.csv"), table);
     assert_eq!(read(&dir, "results/partial/zoo.csv").lines().count(), 2);
 }
+
+#[test]
+fn a_fresh_clone_can_replace_the_committed_index_of_the_gallery() {
+    let clone = TempDir::new().unwrap();
+    fs::write(clone.path().join("gallery.csv"), include_str!("../../../results/gallery/gallery.csv")).unwrap();
+    fs::write(clone.path().join("README.md"), include_str!("../../../results/gallery/README.md")).unwrap();
+    netsplit_core::output_dir::require_replaceable(clone.path(), &["README.md"]).unwrap();
+}

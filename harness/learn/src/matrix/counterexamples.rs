@@ -205,7 +205,7 @@ pub fn render_markdown(gallery_table: &Table, registry: &Registry) -> String {
         }
     }
     format!(
-        "# Gallery of anomalies\n\nEach report explains one small run with a figure.\n\n{}\n## All examples\n\n\
+        "# Gallery of anomalies\n\nEach report explains one small run of netsplit.\n\n{}\n## All examples\n\n\
          The gallery has one shrunk example of each anomaly that each system showed. Follow a link to \
          read the report, or repeat the run with `netsplit replay results/gallery/NAME/capsule.json`. Frequency is the number \
          of seeds that showed the anomaly before shrinking. The [table of buggy variants](../zoo.md) lists more bugs that \
