@@ -28,7 +28,7 @@ fn a_design_without_reads_does_not_survive_and_timestamps_need_clocks() {
     let results = Results::of_study(&format!("{HEADER}\n{study}"), 1);
     assert_eq!(cells(&results, system), ["missed: no reads"; 2]);
 
-    let study = "systems = ['crdt', 'quorum']\nnodes = 3\nseeds = 1\nrequire.lost_writes = 0";
+    let study = "systems = ['crdt', 'quorum']\nnodes = 3\nseeds = 2\nrequire.lost_writes = 0";
     let results = Results::of_study(&format!("{HEADER}\n{study}"), 0);
     assert_eq!(cells(&results, "crdt"), ["met: guaranteed unless a host fails or requests race or clocks differ"]);
     assert_eq!(cells(&results, "quorum"), ["met: guaranteed"]);
