@@ -79,17 +79,18 @@ fn startup_failure_skips_the_remaining_seeds_only_on_the_first_seed() {
 
 #[test]
 fn clients_are_refused_by_a_killed_server_and_get_no_response_through_a_dead_link() {
-    let errors_during = |fault: &str| {
+    let errors_during = |fault: &str, exit_code| {
         let project = Project::with_store_server("plain", "request_timeout = '200ms'", "");
-        let run = project.with_fault(&format!("at = '2s'\nfor = '1s'\n{fault}")).run(0);
+        let run = project.with_fault(&format!("at = '2s'\nfor = '1s'\n{fault}")).run(exit_code);
         run.events.iter().filter_map(|event| event["error"].as_str()).collect::<Vec<_>>().join("\n")
     };
 
-    let errors = errors_during("crash = ['n1', 'n2']");
+    // A client fails over until every node has refused it. The crash also erases this store, so the run is invalid.
+    let errors = errors_during("crash = ['n1', 'n2']", 1);
     assert!(errors.contains("connection refused") && !errors.contains(" within "), "{errors}");
 
     for fault in ["cut = [['n2'], ['clients']]\nkind = 'drop'", "weather = 'n2'\nmishap = 'loss'\npermille = 1000"] {
-        let errors = errors_during(fault);
+        let errors = errors_during(fault, 0);
         assert!(errors.contains("no connection to n2 within") && !errors.contains("refused"), "{errors}");
     }
 }
