@@ -1,14 +1,15 @@
 //! The core of netsplit: generates a plan from a seed, simulates it, checks the history and shrinks failures.
 //!
 //! ```text
-//! seed ─▶ plan ─▶ simulate ─▶ history ─▶ checkers ─▶ verdicts
+//! seed ─▶ plan ─▶ simulate ─▶ check ─▶ judge ─▶ report
 //! ```
 //!
 //! This crate is internal. Depend on `netsplit` or `netsplit-testing`, which re-export the supported API.
 //!
 //! | Module | Purpose |
 //! |---|---|
-//! | [`pipeline`] | Performs a single run by calling each stage in order. |
+//! | [`pipeline`] | Takes one seed through every stage. Start reading here. |
+//! | `trial`, [`run_files`] | Hold a completed run, and build its output files. |
 //! | [`registry`], [`builtin`] | Look up systems, workloads and nemeses by name. |
 //! | [`design`], [`variant`] | Declare the parameters of a system, and parse their values. |
 //! | [`selection`] | Reduces the system that a user names to one form. |
@@ -31,7 +32,7 @@
 //! | Interface | Registered by | If that crate is not linked |
 //! |---|---|---|
 //! | [`config::plugin::ProgramPlugin`] | `netsplit-host` | A plan with real programs is rejected. |
-//! | [`pipeline::ReportRenderer`] | `netsplit-report` | Writing a run returns an error. |
+//! | [`run_files::ReportRenderer`] | `netsplit-report` | Writing a run returns an error. |
 //! | [`netsplit_runtime::catalog::Catalog`] | `netsplit-systems` | There are no example systems. |
 //!
 //! Rust links a dependency only if the code names it, so a crate that needs only the registration has a line such as
@@ -60,6 +61,7 @@ pub mod recording;
 pub mod registry;
 pub mod regressions;
 pub mod rerun_command;
+pub mod run_files;
 pub mod selection;
 #[doc(hidden)]
 pub mod settings;
@@ -67,6 +69,7 @@ pub mod shrink;
 pub mod simulate;
 pub mod system_name;
 pub mod text;
+mod trial;
 #[doc(hidden)]
 pub mod variant;
 

@@ -28,8 +28,9 @@ mod tests;
 use std::path::Path;
 
 use netsplit_core::capsule::OutputFiles;
+use netsplit_core::pipeline::Analysis;
 pub use netsplit_core::pipeline::Frequency;
-use netsplit_core::pipeline::{ReportRenderer, ReportRequest};
+use netsplit_core::run_files::{ReportRenderer, ReportRequest};
 #[cfg(test)]
 use netsplit_core::{capsule, pipeline};
 use netsplit_core::{config, deployment, judge, plan, recording, registry, rerun_command, untrusted};
@@ -101,9 +102,15 @@ impl Report<'_> {
     /// behavior, the cause and the fix. Each step of the cause is on its own line.
     #[doc(hidden)]
     pub fn summary(&self) -> Vec<(&'static str, String)> {
-        let context = ReportContext::new(self);
-        let lines = summary::lines(&context, context.account().as_ref());
-        lines.iter().map(|line| (line.label, line.plain_lines().join("\n"))).collect()
+        plain_summary(&ReportContext::new(self))
+    }
+
+    /// Returns [`Report::heading`] and [`Report::summary`] for a run whose analysis the caller has.
+    #[doc(hidden)]
+    pub fn heading_and_summary(&self, analysis: &Analysis) -> (String, Vec<(&'static str, String)>) {
+        let mut context = ReportContext::new(self);
+        context.given_analysis = Some(analysis);
+        (headline::heading(&context), plain_summary(&context))
     }
 
     /// Returns the cause as one paragraph.
@@ -131,15 +138,20 @@ impl Report<'_> {
     }
 }
 
+fn plain_summary(context: &ReportContext<'_>) -> Vec<(&'static str, String)> {
+    let lines = summary::lines(context, context.account().as_ref());
+    lines.iter().map(|line| (line.label, line.plain_lines().join("\n"))).collect()
+}
+
 inventory::submit! { ReportRenderer(render) }
 
-/// Renders the reports that `Trial::files` stores with a run.
+/// Renders the reports that are stored with a run.
 fn render(request: &ReportRequest<'_>) -> OutputFiles {
     let capsule = request.directory.join("capsule.json");
     let run = SavedRun::new(request.trial, &Launcher::for_system(request.trial.case.system.name), &capsule);
 
     let mut context = run.context();
-    context.assessment = request.assessment.clone().into();
+    context.given_analysis = Some(request.analysis);
     context.directory = Some(request.directory);
     context.frequency = request.frequency;
     context.frequency_command = request.frequency_command;

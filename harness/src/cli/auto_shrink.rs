@@ -3,6 +3,8 @@
 use std::path::PathBuf;
 use std::time::{Duration, Instant};
 
+use netsplit_core::pipeline::Analysis;
+use netsplit_core::run_files::ReportRequest;
 use serde_json::{Value, json};
 
 use super::run::Batch;
@@ -23,6 +25,8 @@ pub(super) struct ShrunkRun {
     pub(super) original_size: Size,
     /// The result of shrinking.
     pub(super) shrunk: ShrinkResult,
+    /// The analysis of the shrunk run.
+    pub(super) analysis: Analysis,
     /// The directory that contains the shrunk run's files.
     pub(super) dir: PathBuf,
 }
@@ -51,11 +55,13 @@ pub(super) fn shrink_each_finding<'r>(
         };
         let anomaly_suffix = if shrunk_runs.is_empty() { String::new() } else { format!("-{}", signature.anomaly) };
         let dir = batch.out_dir.join(format!("{}{anomaly_suffix}-shrunk", batch.dir_name(&shrink_result.trial.case)));
+        let analysis = shrink_result.trial.analyze();
+
         // Leave `latest` pointing at the original run, because scripts read its files.
-        let files = shrink_result.trial.files(&dir, batch.redis_version.as_deref(), None);
+        let files = ReportRequest::new(&shrink_result.trial, &analysis, &dir).files(batch.redis_version.as_deref());
         files.and_then(|files| capsule::write_run_dir(&dir, &files)).map_err(|error| write_error(&dir, &error))?;
         let original_size = Size::from_plan(&trial.case);
-        shrunk_runs.push(ShrunkRun { original_size, shrunk: shrink_result, dir });
+        shrunk_runs.push(ShrunkRun { original_size, shrunk: shrink_result, analysis, dir });
     }
     Ok(shrunk_runs)
 }
@@ -89,7 +95,7 @@ pub(super) fn shrink_with_progress(
 impl ShrunkRun {
     /// Returns the JSON summary of the shrunk run.
     pub(super) fn to_json(&self) -> Value {
-        let ShrunkRun { original_size: size_before, shrunk, dir } = self;
+        let ShrunkRun { original_size: size_before, shrunk, dir, .. } = self;
         json!({
             "signature": shrunk.signature.to_string(), "before": size_before.to_json(),
             "after": Size::from_plan(&shrunk.trial.case).to_json(), "is_minimal": shrunk.is_minimal, "runs": shrunk.runs,

@@ -172,7 +172,7 @@ impl Batch<'_> {
         let skipped_seeds = self.seeds.start + (finished_runs.len() + error_count) as u64..self.seeds.end;
 
         let runs_to_shrink: &[FinishedRun] = if self.shrink_failures { &finished_runs } else { &[] };
-        let trials = runs_to_shrink.iter().filter_map(|run| run.trial.as_ref());
+        let trials = runs_to_shrink.iter().filter_map(|run| run.failure.as_ref()).map(|(trial, _)| trial);
         let shrunk_runs = auto_shrink::shrink_each_finding(trials, self)?;
 
         let summary = Summary {
@@ -280,7 +280,7 @@ impl Batch<'_> {
                 Ok(mut run) => {
                     let signatures = Signature::from_results(&run.case, &run.results);
                     if signatures.iter().all(|signature| seen_signatures.contains(signature)) {
-                        run.trial = None;
+                        run.failure = None;
                     }
                     seen_signatures.extend(signatures);
 

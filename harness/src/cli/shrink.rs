@@ -1,9 +1,11 @@
 //! `netsplit shrink`: reduces a failing run to the smallest run that has the same anomaly.
 
-use std::path::{Path, PathBuf};
+use std::path::PathBuf;
 use std::time::Duration;
 
 use super::arguments::{JobsArgument, OpenArgument};
+use netsplit_core::run_files::ReportRequest;
+
 use super::auto_shrink::{ShrunkRun, now, shrink_with_progress};
 use super::output::{self, print_info, print_verbatim};
 use super::replay::{ProgramConsent, engine_mismatch_message, require_replayable, rerun, verify_replay};
@@ -86,23 +88,24 @@ pub(super) fn shrink(arguments: &Arguments, registry: &Registry) -> Result<u8, C
     let limits = (arguments.jobs.count(), budget.saturating_sub(started_at.elapsed()), max_work);
     let shrink_result = shrink_with_progress(trial, &signature, limits).map_err(CliError::internal)?;
     let dir = out_dir.join(format!("{}-shrunk", capsule::run_dir_name(&shrink_result.trial.case)));
-    shrink_result
-        .trial
-        .write(&dir, capsule.redis_version.as_deref())
-        .map_err(|error| super::write_error(&dir, &error))?;
+    let analysis = shrink_result.trial.analyze();
+
+    let files = ReportRequest::new(&shrink_result.trial, &analysis, &dir).files(capsule.redis_version.as_deref());
+    files.and_then(|files| shrink_result.trial.save(&dir, &files)).map_err(|error| super::write_error(&dir, &error))?;
     super::update_index(out_dir)?;
-    print_result(&original_size, &shrink_result, &dir, budget);
-    arguments.open.show_file(&dir.join("report.html"));
-    let shrunk_run = ShrunkRun { original_size, shrunk: shrink_result, dir };
-    output::emit_json("shrink", &shrunk_run.to_json());
-    let ShrunkRun { shrunk: shrink_result, .. } = shrunk_run;
+
+    let run = ShrunkRun { original_size, shrunk: shrink_result, analysis, dir };
+    print_result(&run, budget);
+    arguments.open.show_file(&run.dir.join("report.html"));
+    output::emit_json("shrink", &run.to_json());
+
     // An interrupted search must not look like a completed search.
-    let is_complete = shrink_result.is_minimal || !interrupt::stop_requested();
-    Ok(if is_complete { shrink_result.trial.results.overall.exit_code() } else { interrupt::EXIT_INTERRUPTED })
+    let is_complete = run.shrunk.is_minimal || !interrupt::stop_requested();
+    Ok(if is_complete { run.shrunk.trial.results.overall.exit_code() } else { interrupt::EXIT_INTERRUPTED })
 }
 
-fn print_result(original_size: &Size, shrink_result: &ShrinkResult, dir: &Path, budget: Duration) {
-    let ShrinkResult { trial, signature, is_minimal, runs } = shrink_result;
+fn print_result(ShrunkRun { original_size, shrunk, analysis, dir }: &ShrunkRun, budget: Duration) {
+    let ShrinkResult { trial, signature, is_minimal, runs } = shrunk;
     print_info(&signature.to_string());
     for line in size_table(original_size, &Size::from_plan(&trial.case)) {
         print_info(&line);
@@ -122,7 +125,7 @@ fn print_result(original_size: &Size, shrink_result: &ShrinkResult, dir: &Path, 
     });
     print_info("The shrunk run was replayed twice with identical results.");
     print_info("");
-    print_summary(trial, trial.results.evidence_of(signature));
+    print_summary(trial, analysis, trial.results.evidence_of(signature));
     print_verbatim(&format!("report  {}", dir.join("report.html").display()));
     print_verbatim(&format!("replay  {}", Launcher::current().replay_command(&dir.join("capsule.json"))));
     super::summary::print_debug_command(trial, dir);

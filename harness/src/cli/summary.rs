@@ -7,6 +7,7 @@ use std::path::Path;
 use netsplit_checker::Evidence;
 use netsplit_core::config::NO_REPLAY_REASON;
 use netsplit_core::judge::assessment::Assessment;
+use netsplit_core::pipeline::Analysis;
 use netsplit_diagnosis::guesses;
 use netsplit_diagnosis::violation_time::ViolationTime;
 use netsplit_nemesis::NONE;
@@ -63,11 +64,12 @@ impl Summary<'_> {
         let (leading_failures, other_failures) = self.shrunk_runs.split_at(self.shrunk_runs.len().min(1));
         if let Some(primary_failure) = leading_failures.first() {
             print_failure(primary_failure);
-        } else if let Some(trial) = &worst_run.trial {
+        } else if let Some((trial, analysis)) = &worst_run.failure {
             print_important(&format!("seed {}:\n", worst_run.case.seed));
-            print_summary(trial, trial.results.evidence().next().map(|(_, evidence)| evidence));
+            print_summary(trial, analysis, trial.results.evidence().next().map(|(_, evidence)| evidence));
         }
-        let shown_trial = leading_failures.first().map(|failure| &failure.shrunk.trial).or(worst_run.trial.as_ref());
+        let worst_trial = worst_run.failure.as_ref().map(|(trial, _)| trial);
+        let shown_trial = leading_failures.first().map(|failure| &failure.shrunk.trial).or(worst_trial);
         self.print_other_guesses(shown_trial);
         if shown_trial.is_some() {
             print_info("");
@@ -185,21 +187,26 @@ pub(super) fn print_rows(rows: &[(String, String)]) {
 }
 
 /// Prints a shrunk failure with its symptom, cause and fix.
-fn print_failure(ShrunkRun { original_size: size_before, shrunk, .. }: &ShrunkRun) {
+fn print_failure(ShrunkRun { original_size: size_before, shrunk, analysis, .. }: &ShrunkRun) {
     let size_after = crate::shrink::Size::from_plan(&shrunk.trial.case);
     let size_change = size_after
         .describe_change_from(size_before)
         .map(|size_change| format!(", shrunk {size_change}"))
         .unwrap_or_default();
     print_important(&format!("{}{size_change}:\n", shrunk.signature));
-    print_summary(&shrunk.trial, shrunk.trial.results.evidence_of(&shrunk.signature));
+    print_summary(&shrunk.trial, analysis, shrunk.trial.results.evidence_of(&shrunk.signature));
 }
 
 /// Prints the top of the report. The checker's raw evidence follows only with `--verbose`.
-pub(super) fn print_summary(Trial { case, recording, results }: &Trial, evidence: Option<&Evidence>) {
+pub(super) fn print_summary(
+    Trial { case, recording, results }: &Trial,
+    analysis: &Analysis,
+    evidence: Option<&Evidence>,
+) {
     let report = Report { case, recording, results, replay: "", frequency: None };
-    output::print_title(results.overall, &report.heading());
-    report.summary().iter().for_each(|(label, line)| output::print_labeled(label, line));
+    let (heading, summary) = report.heading_and_summary(analysis);
+    output::print_title(results.overall, &heading);
+    summary.iter().for_each(|(label, line)| output::print_labeled(label, line));
     match evidence {
         Some(evidence) if output::is_verbose() => print_evidence(evidence),
         // The steps of a crash or a protocol error quote the program's output, which the summary does not include.

@@ -1,12 +1,13 @@
 //! Computes the verdict of a run.
 //!
-//! A *source* looks at a run for one kind of problem, such as an inconsistent history or a node that did not recover.
-//! [`sources`] has those that apply to every run, and the table in [`precedence`] says which source hides which.
-//! [`assessment`] records the scope of the verdict.
+//! `checks` runs the checkers on the history. A *source* looks at a run for one kind of problem, such as an
+//! inconsistent history or a node that did not recover. [`sources`] has those that apply to every run, and the table in
+//! [`precedence`] says which source hides which. [`assessment`] records the scope of the verdict.
 
 pub mod assessment;
 #[doc(hidden)]
 pub mod availability;
+mod checks;
 pub mod claims;
 pub mod convergence;
 pub mod coverage;
@@ -24,31 +25,21 @@ pub mod sources;
 pub mod stored;
 pub mod unanswered;
 
-use std::borrow::Cow;
 use std::time::Duration;
 
-use netsplit_checker::finding::Finding;
-use netsplit_checker::history::lint;
 use netsplit_checker::history::stats::{Stats, Summary};
-use netsplit_checker::specification::{self, QuietPhase, is_quiet};
-use netsplit_checker::verdict::catch_panic;
-use netsplit_checker::{Cause, Checker, Evidence, History, Verdict};
+use netsplit_checker::{Evidence, Verdict};
 use netsplit_runtime::net::message_log::MessageEvent;
-use netsplit_runtime::system::Offer;
-use netsplit_workloads::ConsistencyGuarantee;
-use netsplit_workloads::quiet::covers_whole_api;
 use serde::{Deserialize, Serialize};
 
-use crate::judge::assessment::contract::Contract;
-use crate::judge::durability::Durable;
+pub(crate) use crate::judge::checks::check_history;
+pub use crate::judge::checks::{HistoryChecks, claimed_guarantee, collect_findings, run_checkers};
 pub use crate::judge::effects::Effect;
 use crate::judge::effects::measure_effects;
 use crate::judge::experiment::Experiment;
 pub use crate::judge::signature::Signature;
 use crate::judge::sources::CommonSources;
-use crate::model::Model;
 use crate::plan::case::Case;
-use crate::recording::error_kinds::ErrorKinds;
 use crate::recording::{Recording, StuckNode, digest};
 
 /// The pseudo-checker name that replaces all checker results when the test is misconfigured.
@@ -191,9 +182,14 @@ impl Results {
 
 /// Checks the `recording` of a run of `case`, and returns the results.
 pub fn check_run(case: &Case, recording: &Recording) -> Results {
+    decide(case, recording, check_history(case, recording).verdicts)
+}
+
+/// Combines the `verdicts` of the history checkers with the other sources of findings.
+pub(crate) fn decide(case: &Case, recording: &Recording, verdicts: Vec<CheckerResult>) -> Results {
     let effects = measure_effects(case, recording);
 
-    let common = CommonSources::new(case, recording, &effects);
+    let common = CommonSources::new(case, recording, verdicts, &effects);
     let judgment = precedence::judge(&*case.deployment().sources(common));
 
     let fault_windows: Vec<_> = effects.iter().map(Effect::window).collect();
@@ -212,100 +208,6 @@ pub fn check_run(case: &Case, recording: &Recording) -> Results {
         digest: digest::compute(recording),
         experiments: Vec::new(),
     }
-}
-
-/// The checkers of a run, and the history that they receive.
-pub struct HistoryChecks<'h> {
-    /// The recorded history, unless the deployment excuses some of its operations.
-    pub history: Cow<'h, History>,
-    /// The checkers, in the order of their results.
-    pub checkers: Vec<Box<dyn Checker>>,
-}
-
-impl<'h> HistoryChecks<'h> {
-    /// Returns the checkers that the workload selects for the run's model.
-    pub(crate) fn new(case: &Case, history: &'h History, errors: &ErrorKinds) -> HistoryChecks<'h> {
-        let checkers = case.checkers(claimed_guarantee(case, history), errors);
-        HistoryChecks { history: Cow::Borrowed(history), checkers }
-    }
-
-    /// Returns the checkers of the deployment, followed by those for the quiet phase and for lost writes if the run calls
-    /// for them.
-    fn complete(case: &Case, contract: &Contract, history: &'h History, errors: &ErrorKinds) -> Self {
-        let mut checks = case.deployment().history_checks(case, history, errors);
-        if covers_whole_api(case.workload.name) && history.events.iter().any(|event| is_quiet(&event.f)) {
-            let has_pings = case.workload.needs.contains(&Offer::Pings);
-            checks.checkers.push(Box::new(if has_pings { QuietPhase::Pings } else { QuietPhase::Links }));
-        }
-
-        let allowed = match case.model() {
-            None => contract.loss_reasons.clone().filter(|_| durability::shows_counts(case)),
-            Some(Model::Consistency(_)) => None,
-            Some(Model::Durable) => {
-                checks.checkers.retain(|checker| checker.name() == "availability");
-                Some(Vec::new())
-            }
-        };
-
-        if let Some((data_type, allowed)) = case.workload.data_type().zip(allowed) {
-            let settled_from = claimed_guarantee(case, history).settled_from;
-            checks.checkers.push(Box::new(Durable { data_type, settled_from, allowed }));
-        }
-        checks
-    }
-
-    fn run(&self, case: &Case) -> Vec<CheckerResult> {
-        let mut results: Vec<CheckerResult> = Vec::new();
-        for checker in &self.checkers {
-            let verdict = catch_panic(|| checker.check(&self.history));
-
-            // A loss that already violates the design's consistency model must not count as a second bug.
-            let is_optional = checker.name() == durability::CHECKER_NAME && case.model().is_none();
-            let is_first_violation = verdict.is_invalid() && !results.iter().any(|result| result.verdict.is_invalid());
-            if !is_optional || is_first_violation {
-                results.push(CheckerResult { checker: checker.name().into(), verdict });
-            }
-        }
-
-        // The other checkers skip the quiet phase, so they cannot vouch for a history whose quiet phase is wrong.
-        if results.iter().any(|result| result.checker == specification::CHECKER_NAME && result.verdict.is_invalid()) {
-            for result in results.iter_mut().filter(|result| result.verdict == Verdict::VALID) {
-                result.verdict = Verdict::vacuous("only the operations before the quiet phase are consistent");
-            }
-        }
-        results
-    }
-}
-
-/// Returns the guarantee that the history of a run of `case` is checked against.
-pub fn claimed_guarantee(case: &Case, history: &History) -> ConsistencyGuarantee {
-    let settle_time = Duration::from_millis(case.settled_ms());
-    let settled_from = history.events.partition_point(|event| event.time < settle_time) as u64;
-    ConsistencyGuarantee { level: case.checked_level(), settled_from }
-}
-
-/// Runs the checkers on `history`. If the history is malformed, no checker runs and the only result is the lint error.
-pub fn run_checkers(case: &Case, history: &History, error_kinds: &ErrorKinds) -> Vec<CheckerResult> {
-    if let Some(finding) = lint::lint_native(history).errors.first() {
-        let verdict = Verdict::Unknown(Cause::Undecided(format!("the history is malformed: {finding}")));
-        return vec![CheckerResult { checker: "lint".into(), verdict }];
-    }
-
-    HistoryChecks::complete(case, &Contract::of(case), history, error_kinds).run(case)
-}
-
-/// Runs the checkers that found a violation again, and returns their typed findings. [`Results`] does not store them.
-pub fn collect_findings(case: &Case, recording: &Recording, results: &Results) -> Vec<Finding> {
-    let errors = &recording.contents.annotations.errors;
-    let checks = HistoryChecks::complete(case, &Contract::of(case), &recording.history, errors);
-
-    let mut findings = Vec::new();
-    for checker in &checks.checkers {
-        if results.evidence().any(|(name, _)| name == checker.name()) {
-            catch_panic(|| checker.check_with_findings(&checks.history, &mut findings));
-        }
-    }
-    findings
 }
 
 /// The exit code for an internal failure of the harness.

@@ -4,7 +4,7 @@ use netsplit_checker::{Cause, Evidence, Verdict};
 
 use super::availability::{MainPhase, find_missing_writes, find_unfinished_setup};
 use super::precedence::{Finding, Source, Sources};
-use super::{CheckerResult, Effect, SETUP_CHECKER, invariants, run_checkers, unanswered};
+use super::{CheckerResult, Effect, SETUP_CHECKER, invariants, unanswered};
 use crate::model::Model;
 use crate::plan::case::Case;
 use crate::plan::default_mix::describe_untestable_model;
@@ -51,9 +51,12 @@ impl Sources for CommonSources<'_> {
 }
 
 impl<'r> CommonSources<'r> {
-    /// Runs the checkers on the history.
-    pub(super) fn new(case: &'r Case, recording: &'r Recording, fault_effects: &'r [Effect]) -> CommonSources<'r> {
-        let checker_results = run_checkers(case, &recording.history, &recording.contents.annotations.errors);
+    pub(super) fn new(
+        case: &'r Case,
+        recording: &'r Recording,
+        checker_results: Vec<CheckerResult>,
+        fault_effects: &'r [Effect],
+    ) -> CommonSources<'r> {
         let main_phase = MainPhase::new(case, &recording.history);
         CommonSources { case, recording, checker_results, main_phase, fault_effects }
     }

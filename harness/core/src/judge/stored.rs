@@ -163,7 +163,7 @@ impl StoredRun {
         configure(&mut checks.checkers);
 
         let doubts = [inconclusive.clone(), find_missing_writes(case, history), sources::find_undecidable_model(case)];
-        let findings = checks.run(case).into_iter().map(Finding::Result);
+        let findings = checks.run(case).verdicts.into_iter().map(Finding::Result);
         let Judgment { overall, verdicts, vacuous, .. } =
             precedence::combine(findings.chain(doubts.into_iter().flatten().map(Finding::Doubt)));
 

@@ -8,6 +8,7 @@ use std::time::Duration;
 use netsplit_checker::finding::Finding;
 use netsplit_checker::{Evidence, Operation, Outcome};
 use netsplit_core::judge::assessment::{AnomalyClass, Assessment, Basis};
+use netsplit_core::pipeline::Analysis;
 use netsplit_diagnosis::logins::Logins;
 use netsplit_runtime::annotations::ProtocolEvent;
 use netsplit_runtime::catalog::DeliberateBug;
@@ -44,8 +45,9 @@ pub struct ReportContext<'a> {
     pub(crate) frequency_command: Option<&'a str>,
     /// The directory to which the report is written, if it is written to a file.
     pub(crate) directory: Option<&'a Path>,
-    /// The scope of the verdict, computed on first use.
-    pub(crate) assessment: OnceCell<Assessment>,
+    /// The analysis of the run, if the caller has it.
+    pub(crate) given_analysis: Option<&'a Analysis>,
+    recovered_analysis: OnceCell<Analysis>,
     /// The operations in invocation order. Empty if the history's invocations and completions cannot be paired.
     pub operations: Vec<Operation<'a>>,
     /// The time at which the run ended.
@@ -54,7 +56,6 @@ pub struct ReportContext<'a> {
     positions_by_index: BTreeMap<u64, usize>,
     pub(crate) logins: Logins,
     pub(crate) attribution: OnceCell<Option<Attribution>>,
-    findings: OnceCell<Vec<Finding>>,
     states: OnceCell<Vec<NodeState>>,
 }
 
@@ -76,20 +77,25 @@ impl<'a> ReportContext<'a> {
             frequency: report.frequency,
             frequency_command: None,
             directory: None,
-            assessment: OnceCell::new(),
+            given_analysis: None,
+            recovered_analysis: OnceCell::new(),
             operations,
             end: last_event_time.max(report.results.simulated),
             positions_by_index,
             logins: Logins::from_plan(report.case),
             attribution: OnceCell::new(),
-            findings: OnceCell::new(),
             states: OnceCell::new(),
         }
     }
 
-    /// Returns the scope of the verdict. The first call may run further checkers.
+    fn analysis(&self) -> &Analysis {
+        let recover = || Analysis::recover(self.case, self.recording, self.results);
+        self.given_analysis.unwrap_or_else(|| self.recovered_analysis.get_or_init(recover))
+    }
+
+    /// Returns the scope of the verdict.
     pub(crate) fn assessment(&self) -> &Assessment {
-        self.assessment.get_or_init(|| Assessment::of_run(self.case, self.recording, self.results))
+        &self.analysis().assessment
     }
 
     /// Returns whether the design had to pass the check that the report is about.
@@ -113,9 +119,9 @@ impl<'a> ReportContext<'a> {
             && self.assessment().allows_all_violations()
     }
 
-    /// Returns the typed findings of the checkers that found a violation. The first call runs these checkers again.
+    /// Returns the typed findings of the checkers that found a violation.
     pub(crate) fn findings(&self) -> &[Finding] {
-        self.findings.get_or_init(|| crate::judge::collect_findings(self.case, self.recording, self.results))
+        &self.analysis().findings
     }
 
     /// Returns the recorded facts that led to the counterexample, if the nodes reported their state.

@@ -1,4 +1,4 @@
-//! Takes one seed through the whole pipeline, from its plan to its report.
+//! Sends each seed of a batch through the [pipeline], and keeps what the summary needs.
 
 use std::io;
 use std::path::{Path, PathBuf};
@@ -6,11 +6,12 @@ use std::path::{Path, PathBuf};
 use netsplit_campaign::execution::record::{RunOutcome, RunSummary};
 use netsplit_core::judge::assessment::Assessment;
 use netsplit_core::judge::availability::MainPhase;
-use netsplit_core::pipeline::ReportRequest;
+use netsplit_core::pipeline::{self, Analysis, RunError, SavedTrial};
+use netsplit_core::plan::BadConfig;
 
 use super::Batch;
 use super::program_notes::ProgramNotes;
-use crate::capsule;
+use crate::capsule::{self, OutputFiles};
 use crate::cli::saved_results::keep_failing_run;
 use crate::cli::{CliError, write_error};
 use crate::judge::coverage::Coverage;
@@ -24,9 +25,6 @@ use crate::untrusted::escape_for_terminal;
 /// The maximum batch size for which every run keeps all of its files. In a larger batch, valid runs keep only the files
 /// needed to regenerate the rest.
 const MAX_RUNS_WITH_REPORTS: u64 = 50;
-
-/// The files that a valid run keeps in a large batch.
-const MINIMAL_FILES: [&str; 3] = ["capsule.json", "results.json", "history.jsonl"];
 
 /// The reason that a seed did not produce a saved run.
 pub(super) enum SeedError {
@@ -55,7 +53,7 @@ pub(in crate::cli) struct FinishedRun {
     pub(in crate::cli) notes: ProgramNotes,
     /// The complete run, retained only if it is the first run with one of its findings. It is used for shrinking and
     /// for the summary.
-    pub(in crate::cli) trial: Option<Trial>,
+    pub(in crate::cli) failure: Option<(Trial, Analysis)>,
 }
 
 impl Batch<'_> {
@@ -67,45 +65,53 @@ impl Batch<'_> {
         netsplit_core::plan::seeds::replace_if_wasted(original, replacements, is_wasted)
     }
 
-    /// Plans, runs, checks and saves one seed.
+    /// Runs one seed, and keeps what the summary needs.
     fn run_seed(&self, seed: u64) -> Result<FinishedRun, SeedError> {
-        let case = self.source.generate_case(seed).map_err(|error| SeedError::Run(error.to_string()))?;
-        let dir = self.out_dir.join(self.dir_name(&case));
-
-        let trial = Trial::run_with_log(case).map_err(|unfinished_run| handle_unfinished(&dir, unfinished_run))?;
-        let assessment = trial.assess();
-        self.write_run(&trial, &assessment, &dir).map_err(|error| SeedError::Write(write_error(&dir, &error)))?;
+        let SavedTrial { trial, analysis, dir } = pipeline::run(seed, self).map_err(|error| match error {
+            RunError::Plan(error) => SeedError::Run(error.to_string()),
+            RunError::Simulate(dir, unfinished_run) => handle_unfinished(&dir, unfinished_run),
+            RunError::Report(dir, error) => SeedError::Write(write_error(&dir, &error)),
+        })?;
 
         let hint = if trial.results.was_checked() { misconfiguration_hint(&trial.recording.history) } else { None };
         Ok(FinishedRun {
             case: trial.case.clone(),
             results: trial.results.clone(),
-            assessment,
+            assessment: analysis.assessment.clone(),
             dir,
             outcome: RunOutcome::Judged(RunSummary::from_trial(&trial)),
             coverage: Coverage::from_run(&trial.case, &trial.recording),
             success_percent: MainPhase::new(&trial.case, &trial.recording.history).success_percent(),
             hint,
             notes: ProgramNotes::collect(&trial, &self.source),
-            trial: if trial.signatures().is_empty() { None } else { Some(trial) },
+            failure: if trial.signatures().is_empty() { None } else { Some((trial, analysis)) },
         })
     }
+}
 
-    /// Writes a run's files. In a large batch, a valid run that can be replayed gets only [`MINIMAL_FILES`].
-    fn write_run(&self, trial: &Trial, assessment: &Assessment, dir: &Path) -> io::Result<()> {
-        let Trial { case, results, .. } = trial;
-        let redis_version = self.redis_version.as_deref();
+impl pipeline::Command for Batch<'_> {
+    fn plan(&self, seed: u64) -> Result<Case, BadConfig> {
+        self.source.generate_case(seed)
+    }
 
+    fn directory(&self, case: &Case) -> PathBuf {
+        self.out_dir.join(self.dir_name(case))
+    }
+
+    fn wants_reports(&self, case: &Case, results: &Results) -> bool {
         // The first seed always keeps its report, because the summary links to it if all runs are valid.
         let may_be_first = case.seed == self.seeds.start || !self.seeds.contains(&case.seed);
         let is_wanted = self.seed_count() <= MAX_RUNS_WITH_REPORTS || may_be_first || self.print_log;
-        let is_complete = is_wanted || results.overall != Overall::Valid || case.is_nondeterministic();
-        let reports = if is_complete { ReportRequest::new(trial, assessment, dir).render()? } else { Vec::new() };
-        let mut files = trial.files_with_reports(assessment, reports, redis_version)?;
-        files.retain(|(name, _)| is_complete || MINIMAL_FILES.contains(name));
+        is_wanted || results.overall != Overall::Valid || case.is_nondeterministic()
+    }
 
-        keep_failing_run(dir, &files)?;
-        trial.save(dir, &files)
+    fn redis_version(&self) -> Option<&str> {
+        self.redis_version.as_deref()
+    }
+
+    fn save(&self, trial: &Trial, dir: &Path, files: &OutputFiles) -> io::Result<()> {
+        keep_failing_run(dir, files)?;
+        trial.save(dir, files)
     }
 }
 

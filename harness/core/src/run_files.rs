@@ -1,0 +1,119 @@
+//! Builds the output files of a run. `netsplit-report` renders the reports among them.
+
+use std::io;
+use std::path::Path;
+
+use crate::capsule::{self, Capsule, OutputFiles};
+use crate::config::ProgramCluster;
+use crate::judge::Results;
+use crate::judge::assessment::{Anomaly, Assessment};
+use crate::judge::stored::Label;
+use crate::trial::{Analysis, Frequency, Trial};
+
+/// The files from which the other files of a run can be regenerated.
+const DATA_FILES: [&str; 3] = ["capsule.json", "results.json", "history.jsonl"];
+
+impl Trial {
+    /// Writes the capsule, the history and the reports to `dir`, and points the sibling `latest` link to it. The
+    /// directory appears only after all files are written.
+    pub fn write(&self, dir: &Path, redis_version: Option<&str>) -> io::Result<()> {
+        self.save(dir, &self.files(dir, redis_version, None)?)
+    }
+
+    /// Like [`Trial::write`], but writes the given files.
+    #[doc(hidden)]
+    pub fn save(&self, dir: &Path, files: &OutputFiles) -> io::Result<()> {
+        capsule::write_run_dir(dir, files)?;
+        self.case.plan.cluster.iter().for_each(ProgramCluster::allow_persistently);
+        capsule::update_latest_link(dir)
+    }
+
+    /// Builds the output files for the directory `dir`. `frequency` is how often other seeds had the same result, if
+    /// that was measured.
+    pub fn files(
+        &self,
+        dir: &Path,
+        redis_version: Option<&str>,
+        frequency: Option<Frequency>,
+    ) -> io::Result<OutputFiles> {
+        ReportRequest { frequency, ..ReportRequest::new(self, &self.analyze(), dir) }.files(redis_version)
+    }
+
+    /// Like [`Trial::files`], but the report also shows the `command` that measured the frequency.
+    #[doc(hidden)]
+    pub fn files_with_frequency(&self, dir: &Path, frequency: Frequency, command: &str) -> io::Result<OutputFiles> {
+        let analysis = self.analyze();
+        let request = ReportRequest::new(self, &analysis, dir);
+        ReportRequest { frequency: Some(frequency), frequency_command: Some(command), ..request }.files(None)
+    }
+}
+
+/// The function that renders the HTML and Markdown reports of a run. `netsplit-report` registers it at link time.
+pub struct ReportRenderer(pub fn(&ReportRequest<'_>) -> OutputFiles);
+
+inventory::collect!(ReportRenderer);
+
+/// The input of a [`ReportRenderer`].
+#[derive(Clone, Copy)]
+pub struct ReportRequest<'a> {
+    /// The run to describe.
+    pub trial: &'a Trial,
+    /// What the run's verdict means.
+    pub analysis: &'a Analysis,
+    /// The directory in which the reports will be stored.
+    pub directory: &'a Path,
+    /// How often other seeds had the same result, if that was measured.
+    pub frequency: Option<Frequency>,
+    /// The command that measured `frequency`.
+    pub frequency_command: Option<&'a str>,
+}
+
+impl<'a> ReportRequest<'a> {
+    /// Describes a run whose frequency was not measured.
+    pub fn new(trial: &'a Trial, analysis: &'a Analysis, directory: &'a Path) -> ReportRequest<'a> {
+        ReportRequest { trial, analysis, directory, frequency: None, frequency_command: None }
+    }
+
+    /// Returns all files of the run, including the reports. Returns an error if `netsplit-report` is not linked.
+    pub fn files(&self, redis_version: Option<&str>) -> io::Result<OutputFiles> {
+        let renderer = inventory::iter::<ReportRenderer>.into_iter().next();
+        let ReportRenderer(render) = renderer.ok_or_else(|| io::Error::other("`netsplit-report` is not linked"))?;
+        serialize(self.trial, &self.analysis.assessment, render(self), redis_version)
+    }
+}
+
+/// Returns only the [`DATA_FILES`] of a run.
+pub(crate) fn data_files(trial: &Trial, analysis: &Analysis, redis_version: Option<&str>) -> io::Result<OutputFiles> {
+    let mut files = serialize(trial, &analysis.assessment, Vec::new(), redis_version)?;
+    files.retain(|(name, _)| DATA_FILES.contains(name));
+    Ok(files)
+}
+
+fn serialize(
+    Trial { case, recording, results }: &Trial,
+    assessment: &Assessment,
+    reports: OutputFiles,
+    redis_version: Option<&str>,
+) -> io::Result<OutputFiles> {
+    let capsule = Capsule::new(case, results, redis_version.map(str::to_owned)).with_file_digests(recording);
+    let history = Label::attach(&recording.history, case, results);
+
+    let mut lost_writes: Vec<u64> = assessment.losses().flat_map(Anomaly::indexes).collect();
+    lost_writes.sort_unstable();
+    lost_writes.dedup();
+
+    let results = ResultsFile { results, guarantees: assessment.guarantees(), assessment, lost_writes };
+    capsule::serialize_files(&capsule, recording, &history, &results, reports)
+}
+
+/// The contents of `results.json`.
+#[derive(serde::Serialize)]
+struct ResultsFile<'a> {
+    #[serde(flatten)]
+    results: &'a Results,
+    guarantees: Vec<&'a str>,
+    assessment: &'a Assessment,
+    /// The history index of each lost write.
+    #[serde(skip_serializing_if = "Vec::is_empty")]
+    lost_writes: Vec<u64>,
+}

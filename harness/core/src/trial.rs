@@ -1,0 +1,73 @@
+//! A completed run, and what its verdict means.
+
+use netsplit_checker::finding::Finding;
+
+use crate::judge::assessment::Assessment;
+use crate::judge::signature::Signature;
+use crate::judge::{Results, check_run, collect_findings};
+use crate::plan::case::Case;
+use crate::simulate::{self, Recording, SimulationError};
+
+/// How often the same result occurred in runs that differ only in their seeds.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub struct Frequency {
+    /// The number of runs with the same result, which is at least 1.
+    pub alike: u64,
+    /// The total number of runs.
+    pub runs: u64,
+}
+
+/// A completed run: its plan, its recording and its results.
+#[derive(Clone, Debug)]
+pub struct Trial {
+    /// The validated plan that was executed.
+    pub case: Case,
+    /// The data recorded during the run.
+    pub recording: Recording,
+    /// The results of checking the recording.
+    pub results: Results,
+}
+
+impl Trial {
+    /// Runs `case` and checks the recording.
+    pub fn run(case: Case) -> Result<Trial, SimulationError> {
+        let recording = simulate::run(&case)?;
+        let results = check_run(&case, &recording);
+        Ok(Trial { case, recording, results })
+    }
+
+    /// Returns the distinct signatures of the findings.
+    pub fn signatures(&self) -> Vec<Signature> {
+        Signature::from_results(&self.case, &self.results)
+    }
+
+    /// Returns the scope of the verdict. This runs further checkers, including porcupine-rs.
+    #[doc(hidden)]
+    pub fn assess(&self) -> Assessment {
+        Assessment::of_run(&self.case, &self.recording, &self.results)
+    }
+
+    /// Recovers the analysis of this run. See [`Analysis::recover`].
+    #[doc(hidden)]
+    pub fn analyze(&self) -> Analysis {
+        Analysis::recover(&self.case, &self.recording, &self.results)
+    }
+}
+
+/// What a report needs besides the [`Trial`]. That type is released and exhaustive, so it cannot hold these fields.
+#[derive(Debug)]
+pub struct Analysis {
+    /// The typed form of the checkers' evidence.
+    pub findings: Vec<Finding>,
+    /// The scope of the verdict, and whether the design allows each anomaly.
+    pub assessment: Assessment,
+}
+
+impl Analysis {
+    /// Analyzes a run that has only its results, such as the outcome of a search or a stored run. This repeats the checkers
+    /// that found a violation.
+    pub fn recover(case: &Case, recording: &Recording, results: &Results) -> Analysis {
+        let findings = collect_findings(case, recording, results);
+        Analysis { findings, assessment: Assessment::of_run(case, recording, results) }
+    }
+}
