@@ -96,12 +96,26 @@ pub struct Linearizable<S> {
 /// fixed so that the verdict on a hard object does not depend on the machine's core count.
 const MAX_CONCURRENT_OBJECTS: usize = 16;
 
-const DISAGREEMENT_PREFIX: &str = "the engines disagree";
-
 /// Returns whether `verdict` reports that the two engines of [`Engine::Both`] disagreed. A disagreement is a bug in an
 /// engine, not in the system under test.
 pub fn is_disagreement(verdict: &Verdict) -> bool {
-    matches!(verdict, Verdict::Unknown(Cause::Undecided(reason)) if reason.starts_with(DISAGREEMENT_PREFIX))
+    [Disagreement::OwnRejects, Disagreement::PorcupineRejects].into_iter().any(|kind| kind.to_verdict() == *verdict)
+}
+
+/// The two ways in which the engines can disagree.
+#[derive(Clone, Copy, Debug, thiserror::Error)]
+enum Disagreement {
+    #[error("netsplit's engine reports invalid, but porcupine-rs reports valid")]
+    OwnRejects,
+    #[error("netsplit's engine reports valid, but porcupine-rs reports invalid")]
+    PorcupineRejects,
+}
+
+impl Disagreement {
+    /// [`Cause`] is released and exhaustive, so a disagreement cannot be one of its variants.
+    fn to_verdict(self) -> Verdict {
+        Verdict::Unknown(Cause::Undecided(format!("the engines disagree: {self}")))
+    }
 }
 
 impl<S: Specification<Model: 'static>> Linearizable<S> {

@@ -13,7 +13,7 @@ use std::sync::{Arc, OnceLock};
 use porcupine_rs as porcupine;
 
 use super::split::ObjectHistory;
-use super::{DISAGREEMENT_PREFIX, Linearizable, ObjectResult, call, evidence, specified_link};
+use super::{Disagreement, Linearizable, ObjectResult, call, evidence, specified_link};
 use crate::limits::{Budget, Limits};
 use crate::models::{Call, Calls, Model, Specification, Undecodable};
 use crate::specification::shortener::Shortener;
@@ -265,14 +265,8 @@ pub(super) fn combine_results(netsplit_result: &ObjectResult, porcupine_result: 
         (netsplit_result, porcupine_result) if netsplit_result.is_invalid() == porcupine_result.is_invalid() => {
             netsplit_result.clone()
         }
-        (netsplit_result, _) => {
-            let verdict_name = |invalid: bool| if invalid { "invalid" } else { "valid" };
-            let (netsplit_verdict, porcupine_verdict) =
-                (verdict_name(netsplit_result.is_invalid()), verdict_name(!netsplit_result.is_invalid()));
-            Verdict::Unknown(Cause::Undecided(format!(
-                "{DISAGREEMENT_PREFIX}: netsplit's engine reports {netsplit_verdict}, but porcupine-rs reports {porcupine_verdict}"
-            )))
-        }
+        (Verdict::Invalid(_), _) => Disagreement::OwnRejects.to_verdict(),
+        (Verdict::Valid { .. }, _) => Disagreement::PorcupineRejects.to_verdict(),
     };
     ObjectResult { verdict, is_nonvacuous: netsplit_result.is_nonvacuous }
 }

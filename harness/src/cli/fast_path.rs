@@ -10,7 +10,7 @@ use netsplit_checker::formats::{self, Format};
 use netsplit_checker::history::compact::HistorySize;
 use netsplit_checker::judge::compact;
 use netsplit_checker::judge::{self, Judgement};
-use netsplit_checker::linearizable::{Engine, is_disagreement};
+use netsplit_checker::linearizable::Engine;
 use netsplit_checker::models::Options;
 use netsplit_checker::txn::Model;
 
@@ -43,8 +43,7 @@ pub(super) fn try_check(
     // A violation in a CSV history may be caused by clock skew, which only the slow path checks for.
     let is_reliable =
         !judgement.verdict.is_invalid() || !is_csv(path, format) || !compact_history.has_read_before_write();
-    let is_final = is_reliable && !is_disagreement(&judgement.verdict);
-    is_final.then(|| {
+    is_reliable.then(|| {
         notes.warn_of(compact::assumption_warning(model, init, &compact_history));
         (judgement, compact_history.size())
     })
