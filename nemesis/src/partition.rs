@@ -8,7 +8,7 @@
 //! - Isolating the shared store, which is the worst case for systems that have one.
 //!
 //! Each shape comes in two kinds ([`CutKind`]). A *stall* holds messages, as if TCP retransmitted them. A *drop* loses
-//! messages and breaks connections.
+//! packets, so TCP must retransmit them after the partition heals, or time out.
 
 use rand::Rng;
 use rand::seq::{IndexedRandom, SliceRandom};

@@ -8,7 +8,7 @@ use serde::{Deserialize, Serialize};
 pub enum CutKind {
     /// Messages are held and delivered after the partition heals, as TCP does during a short outage.
     Stall,
-    /// Messages are dropped and connections break.
+    /// Packets are dropped. TCP retransmits them until the partition heals or the connection times out.
     Drop,
 }
 
