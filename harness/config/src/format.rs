@@ -1,6 +1,6 @@
 //! The one table from a plan's format to its behaviors.
 //!
-//! A stored capsule must replay exactly, so a change that a run can observe applies only from a new format on. Code asks for
+//! A stored capsule must replay exactly, so a change that a run can observe applies only from a new format on. Code tests for
 //! the [`Behavior`] by name, and never compares a format number.
 
 use crate::ProgramCluster;

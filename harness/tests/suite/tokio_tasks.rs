@@ -258,5 +258,5 @@ fn a_task_that_never_yields_ends_the_run() {
 
     assert_eq!(trial.results.overall.exit_code(), 2);
     let message = trial.recording.panicked.expect("the run was aborted").message;
-    assert!(message.starts_with("a task never yields: simulated time stood at 1000 ms"), "{message}");
+    assert!(message.starts_with("a task never yields: simulated time stayed at 1000 ms"), "{message}");
 }

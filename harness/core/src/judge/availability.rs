@@ -20,6 +20,9 @@ use crate::untrusted::sanitize;
 /// Minimum number of timeouts for a finding.
 const MIN_TIMEOUTS: usize = 3;
 
+/// The fewest failed requests before the first fault that show that the service does not work.
+const MIN_EARLY_FAILURES: usize = 3;
+
 /// Minimum number of requests for which a success rate is meaningful. Shrunk runs usually have fewer.
 const MIN_REQUESTS: usize = 10;
 
@@ -160,7 +163,7 @@ pub(super) fn fails_without_faults(case: &Case, history: &History) -> bool {
     let mut completions: Vec<_> = operations.iter().filter_map(|operation| operation.completion).collect();
     completions.retain(|completion| first_fault.is_none_or(|time| completion.time < time));
 
-    completions.len() >= MIN_TIMEOUTS && !completions.into_iter().any(is_success)
+    completions.len() >= MIN_EARLY_FAILURES && !completions.into_iter().any(is_success)
 }
 
 /// Returns the reason if no write took effect. Reads of data that never changed agree with every model.

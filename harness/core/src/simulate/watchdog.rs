@@ -72,7 +72,7 @@ pub(super) fn watch<T: Send + 'static>(
 
 fn describe_stall(at_ms: u64, max_step_time: Duration) -> EarlyTermination {
     let message = format!(
-        "a task never yields: simulated time stood at {at_ms} ms for {max_step_time:?} of real time. Look for a blocking \
+        "a task never yields: simulated time stayed at {at_ms} ms for {max_step_time:?} of real time. Look for a blocking \
          call, or for a loop that awaits neither a timer nor a message"
     );
     EarlyTermination { message, location: "no panic".into(), backtrace: String::new(), end: EarlyEnd::CutOff }
@@ -96,7 +96,7 @@ mod tests {
             watch.begin_step(Duration::from_secs(3));
             wait_for_cancellation(watch);
         });
-        assert!(result.unwrap_err().message.contains("stood at 3000 ms"));
+        assert!(result.unwrap_err().message.contains("stayed at 3000 ms"));
     }
 
     #[test]
