@@ -7,6 +7,8 @@ pub mod checks;
 #[doc(hidden)]
 pub mod crashes;
 #[doc(hidden)]
+pub mod failures;
+#[doc(hidden)]
 pub mod guesses;
 #[doc(hidden)]
 pub mod storage;
@@ -162,6 +164,9 @@ pub struct Annotations {
     pub quorum_sizes: Option<QuorumSizes>,
     /// The classified errors, keyed by the `error` field of history events.
     pub errors: BTreeMap<String, ErrorDetails>,
+    /// The reasons behind the texts of errors.
+    #[doc(hidden)]
+    pub failure_reasons: failures::FailureReasons,
     /// The roles that built-in systems reported, keyed by the text in the node state.
     pub roles: BTreeMap<String, Role>,
     /// The version numbers of stored values, keyed by the index of the node state that reports the value.

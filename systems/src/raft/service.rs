@@ -9,6 +9,7 @@ use tokio::time::{Instant, sleep, timeout_at};
 
 use super::node::{ClientRequest, EventSender, Reply, Request, submit_request};
 use super::parameters::ReadKind;
+use crate::annotations::failures::FailureReason;
 use crate::net::call::CallError;
 use crate::net::call::Unavailable;
 use crate::net::peers::Peers;
@@ -104,7 +105,8 @@ impl Service {
             }
             sleep(RETRY_DELAY).await;
         }
-        let reason = format!("{} found no leader with a majority within {timeout:?}", self.node_id);
+        let reason = FailureReason::Design("the node found no leader with a majority")
+            .sent_as(format!("{} found no leader with a majority within {timeout:?}", self.node_id));
         Err(if was_sent { Unavailable::MayTakeEffect(reason) } else { Unavailable::NoEffect(reason) })
     }
 

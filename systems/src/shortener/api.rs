@@ -16,6 +16,7 @@ use super::{
     FencedWriteResult, Links, LockResult, MicroOperation, Target, TransactionResult, Unavailable, WriteResult,
     short_code,
 };
+use crate::annotations::failures::FailureReason;
 
 pub use super::client::FENCING_TOKEN;
 #[doc(hidden)]
@@ -120,9 +121,16 @@ async fn update_link(
     write_result_response(result, StatusCode::PRECONDITION_FAILED, || url.into_response())
 }
 
-/// The maximum number of compare-and-set attempts for a write that allows several current targets. Concurrent writes
-/// can force a retry.
-const MAX_CAS_ATTEMPTS: usize = 8;
+/// The maximum number of compare-and-set attempts for one write. Concurrent writes can force a retry.
+pub(super) const MAX_CAS_ATTEMPTS: usize = 8;
+
+/// The reason why a write gives up after [`MAX_CAS_ATTEMPTS`].
+pub(super) const CONTENTION: FailureReason = FailureReason::Design("other requests kept changing this link");
+
+/// Returns the error for a write to `code` that lost every attempt.
+pub(super) fn contention_error(code: &str) -> Unavailable {
+    Unavailable::NoEffect(CONTENTION.sent_as(format!("others wrote {code} {MAX_CAS_ATTEMPTS} times in between")))
+}
 
 /// Retargets a link if its current target is in `allowed_urls`. Each attempt is one compare-and-set. A rejected attempt
 /// returns the current target, which the next attempt expects. The rejection is final only if that target is not in
@@ -143,7 +151,7 @@ async fn retarget_if_one_of(
             _ => return Ok(result),
         }
     }
-    Err(Unavailable::NoEffect(format!("others wrote {code} {MAX_CAS_ATTEMPTS} times in between")))
+    Err(contention_error(code))
 }
 
 /// Turns `Absent` into `Refused`, because `If-Match: *` fails if the resource does not exist.

@@ -16,6 +16,7 @@ use netsplit_runtime::causes::{Parents, StreamCauses};
 use netsplit_runtime::system::parameters::FORMAT_10_BUGS;
 
 use super::Unavailable;
+use crate::annotations::failures::FailureReason;
 use crate::net::Net;
 use crate::node::{Node, REDIS_HOST, REDIS_PORT, spawn};
 
@@ -62,8 +63,12 @@ impl Pool {
     }
 
     async fn connect(&self) -> Result<Connection, Unavailable> {
-        let no_effect_error =
-            |error: &dyn std::fmt::Display| Unavailable::NoEffect(format!("Redis is not reached: {error}"));
+        let no_effect_error = |error: &dyn std::fmt::Display| {
+            Unavailable::NoEffect(
+                FailureReason::Design("the node could not reach Redis")
+                    .sent_as(format!("Redis is not reached: {error}")),
+            )
+        };
         let redis_host: Arc<str> = REDIS_HOST.into();
         let stream =
             self.net.connect(&redis_host, REDIS_PORT, self.timeout).await.map_err(|error| no_effect_error(&error))?;
@@ -127,8 +132,14 @@ impl PooledConnection<'_> {
 /// may have been executed.
 fn classify_error(error: &RedisError) -> Unavailable {
     match error.code() {
-        Some(code) => Unavailable::NoEffect(format!("Redis refused: {code} {}", error.detail().unwrap_or_default())),
-        None => Unavailable::MayTakeEffect(format!("no answer from Redis: {error}")),
+        Some(code) => Unavailable::NoEffect(
+            FailureReason::Design("Redis refused the command")
+                .sent_as(format!("Redis refused: {code} {}", error.detail().unwrap_or_default())),
+        ),
+        None => {
+            let reason = if error.is_timeout() { FailureReason::NoReply } else { FailureReason::ConnectionBroke };
+            Unavailable::MayTakeEffect(reason("Redis".into()).sent_as(format!("no answer from Redis: {error}")))
+        }
     }
 }
 

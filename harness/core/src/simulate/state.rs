@@ -16,7 +16,8 @@ use super::{build_sim, dependencies, panics, set_latencies};
 use crate::plan::Plan;
 use crate::plan::case::Case;
 use crate::recording::log::{self, Log};
-use crate::recording::{EarlyTermination, Exit, Recording, StuckNode, error_kinds};
+use crate::recording::{EarlyTermination, Exit, Recording, StuckNode};
+use netsplit_runtime::annotations::failures;
 
 /// Everything that the hosts, the clients and the nemesis of one run share. Clones refer to the same run.
 #[derive(Clone)]
@@ -78,7 +79,9 @@ impl RunState {
         contents.annotations.causes.unsent_requests = recorder.causes.take_unsent_requests();
         contents.annotations.causes.blockages = link_conditions.take_blockages();
         contents.annotations.causes.lost_segments = link_conditions.take_lost_segments();
-        contents.annotations.errors = error_kinds::take_error_kinds();
+        let errors = failures::ERRORS.take();
+        contents.annotations.errors = errors.kinds;
+        contents.annotations.failure_reasons = errors.reasons;
         let disks = self.hosts.disks().into_iter();
         contents.annotations.storage.disk_writes =
             disks.filter_map(|(host, disk)| Some((host, disk.take_writes()?))).collect();

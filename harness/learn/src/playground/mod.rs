@@ -10,18 +10,18 @@
 //! | `plan` | Turns a scenario into a plan for one design. |
 //! | `run` | Simulates that plan, and lists its anomalies. |
 //! | `challenges` | Lists the challenges and their solutions. |
-//! | `timeline`, `host_view`, `messages`, `faults` | Turn a run into the data that the diagram shows. |
-//! | `wording`, `errors` | Describe a run in words. |
+//! | `timeline`, `host_view`, `messages`, `labels`, `faults` | Turn a run into the data that the diagram shows. |
+//! | `wording` | Describes a run in words. |
 //! | `page`, `pane`, `diagram`, `menus`, `controls`, `icons` | Render the page, which the files in `assets` style and animate. |
 
 mod challenges;
 mod command;
 mod controls;
 mod diagram;
-mod errors;
 mod faults;
 mod host_view;
 mod icons;
+mod labels;
 mod menus;
 mod messages;
 mod page;

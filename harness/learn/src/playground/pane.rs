@@ -11,7 +11,7 @@ use super::faults::ActiveFault;
 use super::run::DesignRun;
 use super::scenario::Scenario;
 use super::timeline::Timeline;
-use super::{diagram, errors, urls, wording};
+use super::{diagram, urls, wording};
 use crate::judge::Overall;
 use crate::lessons::playback::to_millis;
 use crate::pipeline::Trial;
@@ -30,7 +30,7 @@ pub(super) fn render(scenario: &Scenario, position: usize, run: &DesignRun, peri
     let (final_reads, requests): (Vec<_>, Vec<_>) =
         context.operations.iter().partition(|operation| run.is_final(operation));
     let render_list = |operations: &[&Operation<'_>]| {
-        html! { ol.history { @for operation in operations { (render_operation(scenario, operation, evidence.contains(&operation.index()))) } } }
+        html! { ol.history { @for operation in operations { (render_operation(scenario, &context, operation, evidence.contains(&operation.index()))) } } }
     };
     html! {
         section.pane data-timeline=(serde_json::to_string(&timeline).expect("it serializes")) aria-label=(case.system.name) {
@@ -113,7 +113,12 @@ fn explain_verdict(run: &DesignRun) -> &'static str {
     }
 }
 
-fn render_operation(scenario: &Scenario, operation: &Operation<'_>, is_evidence: bool) -> Markup {
+fn render_operation(
+    scenario: &Scenario,
+    context: &ReportContext<'_>,
+    operation: &Operation<'_>,
+    is_evidence: bool,
+) -> Markup {
     let invocation = operation.invocation;
     let request = wording::describe_request(operation.f(), &invocation.key, &invocation.value, scenario.is_ping_pong());
     let sent_ms = to_millis(invocation.time);
@@ -125,7 +130,7 @@ fn render_operation(scenario: &Scenario, operation: &Operation<'_>, is_evidence:
             small { (wording::seconds(sent_ms)) } " " (invocation.node.as_deref().unwrap_or_default()) ": " (request) " "
             b.response .(formatting::outcome_class(operation)) { "→ " (wording::describe_response(operation)) }
             @if let Some(error) = operation.completion.and_then(|completion| completion.error.as_deref()) {
-                " " small.response { "(" (errors::describe_error(error)) ")" }
+                " " small.response { "(" (context.failure_reason(error).map_or(error.to_owned(), |(_, reason)| reason.to_string())) ")" }
             }
         }
     }

@@ -323,3 +323,20 @@ fn the_students_own_stale_read_is_highlighted() {
         assert_eq!([1, 3].map(|position| evidence.contains(&operations[position].index())), [false, true], "{system}");
     }
 }
+
+#[test]
+fn a_failed_request_shows_the_reason_that_the_node_recorded() {
+    for (system, reason) in [
+        ("redis", "the node could not reach Redis"),
+        ("quorum", "the quorum is 2, but 1 replied"),
+        ("raft", "the node found no leader with a majority"),
+    ] {
+        let playground = playground();
+        let address = format!("system={system}&steps=2000.partition.n1~5000.create.n1.soup~8000.wait");
+        let scenario = Scenario::parse(&playground, Query(&fields(&address))).unwrap();
+        let runs = DesignRun::all(&playground, &scenario).unwrap();
+
+        let pane = pane::render(&scenario, 0, &runs[0], &(0..9000)).into_string();
+        assert!(pane.contains(&format!("({reason})")), "{system}: {pane}");
+    }
+}

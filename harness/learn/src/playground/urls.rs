@@ -5,7 +5,7 @@
 
 const PREFIX: &str = "https://example.com/";
 
-/// The form of [`PREFIX`] in decoded messages and in reports.
+/// The form of [`PREFIX`] in reports.
 const SHORT_PREFIX: &str = "…/";
 
 const REUSE_PREFIX: &str = "use-";
@@ -21,7 +21,6 @@ pub(super) fn to_url(page: &str, earlier_uses: usize) -> String {
 
 /// Returns the page of the last URL in `text`.
 pub(super) fn last_page(text: &str) -> Option<String> {
-    let text = text.replace(SHORT_PREFIX, PREFIX);
     let (_, path) = text.rsplit_once(PREFIX)?;
     Some(split_page(path).0)
 }

@@ -61,7 +61,7 @@ pub(super) fn describe_request(function: &str, key: &Value, argument: &Value, is
 }
 
 pub(super) fn describe_response(operation: &Operation<'_>) -> String {
-    let details = to_pages(&formatting::format_response(operation).unwrap_or_default());
+    let details = to_pages(&formatting::format_result(operation).unwrap_or_default());
     match operation.outcome() {
         Outcome::Ok(Value::Nil) if operation.f() == "read" => "not found".to_owned(),
         Outcome::Ok(value) => match value.as_refused() {

@@ -265,7 +265,7 @@ mod tests {
             decode_list(Some(json!({ "items": [1], "n": 1 }))).unwrap_err(),
             decode_list(Some(json!([{ "id": 1, "v": 2 }]))).unwrap_err(),
         ];
-        let error_kinds = crate::recording::error_kinds::take_error_kinds();
+        let error_kinds = netsplit_runtime::annotations::failures::ERRORS.take().kinds;
         for error in errors.map(|error| error.to_string()) {
             assert!(error_kinds[&error].kind == ErrorKind::Unreadable && error.contains("`value = "), "{error}");
         }
@@ -276,7 +276,10 @@ mod tests {
         let error = decode_register(Some("[".repeat(100_000).into())).unwrap_err();
         assert_eq!(error, undecodable_response_error(&WireError::TooDeep));
         let error = decode_list(Some(vec![1; MAX_ELEMENTS + 1].into())).unwrap_err();
-        assert_eq!(crate::recording::error_kinds::take_error_kinds()[&error.to_string()].kind, ErrorKind::Oversized);
+        assert_eq!(
+            netsplit_runtime::annotations::failures::ERRORS.take().kinds[&error.to_string()].kind,
+            ErrorKind::Oversized
+        );
         assert_eq!(error, undecodable_response_error(&WireError::TooManyElements));
     }
 }

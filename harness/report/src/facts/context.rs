@@ -11,6 +11,7 @@ use netsplit_core::judge::assessment::{AnomalyClass, Assessment, Basis};
 use netsplit_core::pipeline::Analysis;
 use netsplit_diagnosis::logins::Logins;
 use netsplit_runtime::annotations::ProtocolEvent;
+use netsplit_runtime::annotations::failures::FailureReason;
 use netsplit_runtime::catalog::DeliberateBug;
 use netsplit_runtime::causes::Parents;
 use netsplit_runtime::node::monitor::states::{NodeState, StateChange};
@@ -168,6 +169,11 @@ impl<'a> ReportContext<'a> {
     pub(crate) fn missed_write(&self, evidence: &Evidence) -> Option<&Operation<'a>> {
         let other_indices = evidence.operations.iter().filter(|index| Some(**index) != evidence.culprit);
         other_indices.filter_map(|&index| self.operation(index)).find(|write| !write.invocation.value.is_nil())
+    }
+
+    /// Returns the recorded reason for an error in the history, and the part of the error that it stands for.
+    pub fn failure_reason(&self, error: &str) -> Option<(&'a str, &'a FailureReason)> {
+        self.recording.contents.annotations.failure_reasons.find(error)
     }
 
     /// Returns the parents of the state with this index in the recording.

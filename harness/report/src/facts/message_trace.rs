@@ -100,7 +100,7 @@ impl TracedMessage<'_> {
     }
 
     /// Returns the recorded part of the payload.
-    pub(crate) fn content(&self) -> &[u8] {
+    pub fn content(&self) -> &[u8] {
         self.content
     }
 

@@ -251,8 +251,13 @@ pub(crate) fn description(context: &ReportContext<'_>, evidence: &Evidence) -> S
     if REGISTER_TITLES.iter().any(|(anomaly_name, ..)| *anomaly_name == evidence.anomaly)
         && evidence.operations.len() <= MAX_LISTED_OPERATIONS
     {
-        sentences
-            .extend(evidence.operations.iter().filter_map(|&index| context.operation(index)).map(describe_operation));
+        sentences.extend(
+            evidence
+                .operations
+                .iter()
+                .filter_map(|&index| context.operation(index))
+                .map(|operation| describe_operation(context, operation)),
+        );
     }
     sentences.iter().map(|sentence| sentence.trim_end_matches('.')).collect::<Vec<_>>().join(". ")
 }
@@ -283,9 +288,9 @@ fn describe_observations(context: &ReportContext<'_>, evidence: &Evidence) -> Ve
 }
 
 /// Returns a sentence such as `#4 at n1 (process 2) was read "k" → 1`.
-fn describe_operation(operation: &Operation<'_>) -> String {
+fn describe_operation(context: &ReportContext<'_>, operation: &Operation<'_>) -> String {
     let node_suffix = operation.invocation.node.as_deref().map(|node| format!(" at {node}")).unwrap_or_default();
-    let request = formatting::truncate(&formatting::format_request_and_response(operation));
+    let request = formatting::truncate(&formatting::format_request_and_response(context, operation));
     format!("#{}{node_suffix} (process {}) was {request}", operation.index(), operation.process())
 }
 

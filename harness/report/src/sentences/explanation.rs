@@ -30,7 +30,7 @@ pub(crate) fn explanation_steps(
             _ => evidence.steps.clone(),
         },
         Some(culprit) if checker == "linearizable" && operations.len() > 1 => {
-            explain_linearizability_violation(evidence, operations, culprit)
+            explain_linearizability_violation(context, evidence, operations, culprit)
         }
         Some(culprit) if !evidence.legal.is_empty() => {
             let mut steps: Vec<String> = evidence.steps.iter().take(MAX_STEPS).cloned().collect();
@@ -40,7 +40,7 @@ pub(crate) fn explanation_steps(
                     formatting::format_count(evidence.steps.len() - MAX_STEPS, "similar step")
                 ));
             }
-            steps.push(format_conclusion(evidence, culprit));
+            steps.push(format_conclusion(context, evidence, culprit));
             steps
         }
         _ => evidence.steps.clone(),
@@ -67,7 +67,7 @@ fn explain_missing_element(
         format!("starts after {}", formatting::format_timestamp(ack_time))
     };
     let mut steps = vec![
-        describe_operation(add_op),
+        describe_operation(context, add_op),
         format!("Therefore every read that {start_condition} must include {element}."),
     ];
     let overlapping_faults: Vec<_> = context
@@ -91,7 +91,7 @@ fn explain_missing_element(
             formatting::truncate(&fault.label)
         ));
     }
-    steps.push(describe_operation(read_op));
+    steps.push(describe_operation(context, read_op));
     steps.push(format!(
         "Read #{} started {} #{} was acknowledged, but its result does not include {element}.",
         read_op.index(),
@@ -104,27 +104,30 @@ fn explain_missing_element(
 /// Explains a linearizability violation. Lists each operation with its real-time ordering constraints, and concludes
 /// with why `culprit` is invalid.
 fn explain_linearizability_violation(
+    context: &ReportContext<'_>,
     evidence: &Evidence,
     operations: &[&Operation<'_>],
     culprit: &Operation<'_>,
 ) -> Vec<String> {
     let mut steps: Vec<String> = operations
         .iter()
-        .map(|operation| format!("{}{}", describe_operation(operation), describe_predecessors(operation, operations)))
+        .map(|operation| {
+            format!("{}{}", describe_operation(context, operation), describe_predecessors(operation, operations))
+        })
         .collect();
-    steps.push(format_conclusion(evidence, culprit));
+    steps.push(format_conclusion(context, evidence, culprit));
     steps
 }
 
 /// Describes an operation's request and outcome, for example `#2: At 0.120 s, process 4 sent write "k2" "x". The
 /// response from n1 at 0.125 s was ok.`
-fn describe_operation(operation: &Operation<'_>) -> String {
+fn describe_operation(context: &ReportContext<'_>, operation: &Operation<'_>) -> String {
     let request = formatting::truncate(&formatting::format_request(operation));
     let node = operation.invocation.node.as_deref().unwrap_or("the system");
     let start_time = formatting::format_timestamp(operation.invocation.time);
     let outcome_text = match (operation.outcome(), operation.completion) {
         (Outcome::Ok(_), Some(event)) => {
-            let response = formatting::format_response(operation)
+            let response = formatting::format_response(context, operation)
                 .map_or_else(|| "ok".to_owned(), |response| formatting::truncate(&response));
             format!("The response from {node} at {} was {response}.", formatting::format_timestamp(event.time))
         }
@@ -173,10 +176,10 @@ fn has_known_outcome(operation: &Operation<'_>) -> bool {
 }
 
 /// Returns the final step, which states that no valid order explains `culprit`.
-fn format_conclusion(evidence: &Evidence, culprit: &Operation<'_>) -> String {
+fn format_conclusion(context: &ReportContext<'_>, evidence: &Evidence, culprit: &Operation<'_>) -> String {
     let index = culprit.index();
     let legal_values: Vec<String> = evidence.legal.iter().take(8).map(|value| formatting::truncate(value)).collect();
-    match (legal_values.is_empty(), formatting::format_response(culprit)) {
+    match (legal_values.is_empty(), formatting::format_response(context, culprit)) {
         (false, Some(response)) if culprit.f() == "read" => format!(
             "The other operations allow only this result for #{index}: {}. Its actual result was {}, so no \
              valid order exists.",
@@ -185,7 +188,7 @@ fn format_conclusion(evidence: &Evidence, culprit: &Operation<'_>) -> String {
         ),
         _ => format!(
             "No valid order of these operations explains #{index} ({}).",
-            formatting::truncate(&formatting::format_request_and_response(culprit))
+            formatting::truncate(&formatting::format_request_and_response(context, culprit))
         ),
     }
 }

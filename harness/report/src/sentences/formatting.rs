@@ -5,8 +5,9 @@ use std::time::Duration;
 use netsplit_checker::{Event, Operation, Outcome, Value};
 use netsplit_core::config::application::action_record::{ActionRecord, is_response};
 pub use netsplit_core::text::format_count;
-use netsplit_runtime::clients::shortener::UNEXPECTED_RESPONSE;
+use netsplit_runtime::annotations::failures::FailureReason;
 
+use crate::facts::context::ReportContext;
 pub use crate::facts::context::is_ok;
 pub use crate::recording::format_timestamp;
 
@@ -165,28 +166,37 @@ fn format_steps(transaction: &Value) -> Option<String> {
 }
 
 /// Formats an operation's request and response, such as `write "k2" "a"` or `read "k2" → "a"`.
-pub(crate) fn format_request_and_response(operation: &Operation<'_>) -> String {
-    match format_response(operation) {
+pub(crate) fn format_request_and_response(context: &ReportContext<'_>, operation: &Operation<'_>) -> String {
+    match format_response(context, operation) {
         Some(response) => format!("{} → {response}", format_request(operation)),
         None => format_request(operation),
     }
 }
 
-/// Formats an operation's result or error. Returns `None` if the response is only an acknowledgment, or if no error was
-/// recorded.
-pub fn format_response(operation: &Operation<'_>) -> Option<String> {
+/// Formats an operation's result or error, with the reason that the run recorded where the text would mislead.
+pub(crate) fn format_response(context: &ReportContext<'_>, operation: &Operation<'_>) -> Option<String> {
+    let completion = operation.completion?;
+    let text = completion.error.as_deref().or_else(|| completion.value.as_refused()?.as_text());
+
+    match text.and_then(|text| context.failure_reason(text)) {
+        Some((_, reason @ FailureReason::UnexpectedResponse(..))) => Some(reason.to_string()),
+        // The node's own words, such as `1 of 3 replicas`, suggest that the cluster has three nodes.
+        Some((words, reason @ FailureReason::MissedQuorum { .. })) => Some(text?.replace(words, &reason.to_string())),
+        _ => format_result(operation),
+    }
+}
+
+/// Formats an operation's result or error as the history has it. Returns `None` if the response is only an
+/// acknowledgment, or if no error was recorded.
+pub fn format_result(operation: &Operation<'_>) -> Option<String> {
     if let Some(completion) = operation.completion
         && let Some(record) = ActionRecord::from_event(completion)
     {
         return format_action_response(completion, &record);
     }
     let Outcome::Ok(result) = operation.outcome() else {
-        let error = operation.completion.and_then(|event| event.error.as_deref());
-        return error.map(|error| reword_missed_quorum(error).unwrap_or_else(|| error.to_owned()));
+        return operation.completion?.error.as_deref().map(str::to_owned);
     };
-    if let Some(response) = result.as_refused().and_then(|value| value.as_text()?.strip_prefix(UNEXPECTED_RESPONSE)) {
-        return Some(format!("HTTP {response}, which is not a valid response to this request"));
-    }
     match result.as_refused() {
         Some(current) => Some(format!("rejected (current value: {current})")),
         None if *result == operation.invocation.value && !result.is_nil() => None,
@@ -202,15 +212,6 @@ pub fn format_response(operation: &Operation<'_>) -> Option<String> {
             _ => Some(result.to_string()),
         },
     }
-}
-
-/// Rewords `1 of 3 replicas replied`, in which 3 is the size of the quorum and not of the cluster. The nodes cannot change
-/// this text, because it is part of a run's digest.
-fn reword_missed_quorum(error: &str) -> Option<String> {
-    let (counts, rest) = error.split_once(" replicas replied; ")?;
-    let (start, needed) = counts.rsplit_once(" of ")?;
-    let (status, replied) = start.rsplit_once(": ")?;
-    Some(format!("{status}: the quorum is {needed}, but {replied} replied; {rest}"))
 }
 
 /// Formats the status and the body of an action's response, or else its error.

@@ -12,6 +12,7 @@ use hyper::{Method, Request, Response, StatusCode};
 use serde::{Deserialize, Serialize};
 use sha2::{Digest, Sha256};
 
+use crate::annotations::failures::FailureReason;
 use crate::net::call::{CallError, body_text, classify_failure};
 use crate::net::http;
 use crate::system::Offer;
@@ -306,10 +307,6 @@ fn redirect_targets(response: &Response<Bytes>) -> Vec<String> {
     std::iter::once(primary_target).chain(sibling_urls).collect()
 }
 
-/// Marks a value in a history that records an unexpected HTTP response. The status and the body follow.
-#[doc(hidden)]
-pub const UNEXPECTED_RESPONSE: &str = "the answer ";
-
 /// Converts an unexpected response into an observed value that no correct execution can explain. A server error or a
 /// 422 (invalid request) is not an observation, and is returned as an error instead.
 fn describe_unexpected(response: &Response<Bytes>) -> Result<String, CallError> {
@@ -317,7 +314,10 @@ fn describe_unexpected(response: &Response<Bytes>) -> Result<String, CallError> 
     if status.is_server_error() || status == StatusCode::UNPROCESSABLE_ENTITY {
         return Err(classify_failure(response));
     }
-    Ok(format!("{UNEXPECTED_RESPONSE}{} {:?}", status.as_u16(), body_text(response)))
+
+    let body = body_text(response);
+    let value = format!("the answer {} {body:?}", status.as_u16());
+    Ok(FailureReason::UnexpectedResponse(status.as_u16(), body).sent_as(value))
 }
 
 fn quote_etag(etag: &str) -> String {

@@ -8,6 +8,8 @@ use bytes::Bytes;
 use hyper::header::HeaderName;
 use hyper::{Response, StatusCode};
 
+use crate::annotations::failures::FailureReason;
+
 /// The reason why a call produced no usable response, classified by whether the request may have taken effect.
 #[derive(Clone, Debug, PartialEq, Eq, thiserror::Error)]
 pub enum CallError {
@@ -56,6 +58,16 @@ pub const EFFECT_HEADER: HeaderName = HeaderName::from_static("effect");
 impl IntoResponse for Unavailable {
     fn into_response(self) -> Answer {
         let text = self.to_string();
+        match &self {
+            Unavailable::NoEffect(reason) | Unavailable::MayTakeEffect(reason) => {
+                FailureReason::Unexplained(reason.clone()).sent_as(reason)
+            }
+            Unavailable::NotOffered(_) => {
+                FailureReason::Design("this design does not support the request").sent_as(&text)
+            }
+            Unavailable::NotCached => FailureReason::Unexplained(text.clone()).sent_as(&text),
+        };
+
         match self {
             Unavailable::NoEffect(_) => {
                 (StatusCode::SERVICE_UNAVAILABLE, [(EFFECT_HEADER, "none")], text).into_response()

@@ -18,6 +18,7 @@ use hyper::{Request, Response};
 use hyper_util::rt::TokioIo;
 use hyper_util::service::TowerToHyperService;
 
+use crate::annotations::failures::FailureReason;
 use crate::causes::StreamCauses;
 use crate::net::call::CallError;
 use crate::net::{Net, Stream};
@@ -142,8 +143,14 @@ impl Client {
                 self.connections.insert(node.clone(), connection);
                 Ok(response)
             }
-            Ok(Err(error)) => Err(CallError::Lost(format!("the connection to {node} broke: {error}"))),
-            Err(_) => Err(CallError::Lost(format!("{node} did not answer within {:?}", self.timeout))),
+            Ok(Err(error)) => Err(CallError::Lost(
+                FailureReason::ConnectionBroke(node.to_string())
+                    .sent_as(format!("the connection to {node} broke: {error}")),
+            )),
+            Err(_) => Err(CallError::Lost(
+                FailureReason::NoReply(node.to_string())
+                    .sent_as(format!("{node} did not answer within {:?}", self.timeout)),
+            )),
         }
     }
 
@@ -173,7 +180,11 @@ impl Client {
             return Ok(connection);
         }
         let stream = self.net.connect(node, self.port, self.timeout).await?;
-        handshake(stream).await.map_err(|error| CallError::NotSent(format!("no HTTP with {node}: {error}")))
+        handshake(stream).await.map_err(|error| {
+            CallError::NotSent(
+                FailureReason::Unreachable(node.to_string()).sent_as(format!("no HTTP with {node}: {error}")),
+            )
+        })
     }
 }
 

@@ -1,11 +1,8 @@
 //! Formats a message as one human-readable line, such as `store ixFMSg, value …/13/553, version 4`.
-//!
-//! This module understands only wire formats, not the protocols built on them. It supports JSON frames between nodes,
-//! plain JSON objects, HTTP and the Redis protocol.
 
 use serde_json::{Map, Value};
 
-use super::frame::{self, HEADER_BYTES};
+use super::wire_message::{Frame, FrameBody, HttpMessage, HttpStart, WireMessage, decode_redis};
 #[doc(hidden)]
 pub use crate::compat::in_net_message_text::*;
 
@@ -14,35 +11,28 @@ const SEPARATOR: &str = " · ";
 
 /// Formats a message, which may be truncated. Returns `None` if the wire format is not recognized.
 pub fn format_message(bytes: &[u8]) -> Option<String> {
-    format_frames(bytes).or_else(|| format_redis(bytes)).or_else(|| format_http(bytes)).or_else(|| format_json(bytes))
+    WireMessage::decode(bytes).map(|message| format_decoded(&message)).or_else(|| format_json(bytes))
 }
 
-fn format_frames(mut bytes: &[u8]) -> Option<String> {
-    let mut texts = Vec::new();
-    while let Some(body_len) = frame::body_length(bytes) {
-        let body = &bytes[HEADER_BYTES..];
-        let Some(complete_body) = body.get(..body_len) else {
-            texts.push(format_truncated_frame(body));
-            break;
-        };
-        texts.push(
-            serde_json::from_slice(complete_body).map_or_else(|_| "damaged".to_owned(), |value| format_frame(&value)),
-        );
-        bytes = &body[body_len..];
+fn format_decoded(message: &WireMessage) -> String {
+    let join = |values: &[Value]| values.iter().map(format_value).collect::<Vec<_>>().join(SEPARATOR);
+    match message {
+        WireMessage::Frames(frames) => frames.iter().map(format_frame).collect::<Vec<_>>().join(SEPARATOR),
+        WireMessage::RedisCommands(commands) => join(commands),
+        WireMessage::RedisReplies(replies) => format!("→ {}", join(replies)),
+        WireMessage::Http(message) => format_http(message),
     }
-    (!texts.is_empty()).then(|| texts.join(SEPARATOR))
 }
 
-/// Formats the payload of a frame between nodes, omitting the request ID.
-fn format_frame(frame: &Value) -> String {
-    let payload = frame.as_object().and_then(|fields| fields.iter().next());
-    match payload.map(|(name, payload)| (name.as_str(), payload)) {
-        Some(("Hello", _)) => "hello".to_owned(),
-        Some(("Tell", message)) => format_value(message),
-        Some(("Ask", Value::Array(request))) if request.len() == 2 => format_value(&request[1]),
-        Some(("Reply", Value::Array(reply))) if reply.len() == 2 => format!("→ {}", format_value(&reply[1])),
-        _ => format_value(frame),
-    }
+fn format_frame(frame: &Frame) -> String {
+    let text = match &frame.body {
+        Some(FrameBody::Hello) => "hello".to_owned(),
+        Some(FrameBody::Request(request)) => format_value(request),
+        Some(FrameBody::Reply(reply)) => format!("→ {}", format_value(reply)),
+        None if frame.is_truncated => String::new(),
+        None => "damaged".to_owned(),
+    };
+    if frame.is_truncated { text + "…" } else { text }
 }
 
 /// Formats a JSON value without quotes, brackets or braces.
@@ -71,9 +61,9 @@ fn format_object(fields: &Map<String, Value>) -> String {
 /// Formats a string. A URL is shortened to its path, and an embedded Redis command is decoded.
 fn format_string(text: &str) -> String {
     if text.starts_with('*')
-        && let Some(command) = format_redis(text.as_bytes())
+        && let Some(command) = decode_redis(text.as_bytes())
     {
-        return command;
+        return format_decoded(&command);
     }
     let without_scheme = text.strip_prefix("https://").or_else(|| text.strip_prefix("http://"));
     match without_scheme.and_then(|without_scheme| without_scheme.split_once('/')) {
@@ -100,37 +90,6 @@ fn identifier_to_words(name: &str) -> String {
     text
 }
 
-/// Formats as much as possible of a frame whose body was truncated.
-fn format_truncated_frame(body: &[u8]) -> String {
-    let body = String::from_utf8_lossy(body);
-    let end_offsets =
-        std::iter::once(body.len()).chain(body.rmatch_indices(',').map(|(offset, _)| offset)).take(MAX_PARSE_ATTEMPTS);
-    let value = end_offsets.into_iter().find_map(|end| serde_json::from_str(&close_json_prefix(&body[..end])).ok());
-    value.map_or_else(|| "…".to_owned(), |value| format!("{}…", format_frame(&value)))
-}
-
-/// The maximum number of end offsets to try when parsing a truncated frame.
-const MAX_PARSE_ATTEMPTS: usize = 8;
-
-/// Completes a JSON prefix by closing any open string, array and object.
-fn close_json_prefix(prefix: &str) -> String {
-    let (mut closing_brackets, mut in_string, mut is_escaped) = (Vec::new(), false, false);
-    for ch in prefix.chars() {
-        match ch {
-            _ if is_escaped => is_escaped = false,
-            '\\' => is_escaped = in_string,
-            '"' => in_string = !in_string,
-            _ if in_string => {}
-            '{' => closing_brackets.push('}'),
-            '[' => closing_brackets.push(']'),
-            '}' | ']' => drop(closing_brackets.pop()),
-            _ => {}
-        }
-    }
-    let closing_quote = if in_string { "\"" } else { "" };
-    format!("{prefix}{closing_quote}{}", closing_brackets.iter().rev().collect::<String>())
-}
-
 /// Returns a JSON object verbatim, followed by an ellipsis if it is truncated.
 fn format_json(bytes: &[u8]) -> Option<String> {
     let text = String::from_utf8_lossy(bytes);
@@ -139,19 +98,14 @@ fn format_json(bytes: &[u8]) -> Option<String> {
     text.starts_with("{\"").then(|| format!("{text}{suffix}"))
 }
 
-fn format_http(bytes: &[u8]) -> Option<String> {
-    let message = String::from_utf8_lossy(bytes);
-    let (head, body) = message.split_once("\r\n\r\n").unwrap_or((&message, ""));
-    let mut lines = head.lines();
-    let words: Vec<&str> = lines.next()?.split(' ').collect();
-    let mut text = match words[..] {
-        [version, status, ..] if version.starts_with("HTTP/") => format!("→ {status}"),
-        [method, path, version] if version.starts_with("HTTP/") => format!("{method} {path}"),
-        _ => return None,
+fn format_http(HttpMessage { start, headers, body }: &HttpMessage) -> String {
+    let mut text = match start {
+        HttpStart::Request(method, path) => format!("{method} {path}"),
+        HttpStart::Response(status) => format!("→ {status}"),
     };
-    for (name, value) in lines.filter_map(|line| line.split_once(':')) {
-        if ["location", "if-match", "effect"].contains(&name.to_ascii_lowercase().as_str()) {
-            text.extend([" ", &format_string(value.trim())]);
+    for (name, value) in headers {
+        if ["location", "if-match", "effect"].contains(&name.as_str()) {
+            text.extend([" ", &format_string(value)]);
         }
     }
     if !body.is_empty() {
@@ -159,43 +113,7 @@ fn format_http(bytes: &[u8]) -> Option<String> {
             .map_or_else(|_| format_string(body.trim()), |value| format_value(&value));
         text.extend([" ", &body]);
     }
-    Some(text)
-}
-
-fn format_redis(bytes: &[u8]) -> Option<String> {
-    let message = String::from_utf8_lossy(bytes);
-    let mut lines = message.split("\r\n").peekable();
-    let mut texts = Vec::new();
-    while lines.peek().is_some_and(|line| !line.is_empty()) {
-        texts.push(format_redis_value(&mut lines)?);
-    }
-    let is_command = bytes.first() == Some(&b'*') && !bytes.starts_with(b"*-1");
-    (!texts.is_empty()).then(|| format!("{}{}", if is_command { "" } else { "→ " }, texts.join(SEPARATOR)))
-}
-
-fn format_redis_value<'a>(lines: &mut impl Iterator<Item = &'a str>) -> Option<String> {
-    let line = lines.next()?;
-    let (type_prefix, rest) = line.split_at_checked(1)?;
-    match type_prefix {
-        "+" | ":" => Some(rest.to_owned()),
-        "-" => Some(format!("error {rest}")),
-        "_" => Some("nothing".to_owned()),
-        "$" | "*" if rest == "-1" => Some("nothing".to_owned()),
-        "$" => {
-            let length = rest.parse::<usize>().ok()?;
-            lines.next().filter(|text| !text.is_empty() || length == 0).map(format_string)
-        }
-        "*" => {
-            let item_count = rest.parse::<usize>().ok()?;
-            let items: Vec<String> = (0..item_count).map_while(|_| format_redis_value(lines)).collect();
-            match (item_count, items.is_empty()) {
-                (0, _) => Some("nothing".to_owned()),
-                (_, true) => None,
-                (_, false) => Some(items.join(" ")),
-            }
-        }
-        _ => None,
-    }
+    text
 }
 
 #[cfg(test)]

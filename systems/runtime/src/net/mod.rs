@@ -7,7 +7,8 @@
 //! |---|---|
 //! | [`conditions`] | Message loss, duplication, reordering, corruption and queuing on links |
 //! | [`traffic`] | Messages between nodes, classified by kind |
-//! | [`message_log`], [`contents`], [`message_text`] | The log of every send and delivery, and the message payloads |
+//! | [`message_log`], [`contents`] | The log of every send and delivery, and the message payloads |
+//! | [`wire_message`], [`message_text`] | Decode a payload, and format it for people |
 //! | [`tap`] | Reports the activity of simulated sockets to a packet capture |
 //! | `debug_log` | Writes the steps of hosts to the debug log |
 //! | [`peers`] | Links between a system's nodes, with concurrent requests and one-way messages |
@@ -46,6 +47,8 @@ pub mod tap;
 pub mod tcp;
 #[doc(hidden)]
 pub mod traffic;
+#[doc(hidden)]
+pub mod wire_message;
 
 use std::collections::BTreeMap;
 use std::io;
@@ -60,6 +63,7 @@ use tokio::io::{AsyncRead, AsyncWrite, ReadBuf};
 use tokio::time::Sleep;
 
 use crate::annotations::checks::CHECKS_HOST;
+use crate::annotations::failures::FailureReason;
 use crate::causes::{CauseRecorder, ItemOperations, Outgoing, StreamCauses};
 use crate::net::call::CallError;
 use crate::net::conditions::{DeliveryOutcome, LinkConditions};
@@ -228,8 +232,14 @@ impl Net {
     pub async fn connect(&self, host: &Arc<str>, port: u16, timeout: Duration) -> Result<Stream, CallError> {
         match tokio::time::timeout(timeout, self.open_stream(host, port)).await {
             Ok(Ok(stream)) => Ok(stream),
-            Ok(Err(error)) => Err(CallError::NotSent(format!("no connection to {host}: {}", error.kind()))),
-            Err(_) => Err(CallError::NotSent(format!("no connection to {host} within {timeout:?}"))),
+            Ok(Err(error)) => Err(CallError::NotSent(
+                FailureReason::Unreachable(host.to_string())
+                    .sent_as(format!("no connection to {host}: {}", error.kind())),
+            )),
+            Err(_) => Err(CallError::NotSent(
+                FailureReason::Unreachable(host.to_string())
+                    .sent_as(format!("no connection to {host} within {timeout:?}")),
+            )),
         }
     }
 

@@ -16,6 +16,7 @@ use super::durable::Record;
 use super::locks::LockMode;
 use super::message::{Decision, Reply, Request, Txn, Vote};
 use super::{ProtocolConfig, Rule, ShardRouter};
+use crate::annotations::failures::FailureReason;
 use crate::hash_ring::HashRing;
 use crate::net::call::CallError;
 use crate::node::journal::Journal;
@@ -96,10 +97,13 @@ impl Coordinator {
         let proposal = Proposal { session, number: pending_command.number, settled: settled_below, command };
         match self.shard_router.call(owner, Request::Run(proposal), SINGLE_SHARD_TIMEOUT).await {
             Ok(Reply::Outcome(outcome)) => Ok(outcome),
-            Ok(Reply::Busy) => Err(Unavailable::NoEffect("a transaction holds the link".into())),
-            Err(CallError::NotSent(reason)) => {
-                Err(Unavailable::NoEffect(format!("its shard is not reached: {reason}")))
-            }
+            Ok(Reply::Busy) => Err(Unavailable::NoEffect(
+                FailureReason::Design("another request has locked this link").sent_as("a transaction holds the link"),
+            )),
+            Err(CallError::NotSent(reason)) => Err(Unavailable::NoEffect(
+                FailureReason::Design("the node that stores this link is unreachable")
+                    .sent_as(format!("its shard is not reached: {reason}")),
+            )),
             Ok(_) => Err(Unavailable::MayTakeEffect(format!("the shard at {owner} failed"))),
             Err(error) => Err(Unavailable::MayTakeEffect(error.to_string())),
         }

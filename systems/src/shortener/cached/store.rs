@@ -11,6 +11,7 @@ use super::cache::Entry;
 use super::{REQUEST_TIMEOUT, Write};
 use crate::node::Node;
 use crate::node::monitor::InvariantMonitor;
+use crate::shortener::api::{CONTENTION, MAX_CAS_ATTEMPTS};
 use crate::shortener::redis_pool::{Pool, PooledConnection, map_error_to_no_effect};
 use crate::shortener::{Unavailable, WriteResult};
 
@@ -23,9 +24,7 @@ pub(super) struct Store {
     monitor: InvariantMonitor,
 }
 
-/// The maximum number of compare-and-set attempts when concurrent writes interfere. Retries also stop after
-/// [`CAS_RETRY_TIMEOUT`], so that the caller gets a response before it times out.
-const MAX_CAS_ATTEMPTS: usize = 8;
+/// The time after which a compare-and-set stops retrying, so that the caller gets a response before it times out.
 const CAS_RETRY_TIMEOUT: Duration = Duration::from_millis(200);
 
 fn link_key(code: &str) -> String {
@@ -160,7 +159,7 @@ impl Store {
             }
         }
         connection.release();
-        Err(Unavailable::NoEffect(format!("others wrote {code} in between, again and again")))
+        Err(Unavailable::NoEffect(CONTENTION.sent_as(format!("others wrote {code} in between, again and again"))))
     }
 }
 

@@ -8,6 +8,7 @@ use async_trait::async_trait;
 use super::operation::{Operation, Outcome};
 use super::server::Server;
 use super::{Reply, Request};
+use crate::annotations::failures::FailureReason;
 use crate::net::peers::Peers;
 use crate::shortener::{Links, Target, Unavailable, WriteResult, look_with_compare_and_set, unsupported};
 
@@ -40,9 +41,10 @@ impl Frontend {
             Reply::NotPrimary(current_primary) => {
                 Err(Unavailable::NoEffect(format!("{primary} is not the primary any more: {current_primary} is")))
             }
-            Reply::NoReplicas => {
-                Err(Unavailable::NoEffect(format!("{primary} has too few replicas to accept a write")))
-            }
+            Reply::NoReplicas => Err(Unavailable::NoEffect(
+                FailureReason::Design("the primary has too few replicas")
+                    .sent_as(format!("{primary} has too few replicas to accept a write")),
+            )),
             Reply::Uncertain(reason) => Err(Unavailable::MayTakeEffect(reason)),
             reply => Err(unexpected_reply(&reply)),
         }

@@ -11,6 +11,7 @@ use super::server::{Server, ServerState};
 use super::store::LogPosition;
 use super::stream::ReplicaStream;
 use super::{LogSegment, PEER_TIMEOUT, Reign, Replication, Reply, Request};
+use crate::annotations::failures::FailureReason;
 use crate::net::peers::Peers;
 use crate::node::spawn;
 
@@ -73,7 +74,10 @@ impl Server {
         match timeout(ACK_TIMEOUT * self.timeout_scale, enough_acks).await {
             Ok(Some(_)) => Reply::Executed(outcome),
             Ok(None) => Reply::Uncertain("another primary was promoted".into()),
-            Err(_) => Reply::Uncertain("too few replicas acknowledged".into()),
+            Err(_) => Reply::Uncertain(
+                FailureReason::Design("the primary heard from too few replicas")
+                    .sent_as("too few replicas acknowledged"),
+            ),
         }
     }
 

@@ -10,6 +10,7 @@ use super::message::{Reply, Request};
 use super::quorums::Quorum;
 use super::replica::{LINK_VERSION_LABEL, Replica};
 use super::variant::HandoffPolicy;
+use crate::annotations::failures::FailureReason;
 use crate::net::peers::{Peers, request_all};
 use crate::node::monitor::InvariantMonitor;
 use crate::node::monitor::states::StateLog;
@@ -29,6 +30,13 @@ pub(super) struct NoQuorumError {
     replied: usize,
     /// The quorum size.
     needed: usize,
+}
+
+impl NoQuorumError {
+    /// Returns the text that the client receives.
+    pub(super) fn to_text(self) -> String {
+        FailureReason::MissedQuorum { replied: self.replied, needed: self.needed }.sent_as(self.to_string())
+    }
 }
 
 /// Coordinates requests to all replicas, including this node's own replica. Clones share the same state.

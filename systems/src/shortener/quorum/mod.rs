@@ -87,11 +87,11 @@ impl Links for Register {
 /// Converts a quorum failure that occurred before any new value was stored. A read's write-back does not count as an
 /// effect, because it only repeats another client's write.
 fn no_effect_error(error: NoQuorumError) -> Unavailable {
-    Unavailable::NoEffect(error.to_string())
+    Unavailable::NoEffect(error.to_text())
 }
 
 /// Converts a quorum failure during a write. The value may have reached some replicas or may still reach them, and any
 /// read that sees it will write it back.
 fn unknown_outcome_error(error: NoQuorumError) -> Unavailable {
-    Unavailable::MayTakeEffect(error.to_string())
+    Unavailable::MayTakeEffect(error.to_text())
 }

@@ -12,6 +12,7 @@ mod variant;
 use ::redis::{Cmd, cmd, pipe};
 use async_trait::async_trait;
 
+use super::api::{MAX_CAS_ATTEMPTS, contention_error};
 use super::redis_pool::{Pool, PooledConnection, as_unknown_outcome, map_error_to_no_effect};
 use super::transaction::{TransactionView, Write, accessed_codes};
 use super::{
@@ -21,9 +22,6 @@ use super::{
 pub use crate::compat::in_shortener_redis::*;
 pub use catalog::REDIS;
 use variant::{Cache, VariantConfig};
-
-/// The maximum number of compare-and-set attempts when concurrent writes interfere.
-const MAX_CAS_ATTEMPTS: usize = 8;
 
 /// A link store that is backed by Redis.
 pub(crate) struct RedisLinks {
@@ -76,7 +74,7 @@ impl Links for RedisLinks {
             }
         }
         connection.release();
-        Err(Unavailable::NoEffect(format!("others wrote {code} {MAX_CAS_ATTEMPTS} times in between")))
+        Err(contention_error(code))
     }
 
     async fn follow(&self, code: &str) -> Result<Option<Target>, Unavailable> {
@@ -179,7 +177,7 @@ impl Links for RedisLinks {
             }
         }
         connection.release();
-        Err(Unavailable::NoEffect(format!("others wrote {code} {MAX_CAS_ATTEMPTS} times in between")))
+        Err(contention_error(code))
     }
 }
 

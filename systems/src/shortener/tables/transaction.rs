@@ -17,6 +17,7 @@ use super::message::{ActiveReplicas, Reply, Request, Tid};
 use super::records::{ClientLock, Key, Link, Write};
 use super::replica::{COMMITS_LABEL, Replica, TRANSACTION_LABEL};
 use super::txn_functions::evaluate;
+use crate::annotations::failures::FailureReason;
 use crate::node::spawn;
 use crate::shortener::Unavailable;
 use crate::shortener::commands::CommandExecutor;
@@ -32,8 +33,11 @@ const REQUEST_TIMEOUT: Duration = Duration::from_millis(500);
 /// The delay before retrying a replica that did not reply but has not been marked as down.
 const RETRY_DELAY: Duration = Duration::from_millis(50);
 
-/// The error message for requests that arrive while a node is starting.
-const NOT_LOADED_MESSAGE: &str = "the tables are not loaded";
+/// Returns the error for a request that arrives while a node is starting.
+fn not_loaded_error() -> Unavailable {
+    let reason = FailureReason::Design("the node has not loaded its data since it restarted");
+    Unavailable::NoEffect(reason.sent_as("the tables are not loaded"))
+}
 
 /// The reason why a transaction attempt stopped.
 #[derive(Debug)]
@@ -138,7 +142,10 @@ impl Replica {
     fn check_majority(&self) -> Result<(), TxnAbort> {
         let active_count = self.state().active_replicas.len();
         if self.config.requires_majority && active_count < self.majority_size {
-            return Err(TxnAbort::Error(Unavailable::NoEffect(format!("no_majority, active copies: {active_count}"))));
+            return Err(TxnAbort::Error(Unavailable::NoEffect(
+                FailureReason::Design("the node could not reach a majority of the nodes")
+                    .sent_as(format!("no_majority, active copies: {active_count}")),
+            )));
         }
         Ok(())
     }
@@ -159,7 +166,9 @@ impl Replica {
                 Ok(outcome) => break Ok(outcome),
                 Err(TxnAbort::Error(reason)) => break Err(reason),
                 Err(TxnAbort::Restart) if Instant::now() >= deadline => {
-                    break Err(Unavailable::NoEffect("others have the locks".into()));
+                    break Err(Unavailable::NoEffect(
+                        FailureReason::Design("another request has locked this link").sent_as("others have the locks"),
+                    ));
                 }
                 Err(TxnAbort::Restart) => {
                     txn_context.writes.clear();
@@ -199,7 +208,11 @@ impl Replica {
         }
         self.commit_everywhere(txn_id, writes).await;
         // If the majority was lost during the commit, the commit may be discarded when the other nodes return.
-        self.check_majority().map_err(|_| TxnAbort::Error(Unavailable::MayTakeEffect("no_majority has it".into())))
+        self.check_majority().map_err(|_| {
+            TxnAbort::Error(Unavailable::MayTakeEffect(
+                FailureReason::Design("the write did not reach a majority of the nodes").sent_as("no_majority has it"),
+            ))
+        })
     }
 
     /// Applies a commit on every active replica. Replicas that are marked as down in the meantime are excluded, and the
@@ -247,7 +260,7 @@ impl Replica {
                     self.state_log().report_read(code);
                     Ok(Outcome::Target(self.state().tables.link(code).url))
                 }
-                _ => Err(Unavailable::NoEffect(NOT_LOADED_MESSAGE.into())),
+                _ => Err(not_loaded_error()),
             };
         }
         let outcome = self.run_transaction(command).await?;
@@ -274,7 +287,7 @@ impl CommandExecutor for Replica {
     /// Reads the redirect count without a lock, like `mnesia:dirty_read/1`.
     async fn redirects(&self, code: &str) -> Result<u64, Unavailable> {
         if !self.is_running() {
-            return Err(Unavailable::NoEffect(NOT_LOADED_MESSAGE.into()));
+            return Err(not_loaded_error());
         }
         self.state_log().report_read(code);
         Ok(self.state().tables.redirect_count(code))

@@ -61,7 +61,7 @@ pub(crate) fn render_figure(
     let axis = Axis::covering(required_spans(context, operations));
     let (visible_operations, omitted_count) = select_operations(context, &axis, operations, max_other_operations);
     let top = 8 + axis.label_line_count(context) * LINE_HEIGHT;
-    let lanes = layout_lanes(&axis, &visible_operations, &scope.operations, marks.names, top + 6);
+    let lanes = layout_lanes(context, &axis, &visible_operations, &scope.operations, marks.names, top + 6);
     let bottom = lanes.last().map_or(top, |lane| lane.top + lane.height) + 4;
     let id = format!("{}-timeline", scope.prefix);
     let heal_time = context.heal_time();
@@ -186,6 +186,7 @@ fn select_operations<'s, 'a>(
 }
 
 fn layout_lanes<'s, 'a>(
+    context: &ReportContext<'_>,
     axis: &Axis,
     visible_operations: &[&'s Operation<'a>],
     counterexample_indices: &BTreeSet<u64>,
@@ -203,7 +204,7 @@ fn layout_lanes<'s, 'a>(
             .into_iter()
             .map(|operation| {
                 let label = counterexample_indices.contains(&operation.index()).then(|| {
-                    let label = operation_label(operation, names);
+                    let label = operation_label(context, operation, names);
                     let x = label_x(axis, operation, &label);
                     let label_line = label_layout.place(x, x + text_width(&label));
                     (label, x, label_line)
@@ -218,8 +219,8 @@ fn layout_lanes<'s, 'a>(
     operations_by_process.into_iter().map(lane).collect()
 }
 
-fn operation_label(operation: &Operation<'_>, names: &ValueNames) -> String {
-    let text = names.all().iter().fold(formatting::format_request_and_response(operation), |text, named| {
+fn operation_label(context: &ReportContext<'_>, operation: &Operation<'_>, names: &ValueNames) -> String {
+    let text = names.all().iter().fold(formatting::format_request_and_response(context, operation), |text, named| {
         text.replace(&format!("\"{}\"", named.value), named.name)
     });
     let node = operation.invocation.node.as_deref().map_or_else(String::new, |node| format!(" at {node}"));
@@ -259,7 +260,7 @@ fn render_lane(
                 }
             } @else {
                 rect class=(format!("bar {class} around")) x=(x) y=(bar_top) width=(width) height=(BAR_HEIGHT) rx="2" {
-                    title { (operation_label(operation, &ValueNames::default())) ", " (formatting::outcome(operation)) }
+                    title { (operation_label(context, operation, &ValueNames::default())) ", " (formatting::outcome(operation)) }
                 }
             }
         }

@@ -246,7 +246,7 @@ fn operations_table(context: &ReportContext<'_>, evidence: &Evidence, operations
                 completion_text,
                 formatting::truncate(&context.format_request(operation)),
                 format!("{}{}", formatting::outcome(operation), if is_culprit { ", anomalous" } else { "" }),
-                formatting::format_response(operation)
+                formatting::format_response(context, operation)
                     .map_or_else(|| "–".to_owned(), |response| formatting::truncate(&response)),
             ],
         });

@@ -253,7 +253,7 @@ fn operation_events(context: &ReportContext<'_>, operation: &Operation<'_>) -> V
     };
     let node = operation.invocation.node.as_deref().unwrap_or("the system");
     let request_text = format!("#{index}: sends {} to {node}", abbreviate(&context.format_request(operation)));
-    let response = match formatting::format_response(operation) {
+    let response = match formatting::format_response(context, operation) {
         Some(response) => abbreviate(&response),
         None if formatting::is_ok(operation) => "ok".to_owned(),
         None => "outcome unknown".to_owned(),

@@ -30,7 +30,10 @@ pub(crate) fn blocks(context: &ReportContext<'_>, checker: &str, operations: &[&
     let orders: Vec<InvalidOrder> = permutations(operations.len())
         .into_iter()
         .map(|indices| {
-            Some(InvalidOrder { rejection_reason: explain_rejection(&checker, operations, &indices)?, indices })
+            Some(InvalidOrder {
+                rejection_reason: explain_rejection(context, &checker, operations, &indices)?,
+                indices,
+            })
         })
         .collect::<Option<_>>()?;
     let mut table = CaptionedTable::new_text("Why each order is invalid", &["order", "problem"]);
@@ -41,7 +44,7 @@ pub(crate) fn blocks(context: &ReportContext<'_>, checker: &str, operations: &[&
     let order_count_text = formatting::format_count(orders.len(), "order");
     Some(vec![
         Block::Figure(
-            render_order_picker(operations, &orders),
+            render_order_picker(context, operations, &orders),
             "Use the arrows to reorder the operations. An order is valid if running the operations one at a \
              time gives the observed results, and if no operation comes before an operation that completed \
              before it started."
@@ -52,7 +55,12 @@ pub(crate) fn blocks(context: &ReportContext<'_>, checker: &str, operations: &[&
 }
 
 /// Returns the reason why this order is invalid, or `None` if no reason is found.
-fn explain_rejection(checker: &OrderChecker, operations: &[&Operation<'_>], indices: &[usize]) -> Option<String> {
+fn explain_rejection(
+    context: &ReportContext<'_>,
+    checker: &OrderChecker,
+    operations: &[&Operation<'_>],
+    indices: &[usize],
+) -> Option<String> {
     let ordered_operations: Vec<&Operation<'_>> = indices.iter().map(|&index| operations[index]).collect();
     for (position, earlier) in ordered_operations.iter().enumerate() {
         let completed_first = |later: &&&Operation<'_>| later.completed_at.is_some_and(|end| end < earlier.invoked_at);
@@ -61,12 +69,19 @@ fn explain_rejection(checker: &OrderChecker, operations: &[&Operation<'_>], indi
             return Some(format!("#{later} completed before #{earlier} started, so #{earlier} cannot come first."));
         }
     }
-    checker.check(&ordered_operations).iter().find_map(|evidence| describe_evidence(&ordered_operations, evidence))
+    checker
+        .check(&ordered_operations)
+        .iter()
+        .find_map(|evidence| describe_evidence(context, &ordered_operations, evidence))
 }
 
 /// Describes the evidence, using the operation indices of the original run. Returns `None` if the evidence may not
 /// apply to the full run.
-fn describe_evidence(operations: &[&Operation<'_>], evidence: &Evidence) -> Option<String> {
+fn describe_evidence(
+    context: &ReportContext<'_>,
+    operations: &[&Operation<'_>],
+    evidence: &Evidence,
+) -> Option<String> {
     // Each operation has exactly two events in the sequential history.
     let original_operation = |index: u64| usize::try_from(index / 2).ok().and_then(|position| operations.get(position));
     if MISSING_WRITE_ANOMALIES.contains(&evidence.anomaly.as_str()) {
@@ -81,7 +96,7 @@ fn describe_evidence(operations: &[&Operation<'_>], evidence: &Evidence) -> Opti
     Some(match (culprit.f(), evidence.legal.first(), add_op) {
         ("read", Some(legal_value), _) => {
             let response =
-                formatting::truncate(&formatting::format_response(culprit).unwrap_or_else(|| "ok".to_owned()));
+                formatting::truncate(&formatting::format_response(context, culprit).unwrap_or_else(|| "ok".to_owned()));
             format!(
                 "In this order #{index} would return {}, but it returned {response}.",
                 formatting::truncate(legal_value)
@@ -93,7 +108,7 @@ fn describe_evidence(operations: &[&Operation<'_>], evidence: &Evidence) -> Opti
         }
         _ => format!(
             "In this order #{index} ({}) could not have had this result.",
-            formatting::truncate(&formatting::format_request_and_response(culprit))
+            formatting::truncate(&formatting::format_request_and_response(context, culprit))
         ),
     })
 }
@@ -112,12 +127,12 @@ fn permutations(count: usize) -> Vec<Vec<usize>> {
 }
 
 /// Renders the operations as a list that the reader can reorder. The list is hidden until the page's script shows it.
-fn render_order_picker(operations: &[&Operation<'_>], orders: &[InvalidOrder]) -> Markup {
+fn render_order_picker(context: &ReportContext<'_>, operations: &[&Operation<'_>], orders: &[InvalidOrder]) -> Markup {
     html! {
         div.orders hidden {
             ol {
                 @for (index, operation) in operations.iter().enumerate() {
-                    li data-place=(index) { "#" (operation.index()) " " (formatting::truncate(&formatting::format_request_and_response(operation))) }
+                    li data-place=(index) { "#" (operation.index()) " " (formatting::truncate(&formatting::format_request_and_response(context, operation))) }
                 }
             }
             p.against aria-live="polite" {}

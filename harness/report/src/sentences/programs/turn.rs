@@ -49,7 +49,7 @@ impl<'s, 'a> Turn<'s, 'a> {
         let reads = [(self.good_read, "last good"), (self.bad_read, "first bad")].into_iter();
         let to_fact = |(read, kind): (&Operation<'_>, &str)| {
             let at = context.end_time(read);
-            let response = truncate(&format_response(read).unwrap_or_default());
+            let response = truncate(&format_response(context, read).unwrap_or_default());
             (at, format!("The {kind} read, #{}, returned {response} at {}.", read.index(), format_timestamp(at)))
         };
         reads.filter(|(read, _)| !listed.contains(&read.index())).map(to_fact).collect()

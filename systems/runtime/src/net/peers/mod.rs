@@ -22,6 +22,7 @@ use serde::{Deserialize, Serialize};
 use serde_json::value::{RawValue, to_raw_value};
 use tokio::sync::mpsc;
 
+use crate::annotations::failures::FailureReason;
 use crate::causes::{Parents, UnsentRequest};
 #[doc(hidden)]
 pub use crate::compat::in_net_peers::*;
@@ -143,11 +144,16 @@ impl Links {
             tokio::time::timeout(remaining_time, connection.request(request, start_time + timeout)).await;
         match reply_result {
             Ok(Some(reply)) => Ok(reply),
-            Ok(None) => Err(CallError::Lost(format!("the link to {peer} broke"))),
+            Ok(None) => Err(CallError::Lost(
+                FailureReason::ConnectionBroke(peer.to_string()).sent_as(format!("the link to {peer} broke")),
+            )),
             Err(_) => {
                 // The connection may be silent or far into its backoff, so the next request opens a new one.
                 self.discard_connection(peer, &connection).await;
-                Err(CallError::Lost(format!("{peer} did not reply within {timeout:?}")))
+                Err(CallError::Lost(
+                    FailureReason::NoReply(peer.to_string())
+                        .sent_as(format!("{peer} did not reply within {timeout:?}")),
+                ))
             }
         }
     }
@@ -162,8 +168,11 @@ impl Links {
     async fn connection_for(&self, peer: &Arc<str>, body: &Body, timeout: Duration) -> Result<Connection, CallError> {
         let start_time = tokio::time::Instant::now();
         let result = tokio::time::timeout(timeout, self.get_or_connect(peer, timeout)).await;
-        let result =
-            result.unwrap_or_else(|_| Err(CallError::NotSent(format!("no link to {peer} within {timeout:?}"))));
+        let result = result.unwrap_or_else(|_| {
+            Err(CallError::NotSent(
+                FailureReason::Unreachable(peer.to_string()).sent_as(format!("no link to {peer} within {timeout:?}")),
+            ))
+        });
 
         if let (Err(_), Some(recorder)) = (&result, self.net.cause_recorder()) {
             recorder.record_unsent(UnsentRequest {
