@@ -40,6 +40,9 @@
 //! **Architecture invariant:** a checker knows nothing about simulations, networks, seeds or files. Its resources are
 //! bounded. If it exceeds a limit, it returns unknown, never valid or invalid.
 
+#[macro_use]
+mod macros;
+
 mod collect_map;
 mod compat;
 #[doc(hidden)]

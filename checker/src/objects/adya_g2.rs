@@ -18,10 +18,7 @@ impl Checker for AdyaG2 {
     }
 
     fn check(&self, history: &History) -> Verdict {
-        let operations = match history.operations() {
-            Ok(operations) => operations,
-            Err(pairing_error) => return pairing_error.into(),
-        };
+        let operations = try_verdict!(history.operations());
         let (mut attempts_by_key, mut commits_by_key) =
             (BTreeMap::<&Value, u32>::new(), BTreeMap::<&Value, Vec<u64>>::new());
         for operation in operations.iter().filter(|operation| operation.f() == "insert") {

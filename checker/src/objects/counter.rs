@@ -286,10 +286,7 @@ impl Checker for Counter {
     }
 
     fn check_with_findings(&self, history: &History, findings: &mut Vec<Finding>) -> Verdict {
-        let operations = match history.operations() {
-            Ok(operations) => operations,
-            Err(pairing_error) => return pairing_error.into(),
-        };
+        let operations = try_verdict!(history.operations());
         let mut ops_by_key: BTreeMap<&Value, (Vec<CounterUpdate<'_>>, Vec<ObservedRead<'_>>)> = BTreeMap::new();
         let mut decode_error = None;
         for operation in operations {

@@ -201,10 +201,7 @@ impl Checker for Fencing {
     }
 
     fn check_with_findings(&self, history: &History, findings: &mut Vec<Finding>) -> Verdict {
-        let KeyHistories { by_key: histories, decode_error, .. } = match KeyHistories::from_history(history) {
-            Ok(histories) => histories,
-            Err(pairing_error) => return pairing_error.into(),
-        };
+        let KeyHistories { by_key: histories, decode_error, .. } = try_verdict!(KeyHistories::from_history(history));
         let issued_tokens =
             histories.values().flat_map(|key_history| &key_history.acquisitions).map(|op| op.token).collect();
         let violations: Vec<Finding> =

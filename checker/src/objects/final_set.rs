@@ -73,10 +73,7 @@ fn check_events(events: &dyn Events) -> Verdict {
         Ok(None) => return Verdict::Unknown(Cause::Undecided("the set was never read".to_owned())),
         Err(pairing_error) => return pairing_error.into(),
     };
-    let report = match SetFull::default().report(&filtered_history) {
-        Ok(report) => report,
-        Err(pairing_error) => return pairing_error.into(),
-    };
+    let report = try_verdict!(SetFull::default().report(&filtered_history));
     let is_decided = |outcome| matches!(outcome, ElementOutcome::Stable | ElementOutcome::Failed);
     match report.verdict(false) {
         // The final read is empty, and no element was required to be present.

@@ -153,10 +153,7 @@ impl Checker for Leader {
     }
 
     fn check_with_findings(&self, history: &History, findings: &mut Vec<Finding>) -> Verdict {
-        let (acts, decode_error) = match parse_acts(history) {
-            Ok(parsed) => parsed,
-            Err(pairing_error) => return pairing_error.into(),
-        };
+        let (acts, decode_error) = try_verdict!(parse_acts(history));
         let violations = find_violations(&acts);
         Verdict::from_violations(append_findings(violations, findings), decode_error, || match acts.len() {
             0 | 1 => Verdict::vacuous("fewer than two `act` operations succeeded"),

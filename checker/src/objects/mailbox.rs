@@ -191,10 +191,7 @@ impl Checker for Mailbox {
     }
 
     fn check_with_findings(&self, history: &History, findings: &mut Vec<Finding>) -> Verdict {
-        let operations = match history.operations() {
-            Ok(operations) => operations,
-            Err(pairing_error) => return pairing_error.into(),
-        };
+        let operations = try_verdict!(history.operations());
         let send_index = index_sends(&operations);
         if send_index.len() < operations.iter().filter(|operation| operation.f() == "send").count() {
             return Verdict::Unknown(Cause::Undecided("a message was sent twice; messages must be unique".into()));

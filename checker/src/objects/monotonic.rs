@@ -64,10 +64,7 @@ impl Checker for Monotonic {
     }
 
     fn check(&self, history: &History) -> Verdict {
-        let operations = match history.operations() {
-            Ok(operations) => operations,
-            Err(pairing_error) => return pairing_error.into(),
-        };
+        let operations = try_verdict!(history.operations());
         let (mut observations_by_key, mut decode_error) = (BTreeMap::<&Value, Vec<Observation<'_>>>::new(), None);
         for operation in operations {
             let Outcome::Ok(response) = operation.outcome() else { continue };

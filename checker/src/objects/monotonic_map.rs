@@ -40,10 +40,7 @@ impl Checker for MonotonicMap {
     }
 
     fn check(&self, history: &History) -> Verdict {
-        let operations = match history.operations() {
-            Ok(operations) => operations,
-            Err(pairing_error) => return pairing_error.into(),
-        };
+        let operations = try_verdict!(history.operations());
         let (mut observations, mut decode_error) = (Vec::new(), None);
         for operation in &operations {
             let Outcome::Ok(response) = operation.outcome() else { continue };

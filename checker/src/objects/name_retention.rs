@@ -183,10 +183,7 @@ impl Checker for NameRetention {
     }
 
     fn check_with_findings(&self, history: &History, findings: &mut Vec<Finding>) -> Verdict {
-        let operations = match history.operations() {
-            Ok(operations) => operations,
-            Err(pairing_error) => return pairing_error.into(),
-        };
+        let operations = try_verdict!(history.operations());
         let stops_by_node = Monotonic { forgetful: self.deadly }.stop_positions_by_node(history, &operations);
         let mut ops_by_name: BTreeMap<&Value, Vec<Operation<'_>>> = BTreeMap::new();
         for operation in &operations {

@@ -45,10 +45,7 @@ impl Checker for PnCounter {
     }
 
     fn check_with_findings(&self, history: &History, findings: &mut Vec<Finding>) -> Verdict {
-        let operations = match history.operations() {
-            Ok(operations) => operations,
-            Err(pairing_error) => return pairing_error.into(),
-        };
+        let operations = try_verdict!(history.operations());
         let last_update = last_update_position(&operations);
         let is_before_settling = |operation: &Operation<'_>| match self.settled_from {
             Some(start_index) => operation.index() < start_index,

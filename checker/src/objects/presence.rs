@@ -171,10 +171,7 @@ impl Checker for Presence {
     }
 
     fn check_with_findings(&self, history: &History, findings: &mut Vec<Finding>) -> Verdict {
-        let operations = match history.operations() {
-            Ok(operations) => operations,
-            Err(pairing_error) => return pairing_error.into(),
-        };
+        let operations = try_verdict!(history.operations());
         let groups = match collect_groups(&operations) {
             Ok(groups) => groups,
             Err(reason) => return Verdict::Unknown(Cause::Undecided(reason)),

@@ -57,10 +57,7 @@ impl Checker for RunsOnce {
     }
 
     fn check_with_findings(&self, history: &History, findings: &mut Vec<Finding>) -> Verdict {
-        let operations = match history.operations() {
-            Ok(operations) => operations,
-            Err(pairing_error) => return pairing_error.into(),
-        };
+        let operations = try_verdict!(history.operations());
         let (mut violations, mut decode_error) = (Vec::new(), None);
         let mut starts: BTreeMap<&Value, Operation<'_>> = BTreeMap::new();
         let mut first_lookups: BTreeMap<&Value, (Operation<'_>, &[Value])> = BTreeMap::new();

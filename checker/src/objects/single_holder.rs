@@ -164,10 +164,7 @@ impl Checker for SingleHolder {
     }
 
     fn check_with_findings(&self, history: &History, findings: &mut Vec<Finding>) -> Verdict {
-        let operations = match history.operations() {
-            Ok(operations) => operations,
-            Err(pairing_error) => return pairing_error.into(),
-        };
+        let operations = try_verdict!(history.operations());
         let observations_by_name = collect_observations(&operations);
         let mut violations = Vec::new();
         let stops_by_node = Monotonic { forgetful: self.deadly }.stop_positions_by_node(history, &operations);

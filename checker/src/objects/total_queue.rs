@@ -210,10 +210,7 @@ impl Checker for AtLeastOnceQueue {
 }
 
 fn check_delivery(history: &History, findings: &mut Vec<Finding>, allows_redelivery: bool) -> Verdict {
-    let (histories, pending_removals) = match collect_value_histories(history) {
-        Ok(collected) => collected,
-        Err(pairing_error) => return pairing_error.into(),
-    };
+    let (histories, pending_removals) = try_verdict!(collect_value_histories(history));
     if histories
         .values()
         .all(|value_history| value_history.dequeues.is_empty() && value_history.acked_enqueues.is_empty())

@@ -14,10 +14,7 @@ impl Checker for Unique {
     }
 
     fn check(&self, history: &History) -> Verdict {
-        let operations = match history.operations() {
-            Ok(operations) => operations,
-            Err(pairing_error) => return pairing_error.into(),
-        };
+        let operations = try_verdict!(history.operations());
         let mut requests_by_id: BTreeMap<(&Value, &Value), Vec<u64>> = BTreeMap::new();
         for operation in operations.iter().filter(|operation| operation.f() == "generate") {
             let Some(completion) = operation.completion.filter(|event| event.kind == Kind::Ok) else { continue };

@@ -98,10 +98,7 @@ impl Checker for WordCount {
     }
 
     fn check_with_findings(&self, history: &History, findings: &mut Vec<Finding>) -> Verdict {
-        let operations = match history.operations() {
-            Ok(operations) => operations,
-            Err(pairing_error) => return pairing_error.into(),
-        };
+        let operations = try_verdict!(history.operations());
         let ops_named = |f: &'static str| operations.iter().filter(move |operation| operation.f() == f);
         let submits: BTreeMap<&Value, &Operation<'_>> =
             ops_named("submit").map(|op| (&op.invocation.key, op)).collect_map();

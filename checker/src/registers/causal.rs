@@ -136,10 +136,7 @@ impl Checker for Causal {
 
     fn check(&self, history: &History) -> Verdict {
         let budget = Budget::start(self.limits);
-        let (accesses, source_writes) = match decode_with_sources(history, &self.initial, &budget) {
-            Ok(decoded) => decoded,
-            Err(verdict) => return verdict,
-        };
+        let (accesses, source_writes) = try_verdict!(decode_with_sources(history, &self.initial, &budget));
         if accesses.len() > self.operations {
             return Verdict::Unknown(Cause::States(self.operations as u64));
         }

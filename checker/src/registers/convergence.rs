@@ -34,10 +34,7 @@ impl Checker for Convergence {
 
     fn check(&self, history: &History) -> Verdict {
         let budget = Budget::start(self.limits);
-        let (accesses, source_writes) = match decode_with_sources(history, &self.initial, &budget) {
-            Ok(decoded) => decoded,
-            Err(verdict) => return verdict,
-        };
+        let (accesses, source_writes) = try_verdict!(decode_with_sources(history, &self.initial, &budget));
         let to_verdict =
             |(pattern, positions): BadPattern| Verdict::Invalid(vec![pattern_evidence(pattern, &positions, &accesses)]);
         let mut order = CausalOrder::new(&accesses, source_writes);

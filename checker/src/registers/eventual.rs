@@ -68,10 +68,7 @@ impl Checker for Eventual {
     }
 
     fn check_with_findings(&self, history: &History, findings: &mut Vec<Finding>) -> Verdict {
-        let accesses = match decode_accesses(history, &self.initial) {
-            Ok(accesses) => accesses,
-            Err(error) => return error.into(),
-        };
+        let accesses = try_verdict!(decode_accesses(history, &self.initial));
         let mut accesses_by_key: BTreeMap<&Value, Vec<&Access<'_>>> = BTreeMap::new();
         for access in &accesses {
             accesses_by_key.entry(access.key).or_default().push(access);

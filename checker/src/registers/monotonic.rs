@@ -83,10 +83,7 @@ impl Checker for Monotonic {
     }
 
     fn check_with_findings(&self, history: &History, findings: &mut Vec<Finding>) -> Verdict {
-        let operations = match history.operations() {
-            Ok(operations) => operations,
-            Err(pairing_error) => return pairing_error.into(),
-        };
+        let operations = try_verdict!(history.operations());
         let (mut violations, mut any_compared) = (Vec::new(), false);
         for ((node, key), reads) in group_reads(&operations) {
             let stop_positions = self.stop_positions(history, node);

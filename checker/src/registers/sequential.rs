@@ -256,10 +256,7 @@ impl Checker for Sequential {
 
     fn check(&self, history: &History) -> Verdict {
         let budget = Budget::start(self.limits);
-        let accesses = match decode_within_budget(history, &self.initial, &budget) {
-            Ok(accesses) => accesses,
-            Err(verdict) => return verdict,
-        };
+        let accesses = try_verdict!(decode_within_budget(history, &self.initial, &budget));
         if accesses.len() > SHORT_HISTORY_THRESHOLD
             && let Some(verdict) = self.pass_if_linearizable(history)
         {

@@ -84,10 +84,7 @@ impl Checker for Session {
 
     fn check(&self, history: &History) -> Verdict {
         let budget = Budget::start(self.limits);
-        let (accesses, sources) = match decode_with_sources(history, &self.initial, &budget) {
-            Ok(decoded) => decoded,
-            Err(verdict) => return verdict,
-        };
+        let (accesses, sources) = try_verdict!(decode_with_sources(history, &self.initial, &budget));
         let sessions = Sessions::new(&accesses, &sources, self.guarantee);
         match sessions.check(&budget) {
             CheckResult::Satisfied { any_read_constrained: false } => {

@@ -57,14 +57,8 @@ impl Checker for Timeline {
     }
 
     fn check_with_findings(&self, history: &History, findings: &mut Vec<Finding>) -> Verdict {
-        let accesses = match decode_accesses(history, &Value::Nil) {
-            Ok(decoded) => decoded,
-            Err(error) => return error.into(),
-        };
-        let operations = match history.operations() {
-            Ok(operations) => operations,
-            Err(error) => return error.into(),
-        };
+        let accesses = try_verdict!(decode_accesses(history, &Value::Nil));
+        let operations = try_verdict!(history.operations());
         let completion_positions = operations
             .iter()
             .filter_map(|operation| Some((operation.completion?.index, operation.completed_at?)))

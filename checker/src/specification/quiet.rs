@@ -38,10 +38,7 @@ impl Checker for QuietPhase {
     }
 
     fn check_with_findings(&self, history: &History, findings: &mut Vec<Finding>) -> Verdict {
-        let mut operations = match history.operations() {
-            Ok(operations) => operations,
-            Err(error) => return error.into(),
-        };
+        let mut operations = try_verdict!(history.operations());
         let unanswered = find_unanswered_request(&operations);
         operations.retain(|operation| operation.outcome() != Outcome::Fail);
 

@@ -131,10 +131,7 @@ impl Checker for Bank {
 
     fn check(&self, history: &History) -> Verdict {
         let configured_accounts = self.accounts.as_ref().map(|accounts| accounts.iter().collect());
-        let operations = match history.operations() {
-            Ok(operations) => operations,
-            Err(error) => return error.into(),
-        };
+        let operations = try_verdict!(history.operations());
         let (mut expected, mut violations, mut snapshot_count, mut parse_error) = (None, Vec::new(), 0, None);
         let read_operations = operations.iter().filter(|operation| operation.f() == "read");
         let responses: Vec<(u64, Cow<'_, Value>)> = read_operations
