@@ -148,9 +148,7 @@ impl Checker for Leader {
         "leader"
     }
 
-    fn check(&self, history: &History) -> Verdict {
-        self.check_with_findings(history, &mut Vec::new())
-    }
+    check_without_findings!();
 
     fn check_with_findings(&self, history: &History, findings: &mut Vec<Finding>) -> Verdict {
         let (acts, decode_error) = try_verdict!(parse_acts(history));

@@ -368,9 +368,7 @@ impl Checker for SetFull {
         Some(DataType::Set)
     }
 
-    fn check(&self, history: &History) -> Verdict {
-        self.check_with_findings(history, &mut Vec::new())
-    }
+    check_without_findings!();
 
     fn check_with_findings(&self, history: &History, findings: &mut Vec<Finding>) -> Verdict {
         self.report(history).map_or_else(Verdict::from, |report| report.verdict_with_findings(*self, findings))

@@ -190,9 +190,7 @@ impl Checker for TotalQueue {
         "total-queue"
     }
 
-    fn check(&self, history: &History) -> Verdict {
-        self.check_with_findings(history, &mut Vec::new())
-    }
+    check_without_findings!();
 
     fn check_with_findings(&self, history: &History, findings: &mut Vec<Finding>) -> Verdict {
         check_delivery(history, findings, false)

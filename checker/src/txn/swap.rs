@@ -246,9 +246,7 @@ impl Checker for Swaps {
         "swaps"
     }
 
-    fn check(&self, history: &History) -> Verdict {
-        self.check_with_findings(history, &mut Vec::new())
-    }
+    check_without_findings!();
 
     fn check_with_findings(&self, history: &History, findings: &mut Vec<Finding>) -> Verdict {
         let (groups, parse_error) = match group_operations(history) {
