@@ -118,7 +118,7 @@ impl Checker for DeliveryChecker {
 
 /// Returns whether `drain` succeeded on the same queue and started after `enqueue` completed.
 fn drain_covers_enqueue(drain: &Operation<'_>, enqueue: &Operation<'_>) -> bool {
-    matches!(drain.outcome(), Outcome::Ok(_))
+    drain.is_ok()
         && drain.invocation.key == enqueue.invocation.key
         && enqueue.completed_at.is_some_and(|enqueue_end| enqueue_end < drain.invoked_at)
 }

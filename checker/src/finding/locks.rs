@@ -1,7 +1,7 @@
 //! Anomalies of locks, fencing tokens and leader election.
 
 use super::context::format_node;
-use super::order::{counterexample_ops, precedes};
+use super::order::counterexample_ops;
 use super::{Anomaly, Context, Title};
 use crate::{Evidence, Operation, Outcome, Value};
 
@@ -46,7 +46,7 @@ pub(crate) fn classify(operations: &[Operation<'_>], evidence: &Evidence) -> Opt
             .find(|release| release.process() == acquire.process() && release.index() > acquire.index())
     };
     let is_held = |acquire: &&Operation<'_>| {
-        let is_unreleased = release_of(acquire).is_none_or(|release| precedes(culprit, release));
+        let is_unreleased = release_of(acquire).is_none_or(|release| culprit.precedes(release));
         grant_result(acquire).is_some() && acquire.completed_at < culprit.completed_at && is_unreleased
     };
     let index = culprit.index();
@@ -61,7 +61,7 @@ pub(crate) fn classify(operations: &[Operation<'_>], evidence: &Evidence) -> Opt
             ),
         },
         ("acquire", (false, _)) => {
-            let earlier_release_of = |acquire| release_of(acquire).filter(|release| precedes(release, culprit));
+            let earlier_release_of = |acquire| release_of(acquire).filter(|release| release.precedes(culprit));
             let holder = other_ops_named("acquire").next_back().filter(|_| {
                 other_ops_named("acquire").all(|earlier_acquire| earlier_release_of(earlier_acquire).is_some())
             })?;

@@ -2,7 +2,7 @@
 
 use super::context::{MAX_LISTED, format_list};
 use super::{Anomaly, Context, Title};
-use crate::{Evidence, Operation, Outcome};
+use crate::{Evidence, Operation};
 
 /// Maximum number of allowed results that the description lists.
 const MAX_LISTED_RESULTS: usize = 3;
@@ -24,11 +24,6 @@ pub(crate) fn counterexample_ops<'h>(operations: &[Operation<'h>], evidence: &Ev
     let find_operation =
         |index| operations.binary_search_by_key(index, Operation::index).ok().map(|position| operations[position]);
     evidence.operations.iter().map(find_operation).collect::<Option<_>>().unwrap_or_default()
-}
-
-/// Returns whether `first` succeeded before `second` started.
-pub(super) fn precedes(first: &Operation<'_>, second: &Operation<'_>) -> bool {
-    matches!(first.outcome(), Outcome::Ok(_)) && first.completed_at < Some(second.invoked_at)
 }
 
 impl NoValidOrder {

@@ -164,6 +164,23 @@ impl<'h> Operation<'h> {
         }
     }
 
+    /// Returns the result of the operation if its outcome is `ok`.
+    #[doc(hidden)]
+    pub fn response(&self) -> Option<&'h Value> {
+        self.completion.filter(|event| event.kind == Kind::Ok).map(|event| &event.value)
+    }
+
+    /// Returns whether the outcome of the operation is `ok`.
+    #[doc(hidden)]
+    pub fn is_ok(&self) -> bool {
+        self.response().is_some()
+    }
+
+    /// Returns whether this operation succeeded before `other` started.
+    pub(crate) fn precedes(&self, other: &Operation<'_>) -> bool {
+        self.is_ok() && self.completed_at < Some(other.invoked_at)
+    }
+
     /// Returns the index of the invocation. Evidence refers to the operation by this number.
     pub fn index(&self) -> u64 {
         self.invocation.index

@@ -370,9 +370,7 @@ fn unwritten_word<'h>(operations: &[Operation<'h>], culprit_indices: &BTreeSet<u
 fn first_reads<'o, 'h>(operations: &'o [Operation<'h>]) -> impl Iterator<Item = &'o Operation<'h>> {
     let mut read_keys = BTreeSet::new();
     operations.iter().filter(move |operation| {
-        is_read(operation.f())
-            && matches!(operation.outcome(), Outcome::Ok(_))
-            && read_keys.insert(&operation.invocation.key)
+        is_read(operation.f()) && operation.is_ok() && read_keys.insert(&operation.invocation.key)
     })
 }
 

@@ -1,7 +1,7 @@
 //! A counter with exact reads. `add`, `inc` and `dec` change the value, and `read` returns it.
 
 use super::{Calls, DecodedOp, KnownObject, Model, Specification, Undecodable};
-use crate::{Operation, Outcome, Value};
+use crate::{Operation, Value};
 
 /// The counter's value. An `i128` cannot overflow for any history that fits in memory.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Hash)]
@@ -67,10 +67,7 @@ impl Specification for CounterSpec {
 
     fn decode(&self, operation: &Operation<'_>) -> Result<Option<DecodedOp<Counter>>, Undecodable> {
         let argument = &operation.invocation.value;
-        let response = match operation.outcome() {
-            Outcome::Ok(response) => Some(response),
-            Outcome::Fail | Outcome::Info => None,
-        };
+        let response = operation.response();
         match (operation.f(), response) {
             ("read", None | Some(Value::Nil)) => Ok(None),
             ("read", Some(Value::Int(sum))) => Ok(Some((CounterOp::Read, Some(Some(*sum))))),

@@ -4,7 +4,7 @@
 use std::sync::Arc;
 
 use super::{Calls, DecodedOp, Model, Specification, Undecodable};
-use crate::{Operation, Outcome, Value};
+use crate::{Operation, Value};
 
 /// The string stored under one key.
 #[derive(Clone, Debug, PartialEq, Eq, Hash)]
@@ -68,10 +68,7 @@ impl Specification for KvSpec {
             other => Err(Undecodable::wrong_shape(operation, other, "a string")),
         };
         let argument = &operation.invocation.value;
-        let response = match operation.outcome() {
-            Outcome::Ok(response) => Some(response),
-            Outcome::Fail | Outcome::Info => None,
-        };
+        let response = operation.response();
         match (operation.f(), response) {
             ("get", None) => Ok(None),
             ("get", Some(response)) => Ok(Some((KvOp::Get, Some(Some(expect_text(response)?))))),

@@ -5,7 +5,7 @@ use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
 
 use super::{Calls, DecodedOp, KnownObject, Model, Specification, Undecodable};
-use crate::{Operation, Outcome, Value};
+use crate::{Operation, Value};
 
 /// The contents of a queue. Values are stored oldest first, or sorted if the queue is unordered.
 #[derive(Clone, Debug, PartialEq, Eq, Hash)]
@@ -110,10 +110,7 @@ impl Specification for QueueSpec {
     }
 
     fn decode(&self, operation: &Operation<'_>) -> Result<Option<DecodedOp<Queue>>, Undecodable> {
-        let response = match operation.outcome() {
-            Outcome::Ok(response) => Some(response),
-            Outcome::Fail | Outcome::Info => None,
-        };
+        let response = operation.response();
         match operation.f() {
             "enqueue" if response.is_some_and(|response| response.as_refused().is_some()) => Ok(None),
             "enqueue" => {

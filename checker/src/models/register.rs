@@ -178,10 +178,7 @@ impl Specification for RegisterSpec {
 
     fn decode(&self, operation: &Operation<'_>) -> Result<Option<DecodedOp<Register>>, Undecodable> {
         let argument = &operation.invocation.value;
-        let response = match operation.outcome() {
-            Outcome::Ok(response) => Some(response),
-            Outcome::Fail | Outcome::Info => None,
-        };
+        let response = operation.response();
         let refusal = response.and_then(Value::as_refused);
         if operation.f() == "read" {
             let Some(response) = response else { return Ok(None) };

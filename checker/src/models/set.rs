@@ -4,7 +4,7 @@ use std::collections::BTreeSet;
 use std::sync::Arc;
 
 use super::{Calls, DecodedOp, KnownObject, Model, Specification, Undecodable};
-use crate::{Operation, Outcome, Value};
+use crate::{Operation, Value};
 
 /// The elements of a set. They are behind an `Arc` because a search holds many similar states.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Hash)]
@@ -73,10 +73,7 @@ impl Specification for SetSpec {
     }
 
     fn decode(&self, operation: &Operation<'_>) -> Result<Option<DecodedOp<GrowSet>>, Undecodable> {
-        let response = match operation.outcome() {
-            Outcome::Ok(response) => Some(response),
-            Outcome::Fail | Outcome::Info => None,
-        };
+        let response = operation.response();
         match (operation.f(), response) {
             ("read", None | Some(Value::Nil)) => Ok(None),
             ("read", Some(Value::List(elements))) => {

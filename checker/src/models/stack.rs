@@ -4,7 +4,7 @@ use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
 
 use super::{Calls, DecodedOp, KnownObject, Model, Specification, Undecodable};
-use crate::{Operation, Outcome, Value};
+use crate::{Operation, Value};
 
 /// The contents of a stack, with the top value last.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Hash)]
@@ -89,10 +89,7 @@ impl Specification for StackSpec {
     }
 
     fn decode(&self, operation: &Operation<'_>) -> Result<Option<DecodedOp<Stack>>, Undecodable> {
-        let response = match operation.outcome() {
-            Outcome::Ok(response) => Some(response),
-            Outcome::Fail | Outcome::Info => None,
-        };
+        let response = operation.response();
         match operation.f() {
             "push" if response.is_some_and(|response| response.as_refused().is_some()) => Ok(None),
             "push" => {

@@ -82,9 +82,8 @@ impl<'h> ItemHistory<'h> {
     /// Finds a bid that was acknowledged before the first announcement was invoked, but lost to a lower bid.
     fn find_ignored_higher_bid(&self) -> Option<[(i64, Operation<'h>); 2]> {
         let first_announced_at = self.announcements.first()?.invoked_at;
-        let is_acked_before_announcement = |(_, bid): &&(i64, Operation<'_>)| {
-            matches!(bid.outcome(), Outcome::Ok(_)) && bid.completed_at < Some(first_announced_at)
-        };
+        let is_acked_before_announcement =
+            |(_, bid): &&(i64, Operation<'_>)| bid.is_ok() && bid.completed_at < Some(first_announced_at);
         let highest_bid = self.bids.iter().filter(is_acked_before_announcement).max_by_key(|(amount, _)| *amount)?;
         self.winners.iter().find(|(winner, _)| *winner < highest_bid.0).map(|lower| [*highest_bid, *lower])
     }

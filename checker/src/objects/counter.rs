@@ -60,8 +60,7 @@ struct CounterUpdate<'h> {
 
 impl CounterUpdate<'_> {
     fn acknowledged_before(&self, position: usize) -> bool {
-        matches!(self.operation.outcome(), Outcome::Ok(_))
-            && self.operation.completed_at.is_some_and(|end| end < position)
+        self.operation.is_ok() && self.operation.completed_at.is_some_and(|end| end < position)
     }
 }
 
@@ -105,7 +104,7 @@ impl Counter {
         let mut violations = Vec::new();
         let mut undecided_read = None;
         let invoked_sums = PrefixSums::new(adds.iter().map(|add| (add.operation.invoked_at, add.amount)).collect());
-        let acked_updates = adds.iter().filter(|add| matches!(add.operation.outcome(), Outcome::Ok(_)));
+        let acked_updates = adds.iter().filter(|add| add.operation.is_ok());
         let acked_updates =
             PrefixSums::new(acked_updates.filter_map(|add| Some((add.operation.completed_at?, add.amount))).collect());
         // Reads that follow the same updates have the same possible sums, so cache the last set.

@@ -164,10 +164,7 @@ fn find_violations(key: &Value, key_history: &KeyHistory<'_>, issued_tokens: &BT
 fn build_finding(anomaly_name: &str, anomaly: LockAnomaly, key: &Value, ops: &[&TokenOp<'_>]) -> Finding {
     let describe = |op: &&TokenOp<'_>| {
         let TokenOp { operation, token } = op;
-        let newest_token = match operation.outcome() {
-            Outcome::Ok(response) => response.as_refused().and_then(Value::as_int),
-            _ => None,
-        };
+        let newest_token = operation.response().and_then(Value::as_refused).and_then(Value::as_int);
         let (index, process, f) = (operation.index(), operation.process(), operation.f());
         match newest_token {
             Some(newest_token) if newest_token == *token => {

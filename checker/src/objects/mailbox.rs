@@ -66,11 +66,6 @@ fn successful_reads<'h>(operations: &[Operation<'h>]) -> Vec<(Operation<'h>, &'h
     operations.iter().filter_map(with_response).collect()
 }
 
-/// Returns whether `first` was acknowledged before `second` was sent.
-fn precedes(first: &Operation<'_>, second: &Operation<'_>) -> bool {
-    matches!(first.outcome(), Outcome::Ok(_)) && first.completed_at < Some(second.invoked_at)
-}
-
 /// Finds the first message that arrived after a later message from the same sender. Returns both sends in arrival
 /// order.
 fn find_reordering<'h>(arrivals: &[Operation<'h>]) -> Option<[Operation<'h>; 2]> {
@@ -78,7 +73,7 @@ fn find_reordering<'h>(arrivals: &[Operation<'h>]) -> Option<[Operation<'h>; 2]>
     let mut latest_by_sender: BTreeMap<&str, Operation<'_>> = BTreeMap::new();
     arrivals.iter().find_map(|send| {
         let latest_send = latest_by_sender.entry(send.invocation.node.as_deref()?).or_insert(*send);
-        if precedes(send, latest_send) {
+        if send.precedes(latest_send) {
             return Some([*latest_send, *send]);
         }
         if send.invoked_at > latest_send.invoked_at {
@@ -167,13 +162,13 @@ impl Mailbox {
         for ((receiver, message), send) in &send_index {
             let Some(contents) = last_reads.get(receiver) else { continue };
             let copy_count = contents.iter().filter(|(_, contents)| contents == message).count();
-            stats.lost += u64::from(copy_count == 0 && matches!(send.outcome(), Outcome::Ok(_)));
+            stats.lost += u64::from(copy_count == 0 && send.is_ok());
             stats.duplicated += u64::from(copy_count > 1);
         }
         for (receiver, contents) in &last_reads {
             let is_out_of_order = |pair: &&[(&str, &Value)]| {
                 let [first, second] = [pair[0], pair[1]].map(|(_, message)| send_index.get(&(*receiver, message)));
-                pair[0].0 != pair[1].0 && first.zip(second).is_some_and(|(first, second)| precedes(second, first))
+                pair[0].0 != pair[1].0 && first.zip(second).is_some_and(|(first, second)| second.precedes(first))
             };
             stats.crossed += contents.windows(2).filter(is_out_of_order).count() as u64;
         }

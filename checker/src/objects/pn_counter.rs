@@ -56,8 +56,7 @@ impl Checker for PnCounter {
             .flat_map(|read| [Some(read.invoked_at), read.completed_at])
             .flatten()
             .collect();
-        let final_read_count =
-            reads().filter(|read| !is_before_settling(read) && matches!(read.outcome(), Outcome::Ok(_))).count();
+        let final_read_count = reads().filter(|read| !is_before_settling(read) && read.is_ok()).count();
         if final_read_count == 0 {
             return Verdict::vacuous("no read succeeded after the last increment");
         }

@@ -65,7 +65,7 @@ fn check_read(
         (Some(submit), None) => {
             let ended_before_read =
                 |op: &&Operation<'_>| op.completed_at.is_some_and(|completed_at| completed_at < read.invoked_at);
-            let was_accepted = matches!(submit.outcome(), Outcome::Ok(_)) && ended_before_read(&submit);
+            let was_accepted = submit.is_ok() && ended_before_read(&submit);
             let lost_anomaly = |earlier_read| {
                 ("lost", WordCountAnomaly::Lost { submit: submit.index(), earlier_read, read: read_index })
             };

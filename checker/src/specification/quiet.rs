@@ -71,7 +71,7 @@ pub fn find_unanswered_request<'h>(operations: &[Operation<'h>]) -> Option<Vec<O
         }
     }
 
-    let has_response = |attempt: &Operation<'_>| matches!(attempt.outcome(), Outcome::Ok(_));
+    let has_response = |attempt: &Operation<'_>| attempt.is_ok();
     groups.into_values().find(|attempts| attempts.len() >= MIN_FAILURES && !attempts.iter().any(has_response))
 }
 

@@ -167,10 +167,7 @@ fn begins_with_init(operations: &[Operation<'_>]) -> bool {
         |operation: &Operation<'_>| parse_steps(&operation.invocation.value).any(|(f, ..)| matches!(f, "r" | "rp"));
     operations.split_first().is_some_and(|(first, others)| {
         let precedes_others = first.completed_at.is_some_and(|end| others.iter().all(|other| end < other.invoked_at));
-        &*first.invocation.f == "init"
-            && precedes_others
-            && matches!(first.outcome(), Outcome::Ok(_))
-            && others.iter().any(has_reads)
+        &*first.invocation.f == "init" && precedes_others && first.is_ok() && others.iter().any(has_reads)
     })
 }
 

@@ -78,9 +78,7 @@ impl<'h> ObjectGroup<'h> {
         }
         let duplicate = value_counts.iter().find(|(_, count)| **count > 1).map(|(value, _)| *value);
         // A value may be absent if its creation was indeterminate or concurrent with the read.
-        let created_before_read = |create: &Operation<'_>| {
-            matches!(create.outcome(), Outcome::Ok(_)) && create.completed_at < Some(read.invoked_at)
-        };
+        let created_before_read = |create: &Operation<'_>| create.precedes(read);
         let mut required_values =
             self.creations.iter().filter(|(_, create)| created_before_read(create)).map(|(value, _)| *value);
         let missing = required_values.find(|value| !value_counts.contains_key(value));
@@ -172,7 +170,7 @@ impl<'h> ObjectGroup<'h> {
                 read: index,
                 repeated_value,
                 missing_value: missing.map(|value| (value.clone(), self.creations[value].index())),
-                swap: suspect_swap.map(|swap| (swap.index(), matches!(swap.outcome(), Outcome::Ok(_)))),
+                swap: suspect_swap.map(|swap| (swap.index(), swap.is_ok())),
                 related_swaps,
                 later_consistent_read: next_consistent.map(Operation::index),
             },
@@ -207,7 +205,7 @@ impl<'h> ObjectGroup<'h> {
     ) -> impl Iterator<Item = &Operation<'h>> {
         let (window_start, window_end) = (last_consistent_read.map(|snapshot| snapshot.invoked_at), read.completed_at);
         self.swaps.iter().filter(move |swap| {
-            let is_indeterminate = !matches!(swap.outcome(), Outcome::Ok(_));
+            let is_indeterminate = !swap.is_ok();
             Some(swap.invoked_at) < window_end && (is_indeterminate || swap.completed_at > window_start)
         })
     }
@@ -237,7 +235,7 @@ fn describe_recovery(
 
 fn describe_swap(swap: &Operation<'_>) -> String {
     let names: Vec<String> = swapped_objects(swap).iter().map(ToString::to_string).collect();
-    let outcome = if matches!(swap.outcome(), Outcome::Ok(_)) { "was acknowledged" } else { "was not acknowledged" };
+    let outcome = if swap.is_ok() { "was acknowledged" } else { "was not acknowledged" };
     format!("#{} swapped {} and {outcome}", swap.index(), names.join(" with "))
 }
 

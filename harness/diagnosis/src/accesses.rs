@@ -14,7 +14,7 @@ pub(super) struct Access<'h> {
 
 impl Access<'_> {
     pub(super) fn is_ok(&self) -> bool {
-        matches!(self.operation.outcome(), Outcome::Ok(_))
+        self.operation.is_ok()
     }
 
     pub(super) fn node(&self) -> &str {

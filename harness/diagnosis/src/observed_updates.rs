@@ -38,7 +38,7 @@ impl Checker for ObservedUpdates {
         let mut checked_keys = BTreeSet::new();
         let violation = operations
             .iter()
-            .filter(|read| read.index() >= self.settled_from && matches!(read.outcome(), Outcome::Ok(_)))
+            .filter(|read| read.index() >= self.settled_from && read.is_ok())
             .filter(|read| read.f() == "read" && checked_keys.insert(&read.invocation.key))
             .find_map(|final_read| find_lost_update(&operations, final_read));
         violation.map_or(Verdict::VALID, |evidence| Verdict::Invalid(vec![evidence]))

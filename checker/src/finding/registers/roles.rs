@@ -4,7 +4,7 @@
 //! looks for one kind of anomaly and verifies every ordering that the anomaly's description claims.
 
 use super::{Access, AppliedWrite, RegisterAnomaly};
-use crate::finding::order::{counterexample_ops, precedes};
+use crate::finding::order::counterexample_ops;
 use crate::models::Specification;
 use crate::models::register::{RegisterOp, RegisterRet, RegisterSpec};
 use crate::{Evidence, Operation, Outcome, Value};
@@ -84,7 +84,7 @@ fn find_double_update(accesses: &[TimedAccess<'_>], initial: &Value) -> Option<R
     pairs.find_map(|(a, b)| match (&a.1.op, &b.1.op) {
         (RegisterOp::Claim(_), RegisterOp::Claim(_)) => {
             let is_before_or_after_both = |(delete, _): &&TimedAccess<'_>| {
-                (precedes(delete, &a.0) && precedes(delete, &b.0)) || (precedes(&a.0, delete) && precedes(&b.0, delete))
+                (delete.precedes(&a.0) && delete.precedes(&b.0)) || (a.0.precedes(delete) && b.0.precedes(delete))
             };
             let winners = [as_applied_write(&a.1)?, as_applied_write(&b.1)?];
             writers_of(accesses, &Value::Nil)
@@ -113,7 +113,7 @@ fn find_ignored_write(accesses: &[TimedAccess<'_>], read: &TimedAccess<'_>) -> O
     while chain.len() < accesses.len() {
         let [(operation, base)] = writers_of(accesses, value)[..] else { return None };
         let is_between = |(other, write): &&TimedAccess<'_>| {
-            matches!(write.op, RegisterOp::Write(_)) && precedes(operation, other) && precedes(other, &read.0)
+            matches!(write.op, RegisterOp::Write(_)) && operation.precedes(other) && other.precedes(&read.0)
         };
         if let Some((_, write)) = accesses.iter().find(is_between).filter(|_| !chain.is_empty()) {
             let (base, write, read) = (base.clone(), write.clone(), read.1.clone());
@@ -151,8 +151,8 @@ fn find_stale_read(
         .filter(|(_, write)| write.written_value().is_some_and(|written_value| written_value != value))
     {
         let new_readers = if is_unique(new_write) { readers_of(new_write.1.written_value()) } else { Vec::new() };
-        for proof in std::iter::once(new_write).chain(new_readers).filter(|proof| precedes(&proof.0, &read.0)) {
-            let precedes_proof = |old: &TimedAccess<'_>| precedes(&old.0, &proof.0);
+        for proof in std::iter::once(new_write).chain(new_readers).filter(|proof| proof.0.precedes(&read.0)) {
+            let precedes_proof = |old: &TimedAccess<'_>| old.0.precedes(&proof.0);
             let is_successor = writers.len() == 1 && matches!(&new_write.1.op, RegisterOp::Cas(old, _) if old == value);
             let old_value_read = if is_successor || writers.iter().all(|old| precedes_proof(old)) {
                 None
@@ -190,8 +190,8 @@ fn find_disagreeing_reads(
         let value = other_read.1.observed_value().filter(|value| Some(*value) != read.1.observed_value())?;
         let mut writers = accesses.iter().filter(|(_, write)| write.written_value() == Some(value));
         let (Some(other_write), None) = (writers.next(), writers.next()) else { return None };
-        let is_before_both = |write: &TimedAccess<'_>| precedes(&write.0, &read.0) && precedes(&write.0, &other_read.0);
-        let writes_overlap = !precedes(&write.0, &other_write.0) && !precedes(&other_write.0, &write.0);
+        let is_before_both = |write: &TimedAccess<'_>| write.0.precedes(&read.0) && write.0.precedes(&other_read.0);
+        let writes_overlap = !write.0.precedes(&other_write.0) && !other_write.0.precedes(&write.0);
         (writes_overlap && is_before_both(write) && is_before_both(other_write)).then(|| {
             RegisterAnomaly::ReadsDisagree {
                 writes: sort_by_index(&write.1, &other_write.1),

@@ -8,7 +8,7 @@ use std::time::Duration;
 
 use netsplit_checker::data::is_acknowledged;
 use netsplit_checker::specification::is_quiet;
-use netsplit_checker::{Evidence, History, Operation, Outcome, Value, Verdict};
+use netsplit_checker::{Evidence, History, Operation, Value, Verdict};
 use netsplit_runtime::system::Offer;
 
 use super::{CheckerResult, durability, unanswered};
@@ -76,7 +76,7 @@ impl<'h> MainPhase<'h> {
 
     /// Returns the percentage of the operations that succeeded, rounded down.
     pub fn success_percent(&self) -> usize {
-        let successes = self.operations.iter().filter(|operation| matches!(operation.outcome(), Outcome::Ok(_)));
+        let successes = self.operations.iter().filter(|operation| operation.is_ok());
         (100 * successes.count()).checked_div(self.operations.len()).unwrap_or(0)
     }
 

@@ -8,7 +8,7 @@ use std::borrow::Cow;
 use std::ops::Range;
 use std::time::Duration;
 
-use netsplit_checker::{Actor, Event, History, Kind, Outcome, Value};
+use netsplit_checker::{Actor, Event, History, Kind, Value};
 use netsplit_core::model::Model;
 use netsplit_core::plan::Plan;
 use netsplit_nemesis::family::Family;
@@ -130,7 +130,7 @@ fn forget_recent_operations(history: &History, max_loss: Duration, stores: &[&st
     let operations = history.operations().unwrap_or_default();
     // A process cannot continue after an unknown outcome, so each affected operation gets a process of its own.
     let mut next_process = operations.iter().map(|operation| operation.process() + 1).max().unwrap_or_default();
-    for operation in operations.iter().filter(|operation| matches!(operation.outcome(), Outcome::Ok(_))) {
+    for operation in operations.iter().filter(|operation| operation.is_ok()) {
         let (invocation, Some(completion)) = (operation.invocation, operation.completion) else { continue };
         let next_stop = stop_times.get(stop_times.partition_point(|time| *time < invocation.time));
         if next_stop.is_none_or(|stop_time| running_time(completion.time, *stop_time) > max_loss) {

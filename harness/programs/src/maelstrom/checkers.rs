@@ -8,7 +8,7 @@ use netsplit_checker::objects::kafka::Kafka;
 use netsplit_checker::objects::pn_counter::PnCounter;
 use netsplit_checker::objects::set_full::SetFull;
 use netsplit_checker::objects::unique::Unique;
-use netsplit_checker::{Actor, Cause, Checker, Evidence, History, Kind as Event, Outcome, Value, Verdict};
+use netsplit_checker::{Actor, Cause, Checker, Evidence, History, Kind as Event, Value, Verdict};
 use netsplit_workloads::ConsistencyGuarantee;
 
 use super::Maelstrom;
@@ -60,7 +60,7 @@ impl Checker for EchoChecker {
         let Ok(operations) = history.operations() else {
             return Verdict::Unknown(Cause::Undecided("the history's invocations and completions do not match".into()));
         };
-        let successes = operations.iter().filter(|operation| matches!(operation.outcome(), Outcome::Ok(_)));
+        let successes = operations.iter().filter(|operation| operation.is_ok());
         // A response with the wrong value is reported as a protocol error of its node, and never completes as `ok`.
         if successes.count() == 0 { Verdict::vacuous("no `echo` request succeeded") } else { Verdict::VALID }
     }

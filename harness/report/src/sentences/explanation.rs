@@ -24,9 +24,7 @@ pub(crate) fn explanation_steps(
     let add_op = operations.iter().find(|operation| operation.f() == "add");
     match culprit {
         Some(read_op) if checker == "set-full" && read_op.f() == "read" => match add_op {
-            Some(add_op) if matches!(add_op.outcome(), Outcome::Ok(_)) => {
-                explain_missing_element(context, add_op, read_op)
-            }
+            Some(add_op) if add_op.is_ok() => explain_missing_element(context, add_op, read_op),
             _ => evidence.steps.clone(),
         },
         Some(culprit) if checker == "linearizable" && operations.len() > 1 => {

@@ -2,7 +2,7 @@
 
 use std::time::Duration;
 
-use netsplit_checker::{Operation, Outcome};
+use netsplit_checker::Operation;
 
 use super::formatting;
 use super::headline::MAX_REASON_CHARS;
@@ -24,7 +24,7 @@ pub(crate) fn error_line(context: &ReportContext<'_>) -> Option<String> {
 ///
 /// The verdict does not change, because a fault that corrupts the data has the same symptom.
 fn config_hint(context: &ReportContext<'_>, node: &str) -> Option<String> {
-    let is_ok = |operation: &&Operation<'_>| matches!(operation.outcome(), Outcome::Ok(_));
+    let is_ok = |operation: &&Operation<'_>| operation.is_ok();
     let mut node_operations =
         context.operations.iter().filter(|operation| operation.invocation.node.as_deref() == Some(node));
     let name = node_operations.next_back()?.f();

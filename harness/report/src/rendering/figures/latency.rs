@@ -4,7 +4,7 @@ use std::fmt::Write;
 use std::time::Duration;
 
 use maud::{Markup, html};
-use netsplit_checker::{Operation, Outcome};
+use netsplit_checker::Operation;
 
 use super::axis::{Axis, LINE_HEIGHT, PLOT_LEFT, PLOT_RIGHT};
 use super::rates::{Buckets, OUTCOME_CLASSES, PLOT_HEIGHT, outcome_index, render_run_chart};
@@ -47,7 +47,7 @@ fn operation_latency(operation: &Operation<'_>) -> Option<Duration> {
 /// Buckets without a successful operation are skipped.
 fn percentiles_by_bucket(buckets: &Buckets<'_, '_>) -> Vec<(Duration, [Duration; 3])> {
     let per_bucket = buckets.iter().filter_map(|(bucket_start, operations)| {
-        let ok_operations = operations.iter().filter(|operation| matches!(operation.outcome(), Outcome::Ok(_)));
+        let ok_operations = operations.iter().filter(|operation| operation.is_ok());
         let mut latencies: Vec<Duration> = ok_operations.filter_map(|operation| operation_latency(operation)).collect();
         latencies.sort_unstable();
         let last_index = latencies.len().checked_sub(1)?;

@@ -1,6 +1,6 @@
 //! Finds the last good read and the first bad read of a key. The damage happened between them.
 
-use netsplit_checker::{Operation, Outcome, Value};
+use netsplit_checker::{Operation, Value};
 
 use super::Fact;
 use crate::facts::account::operations::{includes, precedes, written_value};
@@ -28,7 +28,7 @@ impl<'s, 'a> Turn<'s, 'a> {
         let reads: Vec<&Operation<'a>> = context.operations.iter().filter(is_same_read).collect();
 
         let missed_value = operations.iter().rev().find_map(|write| written_value(write));
-        let is_counter = operations.iter().any(|write| write.f() == "add") && result(culprit)?.as_int().is_some();
+        let is_counter = operations.iter().any(|write| write.f() == "add") && culprit.response()?.as_int().is_some();
         let is_turn = |good: &Value, bad: &Value| match &missed_value {
             _ if is_counter => good.as_int() > bad.as_int(),
             Some(value) => includes(good, value) && !includes(bad, value),
@@ -36,7 +36,7 @@ impl<'s, 'a> Turn<'s, 'a> {
         };
         reads.windows(2).rev().find_map(|pair| {
             let turn = Turn { good_read: pair[0], bad_read: pair[1] };
-            (precedes(pair[0], pair[1]) && is_turn(result(pair[0])?, result(pair[1])?)).then_some(turn)
+            (precedes(pair[0], pair[1]) && is_turn(pair[0].response()?, pair[1].response()?)).then_some(turn)
         })
     }
 
@@ -53,12 +53,5 @@ impl<'s, 'a> Turn<'s, 'a> {
             (at, format!("The {kind} read, #{}, returned {response} at {}.", read.index(), format_timestamp(at)))
         };
         reads.filter(|(read, _)| !listed.contains(&read.index())).map(to_fact).collect()
-    }
-}
-
-fn result<'a>(read: &Operation<'a>) -> Option<&'a Value> {
-    match read.outcome() {
-        Outcome::Ok(value) => Some(value),
-        Outcome::Fail | Outcome::Info => None,
     }
 }
