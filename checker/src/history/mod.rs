@@ -194,6 +194,12 @@ impl<'h> Operation<'h> {
         }
     }
 
+    /// Returns the node that the operation was sent to, or an empty string if the history does not record it.
+    #[doc(hidden)]
+    pub fn node(&self) -> &'h str {
+        self.invocation.node.as_deref().unwrap_or_default()
+    }
+
     /// Returns the name of the operation.
     pub fn f(&self) -> &'h str {
         &self.invocation.f

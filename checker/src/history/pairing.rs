@@ -154,6 +154,12 @@ pub enum PairingError {
 }
 
 impl History {
+    /// Returns the events of the clients, without the nemesis events.
+    #[doc(hidden)]
+    pub fn client_events(&self) -> impl Iterator<Item = &Event> {
+        self.events.iter().filter(|event| event.client_process().is_some())
+    }
+
     /// Returns the client operations in invocation order. The error identifies the first event that cannot be paired.
     pub fn operations(&self) -> Result<Vec<Operation<'_>>, PairingError> {
         let mut operations: Vec<Operation<'_>> = Vec::with_capacity(self.events.len() / 2);

@@ -10,7 +10,7 @@ use super::results::UpdateResults;
 use super::tuples;
 #[doc(hidden)]
 pub use crate::compat::in_judge_fitting::*;
-use crate::{Actor, Event, History, Kind, Value};
+use crate::{Actor, History, Kind, Value};
 
 const REGISTER_OPS: &[&str] = &["read", "write", "cas", "claim", "create", "delete"];
 const COUNTER_OPS: &[&str] = &["add", "inc", "increment", "dec", "decrement", "read"];
@@ -124,7 +124,7 @@ pub(crate) fn normalize_op_names<'h>(model: &str, history: &'h History) -> Cow<'
 
 fn replace_aliases<'h>(operations: &[&str], history: &'h History) -> Cow<'h, History> {
     let is_alias = |f: &str| !operations.contains(&f) && resolve_alias(operations, f).is_some();
-    if !client_events(history).any(|event| is_alias(&event.f)) {
+    if !history.client_events().any(|event| is_alias(&event.f)) {
         return Cow::Borrowed(history);
     }
     let mut history = history.clone();
@@ -136,10 +136,6 @@ fn replace_aliases<'h>(operations: &[&str], history: &'h History) -> Cow<'h, His
         }
     }
     Cow::Owned(history)
-}
-
-fn client_events(history: &History) -> impl Iterator<Item = &Event> {
-    history.events.iter().filter(|event| matches!(event.process, Actor::Process(_)))
 }
 
 /// A summary of a history's operations and value shapes, used to infer its model.
@@ -182,7 +178,7 @@ impl<'h> HistoryProfile<'h> {
         };
         let mut sampled_txns = 0;
         let has_tuples = tuples::has_keyed_reads(history) || tuples::counts_by_key(history);
-        for event in client_events(history) {
+        for event in history.client_events() {
             let op_name = &*event.f;
             if profile.op_names.len() < MAX_OP_NAMES && !profile.op_names.contains(&op_name) {
                 profile.op_names.push(op_name);
@@ -346,7 +342,7 @@ fn returns_counter_values(history: &History, profile: &HistoryProfile<'_>) -> bo
 /// Returns whether a process acquired a lock that it already held.
 fn has_reentrant_acquire(history: &History) -> bool {
     let mut holders = BTreeSet::new();
-    client_events(history).filter(|event| event.kind == Kind::Ok).any(|event| match &*event.f {
+    history.client_events().filter(|event| event.kind == Kind::Ok).any(|event| match &*event.f {
         "acquire" | "lock" => !holders.insert(&event.process),
         _ => {
             holders.remove(&event.process);

@@ -35,7 +35,7 @@ use crate::txn::compact_sessions::CompactSessions;
 use crate::txn::register_levels::{levels_with_unwritten_policy, with_initial_as_nil};
 use crate::txn::{self, Model, UnwrittenValuePolicy, predicates};
 use crate::verdict::catch_panic;
-use crate::{Actor, Cause, Checker, Event, History, Value, Verdict};
+use crate::{Cause, Checker, Event, History, Value, Verdict};
 
 #[doc(hidden)]
 pub use crate::compat::in_judge::*;
@@ -227,7 +227,7 @@ fn check_each_key(
         return check(model, init, history, options);
     }
     let mut histories_by_key: BTreeMap<Value, History> = BTreeMap::new();
-    for event in history.events.iter().filter(|event| matches!(event.process, Actor::Process(_))) {
+    for event in history.client_events() {
         histories_by_key.entry(event.key.clone()).or_default().events.push(event.clone());
     }
     let mut combined_result: Option<Judgement> = None;

@@ -1,6 +1,6 @@
 //! Checks the share of requests that succeeded, like Maelstrom's `--availability`.
 
-use crate::{Actor, Checker, Evidence, History, Kind, Verdict};
+use crate::{Checker, Evidence, History, Kind, Verdict};
 
 /// Checks that a minimum fraction of requests succeeded.
 #[derive(Clone, Copy, Debug)]
@@ -23,10 +23,7 @@ impl Checker for Availability {
     }
 
     fn check(&self, history: &History) -> Verdict {
-        let count_events = |kind: Kind| {
-            let client_events = history.events.iter().filter(|event| matches!(event.process, Actor::Process(_)));
-            client_events.filter(|event| event.kind == kind).count() as u64
-        };
+        let count_events = |kind: Kind| history.client_events().filter(|event| event.kind == kind).count() as u64;
         let (invoked_count, ok_count) = (count_events(Kind::Invoke), count_events(Kind::Ok));
         if ok_count * 1_000_000 >= invoked_count * u64::from(self.min_ppm) {
             return Verdict::VALID;

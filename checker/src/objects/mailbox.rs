@@ -40,11 +40,6 @@ fn index_sends<'h>(operations: &[Operation<'h>]) -> SendIndex<'h> {
     sends.map(|send| ((receiver_of(send), &send.invocation.value), *send)).collect_map()
 }
 
-/// Returns the node whose mailbox is read.
-fn mailbox_owner<'h>(read: &Operation<'h>) -> &'h str {
-    read.invocation.node.as_deref().unwrap_or_default()
-}
-
 /// Parses a read's response into `(sender, message)` pairs. Returns `None` if the response has a different shape.
 fn parse_mailbox(response: &Value) -> Option<Vec<(&str, &Value)>> {
     response
@@ -85,7 +80,7 @@ fn find_reordering<'h>(arrivals: &[Operation<'h>]) -> Option<[Operation<'h>; 2]>
 
 /// Checks one read for phantom and reordered messages.
 fn check_read<'h>(read: &Operation<'h>, sends: &SendIndex<'h>, entries: &[(&str, &'h Value)]) -> Option<Finding> {
-    let (read_index, owner) = (read.index(), mailbox_owner(read));
+    let (read_index, owner) = (read.index(), read.node());
     let mut first_arrivals: Vec<Operation<'_>> = Vec::new();
     let mut seen_messages = std::collections::BTreeSet::new();
     for (sender_name, message) in entries {
@@ -142,7 +137,7 @@ fn build_finding(
         operations: sends.iter().chain([read]).map(Operation::index).collect(),
         steps: sends.iter().map(describe).chain(order_step).collect(),
         culprit: Some(read.index()),
-        key: mailbox_owner(read).to_owned(),
+        key: read.node().to_owned(),
         ..Evidence::default()
     };
     Finding::new(Box::new(anomaly), evidence)
@@ -156,7 +151,7 @@ impl Mailbox {
         let send_index = index_sends(&operations);
         let mut last_reads: BTreeMap<&str, Vec<(&str, &Value)>> = BTreeMap::new();
         for (read, response) in successful_reads(&operations) {
-            last_reads.insert(mailbox_owner(&read), parse_mailbox(response).unwrap_or_default());
+            last_reads.insert(read.node(), parse_mailbox(response).unwrap_or_default());
         }
         let mut stats = DeliveryStats::default();
         for ((receiver, message), send) in &send_index {

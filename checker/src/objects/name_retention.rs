@@ -78,7 +78,7 @@ fn possible_holders<'h>(operations: &[Operation<'h>], stops_by_node: &BTreeMap<&
     };
     let claims = operations.iter().filter(|operation| operation.f() == "claim" && !is_refused(operation));
     let to_holder = |claim: &Operation<'h>| {
-        let node = claim.invocation.node.as_deref().unwrap_or_default();
+        let node = claim.node();
         let process = &claim.invocation.value;
         let stopped_at = stops_by_node
             .get(node)

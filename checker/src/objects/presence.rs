@@ -44,7 +44,7 @@ impl<'h> Member<'h> {
     fn status(&self, stops_by_node: &BTreeMap<&str, Vec<usize>>) -> MemberStatus {
         let Some(join) = self.join.filter(|join| join.outcome() != Outcome::Fail) else { return MemberStatus::Gone };
         let leave_outcome = self.leave.map(|leave| leave.outcome());
-        let node = join.invocation.node.as_deref().unwrap_or_default();
+        let node = join.node();
         let stop_positions = stops_by_node.get(node).map_or(&[][..], Vec::as_slice);
         let stopped_after = |position: usize| stop_positions.last().is_some_and(|&last_stop| last_stop > position);
         match (join.outcome(), join.completed_at) {

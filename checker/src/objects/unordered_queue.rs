@@ -22,7 +22,7 @@ impl Checker for UnorderedQueue {
         // The value and index of each process's in-flight invocation.
         let mut in_flight: BTreeMap<&Actor, (&Value, u64)> = BTreeMap::new();
         let mut any_dequeued = false;
-        for event in history.events.iter().filter(|event| matches!(event.process, Actor::Process(_))) {
+        for event in history.client_events() {
             let invocation = if event.kind == Kind::Invoke {
                 in_flight.insert(&event.process, (&event.value, event.index));
                 None

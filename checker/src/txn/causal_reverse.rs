@@ -29,7 +29,7 @@ type Read<'h> = (u64, &'h Value);
 fn writes_and_reads(history: &History) -> (Writes<'_>, Vec<Read<'_>>) {
     let (mut writes, mut reads) = (Writes::default(), Vec::new());
     let (mut pending_reads, mut pending_writes) = (BTreeMap::<&Actor, u64>::new(), BTreeMap::<&Actor, &Value>::new());
-    for event in history.events.iter().filter(|event| matches!(event.process, Actor::Process(_))) {
+    for event in history.client_events() {
         let Event { index, process, value, .. } = event;
         match (&*event.f, event.kind) {
             ("write", Kind::Invoke) => {

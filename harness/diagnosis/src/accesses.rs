@@ -18,7 +18,7 @@ impl Access<'_> {
     }
 
     pub(super) fn node(&self) -> &str {
-        self.operation.invocation.node.as_deref().unwrap_or_default()
+        self.operation.node()
     }
 }
 

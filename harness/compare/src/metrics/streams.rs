@@ -130,7 +130,7 @@ pub(super) fn measure(completed_run: &CompletedRun<'_>, operations: &[Operation<
     let mut attempts: BTreeMap<StreamId, Vec<Attempt>> = BTreeMap::new();
     for request in operations {
         let sent_at = request.invocation.time;
-        let node = request.invocation.node.as_deref().unwrap_or_default();
+        let node = request.node();
         let opens_connection = connections.insert((request.process(), node));
 
         // A load balancer would have chosen another node.

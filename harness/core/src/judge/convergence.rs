@@ -58,7 +58,7 @@ pub fn final_reads<'a>(plan: &Plan, operations: &[Operation<'a>]) -> Vec<FinalRe
             Outcome::Ok(_) => Agreement::Differs,
             Outcome::Fail | Outcome::Info => Agreement::Unanswered,
         };
-        let node = operation.invocation.node.as_deref().unwrap_or_default();
+        let node = operation.node();
         Some(FinalRead { node, asked: request, at: completion.time, agreement })
     };
     final_ops.iter().filter_map(to_read).collect()

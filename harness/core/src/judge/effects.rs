@@ -4,7 +4,7 @@
 use std::collections::BTreeMap;
 use std::time::Duration;
 
-use netsplit_checker::{Actor, History, Kind};
+use netsplit_checker::{History, Kind};
 use netsplit_nemesis::class::FaultClass;
 use netsplit_nemesis::inject::FaultImpact;
 use netsplit_nemesis::{CLIENTS, Step};
@@ -77,7 +77,7 @@ struct OperationTimes {
 
 fn operation_times(history: &History) -> BTreeMap<Option<&str>, OperationTimes> {
     let mut times_by_node: BTreeMap<_, OperationTimes> = BTreeMap::new();
-    for event in history.events.iter().filter(|event| matches!(event.process, Actor::Process(_))) {
+    for event in history.client_events() {
         let times = times_by_node.entry(event.node.as_deref()).or_default();
         let list = if event.kind == Kind::Invoke { &mut times.invocations } else { &mut times.completions };
         list.push(event.time);

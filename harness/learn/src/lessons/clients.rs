@@ -63,7 +63,7 @@ fn response_values(lesson: &Lesson, operation: &Operation<'_>) -> Vec<StoredValu
 /// Returns the event for an operation's request and, if the operation completed, the event for its response.
 pub(super) fn operation_events(lesson: &Lesson, context: &ReportContext<'_>, operation: &Operation<'_>) -> Vec<Event> {
     let client = client_name(lesson, context, operation.process());
-    let node = operation.invocation.node.as_deref().unwrap_or_default();
+    let node = operation.node();
     let value = lesson.written_value(&operation.invocation.value).map(|value| lesson.values[value]);
     let request_sentence = match (operation.f(), value) {
         ("read", _) => format!("{client} sends a read to {node}: {}?", lesson.read_question),

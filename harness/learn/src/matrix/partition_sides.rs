@@ -60,7 +60,7 @@ pub(super) fn by_side(case: &Case, recording: &Recording, operations: &[Operatio
     let mut availability = Availability::default();
     for operation in operations {
         let sent_at = operation.invocation.time;
-        let node = operation.invocation.node.as_deref().unwrap_or_default();
+        let node = operation.node();
         let active = || partitions.iter().filter(|partition| partition.period.contains(&sent_at));
         let Some(healed_at) = active().map(|partition| partition.period.end).min() else { continue };
         let reaches = |host: &str| !active().any(|partition| partition.separates(node, host));

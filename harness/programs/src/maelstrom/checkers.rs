@@ -147,7 +147,7 @@ impl Checker for SuccessChecker {
         // Each entry holds a request type, the index of its first event, and whether any request of that type
         // succeeded.
         let mut request_types: Vec<(&str, u64, bool)> = Vec::new();
-        for event in history.events.iter().filter(|event| matches!(event.process, Actor::Process(_))) {
+        for event in history.client_events() {
             match request_types.iter_mut().find(|(f, ..)| *f == &*event.f) {
                 Some((.., succeeded)) => *succeeded |= event.kind == Event::Ok,
                 None => request_types.push((&event.f, event.index, false)),

@@ -100,7 +100,7 @@ fn response(scene: &Scene<'_, '_>, operation: &Operation<'_>) -> Option<Fact> {
 pub(super) fn client_exchange(scene: &Scene<'_, '_>, operation: &Operation<'_>) -> Vec<usize> {
     let first_read = reads(scene, operation).next().filter(|_| only_observes(operation));
     let deadline = first_read.map_or(scene.context.end_time(operation), |read| read.at);
-    exchange(scene, operation, operation.invocation.node.as_deref().unwrap_or_default(), deadline)
+    exchange(scene, operation, operation.node(), deadline)
 }
 
 /// Returns the positions of the operation's last request that reached `host` by `deadline`, and of its response.

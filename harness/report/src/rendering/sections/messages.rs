@@ -67,7 +67,7 @@ pub(crate) fn select<'r>(context: &ReportContext<'r>) -> Option<Account<'r>> {
 /// Returns the response that arrived when the operation completed, and the request on the same connection. Without a
 /// response, the request is the only one that the clients sent to the node when the operation started.
 fn client_exchange<'r>(lineage: &Lineage<'r>, operation: &Operation<'_>) -> Vec<CausedMessage<'r>> {
-    let node = operation.invocation.node.as_deref().unwrap_or_default();
+    let node = operation.node();
     let (start, end) = (operation.invocation.time, operation.completion.map(|event| event.time));
     let messages = || lineage.iter().filter(|message| message.involves_clients() && start <= message.sent_at);
     let mut requests = messages().filter(|message| message.receiver == node);

@@ -412,7 +412,7 @@ impl Builder<'_, '_> {
     fn add_operations(&mut self) {
         let mut track_ends: Vec<Duration> = Vec::new();
         for operation in self.account.operations.iter().filter_map(|index| self.context.operation(*index)) {
-            let node = operation.invocation.node.as_deref().unwrap_or_default();
+            let node = operation.node();
             let Some(center) = self.x_toward(CLIENTS, node) else { continue };
             let start = operation.invocation.time;
             let end = operation.completion.map_or(self.context.end, |completion| completion.time);
