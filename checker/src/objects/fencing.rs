@@ -12,6 +12,7 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
+use super::regression::find_regression;
 use crate::data::DataType;
 use crate::finding::locks::{IndexedToken, LockAnomaly};
 use crate::finding::{Finding, append_findings};
@@ -106,32 +107,11 @@ impl<'h> KeyHistories<'h> {
     }
 }
 
-/// Finds the first operation that was invoked after an operation with a larger token completed. If `reject_equal` is
-/// set, an equal token also counts. Returns `(earlier, later)`.
-fn find_token_regression<'a, 'h>(
-    ops: &'a [TokenOp<'h>],
-    reject_equal: bool,
-) -> Option<(&'a TokenOp<'h>, &'a TokenOp<'h>)> {
-    let mut by_completion: Vec<&TokenOp<'_>> = ops.iter().collect();
-    crate::sort::by_key(&mut by_completion, |op| op.operation.completed_at);
-    let mut completed_ops = by_completion.into_iter().peekable();
-    let mut newest_op: Option<&TokenOp<'_>> = None;
-    // The operations are already sorted by invocation time.
-    ops.iter().find_map(|op| {
-        while let Some(earlier) =
-            completed_ops.next_if(|earlier| earlier.operation.completed_at < Some(op.operation.invoked_at))
-        {
-            newest_op = newest_op.filter(|newest_op| newest_op.token >= earlier.token).or(Some(earlier));
-        }
-        newest_op
-            .filter(|newest_op| newest_op.token > op.token || (reject_equal && newest_op.token == op.token))
-            .map(|newest_op| (newest_op, op))
-    })
-}
-
 fn find_violations(key: &Value, key_history: &KeyHistory<'_>, issued_tokens: &BTreeSet<i64>) -> Vec<Finding> {
     let mut violations = Vec::new();
-    if let Some((newest_op, stale_op)) = find_token_regression(&key_history.write_tokens, false) {
+    if let Some((newest_op, stale_op)) =
+        find_regression(&key_history.write_tokens, false, |op| (op.operation, op.token))
+    {
         let anomaly = LockAnomaly::StaleToken { newest: newest_op.indexed_token(), stale: stale_op.indexed_token() };
         violations.push(build_finding("stale-token-accepted", anomaly, key, &[newest_op, stale_op]));
     }
@@ -140,7 +120,8 @@ fn find_violations(key: &Value, key_history: &KeyHistory<'_>, issued_tokens: &BT
         .acquisitions
         .iter()
         .find_map(|op| acquisitions_by_token.insert(op.token, op).map(|first| (first, op)));
-    let token_regression = find_token_regression(&key_history.acquisitions, true).map(|pair| ("token-not-newer", pair));
+    let token_regression = find_regression(&key_history.acquisitions, true, |op| (op.operation, op.token))
+        .map(|pair| ("token-not-newer", pair));
     if let Some((anomaly_name, (first, second))) =
         token_regression.or(duplicate.map(|pair| ("token-given-twice", pair)))
     {

@@ -12,6 +12,7 @@
 
 use std::collections::BTreeMap;
 
+use super::regression::find_regression;
 use crate::finding::locks::{JobRun, JobRunConflict, LeaderAnomaly};
 use crate::finding::{Finding, append_findings};
 use crate::history::{Operation, PairingError};
@@ -52,27 +53,6 @@ fn parse_acts(history: &History) -> Result<(Vec<LeaderAction<'_>>, Option<String
     Ok((acts, decode_error))
 }
 
-/// Finds the first action whose `value_of` value is lower than that of an action that completed before it was invoked.
-/// Returns `[earlier, later]`.
-fn find_regression<'a, 'h>(
-    acts: &'a [LeaderAction<'h>],
-    value_of: impl Fn(&LeaderAction<'h>) -> i64,
-) -> Option<[&'a LeaderAction<'h>; 2]> {
-    let mut by_completion: Vec<&LeaderAction<'_>> = acts.iter().collect();
-    crate::sort::by_key(&mut by_completion, |act| act.operation.completed_at);
-    let mut completed_acts = by_completion.into_iter().peekable();
-    let mut highest_act: Option<&LeaderAction<'_>> = None;
-    acts.iter().find_map(|act| {
-        while let Some(earlier) =
-            completed_acts.next_if(|candidate| candidate.operation.completed_at < Some(act.operation.invoked_at))
-        {
-            highest_act =
-                highest_act.filter(|highest_act| value_of(highest_act) >= value_of(earlier)).or(Some(earlier));
-        }
-        highest_act.filter(|highest_act| value_of(highest_act) > value_of(act)).map(|highest_act| [highest_act, act])
-    })
-}
-
 /// Finds the first action that has an older token than the action with the preceding number. The numbers show which
 /// action built on which. Returns the pair in number order.
 fn find_token_inversion<'a, 'h>(acts: &'a [LeaderAction<'h>]) -> Option<[&'a LeaderAction<'h>; 2]> {
@@ -103,7 +83,11 @@ fn find_conflict<'a, 'h>(
 fn find_violations(acts: &[LeaderAction<'_>]) -> Vec<Finding> {
     let to_finding =
         |name, conflict, pair: Option<[&LeaderAction<'_>; 2]>| pair.map(|pair| build_finding(name, conflict, pair));
-    let older_token = to_finding("two-leaders", JobRunConflict::OlderToken, find_regression(acts, |act| act.token));
+    let older_token = to_finding(
+        "two-leaders",
+        JobRunConflict::OlderToken,
+        find_regression(acts, false, |act| (act.operation, act.token)).map(Into::into),
+    );
     let token_inversion = to_finding("two-leaders", JobRunConflict::OlderTokenHigherNumber, find_token_inversion(acts));
     let shared_token = to_finding(
         "two-leaders",
@@ -112,7 +96,11 @@ fn find_violations(acts: &[LeaderAction<'_>]) -> Vec<Finding> {
     );
     let duplicate_number =
         to_finding("duplicated", JobRunConflict::SameNumber, find_conflict(acts, |act| act.number, |_, _| true));
-    let lower_number = to_finding("went-back", JobRunConflict::LowerNumber, find_regression(acts, |act| act.number));
+    let lower_number = to_finding(
+        "went-back",
+        JobRunConflict::LowerNumber,
+        find_regression(acts, false, |act| (act.operation, act.number)).map(Into::into),
+    );
     [older_token.or(token_inversion), shared_token, duplicate_number, lower_number].into_iter().flatten().collect()
 }
 

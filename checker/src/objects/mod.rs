@@ -32,6 +32,7 @@ pub mod name_retention;
 pub mod pn_counter;
 #[doc(hidden)]
 pub mod presence;
+mod regression;
 #[doc(hidden)]
 pub mod runs_once;
 pub mod set_full;

@@ -6,6 +6,7 @@
 
 use std::collections::BTreeMap;
 
+use super::regression::find_regression;
 #[doc(hidden)]
 pub use crate::compat::in_objects_growing::*;
 use crate::history::Operation;
@@ -23,29 +24,6 @@ pub struct Monotonic {
 type Observation<'h> = (Operation<'h>, i64);
 
 impl Monotonic {
-    /// Finds the first operation whose number is too small. Returns `(earlier, later)`, where `earlier` completed
-    /// before `later` was invoked.
-    fn find_regression<'s, 'h>(
-        self,
-        observations: &'s [Observation<'h>],
-    ) -> Option<(&'s Observation<'h>, &'s Observation<'h>)> {
-        let mut by_completion: Vec<&Observation<'_>> = observations.iter().collect();
-        crate::sort::by_key(&mut by_completion, |(operation, _)| operation.completed_at);
-        let (mut completed_observations, mut largest_completed) =
-            (by_completion.into_iter().peekable(), None::<&Observation<'_>>);
-        observations.iter().find_map(|later| {
-            while let Some(earlier) =
-                completed_observations.next_if(|(candidate, _)| candidate.completed_at < Some(later.0.invoked_at))
-            {
-                largest_completed =
-                    largest_completed.filter(|largest_completed| largest_completed.1 >= earlier.1).or(Some(earlier));
-            }
-            let is_regression =
-                |earlier: &&Observation<'_>| earlier.1 > later.1 || (self.strictly && earlier.1 == later.1);
-            largest_completed.filter(is_regression).map(|earlier| (earlier, later))
-        })
-    }
-
     /// In strict mode, finds two concurrent operations that returned the same number.
     fn find_duplicate<'s, 'h>(
         self,
@@ -82,7 +60,8 @@ impl Checker for Monotonic {
             return Verdict::vacuous("no operation returned a number");
         }
         let violations = observations_by_key.iter().filter_map(|(key, observations)| {
-            let regression = self.find_regression(observations).map(|pair| ("went-back", pair));
+            let regression = find_regression(observations, self.strictly, |observation| *observation)
+                .map(|pair| ("went-back", pair));
             regression
                 .or_else(|| self.find_duplicate(observations).map(|pair| ("duplicated", pair)))
                 .map(|violation| build_evidence(key, violation))
