@@ -6,11 +6,10 @@
 //! Tags are dropped, so `#jepsen.history.Op{…}` is parsed as a map. The exception is `#netsplit/number "…"`, which
 //! holds a number that EDN cannot represent.
 
-use std::borrow::Cow;
 use std::io::{self, Write};
 
 use super::cursor::{Cursor, EdnTextKind, ParseError};
-use super::json_value::parse_unicode_escape;
+use super::json_value::parse_quoted;
 use crate::Value;
 use crate::excerpt::truncate_for_display;
 
@@ -43,7 +42,7 @@ pub(super) fn parse_value(cursor: &mut Cursor<'_, '_>) -> Result<Value, ParseErr
         Some(b'[') => parse_list(cursor, b']'),
         Some(b'(') => parse_list(cursor, b')'),
         Some(b'"') => {
-            let text = parse_string(cursor)?;
+            let text = parse_quoted(cursor, |_| false, b'\'')?;
             text_value(cursor, &text, EdnTextKind::String)
         }
         Some(b'#') => parse_dispatch(cursor),
@@ -238,46 +237,6 @@ fn parse_number(token: &str) -> Option<Result<i64, &str>> {
     let (integer_part, fraction) = mantissa.split_once('.').unwrap_or((mantissa, "0"));
     let is_valid = is_integer(integer_part) && (fraction.is_empty() || is_digits(fraction)) && is_integer(exponent);
     is_valid.then_some(Err(decimal))
-}
-
-/// Parses the string at the cursor.
-fn parse_string<'t>(cursor: &mut Cursor<'t, '_>) -> Result<Cow<'t, str>, ParseError> {
-    cursor.offset += 1;
-    let mut text = Cow::Borrowed("");
-    loop {
-        let part = cursor.take_while(|byte| !matches!(byte, b'"' | b'\\'));
-        if text.is_empty() {
-            text = Cow::Borrowed(part);
-        } else {
-            text.to_mut().push_str(part);
-        }
-        match cursor.peek() {
-            Some(b'"') => {
-                cursor.offset += 1;
-                return Ok(text);
-            }
-            Some(_) => {
-                cursor.offset += 1;
-                let unescaped_char = match cursor.peek() {
-                    Some(byte @ (b'"' | b'\\' | b'\'')) => char::from(byte),
-                    Some(b'n') => '\n',
-                    Some(b'r') => '\r',
-                    Some(b't') => '\t',
-                    Some(b'b') => '\u{8}',
-                    Some(b'f') => '\u{c}',
-                    Some(b'u') => {
-                        cursor.offset += 1;
-                        text.to_mut().push(parse_unicode_escape(cursor)?);
-                        continue;
-                    }
-                    _ => return cursor.fail(format!("invalid escape: `\\` followed by {}", cursor.describe_next())),
-                };
-                cursor.offset += 1;
-                text.to_mut().push(unescaped_char);
-            }
-            None => return cursor.fail("unterminated string"),
-        }
-    }
 }
 
 /// Writes `text` as a quoted and escaped EDN string.

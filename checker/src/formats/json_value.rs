@@ -253,10 +253,20 @@ pub(super) fn parse_string<'t>(cursor: &mut Cursor<'t, '_>) -> Result<Cow<'t, st
     if cursor.peek() != Some(b'"') {
         return cursor.fail(format!("expected `\"`, found {}", cursor.describe_next()));
     }
+    parse_quoted(cursor, |byte| byte < 0x20, b'/')
+}
+
+/// Parses the JSON or EDN string at the cursor. `is_control` selects the bytes that must be escaped. `extra_escape` is
+/// the character, other than `"` and `\`, that stands for itself after a backslash.
+pub(super) fn parse_quoted<'t>(
+    cursor: &mut Cursor<'t, '_>,
+    is_control: impl Fn(u8) -> bool,
+    extra_escape: u8,
+) -> Result<Cow<'t, str>, ParseError> {
     cursor.offset += 1;
     let mut text = Cow::Borrowed("");
     loop {
-        let part = cursor.take_while(|byte| !matches!(byte, b'"' | b'\\' | 0..=0x1f));
+        let part = cursor.take_while(|byte| !matches!(byte, b'"' | b'\\') && !is_control(byte));
         if text.is_empty() {
             text = Cow::Borrowed(part);
         } else {
@@ -268,7 +278,7 @@ pub(super) fn parse_string<'t>(cursor: &mut Cursor<'t, '_>) -> Result<Cow<'t, st
                 return Ok(text);
             }
             Some(b'\\') => {
-                let unescaped_char = parse_escape(cursor)?;
+                let unescaped_char = parse_escape(cursor, extra_escape)?;
                 text.to_mut().push(unescaped_char);
             }
             None => return cursor.fail("unterminated string"),
@@ -277,10 +287,10 @@ pub(super) fn parse_string<'t>(cursor: &mut Cursor<'t, '_>) -> Result<Cow<'t, st
     }
 }
 
-fn parse_escape(cursor: &mut Cursor<'_, '_>) -> Result<char, ParseError> {
+fn parse_escape(cursor: &mut Cursor<'_, '_>, extra_escape: u8) -> Result<char, ParseError> {
     cursor.offset += 1;
     let decoded = match cursor.peek() {
-        Some(byte @ (b'"' | b'\\' | b'/')) => char::from(byte),
+        Some(byte) if [b'"', b'\\', extra_escape].contains(&byte) => char::from(byte),
         Some(b'b') => '\u{8}',
         Some(b'f') => '\u{c}',
         Some(b'n') => '\n',
@@ -297,7 +307,7 @@ fn parse_escape(cursor: &mut Cursor<'_, '_>) -> Result<char, ParseError> {
 }
 
 /// Parses the four hexadecimal digits of a `\u` escape. A surrogate pair is combined into one character.
-pub(super) fn parse_unicode_escape(cursor: &mut Cursor<'_, '_>) -> Result<char, ParseError> {
+fn parse_unicode_escape(cursor: &mut Cursor<'_, '_>) -> Result<char, ParseError> {
     let first_code_unit = parse_hex4(cursor)?;
     let mut code_point = u32::from(first_code_unit);
     if (0xd800..0xdc00).contains(&first_code_unit) && cursor.rest().starts_with(b"\\u") {
