@@ -9,7 +9,6 @@ use futures::FutureExt;
 use netsplit_checker::Checker;
 use netsplit_checker::txn::ListAppend;
 use netsplit_runtime::clients::shortener::LinkClient;
-use netsplit_runtime::net::call::CallError;
 use netsplit_runtime::net::http::Client;
 use netsplit_runtime::system::Offer;
 use rand::Rng;
@@ -21,7 +20,7 @@ pub use crate::compat::in_append::*;
 use crate::load::KeyDistribution;
 use crate::op::generate_scripts;
 use crate::transaction::{self, TXN, step};
-use crate::{Invocation, Op, Script, Workload, WorkloadShape, over_http};
+use crate::{Invocation, Op, Script, Workload, WorkloadShape, over_http, unknown_operation};
 
 /// The `append` workload.
 pub const APPEND: Workload = Workload {
@@ -112,7 +111,7 @@ fn invoke<'a>(client: &'a mut Client, node: &'a Arc<str>, op: &'a Op) -> Invocat
             TXN => transaction::parse_response(
                 &LinkClient::new(client).transact(node, transaction::request_body(&op.args)).await?,
             ),
-            other => Err(CallError::NotSent(format!("no operation `{other}` in this workload"))),
+            other => Err(unknown_operation(other)),
         }
     }
     .boxed_local()

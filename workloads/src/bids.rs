@@ -22,7 +22,7 @@ use rand_chacha::ChaCha8Rng;
 use serde_json::Value as Json;
 
 use crate::op::generate_scripts;
-use crate::{Invocation, Op, PlannedOp, Script, Workload, WorkloadShape, over_http};
+use crate::{Invocation, Op, PlannedOp, Script, Workload, WorkloadShape, over_http, unknown_operation};
 
 /// The `bids` workload.
 pub const BIDS: Workload = Workload {
@@ -132,7 +132,7 @@ fn invoke<'a>(client: &'a mut Client, node: &'a Arc<str>, op: &'a Op) -> Invocat
         match op.f.as_str() {
             "bid" => place_bid(client, node, op).await,
             "announce" => announce_winner(client, node, op).await,
-            unknown_op => Err(CallError::NotSent(format!("no operation `{unknown_op}` in this workload"))),
+            unknown_op => Err(unknown_operation(unknown_op)),
         }
     }
     .boxed_local()

@@ -16,7 +16,7 @@ use rand_chacha::ChaCha8Rng;
 
 use crate::op::{KeyRotation, generate_scripts, keys};
 use crate::ping::u64_to_value;
-use crate::{Invocation, Op, Script, Workload, WorkloadShape, over_http};
+use crate::{Invocation, Op, Script, Workload, WorkloadShape, over_http, unknown_operation};
 
 /// The `children` workload.
 pub const CHILDREN: Workload = Workload {
@@ -70,7 +70,7 @@ fn invoke<'a>(client: &'a mut Client, node: &'a Arc<str>, op: &'a Op) -> Invocat
                 Ok(Value::list(completed_jobs.into_iter().map(u64_to_value).collect::<Result<Vec<_>, _>>()?))
             }
             "where" => Ok(Value::list(nodes(client, node, op.key()).await?.into_iter().map(Value::text))),
-            unknown_op => Err(CallError::NotSent(format!("no operation `{unknown_op}` in this workload"))),
+            unknown_op => Err(unknown_operation(unknown_op)),
         }
     }
     .boxed_local()

@@ -8,7 +8,7 @@ use std::sync::Arc;
 use futures::FutureExt;
 use netsplit_checker::{Checker, Value};
 use netsplit_runtime::clients::shortener::LinkClient;
-use netsplit_runtime::clients::shortener::{WriteResult, short_code};
+use netsplit_runtime::clients::shortener::short_code;
 use netsplit_runtime::net::call::CallError;
 use netsplit_runtime::net::http::Client;
 use netsplit_runtime::system::Offer;
@@ -18,7 +18,10 @@ use rand_chacha::ChaCha8Rng;
 use crate::op::{DEFAULT_ROTATION, generate_scripts, generate_scripts_with_bursts, read_all_keys};
 use crate::ping::u64_to_value;
 use crate::retarget::{initial_url, setup};
-use crate::{ConsistencyGuarantee, Invocation, Op, Script, Workload, WorkloadShape, over_http};
+use crate::{
+    ConsistencyGuarantee, Invocation, Op, Script, Workload, WorkloadShape, over_http, require_success,
+    unknown_operation,
+};
 
 /// The `counter` workload, which follows links and reads their click counts.
 pub const COUNTER: Workload = Workload {
@@ -80,15 +83,9 @@ fn invoke<'a>(client: &'a mut Client, node: &'a Arc<str>, op: &'a Op) -> Invocat
                 None => Err(CallError::Refused("the link does not exist".into())),
             },
             "read" => u64_to_value(client.redirect_count(node, op.key()).await?),
-            "write" => match client.retarget(node, op.key(), op.arg(0)).await? {
-                WriteResult::Done => Ok(op.value()),
-                refusal => Err(CallError::Refused(format!("{refusal:?}"))),
-            },
-            "create" => match client.create(node, op.arg(0)).await? {
-                WriteResult::Done => Ok(op.value()),
-                refusal => Err(CallError::Refused(format!("{refusal:?}"))),
-            },
-            unknown_op => Err(CallError::NotSent(format!("no operation `{unknown_op}` in this workload"))),
+            "write" => require_success(&client.retarget(node, op.key(), op.arg(0)).await?, op),
+            "create" => require_success(&client.create(node, op.arg(0)).await?, op),
+            unknown_op => Err(unknown_operation(unknown_op)),
         }
     }
     .boxed_local()

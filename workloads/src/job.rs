@@ -6,13 +6,12 @@ use futures::FutureExt;
 use netsplit_checker::objects::leader::Leader;
 use netsplit_checker::{Checker, Value};
 use netsplit_runtime::clients::leader::run_job;
-use netsplit_runtime::net::call::CallError;
 use netsplit_runtime::net::http::Client;
 use netsplit_runtime::system::Offer;
 
 use crate::op::generate_scripts;
 use crate::ping::u64_to_value;
-use crate::{Invocation, Op, Workload, over_http};
+use crate::{Invocation, Op, Workload, over_http, unknown_operation};
 
 /// The `job` workload, which checks that two leaders never act at the same time.
 pub const JOB: Workload = Workload {
@@ -40,7 +39,7 @@ fn invoke<'a>(client: &'a mut Client, node: &'a Arc<str>, op: &'a Op) -> Invocat
                 let action = run_job(client, node).await?;
                 Ok(Value::list([u64_to_value(action.token)?, u64_to_value(action.number)?, Value::text(action.by)]))
             }
-            unknown_op => Err(CallError::NotSent(format!("no operation `{unknown_op}` in this workload"))),
+            unknown_op => Err(unknown_operation(unknown_op)),
         }
     }
     .boxed_local()

@@ -97,6 +97,7 @@ use std::time::Duration;
 
 use netsplit_checker::data::DataType;
 use netsplit_checker::{Checker, Outcome, Value};
+use netsplit_runtime::clients::shortener::WriteResult;
 use netsplit_runtime::net::Net;
 use netsplit_runtime::net::call::CallError;
 use netsplit_runtime::system::{Level, Offer};
@@ -169,6 +170,19 @@ impl Workload {
     pub fn data_type(&self) -> Option<DataType> {
         let checkers = (self.checkers)(ConsistencyGuarantee { level: Level::Eventual, settled_from: 0 });
         checkers.iter().find_map(|checker| checker.data_type())
+    }
+}
+
+/// Returns the error for an operation that the workload does not have.
+fn unknown_operation(name: &str) -> CallError {
+    CallError::NotSent(format!("no operation `{name}` in this workload"))
+}
+
+/// Converts the response to a write for which only success or refusal matters.
+fn require_success(response: &WriteResult, op: &Op) -> Result<Value, CallError> {
+    match response {
+        WriteResult::Done => Ok(op.value()),
+        refusal => Err(CallError::Refused(format!("{refusal:?}"))),
     }
 }
 

@@ -24,7 +24,7 @@ use rand_chacha::ChaCha8Rng;
 
 use crate::op::{generate_scripts, generate_scripts_with_bursts, keys, read_all_keys};
 use crate::ping::u64_to_value;
-use crate::{Invocation, Op, Script, Workload, WorkloadShape, over_http};
+use crate::{Invocation, Op, Script, Workload, WorkloadShape, over_http, require_success, unknown_operation};
 
 /// The `lock` workload, which checks mutual exclusion and fencing.
 pub const LOCK: Workload = Workload {
@@ -162,15 +162,6 @@ async fn send_request(client: &mut Client, node: &Arc<str>, op: &Op) -> Result<V
         "create" => require_success(&link_client.create(node, op.arg(0)).await?, op),
         "delete" => require_success(&link_client.delete(node, &guarded_link_code(op.key())).await?, op),
         "retarget" => require_success(&link_client.retarget(node, &guarded_link_code(op.key()), op.arg(0)).await?, op),
-        unknown_op => Err(CallError::NotSent(format!("no operation `{unknown_op}` in this workload"))),
-    }
-}
-
-/// Converts the response to an unfenced operation on the guarded link. Only success or refusal matters for these
-/// operations.
-fn require_success(response: &WriteResult, op: &Op) -> Result<Value, CallError> {
-    match response {
-        WriteResult::Done => Ok(op.value()),
-        refusal => Err(CallError::Refused(format!("{refusal:?}"))),
+        unknown_op => Err(unknown_operation(unknown_op)),
     }
 }

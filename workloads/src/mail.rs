@@ -7,7 +7,6 @@ use futures::FutureExt;
 use netsplit_checker::objects::mailbox::Mailbox;
 use netsplit_checker::{Checker, Value};
 use netsplit_runtime::clients::mailbox::{list_received, send};
-use netsplit_runtime::net::call::CallError;
 use netsplit_runtime::net::http::Client;
 use netsplit_runtime::system::Offer;
 use rand::Rng;
@@ -15,7 +14,7 @@ use rand::seq::IndexedRandom;
 use rand_chacha::ChaCha8Rng;
 
 use crate::op::generate_scripts;
-use crate::{Invocation, Op, Script, Workload, WorkloadShape, over_http};
+use crate::{Invocation, Op, Script, Workload, WorkloadShape, over_http, unknown_operation};
 
 /// The `mail` workload, which checks the order of messages between nodes.
 pub const MAIL: Workload = Workload {
@@ -54,7 +53,7 @@ fn invoke<'a>(client: &'a mut Client, node: &'a Arc<str>, op: &'a Op) -> Invocat
                     messages.map(|message| Value::list([Value::text(message.from), Value::text(message.text)])),
                 ))
             }
-            unknown_op => Err(CallError::NotSent(format!("no operation `{unknown_op}` in this workload"))),
+            unknown_op => Err(unknown_operation(unknown_op)),
         }
     }
     .boxed_local()

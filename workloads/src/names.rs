@@ -9,7 +9,6 @@ use netsplit_checker::objects::single_holder::SingleHolder;
 use netsplit_checker::registers::eventual::Eventual;
 use netsplit_checker::{Checker, Value};
 use netsplit_runtime::clients::registry::{call, register};
-use netsplit_runtime::net::call::CallError;
 use netsplit_runtime::net::http::Client;
 use netsplit_runtime::system::{Level, Offer};
 use rand::Rng;
@@ -17,7 +16,7 @@ use rand_chacha::ChaCha8Rng;
 
 use crate::op::{generate_scripts, read_all_keys};
 use crate::presence::FATAL_EVENTS;
-use crate::{ConsistencyGuarantee, Invocation, Op, Script, Workload, WorkloadShape, over_http};
+use crate::{ConsistencyGuarantee, Invocation, Op, Script, Workload, WorkloadShape, over_http, unknown_operation};
 
 /// The `names` workload, which checks that each global name has one holder.
 pub const NAMES: Workload = Workload {
@@ -78,7 +77,7 @@ fn invoke<'a>(client: &'a mut Client, node: &'a Arc<str>, op: &'a Op) -> Invocat
                 Ok(if holder == op.arg(0) { holder_value } else { Value::refused(holder_value) })
             }
             "read" => Ok(call(client, node, op.key()).await?.as_deref().map_or(Value::Nil, Value::from)),
-            unknown_op => Err(CallError::NotSent(format!("no operation `{unknown_op}` in this workload"))),
+            unknown_op => Err(unknown_operation(unknown_op)),
         }
     }
     .boxed_local()

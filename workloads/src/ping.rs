@@ -14,7 +14,7 @@ use rand::seq::IndexedRandom;
 use rand_chacha::ChaCha8Rng;
 
 use crate::op::generate_scripts;
-use crate::{ConsistencyGuarantee, Invocation, Op, Script, Workload, WorkloadShape, over_http};
+use crate::{ConsistencyGuarantee, Invocation, Op, Script, Workload, WorkloadShape, over_http, unknown_operation};
 
 /// The `ping` workload, which checks the ping counts that consumers report.
 pub const PING: Workload = Workload {
@@ -87,7 +87,7 @@ fn invoke<'a>(client: &'a mut Client, node: &'a Arc<str>, op: &'a Op) -> Invocat
                     .collect();
                 entries.map(Value::map)
             }
-            unknown_op => Err(CallError::NotSent(format!("no operation `{unknown_op}` in this workload"))),
+            unknown_op => Err(unknown_operation(unknown_op)),
         }
     }
     .boxed_local()

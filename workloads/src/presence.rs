@@ -8,14 +8,13 @@ use futures::FutureExt;
 use netsplit_checker::objects::presence::Presence;
 use netsplit_checker::{Checker, Value};
 use netsplit_runtime::clients::groups::{join, leave, members};
-use netsplit_runtime::net::call::CallError;
 use netsplit_runtime::net::http::Client;
 use netsplit_runtime::system::Offer;
 use rand::Rng;
 use rand_chacha::ChaCha8Rng;
 
 use crate::op::{generate_scripts, read_all_keys};
-use crate::{Invocation, Op, Script, Workload, WorkloadShape, over_http};
+use crate::{Invocation, Op, Script, Workload, WorkloadShape, over_http, unknown_operation};
 
 /// The `presence` workload, which checks group membership.
 pub const PRESENCE: Workload = Workload {
@@ -83,7 +82,7 @@ fn invoke<'a>(client: &'a mut Client, node: &'a Arc<str>, op: &'a Op) -> Invocat
             "join" => join(client, node, op.key(), op.arg(0)).await.map(Value::Bool),
             "leave" => leave(client, node, op.key(), op.arg(0)).await.map(Value::Bool),
             "read" => Ok(Value::list(members(client, node, op.key()).await?.into_iter().map(Value::text))),
-            unknown_op => Err(CallError::NotSent(format!("no operation `{unknown_op}` in this workload"))),
+            unknown_op => Err(unknown_operation(unknown_op)),
         }
     }
     .boxed_local()

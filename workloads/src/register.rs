@@ -18,7 +18,7 @@ use rand_chacha::ChaCha8Rng;
 use crate::lasting::with_lasting_writes;
 use crate::op::{DEFAULT_ROTATION, generate_scripts, read_all_keys};
 use crate::retarget::WITHOUT_CLICK;
-use crate::{Invocation, Op, Script, Workload, WorkloadShape, over_http};
+use crate::{Invocation, Op, Script, Workload, WorkloadShape, over_http, unknown_operation};
 
 /// The `register` workload, which checks each link as a separate register.
 pub const REGISTER: Workload = Workload {
@@ -78,7 +78,7 @@ pub(crate) fn invoke<'a>(client: &'a mut Client, node: &'a Arc<str>, op: &'a Op)
             "cas" => {
                 Ok(write_response_to_value(client.compare_and_set(node, op.key(), op.arg(0), op.arg(1)).await?, op))
             }
-            unknown_op => Err(CallError::NotSent(format!("no operation `{unknown_op}` in this workload"))),
+            unknown_op => Err(unknown_operation(unknown_op)),
         }
     }
     .boxed_local()

@@ -8,7 +8,7 @@ use futures::future::try_join_all;
 use netsplit_checker::objects::set_full;
 use netsplit_checker::{Checker, Value};
 use netsplit_runtime::clients::shortener::LinkClient;
-use netsplit_runtime::clients::shortener::{WriteResult, short_code};
+use netsplit_runtime::clients::shortener::short_code;
 use netsplit_runtime::net::call::CallError;
 use netsplit_runtime::net::http::Client;
 use netsplit_runtime::system::{Level, Offer};
@@ -16,7 +16,7 @@ use rand_chacha::ChaCha8Rng;
 
 use crate::op::{generate_scripts, links_with_distinct_codes};
 use crate::retarget::initial_url;
-use crate::{Invocation, Op, Script, Workload, WorkloadShape, over_http};
+use crate::{Invocation, Op, Script, Workload, WorkloadShape, over_http, require_success, unknown_operation};
 
 /// The `set` workload, which checks for lost writes.
 pub const SET: Workload = Workload {
@@ -62,11 +62,8 @@ async fn find_existing_links(mut client: Client, node: &Arc<str>, urls: &[&str])
 fn invoke<'a>(client: &'a mut Client, node: &'a Arc<str>, op: &'a Op) -> Invocation<'a> {
     async move {
         match op.f.as_str() {
-            "add" => match LinkClient::new(client).create(node, op.arg(0)).await? {
-                WriteResult::Done => Ok(op.value()),
-                // The code belongs to another URL, so this link was not created and was never in the set.
-                refusal => Err(CallError::Refused(format!("{refusal:?}"))),
-            },
+            // A refusal means that the code belongs to another URL, so this link was never in the set.
+            "add" => require_success(&LinkClient::new(client).create(node, op.arg(0)).await?, op),
             "read" => {
                 let urls = op.string_args();
                 let chunk_size = urls.len().div_ceil(MAX_CONCURRENT_LOOKUPS).max(1);
@@ -75,7 +72,7 @@ fn invoke<'a>(client: &'a mut Client, node: &'a Arc<str>, op: &'a Op) -> Invocat
                     .map(|urls| find_existing_links(client.clone_without_connections(), node, urls));
                 Ok(Value::list(try_join_all(lookups).await?.concat()))
             }
-            unknown_op => Err(CallError::NotSent(format!("no operation `{unknown_op}` in this workload"))),
+            unknown_op => Err(unknown_operation(unknown_op)),
         }
     }
     .boxed_local()

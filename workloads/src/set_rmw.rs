@@ -13,7 +13,7 @@ use futures::FutureExt;
 use netsplit_checker::objects::set_full;
 use netsplit_checker::{Checker, Value};
 use netsplit_runtime::clients::shortener::LinkClient;
-use netsplit_runtime::clients::shortener::{WriteResult, short_code};
+use netsplit_runtime::clients::shortener::short_code;
 use netsplit_runtime::net::call::CallError;
 use netsplit_runtime::net::http::Client;
 use netsplit_runtime::system::Offer;
@@ -21,7 +21,7 @@ use rand::Rng;
 use rand_chacha::ChaCha8Rng;
 
 use crate::op::{create_link_ops, generate_scripts, read_all_keys};
-use crate::{Invocation, Op, Script, Workload, WorkloadShape, over_http};
+use crate::{Invocation, Op, Script, Workload, WorkloadShape, over_http, require_success, unknown_operation};
 
 /// The `set-rmw` workload, which demonstrates lost updates in read-modify-write cycles.
 pub const SET_RMW: Workload = Workload {
@@ -71,12 +71,12 @@ fn invoke<'a>(client: &'a mut Client, node: &'a Arc<str>, op: &'a Op) -> Invocat
             "add" => {
                 let current_url = read_set_url(&mut client, node, op).await.map_err(|error| to_not_sent(&error))?;
                 let separator = if current_url.ends_with('?') { "" } else { "," };
-                match client.retarget(node, op.key(), &format!("{current_url}{separator}{}", op.arg(0))).await? {
-                    WriteResult::Done => Ok(op.value()),
-                    refusal => Err(CallError::Refused(format!("{refusal:?}"))),
-                }
+                require_success(
+                    &client.retarget(node, op.key(), &format!("{current_url}{separator}{}", op.arg(0))).await?,
+                    op,
+                )
             }
-            unknown_op => Err(CallError::NotSent(format!("no operation `{unknown_op}` in this workload"))),
+            unknown_op => Err(unknown_operation(unknown_op)),
         }
     }
     .boxed_local()

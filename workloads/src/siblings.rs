@@ -11,7 +11,6 @@ use futures::FutureExt;
 use netsplit_checker::objects::set_full;
 use netsplit_checker::{Checker, Value};
 use netsplit_runtime::clients::shortener::LinkClient;
-use netsplit_runtime::net::call::CallError;
 use netsplit_runtime::net::http::Client;
 use netsplit_runtime::system::{Level, Offer};
 use rand::Rng;
@@ -19,7 +18,7 @@ use rand_chacha::ChaCha8Rng;
 
 use crate::op::{KeyRotation, generate_scripts, read_all_keys};
 use crate::register::write_response_to_value;
-use crate::{Invocation, Op, Script, Workload, WorkloadShape, over_http};
+use crate::{Invocation, Op, Script, Workload, WorkloadShape, over_http, unknown_operation};
 
 /// The `siblings` workload, which checks that concurrent claims are all kept.
 pub const SIBLINGS: Workload = Workload {
@@ -61,7 +60,7 @@ fn invoke<'a>(client: &'a mut Client, node: &'a Arc<str>, op: &'a Op) -> Invocat
         match op.f.as_str() {
             "add" => Ok(write_response_to_value(client.claim(node, op.key(), op.arg(0)).await?, op)),
             "read" => Ok(Value::list(client.targets(node, op.key()).await?.into_iter().map(Value::text))),
-            unknown_op => Err(CallError::NotSent(format!("no operation `{unknown_op}` in this workload"))),
+            unknown_op => Err(unknown_operation(unknown_op)),
         }
     }
     .boxed_local()

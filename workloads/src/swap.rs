@@ -10,7 +10,7 @@ use futures::FutureExt;
 use netsplit_checker::txn::swap::Swaps;
 use netsplit_checker::{Checker, Value};
 use netsplit_runtime::clients::shortener::LinkClient;
-use netsplit_runtime::clients::shortener::{WriteResult, short_code};
+use netsplit_runtime::clients::shortener::short_code;
 use netsplit_runtime::net::call::CallError;
 use netsplit_runtime::net::http::Client;
 use netsplit_runtime::system::Offer;
@@ -21,7 +21,7 @@ use serde_json::Value as Json;
 
 use crate::op::{generate_scripts, keys};
 use crate::transaction::{self, step};
-use crate::{Invocation, Op, Script, Workload, WorkloadShape, over_http};
+use crate::{Invocation, Op, Script, Workload, WorkloadShape, over_http, require_success, unknown_operation};
 
 /// The `swap` workload, which checks that transactions are atomic.
 pub const SWAP: Workload = Workload {
@@ -78,10 +78,7 @@ fn invoke<'a>(client: &'a mut Client, node: &'a Arc<str>, op: &'a Op) -> Invocat
     async move {
         let mut client = LinkClient::new(client);
         match op.f.as_str() {
-            "create" => match client.create(node, op.arg(0)).await? {
-                WriteResult::Done => Ok(op.value()),
-                refusal => Err(CallError::Refused(format!("{refusal:?}"))),
-            },
+            "create" => require_success(&client.create(node, op.arg(0)).await?, op),
             "swap" => {
                 let swap_steps = [step("swap", op.arg(0), op.arg(1))];
                 client.transact(node, transaction::request_body(&swap_steps)).await.map(|_| op.value())
@@ -93,7 +90,7 @@ fn invoke<'a>(client: &'a mut Client, node: &'a Arc<str>, op: &'a Op) -> Invocat
                     &client.transact(node, transaction::request_body(&read_steps)).await?,
                 )?)
             }
-            unknown_op => Err(CallError::NotSent(format!("no operation `{unknown_op}` in this workload"))),
+            unknown_op => Err(unknown_operation(unknown_op)),
         }
     }
     .boxed_local()

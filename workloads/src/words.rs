@@ -15,7 +15,7 @@ use rand_chacha::ChaCha8Rng;
 
 use crate::op::generate_scripts;
 use crate::ping::u64_to_value;
-use crate::{Invocation, Op, Script, Workload, WorkloadShape, over_http};
+use crate::{Invocation, Op, Script, Workload, WorkloadShape, over_http, unknown_operation};
 
 /// The `words` workload, which checks that word counts are exact and that no job is lost.
 pub const WORDS: Workload = Workload {
@@ -75,7 +75,7 @@ fn invoke<'a>(client: &'a mut Client, node: &'a Arc<str>, op: &'a Op) -> Invocat
                     Ok(Value::map(counts.collect::<Result<Vec<_>, CallError>>()?))
                 }
             },
-            unknown_op => Err(CallError::NotSent(format!("no operation `{unknown_op}` in this workload"))),
+            unknown_op => Err(unknown_operation(unknown_op)),
         }
     }
     .boxed_local()
