@@ -9,8 +9,7 @@ use std::time::Duration;
 use netsplit_runtime::catalog::Catalog;
 use netsplit_runtime::redis::AppendFsync;
 use netsplit_runtime::system::parameters::{
-    self, BATCHED_REPLICATION, Consequences, Design, Domain, NODES, Parameter, Parameters, REGIONS, TIMEOUT, Value,
-    parse_region_sizes,
+    self, Consequences, Design, Domain, NODES, Parameter, Parameters, REGIONS, TIMEOUT, Value, parse_region_sizes,
 };
 use netsplit_runtime::system::{LossReason, System};
 
@@ -249,25 +248,6 @@ impl Variant {
     #[doc(hidden)]
     pub fn appendfsync(&self) -> Option<AppendFsync> {
         self.system.redis.map(|policy| AppendFsync::of_host(policy, self.parameters))
-    }
-
-    /// Returns whether the variant replicates in batches in format 4, and at once in later formats.
-    pub(crate) fn replicates_at_once(&self) -> bool {
-        let value_of =
-            |wanted: &str| self.parameters.0.iter().find(|(name, _)| *name == wanted).map(|(_, value)| *value);
-        match SystemName::parse(self.system.name).base {
-            "raft" => value_of("reads") == Some(Value::Word("local")),
-            "redis-failover" => value_of("wait").is_some() && value_of(BATCHED_REPLICATION.0).is_none(),
-            _ => false,
-        }
-    }
-
-    /// Returns the parameters with which the variant replicates in batches, even if it normally does so at once.
-    pub(crate) fn parameters_with_batches(&self) -> Parameters {
-        if !self.replicates_at_once() {
-            return self.parameters;
-        }
-        Parameters([self.parameters.0, &[BATCHED_REPLICATION]].concat().leak())
     }
 
     /// Lengthens the phases of a run, so that slow gossip or a slow election does not look like a failure.

@@ -18,11 +18,11 @@ use netsplit_runtime::node::process::Process;
 use netsplit_runtime::node::rng::labeled_rng;
 use netsplit_runtime::node::{Node, NodeFuture, REDIS_HOST};
 use netsplit_runtime::redis::host;
-use netsplit_runtime::system::parameters::FORMAT_10_BUGS;
 use netsplit_runtime::system::parameters::Parameters;
 use turmoil::Sim;
 
 use super::connection_faults::ConnectionFaults;
+use super::legacy;
 use super::supervisor::Supervisor;
 use crate::config::Behavior;
 use crate::plan::case::Case;
@@ -69,19 +69,12 @@ impl Hosts {
             machines.insert(host, machine);
         }
 
-        let variant = case.variant();
-        let mut parameters =
-            if case.has(Behavior::PromptReplication) { variant.parameters } else { variant.parameters_with_batches() };
-        if !case.has(Behavior::FixedShorteners) {
-            parameters = Parameters([parameters.0, &[FORMAT_10_BUGS]].concat().leak());
-        }
-
-        let mut link_conditions = LinkConditions::without_faults(case.seed);
-        if case.has(Behavior::LossyKernels) {
-            link_conditions = link_conditions.with_kernels();
-        } else if case.has_kernels() {
-            link_conditions = link_conditions.with_lossless_kernels();
-        }
+        let link_conditions = LinkConditions::without_faults(case.seed);
+        let link_conditions = if case.has(Behavior::LossyKernels) {
+            link_conditions.with_kernels()
+        } else {
+            legacy::with_older_tcp(link_conditions, case)
+        };
 
         Hosts {
             machines,
@@ -89,7 +82,7 @@ impl Hosts {
             link_conditions,
             connection_faults: ConnectionFaults::default(),
             timeout_scale: case.node_timeout_scale(),
-            parameters,
+            parameters: legacy::with_older_switches(case.variant().parameters, case),
             recorder: Recorder::default(),
             monitor: InvariantMonitor::default(),
             supervisor: Supervisor::default(),

@@ -14,6 +14,7 @@
 //! | `panics` | Catches panics in node code and reports them as findings |
 //! | [`redis_kind`], [`redis_server`] | The simulated or real Redis of a run |
 //! | [`direct`] | Injects faults into a plain turmoil simulation |
+//! | `legacy` | The parameters and the TCP that only older plans use |
 
 pub mod clients;
 mod connection_faults;
@@ -22,6 +23,7 @@ pub mod direct;
 mod error;
 mod fault_queue;
 pub mod hosts;
+mod legacy;
 pub mod main_loop;
 pub mod panics;
 pub mod progress;

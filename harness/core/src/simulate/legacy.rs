@@ -1,0 +1,37 @@
+//! Sets up the hosts of plans that lack [`Behavior::PromptReplication`], [`Behavior::FixedShorteners`] or
+//! [`Behavior::LossyKernels`].
+
+use netsplit_runtime::net::conditions::LinkConditions;
+use netsplit_runtime::system::parameters::{BATCHED_REPLICATION, FORMAT_10_BUGS, Parameters, Value};
+
+use crate::config::Behavior;
+use crate::plan::case::Case;
+use crate::system_name::SystemName;
+use crate::variant::Variant;
+
+/// Adds the switches that make the nodes behave as they do in the plan's format. A new plan needs none.
+pub(super) fn with_older_switches(mut parameters: Parameters, case: &Case) -> Parameters {
+    if !case.has(Behavior::PromptReplication) && replicates_at_once(&case.variant()) {
+        parameters = Parameters([parameters.0, &[BATCHED_REPLICATION]].concat().leak());
+    }
+    if !case.has(Behavior::FixedShorteners) {
+        parameters = Parameters([parameters.0, &[FORMAT_10_BUGS]].concat().leak());
+    }
+    parameters
+}
+
+/// Returns whether the variant replicates in batches in format 4, and at once in later formats.
+fn replicates_at_once(variant: &Variant) -> bool {
+    let value_of =
+        |wanted: &str| variant.parameters.0.iter().find(|(name, _)| *name == wanted).map(|(_, value)| *value);
+    match SystemName::parse(variant.system.name).base {
+        "raft" => value_of("reads") == Some(Value::Word("local")),
+        "redis-failover" => value_of("wait").is_some() && value_of(BATCHED_REPLICATION.0).is_none(),
+        _ => false,
+    }
+}
+
+/// Gives the hosts kernels that lose no segments. In a plan without kernels, the hosts keep turmoil's TCP.
+pub(super) fn with_older_tcp(links: LinkConditions, case: &Case) -> LinkConditions {
+    if case.has_kernels() { links.with_lossless_kernels() } else { links }
+}
