@@ -5,6 +5,8 @@
 //! hides duplicated and reordered segments, so those faults apply to datagrams and to the frames between peers instead.
 //! On a bandwidth-limited link, all data queues behind earlier data.
 
+mod legacy;
+
 use std::collections::BTreeMap;
 use std::sync::atomic::{AtomicBool, Ordering};
 use std::sync::{Arc, Mutex, MutexGuard};
@@ -146,13 +148,7 @@ impl LinkConditions {
     /// Gives each host a [`Kernel`]. Every host must then be started with [`crate::net::tcp::boot`].
     #[must_use]
     pub fn with_kernels(self) -> LinkConditions {
-        LinkConditions { has_lossy_kernels: true, ..self.with_lossless_kernels() }
-    }
-
-    /// Gives each host the kernel of plan format 10, which loses no segment and delivers a large write at once.
-    #[must_use]
-    pub fn with_lossless_kernels(self) -> LinkConditions {
-        LinkConditions { kernels: Some(Arc::default()), ..self }
+        LinkConditions { kernels: Some(Arc::default()), has_lossy_kernels: true, ..self }
     }
 
     /// Returns the kernel of `host`, if the hosts have kernels.
@@ -279,11 +275,6 @@ impl LinkConditions {
     pub(crate) fn loses_segment(&self, from: &str, to: &str) -> bool {
         let outcome = self.sample_outcome(from, to, Unit::Segment);
         matches!(outcome, Some(DeliveryOutcome::Lost | DeliveryOutcome::Corrupted(_)))
-    }
-
-    /// Randomly decides whether a write waits for a retransmission, which is how older plans imitate a lost segment.
-    pub(crate) fn delays_write(&self, from: &str, to: &str) -> bool {
-        !self.has_lossy_kernels && self.loses_segment(from, to)
     }
 
     /// Chooses and counts the outcome for one message. Returns `None` if the link has no faults.

@@ -1,4 +1,4 @@
-//! The errors with which Redis rejects expiry and parts of the handshake in plans before format 10.
+//! The errors with which Redis rejects expiry and parts of the handshake in plans that lack `Behavior::RedisExpiry`.
 
 use bytes::Bytes;
 

@@ -1,4 +1,4 @@
-//! Sends the requests of plans before format 10, whose stored runs must not change.
+//! Sends the requests of plans that lack `Behavior::Kernels`, whose stored runs must not change.
 //!
 //! These requests follow no redirects, wait for the whole response, and use a new connection if they have their own timeout.
 

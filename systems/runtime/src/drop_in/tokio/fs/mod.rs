@@ -8,6 +8,7 @@
 
 mod file;
 mod job;
+mod legacy;
 mod metadata;
 mod open_options;
 mod read_dir;

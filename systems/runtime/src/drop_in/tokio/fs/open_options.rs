@@ -15,7 +15,7 @@ pub struct OpenOptions {
     pub(super) read: bool,
     write: bool,
     pub(super) append: bool,
-    create: bool,
+    pub(super) create: bool,
     create_new: bool,
     truncate: bool,
 }
@@ -128,19 +128,8 @@ impl OpenOptions {
         Ok(File::new(storage, self).with_crash_points(file_system))
     }
 
-    fn open_legacy(&self, file_system: &FileSystem, path: &Path) -> io::Result<File> {
-        let name = path.display().to_string();
-        match file_system.open(path) {
-            Err(error) if error.kind() == ErrorKind::NotFound && self.create => {
-                let inode = file_system.create_file_durably(path)?;
-                Ok(File::new(Storage::Simulated { inode, name }, self).into_log())
-            }
-            result => self.open_log(Storage::Simulated { inode: result?, name }),
-        }
-    }
-
     /// Opens a file as a log, unless the caller means to overwrite it. An empty log counts as missing.
-    fn open_log(&self, storage: Storage) -> io::Result<File> {
+    pub(super) fn open_log(&self, storage: Storage) -> io::Result<File> {
         if self.truncate {
             storage.truncate_durably(0)?;
         }

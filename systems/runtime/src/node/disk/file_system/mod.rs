@@ -5,6 +5,7 @@
 
 mod crash_points;
 mod inode;
+mod legacy;
 
 use std::fmt;
 use std::io::{self, ErrorKind};
@@ -49,20 +50,6 @@ impl FileSystem {
         let file = SharedFile::default();
         tree.insert(&name, Entry::File(file.clone()));
         Ok(Inode::new(self.0.clone(), Some(file)))
-    }
-
-    /// Creates a file and its directories, so that they survive a power loss.
-    pub(crate) fn create_file_durably(&self, path: &Path) -> io::Result<Inode> {
-        let name = to_name(path)?;
-        let tree = &mut self.0.lock_state().tree;
-        create_directories(tree, parent(&name), Origin::Deployment)?;
-        Ok(Inode::new(self.0.clone(), Some(tree.create_durably(&name))))
-    }
-
-    /// Makes all changes to directories durable at once.
-    pub(crate) fn commit(&self) {
-        let tree = &mut self.0.lock_state().tree;
-        tree.commit_through(tree.version());
     }
 
     pub(crate) fn create_dir(&self, path: &Path) -> io::Result<()> {
