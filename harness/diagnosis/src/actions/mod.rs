@@ -1,6 +1,7 @@
 //! Detects actions that do not work as configured, such as a request with the wrong path or without a login. Also finds
 //! the actions that a program was handling when it crashed.
 
+mod legacy;
 mod refusals;
 
 use std::collections::BTreeMap;
@@ -233,19 +234,12 @@ impl<'r> ActionOutcomes<'r> {
     }
 
     /// Returns whether a step of the action lists the response in `refused` or `unknown`.
-    fn is_listed(&self, Completion { event, record, .. }: &Completion<'_>) -> bool {
+    fn is_listed(&self, completion: &Completion<'_>) -> bool {
         if self.case.has(Behavior::Evidence) {
-            return record.listed;
+            completion.record.listed
+        } else {
+            legacy::is_listed(self.case, completion)
         }
-        // An older history names neither the step nor the whole response.
-        let action = self.case.plan.cluster.iter().filter_map(|cluster| cluster.application.actions.get(&*event.f));
-        action.flat_map(Action::all_steps).flat_map(|step| [&step.refused, &step.unknown]).any(|list| {
-            list.statuses.iter().any(|status| record.status == Some((*status).into()))
-                || list
-                    .texts
-                    .iter()
-                    .any(|text| record.response.as_ref().is_some_and(|response| response.contains(text)))
-        })
     }
 
     fn actions(&self) -> impl Iterator<Item = (&str, &[Completion<'r>])> {

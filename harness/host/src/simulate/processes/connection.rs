@@ -11,7 +11,7 @@ use netsplit_runtime::net::Stream;
 use tokio::io::{AsyncReadExt, AsyncWriteExt, ReadHalf, WriteHalf};
 use tokio::sync::mpsc::{UnboundedReceiver, UnboundedSender};
 
-use super::engine::{Programs, ProgramsState};
+use super::engine::Programs;
 use super::open_requests::ConnectionWatch;
 
 /// A connection that a simulated client opened to a program.
@@ -96,19 +96,6 @@ impl Programs {
         };
         state.engine.enable_flow_control(endpoint);
         Ok((endpoint, state.register_connection(endpoint, node_index, peer.clone())))
-    }
-
-    /// Breaks the connections between two hosts and notifies their programs. Older plans need this, because
-    /// turmoil's TCP never retransmits.
-    pub(crate) fn lose_connections(&self, a: &str, b: &str) {
-        let ProgramsState { connections, nodes, .. } = &*self.0.borrow();
-        for connection in connections.values() {
-            let connection_hosts = [nodes[connection.node_index].name.as_str(), &connection.peer];
-            if connection_hosts == [a, b] || connection_hosts == [b, a] {
-                // Sending fails only if the connection has just ended.
-                let _ = connection.events_tx.send(ConnectionEvent::Lost);
-            }
-        }
     }
 
     /// Forwards bytes until both sides have shut down or one side breaks the connection.
