@@ -14,6 +14,7 @@ use netsplit_core::config::application::database_client;
 use netsplit_core::judge::signature::{RECOVERY_CHECKER, Signature};
 use netsplit_core::judge::{Results, invariants};
 use netsplit_core::plan::case::Case;
+use netsplit_core::plan::to_millis;
 use netsplit_core::recording::Recording;
 use netsplit_core::untrusted::shell_quote;
 use netsplit_runtime::node::monitor::Violation;
@@ -128,7 +129,7 @@ impl Run<'_> {
 
     /// Returns the start of the simulation step that contains `time`.
     fn step_start(&self, time: Duration) -> Duration {
-        let millis = u64::try_from(time.as_millis()).unwrap_or(u64::MAX);
+        let millis = to_millis(time);
         Duration::from_millis(millis - millis % self.case.tick_ms)
     }
 

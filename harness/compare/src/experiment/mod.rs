@@ -29,11 +29,10 @@ use crate::metrics::CompletedRun;
 use crate::metrics::observation::Observation;
 use crate::metrics::stream::Downtime;
 use crate::pipeline::Trial;
-use crate::plan::BadConfig;
 use crate::plan::case::Case;
+use crate::plan::{BadConfig, to_millis};
 use crate::plans::{Run, Scenario};
 use crate::simulate::SimulationError;
-use crate::statistics::whole_ms;
 use crate::table::Profile;
 
 /// The factor by which a fault is extended if a system with unknown timeouts has not failed over in time.
@@ -198,7 +197,7 @@ impl Experiment {
 
     /// Returns the length of a fault whose first half has room for `pause`.
     fn length_for(&self, pause: Duration) -> Duration {
-        Duration::from_millis(whole_ms(2 * (pause + self.settings.key_cycle())).next_multiple_of(100))
+        Duration::from_millis(to_millis(2 * (pause + self.settings.key_cycle())).next_multiple_of(100))
     }
 
     /// Returns whether another host could take over from `failed_hosts`. An application's only database has no such

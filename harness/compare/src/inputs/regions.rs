@@ -6,8 +6,8 @@ use netsplit_runtime::node::REDIS_HOST;
 
 use crate::plan::case::Case;
 use crate::plan::latency::min_timeout_scale;
-use crate::plan::{BadConfig, Latency, LinkLatency, Plan};
-use crate::statistics::{to_f64, to_u64, whole_ms};
+use crate::plan::{BadConfig, Latency, LinkLatency, Plan, to_millis};
+use crate::statistics::{to_f64, to_u64};
 
 /// The number of equally likely latencies that represent a link with jitter.
 const JITTER_QUANTILES: u32 = 100;
@@ -67,7 +67,7 @@ impl Regions {
     }
 
     pub(crate) fn failover_delay_ms(&self) -> u64 {
-        whole_ms(self.failover_delay)
+        to_millis(self.failover_delay)
     }
 
     /// Returns the longest time that a message can take.

@@ -5,8 +5,7 @@ use std::time::Duration;
 use netsplit_core::variant::Variant;
 
 use super::{NamedSituation, Regions, Situation, Traffic};
-use crate::plan::LinkLatency;
-use crate::statistics::whole_ms;
+use crate::plan::{LinkLatency, to_millis};
 
 /// A shorter partition or host failure would leave too few requests to measure.
 const MIN_FAULT_LENGTH: Duration = Duration::from_secs(4);
@@ -92,7 +91,7 @@ impl Settings {
 
     /// Returns the time between two steady reads, and between two steady updates, of one region's clients.
     pub(crate) fn request_interval(&self) -> Duration {
-        let interval = Duration::from_millis(whole_ms(self.fault_length() / 50));
+        let interval = Duration::from_millis(to_millis(self.fault_length() / 50));
         interval.min(Duration::from_millis(200))
     }
 

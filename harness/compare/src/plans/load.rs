@@ -11,7 +11,8 @@ use rand::Rng;
 
 use super::planner::{Client, MAX_CACHE_FILL_MS, Planner};
 use crate::inputs::{Popularity, Settings, Traffic};
-use crate::statistics::{to_f64, to_u64, whole_ms};
+use crate::plan::to_millis;
+use crate::statistics::{to_f64, to_u64};
 
 /// The keys of the steady updates. An update hides the loss of an earlier update of its key.
 #[derive(Clone, Copy, PartialEq, Eq)]
@@ -42,7 +43,7 @@ pub(super) struct Load<'p, 'a> {
 
 /// Returns how long the requests must run before a fault. Only a study's workload can fill a cache.
 pub(super) fn warm_up_ms(planner: &Planner<'_>) -> u64 {
-    whole_ms(planner.settings.warm_up()) + cache_fill_ms(planner)
+    to_millis(planner.settings.warm_up()) + cache_fill_ms(planner)
 }
 
 pub(super) fn cache_fill_ms(planner: &Planner<'_>) -> u64 {
@@ -106,7 +107,7 @@ impl<'p, 'a> Load<'p, 'a> {
 
         let placement = self.planner.placement;
         let regions = if self.planner.has_registers() { placement.regions.with_clients() } else { Vec::new() };
-        let times = period_ms.step_by(usize::try_from(whole_ms(interval)).unwrap_or(usize::MAX));
+        let times = period_ms.step_by(usize::try_from(to_millis(interval)).unwrap_or(usize::MAX));
         let mut first_keys = BTreeMap::new();
 
         for (index, at_ms) in times.enumerate() {

@@ -16,7 +16,7 @@ use super::requests::{apply_default_workload, has_independent_requests, to_scrip
 use crate::inputs::regions::Placement;
 use crate::inputs::{Settings, has_cache, has_registers};
 use crate::plan::case::Case;
-use crate::statistics::whole_ms;
+use crate::plan::to_millis;
 
 /// The most links that one client creates before the main phase.
 const LINKS_PER_CLIENT: usize = 3;
@@ -120,7 +120,7 @@ impl<'a> Planner<'a> {
 
     /// Returns the time for which a node can miss a write although the network is healthy.
     pub(super) fn convergence_ms(&self) -> u64 {
-        let ms = whole_ms(self.case.variant().convergence_time);
+        let ms = to_millis(self.case.variant().convergence_time);
         // Updates reach the caches at once. A long lifetime matters only after a fault.
         if self.has_cache { ms.min(MAX_CACHE_FILL_MS) } else { ms }
     }

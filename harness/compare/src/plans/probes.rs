@@ -8,7 +8,7 @@ use super::Probe;
 use super::planner::{Client, Clients, Planner};
 use super::situations::{cut_off, set_faults};
 use crate::inputs::regions::Placement;
-use crate::statistics::whole_ms;
+use crate::plan::to_millis;
 
 /// The redirects of one run, and the links that they visit.
 const REDIRECTS: usize = 200;
@@ -37,7 +37,7 @@ pub(super) fn plan(planner: Planner<'_>, probe: &Probe) -> Clients {
 
 /// Visits links as a browser does. A study's workload has only plain reads.
 fn plan_redirects(mut planner: Planner<'_>) -> Clients {
-    let length_ms = 5 * whole_ms(planner.settings.warm_up());
+    let length_ms = 5 * to_millis(planner.settings.warm_up());
     for index in 0..REDIRECTS {
         let at_ms = planner.rng.random_range(0..length_ms);
         let client = Client::probe(planner.random_region());
@@ -111,7 +111,7 @@ fn plan_own_writes(mut planner: Planner<'_>, distant_region: Option<usize>) -> C
 
 /// Updates one key on each side of a partition, and polls every node for both keys after the partition heals.
 fn plan_convergence(mut planner: Planner<'_>, minority: &[String]) -> Clients {
-    let fault_ms = whole_ms(planner.settings.scaled_fault_length());
+    let fault_ms = to_millis(planner.settings.scaled_fault_length());
     let nodes = planner.placement.nodes.clone();
     let deadline_ms = planner.case.deadline_ms;
     // The seeds meet different phases of the nodes' timers.

@@ -17,8 +17,8 @@ use super::requests::CLAIMS_PER_ALIAS;
 use super::run::Run;
 use crate::inputs::{Settings, Situation, Traffic};
 use crate::plan::case::Case;
-use crate::plan::{BadConfig, MANUAL_NEMESIS, schedule};
-use crate::statistics::{to_u64, whole_ms};
+use crate::plan::{BadConfig, MANUAL_NEMESIS, schedule, to_millis};
+use crate::statistics::to_u64;
 
 /// The number of requests of the rarer kind that a healthy run measures, unless that takes more than [`REQUESTS`] allows.
 const RARER_REQUESTS: f64 = 50.0;
@@ -55,7 +55,7 @@ pub(super) fn plan(
     hosts: &[String],
     run: &Run,
 ) -> Result<Clients, BadConfig> {
-    let length_ms = whole_ms(run.fault_length(planner.settings));
+    let length_ms = to_millis(run.fault_length(planner.settings));
     Ok(match situation {
         Situation::Healthy => plan_healthy(planner),
         Situation::NodeLoss | Situation::TwoNodeLoss | Situation::RegionLoss => plan_loss(planner, hosts, length_ms),
@@ -83,7 +83,7 @@ pub(super) fn plan_workload_only(mut planner: Planner<'_>) -> Clients {
 /// The first fifth of the run is not measured. It opens the connections, and fills the caches if it can.
 fn plan_healthy(mut planner: Planner<'_>) -> Clients {
     let usual_length_ms = planner.case.length_ms - planner.case.start_ms;
-    let min_length_ms = 5 * (whole_ms(planner.settings.warm_up()).max(cache_fill_ms(&planner)));
+    let min_length_ms = 5 * (to_millis(planner.settings.warm_up()).max(cache_fill_ms(&planner)));
     let length_ms = match planner.settings.traffic {
         Some(Traffic { reads, rate, .. }) => {
             let rarer_share = Some(reads.min(1.0 - reads)).filter(|share| *share > 0.0).unwrap_or(1.0);
@@ -263,8 +263,8 @@ fn apply_schedule(case: &mut Case, path: &str, settings: &Settings) -> Result<()
         .map_err(|error| BadConfig::Inconsistent(format!("{path}: {error}")))?;
 
     let plan = &mut case.plan;
-    let end_ms = file.schedule.iter().map(Step::ends_ms).max().unwrap_or(whole_ms(settings.duration));
-    if end_ms > whole_ms(max_length) {
+    let end_ms = file.schedule.iter().map(Step::ends_ms).max().unwrap_or(to_millis(settings.duration));
+    if end_ms > to_millis(max_length) {
         let limit = humantime::format_duration(max_length);
         let reason = format!("{path}: a fault ends after {limit}; end it earlier, or increase --duration");
         return Err(BadConfig::Inconsistent(reason));

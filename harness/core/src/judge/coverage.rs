@@ -14,8 +14,8 @@ use netsplit_nemesis::family::Family;
 use netsplit_runtime::node::REDIS_HOST;
 
 use crate::config::application::action_record::is_response;
-use crate::plan::Plan;
 use crate::plan::case::Case;
+use crate::plan::{Plan, to_millis};
 use crate::recording::Recording;
 
 /// The maximum number of hosts for which every bipartition is a coverage goal. Seven hosts have 63 bipartitions.
@@ -209,9 +209,8 @@ impl Coverage {
     }
 
     fn record_reads(&mut self, plan: &Plan, recording: &Recording) {
-        let to_ms = |time: Duration| u64::try_from(time.as_millis()).unwrap_or(u64::MAX);
         let is_during_fault = |time: Duration| {
-            plan.schedule.iter().any(|step| (step.at_ms..step.ends_ms().min(plan.length_ms)).contains(&to_ms(time)))
+            plan.schedule.iter().any(|step| (step.at_ms..step.ends_ms().min(plan.length_ms)).contains(&to_millis(time)))
         };
         let first_heal_ms = plan.schedule.iter().map(|step| step.ends_ms().min(plan.length_ms)).min();
         let (mut read_during_fault, mut read_after_fault) = (BTreeSet::new(), BTreeSet::new());
@@ -223,7 +222,7 @@ impl Coverage {
             }
             if is_during_fault(event.time) {
                 read_during_fault.insert(node);
-            } else if first_heal_ms.is_some_and(|heal_ms| to_ms(event.time) >= heal_ms) {
+            } else if first_heal_ms.is_some_and(|heal_ms| to_millis(event.time) >= heal_ms) {
                 read_after_fault.insert(node);
             }
         }

@@ -126,7 +126,7 @@ impl FromStr for LinkLatency {
     fn from_str(text: &str) -> Result<LinkLatency, String> {
         let time = |text: &str| {
             let time = humantime::parse_duration(text.trim()).map_err(|error| format!("`{text}`: {error}"))?;
-            let ms = u64::try_from(time.as_millis()).unwrap_or(u64::MAX);
+            let ms = to_millis(time);
             let is_whole_ticks = time == Duration::from_millis(ms) && ms.is_multiple_of(DEFAULT_TICK_MS);
             if is_whole_ticks && (DEFAULT_TICK_MS..=MAX_LATENCY_MS).contains(&ms) {
                 return Ok(ms);

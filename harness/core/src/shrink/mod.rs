@@ -34,8 +34,8 @@ use netsplit_workloads::Workload;
 use crate::capsule::transcript::{Difference, render_transcript};
 use crate::judge::signature::Signature;
 use crate::pipeline::Trial;
-use crate::plan::Plan;
 use crate::plan::case::Case;
+use crate::plan::{Plan, to_millis};
 use crate::simulate::SimulationError;
 use crate::simulate::dependencies::NONDETERMINISM_HINT;
 use crate::text::format_count;
@@ -137,7 +137,7 @@ impl Size {
         serde_json::json!({
             "faults": self.faults, "operations": self.operations, "setup": self.setup, "final_reads": self.final_reads,
             "clients": self.clients, "keys": self.keys, "nodes": self.nodes,
-            "length_ms": u64::try_from(self.length.as_millis()).unwrap_or(u64::MAX),
+            "length_ms": to_millis(self.length),
         })
     }
 }

@@ -2,6 +2,7 @@
 //! the same on every machine.
 
 use crate::pipeline::Trial;
+use crate::plan::to_millis;
 
 /// The limit for each failure that `netsplit run` or a test shrinks automatically.
 pub const DEFAULT_WORK_LIMIT: u64 = 12_000_000;
@@ -22,7 +23,7 @@ const COST_PER_HISTORY_EVENT: u64 = 10;
 /// in a release build.
 pub fn run_cost(trial: &Trial) -> u64 {
     let Trial { case, recording, .. } = trial;
-    let tick_count = u64::try_from(recording.simulated.as_millis()).unwrap_or(u64::MAX) / case.tick_ms.max(1);
+    let tick_count = to_millis(recording.simulated) / case.tick_ms.max(1);
     COST_PER_RUN
         + tick_count * recording.record.hosts.len() as u64
         + COST_PER_MESSAGE_EVENT * recording.record.messages.len() as u64

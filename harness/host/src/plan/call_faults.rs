@@ -5,6 +5,7 @@ use std::time::Duration;
 
 use netsplit_core::config::ProgramCluster;
 use netsplit_core::config::application::calls::{CallKind, ObservedCall};
+use netsplit_core::plan::to_millis;
 use netsplit_core::registry::Registry;
 use netsplit_nemesis::application::CALLS;
 use netsplit_nemesis::{CallEffect, CallPhase, Fault, Schedule, Step, Target};
@@ -76,7 +77,7 @@ pub(super) fn call_schedule(
     let tolerates_crashes =
         registry.systems().first().is_some_and(|system| system.claim_under(&["call-crash"]).is_some());
     let faults = call_faults(failures, &observed_calls(registry), cluster, nodes, tolerates_crashes);
-    let length_ms = u64::try_from(length.as_millis()).unwrap_or(u64::MAX);
+    let length_ms = to_millis(length);
     let slot_ms = failures.slot_ms().min(length_ms);
     let (slot_count, fault_count) = (length_ms / slot_ms.max(1), faults.len() as u64);
     let rng = &mut labeled_rng(round, CALLS.name);

@@ -42,7 +42,7 @@ pub(super) fn limit_outages(schedule: &mut Schedule, hosts: &[String], phase_len
     if hosts.len() > MAX_SMALL_CLUSTER_HOSTS {
         return;
     }
-    let slot_count = u64::try_from(phase_length.as_millis()).unwrap_or(u64::MAX).div_ceil(SLOT_MS);
+    let slot_count = to_millis(phase_length).div_ceil(SLOT_MS);
     let mut down_by_slot: Vec<u8> = (0..slot_count).map(|_| 0).collect();
     let mut slots_left = slot_count * MAX_OUTAGE_PERCENT / 100;
     for step in schedule {

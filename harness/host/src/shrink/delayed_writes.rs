@@ -7,7 +7,7 @@
 use std::time::Duration;
 
 use netsplit_checker::{Operation, Outcome};
-use netsplit_core::plan::Plan;
+use netsplit_core::plan::{Plan, to_millis};
 use netsplit_core::shrink::Search;
 use netsplit_core::shrink::heuristics::last_event_end_ms;
 use netsplit_core::shrink::passes::{
@@ -61,7 +61,7 @@ fn plan_with_copies(search: &Search<'_>, duration_divisor: u64) -> Option<Plan> 
         let planned = planned(&operation.index())
             .filter(|write| write.op.key.as_ref() == Some(key) && !(workload.pure)(&write.op))?;
         let end_time = operation.completion.map_or(Duration::MAX, |event| event.time);
-        let (ended_ms, outcome) = (u64::try_from(end_time.as_millis()).unwrap_or(u64::MAX), operation.outcome());
+        let (ended_ms, outcome) = (to_millis(end_time), operation.outcome());
         let is_acknowledged = matches!(outcome, Outcome::Ok(_));
         (!matches!(outcome, Outcome::Fail)).then_some(RecordedWrite {
             planned_op: planned,

@@ -1,8 +1,6 @@
 //! The timeline that the player shows: the state of each host over time and the messages in flight between hosts. All
 //! data comes from the run's recording.
 
-use std::time::Duration;
-
 use netsplit_nemesis::Fault;
 use netsplit_runtime::node::REDIS_HOST;
 use serde::Serialize;
@@ -11,6 +9,7 @@ use super::events::{self, Event};
 use super::lesson::Lesson;
 use super::messages::{self, Message};
 use super::{clients, nodes};
+pub(crate) use crate::plan::to_millis;
 use crate::report::context::ReportContext;
 
 /// A lesson value that a host holds, with details such as its version.
@@ -66,10 +65,6 @@ pub(super) struct Playback {
 /// Returns the name that the lesson shows for a host.
 pub(crate) fn display_name(host: &str) -> String {
     if host == REDIS_HOST { "Redis".to_owned() } else { host.to_owned() }
-}
-
-pub(crate) fn to_millis(time: Duration) -> u64 {
-    u64::try_from(time.as_millis()).unwrap_or(u64::MAX)
 }
 
 impl Playback {

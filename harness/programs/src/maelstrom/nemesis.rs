@@ -3,6 +3,7 @@
 
 use std::time::Duration;
 
+use netsplit_core::plan::to_millis;
 use netsplit_nemesis::partition::{BRIDGE, HALVES, ISOLATE_ONE, MAJORITIES_RING, UNIFORM_SIZE};
 use netsplit_nemesis::{Cluster, CutKind, Fault, Nemesis, Phase, Schedule, Step};
 use rand::Rng;
@@ -25,7 +26,7 @@ const MIN_DURATION_MS: u64 = 500;
 
 /// Generates the partition schedule. The first partition starts in the first half of the run, even if the run is short.
 fn generate_schedule(rng: &mut ChaCha8Rng, cluster: &Cluster, phase: Phase) -> Schedule {
-    let length_ms = u64::try_from(phase.length.as_millis()).unwrap_or(u64::MAX);
+    let length_ms = to_millis(phase.length);
     let max_duration_ms = (2 * MEAN_INTERVAL_MS * u64::from(phase.calm_permille) / 1000).max(2 * MIN_DURATION_MS);
     let mut schedule = Schedule::new();
     let mut start_ms = rng.random_range(0..=max_duration_ms.min(length_ms / 2));

@@ -3,6 +3,7 @@
 use std::path::{Path, PathBuf};
 use std::time::Duration;
 
+use netsplit_core::plan::to_millis;
 use netsplit_host::simulate::processes::require_engine;
 
 use crate::cli::CliError;
@@ -271,7 +272,7 @@ impl TestArguments {
             key_count: self.key_count,
             max_txn_length: self.max_txn_length,
             max_writes_per_key: self.max_writes_per_key,
-            nemesis_interval_ms: u64::try_from(self.nemesis_interval.as_millis()).unwrap_or(u64::MAX),
+            nemesis_interval_ms: to_millis(self.nemesis_interval),
             log_net_send: self.log_net_send,
             log_net_recv: self.log_net_recv,
         }

@@ -9,8 +9,8 @@ use std::sync::atomic::AtomicBool;
 use std::time::Duration;
 
 use netsplit_core::config::application::calls::ObservedCall;
-use netsplit_core::plan::Plan;
 use netsplit_core::plan::case::Case;
+use netsplit_core::plan::{Plan, to_millis};
 use netsplit_core::simulate::{Recording, SimulationError, on_run_thread};
 
 use crate::simulate::debug::DebugOptions;
@@ -67,7 +67,7 @@ impl MeasuredStartup {
     /// Returns `plan` with its main phase moved to the measured start, and with the detected jobs marked as such.
     fn apply(&self, plan: &Plan) -> Plan {
         let mut plan = plan.clone();
-        let shift_ms = plan.start_ms.saturating_sub(u64::try_from(self.start.as_millis()).unwrap_or(u64::MAX));
+        let shift_ms = plan.start_ms.saturating_sub(to_millis(self.start));
         let operation_times = plan.scripts.iter_mut().flatten().map(|planned_op| &mut planned_op.at_ms);
         for time_ms in operation_times.chain([&mut plan.start_ms, &mut plan.length_ms]) {
             *time_ms = time_ms.saturating_sub(shift_ms);

@@ -6,6 +6,7 @@ use std::time::Duration;
 
 use netsplit_compose::{self as compose, Condition, Container, Diagnostic, Project, Restart, paths};
 use netsplit_core::config::application::service::{HealthCheck, Port, RestartPolicy, Service, StartCondition};
+use netsplit_core::plan::to_millis;
 
 use super::failure::{BrokenService, Failure};
 use super::program::{LocalProgram, ProgramFinder};
@@ -120,8 +121,9 @@ impl<'a> Lowering<'a> {
         });
         let dependencies = definition.depends_on.iter().filter(|(target, _)| services.contains_key(*target));
         let check = &container.health_check;
-        let check_time =
-            |time: Option<Duration>| millis(time.filter(|time| !time.is_zero()).unwrap_or(DEFAULT_HEALTH_CHECK_TIME));
+        let check_time = |time: Option<Duration>| {
+            to_millis(time.filter(|time| !time.is_zero()).unwrap_or(DEFAULT_HEALTH_CHECK_TIME))
+        };
         Ok(Service {
             replicas: definition.replicas as usize,
             environment,
@@ -150,7 +152,7 @@ impl<'a> Lowering<'a> {
                 Restart::Always => RestartPolicy::Always,
             },
             stop_signal: container.stop_signal.as_deref().map(signal_number).transpose()?,
-            stop_grace_ms: definition.stop_grace_period.map(millis),
+            stop_grace_ms: definition.stop_grace_period.map(to_millis),
             ..Service::default()
         })
     }
@@ -190,8 +192,4 @@ fn signal_number(signal: &str) -> Result<i32, String> {
         .or(real_time)
         .or(name.parse().ok())
         .ok_or_else(|| format!("unknown stop signal `{signal}`; use a name such as `SIGTERM`"))
-}
-
-fn millis(duration: Duration) -> u64 {
-    u64::try_from(duration.as_millis()).unwrap_or(u64::MAX)
 }

@@ -4,6 +4,7 @@ use std::time::Duration;
 
 use maud::{Markup, html};
 use netsplit_checker::{Operation, Outcome};
+use netsplit_core::plan::to_millis;
 
 use super::axis::{Axis, LINE_HEIGHT, WIDTH};
 use crate::facts::context::ReportContext;
@@ -32,7 +33,7 @@ impl<'s, 'a> Buckets<'s, 'a> {
     /// Groups the run's operations into buckets. The number of buckets is limited so that each bar is wide enough to
     /// see.
     pub(crate) fn new(context: &'s ReportContext<'a>) -> Buckets<'s, 'a> {
-        let end_ms = u64::try_from(context.end.as_millis()).unwrap_or(u64::MAX).max(1);
+        let end_ms = to_millis(context.end).max(1);
         let width_ms = MIN_BUCKET_WIDTH_MS * end_ms.div_ceil(MIN_BUCKET_WIDTH_MS * MAX_BUCKETS);
         let bucket_count = usize::try_from(end_ms / width_ms + 1).expect("there are few buckets");
         let mut operations_by_bucket = vec![Vec::new(); bucket_count];
