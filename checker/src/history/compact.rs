@@ -256,7 +256,8 @@ fn find_by_position<T>(entries: &[(u32, T)], position: usize) -> Option<&T> {
     search_result.ok().map(|entry_index| &entries[entry_index].1)
 }
 
-fn to_u32(n: usize) -> u32 {
+/// Converts a position or a count to `u32`. Panics if the value does not fit.
+pub(crate) fn to_u32(n: usize) -> u32 {
     u32::try_from(n).expect("a history in memory has fewer than 2^32 events")
 }
 

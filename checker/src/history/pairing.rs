@@ -2,6 +2,7 @@
 
 use std::collections::BTreeMap;
 
+use super::compact::to_u32;
 use super::{Actor, Event, History, Kind, Operation};
 
 /// Random access to the events of a history, regardless of how they are stored.
@@ -80,7 +81,6 @@ impl Span {
 /// Returns the spans of the client operations in invocation order. The error identifies the first event that cannot be
 /// paired.
 pub(crate) fn operation_spans(events: &dyn Events) -> Result<Vec<Span>, PairingError> {
-    let to_u32 = |position: usize| u32::try_from(position).expect("a history in memory has fewer than 2^32 events");
     let mut spans: Vec<Span> = Vec::with_capacity(events.event_count() / 2);
     let mut open_operations = OpenOperations::default();
     for position in 0..events.event_count() {

@@ -10,6 +10,7 @@ use crate::compact::HistorySize;
 #[doc(hidden)]
 pub use crate::compat::in_txn_appends::*;
 use crate::hash::BuildWordHasher;
+use crate::history::compact::to_u32;
 
 /// A compact history of committed list-append transactions, in which all reads of a list agree on the order of its
 /// elements.
@@ -44,10 +45,6 @@ enum StepKind {
     Append(i64),
     /// A read that returned this many elements.
     Read(u32),
-}
-
-fn to_u32(n: usize) -> u32 {
-    u32::try_from(n).expect("a history in memory has fewer than 2^32 events")
 }
 
 /// The transactions that appended to and read one list.

@@ -6,7 +6,7 @@ use netsplit_checker::Kind;
 use netsplit_core::config::application::action_record::ActionRecord;
 use netsplit_core::plan::Plan;
 use netsplit_core::recording::Recording;
-use netsplit_core::text::format_count;
+use netsplit_core::text::{self, format_count};
 use serde::Serialize;
 
 use crate::checks::checker_name;
@@ -115,7 +115,10 @@ impl Activity {
                 .filter(|(count, label)| *count > 0 || *label == "ok")
                 .map(|(count, label)| format!("{count} {label}"))
                 .collect();
-            let sample = self.samples.get(name).map(|response| format!(", saw {}", code(&shorten(response))));
+            let sample = self
+                .samples
+                .get(name)
+                .map(|response| format!(", saw {}", code(&text::truncate(response, MAX_SAMPLE_CHARS))));
             format!("action {name}: {}{}", parts.join(", "), sample.unwrap_or_default())
         });
         let rule_lines = self.rules.iter().map(|rule| {
@@ -126,10 +129,6 @@ impl Activity {
         });
         [truncate(action_lines.collect(), "actions"), truncate(rule_lines.collect(), "rules")].concat()
     }
-}
-
-fn shorten(text: &str) -> String {
-    text.char_indices().nth(MAX_SAMPLE_CHARS).map_or_else(|| text.to_owned(), |(end, _)| format!("{}…", &text[..end]))
 }
 
 fn truncate(mut lines: Vec<String>, noun: &str) -> Vec<String> {

@@ -187,10 +187,7 @@ const MAX_STEPS: usize = 100;
 const MAX_TEXT_CHARS: usize = 1000;
 
 fn truncate_text(text: &str) -> String {
-    match text.char_indices().nth(MAX_TEXT_CHARS) {
-        Some((end, _)) => format!("{}…", &text[..end]),
-        None => text.to_owned(),
-    }
+    netsplit_core::text::truncate(text, MAX_TEXT_CHARS)
 }
 
 #[cfg(test)]

@@ -70,10 +70,7 @@ pub(super) fn print_clipped(label: &str, text: &str, max_lines: usize) -> usize 
 }
 
 fn clip(label: &str, text: &str, columns: usize, max_lines: usize) -> Vec<String> {
-    let shorten = |word: &str| match word.char_indices().nth(MAX_WORD_CHARS) {
-        Some((end, _)) => format!("{}…", &word[..end]),
-        None => word.to_owned(),
-    };
+    let shorten = |word: &str| netsplit_core::text::truncate(word, MAX_WORD_CHARS);
     let text = text.split_whitespace().map(shorten).collect::<Vec<_>>().join(" ");
 
     let label = format!("{label:<10}");

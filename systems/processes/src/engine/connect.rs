@@ -1,6 +1,6 @@
 //! Establishes connections: one program connects, and another accepts.
 
-use std::io::{self, Read};
+use std::io::Read;
 use std::net::{SocketAddr, SocketAddrV4};
 use std::os::fd::{AsRawFd, OwnedFd};
 use std::os::unix::net::UnixStream;
@@ -15,6 +15,7 @@ use crate::engine::arch;
 use crate::engine::connections::{ConnectionState, Sockets};
 use crate::engine::sockets::ports::SocketState;
 use crate::engine::tasks::{ResumeAction, Wait};
+use crate::engine::vfs::to_errno;
 use crate::event::{End, Refusal};
 use crate::program::NodeId;
 
@@ -169,8 +170,4 @@ impl Engine {
         self.nodes[node.0].needs_readiness_check = true;
         Ok(end)
     }
-}
-
-fn to_errno(error: &io::Error) -> Errno {
-    error.raw_os_error().map_or(Errno::EIO, Errno::from_raw)
 }

@@ -13,7 +13,7 @@ use toml::de::{DeString, DeTable, DeValue};
 use super::kinds::{fault_kinds, fields_of_kind, is_field, main_field, resolve_key, resolve_kind, values_of_field};
 use super::{DISKS_TABLE, HOST_FIELDS, MS_SUFFIX, ScheduleFile};
 use crate::suggestions::{
-    NameError, did_you_mean, explain_toml_error, explain_toml_syntax_error, unknown_name_message,
+    NameError, did_you_mean, explain_toml_error, explain_toml_syntax_error, format_names, unknown_name_message,
 };
 use crate::untrusted;
 
@@ -258,7 +258,10 @@ impl Parser<'_> {
             Some((name, value)) => Err(self.unknown_kind_error(&value.span(), name)),
             None => Err(self.error_at(
                 table_span,
-                format!("the table names no fault; add one of these keys: {}", format_list(fault_kinds())),
+                format!(
+                    "the table names no fault; add one of these keys: {}",
+                    format_names(fault_kinds().iter().copied())
+                ),
             )),
         }
     }
@@ -322,8 +325,4 @@ fn to_millis(time: Duration) -> u64 {
 /// Escapes and truncates a name from the untrusted file for use in an error message.
 fn sanitize_name(name: &str) -> String {
     untrusted::sanitize(name, 80)
-}
-
-fn format_list<'n>(names: impl IntoIterator<Item = impl AsRef<str> + 'n>) -> String {
-    names.into_iter().map(|name| format!("`{}`", name.as_ref())).collect::<Vec<_>>().join(", ")
 }

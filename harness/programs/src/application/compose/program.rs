@@ -10,13 +10,11 @@ use netsplit_compose::paths::{file_name, join_in_container};
 use netsplit_compose::{BuildOutput, Container};
 use netsplit_core::config::find_installed_program;
 
+use crate::application::services::PACKAGE_BIN_DIRS;
 use crate::untrusted;
 
 /// The directories on the `PATH` of a container if its Dockerfile does not change the variable.
 const DEFAULT_PATH: &str = "/usr/local/sbin:/usr/local/bin:/usr/sbin:/usr/bin:/sbin:/bin";
-
-/// The directories of a package that contain its programs, relative to the package.
-const PACKAGE_BIN_DIRS: [&str; 4] = ["node_modules/.bin", ".venv/bin", "venv/bin", "vendor/bin"];
 
 /// The programs that only start another program and forward signals to it. A node does not need them.
 const INIT_PROGRAMS: [&str; 4] = ["tini", "tini-static", "dumb-init", "catatonit"];

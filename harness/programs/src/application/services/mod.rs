@@ -16,6 +16,7 @@ use std::time::Duration;
 use netsplit_core::config::ProgramCluster;
 use netsplit_core::config::application::lookup::ServiceInfo;
 use netsplit_core::config::application::service::{Port, Service};
+pub(crate) use search_path::PACKAGE_BIN_DIRS;
 use toml::Spanned;
 use toml::de::{DeTable, DeValue};
 

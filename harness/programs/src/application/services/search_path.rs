@@ -19,7 +19,7 @@ const SYSTEM_DIRS: [&str; 6] = ["/usr/local/sbin", "/usr/local/bin", "/usr/sbin"
 const INTERPRETERS: [&str; 10] = ["python3", "python", "node", "bun", "deno", "ruby", "php", "java", "erl", "elixir"];
 
 /// The directories of a package that contain its programs, relative to the package.
-const PACKAGE_BIN_DIRS: [&str; 4] = ["node_modules/.bin", ".venv/bin", "venv/bin", "vendor/bin"];
+pub(crate) const PACKAGE_BIN_DIRS: [&str; 4] = ["node_modules/.bin", ".venv/bin", "venv/bin", "vendor/bin"];
 
 /// The maximum number of words in commands that are looked up as programs.
 const MAX_WORDS: usize = 200;

@@ -195,7 +195,6 @@ fn read_iovecs(memory: Memory, iov: u64, iovcnt: u64) -> Result<Vec<(u64, usize)
     if iovcnt > MAX_IOVECS {
         return Err(Errno::EMSGSIZE);
     }
-    let iovec_bytes = memory.read_bytes(iov, iovcnt as usize * 16)?;
-    let parse_u64 = |bytes: &[u8]| u64::from_le_bytes(bytes.try_into().expect("8 of 16 bytes"));
-    Ok(iovec_bytes.chunks_exact(16).map(|iovec| (parse_u64(&iovec[..8]), parse_u64(&iovec[8..]) as usize)).collect())
+    let iovecs = crate::engine::transfer::read_iovecs(memory, iov, iovcnt)?;
+    Ok(iovecs.into_iter().map(|(address, length)| (address, length as usize)).collect())
 }
