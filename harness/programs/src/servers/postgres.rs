@@ -63,6 +63,15 @@ pub(super) const READ_COMMITTED: BuiltInServer = BuiltInServer {
 
 const HOT_STANDBY_DOCS_URL: &str = "https://www.postgresql.org/docs/15/hot-standby.html";
 
+/// A standby serves a read before it has applied the latest commit.
+const STALE_STANDBY: FailureMode = FailureMode {
+    anomalies: STALE_READ_ANOMALIES,
+    steps: &[],
+    remedy: "Send reads to the primary.",
+    variant: Some("postgres-primary"),
+    cost: "The primary handles all of the load.",
+};
+
 /// A primary with asynchronous standbys, which can return stale values.
 pub(super) const ASYNC_STANDBYS: BuiltInServer = BuiltInServer {
     name: "postgres-standby",
@@ -79,13 +88,7 @@ pub(super) const ASYNC_STANDBYS: BuiltInServer = BuiltInServer {
     }),
     story: SystemDescription {
         mechanism: "The primary commits locally, and then sends its log to the standbys. A standby serves reads from the log that it has replayed.",
-        failures: &[FailureMode {
-            anomalies: STALE_READ_ANOMALIES,
-            steps: &[],
-            remedy: "Send reads to the primary.",
-            variant: Some("postgres-primary"),
-            cost: "The primary handles all of the load.",
-        }],
+        failures: &[STALE_STANDBY],
     },
     ..SERIALIZABLE
 };
@@ -103,13 +106,7 @@ pub(super) const SYNC_STANDBYS: BuiltInServer = BuiltInServer {
     published: None,
     story: SystemDescription {
         mechanism: "The primary acknowledges a commit and makes it visible when both standbys have applied it. On a standby, the commit is visible as soon as that standby applies it.",
-        failures: &[FailureMode {
-            anomalies: STALE_READ_ANOMALIES,
-            steps: &[],
-            remedy: "Send reads to the primary.",
-            variant: Some("postgres-primary"),
-            cost: "The primary handles all of the load.",
-        }],
+        failures: &[STALE_STANDBY],
     },
     ..ASYNC_STANDBYS
 };

@@ -7,6 +7,17 @@ use super::{BuiltInServer, Citation, Server};
 const WRITE_BEFORE_READ_FIX: &str = "Perform a write before each read, because a write needs a majority. `sync` only contacts the leader, which may have been deposed.";
 const WRITE_BEFORE_READ_COST: &str = "Every read needs a round trip to a majority and an fsync.";
 
+const CONSISTENCY_DOCS_URL: &str = "https://zookeeper.apache.org/doc/r3.8.0/zookeeperInternals.html#sc_consistency";
+
+/// A server serves a read before it has applied the latest write.
+const STALE_SERVER: FailureMode = FailureMode {
+    anomalies: STALE_READ_ANOMALIES,
+    steps: &[],
+    remedy: WRITE_BEFORE_READ_FIX,
+    variant: Some("zookeeper-write-first"),
+    cost: WRITE_BEFORE_READ_COST,
+};
+
 /// Each server serves reads from its local state, so reads can be stale.
 pub(super) const PLAIN_READS: BuiltInServer = BuiltInServer {
     name: "zookeeper",
@@ -22,22 +33,13 @@ pub(super) const PLAIN_READS: BuiltInServer = BuiltInServer {
     },
     promised: Citation {
         says: "reads “are not linearizable since they can return potentially stale data”",
-        link: "https://zookeeper.apache.org/doc/r3.8.0/zookeeperInternals.html#sc_consistency",
+        link: CONSISTENCY_DOCS_URL,
     },
-    published: Some(Citation {
-        says: "reads may be stale",
-        link: "https://zookeeper.apache.org/doc/r3.8.0/zookeeperInternals.html#sc_consistency",
-    }),
+    published: Some(Citation { says: "reads may be stale", link: CONSISTENCY_DOCS_URL }),
     story: SystemDescription {
         mechanism: "The leader orders all writes, and acknowledges a write when a majority has stored it. The server that receives a \
                     read serves it from local state.",
-        failures: &[FailureMode {
-            anomalies: STALE_READ_ANOMALIES,
-            steps: &[],
-            remedy: WRITE_BEFORE_READ_FIX,
-            variant: Some("zookeeper-write-first"),
-            cost: WRITE_BEFORE_READ_COST,
-        }],
+        failures: &[STALE_SERVER],
     },
 };
 
@@ -51,13 +53,7 @@ pub(super) const READ_AFTER_SYNC: BuiltInServer = BuiltInServer {
     story: SystemDescription {
         mechanism: "A majority commits every write. Before a read, the server catches up with the leader. The leader does not confirm \
                     its leadership first.",
-        failures: &[FailureMode {
-            anomalies: STALE_READ_ANOMALIES,
-            steps: &[],
-            remedy: WRITE_BEFORE_READ_FIX,
-            variant: Some("zookeeper-write-first"),
-            cost: WRITE_BEFORE_READ_COST,
-        }],
+        failures: &[STALE_SERVER],
     },
     ..PLAIN_READS
 };
