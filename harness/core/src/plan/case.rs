@@ -183,12 +183,6 @@ impl Case {
         Case::from_plan(plan, &self.registry)
     }
 
-    /// Returns whether `name` is a runnable variant of the system.
-    #[doc(hidden)]
-    pub fn has_variant(&self, name: &str) -> bool {
-        self.registry.system(name).is_ok() || self.variant_config(name).is_some()
-    }
-
     /// Returns a case with the same operations and faults that runs on the variant `name`.
     #[doc(hidden)]
     pub fn on_variant(&self, name: &str) -> Result<Case, BadConfig> {
