@@ -15,10 +15,10 @@
 
 use hashbrown::HashMap;
 
-use super::index::to_u32;
 use super::visited::{InsertResult, StateTable, VisitedSet};
 use crate::Cause;
 use crate::hash::BuildWordHasher;
+use crate::history::compact::to_u32;
 use crate::limits::Budget;
 use crate::models::{Call, Calls, Model};
 

@@ -16,7 +16,6 @@ mod cross_check;
 mod evidence;
 mod general;
 mod grow_set;
-mod index;
 mod lifecycles;
 mod near_linear;
 mod objects;

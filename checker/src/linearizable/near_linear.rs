@@ -12,7 +12,7 @@
 //! cluster conflicts with a forward cluster that strictly contains it. Two backward clusters never conflict. A single
 //! sort is therefore enough to find a conflict.
 
-use super::index::to_u32;
+use crate::history::compact::to_u32;
 
 /// The return time of a call that never returned.
 pub(crate) const NO_RETURN: u32 = u32::MAX;

@@ -2,9 +2,9 @@
 
 use hashbrown::HashMap;
 
-use super::index::to_u32;
 use crate::Value;
 use crate::hash::BuildWordHasher;
+use crate::history::compact::to_u32;
 
 /// Assigns IDs to the objects of a history, in order of first appearance.
 #[derive(Debug, Default, PartialEq)]

@@ -2,10 +2,10 @@
 //!
 //! Fetching events dominates the run time, so this pass also extracts the data that later checks need from each event.
 
-use super::index::to_u32;
 use super::near_linear::NONE;
 use super::objects::ObjectIds;
 use super::value_ids::{UNDECODED, ValueIds};
+use crate::history::compact::to_u32;
 use crate::history::{Events, NO_POSITION, OpenOperations, OperationScratch, PairingError, Span};
 use crate::limits::Budget;
 use crate::models::{RegisterStep, Specification};

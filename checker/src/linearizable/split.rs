@@ -1,10 +1,10 @@
 //! Splits a history into independent objects (locality: Herlihy & Wing 1990, section 3.1). Each operation takes 16
 //! bytes.
 
-use super::index::to_u32;
 use super::objects::ObjectIds;
 use super::pair::{Pair, PairedHistory, PairingRules, pair_events};
 use super::value_ids::ValueIds;
+use crate::history::compact::to_u32;
 use crate::history::{Events, OperationScratch};
 use crate::limits::Budget;
 use crate::{Operation, Value, Verdict};

@@ -94,7 +94,9 @@ impl Checker for Auction {
         "auction"
     }
 
-    check_without_findings!();
+    fn check(&self, history: &History) -> Verdict {
+        self.check_with_findings(history, &mut Vec::new())
+    }
 
     fn check_with_findings(&self, history: &History, findings: &mut Vec<Finding>) -> Verdict {
         let (items, decode_error) = match group_by_item(history) {

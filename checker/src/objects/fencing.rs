@@ -174,7 +174,9 @@ impl Checker for Fencing {
         Some(DataType::Register)
     }
 
-    check_without_findings!();
+    fn check(&self, history: &History) -> Verdict {
+        self.check_with_findings(history, &mut Vec::new())
+    }
 
     fn check_with_findings(&self, history: &History, findings: &mut Vec<Finding>) -> Verdict {
         let KeyHistories { by_key: histories, decode_error, .. } = try_verdict!(KeyHistories::from_history(history));

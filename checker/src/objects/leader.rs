@@ -136,7 +136,9 @@ impl Checker for Leader {
         "leader"
     }
 
-    check_without_findings!();
+    fn check(&self, history: &History) -> Verdict {
+        self.check_with_findings(history, &mut Vec::new())
+    }
 
     fn check_with_findings(&self, history: &History, findings: &mut Vec<Finding>) -> Verdict {
         let (acts, decode_error) = try_verdict!(parse_acts(history));

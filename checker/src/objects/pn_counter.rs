@@ -40,7 +40,9 @@ impl Checker for PnCounter {
         Some(DataType::Counter)
     }
 
-    check_without_findings!();
+    fn check(&self, history: &History) -> Verdict {
+        self.check_with_findings(history, &mut Vec::new())
+    }
 
     fn check_with_findings(&self, history: &History, findings: &mut Vec<Finding>) -> Verdict {
         let operations = try_verdict!(history.operations());

@@ -368,7 +368,9 @@ impl Checker for SetFull {
         Some(DataType::Set)
     }
 
-    check_without_findings!();
+    fn check(&self, history: &History) -> Verdict {
+        self.check_with_findings(history, &mut Vec::new())
+    }
 
     fn check_with_findings(&self, history: &History, findings: &mut Vec<Finding>) -> Verdict {
         self.report(history).map_or_else(Verdict::from, |report| report.verdict_with_findings(*self, findings))

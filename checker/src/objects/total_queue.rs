@@ -190,7 +190,9 @@ impl Checker for TotalQueue {
         "total-queue"
     }
 
-    check_without_findings!();
+    fn check(&self, history: &History) -> Verdict {
+        self.check_with_findings(history, &mut Vec::new())
+    }
 
     fn check_with_findings(&self, history: &History, findings: &mut Vec<Finding>) -> Verdict {
         check_delivery(history, findings, false)

@@ -63,7 +63,9 @@ impl Checker for Eventual {
         (!self.ephemeral && self.initial.is_nil()).then_some(DataType::Register)
     }
 
-    check_without_findings!();
+    fn check(&self, history: &History) -> Verdict {
+        self.check_with_findings(history, &mut Vec::new())
+    }
 
     fn check_with_findings(&self, history: &History, findings: &mut Vec<Finding>) -> Verdict {
         let accesses = try_verdict!(decode_accesses(history, &self.initial));

@@ -52,7 +52,9 @@ impl Checker for Timeline {
         "timeline"
     }
 
-    check_without_findings!();
+    fn check(&self, history: &History) -> Verdict {
+        self.check_with_findings(history, &mut Vec::new())
+    }
 
     fn check_with_findings(&self, history: &History, findings: &mut Vec<Finding>) -> Verdict {
         let accesses = try_verdict!(decode_accesses(history, &Value::Nil));

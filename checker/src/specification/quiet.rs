@@ -33,7 +33,9 @@ impl Checker for QuietPhase {
         CHECKER_NAME
     }
 
-    check_without_findings!();
+    fn check(&self, history: &History) -> Verdict {
+        self.check_with_findings(history, &mut Vec::new())
+    }
 
     fn check_with_findings(&self, history: &History, findings: &mut Vec<Finding>) -> Verdict {
         let mut operations = try_verdict!(history.operations());

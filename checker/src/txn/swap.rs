@@ -244,7 +244,9 @@ impl Checker for Swaps {
         "swaps"
     }
 
-    check_without_findings!();
+    fn check(&self, history: &History) -> Verdict {
+        self.check_with_findings(history, &mut Vec::new())
+    }
 
     fn check_with_findings(&self, history: &History, findings: &mut Vec<Finding>) -> Verdict {
         let (groups, parse_error) = match group_operations(history) {
