@@ -162,7 +162,7 @@ const DEPLOY_DOWNTIME_MS: std::ops::RangeInclusive<u64> = 100..=1000;
 /// Schedules `faults` in order, one in each equal slot of the main phase. The last slot stays free, so that the last
 /// program has time to exit.
 pub fn spread_over_phase(rng: &mut ChaCha8Rng, phase: Phase, faults: Vec<Fault>) -> Schedule {
-    let length_ms = u64::try_from(phase.length.as_millis()).unwrap_or(u64::MAX);
+    let length_ms = phase.length_ms();
     let slot_ms = length_ms / (faults.len() as u64 + 1);
     into_schedule(faults.into_iter().zip(0..).map(|(fault, slot_index)| {
         let at_ms = slot_index * slot_ms + rng.random_range(slot_ms / 4..=slot_ms / 2);

@@ -30,47 +30,16 @@ pub enum FaultClass {
 impl FaultClass {
     /// Returns whether the fault's hosts are down until the fault ends.
     pub fn stops_processes(self) -> bool {
-        match self {
-            FaultClass::Kill | FaultClass::PowerOff | FaultClass::Stop => true,
-            FaultClass::Partition
-            | FaultClass::Latency
-            | FaultClass::Messages
-            | FaultClass::Pause
-            | FaultClass::ThreadOrder
-            | FaultClass::Clock
-            | FaultClass::Disk
-            | FaultClass::Program => false,
-        }
+        matches!(self, FaultClass::Kill | FaultClass::PowerOff | FaultClass::Stop)
     }
 
     /// Returns whether the fault acts only on the network, so that it can also target the clients.
     pub fn is_network_only(self) -> bool {
-        match self {
-            FaultClass::Partition | FaultClass::Latency | FaultClass::Messages => true,
-            FaultClass::Kill
-            | FaultClass::PowerOff
-            | FaultClass::Pause
-            | FaultClass::ThreadOrder
-            | FaultClass::Clock
-            | FaultClass::Disk
-            | FaultClass::Stop
-            | FaultClass::Program => false,
-        }
+        matches!(self, FaultClass::Partition | FaultClass::Latency | FaultClass::Messages)
     }
 
     /// Returns whether the fault degrades every link of its hosts without blocking the links.
     pub fn degrades_links(self) -> bool {
-        match self {
-            FaultClass::Latency | FaultClass::Messages => true,
-            FaultClass::Partition
-            | FaultClass::Kill
-            | FaultClass::PowerOff
-            | FaultClass::Pause
-            | FaultClass::ThreadOrder
-            | FaultClass::Clock
-            | FaultClass::Disk
-            | FaultClass::Stop
-            | FaultClass::Program => false,
-        }
+        matches!(self, FaultClass::Latency | FaultClass::Messages)
     }
 }

@@ -58,7 +58,7 @@ pub const FAST_RESTART: Nemesis = Nemesis {
     about: "restarts one node at a time, so quickly that its peers may not notice",
     families: &["crash"],
     schedule: |rng, cluster, phase| {
-        let length_ms = u64::try_from(phase.length.as_millis()).unwrap_or(u64::MAX);
+        let length_ms = phase.length_ms();
         let mut faults = Vec::new();
         let mut at_ms = 0;
         loop {
@@ -87,7 +87,7 @@ pub const STAGGERED_RESTART: Nemesis = Nemesis {
     about: "kills all nodes in turn, then restarts them at different times while one link is partitioned",
     families: &["crash", "partition"],
     schedule: |rng, cluster, phase| {
-        let length_ms = u64::try_from(phase.length.as_millis()).unwrap_or(u64::MAX);
+        let length_ms = phase.length_ms();
         // The time unit is one second, or less if the phase is too short for a full round.
         let unit_ms = (length_ms / 13).clamp(1, 1000);
         let (mut faults, mut round_end_ms) = (Vec::<(u64, u64, Fault)>::new(), 0);

@@ -25,7 +25,7 @@ pub const DEPOSE: Nemesis = Nemesis {
     about: "partitions or pauses each successive leader, alone or with a minority, without killing any process",
     families: &["partition", "pause"],
     schedule: |rng, cluster, phase| {
-        let length_ms = u64::try_from(phase.length.as_millis()).unwrap_or(u64::MAX);
+        let length_ms = phase.length_ms();
         let mut schedule = into_schedule(generate_bursts(rng, cluster, length_ms));
         for step in &mut schedule {
             // A partition between sides has no target host, so it cannot wait for a sync.

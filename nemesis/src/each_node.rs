@@ -27,7 +27,7 @@ pub const POWER_OFF_EACH: Nemesis = Nemesis {
 fn in_turn(rng: &mut ChaCha8Rng, cluster: &Cluster, phase: Phase, to_fault: fn(Vec<Target>) -> Fault) -> Schedule {
     let node_count = cluster.nodes.len();
     let slot_count = node_count.max(2);
-    let slot_ms = u64::try_from(phase.length.as_millis()).unwrap_or(u64::MAX) / slot_count as u64;
+    let slot_ms = phase.length_ms() / slot_count as u64;
     let nodes = cluster.nodes.iter().cycle().skip(rng.random_range(0..node_count)).take(slot_count);
     into_schedule(nodes.zip(0..).map(|(node, slot)| {
         let healthy_ms = slot_ms * rng.random_range(40..=45) / 100;

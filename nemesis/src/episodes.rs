@@ -24,7 +24,7 @@ pub(crate) struct Episode {
 /// process that restarts unnoticed, or a link that heals before a timeout, also produces states that a long fault never
 /// does. Only a long fault leaves a node far behind, so short episodes never replace long episodes.
 pub(crate) fn generate_episodes(rng: &mut ChaCha8Rng, phase: Phase) -> Vec<Episode> {
-    let length_ms = u64::try_from(phase.length.as_millis()).unwrap_or(u64::MAX);
+    let length_ms = phase.length_ms();
     let unit_ms = (length_ms / 10).clamp(1, 1000);
     let min_gap_ms = (unit_ms * u64::from(phase.calm_permille) / 1000).max(1);
     let mut episodes = Vec::new();

@@ -3,8 +3,7 @@
 use serde::Deserialize;
 use serde::de::value::{Error, StrDeserializer};
 
-/// A fault family. Match on this type instead of the name, so that adding a family causes a compile error in code that
-/// does not handle it.
+/// A fault family.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Deserialize)]
 #[serde(rename_all = "kebab-case")]
 pub enum Family {
@@ -120,69 +119,14 @@ impl Family {
 
     /// Returns whether `name` is the name of one of the [`Family::PROGRAM_ONLY`] families.
     pub fn is_program_only(name: &str) -> bool {
-        Family::from_name(name).is_some_and(|family| match family {
-            Family::Stop
-            | Family::KillChild
-            | Family::Call
-            | Family::CallCrash
-            | Family::Command
-            | Family::Upgrade
-            | Family::Dns
-            | Family::NewAddress => true,
-            Family::Partition
-            | Family::OneWay
-            | Family::Flapping
-            | Family::Crash
-            | Family::PowerLoss
-            | Family::Amnesia
-            | Family::Pause
-            | Family::Interleave
-            | Family::Skew
-            | Family::Slow
-            | Family::Loss
-            | Family::Duplication
-            | Family::Reordering
-            | Family::Corruption
-            | Family::DiskFull
-            | Family::FailedSync
-            | Family::LyingSync
-            | Family::SlowDisk
-            | Family::BitFlip
-            | Family::Connection => false,
-        })
+        Family::from_name(name).is_some_and(|family| Family::PROGRAM_ONLY.contains(&family))
     }
 
     /// Returns whether the family `name` kills every process of a node, whatever the kind of node.
     #[doc(hidden)]
     pub fn kills_nodes(name: &str) -> bool {
-        Family::from_name(name).is_some_and(|family| match family {
-            Family::Crash | Family::PowerLoss | Family::Amnesia => true,
-            Family::Partition
-            | Family::OneWay
-            | Family::Flapping
-            | Family::Pause
-            | Family::Interleave
-            | Family::Skew
-            | Family::Slow
-            | Family::Loss
-            | Family::Duplication
-            | Family::Reordering
-            | Family::Corruption
-            | Family::DiskFull
-            | Family::FailedSync
-            | Family::LyingSync
-            | Family::SlowDisk
-            | Family::BitFlip
-            | Family::Connection
-            | Family::Stop
-            | Family::KillChild
-            | Family::Call
-            | Family::CallCrash
-            | Family::Command
-            | Family::Upgrade
-            | Family::Dns
-            | Family::NewAddress => false,
-        })
+        Family::from_name(name)
+            .is_some_and(|family| matches!(family, Family::Crash | Family::PowerLoss | Family::Amnesia))
     }
 
     /// Returns whether a claim covers the family `name` because it covers other families, so that a list can omit it.

@@ -12,7 +12,7 @@ pub const INTERLEAVE: Nemesis = Nemesis {
     about: "varies the thread schedule of real programs and briefly stalls individual threads",
     families: &["interleave"],
     schedule: |rng, cluster, phase| {
-        let length_ms = u64::try_from(phase.length.as_millis()).unwrap_or(u64::MAX);
+        let length_ms = phase.length_ms();
         let hosts: Vec<Target> = cluster.hosts().into_iter().map(Target::Host).collect();
         let mut faults = Vec::new();
         let mut at_ms = 0;

@@ -45,22 +45,7 @@ impl Fault {
                     .map(|host| format!("names the unknown host `{}`", host.escape_debug()))
                     .or_else(|| (a == b).then(|| format!("partitions `{a}` from itself")))
             }),
-            Fault::Cut { .. }
-            | Fault::Isolate { .. }
-            | Fault::OneWay { .. }
-            | Fault::Flap { .. }
-            | Fault::Crash { .. }
-            | Fault::PowerLoss { .. }
-            | Fault::Amnesia { .. }
-            | Fault::Pause { .. }
-            | Fault::Interleave { .. }
-            | Fault::Skew { .. }
-            | Fault::Slow { .. }
-            | Fault::Weather { .. }
-            | Fault::Throttle { .. }
-            | Fault::Disk { .. }
-            | Fault::FlipBit { .. }
-            | program_fault!() => None,
+            _ => None,
         }
     }
 
@@ -69,20 +54,7 @@ impl Fault {
         match self {
             Fault::Cut { sides, .. } | Fault::Flap { sides, .. } => sides.clone(),
             Fault::OneWay { from, to } => vec![from.clone(), to.clone()],
-            Fault::CutLinks { .. }
-            | Fault::Isolate { .. }
-            | Fault::Crash { .. }
-            | Fault::PowerLoss { .. }
-            | Fault::Amnesia { .. }
-            | Fault::Pause { .. }
-            | Fault::Interleave { .. }
-            | Fault::Skew { .. }
-            | Fault::Slow { .. }
-            | Fault::Weather { .. }
-            | Fault::Throttle { .. }
-            | Fault::Disk { .. }
-            | Fault::FlipBit { .. }
-            | program_fault!() => Vec::new(),
+            _ => Vec::new(),
         }
     }
 
@@ -110,19 +82,7 @@ impl Fault {
             Fault::Throttle { bytes_per_s, .. } => ("`bytes_per_s`", u64::from(*bytes_per_s), 10, u64::from(u32::MAX)),
             Fault::PowerLoss { torn_permille, .. } => ("`torn_permille`", u64::from(*torn_permille), 0, 1000),
             Fault::FlipBit { at_permille, .. } => ("`at_permille`", u64::from(*at_permille), 0, 999),
-            Fault::Disk {
-                trouble: DiskFaultKind::Full | DiskFaultKind::SyncFails | DiskFaultKind::SyncLies, ..
-            }
-            | Fault::Cut { .. }
-            | Fault::CutLinks { .. }
-            | Fault::Isolate { .. }
-            | Fault::OneWay { .. }
-            | Fault::Flap { .. }
-            | Fault::Crash { .. }
-            | Fault::Amnesia { .. }
-            | Fault::Pause { .. }
-            | Fault::Interleave { .. }
-            | program_fault!() => return None,
+            _ => return None,
         };
         let is_in_range = (min..=max).contains(&value);
         (!is_in_range).then(|| format!("sets {parameter} to {value}; it must be between {min} and {max}"))

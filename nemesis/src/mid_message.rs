@@ -42,7 +42,7 @@ const DURATION_RANGES_MS: [RangeInclusive<u64>; 3] = [60..=200, 200..=900, 1200.
 
 /// Generates a sequence of faults, each of which waits for a message to be in flight.
 fn mid_message_schedule(rng: &mut ChaCha8Rng, phase: Phase, generate_fault: fn(&mut ChaCha8Rng) -> Fault) -> Schedule {
-    let length_ms = u64::try_from(phase.length.as_millis()).unwrap_or(u64::MAX);
+    let length_ms = phase.length_ms();
     let (mut faults, mut end_ms) = (Vec::new(), 0);
     loop {
         let at_ms = end_ms + rng.random_range(GAP_MS);

@@ -22,7 +22,7 @@ pub const MID_WRITE: Nemesis = Nemesis {
     families: &["partition"],
     schedule: |rng, cluster, phase| {
         let target_specs = if cluster.redis.is_some() { REDIS_TARGETS } else { NODE_TARGETS };
-        let length_ms = u64::try_from(phase.length.as_millis()).unwrap_or(u64::MAX);
+        let length_ms = phase.length_ms();
         let (mut faults, mut end_ms) = (Vec::new(), 0);
         loop {
             let at_ms = end_ms + rng.random_range(GAP_MS);

@@ -40,7 +40,7 @@ pub const BLACKOUT: Nemesis = Nemesis {
     about: "briefly cuts the power of most or all hosts in the middle of a write, and again soon afterward",
     families: &["power-loss"],
     schedule: |rng, cluster, phase| {
-        let length_ms = u64::try_from(phase.length.as_millis()).unwrap_or(u64::MAX);
+        let length_ms = phase.length_ms();
         let (mut faults, mut end_ms) = (Vec::new(), 0);
         loop {
             let (at_ms, lasts_ms) = (end_ms + rng.random_range(UPTIME_MS), rng.random_range(OUTAGE_MS));

@@ -23,30 +23,6 @@ macro_rules! program_fault {
     };
 }
 
-/// A pattern that matches every fault that acts on whole machines or links, which any kind of node can have.
-#[doc(hidden)]
-#[macro_export]
-macro_rules! machine_fault {
-    () => {
-        $crate::Fault::Cut { .. }
-            | $crate::Fault::CutLinks { .. }
-            | $crate::Fault::Isolate { .. }
-            | $crate::Fault::OneWay { .. }
-            | $crate::Fault::Flap { .. }
-            | $crate::Fault::Crash { .. }
-            | $crate::Fault::PowerLoss { .. }
-            | $crate::Fault::Amnesia { .. }
-            | $crate::Fault::Pause { .. }
-            | $crate::Fault::Interleave { .. }
-            | $crate::Fault::Skew { .. }
-            | $crate::Fault::Slow { .. }
-            | $crate::Fault::Weather { .. }
-            | $crate::Fault::Throttle { .. }
-            | $crate::Fault::Disk { .. }
-            | $crate::Fault::FlipBit { .. }
-    };
-}
-
 /// The message of a call that a fault affects.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(rename_all = "kebab-case")]
@@ -125,11 +101,7 @@ impl Fault {
     pub fn peers(&self) -> &[String] {
         match self {
             Fault::Reset { peers, .. } | Fault::BlackHole { peers, .. } | Fault::Call { to: peers, .. } => peers,
-            Fault::Stop { .. }
-            | Fault::KillChild { .. }
-            | Fault::Exec { .. }
-            | Fault::Dns { .. }
-            | machine_fault!() => &[],
+            _ => &[],
         }
     }
 
@@ -154,12 +126,7 @@ impl Fault {
             Fault::Call { request, .. } => ("request", request),
             Fault::Stop { version: Some(version), .. } => ("version", version),
             Fault::Exec { command, .. } => ("command", command),
-            Fault::Reset { .. }
-            | Fault::BlackHole { .. }
-            | Fault::Stop { .. }
-            | Fault::KillChild { .. }
-            | Fault::Dns { .. }
-            | machine_fault!() => return None,
+            _ => return None,
         };
         let is_valid = name.len() <= MAX_NAME_BYTES && name.bytes().all(|byte| byte == b' ' || byte.is_ascii_graphic());
         (!is_valid).then(|| format!("has an invalid `{key}`; use at most {MAX_NAME_BYTES} printable ASCII characters"))
@@ -205,7 +172,7 @@ impl Fault {
             }
             Fault::Exec { command, .. } => format!("command `{command}` on {subject}"),
             Fault::Dns { .. } => format!("DNS failure on {subject}"),
-            machine_fault!() => self.to_string(),
+            _ => self.to_string(),
         }
     }
 }

@@ -28,18 +28,7 @@ fn client_partition(host: &str, fault: &Fault) -> Option<Fault> {
         }
         Fault::OneWay { from, .. } if *from == host => Fault::OneWay { from: host, to: clients },
         Fault::OneWay { .. } => Fault::OneWay { from: clients, to: host },
-        Fault::Crash { .. }
-        | Fault::PowerLoss { .. }
-        | Fault::Amnesia { .. }
-        | Fault::Pause { .. }
-        | Fault::Interleave { .. }
-        | Fault::Skew { .. }
-        | Fault::Slow { .. }
-        | Fault::Weather { .. }
-        | Fault::Throttle { .. }
-        | Fault::Disk { .. }
-        | Fault::FlipBit { .. }
-        | program_fault!() => return None,
+        _ => return None,
     })
 }
 

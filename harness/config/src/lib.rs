@@ -21,8 +21,6 @@
 //! | [`drills`] | The names of the short runs that grade a config with an `api` |
 //! | [`untrusted`], [`suggestions`], [`date`] | Limits, error messages and dates for every file that users write |
 
-#![expect(clippy::unnested_or_patterns, reason = "macros for groups of faults expand to or-patterns")]
-
 pub mod application;
 pub mod built_in;
 pub mod clients;

@@ -38,8 +38,6 @@
 //! Rust links a dependency only if the code names it, so a crate that needs only the registration has a line such as
 //! `use netsplit_report as _;`.
 
-#![expect(clippy::unnested_or_patterns, reason = "macros for groups of faults expand to or-patterns")]
-
 pub mod builtin;
 pub mod capsule;
 pub mod commits;

@@ -126,29 +126,13 @@ impl Disturbances {
 
     /// Returns whether `host` may have encountered failed or corrupted storage by `time`. A peer's storage also counts,
     /// because a damaged peer can contradict the host.
-    #[deny(clippy::wildcard_enum_match_arm)]
     pub(super) fn may_see_storage_failure(&self, host: &str, time: Duration) -> bool {
         self.0.iter().filter(|disturbance| disturbance.start <= time).any(|disturbance| match &disturbance.fault {
             Some(Fault::Disk { trouble: DiskFaultKind::Slow(_), .. } | Fault::PowerLoss { .. }) => {
                 disturbance.hosts.iter().any(|target| target == host)
             }
             Some(Fault::Disk { .. } | Fault::Amnesia { .. } | Fault::FlipBit { .. }) => true,
-            None
-            | Some(
-                Fault::Cut { .. }
-                | Fault::CutLinks { .. }
-                | Fault::Isolate { .. }
-                | Fault::OneWay { .. }
-                | Fault::Flap { .. }
-                | Fault::Crash { .. }
-                | Fault::Pause { .. }
-                | Fault::Interleave { .. }
-                | Fault::Skew { .. }
-                | Fault::Slow { .. }
-                | Fault::Weather { .. }
-                | Fault::Throttle { .. }
-                | netsplit_nemesis::program_fault!(),
-            ) => false,
+            _ => false,
         })
     }
 }

@@ -12,8 +12,6 @@
 //! | [`recovery`], `required_availability` | Did the system work during and after the faults? |
 //! | [`violation_time`], [`stack_trace`], [`debug_options`] | Where should the user look? |
 
-#![expect(clippy::unnested_or_patterns, reason = "macros for groups of faults expand to or-patterns")]
-
 mod accesses;
 mod actions;
 pub mod activity;

@@ -26,18 +26,7 @@ impl Fault {
                 !involves_clients && (contains(hosts, from) || contains(hosts, to))
             }
             Fault::OneWay { from: senders, to: receivers } => contains(senders, from) && contains(receivers, to),
-            Fault::Crash { .. }
-            | Fault::PowerLoss { .. }
-            | Fault::Amnesia { .. }
-            | Fault::Pause { .. }
-            | Fault::Interleave { .. }
-            | Fault::Skew { .. }
-            | Fault::Slow { .. }
-            | Fault::Weather { .. }
-            | Fault::Throttle { .. }
-            | Fault::Disk { .. }
-            | Fault::FlipBit { .. }
-            | program_fault!() => false,
+            _ => false,
         }
     }
 
@@ -50,19 +39,7 @@ impl Fault {
             }
             Fault::CutLinks { links, .. } => links.is_empty(),
             Fault::OneWay { from, to } => from.is_empty() || to.is_empty(),
-            Fault::Isolate { .. }
-            | Fault::Crash { .. }
-            | Fault::PowerLoss { .. }
-            | Fault::Amnesia { .. }
-            | Fault::Pause { .. }
-            | Fault::Interleave { .. }
-            | Fault::Skew { .. }
-            | Fault::Slow { .. }
-            | Fault::Weather { .. }
-            | Fault::Throttle { .. }
-            | Fault::Disk { .. }
-            | Fault::FlipBit { .. }
-            | program_fault!() => self.targets().is_empty(),
+            _ => self.targets().is_empty(),
         }
     }
 
@@ -85,18 +62,7 @@ impl Fault {
             | Fault::Flap { kind, .. } => Some(*kind),
             // A link can hold messages only in both directions at once, so a one-way partition must drop them.
             Fault::OneWay { .. } => Some(CutKind::Drop),
-            Fault::Crash { .. }
-            | Fault::PowerLoss { .. }
-            | Fault::Amnesia { .. }
-            | Fault::Pause { .. }
-            | Fault::Interleave { .. }
-            | Fault::Skew { .. }
-            | Fault::Slow { .. }
-            | Fault::Weather { .. }
-            | Fault::Throttle { .. }
-            | Fault::Disk { .. }
-            | Fault::FlipBit { .. }
-            | program_fault!() => None,
+            _ => None,
         }
     }
 
@@ -111,22 +77,7 @@ impl Fault {
             Fault::Slow { delay: Delay::Uniform(..) | Delay::Exponential(_), .. } => {
                 Some((RESAMPLE_INTERVAL_MS, RESAMPLE_INTERVAL_MS))
             }
-            Fault::Skew { clock: Skew::Jump(_) | Skew::Drift(_), .. }
-            | Fault::Slow { delay: Delay::Constant(_), .. }
-            | Fault::Cut { .. }
-            | Fault::CutLinks { .. }
-            | Fault::Isolate { .. }
-            | Fault::OneWay { .. }
-            | Fault::Crash { .. }
-            | Fault::PowerLoss { .. }
-            | Fault::Amnesia { .. }
-            | Fault::Pause { .. }
-            | Fault::Interleave { .. }
-            | Fault::Weather { .. }
-            | Fault::Throttle { .. }
-            | Fault::Disk { .. }
-            | Fault::FlipBit { .. }
-            | program_fault!() => None,
+            _ => None,
         }
     }
 }

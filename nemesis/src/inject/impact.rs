@@ -52,21 +52,7 @@ pub(super) fn message_fault_label(fault: &Fault) -> Option<&'static str> {
         Fault::Weather { mishap: MessageFault::Delay, .. } => Some("messages late"),
         Fault::Weather { mishap: MessageFault::Echo, .. } => Some("messages repeated late"),
         Fault::Throttle { .. } => Some("messages queued"),
-        Fault::Cut { .. }
-        | Fault::CutLinks { .. }
-        | Fault::Isolate { .. }
-        | Fault::OneWay { .. }
-        | Fault::Flap { .. }
-        | Fault::Crash { .. }
-        | Fault::PowerLoss { .. }
-        | Fault::Amnesia { .. }
-        | Fault::Pause { .. }
-        | Fault::Interleave { .. }
-        | Fault::Skew { .. }
-        | Fault::Slow { .. }
-        | Fault::Disk { .. }
-        | Fault::FlipBit { .. }
-        | program_fault!() => None,
+        _ => None,
     }
 }
 

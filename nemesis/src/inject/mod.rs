@@ -192,20 +192,7 @@ impl<M: Machines> Injector<M> {
                     self.impacts.add_count(step.id, "bits flipped", u64::from(is_flipped));
                 }
                 // These faults do not change the disk's contents.
-                Fault::Crash { .. }
-                | Fault::Pause { .. }
-                | Fault::Interleave { .. }
-                | Fault::Skew { .. }
-                | Fault::Disk { .. }
-                | Fault::Cut { .. }
-                | Fault::CutLinks { .. }
-                | Fault::Isolate { .. }
-                | Fault::OneWay { .. }
-                | Fault::Flap { .. }
-                | Fault::Slow { .. }
-                | Fault::Weather { .. }
-                | Fault::Throttle { .. }
-                | program_fault!() => {}
+                _ => {}
             }
         }
     }
@@ -297,19 +284,7 @@ impl<M: Machines> Injector<M> {
                 Fault::Skew { .. } => self.state.set_clock(host, &machine.clock, sim.elapsed()),
                 Fault::Disk { .. } => machine.disk.set_fault(self.state.disk_faults(host)),
                 // Link faults were applied above. Faults that stop processes act only once, when they begin.
-                Fault::Cut { .. }
-                | Fault::CutLinks { .. }
-                | Fault::Isolate { .. }
-                | Fault::OneWay { .. }
-                | Fault::Flap { .. }
-                | Fault::Slow { .. }
-                | Fault::Weather { .. }
-                | Fault::Throttle { .. }
-                | Fault::Crash { .. }
-                | Fault::PowerLoss { .. }
-                | Fault::Amnesia { .. }
-                | Fault::FlipBit { .. }
-                | program_fault!() => {}
+                _ => {}
             }
         }
     }

@@ -156,22 +156,7 @@ impl ActiveFault {
     pub(super) fn new(step: &Step, hosts: Vec<String>, now: Duration, link_conditions: &LinkConditions) -> ActiveFault {
         let delay_ms = match step.fault {
             Fault::Slow { delay, .. } => sample_delay_ms(delay, step.id, now),
-            Fault::Cut { .. }
-            | Fault::CutLinks { .. }
-            | Fault::Isolate { .. }
-            | Fault::OneWay { .. }
-            | Fault::Flap { .. }
-            | Fault::Crash { .. }
-            | Fault::PowerLoss { .. }
-            | Fault::Amnesia { .. }
-            | Fault::Pause { .. }
-            | Fault::Interleave { .. }
-            | Fault::Skew { .. }
-            | Fault::Weather { .. }
-            | Fault::Throttle { .. }
-            | Fault::Disk { .. }
-            | Fault::FlipBit { .. }
-            | program_fault!() => 0,
+            _ => 0,
         };
         let kills_immediately = step.fault.stops_processes() && !step.fault.acts_on_program();
         let mut fault = ActiveFault {
@@ -226,21 +211,7 @@ impl ActiveFault {
                     Fault::Weather { mishap: MessageFault::Delay, .. } => counts.delayed,
                     Fault::Weather { mishap: MessageFault::Echo, .. } => counts.echoed,
                     Fault::Throttle { .. } => counts.queued,
-                    Fault::Cut { .. }
-                    | Fault::CutLinks { .. }
-                    | Fault::Isolate { .. }
-                    | Fault::OneWay { .. }
-                    | Fault::Flap { .. }
-                    | Fault::Crash { .. }
-                    | Fault::PowerLoss { .. }
-                    | Fault::Amnesia { .. }
-                    | Fault::Pause { .. }
-                    | Fault::Interleave { .. }
-                    | Fault::Skew { .. }
-                    | Fault::Slow { .. }
-                    | Fault::Disk { .. }
-                    | Fault::FlipBit { .. }
-                    | program_fault!() => 0,
+                    _ => 0,
                 }
             })
             .sum();

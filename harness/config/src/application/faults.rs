@@ -66,13 +66,6 @@ pub fn find_undefined_name(cluster: &ProgramCluster, schedule: &[Step], all_node
                 nodes.join(", ")
             ))
         }
-        Fault::Reset { .. }
-        | Fault::BlackHole { .. }
-        | Fault::Stop { .. }
-        | Fault::KillChild { .. }
-        | Fault::Call { .. }
-        | Fault::Exec { .. }
-        | Fault::Dns { .. }
-        | netsplit_nemesis::machine_fault!() => None,
+        _ => None,
     })
 }

@@ -100,7 +100,6 @@ struct StepContext<'r> {
 }
 
 impl StepContext<'_> {
-    #[deny(clippy::wildcard_enum_match_arm)]
     fn count_effects(&self) -> BTreeMap<String, u64> {
         let mut effect_counts: BTreeMap<String, u64> =
             self.impact.counts.iter().map(|(label, count)| ((*label).to_owned(), *count)).collect();
@@ -145,7 +144,7 @@ impl StepContext<'_> {
                 }
             }
             // The simulation has already counted the effects of the remaining faults.
-            FaultClass::Messages | FaultClass::ThreadOrder | FaultClass::Disk | FaultClass::Program => {}
+            _ => {}
         }
         effect_counts
     }

@@ -89,26 +89,9 @@ fn bisect_duration(search: &Search<'_>, step: &Step) -> Result<Vec<Experiment>, 
 
 /// Returns a variation for each link that a partition blocks. In each variation, the link stays open until the first
 /// blocked message that mentions an operation's key or argument has been delivered.
-#[deny(clippy::wildcard_enum_match_arm)]
 fn message_delivery_variations(trial: &Trial, step: &Step) -> Vec<ExperimentSpec> {
     let plan = &trial.case.plan;
-    let is_steady_partition = match step.fault {
-        Fault::Cut { .. } | Fault::CutLinks { .. } | Fault::Isolate { .. } => true,
-        Fault::OneWay { .. }
-        | Fault::Flap { .. }
-        | Fault::Crash { .. }
-        | Fault::PowerLoss { .. }
-        | Fault::Amnesia { .. }
-        | Fault::Pause { .. }
-        | Fault::Interleave { .. }
-        | Fault::Skew { .. }
-        | Fault::Slow { .. }
-        | Fault::Weather { .. }
-        | Fault::Throttle { .. }
-        | Fault::Disk { .. }
-        | Fault::FlipBit { .. }
-        | netsplit_nemesis::program_fault!() => false,
-    };
+    let is_steady_partition = matches!(step.fault, Fault::Cut { .. } | Fault::CutLinks { .. } | Fault::Isolate { .. });
     let Some(kind) = step.fault.partition_kind().filter(|_| is_steady_partition) else { return Vec::new() };
     let Some(impact) = trial.recording.impacts.get(&step.id) else { return Vec::new() };
     let (message_log, search_terms) = (&trial.recording.record, operation_terms(plan));

@@ -90,30 +90,7 @@ fn is_abrupt_stop(event: &Event, stores: &[&str]) -> bool {
     let Some(family) = Family::from_name(&event.f) else { return false };
     match family {
         Family::Crash | Family::PowerLoss | Family::KillChild | Family::CallCrash => affects_store(event, stores),
-        Family::Partition
-        | Family::OneWay
-        | Family::Flapping
-        | Family::Amnesia
-        | Family::Pause
-        | Family::Interleave
-        | Family::Skew
-        | Family::Slow
-        | Family::Loss
-        | Family::Duplication
-        | Family::Reordering
-        | Family::Corruption
-        | Family::DiskFull
-        | Family::FailedSync
-        | Family::LyingSync
-        | Family::SlowDisk
-        | Family::BitFlip
-        | Family::Connection
-        | Family::Stop
-        | Family::Call
-        | Family::Command
-        | Family::Upgrade
-        | Family::Dns
-        | Family::NewAddress => false,
+        _ => false,
     }
 }
 

@@ -63,7 +63,6 @@ impl Targeting {
         steps.filter(|step| !step.fault.is_noop()).collect()
     }
 
-    #[deny(clippy::wildcard_enum_match_arm)]
     fn restrict_fault(&self, mut fault: Fault, rng: &mut ChaCha8Rng) -> Fault {
         let kills_processes = fault.kills_processes();
         let is_allowed = |host: &str| if kills_processes { self.may_stop(host) } else { self.may_target(host) };

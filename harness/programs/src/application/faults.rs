@@ -16,25 +16,7 @@ pub(crate) fn implied_families(listed_families: &[&str], is_default: bool) -> Ve
         Family::Connection | Family::Call | Family::Dns => is_listed(Family::Partition),
         Family::Command | Family::Upgrade => true,
         Family::NewAddress => is_default,
-        Family::Partition
-        | Family::OneWay
-        | Family::Flapping
-        | Family::Crash
-        | Family::PowerLoss
-        | Family::Amnesia
-        | Family::Pause
-        | Family::Interleave
-        | Family::Skew
-        | Family::Slow
-        | Family::Loss
-        | Family::Duplication
-        | Family::Reordering
-        | Family::Corruption
-        | Family::DiskFull
-        | Family::FailedSync
-        | Family::LyingSync
-        | Family::SlowDisk
-        | Family::BitFlip => false,
+        _ => false,
     };
 
     let candidates = std::iter::once(Family::Connection).chain(Family::PROGRAM_ONLY);

@@ -8,38 +8,24 @@ use netsplit_nemesis::family::Family;
 use crate::view::ClusterView;
 
 /// Returns whether a fault family needs the engine, which controls clocks, disks, processes and host names.
-#[deny(clippy::wildcard_enum_match_arm)]
 fn needs_engine(family: Family) -> bool {
-    match family {
+    matches!(
+        family,
         Family::PowerLoss
-        | Family::Skew
-        | Family::DiskFull
-        | Family::FailedSync
-        | Family::LyingSync
-        | Family::SlowDisk
-        | Family::BitFlip
-        | Family::Interleave
-        | Family::Stop
-        | Family::KillChild
-        | Family::Command
-        | Family::Upgrade
-        | Family::Dns
-        | Family::NewAddress => true,
-        Family::Partition
-        | Family::OneWay
-        | Family::Flapping
-        | Family::Crash
-        | Family::Amnesia
-        | Family::Pause
-        | Family::Slow
-        | Family::Loss
-        | Family::Duplication
-        | Family::Reordering
-        | Family::Corruption
-        | Family::Connection
-        | Family::Call
-        | Family::CallCrash => false,
-    }
+            | Family::Skew
+            | Family::DiskFull
+            | Family::FailedSync
+            | Family::LyingSync
+            | Family::SlowDisk
+            | Family::BitFlip
+            | Family::Interleave
+            | Family::Stop
+            | Family::KillChild
+            | Family::Command
+            | Family::Upgrade
+            | Family::Dns
+            | Family::NewAddress
+    )
 }
 
 impl ClusterView<'_> {

@@ -77,7 +77,6 @@ fn describe(context: &ReportContext<'_>, step: &Step) -> Option<FaultText> {
 
 /// Returns the label and the clause for a fault. `subject` is the text that names the targeted hosts, and `host_count`
 /// is the number of these hosts.
-#[deny(clippy::wildcard_enum_match_arm)]
 fn label_and_clause(fault: &Fault, subject: &str, host_count: usize) -> (String, String) {
     let verb = was_or_were(host_count);
     match fault {
@@ -186,11 +185,7 @@ fn program_fault_clause(fault: &Fault, subject: &str, verb: &str) -> String {
         Fault::Stop { .. } => format!("{subject} {verb} shutting down or down after a stop signal"),
         Fault::KillChild { .. } => format!("{subject} had just lost a child process"),
         Fault::Dns { .. } => format!("host name lookups on {subject} failed"),
-        Fault::Reset { .. }
-        | Fault::BlackHole { .. }
-        | Fault::Call { .. }
-        | Fault::Exec { .. }
-        | netsplit_nemesis::machine_fault!() => {
+        _ => {
             format!("netsplit injected a fault ({})", fault.describe_program_fault(subject))
         }
     }

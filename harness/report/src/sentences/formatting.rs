@@ -5,6 +5,7 @@ use std::time::Duration;
 use netsplit_checker::{Event, Operation, Outcome, Value};
 use netsplit_core::config::application::action_record::{ActionRecord, is_response};
 pub use netsplit_core::text::format_count;
+pub(crate) use netsplit_core::text::truncate as truncate_to;
 use netsplit_runtime::annotations::failures::FailureReason;
 
 use crate::facts::context::ReportContext;
@@ -45,14 +46,6 @@ pub(crate) fn format_percent(permille: Option<u32>) -> String {
 /// Truncates `text` to a length that fits in a table cell.
 pub(crate) fn truncate(text: &str) -> String {
     truncate_to(text, MAX_CELL_CHARS)
-}
-
-/// Truncates `text` to `max_chars` characters, and appends an ellipsis if characters were removed.
-pub(crate) fn truncate_to(text: &str, max_chars: usize) -> String {
-    match text.char_indices().nth(max_chars) {
-        Some((end, _)) => format!("{}…", &text[..end]),
-        None => text.to_owned(),
-    }
 }
 
 /// Replaces the scheme and host of each URL with an ellipsis, because all URLs of a run share them. For example,

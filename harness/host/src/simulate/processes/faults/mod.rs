@@ -32,7 +32,7 @@ use netsplit_core::config::application::command::UserCommand;
 use netsplit_core::config::{Mounts, ProgramCluster};
 use netsplit_core::plan::{CLIENTS, Plan};
 use netsplit_nemesis::inject::ProgramFaultEvent;
-use netsplit_nemesis::{Fault, Step, machine_fault};
+use netsplit_nemesis::{Fault, Step};
 use netsplit_processes::Event;
 use netsplit_programs::exec::COMMAND_HOST;
 
@@ -95,7 +95,6 @@ impl ProgramFaults {
 
 impl Programs {
     /// Starts the fault of `step` on the nodes called `hosts`.
-    #[deny(clippy::wildcard_enum_match_arm)]
     pub(crate) fn begin_fault(&self, step: &Step, hosts: &[String]) {
         let state = &mut *self.0.borrow_mut();
         let targets = state.node_indexes(|name| hosts.iter().any(|host| host == name));
@@ -118,7 +117,7 @@ impl Programs {
             Fault::Exec { command, .. } => state.faults.begin_command(step.id, hosts, command),
             Fault::Dns { .. } => state.begin_dns_failure(step.id, link.targets),
             // The injector applies these faults.
-            machine_fault!() => {}
+            _ => {}
         }
     }
 
