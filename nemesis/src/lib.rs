@@ -29,8 +29,6 @@
 //! **Architecture invariant:** the nemesis sees only the state that a node publishes to its `InvariantMonitor`. Every
 //! step heals its own fault when it ends.
 
-#![expect(clippy::unnested_or_patterns, reason = "macros for groups of faults expand to or-patterns")]
-
 #[doc(hidden)]
 pub mod application;
 #[doc(hidden)]

@@ -1,6 +1,6 @@
 //! Validates faults. A schedule can come from an untrusted file, so it must be checked before it is injected.
 
-use crate::{CLIENTS, Cluster, Delay, DiskFaultKind, Fault, Skew, Target, program_fault};
+use crate::{CLIENTS, Cluster, Delay, DiskFaultKind, Fault, Skew, Target};
 
 /// The maximum period or clock offset in a fault, in milliseconds (one day).
 const MAX_TIME_MS: u64 = 24 * 60 * 60 * 1000;

@@ -5,7 +5,7 @@
 
 #[doc(hidden)]
 pub use crate::compat::in_lone_host::*;
-use crate::{CLIENTS, Fault, Schedule, Step, program_fault};
+use crate::{CLIENTS, Fault, Schedule, Step};
 
 /// Replaces every partition in `schedule` with a partition between the clients and `host`, the cluster's only host.
 pub fn partition_from_clients(schedule: Schedule, host: &str) -> Schedule {

@@ -13,8 +13,6 @@
 //!
 //! [`netsplit_programs`] reads configs and implements their clients, and [`netsplit_diagnosis`] judges the recordings.
 
-#![expect(clippy::unnested_or_patterns, reason = "macros for groups of faults expand to or-patterns")]
-
 mod compat;
 mod deployment;
 #[cfg(test)]

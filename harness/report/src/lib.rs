@@ -10,8 +10,6 @@
 //! Rendering is deterministic: the same run always produces the same bytes. All data from a history is untrusted and
 //! must be escaped. `maud` escapes HTML and SVG, while [`markdown`] and [`terminal`] do their own escaping.
 
-#![expect(clippy::unnested_or_patterns, reason = "macros for groups of faults expand to or-patterns")]
-
 mod compat;
 mod facts;
 mod rendering;

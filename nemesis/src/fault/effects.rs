@@ -1,8 +1,8 @@
 //! Determines the effects of an active fault on links and processes.
 
 use super::{CutKind, Delay, Fault, Skew};
+use crate::CLIENTS;
 use crate::class::FaultClass;
-use crate::{CLIENTS, program_fault};
 
 /// How often a slow link's random delay is resampled, in milliseconds.
 const RESAMPLE_INTERVAL_MS: u64 = 50;

@@ -4,7 +4,7 @@ use std::cell::RefCell;
 use std::collections::BTreeMap;
 use std::rc::Rc;
 
-use crate::{DiskFaultKind, Fault, MessageFault, program_fault};
+use crate::{DiskFaultKind, Fault, MessageFault};
 
 /// The observed effect of one step of a schedule.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]

@@ -17,7 +17,7 @@ use netsplit_runtime::node::process::Process;
 use turmoil::Sim;
 
 use crate::class::FaultClass;
-use crate::{Cluster, Fault, Step, Target, program_fault};
+use crate::{Cluster, Fault, Step, Target};
 pub use impact::{FaultImpact, FaultImpacts};
 use links::Links;
 #[doc(hidden)]

@@ -11,7 +11,7 @@ use netsplit_runtime::node::rng::labeled_rng;
 use rand::Rng;
 
 use crate::class::FaultClass;
-use crate::{CutKind, Delay, DiskFaultKind, Fault, MessageFault, Skew, Step, program_fault};
+use crate::{CutKind, Delay, DiskFaultKind, Fault, MessageFault, Skew, Step};
 
 /// How a link treats messages in the forward and backward directions. `None` means that messages pass.
 pub(super) type PartitionState = [Option<CutKind>; 2];
