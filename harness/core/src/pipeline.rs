@@ -21,7 +21,7 @@ pub fn run(seed: u64, command: &impl Command) -> Result<SavedTrial, RunError> {
     let dir = command.directory(&case);
 
     // Simulate: the nodes run on turmoil, the nemesis injects the faults, and the clients record the history.
-    let recording = simulate::run_with_log(&case).map_err(|run| RunError::Simulate(dir.clone(), run))?;
+    let recording = simulate::run_with_log(&case).map_err(|run| RunError::Simulate(dir.clone(), Box::new(run)))?;
 
     // Check: the checkers see only the history. They look for violations, such as a stale read or a lost write.
     let checked = judge::check_history(&case, &recording);
@@ -79,7 +79,7 @@ pub enum RunError {
     /// The seed has no valid plan.
     Plan(BadConfig),
     /// The run did not finish.
-    Simulate(PathBuf, UnfinishedRun),
+    Simulate(PathBuf, Box<UnfinishedRun>),
     /// The files could not be written.
     Report(PathBuf, io::Error),
 }

@@ -206,7 +206,9 @@ pub(super) fn print_summary(
     let report = Report { case, recording, results, replay: "", frequency: None };
     let (heading, summary) = report.heading_and_summary(analysis);
     output::print_title(results.overall, &heading);
-    summary.iter().for_each(|(label, line)| output::print_labeled(label, line));
+    for (label, line) in &summary {
+        output::print_labeled(label, line);
+    }
     match evidence {
         Some(evidence) if output::is_verbose() => print_evidence(evidence),
         // The steps of a crash or a protocol error quote the program's output, which the summary does not include.

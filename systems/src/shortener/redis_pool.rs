@@ -131,16 +131,13 @@ impl PooledConnection<'_> {
 /// Classifies a Redis error. An error reply means that the command had no effect. After any other error, the command
 /// may have been executed.
 fn classify_error(error: &RedisError) -> Unavailable {
-    match error.code() {
-        Some(code) => Unavailable::NoEffect(
-            FailureReason::Design("Redis refused the command")
-                .sent_as(format!("Redis refused: {code} {}", error.detail().unwrap_or_default())),
-        ),
-        None => {
-            let reason = if error.is_timeout() { FailureReason::NoReply } else { FailureReason::ConnectionBroke };
-            Unavailable::MayTakeEffect(reason("Redis".into()).sent_as(format!("no answer from Redis: {error}")))
-        }
+    if let Some(code) = error.code() {
+        let text = format!("Redis refused: {code} {}", error.detail().unwrap_or_default());
+        return Unavailable::NoEffect(FailureReason::Design("Redis refused the command").sent_as(text));
     }
+
+    let reason = if error.is_timeout() { FailureReason::NoReply } else { FailureReason::ConnectionBroke };
+    Unavailable::MayTakeEffect(reason("Redis".into()).sent_as(format!("no answer from Redis: {error}")))
 }
 
 /// Marks an error as an unknown outcome. Use this when other parts of the same operation may have taken effect.

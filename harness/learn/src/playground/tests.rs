@@ -209,7 +209,7 @@ fn only_a_write_may_still_take_effect() {
 #[test]
 fn a_missed_quorum_is_not_mistaken_for_the_size_of_the_cluster() {
     let page = page_at("system=quorum&nodes=4&steps=2000.partition.n1.n2~2050.create.n1.soup");
-    assert!(page.contains("the quorum needs 3 replicas, but only 2 replied"), "{page}");
+    assert!(page.contains("the quorum is 3, but 2 replied"), "{page}");
 }
 
 #[test]

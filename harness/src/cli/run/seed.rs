@@ -69,7 +69,7 @@ impl Batch<'_> {
     fn run_seed(&self, seed: u64) -> Result<FinishedRun, SeedError> {
         let SavedTrial { trial, analysis, dir } = pipeline::run(seed, self).map_err(|error| match error {
             RunError::Plan(error) => SeedError::Run(error.to_string()),
-            RunError::Simulate(dir, unfinished_run) => handle_unfinished(&dir, unfinished_run),
+            RunError::Simulate(dir, unfinished_run) => handle_unfinished(&dir, *unfinished_run),
             RunError::Report(dir, error) => SeedError::Write(write_error(&dir, &error)),
         })?;
 

@@ -82,3 +82,24 @@ thread_local! {
     /// The errors of the current run. Each run has its own thread, and released error types have no room for this data.
     pub static ERRORS: RefCell<RecordedErrors> = RefCell::default();
 }
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn the_outermost_recorded_reason_explains_an_error() {
+        let inner = FailureReason::Unreachable("redis".into());
+        let outer = FailureReason::Design("the store is down");
+        let reasons = FailureReasons(BTreeMap::from([
+            ("no route".into(), inner.clone()),
+            ("store: no route".into(), outer.clone()),
+            ("the cache said no route".into(), FailureReason::Unexplained(String::new())),
+        ]));
+
+        let find = |error| reasons.find(error).map(|(_, reason)| reason);
+        assert_eq!(find("503: store: no route; no effect"), Some(&outer));
+        assert_eq!(find("503: the cache said no route"), Some(&inner));
+        assert_eq!(find("503: busy"), None);
+    }
+}

@@ -1,0 +1,75 @@
+//! Tests that each stage of a run uses the result of the stage before it.
+
+use std::io;
+use std::path::{Path, PathBuf};
+use std::sync::atomic::{AtomicUsize, Ordering};
+use std::time::Duration;
+
+use netsplit::capsule::OutputFiles;
+use netsplit::judge::{Overall, Results};
+use netsplit::pipeline::Trial;
+use netsplit::plan::case::Case;
+use netsplit::plan::{BadConfig, Config};
+use netsplit::registry::Registry;
+use netsplit_checker::{Checker, Evidence, History, Verdict};
+use netsplit_core::pipeline::{self, Command};
+use netsplit_workloads::{Workload, retarget};
+
+static CHECK_COUNT: AtomicUsize = AtomicUsize::new(0);
+
+struct RejectsEverything;
+
+impl Checker for RejectsEverything {
+    fn name(&self) -> &'static str {
+        "rejects-everything"
+    }
+
+    fn check(&self, _: &History) -> Verdict {
+        CHECK_COUNT.fetch_add(1, Ordering::Relaxed);
+        Verdict::Invalid(vec![Evidence { anomaly: "lost".into(), summary: "planted".into(), ..Evidence::default() }])
+    }
+}
+
+static WORKLOAD: Workload = Workload { checkers: |_| vec![Box::new(RejectsEverything)], ..retarget::RETARGET };
+
+struct InMemory;
+
+impl Command for InMemory {
+    fn plan(&self, seed: u64) -> Result<Case, BadConfig> {
+        let config = Config {
+            system: "quorum".into(),
+            workload: WORKLOAD.name.into(),
+            nemesis: "none".into(),
+            time_limit: Duration::from_secs(2),
+            ..Config::default()
+        };
+        Case::generate(seed, &config, &Registry::builtin().with_only_workload(&WORKLOAD))
+    }
+
+    fn directory(&self, _: &Case) -> PathBuf {
+        "run".into()
+    }
+
+    fn wants_reports(&self, _: &Case, _: &Results) -> bool {
+        true
+    }
+
+    fn redis_version(&self) -> Option<&str> {
+        None
+    }
+
+    fn save(&self, _: &Trial, _: &Path, files: &OutputFiles) -> io::Result<()> {
+        assert!(files.iter().any(|(name, _)| *name == "report.html"));
+        Ok(())
+    }
+}
+
+#[test]
+fn a_run_with_its_reports_calls_a_checker_once() {
+    let Ok(run) = pipeline::run(0, &InMemory) else { panic!("the run needs no external program") };
+    assert_eq!((run.trial.results.overall, CHECK_COUNT.load(Ordering::Relaxed)), (Overall::Invalid, 1));
+
+    // A bare `Trial` has no findings, which shows that the count notices a second check.
+    run.trial.files(&run.dir, None, None).unwrap();
+    assert_eq!(CHECK_COUNT.load(Ordering::Relaxed), 2);
+}
