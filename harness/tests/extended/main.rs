@@ -27,6 +27,7 @@ mod interrupt;
 mod invariants;
 mod known_issues;
 mod lessons;
+mod lost_writes;
 mod maelstrom;
 #[path = "../support/markdown.rs"]
 #[expect(dead_code, reason = "the quick suite uses the rest of this file")]
@@ -50,6 +51,8 @@ mod regression_tests;
 mod released;
 mod report_wording;
 mod riak;
+#[path = "../support/saved_runs.rs"]
+mod saved_runs;
 #[path = "../support/schema.rs"]
 mod schema;
 mod scripts;

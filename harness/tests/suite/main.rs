@@ -40,6 +40,7 @@ mod output;
 mod own_design;
 mod panics;
 mod ping_pong;
+mod pipeline;
 mod platforms;
 #[path = "../support/program.rs"]
 mod program;
@@ -48,6 +49,8 @@ mod released;
 mod replay_debugging;
 mod request_logs;
 mod saved_results;
+#[path = "../support/saved_runs.rs"]
+mod saved_runs;
 mod schedule;
 #[path = "../support/schema.rs"]
 mod schema;

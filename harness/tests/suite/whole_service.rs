@@ -10,7 +10,7 @@ use netsplit::registry::Registry;
 use netsplit_checker::{Kind, Value};
 use netsplit_systems::shortener::short_code;
 
-use crate::lost_writes::{latest_trial, run_in};
+use crate::saved_runs::{latest_trial, run_in};
 
 const SMALL: &str = "--nodes 2 --duration 2s --rate 20 --jobs 1 --no-shrink --out .";
 

@@ -107,7 +107,7 @@ impl Experiment {
 
     /// Keeps only the runs of some scenarios.
     #[must_use]
-    pub(crate) fn filter(mut self, is_wanted: impl Fn(&Scenario) -> bool) -> Experiment {
+    pub fn filter(mut self, is_wanted: impl Fn(&Scenario) -> bool) -> Experiment {
         self.runs.retain(|run| is_wanted(&run.scenario));
         self
     }

@@ -9,6 +9,8 @@ use super::measure::Ratio;
 use super::model_results::{ModelResults, ModelStatus};
 use super::*;
 use netsplit_compare::experiment::Experiment;
+use netsplit_compare::inputs::Situation;
+use netsplit_compare::plans::Scenario;
 use netsplit_compare::side_by_side::results_table;
 use netsplit_report::table::Table;
 
@@ -51,7 +53,9 @@ fn a_row_has_the_availability_and_the_latency_that_compare_shows() {
     let system = ComparedSystem { label: "redis".into(), system: registry.system("redis").unwrap(), registry };
     let (nemeses, duration) = (vec!["crash".into()], Duration::from_secs(5));
     let settings = Settings { nemeses, seeds: 2, duration, latency: RunSize::default().latency, ..Settings::default() };
-    let profile = Experiment::plan(0, system, &settings).unwrap().run(&Jobs::quiet(), &|_, _| Ok(())).unwrap();
+    let has_random_faults = |scenario: &Scenario| matches!(scenario, Scenario::Situation(Situation::Nemesis(_), _));
+    let experiment = Experiment::plan(0, system, &settings).unwrap().filter(has_random_faults);
+    let profile = experiment.run(&Jobs::quiet(), &|_, _| Ok(())).unwrap();
 
     let table = results_table(&[profile]);
     let cell = |column| table.rows().next().unwrap().text(column).to_owned();
@@ -66,7 +70,13 @@ fn a_row_has_the_availability_and_the_latency_that_compare_shows() {
 
 #[test]
 fn a_redis_that_syncs_every_second_loses_acknowledged_writes_at_a_power_loss() {
-    let aggregate = measure_system("redis-everysec", "power-loss", 5);
+    let size = RunSize { rate: 40, ..RunSize::with_length(Duration::from_secs(5)) };
+    let cell = Cell::new("redis-everysec", "set", "power-loss");
+    let mut aggregate = Aggregate::new(&cell.system, &cell.nemesis);
+    for seed in 0..5 {
+        let trial = RunParams { cell: cell.clone(), seed, size, cluster: None }.run(&Registry::builtin()).unwrap();
+        aggregate.add(&cell.workload, seed, Measurement::from_trial(&trial));
+    }
     assert!(aggregate.lost.hits > 0 && aggregate.first.is_some(), "{:?}", aggregate.lost);
     assert_eq!(aggregate.claim, Some((Level::Linearizable, true)));
 }

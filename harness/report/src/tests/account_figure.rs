@@ -1,15 +1,6 @@
 //! Tests the figure of the account on every run of the gallery.
 
-use super::shared_runs::GALLERY;
-use crate::Report;
-use crate::pipeline::Trial;
-
-fn pages() -> impl Iterator<Item = (&'static Trial, String)> {
-    GALLERY.iter().map(|(_, trial)| {
-        let Trial { case, recording, results } = trial;
-        (trial, Report { case, recording, results, replay: "", frequency: None }.html())
-    })
-}
+use super::shared_runs::{GALLERY_REPORTS, GalleryReport};
 
 fn between<'t>(text: &'t str, start: &str, end: &str) -> &'t str {
     let (_, rest) = text.split_once(start).unwrap_or_else(|| panic!("{start} is missing"));
@@ -22,11 +13,11 @@ fn number_after(text: &str, start: &str) -> u64 {
 
 #[test]
 fn the_figure_follows_one_sentence_and_explains_every_change_and_step() {
-    for (trial, page) in pages() {
+    for GalleryReport { trial, page, .. } in &*GALLERY_REPORTS {
         let name = trial.case.system.name;
-        let opening = between(&page, "</h1>", "<svg class=\"account\"");
-        let figure = between(&page, "<svg class=\"account\"", "</svg>");
-        let steps = between(&page, "<ol class=\"cause\">", "</ol>");
+        let opening = between(page, "</h1>", "<svg class=\"account\"");
+        let figure = between(page, "<svg class=\"account\"", "</svg>");
+        let steps = between(page, "<ol class=\"cause\">", "</ol>");
 
         assert!(opening.matches("<p").count() == 1 && !opening.contains(". "), "{name}: {opening}");
         assert_eq!(figure.matches("class=\"number\"").count(), steps.matches("<li>").count(), "{name}");
@@ -42,8 +33,8 @@ fn the_figure_follows_one_sentence_and_explains_every_change_and_step() {
 
 #[test]
 fn labels_neither_overlap_nor_leave_the_figure() {
-    for (trial, page) in pages() {
-        let figure = between(&page, "<svg class=\"account\"", "</svg>");
+    for GalleryReport { trial, page, .. } in &*GALLERY_REPORTS {
+        let figure = between(page, "<svg class=\"account\"", "</svg>");
         let width = number_after(figure, "viewBox=\"0 0 ");
         let labels: Vec<[u64; 3]> = (figure.split("\"><rect x").skip(1))
             .map(|rect| [number_after(rect, "=\""), number_after(rect, " y=\""), number_after(rect, " width=\"")])

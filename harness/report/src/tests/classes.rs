@@ -7,13 +7,18 @@ use netsplit_runtime::catalog::Catalog;
 use crate::Report;
 use crate::facts::context::ReportContext;
 use crate::pipeline::Trial;
+use crate::plan::Plan;
+use crate::plan::case::Case;
+use crate::registry::Registry;
 use crate::tests::attribution::{erase_disks, isolate_n1, summarize};
-use crate::tests::failing_run::find_failing_run;
+use crate::tests::shared_runs::LOST_WRITES;
 
 #[test]
 fn a_preset_and_its_parameters_are_the_same_trade_off() {
-    for system in ["redis-everysec", "redis:fsync=everysec"] {
-        let (Trial { case, recording, results }, _) = &find_failing_run(system, "set", "power-loss");
+    let plan = Plan { system: "redis:fsync=everysec".into(), ..LOST_WRITES.case.plan.clone() };
+    let by_parameters = Trial::run(Case::from_plan(plan, &Registry::builtin()).unwrap()).unwrap();
+    for Trial { case, recording, results } in [&*LOST_WRITES, &by_parameters] {
+        let system = case.system.name;
         let context = ReportContext::new(&Report { case, recording, results, replay: "", frequency: None });
         assert_eq!(context.class(), Some(AnomalyClass::TradeOff), "{system}");
     }

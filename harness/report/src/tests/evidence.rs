@@ -4,10 +4,8 @@ use std::collections::BTreeMap;
 
 use netsplit_core::settings::Settings;
 
-use super::shared_runs::GALLERY;
+use super::shared_runs::{GALLERY_REPORTS, GalleryReport};
 use crate::Report;
-use crate::facts::attribution::Change;
-use crate::facts::context::ReportContext;
 use crate::pipeline::Trial;
 use crate::plan::Plan;
 use crate::plan::case::Case;
@@ -37,18 +35,18 @@ fn a_summary_blames_only_what_the_run_needs() {
 #[test]
 fn a_control_differs_in_one_setting_and_the_markdown_is_short_with_a_figure() {
     let mut control_count = 0;
-    for (dir, Trial { case, recording, results }) in &*GALLERY {
-        let context = ReportContext::new(&Report { case, recording, results, replay: "", frequency: None });
-        let [(_, markdown), (name, figure)] = &crate::markdown::files(&context)[..] else { panic!("{dir:?}") };
+    for GalleryReport { trial: Trial { case, .. }, markdown_files, setting_control, .. } in &*GALLERY_REPORTS {
+        let system = case.system.name;
+        let [(_, markdown), (name, figure)] = &markdown_files[..] else { panic!("{system}") };
         let markdown = String::from_utf8_lossy(markdown);
         let word_count = markdown.split_whitespace().filter(|word| word.contains(char::is_alphanumeric)).count();
-        assert!(markdown.contains(&format!("]({name})")) && figure.starts_with(b"<svg"), "{dir:?}");
-        assert!(word_count < 700, "{dir:?} has {word_count} words");
+        assert!(markdown.contains(&format!("]({name})")) && figure.starts_with(b"<svg"), "{system}");
+        assert!(word_count < 700, "{system} has {word_count} words");
 
-        if let Some(attribution) = context.attribution().filter(|own| matches!(own.change, Change::Setting { .. })) {
-            let [before, after] = [case, &attribution.control.case]
+        if let Some(control) = setting_control {
+            let [before, after] = [case, control]
                 .map(|case| Settings::new(&case.registry, case.system.name, case.nodes.len()).unwrap().values);
-            assert_eq!(before.iter().zip(&after).filter(|(a, b)| a.value != b.value).count(), 1, "{dir:?}");
+            assert_eq!(before.iter().zip(&after).filter(|(a, b)| a.value != b.value).count(), 1, "{system}");
             control_count += 1;
         }
     }

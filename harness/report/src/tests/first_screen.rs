@@ -11,7 +11,7 @@ use crate::facts::context::ReportContext;
 use crate::facts::control::{Control, Price};
 use crate::pipeline::Trial;
 use crate::tests::failing_run::find_failing_run;
-use crate::tests::shared_runs::GALLERY;
+use crate::tests::shared_runs::{GALLERY, GALLERY_REPORTS, GalleryReport};
 
 const REPO_ROOT: &str = concat!(env!("CARGO_MANIFEST_DIR"), "/../..");
 const MAX_WORDS: usize = 600;
@@ -33,9 +33,9 @@ fn count_words_above_the_fold(page: &str) -> usize {
     texts.map(|(_, text)| text.split_whitespace().count()).sum()
 }
 
-fn assert_is_short_and_complete(trial: &Trial) {
-    let (report, system_name) = (report_for(trial), trial.case.system.name);
-    let mut labels: Vec<&str> = report.summary().into_iter().map(|(label, _)| label).collect();
+fn assert_is_short_and_complete(GalleryReport { trial, page, summary_labels, .. }: &GalleryReport) {
+    let system_name = trial.case.system.name;
+    let mut labels = summary_labels.clone();
     // The code is marked only where one setting makes the difference.
     if !labels.contains(&"Code") {
         assert!(
@@ -47,8 +47,7 @@ fn assert_is_short_and_complete(trial: &Trial) {
     // No example system has linearizable pings.
     labels.extend((system_name == "ping-pong").then_some("Fix"));
     assert_eq!(labels, ["Expected", "Observed", "Trigger", "Cause", "Code", "Fix"], "{system_name}");
-    let page = report.html();
-    let word_count = count_words_above_the_fold(&page);
+    let word_count = count_words_above_the_fold(page);
     assert!(word_count <= MAX_WORDS, "{system_name} has {word_count} words before the first fold");
     assert_eq!(page.matches("<h2").count(), 5, "{system_name}");
     assert!(page.find("<svg").unwrap() < page.find("<table").unwrap(), "{system_name} must start with the timeline");
@@ -56,9 +55,7 @@ fn assert_is_short_and_complete(trial: &Trial) {
 
 #[test]
 fn every_gallery_report_has_a_short_and_complete_summary() {
-    for (_, trial) in &*GALLERY {
-        assert_is_short_and_complete(trial);
-    }
+    GALLERY_REPORTS.iter().for_each(assert_is_short_and_complete);
 }
 
 #[test]

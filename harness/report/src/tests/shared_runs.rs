@@ -3,8 +3,12 @@
 use std::path::{Path, PathBuf};
 use std::sync::LazyLock;
 
-use crate::capsule::Capsule;
+use super::REPLAY_COMMAND;
+use crate::Report;
+use crate::capsule::{Capsule, OutputFiles};
+use crate::facts::attribution::Change;
 use crate::pipeline::Trial;
+use crate::plan::case::Case;
 use crate::registry::Registry;
 use crate::tests::failing_run::find_failing_run;
 
@@ -19,6 +23,33 @@ pub(crate) static GALLERY: LazyLock<Vec<(PathBuf, Trial)>> = LazyLock::new(|| {
     let dirs = entries.map(|entry| entry.expect("the gallery is readable").path()).filter(|path| path.is_dir());
     dirs.map(|dir| (dir.clone(), replay(&dir))).collect()
 });
+
+/// The report of a run in [`GALLERY`]. A report runs experiments, which cost more than the run itself.
+pub(crate) struct GalleryReport {
+    pub(crate) trial: &'static Trial,
+    pub(crate) page: String,
+    pub(crate) markdown_files: OutputFiles,
+    pub(crate) summary_labels: Vec<&'static str>,
+    /// The control of the experiment, if a setting explains the anomaly.
+    pub(crate) setting_control: Option<Case>,
+}
+
+pub(crate) static GALLERY_REPORTS: LazyLock<Vec<GalleryReport>> =
+    LazyLock::new(|| GALLERY.iter().map(|(_, trial)| render(trial)).collect());
+
+fn render(trial: &'static Trial) -> GalleryReport {
+    let Trial { case, recording, results } = trial;
+    let context = Report { case, recording, results, replay: REPLAY_COMMAND, frequency: None }.context_with_capsule();
+    let by_setting = context.attribution().filter(|attribution| matches!(attribution.change, Change::Setting { .. }));
+
+    GalleryReport {
+        trial,
+        page: crate::page::html(&context),
+        markdown_files: crate::markdown::files(&context),
+        summary_labels: crate::plain_summary(&context).into_iter().map(|(label, _)| label).collect(),
+        setting_control: by_setting.map(|attribution| attribution.control.case.clone()),
+    }
+}
 
 fn replay(dir: &Path) -> Trial {
     let (_, case) = Capsule::read(&dir.join("capsule.json"), &Registry::builtin()).expect("the capsule is valid");

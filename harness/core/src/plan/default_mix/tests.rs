@@ -57,10 +57,14 @@ fn any_eleven_consecutive_seeds_have_the_common_faults() {
     let registry = Registry::builtin();
     for name in ["redis", "quorum", "crdt", "raft", "two-phase-commit"] {
         let system = registry.system(name).unwrap();
+        let nemeses_by_seed: BTreeMap<u64, _> = (0..210)
+            .chain(u64::MAX - 11..u64::MAX)
+            .map(|seed| (seed, choose_workload_and_nemeses(&registry, system, seed, (None, None)).1))
+            .map(|(seed, names)| (seed, registry.parse_nemesis_list(&names).unwrap()))
+            .collect();
+
         for first in (0..200).chain([u64::MAX - 11]) {
-            let choices =
-                (first..first + 11).map(|seed| choose_workload_and_nemeses(&registry, system, seed, (None, None)));
-            let nemeses = choices.flat_map(|(_, names)| registry.parse_nemesis_list(&names).unwrap());
+            let nemeses = (first..first + 11).flat_map(|seed| &nemeses_by_seed[&seed]);
             let families: BTreeSet<&str> = nemeses.flat_map(|nemesis| nemesis.families).copied().collect();
             let common = ["partition", "crash", "power-loss", "pause"].into();
             assert!(families.is_superset(&common), "{name} from seed {first}: {families:?}");

@@ -186,6 +186,9 @@ fn program_faults_round_trip() {
 }
 
 proptest! {
+    // One case has the schedules of half of all nemeses.
+    #![proptest_config(ProptestConfig { cases: 32, ..crate::fuzz::config() })]
+
     #[test]
     fn generated_schedules_round_trip(seed in any::<u64>()) {
         // Use only every second nemesis, because all names together would exceed the length limit of a plan.
