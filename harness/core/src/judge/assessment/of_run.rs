@@ -28,7 +28,7 @@ impl Assessment {
     /// Like [`Assessment::of_run`], but without the extra check for linearizability and without porcupine-rs. The
     /// anomalies are those in `history`, which is the recorded history or the clients' view of it.
     pub fn of_anomalies(case: &Case, recording: &Recording, results: &Results, history: &History) -> Assessment {
-        Run { history, ..Run::new(case, &Contract::of(case), recording, results) }.assess_verdicts()
+        Run { history, ..Run::new(case, &Contract::of(case), recording, results) }.assess_verdicts().0
     }
 }
 
@@ -77,13 +77,14 @@ impl<'r> Run<'r> {
     }
 
     pub(in crate::judge) fn assess(&self) -> Assessment {
-        let mut assessment = self.assess_verdicts();
+        let (mut assessment, own) = self.assess_verdicts();
         let mut cross_check = self.cross_check(self.case, self.verdicts);
 
         // The operations of racy clients are not atomic, whatever the store does.
         let is_decided = assessment.guarantees().contains(&Model::LINEARIZABLE.name());
         if assessment.counts.is_some() && !is_decided && self.contract.basis != Basis::RacyClients {
-            let strict = self.recheck(Level::Linearizable);
+            let strict =
+                if self.contract.level == Level::Linearizable { own } else { self.recheck(Level::Linearizable) };
             assessment.other_checks.extend(self.linearizability(&strict));
             if self.case.checked_model() != Model::LINEARIZABLE {
                 cross_check = cross_check.max(self.cross_check(&strict.case, &strict.verdicts));
@@ -94,7 +95,8 @@ impl<'r> Run<'r> {
         assessment
     }
 
-    fn assess_verdicts(&self) -> Assessment {
+    /// Returns the assessment, and the results under the design's own model.
+    fn assess_verdicts(&self) -> (Assessment, Recheck<'r>) {
         let Run { case, contract, .. } = *self;
         let mut assessment = self.scope();
         let mut own = Recheck { case: Cow::Borrowed(case), verdicts: Vec::new() };
@@ -133,7 +135,7 @@ impl<'r> Run<'r> {
                 }
             }
         }
-        assessment
+        (assessment, own)
     }
 
     /// Returns an assessment that has only the faults, and what the design guarantees under them.
