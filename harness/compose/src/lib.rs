@@ -47,7 +47,7 @@ pub use keys::UnusedSetting;
 pub use loader::{default_files, discover_files, with_override_file};
 pub use mounts::Mounts;
 pub use ports::Port;
-pub use project::{Options, Project};
+pub use project::{Options, Project, SECRET_PREFIX};
 pub use scalars::split_command;
 pub use service::{Build, Condition, Dependency, Restart, Service};
 pub use volumes::{Volume, VolumeSource};

@@ -10,6 +10,9 @@ use crate::node::Node;
 use crate::session::Session;
 use crate::{Diagnostic, Location, Result, Service, Variables, scalars};
 
+/// Distinguishes the name of an entry in `secrets` from the name of a variable.
+pub const SECRET_PREFIX: &str = "the secret ";
+
 /// The maximum number of services in a project, including inactive services.
 const MAX_SERVICES: usize = 512;
 
@@ -198,7 +201,8 @@ fn secret_values(document: &Node) -> Result<BTreeSet<(String, String)>> {
                 let name = variable.text()?;
                 values.extend(variable.source.variables.get(name).map(|value| (name.to_owned(), value.clone())));
             } else if section == "secrets" {
-                values.extend(definition.get_text("content")?.map(|content| (format!("the secret {name}"), content)));
+                values
+                    .extend(definition.get_text("content")?.map(|content| (format!("{SECRET_PREFIX}{name}"), content)));
             }
         }
     }
@@ -214,7 +218,7 @@ fn secret_files(document: &Node, session: &mut Session) -> Result<BTreeSet<(Stri
         let Some(path) = definition.get("file").and_then(|file| file.path().ok()) else { continue };
         session.input_files.insert(path.clone());
         if path.metadata().is_ok_and(|metadata| metadata.is_file() && metadata.len() <= MAX_FILE_BYTES) {
-            values.extend(std::fs::read_to_string(path).map(|content| (format!("the secret {name}"), content)));
+            values.extend(std::fs::read_to_string(path).map(|content| (format!("{SECRET_PREFIX}{name}"), content)));
         }
     }
     Ok(values)

@@ -17,6 +17,7 @@ use netsplit_core::config::ProgramCluster;
 use netsplit_core::config::external::{MIN_DISTINCTIVE_CHARS, names_password, names_secret};
 use netsplit_core::config::plugin::program_support;
 use netsplit_core::output_dir::write_atomically;
+use netsplit_programs::application::compose::SECRET_PREFIX;
 use serde_json::Value as Json;
 
 use spellings::Spelling;
@@ -110,7 +111,7 @@ fn secret_parts(name: &str, value: &str) -> Vec<String> {
     let is_path = value.starts_with('/') && Path::new(value).exists();
     let min_chars = match name {
         _ if is_path => return Vec::new(),
-        _ if names_password(name) || name.starts_with("the secret ") => MIN_PASSWORD_CHARS,
+        _ if names_password(name) || name.starts_with(SECRET_PREFIX) => MIN_PASSWORD_CHARS,
         _ if names_secret(name) || !(is_plain_word || is_number) => MIN_DISTINCTIVE_CHARS,
         _ => return Vec::new(),
     };

@@ -28,7 +28,7 @@ mod warnings;
 use std::collections::{BTreeMap, BTreeSet};
 use std::path::{Path, PathBuf};
 
-pub use netsplit_compose::Diagnostic;
+pub use netsplit_compose::{Diagnostic, SECRET_PREFIX};
 use netsplit_compose::{Location, Options, Project, Variables, paths};
 use netsplit_core::config::MAX_NODES;
 use netsplit_core::config::application::service::Service;
