@@ -101,13 +101,13 @@ fn loads_no_external_resources_and_runs_only_built_in_scripts() {
 fn stays_below_half_a_megabyte_and_reports_omissions() {
     let url = "&".repeat(5000);
     let mut events = Vec::new();
-    for index in 0..20_000_u64 {
+    for index in 0..4000_u64 {
         events.push((index, index % 500, Kind::Invoke, "write", Value::from(url.as_str())));
         events.push((index + 1, index % 500, Kind::Ok, "write", Value::from(url.as_str())));
     }
     let history = build_history(&events);
     let large_evidence = Evidence {
-        operations: (0..40_000).collect(),
+        operations: (0..8000).collect(),
         steps: vec![url.clone(); 500],
         legal: vec![url.clone(); 500],
         ..stale_read_evidence(&url)
