@@ -1,7 +1,7 @@
 //! The one table from a plan's format to its behaviors.
 //!
 //! A stored capsule must replay exactly, so a change that a run can observe applies only from a new format on. Code tests for
-//! the [`Behavior`] by name, and never compares a format number.
+//! the [`Behavior`] by name instead of comparing the plan with a particular format.
 
 use crate::ProgramCluster;
 

@@ -1,6 +1,6 @@
 //! Takes one seed through every stage of a run. `netsplit run` calls [`run`] once for each seed.
 //!
-//! A search, such as shrinking, needs no reports. It calls [`Trial::run`], which stops at the verdict.
+//! A search, such as shrinking, needs no reports. It calls [`Trial::run`], which returns the verdict.
 
 use std::io;
 use std::path::{Path, PathBuf};
@@ -23,18 +23,21 @@ pub fn run(seed: u64, command: &impl Command) -> Result<SavedTrial, RunError> {
     // Simulate: the nodes run on turmoil, the nemesis injects the faults, and the clients record the history.
     let recording = simulate::run_with_log(&case).map_err(|run| RunError::Simulate(dir.clone(), Box::new(run)))?;
 
-    // Check: the checkers see only the history. They look for violations, such as a stale read or a lost write.
+    // Check: the checkers search the history for violations of the run's consistency model. A lost write is a violation
+    // too, unless the design's contract (`judge/assessment/contract.rs`) has a reason that excuses it.
     let checked = judge::check_history(&case, &recording);
 
-    // Judge: the verdict also covers panics, stuck nodes and faults without effect. The assessment then decides whether
-    // the design allows each anomaly.
+    // Judge: the verdict also covers panics, stuck nodes and faults without effect.
     let results = judge::decide(&case, &recording, checked.verdicts);
+
+    // The assessment adds what the verdict leaves out: the anomalies that the design allows, the results under other
+    // models, and the opinion of porcupine-rs.
     let assessment = Assessment::of_run(&case, &recording, &results);
 
     let trial = Trial { case, recording, results };
     let analysis = Analysis { findings: checked.findings, assessment };
 
-    // Report: the pages and files only present what the earlier stages have found.
+    // Report: the files present these results. The report of a small failing run also tries variants to confirm its fix.
     let write_error = |error| RunError::Report(dir.clone(), error);
     let files = if command.wants_reports(&trial.case, &trial.results) {
         ReportRequest::new(&trial, &analysis, &dir).files(command.redis_version())

@@ -1,4 +1,7 @@
-//! The guarantees of a design under the faults of one run. No other code decides whether a design allows an anomaly.
+//! The guarantees of a design under the faults of one run.
+//!
+//! A design declares its consistency model in its claims, and its reasons for losing a write with its parameters. The check
+//! for lost writes and the assessment both apply them from here.
 
 use std::collections::{BTreeMap, BTreeSet};
 
