@@ -23,8 +23,9 @@ pub fn run(seed: u64, command: &impl Command) -> Result<SavedTrial, RunError> {
     // Simulate: the nodes run on turmoil, the nemesis injects the faults, and the clients record the history.
     let recording = simulate::run_with_log(&case).map_err(|run| RunError::Simulate(dir.clone(), Box::new(run)))?;
 
-    // Check: the checkers search the history for violations of the run's consistency model. A lost write is a violation
-    // too, unless the design's contract (`judge/assessment/contract.rs`) has a reason that excuses it.
+    // Check: the checkers search the history for violations of the run's consistency model. Without `--model`, they also
+    // reject a lost write that none of the design's declared reasons excuses (`judge/assessment/contract.rs`). The model
+    // `durable` rejects every lost write.
     let checked = judge::check_history(&case, &recording);
 
     // Judge: the verdict also covers panics, stuck nodes and faults without effect.

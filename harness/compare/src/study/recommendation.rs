@@ -111,7 +111,7 @@ fn describe_choice(winner: &Candidate<'_>, runner_up: Option<&Candidate<'_>>) ->
         .extend(runner_up.map(|other| format!("The runner-up, {}, {}.", other.card.label, why_it_lost(other, winner))));
     if winner.card.attack_runs > 0 {
         paragraphs.push(format!(
-            "The choice still qualified after {} of the default search for bugs.",
+            "The choice still qualified after {} that tried to refute it.",
             format_count(winner.card.attack_runs, "run")
         ));
     }
