@@ -2,7 +2,7 @@
 //!
 //! | Module | Purpose |
 //! |---|---|
-//! | [`measure`] | Applies the metrics of [`crate::measure`] to one run. |
+//! | [`measure`] | Applies the metrics of [`netsplit_compare::metrics`] to one run. |
 //! | [`model_results`] | Finds the strongest consistency model that held in all runs. |
 //! | [`aggregate`] | Combines the runs of one system under one nemesis. |
 //! | `service_stats`, `partition_sides` | Measure the availability and the latency under one nemesis. |
