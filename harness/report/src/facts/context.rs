@@ -171,7 +171,7 @@ impl<'a> ReportContext<'a> {
         other_indices.filter_map(|&index| self.operation(index)).find(|write| !write.invocation.value.is_nil())
     }
 
-    /// Returns the recorded reason for an error in the history, and the part of the error that it stands for.
+    /// Returns the recorded reason for an error in the history, and the part of the error that it explains.
     pub fn failure_reason(&self, error: &str) -> Option<(&'a str, &'a FailureReason)> {
         self.recording.contents.annotations.failure_reasons.find(error)
     }
@@ -257,5 +257,5 @@ impl<'a> ReportContext<'a> {
 
 /// Returns whether the operation completed with `ok`. A rejected request also completes with `ok`.
 pub fn is_ok(operation: &Operation<'_>) -> bool {
-    matches!(operation.outcome(), Outcome::Ok(_))
+    operation.is_ok()
 }
