@@ -257,7 +257,7 @@ pub(super) fn parse_string<'t>(cursor: &mut Cursor<'t, '_>) -> Result<Cow<'t, st
 }
 
 /// Parses the JSON or EDN string at the cursor. `is_control` selects the bytes that must be escaped. `extra_escape` is
-/// the character, other than `"` and `\`, that stands for itself after a backslash.
+/// the character, other than `"` and `\`, that a backslash escapes without changing it.
 pub(super) fn parse_quoted<'t>(
     cursor: &mut Cursor<'t, '_>,
     is_control: impl Fn(u8) -> bool,

@@ -1,4 +1,4 @@
-//! Sends each seed of a batch through the [pipeline], and keeps what the summary needs.
+//! Sends each seed of a batch through the [pipeline], and keeps the data for the summary.
 
 use std::io;
 use std::path::{Path, PathBuf};
@@ -65,7 +65,7 @@ impl Batch<'_> {
         netsplit_core::plan::seeds::replace_if_wasted(original, replacements, is_wasted)
     }
 
-    /// Runs one seed, and keeps what the summary needs.
+    /// Runs one seed, and keeps the data for the summary.
     fn run_seed(&self, seed: u64) -> Result<FinishedRun, SeedError> {
         let SavedTrial { trial, analysis, dir } = pipeline::run(seed, self).map_err(|error| match error {
             RunError::Plan(error) => SeedError::Run(error.to_string()),

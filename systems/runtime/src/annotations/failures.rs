@@ -59,7 +59,7 @@ impl FailureReason {
 pub struct FailureReasons(BTreeMap<String, FailureReason>);
 
 impl FailureReasons {
-    /// Returns the reason for an error in the history, and the part of the error that it stands for.
+    /// Returns the reason for an error in the history, and the part of the error that it explains.
     ///
     /// Each layer that passes an error on adds text around it, so the longest text belongs to the outermost reason.
     pub fn find(&self, error: &str) -> Option<(&str, &FailureReason)> {

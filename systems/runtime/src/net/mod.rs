@@ -8,7 +8,7 @@
 //! | [`conditions`] | Message loss, duplication, reordering, corruption and queuing on links |
 //! | [`traffic`] | Messages between nodes, classified by kind |
 //! | [`message_log`], [`contents`] | The log of every send and delivery, and the message payloads |
-//! | [`wire_message`], [`message_text`] | Decode a payload, and format it for people |
+//! | [`wire_message`], [`message_text`] | Decode a payload, and format it as text |
 //! | [`tap`] | Reports the activity of simulated sockets to a packet capture |
 //! | `debug_log` | Writes the steps of hosts to the debug log |
 //! | [`peers`] | Links between a system's nodes, with concurrent requests and one-way messages |
