@@ -89,8 +89,7 @@ fn flags_that_do_not_apply_are_usage_errors() {
 #[test]
 fn a_corrected_verdict_is_a_warning_for_an_older_capsule_and_an_error_for_a_new_one() {
     let dir = record_lost_write();
-    let older_path =
-        concat!(env!("CARGO_MANIFEST_DIR"), "/../results/gallery/redis-stale-cache-stale-read/capsule.json");
+    let older_path = concat!(env!("CARGO_MANIFEST_DIR"), "/tests/released/474d74a/capsules/redis-stale-cache.json");
     for (path, exit_code, message) in [
         (older_path.into(), 1, "the version that recorded it judged it valid"),
         (dir.path().join("results/runs/latest/capsule.json"), 70, "only in its verdict"),
