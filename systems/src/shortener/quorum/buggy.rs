@@ -46,7 +46,7 @@ pub(crate) const QUORUM_NO_WRITE_BACK_FLAW: Flaw = Flaw {
     correct_system: "quorum",
     description: "a read returns a value without first copying it to a majority (read repair)",
     source: source_file!("shortener/quorum/register.rs"),
-    triggers: &[Trigger { workload: "retarget", nemesis: "late", anomalies: bugs::STALE_READS }],
+    triggers: &[Trigger { workload: "retarget", nemesis: "mid-write", anomalies: bugs::STALE_READS }],
 };
 
 /// A buggy variant in which a read quorum does not have to include the latest write.
