@@ -19,7 +19,7 @@ struct Loss {
 /// What the write did, and what the final read found instead.
 #[derive(Debug)]
 enum Effect {
-    Stored { value: Value, found: Value, winner: Option<(u64, Arc<str>)> },
+    Stored { value: Value, found: Value, winner: Option<(u64, Option<Arc<str>>)> },
     Counted { lowest: i128, found: Value },
     Added(Value),
 }
@@ -37,7 +37,10 @@ impl LostWrite<'_> {
             DataType::Register => Effect::Stored {
                 value: self.value.clone(),
                 found: self.final_value.clone(),
-                winner: self.winner.map(|winner| (winner.index(), winner.invocation.f.clone())),
+                // An operation that ended before the lost write began cannot have replaced it, so its kind does not matter.
+                winner: self.winner.map(|winner| {
+                    (winner.index(), (!winner.precedes(&self.write)).then(|| winner.invocation.f.clone()))
+                }),
             },
             DataType::Counter => {
                 // Any of the increments can be the missing one.
@@ -78,11 +81,13 @@ impl Anomaly for Loss {
 
         match &self.effect {
             Effect::Stored { value, found, winner } => {
-                let source = match winner.as_ref().map(|(index, f)| (context.format_op(*index), &**f)) {
-                    Some((winner, f @ ("claim" | "create"))) if !value.is_nil() => {
+                let source = match winner.as_ref().map(|(index, f)| (context.format_op(*index), f.as_deref())) {
+                    Some((winner, Some(f @ ("claim" | "create")))) if !value.is_nil() => {
                         format!(" from the {f} {winner}, but a {f} must not replace a value")
                     }
-                    Some((winner, "cas")) => format!(" from the compare-and-set {winner}, which did not build on it"),
+                    Some((winner, Some("cas"))) => {
+                        format!(" from the compare-and-set {winner}, which did not build on it")
+                    }
                     Some((winner, _)) => format!(" from the earlier write {winner}"),
                     None => String::new(),
                 };

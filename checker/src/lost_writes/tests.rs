@@ -55,6 +55,22 @@ fn each_kind_of_write_is_lost_only_if_every_final_read_misses_it() {
 }
 
 #[test]
+fn only_a_write_that_came_later_is_blamed_for_replacing_the_lost_one() {
+    for (operations, expected) in [
+        ("create 1, write 2 | read 1", "from the earlier write #0"),
+        ("write 1, cas [1 2], write 3 | read 2", "from the earlier write #2"),
+        ("claim 1, claim 2 | read 2", "from the claim #2, but a claim must not replace a value"),
+        ("write 1, write 2, cas [1 3] | read 3", "from the compare-and-set #4, which did not build on it"),
+    ] {
+        let (history, settled_from) = sequential(operations);
+        let operations = history.operations().unwrap();
+        let data = Data::new(DataType::Register, &operations, settled_from);
+        let summary = find(&data).lost[0].to_finding(&data).summary();
+        assert!(summary.contains(expected), "{summary}");
+    }
+}
+
+#[test]
 fn stale_reads_and_double_claims_need_an_order_that_nothing_excuses() {
     for (kind, operations, expected) in [
         (DataType::Register, "write 1, write 2?, read 1, read 1", [0, 0]),
