@@ -4,7 +4,7 @@ use std::fs;
 
 use netsplit::judge::{Overall, check_run};
 use netsplit::pipeline::Trial;
-use netsplit_compare::metrics::anomaly::{self, AnomalyStatus, LOST_WRITE};
+use netsplit_compare::metrics::anomaly::{self, AnomalyStatus, LOST_WRITE, STALE_READ};
 use netsplit_compare::metrics::freshness::Freshness;
 use serde_json::Value;
 
@@ -72,6 +72,21 @@ fn run_check_compare_the_report_and_the_csv_agree_about_one_recording() {
         assert!(cells(0).zip(cells(1)).any(|cell| cell == ("lost_writes", &expected)), "{table}");
     }
     assert!(runs_with_losses >= 4, "{runs_with_losses}");
+}
+
+#[test]
+fn a_lost_write_that_only_the_final_reads_miss_is_not_also_a_stale_read() {
+    let dir = tempfile::tempdir().unwrap();
+    let options = "--fault power-loss=redis,at=3s,for=200ms --duration 4s --rate 20 --no-shrink --out .";
+    run_in(dir.path(), &format!("run redis:fsync=no --workload retarget {options}"));
+    let mut case = latest_trial(dir.path()).case;
+    case.plan.scripts.iter_mut().for_each(|script| script.retain(|request| request.at_ms < 2500));
+    let trial = Trial::run(case).unwrap();
+    assert!(trial.signatures().iter().any(|signature| signature.anomaly == STALE_READ));
+
+    let anomalies = anomaly::find_all(&trial, &trial.assess());
+    let names: Vec<_> = anomalies.iter().map(|anomaly| (anomaly.name.as_str(), anomaly.signature.is_some())).collect();
+    assert_eq!(names, [(LOST_WRITE, true)]);
 }
 
 #[test]

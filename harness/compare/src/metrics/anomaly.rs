@@ -137,11 +137,18 @@ pub fn find_all(trial: &Trial, assessment: &Assessment) -> Vec<Anomaly> {
     let mut anomalies: Vec<Anomaly> =
         assessment.anomalies.iter().map(|group| Anomaly::counted(trial, assessment, group)).collect();
 
-    // The linearizability checker calls a duplicate alias a lost update.
-    let has_duplicates = anomalies.iter().any(|anomaly| anomaly.name == DUPLICATE_ALIAS);
-    for signature in
-        trial.signatures().into_iter().filter(|finding| !has_duplicates || finding.anomaly != "lost-update")
-    {
+    // The linearizability checker calls a duplicate alias a lost update, and a lost write a stale read.
+    let is_counted = |finding: &Signature| {
+        anomalies.iter().any(|counted| match finding.anomaly.as_str() {
+            "lost-update" => counted.name == DUPLICATE_ALIAS,
+            STALE_READ => counted.name == LOST_WRITE && counted.signature.as_ref() == Some(finding),
+            _ => false,
+        })
+    };
+    let mut findings = trial.signatures();
+    findings.retain(|finding| !is_counted(finding));
+
+    for signature in findings {
         let anomaly = Anomaly::new(&signature.anomaly, assessment, assessment.rulings.basis(&signature.checker));
         anomalies.push(Anomaly { signature: Some(signature), ..anomaly });
     }
