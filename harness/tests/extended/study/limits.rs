@@ -50,33 +50,50 @@ fn rounded_round_trips_do_not_decide_a_latency() {
 
 #[test]
 fn a_real_server_gets_time_to_start_and_has_no_finite_rpo_without_replication() {
+    // The node whose number is 1 has all values, and the others forward their requests to it.
     const SERVER: &str = "
-import socket, time
+import socket, sys, time
 time.sleep(4)
 values, listener = {}, socket.create_server(('', 80))
+
+def respond(request):
+    if sys.argv[1] != '1':
+        with socket.create_connection((sys.argv[2].split(':')[0], 80), timeout=0.5) as primary:
+            primary.sendall(request)
+            return primary.makefile('rb').read()
+    key, _, value = request.decode().split()[1].partition('=')
+    body = values[key] = value or values.get(key, '')
+    return f'HTTP/1.1 {200 if body else 404} \\r\\nConnection: close\\r\\n\\r\\n{body}'.encode()
+
 while True:
     with listener.accept()[0] as connection:
-        if request := connection.recv(4096).decode().split():
-            key, _, value = request[1].partition('=')
-            body = values[key] = value or values.get(key, '')
-            status = 200 if body else 404
-            connection.sendall(f'HTTP/1.1 {status} \\r\\nConnection: close\\r\\n\\r\\n{body}'.encode())
+        try:
+            if request := connection.recv(4096):
+                connection.sendall(respond(request))
+        except OSError:
+            pass
 ";
-    const CONFIG: &str = "command = 'python3 server.py'
-        settle_time = '1s'
-        registers = { read.get = '/{key}', write.put = '/{key}={value}' }";
     let study = "systems = ['netsplit.toml']
         regions = { a = {}, b = {} }
         round_trip.a.b = '100ms'
         require.rpo = '1h'";
-    let dir = tempfile::tempdir().unwrap();
-    for (name, text) in
-        [("server.py", SERVER), ("netsplit.toml", CONFIG), ("study.toml", &format!("{HEADER}\n{study}"))]
-    {
-        std::fs::write(dir.path().join(name), text).unwrap();
+
+    // Nodes that each keep their own values never form a cluster, so their runs measure nothing.
+    for (number, exit_code, expected) in [("{number}", 1, ("missed", "unreadable")), ("1", 2, ("not-measured", ""))] {
+        let config = format!(
+            "command = 'python3 server.py {number} {{cluster}}'
+            settle_time = '1s'
+            registers = {{ read.get = '/{{key}}', write.put = '/{{key}}={{value}}' }}"
+        );
+        let dir = tempfile::tempdir().unwrap();
+        for (name, text) in
+            [("server.py", SERVER), ("netsplit.toml", &config), ("study.toml", &format!("{HEADER}\n{study}"))]
+        {
+            std::fs::write(dir.path().join(name), text).unwrap();
+        }
+        let results = Results { documents: compare(dir.path(), "--study study.toml --duration 4s", exit_code), dir };
+        assert_eq!(only_finding(&results), expected);
     }
-    let results = Results { documents: compare(dir.path(), "--study study.toml --duration 4s", 2), dir };
-    assert!(only_finding(&results).1.starts_with("more than"), "{:?}", only_finding(&results));
 }
 
 #[test]
