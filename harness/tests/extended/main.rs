@@ -18,7 +18,6 @@ mod design_table;
 mod error_responses;
 #[cfg(all(target_os = "linux", target_arch = "x86_64"))]
 mod exercises;
-mod explain;
 #[path = "../../report/src/tests/failing_run.rs"]
 mod failing_run;
 mod faults;

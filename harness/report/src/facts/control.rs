@@ -71,7 +71,7 @@ fn with_more_time(context: &ReportContext<'_>, mut case: Case) -> Option<Case> {
 
 impl Control {
     /// Runs `case`. Returns `None` if the violation remains, or if the run could not have shown it.
-    pub(super) fn run(context: &ReportContext<'_>, case: Case) -> Option<Control> {
+    pub(crate) fn run(context: &ReportContext<'_>, case: Case) -> Option<Control> {
         let (checker, evidence) = context.counterexample()?;
         let trial = Trial::run(case).ok()?;
         let results = &trial.results;
@@ -92,9 +92,14 @@ impl Control {
         }
         let price = find_price(&pairs);
 
+        // A fix can leave nothing to check, for example by discarding a late message. A missing request proves no fix.
+        let is_undecided = |verdict: &Verdict| match verdict {
+            Verdict::Valid { vacuous: Some(_) } => pairs.iter().any(|(_, repeated)| repeated.is_none()),
+            _ => matches!(verdict, Verdict::Unknown(_)),
+        };
+        let is_blind = price == Price::Nothing
+            && results.verdicts.iter().any(|result| result.checker == checker && is_undecided(&result.verdict));
         // The nodes' invariants are checked throughout the run, so they need no operations.
-        let is_undecided = |verdict: &Verdict| matches!(verdict, Verdict::Unknown(_)) && price == Price::Nothing;
-        let is_blind = results.verdicts.iter().any(|result| result.checker == checker && is_undecided(&result.verdict));
         if find_violation(context, evidence).is_none() && (is_blind || results.stats.overall.ok == 0) {
             return None;
         }

@@ -5,7 +5,9 @@ use std::collections::BTreeMap;
 use crate::Report;
 use crate::facts::account::{self, FactKind};
 use crate::facts::context::ReportContext;
+use crate::facts::control::Control;
 use crate::facts::message_trace::host_name;
+use crate::judge::Overall;
 use crate::pipeline::Trial;
 use crate::plan::Plan;
 use crate::plan::case::Case;
@@ -75,6 +77,23 @@ fn an_account_has_both_messages_that_delivered_one_visit() {
     let links = messages.iter().map(|message| [message.from, message.to].map(|host| host_name(&context, host)));
     let senders: Vec<&str> = links.filter(|[_, to]| *to == "n4").map(|[from, _]| from).collect();
     assert_eq!(senders, ["n2", "n5", "clients"]);
+}
+
+#[test]
+fn a_control_is_evidence_for_a_fix_only_if_the_violated_checker_decides() {
+    let Trial { case, recording, results } = &run_plan("no-job-added");
+    let report = Report { case, recording, results, replay: "", frequency: None };
+    let context = ReportContext::new(&report);
+
+    // The checker of the jobs has nothing to decide, but the process is running.
+    let mut fixed = case.on_variant("supervisor").unwrap();
+    assert_eq!(Trial::run(fixed.clone()).unwrap().results.overall, Overall::Unknown);
+    assert!(Control::run(&context, fixed.clone()).is_some());
+    assert!(report.summary().iter().any(|(label, text)| *label == "Fix" && text.contains("cause no violation")));
+
+    // Without the final lookup, the control cannot show that the process is lost.
+    fixed.plan.finale.clear();
+    assert!(Control::run(&context, fixed).is_none());
 }
 
 #[test]
