@@ -280,9 +280,10 @@ fn each_setting_of_the_example_changes_exactly_its_own_cells() {
     );
 
     for (setting, expected_rows) in [
-        ("SYNCHRONOUS_COMMIT", ["Guarantee", "Lost writes"]),
-        ("CHECK_CACHE", ["Guarantee", "Stale reads"]),
-        ("ATOMIC_CLAIMS", ["Guarantee", "Alias given twice"]),
+        ("SYNCHRONOUS_COMMIT", vec!["Guarantee", "Lost writes"]),
+        ("CHECK_CACHE", vec!["Guarantee", "Stale reads"]),
+        // The second claim replaces the link that the first one stored.
+        ("ATOMIC_CLAIMS", vec!["Guarantee", "Lost writes", "Alias given twice"]),
     ] {
         let output = compare(setting);
         let column = first_column(&output);
