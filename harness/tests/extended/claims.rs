@@ -19,10 +19,6 @@ use netsplit_systems::system::System;
 
 use crate::generate_builtin_case;
 
-/// The systems that communicate only over TCP, and the fault families that TCP hides from them. Runs of these
-/// combinations would test nothing.
-const HIDDEN_BY_TCP: (&[&str], &[&str]) = (&["redis"], &["duplication", "reordering"]);
-
 #[test]
 fn every_claimed_guarantee_holds() {
     let registry = Registry::builtin();
@@ -35,17 +31,26 @@ fn every_claimed_guarantee_holds() {
     check_in_parallel(&claims, |&(system, family, turn, turn_count)| check_claim(system, family, turn, turn_count));
 }
 
-/// Returns the nemeses of the families under which `system` claims a guarantee, except for those that it cannot observe.
+/// Returns the nemeses of the families under which `system` claims a guarantee.
 fn claimed_nemeses(registry: &Registry, system: &System) -> Vec<&'static str> {
-    let (tcp_only_systems, hidden_families) = HIDDEN_BY_TCP;
-    let is_hidden = |family: &str| tcp_only_systems.contains(&system.name) && hidden_families.contains(&family);
     let is_claimed = |family: &str| system.claim_under(&[family]).is_some_and(|claim| !claim.weakened);
     let families = registry.nemeses().iter().map(|nemesis| nemesis.name);
-    let mut nemeses: Vec<_> = families.filter(|family| is_claimed(family) && !is_hidden(family)).collect();
+    let mut nemeses: Vec<_> = families.filter(|family| is_claimed(family)).collect();
     if is_claimed("connection") {
         nemeses.extend(["reset", "black-hole"]);
     }
     nemeses
+}
+
+/// Returns whether the faults of `nemesis` can have an effect on `system`.
+fn can_observe(system: &System, nemesis: &str) -> bool {
+    match nemesis {
+        // `redis` communicates only over TCP, which hides both faults.
+        "duplication" | "reordering" => system.name != "redis",
+        // These systems keep all of their state in memory.
+        "slow-disk" => !matches!(system.name, "mailbox" | "registry" | "groups" | "groups-partial-mesh"),
+        _ => true,
+    }
 }
 
 #[test]
@@ -87,7 +92,7 @@ fn every_buggy_variant_is_caught_with_its_expected_anomaly() {
 
 /// Checks the claim of `system` under `nemesis`. Each seed has its own workload. The `turn_count` claims of a system take
 /// turns with the seeds, so that together they cover its workloads. A run in which no fault had an effect proves nothing,
-/// so more seeds are tried until one run is valid.
+/// so more seeds are tried until one run is valid. If the system cannot observe the faults, no run may be valid.
 fn check_claim(system: &System, nemesis: &str, turn: usize, turn_count: usize) -> Result<(), String> {
     let registry = Registry::builtin();
     let workloads = default_mix::rotated_workloads(&registry, system);
@@ -105,10 +110,15 @@ fn check_claim(system: &System, nemesis: &str, turn: usize, turn_count: usize) -
         }
         has_valid_run |= results.overall == Overall::Valid;
         if has_valid_run && index + 1 >= min_runs {
-            return Ok(());
+            break;
         }
     }
-    Err(format!("{} under {nemesis}: no fault hit anything", system.name))
+
+    match (can_observe(system, nemesis), has_valid_run) {
+        (true, false) => Err(format!("{} under {nemesis}: no fault hit anything", system.name)),
+        (false, true) => Err(format!("{} under {nemesis}: a fault had an effect; update `can_observe`", system.name)),
+        _ => Ok(()),
+    }
 }
 
 pub(crate) fn generate_case(system: &str, workload: &str, nemesis: &str, seed: u64) -> Case {
