@@ -228,7 +228,8 @@ fn a_shortener_without_updates_gets_a_column_that_explains_its_gaps() {
 
     let column = first_column(&output);
     assert!(column["Lost writes"].contains(" of ") && column["Write (median)"].ends_with(" ms"), "{output}");
-    assert_eq!([column["Stale reads"], column["Up in a partition"]], ["under faults", "– (one host)"], "{output}");
+    // Only the final reads miss the lost links, and final reads do not count as stale.
+    assert_eq!([column["Stale reads"], column["Up in a partition"]], ["none seen", "– (one host)"], "{output}");
     assert!(output.contains("(power loss)") && output.matches("computation").count() == 1, "{output}");
 }
 
