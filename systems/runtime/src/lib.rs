@@ -17,8 +17,9 @@
 //!
 //! The last four modules are internal to netsplit. The example systems are in the `netsplit-systems` crate.
 //!
-//! **Architecture invariant:** a node knows nothing about tests, seeds or faults. It accesses randomness, the clock,
-//! the disk and the network only through [`node::Node`].
+//! **Architecture invariant:** a node knows nothing about tests, seeds or faults. It accesses randomness, the wall
+//! clock, the disk and the network only through [`node::Node`] or [`drop_in`]. Its timers come from `tokio::time`,
+//! which the simulator controls.
 
 #[doc(hidden)]
 pub mod annotations;
