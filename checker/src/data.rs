@@ -36,6 +36,10 @@ pub(crate) struct Object<'h> {
     pub(crate) writes: Vec<Write<'h>>,
     /// The number of claims, with any outcome.
     pub(crate) claim_count: usize,
+    /// The earliest time at which a write was acknowledged or read.
+    pub(crate) first_known_at: Option<usize>,
+    /// The value of a counter before its first update.
+    initial_count: i128,
     /// The positions in `writes` of each value of a register.
     writes_by_value: BTreeMap<&'h Value, Vec<usize>>,
 }
@@ -72,21 +76,34 @@ impl<'h> Data<'h> {
     /// Decodes `operations`, and ignores those that do not belong to the data type. The final reads begin at the history
     /// index `settled_from`.
     pub fn new(kind: DataType, operations: &[Operation<'h>], settled_from: u64) -> Data<'h> {
+        Data::starting_at(&Value::Nil, kind, operations, settled_from)
+    }
+
+    /// Like [`Data::new`], for keys that start with the value `initial`. Unless that is nil, a read of nil has no result.
+    pub(crate) fn starting_at(
+        initial: &Value,
+        kind: DataType,
+        operations: &[Operation<'h>],
+        settled_from: u64,
+    ) -> Data<'h> {
         let mut data = Data { kind, objects: BTreeMap::new() };
         for &operation in operations {
             let is_settled = operation.index() >= settled_from;
-            if kind == DataType::List {
+            if operation.f() == "txn" {
                 data.add_transaction(operation, is_settled);
             } else {
                 data.objects.entry(&operation.invocation.key).or_default().add(kind, operation, is_settled);
             }
         }
 
-        if kind == DataType::Register {
-            for object in data.objects.values_mut() {
+        for object in data.objects.values_mut() {
+            object.initial_count = initial.as_int().unwrap_or(0).into();
+            object.reads.retain(|read| initial.is_nil() || !read.value.is_nil());
+            if kind == DataType::Register {
                 object.index_values();
                 object.note_first_reads();
             }
+            object.first_known_at = object.writes.iter().map(|write| write.known_at).min();
         }
         data
     }
@@ -97,7 +114,8 @@ impl<'h> Data<'h> {
     }
 
     fn add_transaction(&mut self, operation: Operation<'h>, is_settled: bool) {
-        for (key, element) in transaction_steps(&operation.invocation.value, "append") {
+        let function = if self.kind == DataType::List { "append" } else { "w" };
+        for (key, element) in transaction_steps(&operation.invocation.value, function) {
             self.objects.entry(key).or_default().add_write(operation, element, None);
         }
 
@@ -208,12 +226,26 @@ impl<'h> Object<'h> {
 
     /// Maps the time of each acknowledged increment to the lowest value that the counter can have from then on.
     pub(crate) fn lowest_counts(&self) -> BTreeMap<usize, i128> {
-        let amount = |write: &Write<'_>| i128::from(update_amount(&write.operation).unwrap_or(0));
-        let increments = self.acknowledged_writes().filter(|write| amount(write) > 0);
-        let mut counts: BTreeMap<usize, i128> = increments.map(|write| (write.known_at, amount(write))).collect();
+        self.bounds(1)
+    }
 
-        // Every decrement may have taken effect.
-        let mut total: i128 = self.writes.iter().map(|write| amount(write).min(0)).sum();
+    /// Maps the time of each acknowledged decrement to the highest value that the counter can have from then on.
+    pub(crate) fn highest_counts(&self) -> BTreeMap<usize, i128> {
+        self.bounds(-1)
+    }
+
+    /// Returns the value of the counter if every update with this `sign` took effect, and no other update did.
+    pub(crate) fn extreme_count(&self, sign: i128) -> i128 {
+        self.initial_count
+            + self.writes.iter().map(Write::amount).filter(|amount| amount.signum() == sign).sum::<i128>()
+    }
+
+    fn bounds(&self, sign: i128) -> BTreeMap<usize, i128> {
+        let updates = self.acknowledged_writes().filter(|write| write.amount().signum() == sign);
+        let mut counts: BTreeMap<usize, i128> = updates.map(|write| (write.known_at, write.amount())).collect();
+
+        // Every update in the other direction may have taken effect.
+        let mut total = self.extreme_count(-sign);
         for count in counts.values_mut() {
             total += *count;
             *count = total;
@@ -222,9 +254,26 @@ impl<'h> Object<'h> {
     }
 }
 
+impl Write<'_> {
+    /// Returns the amount by which the write changes a counter.
+    pub(crate) fn amount(&self) -> i128 {
+        update_amount(&self.operation).unwrap_or(0).into()
+    }
+}
+
 impl Read<'_> {
     pub(crate) fn completed_at(&self) -> usize {
         self.operation.completed_at.expect("a successful read has completed")
+    }
+
+    /// Returns whether the read returned `value`, or a list that contains it.
+    pub(crate) fn returned(&self, value: &Value) -> bool {
+        self.value == value || self.value.as_list().is_some_and(|elements| elements.contains(value))
+    }
+
+    /// Returns whether the read found no value, or a list without elements.
+    pub(crate) fn is_empty(&self) -> bool {
+        self.value.as_list().map_or(self.value.is_nil(), <[Value]>::is_empty)
     }
 
     /// Returns the value of a counter. A counter that does not exist is zero.

@@ -27,6 +27,7 @@
 //! | [`models`] | Sequential specifications, such as register, queue and stack |
 //! | [`specification`] | The specifications of the link shortener and ping-pong, as models for porcupine-rs |
 //! | [`linearizable`] | Linearizability checking for any of these models, with several engines |
+//! | [`facts`] | The operations and anomalies of a history, and the evidence for a pass, each computed once |
 //! | [`lost_writes`], [`stale_reads`], [`double_claims`] | The anomalies that clients notice, found in the [`data`] of a history |
 //! | [`registers`] | Weaker models for registers: sequential, causal, session guarantees, timeline and eventual |
 //! | [`txn`] | Transaction isolation based on Adya and Elle, and the bank, long fork and causal reverse tests |
@@ -48,10 +49,14 @@ mod compat;
 #[doc(hidden)]
 pub mod data;
 #[doc(hidden)]
+pub mod divergence;
+#[doc(hidden)]
 pub mod double_claims;
 #[doc(hidden)]
 pub mod escape;
 mod excerpt;
+#[doc(hidden)]
+pub mod facts;
 #[doc(hidden)]
 pub mod finding;
 pub mod formats;

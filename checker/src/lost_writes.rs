@@ -21,7 +21,7 @@ use std::collections::{BTreeMap, BTreeSet, BinaryHeap};
 use crate::data::{Data, DataType, NEVER, Object, Read, Write};
 use crate::{Operation, Value};
 
-/// The fates of the acknowledged writes to the keys that have a final read.
+/// The fates of the acknowledged writes.
 #[derive(Debug, Default)]
 #[non_exhaustive]
 pub struct Losses<'h> {
@@ -33,6 +33,10 @@ pub struct Losses<'h> {
     pub checked: u64,
     /// The number of writes whose loss another write would have hidden.
     pub hidden: u64,
+    /// The number of keys that have an acknowledged write, but no final read.
+    pub unread_keys: u64,
+    /// Whether the final reads miss a write that a node without final reads may still have. Nothing is counted then.
+    pub is_unconfirmed: bool,
 }
 
 /// A lost write and its proof.
@@ -64,7 +68,11 @@ pub fn find<'h>(data: &Data<'h>) -> Losses<'h> {
 
     for (key, object) in &data.objects {
         let reads = object.final_reads();
-        let Some(read) = reads.first() else { continue };
+        let Some(read) = reads.first() else {
+            losses.unread_keys += u64::from(object.acknowledged_writes().next().is_some());
+            continue;
+        };
+
         let winner = object.writes_of(read.value).filter(|write| !write.value.is_nil()).last();
         let fates_by_read: Vec<Vec<Fate>> = reads.iter().map(|read| fates(data.kind, object, read)).collect();
 
@@ -113,13 +121,23 @@ fn in_set(read: &Read<'_>) -> impl Fn(&Write<'_>) -> Fate {
     move |write| if elements.contains(write.value) { Fate::Kept } else { Fate::Missing }
 }
 
-/// Increments all look alike. If the count is too low, the last increments stand for the missing ones.
+/// Updates all look alike. If the count is too low, the last increments stand for the missing ones, and if it is too high,
+/// the last decrements do. A count above the sum of all increments has another source, which hides any loss.
 fn in_counter(object: &Object<'_>, read: &Read<'_>) -> impl Fn(&Write<'_>) -> Fate {
     let lowest_counts = object.lowest_counts();
-    move |write| match lowest_counts.get(&write.known_at) {
-        Some(&lowest) if read.count() < lowest => Fate::Missing,
-        Some(_) => Fate::Kept,
-        None => Fate::Hidden,
+    let highest_counts = object.highest_counts();
+    let has_other_source = read.count() > object.extreme_count(1);
+
+    move |write| {
+        let is_too_low = lowest_counts.get(&write.known_at).is_some_and(|&lowest| read.count() < lowest);
+        let is_too_high = highest_counts.get(&write.known_at).is_some_and(|&highest| read.count() > highest);
+        if has_other_source || write.amount() == 0 {
+            Fate::Hidden
+        } else if is_too_low || is_too_high {
+            Fate::Missing
+        } else {
+            Fate::Kept
+        }
     }
 }
 

@@ -7,6 +7,7 @@ use super::replicas::{describe_effect, format_nullable_value};
 use super::{Anomaly, Context, Finding, Title};
 use crate::data::{Data, DataType};
 use crate::lost_writes::LostWrite;
+use crate::objects::counter::update_amount;
 use crate::{Evidence, Value};
 
 #[derive(Debug)]
@@ -20,7 +21,7 @@ struct Loss {
 #[derive(Debug)]
 enum Effect {
     Stored { value: Value, found: Value, winner: Option<(u64, Option<Arc<str>>)> },
-    Counted { lowest: i128, found: Value },
+    Counted { bound: i128, is_decrement: bool, found: Value },
     Added(Value),
 }
 
@@ -43,11 +44,12 @@ impl LostWrite<'_> {
                 }),
             },
             DataType::Counter => {
-                // Any of the increments can be the missing one.
+                // Any of the updates can be the missing one.
                 operations.extend(object.acknowledged_writes().map(|write| write.operation.index()));
-                let counts = object.lowest_counts();
-                let lowest = counts.range(..self.read.invoked_at).next_back().map_or(0, |(_, count)| *count);
-                Effect::Counted { lowest, found: self.final_value.clone() }
+                let is_decrement = update_amount(&self.write) < Some(0);
+                let counts = if is_decrement { object.highest_counts() } else { object.lowest_counts() };
+                let bound = counts.range(..self.read.invoked_at).next_back().map_or(0, |(_, count)| *count);
+                Effect::Counted { bound, is_decrement, found: self.final_value.clone() }
             }
             DataType::Set | DataType::List => Effect::Added(self.value.clone()),
         };
@@ -97,12 +99,15 @@ impl Anomaly for Loss {
                     format_nullable_value(found)
                 )
             }
-            Effect::Counted { lowest, found } => format!(
-                "The acknowledged increments of {}, such as {write}, add up to {lowest}, but every final read is lower. \
-                 Read {read} returned {}",
-                object("counter"),
-                format_nullable_value(found)
-            ),
+            Effect::Counted { bound, is_decrement, found } => {
+                let (updates, side) = if *is_decrement { ("decrements", "higher") } else { ("increments", "lower") };
+                format!(
+                    "The acknowledged {updates} of {}, such as {write}, bring it to {bound}, but every final read is \
+                     {side}. Read {read} returned {}",
+                    object("counter"),
+                    format_nullable_value(found)
+                )
+            }
             Effect::Added(element) => format!(
                 "Write {write} added {} {}{} and was acknowledged. Neither {read} nor any other final read includes it",
                 context.element_noun(),

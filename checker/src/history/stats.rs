@@ -150,7 +150,11 @@ impl Stats {
     /// Computes the statistics of `history`. Each entry of `windows` is a fault's start time and heal time. Fails if
     /// the events cannot be paired.
     pub fn from_history(history: &History, windows: &[(Duration, Duration)]) -> Result<Stats, PairingError> {
-        let mut operations = history.operations()?;
+        Ok(Stats::from_operations(history.operations()?, windows))
+    }
+
+    /// Like [`Stats::from_history`], for operations that are already paired.
+    pub fn from_operations(mut operations: Vec<Operation<'_>>, windows: &[(Duration, Duration)]) -> Stats {
         operations.sort_by_key(|operation| operation.invocation.time);
         let all_ops = || operations.iter();
 
@@ -166,7 +170,7 @@ impl Stats {
             summaries.insert((from, to), Window { from, to, overall, per_node });
         });
 
-        Ok(Stats {
+        Stats {
             overall: summarize(all_ops()),
             per_f: summarize_by(all_ops(), |operation| Some(operation.f())),
             per_node: summarize_by(all_ops(), node_name),
@@ -174,7 +178,7 @@ impl Stats {
             outside: summarize(
                 all_ops().zip(is_outside).filter_map(|(operation, outside)| outside.then_some(operation)),
             ),
-        })
+        }
     }
 }
 

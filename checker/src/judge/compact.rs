@@ -1,12 +1,15 @@
 //! Checks a compact history without expanding it. This is supported for the models whose histories tend to be large.
 
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
 
 use hashbrown::HashSet;
 
 #[doc(hidden)]
 pub use crate::compat::in_judge_compact::*;
+use crate::facts::FaultProgress;
+use crate::facts::evidence::follow_faults;
 use crate::hash::BuildWordHasher;
+use crate::history::Events;
 use crate::history::compact::{Cell, CompactHistory, NIL};
 use crate::judge::Judgement;
 use crate::judge::assumptions::{compact_ignored_nil_reads, is_word, unwritten_first_value};
@@ -44,8 +47,7 @@ pub fn judge(model: &str, init: Option<&str>, history: &CompactHistory, options:
     }
 
     let verdict = catch_panic(|| checker.check_compact(history));
-    if verdict == Verdict::VALID && !history.has_successful_write()
-        || needs_interpretation(model, init, history, &verdict)
+    if verdict == Verdict::VALID && !history.has_full_evidence() || needs_interpretation(model, init, history, &verdict)
     {
         return None;
     }
@@ -60,10 +62,6 @@ fn needs_interpretation(model: &str, init: Option<&str>, history: &CompactHistor
             history.kind(*position) == Some(kind) && Some(history.op_name_id(*position)) == op_name_id
         })
     };
-    if *verdict == Verdict::VALID && positions(Kind::Ok, "read").next().is_none() {
-        return true;
-    }
-
     let is_list = |position: usize| history.cells.is_list(history.value(position));
     if model.starts_with("set") {
         return positions(Kind::Ok, "read").any(|position| !is_list(position) && history.value(position) != NIL);
@@ -99,13 +97,38 @@ impl CompactHistory {
         })
     }
 
-    /// Returns whether a write certainly stored a value.
-    fn has_successful_write(&self) -> bool {
+    /// Returns whether a read began after a write had stored a value under its key, and every fault was tested.
+    fn has_full_evidence(&self) -> bool {
+        let positions = 0..self.len();
+        let others = positions.clone().filter(|position| self.kind(*position).is_none());
+        let first_request = positions.clone().find(|position| self.kind(*position).is_some()).unwrap_or(0);
+        let last_response = positions.rev().find(|position| self.kind(*position) == Some(Kind::Ok));
+
+        let faults = follow_faults(
+            others.map(|position| (position, self.overflow_event(position))),
+            first_request,
+            last_response,
+        );
+        faults.iter().all(|fault| fault.progress == FaultProgress::AnsweredAfter) && self.has_read_after_write()
+    }
+
+    fn has_read_after_write(&self) -> bool {
         let read_id = self.cells.lookup_text("read");
-        let is_write =
-            |position: &usize| self.kind(*position) == Some(Kind::Ok) && Some(self.op_name_id(*position)) != read_id;
-        let mut results = (0..self.len()).filter(is_write).map(|position| self.cells.decode(self.value(position)));
-        results.any(|result| result.as_refused().is_none() && has_value(&result))
+        let mut written_keys = BTreeSet::new();
+        let mut late_readers = BTreeSet::new();
+
+        (0..self.len()).any(|position| {
+            let Some((process, kind)) = self.process_and_kind(position) else { return false };
+            if Some(self.op_name_id(position)) != read_id {
+                let result = self.cells.decode(self.value(position));
+                if kind == Kind::Ok && result.as_refused().is_none() && has_value(&result) {
+                    written_keys.insert(self.key(position));
+                }
+            } else if kind == Kind::Invoke && written_keys.contains(&self.key(position)) {
+                late_readers.insert(process);
+            }
+            kind != Kind::Invoke && late_readers.remove(&process) && kind == Kind::Ok
+        })
     }
 
     /// Returns whether the clients only used the `supported_ops` operations and invoked every read without an argument.

@@ -6,6 +6,8 @@ use super::assumptions::{self, Assumption};
 use super::results::{self, Convention, UpdateResults};
 use super::unreadable::Unreadable;
 use super::{JudgeError, Judgement, absent, inference, parse_initial_value, tuples, vacuity};
+use crate::data::DataType;
+use crate::facts::{Facts, Schema};
 use crate::linearizable::Options;
 use crate::{History, Kind, Value, Verdict};
 
@@ -134,18 +136,26 @@ impl<'a> Interpretation<'a> {
         Ok(judgement)
     }
 
-    /// Makes every pass among `verdicts` vacuous if no write is known to have taken effect.
+    /// Returns the facts of the history, whose final reads begin at the index `final_from`. A history whose events do not
+    /// pair up has no operations.
+    pub fn facts(&self, final_from: Option<u64>) -> Facts<'_> {
+        let data_type = match self.model {
+            "set" | "set-full" => Some(DataType::Set),
+            "list-append" if final_from.is_some() => Some(DataType::List),
+            "rw-register" if final_from.is_some() => Some(DataType::Register),
+            model if inference::is_register(model) => Some(DataType::Register),
+            model => inference::is_counter(model).then_some(DataType::Counter),
+        };
+        let initial = parse_initial_value(self.init).unwrap_or_default();
+        let operations = self.history.operations().unwrap_or_default();
+        Facts::new(&self.history, operations, Schema { initial, ..Schema::new(data_type, final_from) })
+    }
+
+    /// Returns the reason if no write is known to have taken effect, according to the `facts` of this history.
     ///
-    /// [`Interpretation::judge`] does not do this, because a shrunk run that no longer writes still passes.
-    pub fn require_writes<'v>(&self, verdicts: impl IntoIterator<Item = &'v mut Verdict>) {
-        let passes: Vec<_> = verdicts.into_iter().filter(|verdict| **verdict == Verdict::VALID).collect();
-        if passes.is_empty() {
-            return;
-        }
-        let Some(reason) = vacuity::missing_writes(self) else { return };
-        for verdict in passes {
-            *verdict = Verdict::vacuous(reason);
-        }
+    /// [`Interpretation::judge`] ignores this, because a shrunk run that no longer writes still passes.
+    pub fn missing_writes(&self, facts: &Facts<'_>) -> Option<&'static str> {
+        vacuity::missing_writes(self, &facts.operations).filter(|_| !facts.operations.is_empty())
     }
 
     /// Returns the assumptions that `verdict` may depend on. `options` are those that produced the verdict.

@@ -13,7 +13,10 @@ const VALUE_WRITES: [&str; 13] =
 const WRITE_STEPS: [&str; 5] = ["w", "write", "append", "insert", "send"];
 
 /// Returns the reason if the model has writes, but no write of a value is known to have taken effect.
-pub(super) fn missing_writes(interpretation: &Interpretation<'_>) -> Option<&'static str> {
+pub(super) fn missing_writes(
+    interpretation: &Interpretation<'_>,
+    operations: &[Operation<'_>],
+) -> Option<&'static str> {
     let model = interpretation.model;
     let workload = model.split(['/', '(']).next().unwrap_or(model);
     let has_steps = matches!(workload, "list-append" | "rw-register" | "multi-register" | "long-fork" | "kafka");
@@ -37,7 +40,6 @@ pub(super) fn missing_writes(interpretation: &Interpretation<'_>) -> Option<&'st
             VALUE_WRITES.contains(&operation.f()) && has_value(argument)
         }
     };
-    let operations = interpretation.history.operations().ok()?;
     let mut writes = operations.iter().filter(|operation| writes_value(operation));
     if writes.clone().any(|write| matches!(write.outcome(), Outcome::Ok(result) if result.as_refused().is_none())) {
         return None;
@@ -107,7 +109,8 @@ mod tests {
             let history = parse_history(&format!(
                 "1 invoke txn [[w x 1]]\n1 info txn [[w x 1]]\n0 invoke txn [[r x nil]]\n0 ok txn [{step}]"
             ));
-            assert_eq!(missing_writes(&Interpretation::new("rw-register", None, &history)), expected, "{step}");
+            let interpretation = Interpretation::new("rw-register", None, &history);
+            assert_eq!(interpretation.missing_writes(&interpretation.facts(None)), expected, "{step}");
         }
     }
 }

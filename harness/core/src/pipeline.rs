@@ -6,8 +6,7 @@ use std::io;
 use std::path::{Path, PathBuf};
 
 use crate::capsule::OutputFiles;
-use crate::judge::assessment::Assessment;
-use crate::judge::{self, Results};
+use crate::judge::{Results, Run};
 use crate::plan::BadConfig;
 use crate::plan::case::Case;
 use crate::run_files::{ReportRequest, data_files};
@@ -23,17 +22,18 @@ pub fn run(seed: u64, command: &impl Command) -> Result<SavedTrial, RunError> {
     // Simulate: the nodes run on turmoil, the nemesis injects the faults, and the clients record the history.
     let recording = simulate::run_with_log(&case).map_err(|run| RunError::Simulate(dir.clone(), Box::new(run)))?;
 
-    // Check: the checkers search the history for violations of the run's consistency model. Without `--model`, they also
-    // reject a lost write that none of the design's declared reasons excuses (`judge/assessment/contract.rs`). The model
-    // `durable` rejects every lost write.
-    let checked = judge::check_history(&case, &recording);
+    // Check: the checkers search the history for violations of the model that the run's contract names.
+    let run = Run::new(&case, &recording);
+    let checked = run.check();
 
-    // Judge: the verdict also covers panics, stuck nodes and faults without effect.
-    let results = judge::decide(&case, &recording, checked.verdicts);
+    // Judge: a pass needs evidence that the run could have failed (`judge/decide.rs`). The verdict also covers panics,
+    // stuck nodes and faults without effect.
+    let results = Results::new(&run, &recording, checked.verdicts);
 
-    // The assessment adds what the verdict leaves out: the anomalies that the design allows, the results under other
-    // models, and the opinion of porcupine-rs.
-    let assessment = Assessment::of_run(&case, &recording, &results);
+    // The assessment adds the anomalies that the design allows, the results under other models, and the opinion of
+    // porcupine-rs.
+    let assessment = run.assess(&results);
+    let success_percent = run.main_phase.success_percent();
 
     let trial = Trial { case, recording, results };
     let analysis = Analysis { findings: checked.findings, assessment };
@@ -47,7 +47,7 @@ pub fn run(seed: u64, command: &impl Command) -> Result<SavedTrial, RunError> {
     };
     command.save(&trial, &dir, &files.map_err(write_error)?).map_err(write_error)?;
 
-    Ok(SavedTrial { trial, analysis, dir })
+    Ok(SavedTrial { trial, analysis, success_percent, dir })
 }
 
 /// The choices that the command line makes for its runs.
@@ -74,6 +74,8 @@ pub struct SavedTrial {
     pub trial: Trial,
     /// What the verdict means.
     pub analysis: Analysis,
+    /// The share of the main phase's operations that succeeded.
+    pub success_percent: usize,
     /// The directory that has the run's files.
     pub dir: PathBuf,
 }

@@ -96,7 +96,7 @@ fn serialize(
     redis_version: Option<&str>,
 ) -> io::Result<OutputFiles> {
     let capsule = Capsule::new(case, results, redis_version.map(str::to_owned)).with_file_digests(recording);
-    let history = Label::attach(&recording.history, case, results);
+    let history = Label::attach(&recording.history, case, results, assessment);
 
     let mut lost_writes: Vec<u64> = assessment.losses().flat_map(Anomaly::indexes).collect();
     lost_writes.sort_unstable();

@@ -4,7 +4,7 @@ use netsplit_checker::finding::Finding;
 
 use crate::judge::assessment::Assessment;
 use crate::judge::signature::Signature;
-use crate::judge::{Results, check_run, collect_findings};
+use crate::judge::{Results, Run, check_run};
 use crate::plan::case::Case;
 use crate::simulate::{self, Recording, SimulationError};
 
@@ -44,7 +44,7 @@ impl Trial {
     /// Returns the scope of the verdict. This runs further checkers, including porcupine-rs.
     #[doc(hidden)]
     pub fn assess(&self) -> Assessment {
-        Assessment::of_run(&self.case, &self.recording, &self.results)
+        Run::new(&self.case, &self.recording).assess(&self.results)
     }
 
     /// Recovers the analysis of this run. See [`Analysis::recover`].
@@ -65,9 +65,9 @@ pub struct Analysis {
 
 impl Analysis {
     /// Analyzes a run that has only its results, such as the outcome of a search or a stored run. This repeats the checkers
-    /// that found a violation.
+    /// if they found a violation.
     pub fn recover(case: &Case, recording: &Recording, results: &Results) -> Analysis {
-        let findings = collect_findings(case, recording, results);
-        Analysis { findings, assessment: Assessment::of_run(case, recording, results) }
+        let run = Run::new(case, recording);
+        Analysis { findings: run.findings(results), assessment: run.assess(results) }
     }
 }

@@ -7,6 +7,7 @@
 use std::collections::BTreeMap;
 use std::ops::Range;
 
+use netsplit_checker::objects::availability::Availability;
 use netsplit_checker::{Checker, Evidence, History, Operation, Verdict};
 use netsplit_core::config::application::RequiredAvailability;
 use netsplit_core::config::application::action_record::is_success;
@@ -21,8 +22,13 @@ const MAX_FAILED_PERCENT: usize = 25;
 
 /// Returns the checker, if the config of `case` requires availability.
 pub(super) fn checker(case: &Case) -> Option<Box<dyn Checker>> {
+    let cluster = case.plan.cluster.as_ref()?;
+    if let Some(options) = &cluster.maelstrom {
+        return Some(Box::new(Availability::new(options.availability_ppm?)));
+    }
+
     Some(Box::new(AvailabilityChecker {
-        required: case.plan.cluster.as_ref()?.application.availability?,
+        required: cluster.application.availability?,
         nodes: case.client_facing_nodes(),
         schedule: case.schedule.clone(),
         main_phase_ms: case.start_ms..case.length_ms,

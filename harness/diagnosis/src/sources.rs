@@ -1,14 +1,14 @@
 //! The sources of findings for real programs. The table in the core decides which of them hides which.
 
-use netsplit_checker::{History, Verdict};
+use netsplit_checker::Verdict;
 use netsplit_core::config::application::action_record::is_response;
 use netsplit_core::config::drills;
 use netsplit_core::deployment::Settings;
 use netsplit_core::judge::precedence::{Finding, Source, Sources};
 use netsplit_core::judge::sources::{CommonSources, EXIT_CHECKER, results};
-use netsplit_core::judge::{CheckerResult, HistoryChecks, claimed_guarantee};
+use netsplit_core::judge::{CheckerResult, HistoryChecks, Run};
+use netsplit_core::model::Model;
 use netsplit_core::plan::case::Case;
-use netsplit_core::recording::error_kinds::ErrorKinds;
 use netsplit_core::recording::{NodeFailure, Recording};
 use netsplit_nemesis::application::APPLICATION;
 
@@ -21,17 +21,18 @@ use crate::{
 };
 
 /// Returns the checkers of the workload and of the config, with a history that excuses the allowed loss of data.
-pub fn history_checks<'h>(case: &Case, history: &'h History, errors: &ErrorKinds) -> HistoryChecks<'h> {
-    let history = data_loss::relax_history(case, history);
+pub fn history_checks<'h>(run: &Run<'h>, chosen: Option<Model>) -> HistoryChecks<'h> {
+    let case = run.case;
+    let history = data_loss::relax_history(case, chosen, run.history);
 
-    let mut guarantee = claimed_guarantee(case, &history);
-    if let Some(index) = last_round_index(&history) {
+    let mut guarantee = run.guarantee(chosen);
+    if let Some((guarantee, index)) = guarantee.as_mut().zip(last_round_index(&history)) {
         guarantee.settled_from = index;
     }
 
-    let mut checkers = case.checkers(guarantee, errors);
+    let mut checkers = guarantee.map(|guarantee| case.checkers(guarantee, run.errors)).unwrap_or_default();
     checkers.extend(required_availability::checker(case));
-    checkers.extend(observed_updates::checker(case, guarantee));
+    checkers.extend(guarantee.and_then(|guarantee| observed_updates::checker(case, guarantee)));
     HistoryChecks { history, checkers }
 }
 
@@ -72,9 +73,7 @@ impl Sources for ProgramSources<'_> {
             | Source::Invariants
             | Source::Unanswered
             | Source::Timeouts
-            | Source::LowSuccessRate
-            | Source::NoWrites
-            | Source::UndecidableModel => self.common.find(source),
+            | Source::MissingEvidence => self.common.find(source),
         };
         self.add_message_details(&mut findings);
         findings

@@ -3,22 +3,21 @@
 use std::path::{Path, PathBuf};
 use std::sync::atomic::AtomicBool;
 
-use netsplit_checker::History;
 use netsplit_core::capsule::Capsule;
 use netsplit_core::config::ProgramCluster;
 use netsplit_core::config::plugin::ProgramPlugin;
 use netsplit_core::deployment::{ConfiguredDeployment, Deployment, NodeKind, Simulated};
-use netsplit_core::judge::HistoryChecks;
 use netsplit_core::judge::precedence::Sources;
 use netsplit_core::judge::signature::Signature;
 use netsplit_core::judge::sources::CommonSources;
+use netsplit_core::judge::{HistoryChecks, Run};
+use netsplit_core::model::Model;
 use netsplit_core::pipeline::Trial;
 use netsplit_core::plan::BadConfig;
 use netsplit_core::plan::case::Case;
 use netsplit_core::plan::default_mix::ScenarioLoad;
 use netsplit_core::plan::faults::{FaultRequest, GeneratedFaults};
 use netsplit_core::recording::Recording;
-use netsplit_core::recording::error_kinds::ErrorKinds;
 use netsplit_core::registry::Registry;
 use netsplit_core::regressions::{LoadError, RuleStatus};
 use netsplit_core::shrink::Search;
@@ -64,8 +63,8 @@ impl Deployment for RealPrograms {
             .result
     }
 
-    fn history_checks<'h>(&self, case: &Case, history: &'h History, errors: &ErrorKinds) -> HistoryChecks<'h> {
-        history_checks(case, history, errors)
+    fn history_checks<'h>(&self, run: &Run<'h>, chosen: Option<Model>) -> HistoryChecks<'h> {
+        history_checks(run, chosen)
     }
 
     fn sources<'r>(&self, common: CommonSources<'r>) -> Box<dyn Sources + 'r> {

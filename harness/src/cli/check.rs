@@ -1,6 +1,6 @@
 //! `netsplit check`: checks a history that was recorded by netsplit or by another tool.
 
-use std::collections::{BTreeMap, BTreeSet};
+use std::collections::BTreeSet;
 use std::path::{Path, PathBuf};
 
 use clap::builder::{PossibleValue, PossibleValuesParser};
@@ -13,12 +13,14 @@ use netsplit_checker::linearizable::{Engine, is_disagreement};
 use netsplit_checker::models::{Options, UnknownModel};
 use netsplit_checker::txn::Model;
 use netsplit_checker::{Actor, Cause, Checker, History, Kind, Verdict};
-use netsplit_core::judge::stored::{Label, StoredRun};
+use netsplit_core::judge::decide::LeftOut;
+use netsplit_core::judge::stored::{Label, StoredRun, decide_imported};
 use netsplit_core::model;
 
 use super::model_choice::{self, Choice};
 use super::output::{self, print_important, print_info, warn};
 use super::search_flags::SearchFlags;
+use super::summary::warn_of_omissions;
 use super::{CliError, consistency_model, fast_path, history_source, limits, netsplit_run};
 use crate::judge::{overall_verdict, worst_exit_code};
 use crate::registry::Registry;
@@ -191,7 +193,7 @@ fn check_history(
         if guarantee.is_none()
             && let Some((judgement, size)) = fast_path::try_check(path, model, init, format, options, notes)
         {
-            return Ok(report_verdict(path, model, &judgement, size));
+            return Ok(report_verdict(path, model, &judgement, LeftOut::default(), size));
         }
     }
 
@@ -210,8 +212,7 @@ fn check_history(
     match (data_type, guarantee) {
         (Some(model), _) => {
             validate_operations(path, model, history)?;
-            let judgement = check_imported(path, &imported_history, model, init, options, notes)?;
-            Ok(report_verdict(path, model, &judgement, history_size(history)))
+            check_and_report(path, &imported_history, model, init, options, notes)
         }
         (None, Some(guarantee)) => check_guarantee(path, &imported_history, guarantee, init, options, notes),
         (None, None) => check_inferred_models(path, &imported_history, init, options, notes),
@@ -240,8 +241,7 @@ fn check_guarantee(
     flags.warn_if_unused_by(&model, notes);
     validate_format(path, imported_history, &model)?;
 
-    let judgement = check_imported(path, imported_history, &model, init, options, notes)?;
-    Ok(report_verdict(path, &model, &judgement, history_size(&imported_history.history)))
+    check_and_report(path, imported_history, &model, init, options, notes)
 }
 
 /// Checks a history without `--model`, and returns the exit code of the most severe verdict.
@@ -267,28 +267,52 @@ fn check_inferred_models(
     }
     let init = init.or(logged_init.as_deref());
 
-    let size = history_size(history);
     let mut exit_codes = Vec::new();
     for model in &models {
         search_flags(options).warn_if_unused_by(model, notes);
         validate_format(path, imported_history, model)?;
         validate_operations(path, model, history)?;
-        let judgement = check_imported(path, imported_history, model, init, options, notes)?;
-        exit_codes.push(report_verdict(path, model, &judgement, size));
+        exit_codes.push(check_and_report(path, imported_history, model, init, options, notes)?);
     }
     if let Some(checker) = availability {
         notes.add("also checking availability because the log requests it; use --model to skip that".to_owned());
-        let judgement = Judgement { verdict: checker.check(history), levels: BTreeMap::new(), proven: BTreeMap::new() };
-        exit_codes.push(report_verdict(path, checker.name(), &judgement, size));
+        exit_codes.push(netsplit_run::report(
+            path,
+            checker.name(),
+            checker.check(history),
+            LeftOut::default(),
+            history,
+        )?);
     }
     Ok(worst_exit_code(exit_codes.into_iter()))
 }
 
+/// Checks an imported history against `model`, prints the verdict and returns the exit code.
+fn check_and_report(
+    path: &Path,
+    imported_history: &Imported,
+    model: &str,
+    init: Option<&str>,
+    options: Options,
+    notes: &mut Notes,
+) -> Result<u8, CliError> {
+    let (judgement, left_out) = check_imported(path, imported_history, model, init, options, notes)?;
+    Ok(report_verdict(path, model, &judgement, left_out, history_size(&imported_history.history)))
+}
+
 /// Prints the verdict and returns the exit code.
-pub(super) fn report_verdict(path: &Path, model: &str, judgement: &Judgement, size: HistorySize) -> u8 {
+pub(super) fn report_verdict(
+    path: &Path,
+    model: &str,
+    judgement: &Judgement,
+    left_out: LeftOut,
+    size: HistorySize,
+) -> u8 {
     print_verdict(model, judgement, &format_size(size));
+    warn_of_omissions(&left_out);
+
     let exit_code = overall_verdict(&judgement.verdict).exit_code();
-    let document = json!({ "file": path, "model": model, "exit_code": exit_code, "verdict": judgement.verdict });
+    let document = json!({ "file": path, "model": model, "exit_code": exit_code, "verdict": judgement.verdict, "left_out": left_out });
     output::emit_json("verdict", &document);
     exit_code
 }
@@ -334,7 +358,7 @@ pub(super) fn check_file(
 ) -> Result<Judgement, CliError> {
     with_notes(path, |notes| {
         let imported_history = read_history(path, format, Some(model), notes)?;
-        check_imported(path, &imported_history, model, init, options, notes)
+        Ok(check_imported(path, &imported_history, model, init, options, notes)?.0)
     })
 }
 
@@ -346,13 +370,12 @@ fn check_imported(
     init: Option<&str>,
     options: Options,
     notes: &mut Notes,
-) -> Result<Judgement, CliError> {
+) -> Result<(Judgement, LeftOut), CliError> {
     let options = Options { final_from: imported_history.final_from, ..options };
     let interpretation = Interpretation::new(model, init, &imported_history.history);
     let mut judgement = interpretation.judge(options).map_err(|error| model_usage_error(&error))?;
-    if netsplit_run::find_capsule(path).is_none() {
-        interpretation.require_writes(judgement.proven.values_mut().chain([&mut judgement.verdict]));
-    }
+    let verdicts = judgement.proven.values_mut().chain([&mut judgement.verdict]);
+    let left_out = require_evidence(&interpretation, verdicts);
     notes.warn_of(interpretation.assumptions(&judgement.verdict, options));
     drop(interpretation);
 
@@ -379,7 +402,21 @@ fn check_imported(
             path.display()
         )));
     }
-    Ok(judgement)
+    let is_pass = judgement.verdict == Verdict::VALID;
+    Ok((judgement, if is_pass { left_out } else { LeftOut::default() }))
+}
+
+/// Makes each pass among `verdicts` vacuous if the history could not have failed, and returns what a pass leaves out.
+pub(super) fn require_evidence<'v>(
+    interpretation: &Interpretation<'_>,
+    verdicts: impl Iterator<Item = &'v mut Verdict>,
+) -> LeftOut {
+    let mut passes: Vec<_> = verdicts.filter(|verdict| **verdict == Verdict::VALID).collect();
+    let Some(first) = passes.pop() else { return LeftOut::default() };
+
+    let left_out = decide_imported(interpretation, &interpretation.facts(None), model::Model::LINEARIZABLE, first);
+    passes.into_iter().for_each(|pass| pass.clone_from(first));
+    left_out
 }
 
 /// Reads and lints a history file.

@@ -3,30 +3,33 @@
 
 use std::path::Path;
 
-use netsplit_checker::data::DataType;
+use netsplit_checker::facts::{Facts, Schema};
 use netsplit_checker::formats::Imported;
 use netsplit_checker::judge::{self, Interpretation, inference};
+use netsplit_checker::objects::counter::Counter;
+use netsplit_checker::objects::set_full::SetFull;
+use netsplit_checker::registers::eventual::Eventual;
+use netsplit_checker::registers::timeline::Timeline;
 use netsplit_checker::verdict::catch_panic;
-use netsplit_checker::{Checker, linearizable};
-use netsplit_core::judge::durability::Durable;
+use netsplit_checker::{Cause, Checker, Verdict, divergence, linearizable};
+use netsplit_core::judge::assessment::{Assessment, Counts};
+use netsplit_core::judge::decide::LeftOut;
+use netsplit_core::judge::stored::decide_imported;
 use netsplit_core::model::{self, Model};
+use netsplit_report::assessment_text::describe_lost_writes;
 use netsplit_runtime::system::Level;
 use netsplit_workloads::ConsistencyGuarantee;
 
-use super::check::Notes;
+use super::check::{Notes, model_usage_error};
 use super::search_flags::SearchFlags;
+use super::summary::print_rows;
 use super::{CliError, history_source, netsplit_run};
 
 /// The data type of the weaker consistency models.
 const REGISTER: &str = "cas-register";
 
-/// The data types that can be checked for lost writes, under their names in `netsplit list models`.
-const DATA_TYPES: [(&str, DataType); 4] = [
-    (REGISTER, DataType::Register),
-    ("set-full", DataType::Set),
-    ("counter", DataType::Counter),
-    ("list-append", DataType::List),
-];
+/// The data types that have final reads, under their names in `netsplit list models`.
+const DATA_TYPES: [&str; 5] = [REGISTER, "set-full", "counter", "list-append", "rw-register"];
 
 /// Returns the name under which `netsplit list models` has `level` for the operations of the history, if it has one.
 pub(super) fn find_model(level: Level, imported: &Imported) -> Option<String> {
@@ -64,29 +67,72 @@ pub(super) fn check_final_reads(
     };
 
     let data_types = match model {
-        Model::Durable => &DATA_TYPES[..],
-        Model::Consistency(Level::Eventual | Level::Timeline) => &DATA_TYPES[..1],
+        Model::Durable | Model::Consistency(Level::Eventual) => &DATA_TYPES[..],
+        Model::Consistency(Level::Timeline) => &[REGISTER],
         Model::Consistency(_) => &[],
     };
-    let Some(&(name, data_type)) = data_types.iter().find(|(name, _)| inference::fits(name, &imported.history)) else {
+    let history = &imported.history;
+    let inferred = inference::infer_model(history).filter(|name| data_types.contains(name));
+    let Some(data_type) = inferred.or_else(|| data_types.iter().copied().find(|name| inference::fits(name, history)))
+    else {
         return Err(error("no data type with these operations has that model; see `netsplit list models`"));
     };
-    if init.is_some() {
+
+    if init.is_some() && model == Level::Timeline.into() {
         return Err(error("that model has no initial value; remove --init"));
     }
-    let Some(settled_from) = imported.final_from else {
+    judge::validate_model(data_type, init).map_err(|error| model_usage_error(&error))?;
+    let Some(final_from) = imported.final_from else {
         return Err(error(
-            "no read is marked as final; in an EDN or JSON history, add `final?` to the reads that follow the last fault and write",
+            "no read is marked as final; add `final?` to the reads that follow the last fault and write",
         ));
     };
 
-    let mut checkers: Vec<Box<dyn Checker>> = match model.level() {
-        Some(level) => ConsistencyGuarantee { level, settled_from }.register_checkers(linearizable::cas_register()),
-        None => vec![Box::new(Durable { data_type, settled_from, allowed: Vec::new() })],
-    };
-    flags.apply(&mut checkers, notes);
+    let interpretation = Interpretation::new(data_type, init, history);
+    if let Some(reason) = interpretation.unreadable_operation() {
+        return netsplit_run::report(
+            path,
+            model.word(),
+            Verdict::Unknown(Cause::Undecided(reason)),
+            LeftOut::default(),
+            history,
+        );
+    }
+    let facts = interpretation.facts(Some(final_from));
+    let mut checker = checker_for(model, data_type, &facts.schema, final_from);
+    flags.apply(checker.as_mut_slice(), notes);
 
-    let interpretation = Interpretation::new(name, None, &imported.history);
-    let history = interpretation.history();
-    netsplit_run::report(path, checkers[0].name(), catch_panic(|| checkers[0].check(history)), history)
+    let mut verdict = catch_panic(|| match &checker {
+        Some(checker) => checker.check(facts.history),
+        None if model == Model::Durable => facts.reject_losses(|_| true, &mut Vec::new()),
+        None => divergence::check(&facts),
+    });
+    let left_out = decide_imported(&interpretation, &facts, model, &mut verdict);
+    let exit_code = netsplit_run::report(path, model.word(), verdict, left_out, facts.history)?;
+
+    print_lost_writes(&facts);
+    Ok(exit_code)
+}
+
+/// Returns the checker that `netsplit run` uses for `model`. Durability and transactions need only the facts.
+fn checker_for(model: Model, data_type: &str, schema: &Schema, settled_from: u64) -> Option<Box<dyn Checker>> {
+    let initial = schema.initial.clone();
+    Some(match (model.level()?, data_type) {
+        (Level::Timeline, _) => Box::new(Timeline { settled_from }),
+        (_, REGISTER) => Box::new(Eventual { initial, settled_from, ephemeral: false }),
+        (_, "set-full") => Box::new(SetFull { linearizable: false, settled_from: Some(settled_from) }),
+        (_, "counter") => Box::new(Counter {
+            initial: initial.as_int().unwrap_or(0),
+            settled_from: Some(settled_from),
+            may_lag: true,
+        }),
+        _ => return None,
+    })
+}
+
+fn print_lost_writes(facts: &Facts<'_>) {
+    let counts = Counts::new(facts, false);
+    let mut assessment = Assessment::default();
+    assessment.counts = Some(counts.clone());
+    print_rows(&[("Lost writes".to_owned(), describe_lost_writes(&assessment, &counts))]);
 }

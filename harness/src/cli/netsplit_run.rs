@@ -8,6 +8,7 @@ use netsplit_checker::judge::Judgement;
 use netsplit_checker::linearizable::is_disagreement;
 use netsplit_checker::{History, Verdict};
 use netsplit_core::judge::assessment::DISAGREEMENT;
+use netsplit_core::judge::decide::LeftOut;
 use netsplit_core::judge::stored::{StoredRun, StoredVerdict};
 use netsplit_report::assessment_text;
 
@@ -52,11 +53,12 @@ pub(super) fn check(
 
     let StoredVerdict { overall, verdicts, vacuous, assessment, .. } =
         run.judge(history, |checkers| flags.apply(checkers, notes));
+    let mut left_out = assessment.left_out;
     for CheckerResult { checker, mut verdict } in verdicts {
         if overall == Overall::Vacuous && verdict == Verdict::VALID {
             verdict = Verdict::Valid { vacuous: vacuous.clone() };
         }
-        report(path, &checker, verdict, history)?;
+        report(path, &checker, verdict, std::mem::take(&mut left_out), history)?;
     }
 
     print_rows(&assessment_text::rows(&assessment));
@@ -67,11 +69,17 @@ pub(super) fn check(
 }
 
 /// Prints the verdict of a checker, and returns its exit code.
-pub(super) fn report(path: &Path, checker: &str, verdict: Verdict, history: &History) -> Result<u8, CliError> {
+pub(super) fn report(
+    path: &Path,
+    checker: &str,
+    verdict: Verdict,
+    left_out: LeftOut,
+    history: &History,
+) -> Result<u8, CliError> {
     if is_disagreement(&verdict) {
         return Err(CliError::internal(format!("{}: {DISAGREEMENT} with this history", path.display())));
     }
 
     let judgement = Judgement { verdict, levels: BTreeMap::new(), proven: BTreeMap::new() };
-    Ok(report_verdict(path, checker, &judgement, history_size(history)))
+    Ok(report_verdict(path, checker, &judgement, left_out, history_size(history)))
 }

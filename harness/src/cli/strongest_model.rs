@@ -41,9 +41,8 @@ pub(super) fn check(
             model_result.follows_from = None;
         }
     }
-    if super::netsplit_run::find_capsule(path).is_none() {
-        interpretation.require_writes(model_results.rungs.iter_mut().map(|model_result| &mut model_result.verdict));
-    }
+    let verdicts = model_results.rungs.iter_mut().map(|model_result| &mut model_result.verdict);
+    let left_out = super::check::require_evidence(&interpretation, verdicts);
     notes.warn_of(interpretation.assumptions(&model_results.rungs[0].verdict, Options::default()));
 
     for model_result in &model_results.rungs {
@@ -62,6 +61,8 @@ pub(super) fn check(
         Some(strongest_model) => print_info(&format!("strongest model that holds: {strongest_model}")),
         None => print_info("strongest model that holds: none"),
     }
+    super::summary::warn_of_omissions(&left_out);
+
     Ok(match (model_results.strongest_model(), model_results.undecided_models().is_empty()) {
         (_, false) => 2,
         (Some(_), true) => 0,

@@ -53,7 +53,7 @@ fn run_check_compare_the_report_and_the_csv_agree_about_one_recording() {
         assert_eq!(results["lost_writes"].as_array().map_or(0, Vec::len), count, "{scenario}");
 
         let trial = latest_trial(dir);
-        let shares = Freshness::new(&trial, &trial.recording.history.operations().unwrap());
+        let shares = Freshness::new(&trial);
         assert_eq!(shares.lost_writes.hits, count as u64, "{scenario}");
         let anomalies = anomaly::find_all(&trial, &trial.assess());
         let has = |name: &str, status| anomalies.iter().any(|anomaly| anomaly.name == name && anomaly.status == status);

@@ -67,7 +67,7 @@ fn a_fifth_of_the_writes_to_links_stay_until_the_final_reads() {
     for workload in ["retarget", "register", "crowd", "lifecycle", "aba"] {
         run_in(dir.path(), &format!("run redis --workload {workload} --nemesis none {SMALL}"));
         let trial = latest_trial(dir.path());
-        let acknowledged = Freshness::new(&trial, &trial.recording.history.operations().unwrap()).lost_writes.all;
+        let acknowledged = Freshness::new(&trial).lost_writes.all;
         let counted = trial.assess().counts.unwrap().counted_writes;
         assert!(5 * counted >= acknowledged && counted < acknowledged, "{workload}: {counted} of {acknowledged}");
     }

@@ -181,8 +181,7 @@ impl RunFinding {
 impl RunRecord {
     /// Returns whether the run tested the user's system and could have detected a failure.
     pub(crate) fn is_conclusive(&self) -> bool {
-        !self.canary
-            && matches!(&self.ended, RunOutcome::Judged(summary) if !matches!(summary.overall, Overall::Vacuous | Overall::Unknown))
+        !self.canary && matches!(&self.ended, RunOutcome::Judged(summary) if !summary.overall.is_inconclusive())
     }
 
     /// Returns `true` if the run found a bug in a system under test. Canary runs do not count.

@@ -89,7 +89,7 @@ impl Assessments {
                 let rows = assessment_text::anomaly_rows(assessment).into_iter();
                 lines.extend(rows.map(|(label, result)| format!("{system}: {label}: {result}")));
             }
-            lines.extend(assessment_text::excluded_faults(assessment).map(|sentence| format!("{system}: {sentence}")));
+            lines.extend(assessment_text::limits(assessment).map(|sentence| format!("{system}: {sentence}")));
         }
         lines
     }
@@ -111,6 +111,6 @@ pub(crate) fn describe(assessment: &Assessment) -> Vec<String> {
         format!("Faults: {}.", assessment_text::faults(assessment)),
     ];
     lines.extend(assessment_text::rows(assessment).into_iter().map(|(label, result)| format!("{label}: {result}.")));
-    lines.extend(assessment_text::excluded_faults(assessment));
+    lines.extend(assessment_text::limits(assessment));
     lines
 }

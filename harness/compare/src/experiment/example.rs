@@ -95,7 +95,7 @@ fn run_on_one_key(case: &Case, anomaly: &Anomaly) -> Result<Option<Trial>, Measu
 
 /// Returns whether a checker rejects `trial`, and a counted `anomaly` is still counted.
 fn shows(trial: &Trial, anomaly: &Anomaly) -> bool {
-    let freshness = Freshness::new(trial, &trial.recording.history.operations().unwrap_or_default());
+    let freshness = Freshness::new(trial);
     let count = match anomaly.name.as_str() {
         LOST_WRITE => freshness.lost_writes.hits,
         DUPLICATE_ALIAS => freshness.duplicate_aliases.hits,

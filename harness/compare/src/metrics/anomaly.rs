@@ -71,7 +71,7 @@ impl Anomaly {
         Anomaly {
             name: name.to_owned(),
             status: basis.into(),
-            class: assessment.rulings.class(basis),
+            class: assessment.class(basis),
             reason: None,
             signature: None,
             key: None,
@@ -85,9 +85,7 @@ impl Anomaly {
 
         // A run can violate a weak model and also have anomalies that the model allows.
         let mut findings = trial.signatures();
-        findings.retain(|Signature { checker, .. }| {
-            tests_safety(checker) && assessment.rulings.basis(checker) == group.basis
-        });
+        findings.retain(|Signature { checker, .. }| tests_safety(checker) && assessment.basis(checker) == group.basis);
         let signature = findings.into_iter().min_by_key(|finding| finding.anomaly != name);
 
         Anomaly { reason: group.reason, signature, key, ..Anomaly::new(name, assessment, group.basis) }
@@ -149,7 +147,7 @@ pub fn find_all(trial: &Trial, assessment: &Assessment) -> Vec<Anomaly> {
     findings.retain(|finding| !is_counted(finding));
 
     for signature in findings {
-        let anomaly = Anomaly::new(&signature.anomaly, assessment, assessment.rulings.basis(&signature.checker));
+        let anomaly = Anomaly::new(&signature.anomaly, assessment, assessment.basis(&signature.checker));
         anomalies.push(Anomaly { signature: Some(signature), ..anomaly });
     }
     anomalies

@@ -45,7 +45,7 @@ impl CheckedClaim {
         CheckedClaim {
             name: name.to_owned(),
             level,
-            is_disclaimed: checker.is_some_and(|checker| assessment.rulings.basis(checker) == Basis::NotGuaranteed),
+            is_disclaimed: checker.is_some_and(|checker| assessment.basis(checker) == Basis::NotGuaranteed),
             excluded_faults: assessment.uncovered_faults.iter().cloned().collect(),
         }
     }

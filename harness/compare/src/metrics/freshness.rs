@@ -2,9 +2,9 @@
 
 use std::collections::BTreeSet;
 
-use netsplit_checker::data::Data;
-use netsplit_checker::{Operation, double_claims, lost_writes, stale_reads};
-use netsplit_core::judge::durability;
+use netsplit_checker::Operation;
+use netsplit_checker::facts::Facts;
+use netsplit_core::judge::{Results, Run};
 
 use crate::pipeline::Trial;
 use crate::statistics::Ratio;
@@ -29,24 +29,28 @@ pub struct Freshness {
 }
 
 impl Freshness {
-    /// Measures the `operations` of a run. The shares are empty unless its workload and its test setup allow that.
-    pub fn new(trial: &Trial, operations: &[Operation<'_>]) -> Freshness {
-        let data = durability::decode(&trial.case, operations).filter(|_| trial.results.was_checked());
-        data.map(|data| Freshness::from_data(&data, |_| true)).unwrap_or_default()
+    /// Measures a run. The shares are empty unless its workload and its test setup allow that.
+    pub fn new(Trial { case, recording, results }: &Trial) -> Freshness {
+        Freshness::of_run(&Run::new(case, recording).facts, results)
     }
 
-    /// Measures `data`, in which only the writes that are `at_risk` can be lost.
-    pub(super) fn from_data(data: &Data<'_>, at_risk: impl Fn(&Operation<'_>) -> bool) -> Freshness {
-        let reads = stale_reads::find(data);
-        let claims = double_claims::find(data);
-        let mut losses = lost_writes::find(data);
-        losses.lost.retain(|loss| at_risk(&loss.write));
+    /// Like [`Freshness::new`], for a run whose `facts` are known.
+    pub fn of_run(facts: &Facts<'_>, results: &Results) -> Freshness {
+        if results.was_checked() { Freshness::from_facts(facts, |_| true) } else { Freshness::default() }
+    }
+
+    /// Measures a history in which only the writes that are `at_risk` can be lost.
+    pub(super) fn from_facts(facts: &Facts<'_>, at_risk: impl Fn(&Operation<'_>) -> bool) -> Freshness {
+        let reads = facts.stale_reads();
+        let claims = facts.double_claims();
+        let losses = facts.losses();
+        let lost = losses.lost.iter().map(|loss| &loss.write).filter(|write| at_risk(write));
 
         let ratio = |hits: usize, all| Ratio { hits: hits as u64, all };
-        let offenders = reads.stale.iter().chain(losses.lost.iter().map(|loss| &loss.write));
+        let offenders = reads.stale.iter().chain(lost.clone());
         Freshness {
             stale_reads: ratio(reads.stale.len(), reads.checked),
-            lost_writes: ratio(losses.lost.len(), losses.checked + losses.hidden),
+            lost_writes: ratio(lost.count(), losses.checked + losses.hidden),
             unreplicated_writes: ratio(losses.unreplicated.len(), losses.checked + losses.hidden),
             duplicate_aliases: ratio(claims.aliases.len(), claims.contested),
             offenders: offenders.map(|operation| operation.invoked_at).collect(),

@@ -2,7 +2,7 @@
 
 use std::time::Duration;
 
-use netsplit_checker::data::Data;
+use netsplit_checker::facts::{Facts, Schema};
 use netsplit_checker::{Operation, Outcome, Value};
 use netsplit_runtime::node::REDIS_HOST;
 use netsplit_workloads::Op;
@@ -39,20 +39,21 @@ pub(super) fn missed_existing_link(request: &Operation<'_>, setup: &[Op]) -> boo
 impl CompletedRun<'_> {
     /// Finds the stale reads and the lost writes. After the loss of hosts, the probes at the end of the fault take the place
     /// of the final reads, and only the writes from before the fault are at risk.
-    pub(super) fn freshness(&self, operations: &[Operation<'_>]) -> Freshness {
-        let Some(data_type) = self.trial.case.workload.data_type().filter(|_| self.run.scenario.is_loss()) else {
-            return Freshness::new(self.trial, operations);
-        };
+    pub(super) fn freshness(&self, facts: &Facts<'_>) -> Freshness {
+        if !self.run.scenario.is_loss() {
+            return Freshness::of_run(facts, &self.trial.results);
+        }
 
         let load = self.load_period();
         let is_late = |request: &Operation<'_>| request.invocation.time >= load.end;
-        let mut operations = operations.to_vec();
+        let mut operations = facts.operations.clone();
         operations
             .retain(|request| !is_late(request) || self.is_probe(request) && self.is_served_during_fault(request));
 
-        let first_final_read = operations.iter().find(|request| is_late(request)).map_or(u64::MAX, Operation::index);
+        let final_from = operations.iter().find(|request| is_late(request)).map(Operation::index);
+        let facts = Facts::new(facts.history, operations, Schema::new(facts.schema.data_type, final_from));
         let at_risk = |write: &Operation<'_>| (self.main_phase().start..load.start).contains(&write.invocation.time);
-        Freshness::from_data(&Data::new(data_type, &operations, first_final_read), at_risk)
+        Freshness::from_facts(&facts, at_risk)
     }
 
     fn is_served_during_fault(&self, read: &Operation<'_>) -> bool {

@@ -2,8 +2,10 @@
 
 use std::collections::BTreeSet;
 
-use netsplit_checker::{History, Operation, Value};
-use netsplit_core::judge::assessment::{Assessment, CrossChecks};
+use netsplit_checker::facts::Facts;
+use netsplit_checker::{History, Value};
+use netsplit_core::judge;
+use netsplit_core::judge::assessment::CrossChecks;
 
 use super::anomaly::{self, Anomaly, LOST_WRITE};
 use super::claim::CheckedClaim;
@@ -66,13 +68,14 @@ impl Observation {
     pub(crate) fn new(completed_run: &CompletedRun<'_>, history: &History) -> Observation {
         let CompletedRun { run, trial, clients, .. } = *completed_run;
         let Trial { case, recording, results } = trial;
-        let operations = history.operations().unwrap_or_default();
-        let freshness = completed_run.freshness(&operations);
+        let judged_run = judge::Run::as_seen(case, recording, history);
+        let facts = &judged_run.facts;
+        let freshness = completed_run.freshness(facts);
 
         let mut observation = Observation {
             run: run.clone(),
             clients: clients.clone(),
-            timeline: Timeline::new(completed_run, &operations, &freshness),
+            timeline: Timeline::new(completed_run, &facts.operations, &freshness),
             verdict: None,
             inconclusive_reason: None,
             claim: None,
@@ -82,13 +85,13 @@ impl Observation {
         };
         // If the test setup is wrong, for example because no write was ever read back, the history proves nothing.
         if results.was_checked() || !run.scenario.has_verdict() {
-            observation.figures = measure(completed_run, &operations, &freshness);
+            observation.figures = measure(completed_run, facts, &freshness);
         }
         if !run.scenario.has_verdict() {
             return observation;
         }
 
-        let assessment = Assessment::of_anomalies(case, recording, results, history);
+        let assessment = judged_run.assess_anomalies(results);
         let anomalies = anomaly::find_all(trial, &assessment);
         if run.scenario == Scenario::Probe(Probe::Overwrites { is_skewed: true }) {
             observation.figures.skew_loss =
@@ -105,7 +108,7 @@ impl Observation {
         };
         observation.verdict = Some(results.overall);
         observation.claim = results.was_checked().then(|| CheckedClaim::new(trial, &assessment));
-        observation.cross_checks = CrossChecks::of_verdicts(case, recording, results);
+        observation.cross_checks = judged_run.cross_check(results);
         observation.anomalies = anomalies;
         observation
     }
@@ -124,7 +127,8 @@ impl Observation {
     }
 }
 
-fn measure(completed_run: &CompletedRun<'_>, operations: &[Operation<'_>], freshness: &Freshness) -> Figures {
+fn measure(completed_run: &CompletedRun<'_>, facts: &Facts<'_>, freshness: &Freshness) -> Figures {
+    let operations = &facts.operations;
     let CompletedRun { run, trial: Trial { case, recording, .. }, placement, .. } = *completed_run;
     let mut figures = Figures::default();
     if let Some(window) = streams::window(completed_run) {
@@ -135,7 +139,7 @@ fn measure(completed_run: &CompletedRun<'_>, operations: &[Operation<'_>], fresh
     match &run.scenario {
         Scenario::Situation(..) => {
             figures.totals = Totals::new(case, operations);
-            figures.shares = workload_shares(completed_run, operations);
+            figures.shares = workload_shares(completed_run, facts);
             // A share of aliases does not depend on the rate, so the probes count too.
             figures.shares.duplicate_aliases = freshness.duplicate_aliases;
 
@@ -161,14 +165,14 @@ fn measure(completed_run: &CompletedRun<'_>, operations: &[Operation<'_>], fresh
 
 /// Measures only the keys of the workload, because the share of the probes says nothing about a user's requests. The
 /// aliases have a share of their own.
-fn workload_shares(completed_run: &CompletedRun<'_>, operations: &[Operation<'_>]) -> Freshness {
+fn workload_shares(completed_run: &CompletedRun<'_>, facts: &Facts<'_>) -> Freshness {
     let main_phase = completed_run.main_phase();
-    let requests = operations.iter().filter(|request| main_phase.contains(&request.invocation.time));
+    let requests = facts.operations.iter().filter(|request| main_phase.contains(&request.invocation.time));
     let workload = requests.filter(|request| !completed_run.is_probe(request));
     let keys: BTreeSet<&Value> = workload.map(|request| &request.invocation.key).collect();
 
-    let mut operations = operations.to_vec();
+    let mut operations = facts.operations.clone();
     operations.retain(|request| keys.contains(&request.invocation.key) || completed_run.clients.0.is_empty());
     operations.retain(|request| request.f() != "claim");
-    completed_run.freshness(&operations)
+    completed_run.freshness(&Facts::new(facts.history, operations, facts.schema.clone()))
 }

@@ -9,10 +9,10 @@ mod rust_nodes;
 mod settings;
 
 use std::any::Any;
+use std::borrow::Cow;
 use std::path::{Path, PathBuf};
 use std::sync::atomic::AtomicBool;
 
-use netsplit_checker::History;
 use netsplit_runtime::annotations::crashes::ProgramCrash;
 use netsplit_runtime::system::System;
 
@@ -27,17 +27,17 @@ pub use self::settings::Settings;
 use crate::capsule::Capsule;
 use crate::config::ProgramCluster;
 use crate::config::plugin::program_plugin;
-use crate::judge::HistoryChecks;
 use crate::judge::precedence::Sources;
 use crate::judge::signature::Signature;
 use crate::judge::sources::CommonSources;
+use crate::judge::{HistoryChecks, Run};
+use crate::model::Model;
 use crate::pipeline::Trial;
 use crate::plan::BadConfig;
 use crate::plan::case::Case;
 use crate::plan::default_mix::ScenarioLoad;
 use crate::plan::faults::{FaultRequest, GeneratedFaults};
 use crate::recording::Recording;
-use crate::recording::error_kinds::ErrorKinds;
 use crate::registry::Registry;
 use crate::regressions::{LoadError, RuleStatus};
 use crate::shrink::{self, Search};
@@ -67,8 +67,8 @@ pub trait Deployment: Sync {
     /// Executes a case on a new thread, so that no thread-local state leaks between runs. The run ends early if another thread sets `cancel_flag`.
     fn record(&self, case: &Case, cancel_flag: &AtomicBool) -> Result<Recording, UnfinishedRun>;
 
-    /// Returns the checkers for `history`.
-    fn history_checks<'h>(&self, case: &Case, history: &'h History, errors: &ErrorKinds) -> HistoryChecks<'h>;
+    /// Returns the checkers of the `chosen` model, or else of the system's claim.
+    fn history_checks<'h>(&self, run: &Run<'h>, chosen: Option<Model>) -> HistoryChecks<'h>;
 
     /// Returns the sources of findings, given those that every run has.
     fn sources<'r>(&self, common: CommonSources<'r>) -> Box<dyn Sources + 'r>;
@@ -90,8 +90,9 @@ impl Deployment for Simulated {
         Ok(simulate::record(case, cancel_flag))
     }
 
-    fn history_checks<'h>(&self, case: &Case, history: &'h History, errors: &ErrorKinds) -> HistoryChecks<'h> {
-        HistoryChecks::new(case, history, errors)
+    fn history_checks<'h>(&self, run: &Run<'h>, chosen: Option<Model>) -> HistoryChecks<'h> {
+        let checkers = run.guarantee(chosen).map(|guarantee| run.case.checkers(guarantee, run.errors));
+        HistoryChecks { history: Cow::Borrowed(run.history), checkers: checkers.unwrap_or_default() }
     }
 
     fn sources<'r>(&self, common: CommonSources<'r>) -> Box<dyn Sources + 'r> {

@@ -8,10 +8,10 @@ use std::time::Duration;
 
 use netsplit_checker::data::is_acknowledged;
 use netsplit_checker::specification::is_quiet;
-use netsplit_checker::{Evidence, History, Operation, Value, Verdict};
+use netsplit_checker::{Evidence, Operation, Value, Verdict};
 use netsplit_runtime::system::Offer;
 
-use super::{CheckerResult, durability, unanswered};
+use super::{CheckerResult, Run, unanswered};
 use crate::config::Behavior;
 use crate::config::application::action_record::is_success;
 use crate::plan::case::Case;
@@ -28,6 +28,9 @@ const MIN_REQUESTS: usize = 10;
 
 /// The minimum percentage of requests that must succeed. Below this rate, the run is inconclusive.
 const MIN_SUCCESS_PERCENT: usize = 10;
+
+/// The number of successes that is enough under faults at any rate, because a fault explains the other requests.
+const ENOUGH_SUCCESSES: usize = 30;
 
 /// The minimum percentage of reads that must succeed in a fault-free run. Writes and transactions have no such bound,
 /// because conflicts and quotas can reject most of them.
@@ -57,9 +60,9 @@ enum RunConditions {
 
 impl<'h> MainPhase<'h> {
     /// Selects the operations that began during the main phase.
-    pub fn new(case: &Case, history: &'h History) -> MainPhase<'h> {
+    pub fn new(case: &Case, operations: &[Operation<'h>]) -> MainPhase<'h> {
         let main_phase_range = Duration::from_millis(case.start_ms)..Duration::from_millis(case.length_ms);
-        let mut operations = history.operations().unwrap_or_default();
+        let mut operations = operations.to_vec();
         operations.retain(|operation| main_phase_range.contains(&operation.invocation.time));
         let conditions = if !unanswered::is_fault_free(case) {
             RunConditions::Faults
@@ -106,14 +109,15 @@ impl<'h> MainPhase<'h> {
     }
 
     /// Returns the reason if too few requests succeeded to conclude anything from a pass.
-    pub(super) fn inconclusive_reason(&self) -> Option<String> {
+    fn inconclusive_reason(&self) -> Option<String> {
         let has_faults = self.conditions == RunConditions::Faults;
         let requests: Vec<&Operation<'_>> = self.operations.iter().collect();
         let reads: Vec<&Operation<'_>> = self.operations.iter().filter(|operation| operation.f() == "read").collect();
         let min_read_percent =
             if has_faults || self.reads_are_transactions { MIN_SUCCESS_PERCENT } else { MIN_FAULT_FREE_READ_PERCENT };
-        let shortfall = describe_low_success_rate("requests", &requests, MIN_SUCCESS_PERCENT)
-            .or_else(|| describe_low_success_rate("reads", &reads, min_read_percent));
+        let enough = if has_faults { ENOUGH_SUCCESSES } else { usize::MAX };
+        let shortfall = describe_low_success_rate("requests", &requests, MIN_SUCCESS_PERCENT, enough)
+            .or_else(|| describe_low_success_rate("reads", &reads, min_read_percent, enough));
         if has_faults {
             return shortfall.map(|reason| format!("{reason}. Try fewer or shorter faults, or a longer run"));
         }
@@ -156,23 +160,26 @@ impl<'h> MainPhase<'h> {
     }
 }
 
+/// Returns the reason if too few requests succeeded for a pass.
+pub(super) fn find_shortfall(run: &Run<'_>) -> Option<String> {
+    run.main_phase.inconclusive_reason().or_else(|| find_missing_writes(run)).or_else(|| find_unfinished_setup(run))
+}
+
 /// Returns whether several requests ended before the first fault, and none of them succeeded.
-pub(super) fn fails_without_faults(case: &Case, history: &History) -> bool {
+pub(super) fn fails_without_faults(Run { case, facts, .. }: &Run<'_>) -> bool {
     let first_fault = case.schedule.iter().map(|step| Duration::from_millis(step.at_ms)).min();
-    let operations = history.operations().unwrap_or_default();
-    let mut completions: Vec<_> = operations.iter().filter_map(|operation| operation.completion).collect();
+    let mut completions: Vec<_> = facts.operations.iter().filter_map(|operation| operation.completion).collect();
     completions.retain(|completion| first_fault.is_none_or(|time| completion.time < time));
 
     completions.len() >= MIN_EARLY_FAILURES && !completions.into_iter().any(is_success)
 }
 
 /// Returns the reason if no write took effect. Reads of data that never changed agree with every model.
-pub(super) fn find_missing_writes(case: &Case, history: &History) -> Option<String> {
-    let operations = history.operations().ok()?;
-    let attempts = || operations.iter().filter(|operation| operation.f() != "read" && !is_quiet(operation.f()));
-    let writes: Vec<Operation<'_>> = match durability::decode(case, &operations) {
+pub(super) fn find_missing_writes(Run { case, contract, facts, .. }: &Run<'_>) -> Option<String> {
+    let attempts = || facts.operations.iter().filter(|operation| operation.f() != "read" && !is_quiet(operation.f()));
+    let writes: Vec<Operation<'_>> = match facts.data() {
         Some(data) => data.acknowledged_writes().collect(),
-        None if durability::shows_counts(case) => attempts().copied().filter(is_acknowledged).collect(),
+        None if contract.counts_anomalies => attempts().copied().filter(is_acknowledged).collect(),
         None => return None,
     };
 
@@ -190,12 +197,12 @@ pub(super) fn find_missing_writes(case: &Case, history: &History) -> Option<Stri
 }
 
 /// Returns the reason if the setup ended before every link existed, although no fault disturbed it.
-pub(super) fn find_unfinished_setup(case: &Case, history: &History) -> Option<String> {
+fn find_unfinished_setup(Run { case, facts, .. }: &Run<'_>) -> Option<String> {
     let is_disturbed = case.schedule.iter().any(|step| step.at_ms < case.start_ms);
     if is_disturbed || !case.has(Behavior::CheckedLinks) || !case.workload.needs.contains(&Offer::Links) {
         return None;
     }
-    find_missing_links(case, &history.operations().ok()?)
+    find_missing_links(case, &facts.operations)
 }
 
 /// Describes the links that the setup did not create.
@@ -223,11 +230,16 @@ fn describe_first_error<'o>(mut operations: impl Iterator<Item = &'o Operation<'
     error.map(|error| format!(". The first error was: {}", sanitize(error, 200))).unwrap_or_default()
 }
 
-/// Describes `operations` if fewer than `min_percent` of them succeeded.
-fn describe_low_success_rate(noun: &str, operations: &[&Operation<'_>], min_percent: usize) -> Option<String> {
+/// Describes `operations` if fewer than `min_percent` of them succeeded, and fewer than `enough`.
+fn describe_low_success_rate(
+    noun: &str,
+    operations: &[&Operation<'_>],
+    min_percent: usize,
+    enough: usize,
+) -> Option<String> {
     let total = operations.len();
     let success_count = operations.iter().filter(|operation| operation.completion.is_some_and(is_success)).count();
-    if total < MIN_REQUESTS || success_count * 100 >= total * min_percent {
+    if total < MIN_REQUESTS || success_count >= enough || success_count * 100 >= total * min_percent {
         return None;
     }
     let error = describe_first_error(operations.iter().copied());
@@ -239,7 +251,7 @@ fn describe_low_success_rate(noun: &str, operations: &[&Operation<'_>], min_perc
 
 #[cfg(test)]
 mod tests {
-    use netsplit_checker::{Actor, Event, Kind};
+    use netsplit_checker::{Actor, Event, History, Kind};
 
     use super::*;
     use crate::pipeline::Trial;
@@ -299,6 +311,8 @@ mod tests {
             (vec![ok(20, "read"), error(80, "cas")], ["pass"; 3]),
             (vec![ok(9, "txn"), error(91, "txn")], ["inconclusive"; 3]),
             (vec![ok(10, "txn"), error(90, "txn")], ["pass"; 3]),
+            (vec![ok(29, "txn"), error(900, "txn")], ["inconclusive"; 3]),
+            (vec![ok(30, "txn"), error(900, "txn")], ["inconclusive", "inconclusive", "pass"]),
             // Shrunk runs are too small for a failure rate to be meaningful.
             (vec![timeout(2, "write"), error(5, "read")], ["pass"; 3]),
         ] {
@@ -314,7 +328,7 @@ mod tests {
         let config = Config { workload: "swap".into(), nemesis: "none".into(), time_limit, ..Config::default() };
         let trial = Trial::run(Case::generate(0, &config, &Registry::builtin()).unwrap()).unwrap();
 
-        let phase = MainPhase::new(&trial.case, &trial.recording.history);
+        let phase = Run::new(&trial.case, &trial.recording).main_phase;
         assert_eq!(phase.inconclusive_reason(), None);
         assert!(MainPhase { reads_are_transactions: false, ..phase }.inconclusive_reason().is_some());
     }

@@ -1,79 +1,82 @@
-//! Applies the [check for lost writes](netsplit_checker::lost_writes) to a run.
+//! Decides which [lost writes](netsplit_checker::lost_writes) a design's declared reasons explain.
 
-use std::time::Duration;
+use std::collections::BTreeMap;
 
-use netsplit_checker::data::{Data, DataType};
+use netsplit_checker::data::is_acknowledged;
+use netsplit_checker::facts::Facts;
 use netsplit_checker::finding::Finding;
-use netsplit_checker::{Checker, History, Operation, Verdict, lost_writes};
+use netsplit_checker::lost_writes::LostWrite;
+use netsplit_checker::{Actor, Operation, Outcome, Value, Verdict};
+use netsplit_nemesis::family::Family;
 use netsplit_runtime::system::LossReason;
 
-use super::assessment::contract::Circumstances;
-use crate::model::Model;
-use crate::plan::case::Case;
-use crate::plan::default_mix::is_ping_pong_or_shortener;
-
-/// The name of the checker.
+/// The name under which the results list this check.
 pub const CHECKER_NAME: &str = "durable";
 
-/// The most writes that get a counterexample. The assessment lists them all.
-const MAX_COUNTEREXAMPLES: usize = 100;
-
-/// Returns the reads and writes of a run of `case`, unless its workload cannot reveal a lost write.
-pub fn decode<'h>(case: &Case, operations: &[Operation<'h>]) -> Option<Data<'h>> {
-    let settled_at = Duration::from_millis(case.settled_ms());
-    let first_final_read = operations.iter().find(|operation| operation.invocation.time >= settled_at);
-    Some(Data::new(case.workload.data_type()?, operations, first_final_read.map_or(u64::MAX, Operation::index)))
+/// Rejects the lost writes that none of the `excuses` explains, and appends their findings.
+pub fn check(facts: &Facts<'_>, excuses: &[LossReason], findings: &mut Vec<Finding>) -> Verdict {
+    let circumstances = Circumstances::new(facts);
+    facts.reject_losses(|loss| circumstances.find_reason(excuses, loss).is_none(), findings)
 }
 
-/// Returns whether a live node gets no final reads. It may still have a write that the other nodes lack.
-pub(crate) fn has_unread_node(case: &Case) -> bool {
-    case.client_facing_nodes().iter().any(|node| !case.finale_nodes.contains(node) && !case.dead.contains(node))
+/// The events of a run that can be the reason for a lost write.
+pub(super) struct Circumstances<'h> {
+    first_skew: Option<u64>,
+    first_fault: Option<u64>,
+    has_lost_disk: bool,
+    /// The claims and deletes that may have taken effect, by key.
+    rivals: BTreeMap<&'h Value, Vec<Operation<'h>>>,
 }
 
-/// Returns whether the verdict on `case` comes with the numbers of lost writes and stale reads.
-pub(crate) fn shows_counts(case: &Case) -> bool {
-    is_ping_pong_or_shortener(case.system) || case.model() == Some(Model::Durable)
-}
-
-/// A checker that rejects lost writes and accepts stale reads.
-pub struct Durable {
-    /// The meaning of the operations.
-    pub data_type: DataType,
-    /// The history index at which the final reads begin.
-    pub settled_from: u64,
-    /// The reasons that excuse a loss.
-    pub allowed: Vec<LossReason>,
-}
-
-impl Checker for Durable {
-    fn name(&self) -> &'static str {
-        CHECKER_NAME
-    }
-
-    fn check(&self, history: &History) -> Verdict {
-        self.check_with_findings(history, &mut Vec::new())
-    }
-
-    fn check_with_findings(&self, history: &History, findings: &mut Vec<Finding>) -> Verdict {
-        let operations = match history.operations() {
-            Ok(operations) => operations,
-            Err(error) => return error.into(),
+impl<'h> Circumstances<'h> {
+    pub(super) fn new(Facts { history, operations, .. }: &Facts<'h>) -> Circumstances<'h> {
+        let faults = || history.events.iter().filter(|event| matches!(event.process, Actor::Other(_)));
+        let loses_data = |name: &str| {
+            let family = Family::from_name(name);
+            name == "dead" || matches!(family, Some(Family::Amnesia | Family::LyingSync | Family::BitFlip))
         };
-        let data = Data::new(self.data_type, &operations, self.settled_from);
-        let losses = lost_writes::find(&data);
-        if losses.checked == 0 {
-            return Verdict::vacuous("no final read could have revealed a lost write");
+
+        let mut rivals: BTreeMap<_, Vec<_>> = BTreeMap::new();
+        for operation in operations.iter().filter(|operation| matches!(operation.f(), "claim" | "delete")) {
+            if is_acknowledged(operation) || operation.outcome() == Outcome::Info {
+                rivals.entry(&operation.invocation.key).or_default().push(*operation);
+            }
         }
 
-        let circumstances = Circumstances::new(history, &operations);
-        let forbidden = losses.lost.iter().filter(|loss| circumstances.find_reason(&self.allowed, loss).is_none());
-
-        let mut evidence = Vec::new();
-        for loss in forbidden.take(MAX_COUNTEREXAMPLES) {
-            let finding = loss.to_finding(&data);
-            evidence.push(finding.evidence().clone());
-            findings.push(finding);
+        Circumstances {
+            first_skew: faults().find(|fault| *fault.f == *Family::Skew.name()).map(|fault| fault.index),
+            first_fault: faults().next().map(|fault| fault.index),
+            has_lost_disk: faults().any(|fault| loses_data(&fault.f)),
+            rivals,
         }
-        if evidence.is_empty() { Verdict::VALID } else { Verdict::Invalid(evidence) }
+    }
+
+    /// Returns the first of the `declared` reasons that can explain `loss`.
+    pub(super) fn find_reason(&self, declared: &[LossReason], loss: &LostWrite<'_>) -> Option<LossReason> {
+        let LostWrite { write, winner, .. } = loss;
+        let acknowledged_at = write.completion.map(|completion| completion.index);
+        let follows = |fault: Option<u64>| fault.is_some() && fault < acknowledged_at;
+        let lost_to_update = winner.is_some_and(|winner| winner.f() == "write");
+        let rivals = || self.rivals.get(&write.invocation.key).into_iter().flatten();
+        let races_with_write = |delete: &Operation<'_>| {
+            let is_earlier = is_acknowledged(delete) && delete.completed_at < Some(write.invoked_at);
+            // A create after a delete loses to an update that its node has not seen.
+            delete.f() == "delete" && (!is_earlier || write.f() == "create")
+        };
+
+        declared.iter().copied().find(|reason| match reason {
+            LossReason::AliasRace => {
+                winner.is_some()
+                    && matches!(write.f(), "claim" | "create")
+                    && rivals().any(|rival| rival.f() == "claim")
+            }
+            LossReason::DeleteRace => winner.is_some() && rivals().any(races_with_write),
+            LossReason::ClockSkew => lost_to_update && follows(self.first_skew),
+            LossReason::DisjointQuorums => lost_to_update,
+            LossReason::SloppyQuorum => lost_to_update && follows(self.first_fault),
+            // A node without its disk also reuses its old version numbers, so later writes are at risk too.
+            LossReason::LostDisk => self.has_lost_disk,
+            _ => false,
+        })
     }
 }

@@ -2,6 +2,7 @@
 
 use netsplit_runtime::system::Level;
 
+use super::CheckerResult;
 use crate::config::ProgramCluster;
 use crate::model;
 use crate::plan::case::Case;
@@ -98,25 +99,30 @@ pub const DISCLAIMED_GUARANTEES: &[(&[&str], &[&str])] = &[
 ];
 
 impl Guarantee {
-    /// Returns the guarantee that an anomaly violates, or `None` if its checker is not known.
-    pub fn for_finding(case: &Case, checker: &str, anomaly: &str) -> Option<Guarantee> {
-        // A set checker reports a late element only if the system must show writes immediately.
-        if checker == "set-full" && anomaly == "stale-read" {
-            return Some(Guarantee::from_level(case.checked_level()));
-        }
-        match anomaly {
+    /// Returns the guarantee that `result` is about, if its checker ran at `level`. A checker that netsplit does not know
+    /// gives the guarantee its name.
+    pub(super) fn of_result(case: &Case, level: Level, result: &CheckerResult) -> Guarantee {
+        let checker = result.checker.as_str();
+        match result.evidence().first().map_or("", |evidence| &evidence.anomaly) {
+            // A set checker reports a late element only if the system must show writes immediately.
+            "stale-read" if checker == "set-full" => Guarantee::from_level(level),
             "server-error" => {
-                Some(Guarantee::new("server errors", "No request gets a 5xx response while nothing has failed"))
+                Guarantee::new("server errors", "No request gets a 5xx response while nothing has failed")
             }
-            "stayed-down" => Some(Guarantee::new("recovery", "Every service is running at the end of the run")),
-            _ => Guarantee::for_checker(case, checker),
+            "stayed-down" => Guarantee::new("recovery", "Every service is running at the end of the run"),
+            _ => Guarantee::at_level(case, level, checker)
+                .unwrap_or_else(|| Guarantee::new(checker, &format!("The history passes the {checker:.60} checker"))),
         }
     }
 
     /// Returns the guarantee that a checker tests in a run of `case`, or `None` if the checker is not known.
     pub fn for_checker(case: &Case, checker: &str) -> Option<Guarantee> {
+        Guarantee::at_level(case, case.checked_level(), checker)
+    }
+
+    fn at_level(case: &Case, level: Level, checker: &str) -> Option<Guarantee> {
         let is_maelstrom = case.cluster.as_ref().is_some_and(|cluster| cluster.maelstrom.is_some());
-        Some(match (checker, case.checked_level()) {
+        Some(match (checker, level) {
             ("linearizable", _) => Guarantee::from_level(Level::Linearizable),
             ("sequential", _) => Guarantee::from_level(Level::Sequential),
             ("timeline", _) => Guarantee::from_level(Level::Timeline),
@@ -155,12 +161,11 @@ impl Guarantee {
     pub fn from_level(level: Level) -> Guarantee {
         Guarantee { level: Some(level), ..Guarantee::new(model::name(level), model::definition(level)) }
     }
+}
 
-    /// Returns whether the documentation of a built-in server says that its configuration lacks this guarantee.
-    pub(super) fn is_disclaimed(&self, case: &Case) -> bool {
-        let Some(server) = case.cluster.as_ref().and_then(ProgramCluster::built_in_server) else { return false };
-        DISCLAIMED_GUARANTEES
-            .iter()
-            .any(|(servers, guarantees)| servers.contains(&server.name) && guarantees.contains(&self.name.as_str()))
-    }
+/// Returns the guarantees that the documentation of a built-in server denies for its configuration.
+pub(super) fn disclaimed_guarantees(case: &Case) -> &'static [&'static str] {
+    let Some(server) = case.cluster.as_ref().and_then(ProgramCluster::built_in_server) else { return &[] };
+    let entry = DISCLAIMED_GUARANTEES.iter().find(|(servers, _)| servers.contains(&server.name));
+    entry.map_or(&[], |(_, guarantees)| guarantees)
 }

@@ -1,16 +1,28 @@
 //! Computes the verdict of a run.
 //!
-//! `checks` runs the checkers on the history. A *source* looks at a run for one kind of problem, such as an
-//! inconsistent history or a node that did not recover. [`sources`] has those that apply to every run, and the table in
-//! [`precedence`] says which source hides which. [`assessment`] records the scope of the verdict.
+//! ```text
+//! history ─▶ facts ────┐
+//!                      ├─▶ decide ─▶ results and assessment
+//! case ────▶ contract ─┘
+//! ```
+//!
+//! | Module | Purpose |
+//! |---|---|
+//! | [`decide`] | Decides whether a model is violated, kept or without evidence. Start reading here. |
+//! | [`contract`] | Says which model decides the verdict, and what the design guarantees. |
+//! | `run` | Holds the [facts](netsplit_checker::facts) and the contract of one run, and runs its checkers. |
+//! | [`sources`], [`precedence`] | Add the problems that no model covers, such as a panic, and combine them into [`Results`]. |
+//! | [`assessment`] | Lists the guarantees and the anomalies that screens and files present. |
+//! | [`stored`] | Judges a history file in the same way. |
 
 pub mod assessment;
 #[doc(hidden)]
 pub mod availability;
-mod checks;
 pub mod claims;
+pub mod contract;
 pub mod convergence;
 pub mod coverage;
+pub mod decide;
 pub mod durability;
 pub mod effects;
 pub mod experiment;
@@ -18,6 +30,7 @@ pub mod guarantee;
 pub mod invariants;
 pub mod misconfiguration_hint;
 pub mod precedence;
+mod run;
 #[doc(hidden)]
 pub mod scenario_coverage;
 pub mod signature;
@@ -32,11 +45,10 @@ use netsplit_checker::{Evidence, Verdict};
 use netsplit_runtime::net::message_log::MessageEvent;
 use serde::{Deserialize, Serialize};
 
-pub(crate) use crate::judge::checks::check_history;
-pub use crate::judge::checks::{HistoryChecks, claimed_guarantee, collect_findings, run_checkers};
 pub use crate::judge::effects::Effect;
 use crate::judge::effects::measure_effects;
 use crate::judge::experiment::Experiment;
+pub use crate::judge::run::{HistoryChecks, Run, collect_findings, run_checkers};
 pub use crate::judge::signature::Signature;
 use crate::judge::sources::CommonSources;
 use crate::plan::case::Case;
@@ -70,6 +82,12 @@ impl Overall {
             Overall::Unknown | Overall::Vacuous => 2,
             Overall::Liveness => 3,
         }
+    }
+
+    /// Returns whether the run neither passed nor failed.
+    #[doc(hidden)]
+    pub fn is_inconclusive(self) -> bool {
+        matches!(self, Overall::Vacuous | Overall::Unknown)
     }
 
     /// Returns the human-readable name of the verdict. Two verdicts share the name `inconclusive`.
@@ -109,6 +127,16 @@ pub struct CheckerResult {
     pub verdict: Verdict,
 }
 
+impl CheckerResult {
+    /// Returns the evidence of the violations, if there are any.
+    fn evidence(&self) -> &[Evidence] {
+        match &self.verdict {
+            Verdict::Invalid(evidence) => evidence,
+            _ => &[],
+        }
+    }
+}
+
 /// The results of a run, as stored in `results.json`.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub struct Results {
@@ -136,6 +164,30 @@ pub struct Results {
 }
 
 impl Results {
+    /// Combines the `verdicts` of the history checkers with the other sources of findings.
+    pub(crate) fn new(run: &Run<'_>, recording: &Recording, verdicts: Vec<CheckerResult>) -> Results {
+        let effects = measure_effects(run.case, recording);
+
+        let common = CommonSources::new(run, recording, verdicts, &effects);
+        let judgment = precedence::judge(&*run.case.deployment().sources(common));
+
+        let fault_windows: Vec<_> = effects.iter().map(Effect::window).collect();
+        let sends = recording.record.messages.iter().filter(|message| message.what == MessageEvent::Send);
+
+        Results {
+            overall: judgment.overall,
+            verdicts: judgment.verdicts,
+            vacuous: judgment.vacuous,
+            stuck: judgment.stuck,
+            stats: Stats::from_operations(run.facts.operations.clone(), &fault_windows),
+            effects,
+            messages: sends.count() as u64,
+            simulated: recording.simulated,
+            digest: digest::compute(recording),
+            experiments: Vec::new(),
+        }
+    }
+
     /// Returns `false` if the checkers were skipped because the test is misconfigured or needs a feature that the
     /// simulation lacks.
     #[doc(hidden)]
@@ -145,13 +197,7 @@ impl Results {
 
     /// Returns all evidence in order, each paired with the name of its checker.
     pub fn evidence(&self) -> impl Iterator<Item = (&str, &Evidence)> {
-        self.verdicts.iter().flat_map(|result| {
-            let evidence: &[Evidence] = match &result.verdict {
-                Verdict::Invalid(evidence) => evidence,
-                _ => &[],
-            };
-            evidence.iter().map(|evidence| (result.checker.as_str(), evidence))
-        })
+        self.verdicts.iter().flat_map(|result| result.evidence().iter().map(|evidence| (&*result.checker, evidence)))
     }
 
     /// Moves the evidence of `signature` to the front. Reports and later commands follow the first finding.
@@ -182,32 +228,8 @@ impl Results {
 
 /// Checks the `recording` of a run of `case`, and returns the results.
 pub fn check_run(case: &Case, recording: &Recording) -> Results {
-    decide(case, recording, check_history(case, recording).verdicts)
-}
-
-/// Combines the `verdicts` of the history checkers with the other sources of findings.
-pub(crate) fn decide(case: &Case, recording: &Recording, verdicts: Vec<CheckerResult>) -> Results {
-    let effects = measure_effects(case, recording);
-
-    let common = CommonSources::new(case, recording, verdicts, &effects);
-    let judgment = precedence::judge(&*case.deployment().sources(common));
-
-    let fault_windows: Vec<_> = effects.iter().map(Effect::window).collect();
-    let stats = Stats::from_history(&recording.history, &fault_windows).unwrap_or_default();
-    let sends = recording.record.messages.iter().filter(|message| message.what == MessageEvent::Send);
-
-    Results {
-        overall: judgment.overall,
-        verdicts: judgment.verdicts,
-        vacuous: judgment.vacuous,
-        stuck: judgment.stuck,
-        stats,
-        effects,
-        messages: sends.count() as u64,
-        simulated: recording.simulated,
-        digest: digest::compute(recording),
-        experiments: Vec::new(),
-    }
+    let run = Run::new(case, recording);
+    Results::new(&run, recording, run.check().verdicts)
 }
 
 /// The exit code for an internal failure of the harness.

@@ -9,9 +9,8 @@ use super::{CheckerResult, Overall, SETUP_CHECKER, overall_verdict};
 use crate::recording::StuckNode;
 use Source::{
     ConfigMistake, Consistency, CrashLoops, Crashes, DeadActions, EarlyEnd, FailingActions, FatalProtocolError,
-    IdleFaults, Invariants, LowSuccessRate, Monotonic, NoWrites, OversizedResponse, ProtocolErrors, Recovery,
-    RuleMistake, Rules, ServerErrors, SilentNodes, StoppedServices, StuckNodes, Timeouts, Unanswered, UndecidableModel,
-    UnsupportedCommands,
+    IdleFaults, Invariants, MissingEvidence, Monotonic, OversizedResponse, ProtocolErrors, Recovery, RuleMistake,
+    Rules, ServerErrors, SilentNodes, StoppedServices, StuckNodes, Timeouts, Unanswered, UnsupportedCommands,
 };
 
 /// A source of findings.
@@ -63,12 +62,8 @@ pub enum Source {
     IdleFaults,
     /// One type of request failed too often.
     FailingActions,
-    /// Too few requests succeeded.
-    LowSuccessRate,
-    /// No write was acknowledged.
-    NoWrites,
-    /// The workload cannot confirm the model that the user chose.
-    UndecidableModel,
+    /// The history [could not have violated](super::decide) the model.
+    MissingEvidence,
 }
 
 /// Something that a source has found.
@@ -132,9 +127,7 @@ const TABLE: &[Row] = &[
     Row(ServerErrors, &[UNUSABLE]),
     Row(IdleFaults, &[]),
     Row(FailingActions, &[]),
-    Row(LowSuccessRate, &[]),
-    Row(NoWrites, &[]),
-    Row(UndecidableModel, &[]),
+    Row(MissingEvidence, &[]),
 ];
 
 /// The combined findings of a run.
@@ -219,7 +212,7 @@ mod tests {
 
     #[test]
     fn each_source_has_one_row_and_only_an_earlier_failure_can_hide_it() {
-        assert!(TABLE.iter().map(|row| row.0 as usize).eq(0..=UndecidableModel as usize));
+        assert!(TABLE.iter().map(|row| row.0 as usize).eq(0..=MissingEvidence as usize));
         for Row(source, hidden_by) in TABLE {
             // These sources also report passes.
             let can_hide = |other: &Source| other < source && ![Consistency, Monotonic, Rules].contains(other);

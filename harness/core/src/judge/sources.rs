@@ -1,13 +1,13 @@
 //! The sources of findings that apply to every run. [`precedence`](super::precedence) combines their findings.
 
-use netsplit_checker::{Cause, Evidence, Verdict};
+use netsplit_checker::{Cause, Evidence, Operation, Verdict};
 
-use super::availability::{MainPhase, find_missing_writes, find_unfinished_setup};
+use super::availability::MainPhase;
+use super::decide::Outcome;
 use super::precedence::{Finding, Source, Sources};
-use super::{CheckerResult, Effect, SETUP_CHECKER, invariants, unanswered};
+use super::{CheckerResult, Effect, Run, SETUP_CHECKER, invariants, unanswered};
 use crate::model::Model;
 use crate::plan::case::Case;
-use crate::plan::default_mix::describe_untestable_model;
 use crate::recording::{EarlyEnd, EarlyTermination, Recording};
 
 /// The name of the checker that reports panics and exits.
@@ -21,29 +21,27 @@ pub struct CommonSources<'r> {
     pub recording: &'r Recording,
     /// The results of the history checkers.
     pub checker_results: Vec<CheckerResult>,
+    /// The client operations of the history.
+    pub operations: &'r [Operation<'r>],
     /// The operations of the main phase.
-    pub main_phase: MainPhase<'r>,
+    pub main_phase: &'r MainPhase<'r>,
     fault_effects: &'r [Effect],
+    missing_evidence: Option<Finding>,
 }
 
 impl Sources for CommonSources<'_> {
     fn find(&self, source: Source) -> Vec<Finding> {
-        let CommonSources { case, recording, main_phase, .. } = self;
+        let CommonSources { case, recording, operations, main_phase, .. } = self;
         match source {
             Source::UnsupportedCommands => self.unsupported_commands(),
             Source::StuckNodes => recording.stuck.iter().cloned().map(Finding::Stuck).collect(),
             Source::Consistency => results(self.checker_results.clone()),
             Source::EarlyEnd => self.early_end(),
             Source::Invariants => self.broken_invariants(),
-            Source::Unanswered => results(unanswered::check_unanswered_requests(case, &recording.history)),
+            Source::Unanswered => results(unanswered::check_unanswered_requests(case, operations)),
             Source::Timeouts => results(main_phase.timeout_finding(case.latency_advice().as_deref())),
             Source::IdleFaults => self.idle_faults(),
-            Source::LowSuccessRate => Vec::from_iter(main_phase.inconclusive_reason().map(Finding::Doubt)),
-            Source::NoWrites => {
-                let reason = find_missing_writes(case, &recording.history);
-                Vec::from_iter(reason.or_else(|| find_unfinished_setup(case, &recording.history)).map(Finding::Doubt))
-            }
-            Source::UndecidableModel => Vec::from_iter(find_undecidable_model(case).map(Finding::Doubt)),
+            Source::MissingEvidence => Vec::from_iter(self.missing_evidence.clone()),
             // The other sources belong to the deployment for real programs.
             _ => Vec::new(),
         }
@@ -52,13 +50,20 @@ impl Sources for CommonSources<'_> {
 
 impl<'r> CommonSources<'r> {
     pub(super) fn new(
-        case: &'r Case,
+        run: &'r Run<'_>,
         recording: &'r Recording,
         checker_results: Vec<CheckerResult>,
         fault_effects: &'r [Effect],
     ) -> CommonSources<'r> {
-        let main_phase = MainPhase::new(case, &recording.history);
-        CommonSources { case, recording, checker_results, main_phase, fault_effects }
+        CommonSources {
+            case: run.case,
+            recording,
+            checker_results,
+            operations: &run.facts.operations,
+            main_phase: &run.main_phase,
+            fault_effects,
+            missing_evidence: missing_evidence(run),
+        }
     }
 
     /// Such a run is undecided instead of vacuous, because a Rust test ignores a vacuous run if another seed passes.
@@ -100,10 +105,12 @@ impl<'r> CommonSources<'r> {
     }
 }
 
-/// Returns the reason if a pass cannot confirm the model that the user chose.
-pub(super) fn find_undecidable_model(case: &Case) -> Option<String> {
-    let describe = || describe_untestable_model(&case.registry, case.system, case.workload, case.checked_model());
-    case.has_undecidable_model().then(describe)
+/// Returns the reason if the run is inconclusive even if all of its checkers pass.
+pub(super) fn missing_evidence(run: &Run<'_>) -> Option<Finding> {
+    match run.decide(run.contract.model, &Verdict::VALID).outcome {
+        Outcome::WithoutEvidence(reason) => Some(Finding::Doubt(reason)),
+        _ => None,
+    }
 }
 
 /// Wraps each result as a finding.

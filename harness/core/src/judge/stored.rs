@@ -6,15 +6,18 @@
 use std::borrow::Cow;
 use std::time::Duration;
 
-use netsplit_checker::{Actor, Checker, Event, History, Kind, Value};
+use netsplit_checker::facts::Facts;
+use netsplit_checker::judge::Interpretation;
+use netsplit_checker::{Actor, Checker, Event, History, Kind, Value, Verdict};
 use netsplit_runtime::system::{Claim, Level, Offer, System};
 use serde::{Deserialize, Serialize};
 
-use super::assessment::contract::Contract;
-use super::assessment::{Assessment, Run};
+use super::assessment::{Assessment, Assessor};
 use super::availability::find_missing_writes;
+use super::contract::Contract;
+use super::decide::{LeftOut, Outcome, decide};
 use super::precedence::{self, Finding, Judgment};
-use super::{CheckerResult, HistoryChecks, Overall, Results, sources};
+use super::{CheckerResult, Overall, Results, Run, sources};
 use crate::config::Behavior;
 use crate::model::Model;
 use crate::plan::Config;
@@ -44,21 +47,27 @@ pub struct Label {
 
 impl Label {
     /// Returns the history of a run as it is stored.
-    pub fn attach<'h>(history: &'h History, case: &Case, results: &Results) -> Cow<'h, History> {
+    pub fn attach<'h>(
+        history: &'h History,
+        case: &Case,
+        results: &Results,
+        assessment: &Assessment,
+    ) -> Cow<'h, History> {
         if !case.has(Behavior::HistoryLabel) || !is_ping_pong_or_shortener(case.system) {
             return Cow::Borrowed(history);
         }
 
+        let contract = &assessment.contract;
         let implied_model = case.registry.implied_model(case.system);
         let chosen_model = case.model().filter(|model| Some(*model) != implied_model);
         let label = Label {
             system: SystemName::parse(&case.plan.system).with_model(chosen_model),
             workload: case.plan.workload.clone(),
             checked_level: if chosen_model.is_some() { case.claimed_level() } else { case.checked_level() },
-            contract: Contract::of(case),
+            contract: contract.clone(),
             start_ms: u32::try_from(case.start_ms).unwrap_or(u32::MAX),
             final_reads_ms: u32::try_from(case.settled_ms()).unwrap_or(u32::MAX),
-            inconclusive: results.vacuous.clone().filter(|_| !case.has_undecidable_model()),
+            inconclusive: results.vacuous.clone().filter(|_| contract.unconfirmable.is_none()),
         };
 
         let mut history = history.clone();
@@ -120,8 +129,7 @@ impl Label {
 pub struct StoredRun {
     /// The case of the run, or a stand-in for it.
     pub case: Case,
-    contract: Contract,
-    inconclusive: Option<String>,
+    label: Option<Label>,
 }
 
 /// The verdict on a stored history.
@@ -149,25 +157,42 @@ impl StoredRun {
             case = case.with_model(model);
         }
 
-        Some(match label {
-            Some(Label { contract, inconclusive, .. }) => StoredRun { case, contract, inconclusive },
-            None => StoredRun { contract: Contract::of(&case), case, inconclusive: None },
-        })
+        Some(StoredRun { case, label })
     }
 
     /// Checks `history`, after `configure` has adjusted the checkers.
     pub fn judge(&self, history: &History, configure: impl FnOnce(&mut [Box<dyn Checker>])) -> StoredVerdict {
-        let StoredRun { case, contract, inconclusive } = self;
-        let errors = &ErrorKinds::new();
-        let mut checks = HistoryChecks::complete(case, contract, history, errors);
+        let errors = ErrorKinds::new();
+        let mut run = Run::of_history(&self.case, history, &errors);
+        if let Some(Label { contract, inconclusive, .. }) = &self.label {
+            let Contract { level, basis, uncovered_faults, loss_reasons, .. } = contract.clone();
+            run.contract = Contract { level, basis, uncovered_faults, loss_reasons, ..run.contract };
+            run.shortfall = inconclusive.clone().or_else(|| find_missing_writes(&run));
+        }
+
+        let mut checks = run.checks_of(run.contract.model);
         configure(&mut checks.checkers);
 
-        let doubts = [inconclusive.clone(), find_missing_writes(case, history), sources::find_undecidable_model(case)];
-        let findings = checks.run(case).verdicts.into_iter().map(Finding::Result);
+        let findings = run.check_with(&checks).verdicts.into_iter().map(Finding::Result);
         let Judgment { overall, verdicts, vacuous, .. } =
-            precedence::combine(findings.chain(doubts.into_iter().flatten().map(Finding::Doubt)));
+            precedence::combine(findings.chain(sources::missing_evidence(&run)));
 
-        let assessment = Run { case, contract, history, errors, verdicts: &verdicts, overall }.assess();
+        let assessment = Assessor::new(&run, &verdicts, overall).assess();
         StoredVerdict { overall, verdicts, vacuous, assessment }
     }
+}
+
+/// Applies [`decide`] to the `verdict` on a history from another tool. A pass without evidence becomes vacuous.
+pub fn decide_imported(
+    history: &Interpretation<'_>,
+    facts: &Facts<'_>,
+    model: Model,
+    verdict: &mut Verdict,
+) -> LeftOut {
+    match decide(&Contract::default(), facts, history.missing_writes(facts), model, verdict).outcome {
+        Outcome::Kept(left_out) => return left_out,
+        Outcome::WithoutEvidence(reason) => *verdict = Verdict::vacuous(reason),
+        Outcome::Violated | Outcome::Undecided => {}
+    }
+    LeftOut::default()
 }

@@ -3,7 +3,7 @@
 use std::time::Duration;
 
 use netsplit_checker::specification::find_unanswered_request;
-use netsplit_checker::{Event, Evidence, History, Operation, Outcome, Verdict};
+use netsplit_checker::{Event, Evidence, Operation, Outcome, Verdict};
 
 use crate::config::application::action_record::is_response;
 use crate::judge::CheckerResult;
@@ -18,14 +18,14 @@ pub const CHECKER_NAME: &str = "every-request-answered";
 /// request always failed in the quiet phase.
 ///
 /// Real programs may miss a few deadlines, so only [`availability`](super::availability) applies to them.
-pub(super) fn check_unanswered_requests(case: &Case, history: &History) -> Option<CheckerResult> {
+pub(super) fn check_unanswered_requests(case: &Case, operations: &[Operation<'_>]) -> Option<CheckerResult> {
     if case.settings().may_miss_deadlines || !has_fast_links(case) {
         return None;
     }
 
     let timeout = Duration::from_millis(case.deadline_ms);
-    let evidence = if is_fault_free(case) { find_unanswered(history, timeout) } else { None };
-    let evidence = evidence.or_else(|| find_failing_quiet_request(case, history))?;
+    let evidence = if is_fault_free(case) { find_unanswered(operations, timeout) } else { None };
+    let evidence = evidence.or_else(|| find_failing_quiet_request(case, operations))?;
     Some(CheckerResult { checker: CHECKER_NAME.into(), verdict: Verdict::Invalid(vec![evidence]) })
 }
 
@@ -47,12 +47,12 @@ pub(super) fn timed_out(operation: &Operation<'_>, timeout: Duration) -> bool {
     !operation.completion.is_some_and(is_response) && operation.completion.is_none_or(reached_deadline)
 }
 
-fn find_failing_quiet_request(case: &Case, history: &History) -> Option<Evidence> {
+fn find_failing_quiet_request(case: &Case, operations: &[Operation<'_>]) -> Option<Evidence> {
     if case.quiet_requests().is_empty() || case.has_unclaimed_faults() {
         return None;
     }
 
-    let attempts = find_unanswered_request(&history.operations().ok()?)?;
+    let attempts = find_unanswered_request(operations)?;
     let first = attempts[0];
     Some(Evidence {
         anomaly: "never-answered".into(),
@@ -69,8 +69,7 @@ fn find_failing_quiet_request(case: &Case, history: &History) -> Option<Evidence
     })
 }
 
-fn find_unanswered(history: &History, timeout: Duration) -> Option<Evidence> {
-    let operations = history.operations().ok()?;
+fn find_unanswered(operations: &[Operation<'_>], timeout: Duration) -> Option<Evidence> {
     let is_unanswered = |operation: &&Operation<'_>| {
         operation.outcome() == Outcome::Info || operation.f() == "read" && timed_out(operation, timeout)
     };

@@ -21,7 +21,6 @@ use crate::config::application::faults::find_undefined_name;
 use crate::config::plugin::require_plugin;
 use crate::deployment::{self, ClientRun, Deployment, NodeKind, Settings};
 use crate::model::{self, Model};
-use crate::plan::default_mix::can_confirm;
 use crate::plan::disks::NormalDisks;
 use crate::plan::generate::generate_plan;
 use crate::plan::latency::scale_for_timeout;
@@ -241,11 +240,6 @@ impl Case {
     #[doc(hidden)]
     pub fn has_stricter_model(&self) -> bool {
         self.checked_model().level().is_none_or(|level| !model::implies(self.claimed_level(), level))
-    }
-
-    /// Returns whether the user chose a model that the workload can refute but not confirm.
-    pub(crate) fn has_undecidable_model(&self) -> bool {
-        self.model().is_some_and(|model| !can_confirm(&self.registry, self.system, self.workload, model))
     }
 
     /// Returns the model that the system claims for this run.

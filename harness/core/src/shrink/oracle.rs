@@ -12,7 +12,7 @@ use sha2::{Digest, Sha256};
 
 use super::{Options, Size, final_read_guard, work};
 use crate::judge::Overall;
-use crate::judge::assessment::Assessment;
+use crate::judge::Run;
 use crate::judge::durability;
 use crate::judge::experiment::{Change, Experiment};
 use crate::judge::signature::Signature;
@@ -123,7 +123,7 @@ struct Batch<'p> {
 }
 
 fn has_forbidden_loss(Trial { case, recording, results }: &Trial) -> bool {
-    Assessment::of_anomalies(case, recording, results, &recording.history).losses().any(|loss| loss.basis.is_binding())
+    Run::new(case, recording).assess_anomalies(results).losses().any(|loss| loss.basis.is_binding())
 }
 
 impl<'a> Oracle<'a> {

@@ -17,23 +17,21 @@ use netsplit_nemesis::family::Family;
 const EXCUSE: &str = "within `max_data_loss` of a crash or power loss";
 
 /// Returns `history` with an unknown outcome for each operation that the plan allows the system to forget.
-pub fn relax_history<'h>(plan: &Plan, history: &'h History) -> Cow<'h, History> {
-    match allowed_loss(plan) {
+pub fn relax_history<'h>(plan: &Plan, chosen: Option<Model>, history: &'h History) -> Cow<'h, History> {
+    match allowed_loss(plan, chosen) {
         Some(max_loss) => Cow::Owned(forget_recent_operations(history, max_loss, &data_stores(plan))),
         None => Cow::Borrowed(history),
     }
 }
 
-/// Returns `max_data_loss`, unless the user chose a model that allows no loss.
-fn allowed_loss(plan: &Plan) -> Option<Duration> {
-    plan.recovery_settings()?
-        .max_data_loss
-        .filter(|_| !matches!(plan.model(), Some(Model::LINEARIZABLE | Model::Durable)))
+/// Returns `max_data_loss`, unless the `chosen` model allows no loss.
+fn allowed_loss(plan: &Plan, chosen: Option<Model>) -> Option<Duration> {
+    plan.recovery_settings()?.max_data_loss.filter(|_| !matches!(chosen, Some(Model::LINEARIZABLE | Model::Durable)))
 }
 
 /// Returns the indices of the completions in `events` that [`relax_history`] changes, in ascending order.
 pub fn excused_completions(plan: &Plan, events: &[Event]) -> Vec<u64> {
-    let Some(max_loss) = allowed_loss(plan) else { return Vec::new() };
+    let Some(max_loss) = allowed_loss(plan, plan.model()) else { return Vec::new() };
     let relaxed_history = forget_recent_operations(&History { events: events.to_vec() }, max_loss, &data_stores(plan));
     let pairs = events.iter().zip(&relaxed_history.events);
     pairs.filter(|(original, relaxed)| original.kind != relaxed.kind).map(|(original, _)| original.index).collect()

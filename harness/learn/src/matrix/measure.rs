@@ -5,6 +5,7 @@ use std::time::Duration;
 use netsplit_checker::linearizable::Limits;
 use netsplit_checker::registers::hierarchy::ModelVerdicts;
 use netsplit_checker::{History, Value, Verdict};
+use netsplit_core::judge::Run;
 use netsplit_runtime::system::Level;
 
 use super::model_results::{ModelResult, ModelStatus};
@@ -54,16 +55,16 @@ impl Measurement {
     pub(super) fn without_service(trial: &Trial) -> Measurement {
         let Trial { case, recording, results } = trial;
         let plan = &case.plan;
-        let operations = recording.history.operations().unwrap_or_default();
+        let facts = Run::new(case, recording).facts;
         Measurement {
             claim: case.system.claim_under(&case.families()).map(|claim| (claim.level, claim.weakened)),
             signatures: trial.signatures(),
             is_unknown: results.verdicts.iter().any(|check| matches!(check.verdict, Verdict::Unknown(_))),
             is_vacuous: results.vacuous.is_some(),
             rungs: check_models(plan, &recording.history),
-            lost: Freshness::new(trial, &operations).lost_writes,
+            lost: Freshness::of_run(&facts, results).lost_writes,
             service: ServiceStats::default(),
-            converged: convergence::convergence_time(plan, &convergence::final_reads(plan, &operations)),
+            converged: convergence::convergence_time(plan, &convergence::final_reads(plan, &facts.operations)),
         }
     }
 }

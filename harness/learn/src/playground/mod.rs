@@ -140,8 +140,8 @@ impl Playground {
     /// Returns the history of one design, as JSON Lines.
     pub fn history(&self, query: &[(String, String)]) -> Result<Vec<u8>, BadRequest> {
         let mut bytes = Vec::new();
-        let trial = self.selected_run(query)?.trial;
-        let history = Label::attach(&trial.recording.history, &trial.case, &trial.results);
+        let DesignRun { trial, assessment, .. } = self.selected_run(query)?;
+        let history = Label::attach(&trial.recording.history, &trial.case, &trial.results, &assessment);
         formats::write(Format::Jsonl, &history, &mut bytes).expect("writing to memory cannot fail");
         Ok(bytes)
     }

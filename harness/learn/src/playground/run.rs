@@ -4,6 +4,7 @@ use std::collections::BTreeSet;
 
 use netsplit_checker::data::DataType;
 use netsplit_checker::{Operation, Outcome, Value};
+use netsplit_core::judge::Run;
 use netsplit_core::judge::assessment::{Assessment, Basis};
 use netsplit_core::simulate::run_unless_canceled;
 use netsplit_runtime::system::Level;
@@ -30,7 +31,7 @@ pub(super) const NOT_LINEARIZABLE: &str = "not-linearizable";
 
 pub(super) struct DesignRun {
     pub(super) trial: Trial,
-    assessment: Assessment,
+    pub(super) assessment: Assessment,
     /// One entry for each key of an anomaly.
     pub(super) anomalies: Vec<Anomaly>,
 }
@@ -46,9 +47,8 @@ impl DesignRun {
         let results = check_run(&case, &recording);
         let trial = Trial { case, recording, results };
 
-        let operations = trial.recording.history.operations().unwrap_or_default();
-        let assessment =
-            Assessment::of_anomalies(&trial.case, &trial.recording, &trial.results, &trial.recording.history);
+        let run = Run::new(&trial.case, &trial.recording);
+        let assessment = run.assess_anomalies(&trial.results);
 
         // A comparison needs only one example of each anomaly, but a student must see every link that has it.
         let mut anomalies: Vec<Anomaly> = Vec::new();
@@ -62,7 +62,7 @@ impl DesignRun {
                 anomalies.push(anomaly);
             }
         }
-        for key in non_linearizable_keys(&trial, &operations) {
+        for key in non_linearizable_keys(&trial, &run.facts.operations) {
             if anomalies.iter().all(|listed| listed.key.as_ref().is_some_and(|listed_key| *listed_key != key)) {
                 anomalies.push(Anomaly::new(NOT_LINEARIZABLE, &assessment, Basis::NotGuaranteed).with_key(key));
             }

@@ -3,7 +3,6 @@
 use netsplit_checker::finding::Finding;
 use netsplit_checker::judge::judge;
 use netsplit_checker::linearizable::Options;
-use netsplit_checker::objects::availability::Availability;
 use netsplit_checker::objects::kafka::Kafka;
 use netsplit_checker::objects::pn_counter::PnCounter;
 use netsplit_checker::objects::set_full::SetFull;
@@ -36,9 +35,6 @@ pub(crate) fn build_checkers(
         WorkloadKind::Kafka => vec![Box::new(KafkaChecker)],
     };
     checkers.push(Box::new(SuccessChecker(error_kinds.clone())));
-    if let Some(min_ppm) = options.availability_ppm {
-        checkers.push(Box::new(Availability::new(min_ppm)));
-    }
     checkers
 }
 

@@ -104,12 +104,12 @@ impl<'a> ReportContext<'a> {
         let first_checker =
             self.results.verdicts.first().filter(|_| !self.has_violation()).map(|result| &*result.checker);
         let checker = self.counterexample().map(|(checker, _)| checker).or(first_checker);
-        self.assessment().rulings.basis(checker.unwrap_or(RECOVERY_CHECKER))
+        self.assessment().basis(checker.unwrap_or(RECOVERY_CHECKER))
     }
 
     /// Returns the class of the violation, if the run has one.
     pub(crate) fn class(&self) -> Option<AnomalyClass> {
-        self.has_violation().then(|| self.assessment().rulings.class(self.basis()))
+        self.has_violation().then(|| self.assessment().class(self.basis()))
     }
 
     /// Returns whether the run kept the system's own guarantee, and violates only the stronger model that was chosen.

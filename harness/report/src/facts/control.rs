@@ -104,7 +104,7 @@ impl Control {
             return None;
         }
 
-        let is_guaranteed = trial.assess().rulings.basis(checker).is_binding();
+        let is_guaranteed = trial.assess().basis(checker).is_binding();
         Some(Control { case: trial.case, is_guaranteed, price })
     }
 }

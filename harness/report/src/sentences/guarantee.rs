@@ -13,9 +13,7 @@ use crate::judge::Overall;
 /// Returns the guarantee of the checker that failed. If no checker failed, returns the guarantee of the workload's first
 /// checker.
 pub(crate) fn for_run(context: &ReportContext<'_>) -> Guarantee {
-    if let Some(guarantee) =
-        context.counterexample().and_then(|(checker, _)| context.assessment().rulings.guarantee(checker))
-    {
+    if let Some(guarantee) = context.counterexample().and_then(|(checker, _)| context.assessment().guarantee(checker)) {
         return guarantee.clone();
     }
     if context.results.overall == Overall::Liveness {

@@ -72,7 +72,7 @@ fn assessment_lines(context: &ReportContext<'_>) -> Vec<(&'static str, String)> 
     let to_line = |(label, result): (&'static str, String)| (label, format!("{}.", capitalize_result(&result)));
 
     let mut lines: Vec<_> = assessment_text::standard_rows(assessment).into_iter().map(to_line).collect();
-    lines.extend(assessment_text::excluded_faults(assessment).map(|sentence| ("Limit", sentence)));
+    lines.extend(assessment_text::limits(assessment).map(|sentence| ("Limit", sentence)));
     lines
 }
 

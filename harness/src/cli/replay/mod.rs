@@ -24,6 +24,7 @@ use super::{CliError, portability, run_path};
 use crate::capsule::transcript::Difference;
 use crate::capsule::{self, Capsule, CapsuleError, capsule_path, digest};
 use crate::cli::programs::{require_engine, require_installed};
+use crate::judge::Overall;
 use crate::pipeline::Trial;
 use crate::plan::RedisKind;
 use crate::plan::case::Case;
@@ -259,7 +260,9 @@ pub(super) fn verify_replay(path: &Path, capsule: &Capsule, trial: &Trial) -> Re
     if trial.results.digest == capsule.digest && trial.results.overall == capsule.verdict {
         return portability::verify_contents(path, &trial.recording);
     }
-    if trial.results.digest == capsule.digest && capsule.plan.format < PROGRAMS_FORMAT {
+    // Versions differ in the evidence that they need for a verdict.
+    let is_inconclusive = [trial.results.overall, capsule.verdict].into_iter().any(Overall::is_inconclusive);
+    if trial.results.digest == capsule.digest && (is_inconclusive || capsule.plan.format < PROGRAMS_FORMAT) {
         warn(&format!(
             "warning: the run is the same, but the version that recorded it judged it {}",
             capsule.verdict.label()

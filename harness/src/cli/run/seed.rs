@@ -5,7 +5,6 @@ use std::path::{Path, PathBuf};
 
 use netsplit_campaign::execution::record::{RunOutcome, RunSummary};
 use netsplit_core::judge::assessment::Assessment;
-use netsplit_core::judge::availability::MainPhase;
 use netsplit_core::pipeline::{self, Analysis, RunError, SavedTrial};
 use netsplit_core::plan::BadConfig;
 
@@ -67,11 +66,12 @@ impl Batch<'_> {
 
     /// Runs one seed, and keeps the data for the summary.
     fn run_seed(&self, seed: u64) -> Result<FinishedRun, SeedError> {
-        let SavedTrial { trial, analysis, dir } = pipeline::run(seed, self).map_err(|error| match error {
-            RunError::Plan(error) => SeedError::Run(error.to_string()),
-            RunError::Simulate(dir, unfinished_run) => handle_unfinished(&dir, *unfinished_run),
-            RunError::Report(dir, error) => SeedError::Write(write_error(&dir, &error)),
-        })?;
+        let SavedTrial { trial, analysis, success_percent, dir } =
+            pipeline::run(seed, self).map_err(|error| match error {
+                RunError::Plan(error) => SeedError::Run(error.to_string()),
+                RunError::Simulate(dir, unfinished_run) => handle_unfinished(&dir, *unfinished_run),
+                RunError::Report(dir, error) => SeedError::Write(write_error(&dir, &error)),
+            })?;
 
         let hint = if trial.results.was_checked() { misconfiguration_hint(&trial.recording.history) } else { None };
         Ok(FinishedRun {
@@ -81,7 +81,7 @@ impl Batch<'_> {
             dir,
             outcome: RunOutcome::Judged(RunSummary::from_trial(&trial)),
             coverage: Coverage::from_run(&trial.case, &trial.recording),
-            success_percent: MainPhase::new(&trial.case, &trial.recording.history).success_percent(),
+            success_percent,
             hint,
             notes: ProgramNotes::collect(&trial, &self.source),
             failure: if trial.signatures().is_empty() { None } else { Some((trial, analysis)) },

@@ -2,25 +2,25 @@
 
 use std::collections::BTreeMap;
 
-use netsplit_checker::{Operation, Value, double_claims, lost_writes, stale_reads};
-use netsplit_runtime::system::LossReason;
+use netsplit_checker::facts::Facts;
+use netsplit_checker::{Operation, Value};
+use netsplit_runtime::system::{Level, LossReason};
 use serde::{Deserialize, Serialize};
 
-use super::contract::Circumstances;
-use super::{Basis, Run};
-use crate::judge::guarantee::Guarantee;
-use crate::judge::{Overall, durability};
+use crate::judge::contract::{Basis, Contract};
+use crate::judge::durability::Circumstances;
+use crate::judge::{Overall, Run};
 use crate::model::Model;
 
 /// An anomaly that a client can notice.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(rename_all = "kebab-case")]
 pub enum AnomalyKind {
-    /// See [`lost_writes`].
+    /// See [`netsplit_checker::lost_writes`].
     LostWrite,
-    /// See [`stale_reads`].
+    /// See [`netsplit_checker::stale_reads`].
     StaleRead,
-    /// See [`double_claims`].
+    /// See [`netsplit_checker::double_claims`].
     DoubleClaim,
 }
 
@@ -83,11 +83,29 @@ pub struct Counts {
     pub lost_writes: u64,
     /// The counted writes that only some final reads missed.
     pub unreplicated_writes: u64,
-    /// The overwritten writes of the runs that violated the design's own model. A lost write may be among them.
+    /// The acknowledged writes whose loss another write would have hidden.
+    pub hidden_writes: u64,
+    /// The hidden writes of the runs that violated the design's own model. A lost write may be among them.
     pub doubtful_writes: u64,
 }
 
 impl Counts {
+    /// Counts the anomalies of one history. `is_violated` is whether it violates the design's own model.
+    pub fn new(facts: &Facts<'_>, is_violated: bool) -> Counts {
+        let losses = facts.losses();
+        Counts {
+            stale_reads: facts.stale_reads().stale.len() as u64,
+            contested_aliases: facts.double_claims().contested,
+            aliases_given_twice: facts.double_claims().aliases.len() as u64,
+            runs_with_counted_writes: u64::from(facts.schema.data_type.is_some()),
+            counted_writes: losses.checked,
+            lost_writes: losses.lost.len() as u64,
+            unreplicated_writes: losses.unreplicated.len() as u64,
+            hidden_writes: losses.hidden,
+            doubtful_writes: if is_violated { losses.hidden } else { 0 },
+        }
+    }
+
     pub(super) fn add(&mut self, other: &Counts) {
         self.stale_reads = self.stale_reads.saturating_add(other.stale_reads);
         self.contested_aliases = self.contested_aliases.saturating_add(other.contested_aliases);
@@ -96,32 +114,16 @@ impl Counts {
         self.counted_writes = self.counted_writes.saturating_add(other.counted_writes);
         self.lost_writes = self.lost_writes.saturating_add(other.lost_writes);
         self.unreplicated_writes = self.unreplicated_writes.saturating_add(other.unreplicated_writes);
+        self.hidden_writes = self.hidden_writes.saturating_add(other.hidden_writes);
         self.doubtful_writes = self.doubtful_writes.saturating_add(other.doubtful_writes);
     }
 }
 
-/// Finds the anomalies of a run. `own_verdict` is the verdict under the design's own consistency model.
-pub(super) fn find(run: &Run<'_>, own_verdict: Overall) -> (Vec<Anomaly>, Counts) {
-    let Run { case, contract, history, .. } = *run;
-    let operations = history.operations().unwrap_or_default();
-    let Some(data) = durability::decode(case, &operations) else { return Default::default() };
-    let reads = stale_reads::find(&data);
-    let claims = double_claims::find(&data);
-
-    let mut losses = lost_writes::find(&data);
-    if !losses.lost.is_empty() && durability::has_unread_node(case) {
-        losses = lost_writes::Losses::default();
-    }
-
+/// Groups the anomalies of a run. `own_verdict` is the verdict under the design's own consistency model.
+pub(super) fn find(Run { contract, facts, .. }: &Run<'_>, own_verdict: Overall) -> Vec<Anomaly> {
     let mut anomalies = Vec::new();
     let mut add = |kind, reason: Option<LossReason>, offenders: &[Operation<'_>]| {
-        let model = if kind == AnomalyKind::LostWrite { Model::Durable } else { Model::LINEARIZABLE };
-        let basis = if reason.is_some() || Guarantee::new(model.name(), "").is_disclaimed(case) {
-            Basis::NotGuaranteed
-        } else {
-            contract.basis_of_anomaly(kind, own_verdict <= Overall::Vacuous)
-        };
-
+        let basis = if reason.is_some() { Basis::NotGuaranteed } else { basis_of(kind, contract, own_verdict) };
         let group = Anomaly::entry(&mut anomalies, kind, basis, reason);
         group.count += 1;
         let indexes = group.operations.entry(offenders[0].invocation.key.clone()).or_default();
@@ -129,30 +131,34 @@ pub(super) fn find(run: &Run<'_>, own_verdict: Overall) -> (Vec<Anomaly>, Counts
     };
 
     // A bug may have lost any of the writes, and no reason excuses a failure of the design's own checks.
-    let is_violated = own_verdict == Overall::Invalid;
     let fails_own_checks =
-        is_violated && (contract.basis.is_binding() || case.checked_model() == contract.level.into());
+        own_verdict == Overall::Invalid && (contract.basis.is_binding() || contract.model == contract.level.into());
     let declared = if fails_own_checks { &[] } else { contract.loss_reasons.as_deref().unwrap_or_default() };
-    let circumstances = Circumstances::new(history, &operations);
-    for loss in &losses.lost {
+    let circumstances = Circumstances::new(facts);
+    for loss in &facts.losses().lost {
         add(AnomalyKind::LostWrite, circumstances.find_reason(declared, loss), &[loss.write]);
     }
-    for read in &reads.stale {
+    for read in &facts.stale_reads().stale {
         add(AnomalyKind::StaleRead, None, &[*read]);
     }
-    for rivals in &claims.aliases {
+    for rivals in &facts.double_claims().aliases {
         add(AnomalyKind::DoubleClaim, None, rivals);
     }
+    anomalies
+}
 
-    let counts = Counts {
-        stale_reads: reads.stale.len() as u64,
-        contested_aliases: claims.contested,
-        aliases_given_twice: claims.aliases.len() as u64,
-        runs_with_counted_writes: 1,
-        counted_writes: losses.checked,
-        lost_writes: losses.lost.len() as u64,
-        unreplicated_writes: losses.unreplicated.len() as u64,
-        doubtful_writes: if is_violated { losses.hidden } else { 0 },
-    };
-    (anomalies, counts)
+/// Returns whether the design allows an anomaly for which the run had no declared reason.
+fn basis_of(kind: AnomalyKind, contract: &Contract, own_verdict: Overall) -> Basis {
+    let model = if kind == AnomalyKind::LostWrite { Model::Durable } else { Model::LINEARIZABLE };
+    if contract.disclaimed.contains(&model.name()) {
+        return Basis::NotGuaranteed;
+    }
+
+    let is_rejected = own_verdict > Overall::Vacuous;
+    contract.basis_if(match (kind, contract.level) {
+        (AnomalyKind::LostWrite, _) => contract.loss_reasons.is_some() || is_rejected || !contract.basis.is_binding(),
+        (_, Level::Linearizable | Level::Serializable)
+        | (AnomalyKind::DoubleClaim, Level::Timeline | Level::Sequential) => is_rejected,
+        _ => false,
+    })
 }

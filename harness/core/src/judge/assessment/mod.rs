@@ -4,18 +4,20 @@
 //! up, so a single run, a range of seeds and a campaign are described in the same way.
 
 mod anomalies;
-pub(super) mod contract;
 mod of_run;
 #[cfg(test)]
 mod tests;
 
-use std::collections::BTreeSet;
+use std::collections::{BTreeMap, BTreeSet};
 
 use netsplit_checker::verdict::CrossCheck;
 use serde::{Deserialize, Serialize};
 
 pub use self::anomalies::{Anomaly, AnomalyKind, Counts};
-pub(super) use self::of_run::Run;
+pub(super) use self::of_run::Assessor;
+pub use super::contract::Basis;
+use super::contract::Contract;
+use super::decide::LeftOut;
 use super::guarantee::Guarantee;
 
 /// The scope of the verdicts of one or more runs of a system.
@@ -50,40 +52,15 @@ pub struct Assessment {
     /// The number of runs that took the place of a wasted run.
     #[serde(skip_serializing_if = "is_zero")]
     pub replacements: u64,
-    /// The details of a single run. A sum and a stored assessment lack them.
+    /// What the valid runs did not test.
+    #[serde(skip_serializing_if = "LeftOut::is_empty")]
+    pub left_out: LeftOut,
+    /// The contract of a single run. A sum and a stored assessment lack it.
     #[serde(skip)]
-    pub rulings: Rulings,
-}
-
-/// How the result of each checker of one run relates to the design.
-#[derive(Clone, Debug, Default, PartialEq, Eq)]
-pub struct Rulings {
-    by_checker: Vec<(String, Guarantee, Basis)>,
-    /// The basis of the design's own guarantee, which includes recovery.
-    own_basis: Basis,
-    /// Whether the variant has given up its guarantee under the uncovered faults on purpose.
-    expects_faults: bool,
-}
-
-impl Rulings {
-    /// Returns the guarantee that the result of `checker` is about.
-    pub fn guarantee(&self, checker: &str) -> Option<&Guarantee> {
-        self.by_checker.iter().find(|(name, ..)| name == checker).map(|(_, guarantee, _)| guarantee)
-    }
-
-    /// Returns whether the design had to pass `checker`.
-    pub fn basis(&self, checker: &str) -> Basis {
-        self.by_checker.iter().find(|(name, ..)| name == checker).map_or(self.own_basis, |(.., basis)| *basis)
-    }
-
-    /// Returns what a violation on this basis says about the system.
-    pub fn class(&self, basis: Basis) -> AnomalyClass {
-        match basis {
-            Basis::UncoveredFaults if !self.expects_faults => AnomalyClass::OutsideClaim,
-            _ if basis.is_binding() => AnomalyClass::Bug,
-            _ => AnomalyClass::TradeOff,
-        }
-    }
+    pub(super) contract: Contract,
+    /// The guarantee and the basis of each checker that decided a single run.
+    #[serde(skip)]
+    by_checker: BTreeMap<String, (Guarantee, Basis)>,
 }
 
 /// What an anomaly says about a system.
@@ -111,33 +88,6 @@ pub struct Check {
     pub violated: u64,
     /// The runs that were inconclusive.
     pub undecided: u64,
-}
-
-/// Whether and why a design must keep a guarantee, from the strictest case to the most lenient.
-#[derive(Clone, Copy, Debug, Default, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize)]
-#[serde(rename_all = "kebab-case")]
-#[non_exhaustive]
-pub enum Basis {
-    /// The design guarantees it under the faults of the run.
-    #[default]
-    Guaranteed,
-    /// The config of a real program requires it.
-    Configured,
-    /// The design guarantees it, but the variant has a deliberate bug.
-    DeliberateBug,
-    /// The design guarantees it only under other faults.
-    UncoveredFaults,
-    /// The design guarantees less.
-    NotGuaranteed,
-    /// No design guarantees it, because the clients read and write back without a lock.
-    RacyClients,
-}
-
-impl Basis {
-    /// Returns whether a violation is a bug.
-    pub fn is_binding(self) -> bool {
-        matches!(self, Basis::Guaranteed | Basis::Configured | Basis::DeliberateBug)
-    }
 }
 
 /// The number of runs with each result of the cross-check.
@@ -177,6 +127,26 @@ impl Assessment {
             sum.count = sum.count.saturating_add(anomaly.count);
         }
         self.porcupine.add(other.porcupine);
+        self.left_out.add(&other.left_out);
+    }
+
+    /// Returns the guarantee that the result of `checker` is about, in a single run.
+    pub fn guarantee(&self, checker: &str) -> Option<&Guarantee> {
+        self.by_checker.get(checker).map(|(guarantee, _)| guarantee)
+    }
+
+    /// Returns whether the design had to pass `checker`, in a single run.
+    pub fn basis(&self, checker: &str) -> Basis {
+        self.by_checker.get(checker).map_or(self.contract.basis, |(_, basis)| *basis)
+    }
+
+    /// Returns what a violation on this basis says about the system, in a single run.
+    pub fn class(&self, basis: Basis) -> AnomalyClass {
+        match basis {
+            Basis::UncoveredFaults if !self.contract.expects_faults => AnomalyClass::OutsideClaim,
+            _ if basis.is_binding() => AnomalyClass::Bug,
+            _ => AnomalyClass::TradeOff,
+        }
     }
 
     /// Returns the checks that decided the verdicts, followed by the other checks.

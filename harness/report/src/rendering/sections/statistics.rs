@@ -70,7 +70,7 @@ fn count_tile(name: &str, count: u64) -> Tile {
 
 fn operation_tiles(context: &ReportContext<'_>) -> Vec<Tile> {
     let summary = &context.results.stats.overall;
-    let percent = MainPhase::new(context.case, &context.recording.history).success_percent();
+    let percent = MainPhase::new(context.case, &context.operations).success_percent();
     vec![
         count_tile("attempted", total_operations(summary)),
         count_tile("acknowledged", summary.ok),

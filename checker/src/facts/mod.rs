@@ -1,0 +1,114 @@
+//! What a history shows, computed once: its operations, its anomalies, and the [evidence](PassEvidence) for a pass.
+//!
+//! Facts do not depend on what a system guarantees. The anomalies and the evidence are computed on first use.
+
+pub(crate) mod evidence;
+
+use std::cell::OnceCell;
+
+pub use self::evidence::{FaultEvidence, FaultProgress, PassEvidence, ReadEvidence};
+use crate::data::{Data, DataType};
+use crate::double_claims::{self, DoubleClaims};
+use crate::finding::{Finding, append_findings};
+use crate::lost_writes::{self, Losses, LostWrite};
+use crate::stale_reads::{self, StaleReads};
+use crate::{Event, History, Kind, Operation, Value, Verdict};
+
+/// The most lost writes that get a counterexample.
+const MAX_COUNTEREXAMPLES: usize = 100;
+
+/// How to read the operations of a history.
+#[derive(Clone, Debug)]
+pub struct Schema {
+    /// What the operations mean. Without a data type, a history has no anomalies.
+    pub data_type: Option<DataType>,
+    /// The value of every key before its first write.
+    pub initial: Value,
+    /// The history index at which the final reads begin, if the test has any.
+    pub final_from: Option<u64>,
+    /// Whether a live node gets no final reads. It may still have a write that the other nodes lack.
+    pub has_unread_node: bool,
+    /// Returns whether an event shows that the system handled a request.
+    pub is_response: fn(&Event) -> bool,
+}
+
+impl Schema {
+    /// Describes keys that start empty, and whose final reads reach every node.
+    pub fn new(data_type: Option<DataType>, final_from: Option<u64>) -> Schema {
+        let is_response = |event: &Event| event.kind == Kind::Ok;
+        Schema { data_type, initial: Value::Nil, final_from, has_unread_node: false, is_response }
+    }
+}
+
+/// The facts of one history.
+pub struct Facts<'h> {
+    /// The events.
+    pub history: &'h History,
+    /// The client operations, in the order of their invocations.
+    pub operations: Vec<Operation<'h>>,
+    /// How the operations are read.
+    pub schema: Schema,
+    data: OnceCell<Option<Data<'h>>>,
+    losses: OnceCell<Losses<'h>>,
+    stale_reads: OnceCell<StaleReads<'h>>,
+    double_claims: OnceCell<DoubleClaims<'h>>,
+    evidence: OnceCell<PassEvidence<'h>>,
+}
+
+impl<'h> Facts<'h> {
+    /// Analyzes `operations`, which are all or some of the operations of `history`.
+    pub fn new(history: &'h History, operations: Vec<Operation<'h>>, schema: Schema) -> Facts<'h> {
+        Facts {
+            history,
+            operations,
+            schema,
+            data: OnceCell::new(),
+            losses: OnceCell::new(),
+            stale_reads: OnceCell::new(),
+            double_claims: OnceCell::new(),
+            evidence: OnceCell::new(),
+        }
+    }
+
+    /// Returns the reads and writes of each key, if the history has a data type.
+    pub fn data(&self) -> Option<&Data<'h>> {
+        let Schema { data_type, initial, final_from, .. } = &self.schema;
+        let decode = |kind| Data::starting_at(initial, kind, &self.operations, final_from.unwrap_or(u64::MAX));
+        self.data.get_or_init(|| data_type.map(decode)).as_ref()
+    }
+
+    /// Returns the fates of the acknowledged writes.
+    pub fn losses(&self) -> &Losses<'h> {
+        self.losses.get_or_init(|| {
+            let losses = self.data().map(lost_writes::find).unwrap_or_default();
+            let is_unconfirmed = self.schema.has_unread_node && !losses.lost.is_empty();
+            if is_unconfirmed { Losses { is_unconfirmed, ..Losses::default() } } else { losses }
+        })
+    }
+
+    /// Returns the verdict on the lost writes for which `is_forbidden` holds, and appends their findings.
+    pub fn reject_losses(&self, is_forbidden: impl Fn(&LostWrite<'h>) -> bool, findings: &mut Vec<Finding>) -> Verdict {
+        let Some(data) = self.data().filter(|_| self.losses().checked > 0) else {
+            return Verdict::vacuous("no final read could have revealed a lost write");
+        };
+
+        let forbidden = self.losses().lost.iter().filter(|loss| is_forbidden(loss)).take(MAX_COUNTEREXAMPLES);
+        let violations = forbidden.map(|loss| loss.to_finding(data)).collect();
+        Verdict::from_violations(append_findings(violations, findings), None, || Verdict::VALID)
+    }
+
+    /// Returns the reads that missed a newer write.
+    pub fn stale_reads(&self) -> &StaleReads<'h> {
+        self.stale_reads.get_or_init(|| self.data().map(stale_reads::find).unwrap_or_default())
+    }
+
+    /// Returns the aliases that several clients got.
+    pub fn double_claims(&self) -> &DoubleClaims<'h> {
+        self.double_claims.get_or_init(|| self.data().map(double_claims::find).unwrap_or_default())
+    }
+
+    /// Returns what the reads and the faults have tested. [`Facts::losses`] has the evidence of the final reads.
+    pub fn evidence(&self) -> &PassEvidence<'h> {
+        self.evidence.get_or_init(|| PassEvidence::new(self))
+    }
+}

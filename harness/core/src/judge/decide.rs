@@ -1,0 +1,169 @@
+//! Decides whether a history violates a model, keeps it, or is no evidence either way.
+//!
+//! A checker accepts every history without a violation, including an empty one. **A model is kept only if the history
+//! could have violated it.** The first row that applies decides:
+//!
+//! | # | The history | The model is | Exit code |
+//! |--:|---|---|--:|
+//! | 1 | has a violation | violated | 1 |
+//! | 2 | exceeds the limits of the checker | undecided | 2 |
+//! | 3 | has nothing for the checker to compare, such as a write whose loss could be seen | without evidence | 2 |
+//! | 4 | has [too few successful requests](super::availability), or no successful write | without evidence | 2 |
+//! | 5 | is from a workload that cannot confirm the chosen model | without evidence | 2 |
+//! | 6 | has no read that ended after a write to its key began | without evidence | 2 |
+//! | 7 | has no final read of a written key, although it is meant to and the model is eventual or timeline | without evidence | 2 |
+//! | 8 | has faults, but tests none of them | without evidence | 2 |
+//! | 9 | has an untested fault, a key without a final read, or no read that began after a write had completed | kept, with a warning | 0 |
+//! | 10 | is any other history | kept | 0 |
+//!
+//! A fault is *tested* if a request began before it ended, and a request was answered after it ended. Row 8 also accepts a
+//! fault that kills no node and has responses only while it lasts, because those responses could have been wrong.
+//!
+//! The [contract](super::contract) says whether the design guarantees the model, does not, or excludes a fault of the run.
+//! That changes the wording of the verdict, but not the exit code. The contract also chooses the model:
+//!
+//! | Command | The run is invalid if |
+//! |---|---|
+//! | No `--model` | it violates the design's own model, or loses a write for no [declared reason](super::durability). |
+//! | `--model durable` | it loses any write. |
+//! | Another `--model` | it violates that model. |
+//!
+//! For example, this history is checked for durability:
+//!
+//! ```text
+//! write x=1, write y=2, crash, restart, final read x=1, final read of y times out
+//! ```
+//!
+//! The final read could have missed `x=1`, so rows 1 to 7 do not apply. The crash has a request before it and a response
+//! after it, so it is tested. Row 9 applies: durability is kept, and a warning says that one key was left out. If the read
+//! of `x` had timed out too, row 3 would apply.
+
+#[cfg(test)]
+mod tests;
+
+use netsplit_checker::Verdict;
+use netsplit_checker::facts::{Facts, FaultEvidence, FaultProgress, ReadEvidence};
+use netsplit_nemesis::family::Family;
+use netsplit_runtime::system::Level;
+use serde::{Deserialize, Serialize};
+
+use super::contract::{Basis, Contract};
+use crate::model::Model;
+
+/// What a history says about one model.
+#[derive(Clone, Debug, PartialEq, Eq)]
+#[non_exhaustive]
+pub struct Decision {
+    /// Whether the model held.
+    pub outcome: Outcome,
+    /// Whether the design had to keep the model.
+    pub basis: Basis,
+}
+
+/// Whether a model held.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub enum Outcome {
+    /// The checker found a violation.
+    Violated,
+    /// The checker gave up.
+    Undecided,
+    /// The history could not have violated the model, for this reason.
+    WithoutEvidence(String),
+    /// The history could have violated the model, and did not.
+    Kept(LeftOut),
+}
+
+/// What a pass did not test.
+#[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
+#[serde(default)]
+#[non_exhaustive]
+pub struct LeftOut {
+    /// The written keys that have no final read.
+    pub keys: u64,
+    /// The faults that ended before the first request.
+    pub early_faults: u64,
+    /// The faults after which no request was answered.
+    pub late_faults: u64,
+    /// The histories in which no read began after a write had completed.
+    pub concurrent_histories: u64,
+}
+
+/// Decides `model`, given the `verdict` of its checker. `shortfall` is the reason for row 4, if that row applies.
+pub fn decide(
+    contract: &Contract,
+    facts: &Facts<'_>,
+    shortfall: Option<&str>,
+    model: Model,
+    verdict: &Verdict,
+) -> Decision {
+    let outcome = match verdict {
+        Verdict::Invalid(_) => Outcome::Violated,
+        Verdict::Unknown(_) => Outcome::Undecided,
+        Verdict::Valid { vacuous } => {
+            let unconfirmable = contract.unconfirmable.as_deref().filter(|_| model == contract.model);
+            match vacuous.as_deref().or(shortfall).or(unconfirmable).or_else(|| find_missing_evidence(facts, model)) {
+                Some(reason) => Outcome::WithoutEvidence(reason.to_owned()),
+                None => Outcome::Kept(LeftOut::new(facts, model)),
+            }
+        }
+    };
+    Decision { outcome, basis: contract.basis_of(model) }
+}
+
+/// Applies rows 6 to 8.
+fn find_missing_evidence(facts: &Facts<'_>, model: Model) -> Option<&'static str> {
+    let evidence = facts.evidence();
+    if evidence.reads == Some(ReadEvidence::BeforeWrites) {
+        return Some("no key was read after it was written");
+    }
+
+    let expects_final_reads = needs_final_reads(model) && facts.schema.final_from.is_some() && evidence.reads.is_some();
+    if expects_final_reads && facts.losses().checked + facts.losses().hidden == 0 {
+        return Some("no written key has a final read");
+    }
+
+    let could_show_violation = |fault: &FaultEvidence<'_>| match fault.progress {
+        FaultProgress::AnsweredAfter => true,
+        FaultProgress::AnsweredDuring => !Family::kills_nodes(fault.name),
+        FaultProgress::BeforeRequests | FaultProgress::Unanswered => false,
+    };
+    if evidence.faults.iter().any(could_show_violation) {
+        return None;
+    }
+    evidence.faults.last().map(|fault| match fault.progress {
+        FaultProgress::BeforeRequests => "no fault was tested, because each one ended before the first request",
+        _ => "no fault was tested, because no request was answered after the last one",
+    })
+}
+
+fn needs_final_reads(model: Model) -> bool {
+    matches!(model, Model::Durable | Model::Consistency(Level::Eventual | Level::Timeline))
+}
+
+impl LeftOut {
+    /// Applies row 9.
+    fn new(facts: &Facts<'_>, model: Model) -> LeftOut {
+        let evidence = facts.evidence();
+        let count = |progress| evidence.faults.iter().filter(|fault| fault.progress == progress).count() as u64;
+
+        LeftOut {
+            keys: if needs_final_reads(model) { facts.losses().unread_keys } else { 0 },
+            early_faults: count(FaultProgress::BeforeRequests),
+            late_faults: count(FaultProgress::Unanswered) + count(FaultProgress::AnsweredDuring),
+            concurrent_histories: u64::from(evidence.reads == Some(ReadEvidence::DuringWrite)),
+        }
+    }
+
+    /// Returns whether the pass tested everything.
+    pub fn is_empty(&self) -> bool {
+        *self == LeftOut::default()
+    }
+
+    /// Adds what another run left out. The sums saturate, because a campaign's journal is untrusted.
+    pub(super) fn add(&mut self, other: &LeftOut) {
+        self.keys = self.keys.saturating_add(other.keys);
+        self.early_faults = self.early_faults.saturating_add(other.early_faults);
+        self.late_faults = self.late_faults.saturating_add(other.late_faults);
+        self.concurrent_histories = self.concurrent_histories.saturating_add(other.concurrent_histories);
+    }
+}

@@ -1,0 +1,183 @@
+//! Holds the facts and the contract of one run, and runs its checkers.
+
+use std::borrow::Cow;
+use std::time::Duration;
+
+use netsplit_checker::facts::{Facts, Schema};
+use netsplit_checker::finding::Finding;
+use netsplit_checker::history::lint;
+use netsplit_checker::specification::{self, QuietPhase, is_quiet};
+use netsplit_checker::verdict::catch_panic;
+use netsplit_checker::{Cause, Checker, History, Verdict};
+use netsplit_runtime::system::Offer;
+use netsplit_workloads::ConsistencyGuarantee;
+use netsplit_workloads::quiet::covers_whole_api;
+
+use super::availability::{MainPhase, find_shortfall};
+use super::contract::Contract;
+use super::decide::{Decision, decide};
+use super::{CheckerResult, Results, durability};
+use crate::config::application::action_record::is_response;
+use crate::model::Model;
+use crate::plan::case::Case;
+use crate::recording::Recording;
+use crate::recording::error_kinds::ErrorKinds;
+
+/// A run that is being judged. Every later step takes its inputs from here.
+pub struct Run<'r> {
+    /// The case that was executed.
+    pub case: &'r Case,
+    /// The recorded history, which the checkers receive.
+    pub history: &'r History,
+    /// The meaning of the errors that the clients saw.
+    pub errors: &'r ErrorKinds,
+    /// What the history shows.
+    pub facts: Facts<'r>,
+    /// The operations of the main phase.
+    pub main_phase: MainPhase<'r>,
+    pub(crate) contract: Contract,
+    /// The reason why too few requests succeeded for a pass.
+    pub(super) shortfall: Option<String>,
+}
+
+/// The checkers of one model, and the history that they receive.
+pub struct HistoryChecks<'h> {
+    /// The recorded history, unless the deployment excuses some of its operations.
+    pub history: Cow<'h, History>,
+    /// The checkers, in the order of their results.
+    pub checkers: Vec<Box<dyn Checker>>,
+}
+
+/// What the checkers have found in a history.
+#[derive(Default)]
+pub(crate) struct Checked {
+    /// The verdict of each checker.
+    pub(crate) verdicts: Vec<CheckerResult>,
+    /// The typed form of the evidence in these verdicts.
+    pub(crate) findings: Vec<Finding>,
+}
+
+impl<'r> Run<'r> {
+    /// Prepares to judge the `recording` of a run of `case`.
+    pub fn new(case: &'r Case, recording: &'r Recording) -> Run<'r> {
+        Run::as_seen(case, recording, &recording.history)
+    }
+
+    /// Like [`Run::new`], but the facts are those of the history as distant clients saw it.
+    pub fn as_seen(case: &'r Case, recording: &'r Recording, seen: &'r History) -> Run<'r> {
+        Run { history: &recording.history, ..Run::of_history(case, seen, &recording.contents.annotations.errors) }
+    }
+
+    /// Like [`Run::new`], for a history without the rest of its recording.
+    pub(super) fn of_history(case: &'r Case, history: &'r History, errors: &'r ErrorKinds) -> Run<'r> {
+        // `check` reports a history whose events do not pair up.
+        let operations = history.operations().unwrap_or_default();
+        let facts = Facts::new(history, operations, schema(case, history));
+        let main_phase = MainPhase::new(case, &facts.operations);
+
+        let mut run = Run { case, history, errors, facts, main_phase, contract: Contract::of(case), shortfall: None };
+        run.shortfall = find_shortfall(&run);
+        run
+    }
+
+    /// Returns what the workload's checkers must test for a `chosen` model, or else for the system's claim. Durability
+    /// needs none of these checkers.
+    pub fn guarantee(&self, chosen: Option<Model>) -> Option<ConsistencyGuarantee> {
+        let level = chosen.unwrap_or(self.contract.model).level()?;
+        let settled_from = self.facts.schema.final_from.unwrap_or(self.history.events.len() as u64);
+        Some(ConsistencyGuarantee { level, settled_from })
+    }
+
+    /// Runs the checkers that decide the verdict. If the history is malformed, the only result is the lint error.
+    pub(crate) fn check(&self) -> Checked {
+        match lint::lint_native(self.history).errors.first() {
+            Some(finding) => {
+                let verdict = Verdict::Unknown(Cause::Undecided(format!("the history is malformed: {finding}")));
+                Checked { verdicts: vec![CheckerResult { checker: "lint".into(), verdict }], findings: Vec::new() }
+            }
+            None => self.check_with(&self.checks_of(self.contract.model)),
+        }
+    }
+
+    /// Runs the checkers again if they found a violation, and returns their typed findings. [`Results`] does not store them.
+    pub(crate) fn findings(&self, results: &Results) -> Vec<Finding> {
+        if results.evidence().next().is_some() { self.check().findings } else { Vec::new() }
+    }
+
+    /// Runs `checks`, followed by the check for lost writes if the contract calls for it.
+    pub(super) fn check_with(&self, checks: &HistoryChecks<'_>) -> Checked {
+        let mut checked = checks.run();
+        let Some(excuses) = self.facts.schema.data_type.and(self.contract.excuses_for_losses()) else { return checked };
+
+        // A loss that already violates the design's consistency model must not count as a second bug.
+        let is_required = self.contract.model == Model::Durable;
+        if is_required || !checked.verdicts.iter().any(|result| result.verdict.is_invalid()) {
+            let verdict = durability::check(&self.facts, excuses, &mut checked.findings);
+            if is_required || verdict.is_invalid() {
+                checked.verdicts.push(CheckerResult { checker: durability::CHECKER_NAME.into(), verdict });
+            }
+        }
+        checked
+    }
+
+    /// Returns the checkers of `model`: those of the deployment, and the one for the quiet phase.
+    pub(super) fn checks_of(&self, model: Model) -> HistoryChecks<'r> {
+        let Run { case, contract, facts, .. } = self;
+        let chosen = (contract.is_chosen || model != contract.model).then_some(model);
+        let mut checks = case.deployment().history_checks(self, chosen);
+
+        let has_quiet_phase =
+            covers_whole_api(case.workload.name) && facts.operations.iter().any(|operation| is_quiet(operation.f()));
+        if has_quiet_phase && model != Model::Durable {
+            let has_pings = case.workload.needs.contains(&Offer::Pings);
+            checks.checkers.push(Box::new(if has_pings { QuietPhase::Pings } else { QuietPhase::Links }));
+        }
+        checks
+    }
+
+    /// Decides `model`, given the `verdict` of one of its checkers.
+    pub(super) fn decide(&self, model: Model, verdict: &Verdict) -> Decision {
+        decide(&self.contract, &self.facts, self.shortfall.as_deref(), model, verdict)
+    }
+}
+
+impl HistoryChecks<'_> {
+    pub(super) fn run(&self) -> Checked {
+        let mut checked = Checked::default();
+        for checker in &self.checkers {
+            let verdict = catch_panic(|| checker.check_with_findings(&self.history, &mut checked.findings));
+            checked.verdicts.push(CheckerResult { checker: checker.name().into(), verdict });
+        }
+
+        // The other checkers skip the quiet phase, so they cannot vouch for a history whose quiet phase is wrong.
+        let results = &mut checked.verdicts;
+        if results.iter().any(|result| result.checker == specification::CHECKER_NAME && result.verdict.is_invalid()) {
+            for result in results.iter_mut().filter(|result| result.verdict == Verdict::VALID) {
+                result.verdict = Verdict::vacuous("only the operations before the quiet phase are consistent");
+            }
+        }
+        checked
+    }
+}
+
+/// Returns how to read the `history` of a run of `case`.
+fn schema(case: &Case, history: &History) -> Schema {
+    let settled_at = Duration::from_millis(case.settled_ms());
+    let first_final_read = history.events.iter().find(|event| event.time >= settled_at);
+    // Shrinking can remove the final reads, and then a late read must not count as final.
+    let final_from = (!case.finale.is_empty()).then(|| first_final_read.map_or(u64::MAX, |event| event.index));
+
+    let is_unread = |node: &String| !case.finale_nodes.contains(node) && !case.dead.contains(node);
+    let has_unread_node = case.client_facing_nodes().iter().any(is_unread);
+    Schema { has_unread_node, is_response, ..Schema::new(case.workload.data_type(), final_from) }
+}
+
+/// Runs the checkers on `history`. If the history is malformed, no checker runs and the only result is the lint error.
+pub fn run_checkers(case: &Case, history: &History, error_kinds: &ErrorKinds) -> Vec<CheckerResult> {
+    Run::of_history(case, history, error_kinds).check().verdicts
+}
+
+/// Returns the typed findings of the violations in `results`.
+pub fn collect_findings(case: &Case, recording: &Recording, results: &Results) -> Vec<Finding> {
+    Run::new(case, recording).findings(results)
+}
