@@ -2,10 +2,12 @@
 //!
 //! Facts do not depend on what a system guarantees. The anomalies and the evidence are computed on first use.
 
+mod checks;
 pub(crate) mod evidence;
 
 use std::cell::OnceCell;
 
+pub use self::checks::{Checked, CheckerResult, HistoryChecks};
 pub use self::evidence::{FaultEvidence, FaultProgress, PassEvidence, ReadEvidence};
 use crate::data::{Data, DataType};
 use crate::double_claims::{self, DoubleClaims};

@@ -18,6 +18,7 @@ pub mod activity;
 pub mod checks;
 mod crash_loops;
 pub mod crashes;
+mod dead_requests;
 pub mod debug_options;
 mod disturbances;
 pub mod exits;

@@ -13,6 +13,7 @@ use netsplit_core::recording::{NodeFailure, Recording};
 use netsplit_nemesis::application::APPLICATION;
 
 use crate::actions::{self, ActionOutcomes};
+use crate::dead_requests::find_dead_request;
 use crate::logins::Logins;
 use crate::recovery::{RecoveryAnalysis, data_loss, last_round_index};
 use crate::{
@@ -233,7 +234,7 @@ fn idle_faults(run: &ProgramSources<'_>) -> Vec<Finding> {
 fn failing_actions(run: &ProgramSources<'_>) -> Vec<Finding> {
     let reason = match &run.actions {
         Some(actions) => actions.inconclusive_reason(),
-        None if run.settings.diagnoses_config => run.common.main_phase.find_dead_request(),
+        None if run.settings.diagnoses_config => find_dead_request(&run.common.main_phase.operations),
         None => None,
     };
     Vec::from_iter(reason.map(Finding::Doubt))

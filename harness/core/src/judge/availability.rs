@@ -24,7 +24,7 @@ const MIN_TIMEOUTS: usize = 3;
 const MIN_EARLY_FAILURES: usize = 3;
 
 /// Minimum number of requests for which a success rate is meaningful. Shrunk runs usually have fewer.
-const MIN_REQUESTS: usize = 10;
+pub const MIN_REQUESTS: usize = 10;
 
 /// The minimum percentage of requests that must succeed. Below this rate, the run is inconclusive.
 const MIN_SUCCESS_PERCENT: usize = 10;
@@ -41,7 +41,8 @@ const MAX_SETUP_ERROR_CHARS: usize = 700;
 
 /// The operations of a run's main phase.
 pub struct MainPhase<'h> {
-    operations: Vec<Operation<'h>>,
+    /// The operations that began during the main phase.
+    pub operations: Vec<Operation<'h>>,
     request_timeout: Duration,
     conditions: RunConditions,
     reads_are_transactions: bool,
@@ -124,25 +125,6 @@ impl<'h> MainPhase<'h> {
         shortfall.or_else(|| {
             let (op_name, total, timeouts) = self.find_mostly_timed_out_type()?;
             Some(format!("{} of {total} `{op_name}` requests timed out", timeouts.len()))
-        })
-    }
-
-    /// Describes a type of operation that never succeeded, although the other types show that the system works.
-    pub fn find_dead_request(&self) -> Option<String> {
-        let succeeded = |operation: &&Operation<'_>| operation.completion.is_some_and(is_success);
-        let names: BTreeSet<&str> = self.operations.iter().map(Operation::f).collect();
-        names.into_iter().find_map(|name| {
-            let (own, others): (Vec<_>, Vec<_>) = self.operations.iter().partition(|operation| operation.f() == name);
-            let others_work = 2 * others.iter().copied().filter(succeeded).count() > others.len();
-            if own.len() < MIN_REQUESTS || own.iter().any(succeeded) || !others_work {
-                return None;
-            }
-            let error = own.iter().find_map(|operation| operation.completion?.error.as_deref()).unwrap_or_default();
-            Some(format!(
-                "none of the {} `{name}` requests succeeded. Check the request. The first error was: {}",
-                own.len(),
-                sanitize(error, 200)
-            ))
         })
     }
 

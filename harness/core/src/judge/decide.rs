@@ -159,11 +159,8 @@ impl LeftOut {
         *self == LeftOut::default()
     }
 
-    /// Adds what another run left out. The sums saturate, because a campaign's journal is untrusted.
+    /// Adds what another run left out.
     pub(super) fn add(&mut self, other: &LeftOut) {
-        self.keys = self.keys.saturating_add(other.keys);
-        self.early_faults = self.early_faults.saturating_add(other.early_faults);
-        self.late_faults = self.late_faults.saturating_add(other.late_faults);
-        self.concurrent_histories = self.concurrent_histories.saturating_add(other.concurrent_histories);
+        add_fields!(self, other: keys, early_faults, late_faults, concurrent_histories);
     }
 }

@@ -15,6 +15,13 @@
 //! | [`assessment`] | Lists the guarantees and the anomalies that screens and files present. |
 //! | [`stored`] | Judges a history file in the same way. |
 
+/// Adds the listed fields of `$other` to those of `$total`. The sums saturate, because a campaign's journal is untrusted.
+macro_rules! add_fields {
+    ($total:ident, $other:ident: $($field:ident),+) => {
+        $($total.$field = $total.$field.saturating_add($other.$field);)+
+    };
+}
+
 pub mod assessment;
 #[doc(hidden)]
 pub mod availability;
@@ -40,6 +47,7 @@ pub mod unanswered;
 
 use std::time::Duration;
 
+pub use netsplit_checker::facts::{CheckerResult, HistoryChecks};
 use netsplit_checker::history::stats::{Stats, Summary};
 use netsplit_checker::{Evidence, Verdict};
 use netsplit_runtime::net::message_log::MessageEvent;
@@ -48,7 +56,7 @@ use serde::{Deserialize, Serialize};
 pub use crate::judge::effects::Effect;
 use crate::judge::effects::measure_effects;
 use crate::judge::experiment::Experiment;
-pub use crate::judge::run::{HistoryChecks, Run, collect_findings, run_checkers};
+pub use crate::judge::run::{Run, collect_findings, run_checkers};
 pub use crate::judge::signature::Signature;
 use crate::judge::sources::CommonSources;
 use crate::plan::case::Case;
@@ -115,26 +123,6 @@ impl Overall {
 /// Returns the total number of operations. The sum saturates because the counts may come from an untrusted file.
 pub fn total_operations(summary: &Summary) -> u64 {
     summary.ok.saturating_add(summary.fail).saturating_add(summary.info)
-}
-
-/// The result of a single checker.
-#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
-pub struct CheckerResult {
-    /// The name of the checker.
-    pub checker: String,
-    /// The checker's verdict.
-    #[serde(flatten)]
-    pub verdict: Verdict,
-}
-
-impl CheckerResult {
-    /// Returns the evidence of the violations, if there are any.
-    fn evidence(&self) -> &[Evidence] {
-        match &self.verdict {
-            Verdict::Invalid(evidence) => evidence,
-            _ => &[],
-        }
-    }
 }
 
 /// The results of a run, as stored in `results.json`.

@@ -1,14 +1,12 @@
 //! Holds the facts and the contract of one run, and runs its checkers.
 
-use std::borrow::Cow;
 use std::time::Duration;
 
-use netsplit_checker::facts::{Facts, Schema};
+use netsplit_checker::facts::{Checked, Facts, HistoryChecks, Schema};
 use netsplit_checker::finding::Finding;
 use netsplit_checker::history::lint;
-use netsplit_checker::specification::{self, QuietPhase, is_quiet};
-use netsplit_checker::verdict::catch_panic;
-use netsplit_checker::{Cause, Checker, History, Verdict};
+use netsplit_checker::specification::{QuietPhase, is_quiet};
+use netsplit_checker::{Cause, History, Verdict};
 use netsplit_runtime::system::Offer;
 use netsplit_workloads::ConsistencyGuarantee;
 use netsplit_workloads::quiet::covers_whole_api;
@@ -38,23 +36,6 @@ pub struct Run<'r> {
     pub(crate) contract: Contract,
     /// The reason why too few requests succeeded for a pass.
     pub(super) shortfall: Option<String>,
-}
-
-/// The checkers of one model, and the history that they receive.
-pub struct HistoryChecks<'h> {
-    /// The recorded history, unless the deployment excuses some of its operations.
-    pub history: Cow<'h, History>,
-    /// The checkers, in the order of their results.
-    pub checkers: Vec<Box<dyn Checker>>,
-}
-
-/// What the checkers have found in a history.
-#[derive(Default)]
-pub(crate) struct Checked {
-    /// The verdict of each checker.
-    pub(crate) verdicts: Vec<CheckerResult>,
-    /// The typed form of the evidence in these verdicts.
-    pub(crate) findings: Vec<Finding>,
 }
 
 impl<'r> Run<'r> {
@@ -138,25 +119,6 @@ impl<'r> Run<'r> {
     /// Decides `model`, given the `verdict` of one of its checkers.
     pub(super) fn decide(&self, model: Model, verdict: &Verdict) -> Decision {
         decide(&self.contract, &self.facts, self.shortfall.as_deref(), model, verdict)
-    }
-}
-
-impl HistoryChecks<'_> {
-    pub(super) fn run(&self) -> Checked {
-        let mut checked = Checked::default();
-        for checker in &self.checkers {
-            let verdict = catch_panic(|| checker.check_with_findings(&self.history, &mut checked.findings));
-            checked.verdicts.push(CheckerResult { checker: checker.name().into(), verdict });
-        }
-
-        // The other checkers skip the quiet phase, so they cannot vouch for a history whose quiet phase is wrong.
-        let results = &mut checked.verdicts;
-        if results.iter().any(|result| result.checker == specification::CHECKER_NAME && result.verdict.is_invalid()) {
-            for result in results.iter_mut().filter(|result| result.verdict == Verdict::VALID) {
-                result.verdict = Verdict::vacuous("only the operations before the quiet phase are consistent");
-            }
-        }
-        checked
     }
 }
 

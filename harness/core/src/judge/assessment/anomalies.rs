@@ -107,15 +107,8 @@ impl Counts {
     }
 
     pub(super) fn add(&mut self, other: &Counts) {
-        self.stale_reads = self.stale_reads.saturating_add(other.stale_reads);
-        self.contested_aliases = self.contested_aliases.saturating_add(other.contested_aliases);
-        self.aliases_given_twice = self.aliases_given_twice.saturating_add(other.aliases_given_twice);
-        self.runs_with_counted_writes = self.runs_with_counted_writes.saturating_add(other.runs_with_counted_writes);
-        self.counted_writes = self.counted_writes.saturating_add(other.counted_writes);
-        self.lost_writes = self.lost_writes.saturating_add(other.lost_writes);
-        self.unreplicated_writes = self.unreplicated_writes.saturating_add(other.unreplicated_writes);
-        self.hidden_writes = self.hidden_writes.saturating_add(other.hidden_writes);
-        self.doubtful_writes = self.doubtful_writes.saturating_add(other.doubtful_writes);
+        add_fields!(self, other: stale_reads, contested_aliases, aliases_given_twice, runs_with_counted_writes);
+        add_fields!(self, other: counted_writes, lost_writes, unreplicated_writes, hidden_writes, doubtful_writes);
     }
 }
 

@@ -108,10 +108,9 @@ pub const DISAGREEMENT: &str = "netsplit's checker and porcupine-rs disagree on 
     this is a bug in netsplit, so please report it";
 
 impl Assessment {
-    /// Adds the runs of `other`. The sums saturate, because a campaign's journal is untrusted.
+    /// Adds the runs of `other`.
     pub fn add(&mut self, other: &Assessment) {
-        self.runs = self.runs.saturating_add(other.runs);
-        self.replacements = self.replacements.saturating_add(other.replacements);
+        add_fields!(self, other: runs, replacements);
         other.checks.iter().for_each(|check| add_check(&mut self.checks, check));
         other.other_checks.iter().for_each(|check| add_check(&mut self.other_checks, check));
 
@@ -124,7 +123,7 @@ impl Assessment {
         }
         for anomaly in &other.anomalies {
             let sum = Anomaly::entry(&mut self.anomalies, anomaly.kind, anomaly.basis, anomaly.reason);
-            sum.count = sum.count.saturating_add(anomaly.count);
+            add_fields!(sum, anomaly: count);
         }
         self.porcupine.add(other.porcupine);
         self.left_out.add(&other.left_out);
@@ -200,9 +199,7 @@ fn add_check(checks: &mut Vec<Check>, other: &Check) {
 impl Check {
     /// Adds the runs of `other`.
     pub fn add(&mut self, other: &Check) {
-        self.kept = self.kept.saturating_add(other.kept);
-        self.violated = self.violated.saturating_add(other.violated);
-        self.undecided = self.undecided.saturating_add(other.undecided);
+        add_fields!(self, other: kept, violated, undecided);
     }
 }
 
@@ -219,8 +216,6 @@ impl CrossChecks {
 
     /// Adds the runs of `other`.
     pub fn add(&mut self, other: CrossChecks) {
-        self.agreed = self.agreed.saturating_add(other.agreed);
-        self.reached_bound = self.reached_bound.saturating_add(other.reached_bound);
-        self.disagreed = self.disagreed.saturating_add(other.disagreed);
+        add_fields!(self, other: agreed, reached_bound, disagreed);
     }
 }

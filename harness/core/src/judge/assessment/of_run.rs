@@ -166,11 +166,7 @@ impl<'a, 'r> Assessor<'a, 'r> {
     /// Returns the worst result of porcupine-rs for the verdicts on linearizability, or `None` if there are none.
     fn cross_check(&self, model: Model) -> Option<CrossCheck> {
         let ModelResults { checks, results } = self.under(model);
-        let cross_checks = checks.checkers.iter().filter_map(|checker| {
-            let result = results.iter().find(|result| result.checker == checker.name())?;
-            checker.cross_check(&checks.history, &result.verdict)
-        });
-        cross_checks.max()
+        checks.cross_check(results)
     }
 
     fn under(&self, model: Model) -> &ModelResults<'r> {

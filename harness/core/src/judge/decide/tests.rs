@@ -1,1 +1,204 @@
+use std::time::Duration;
 
+use netsplit_checker::data::DataType;
+use netsplit_checker::facts::{Facts, Schema};
+use netsplit_checker::linearizable::cas_register;
+use netsplit_checker::{Actor, Event, History, Kind, Limits, Value};
+use netsplit_runtime::node::rng::labeled_rng;
+use netsplit_runtime::system::Level;
+use netsplit_workloads::ConsistencyGuarantee;
+use rand::Rng;
+
+use super::{Decision, LeftOut, Outcome, decide};
+use crate::judge::contract::{Basis, Contract};
+use crate::judge::durability;
+use crate::model::Model;
+
+const LINEARIZABLE: Model = Model::LINEARIZABLE;
+const EVENTUAL: Model = Model::Consistency(Level::Eventual);
+const DURABLE: Model = Model::Durable;
+
+/// Builds a history from steps such as `write x 1`, `read x nil` and `crash`. The final reads follow the `|`. An operation
+/// times out if it ends with `?`, and overlaps the next one if it ends with `&`.
+fn parse(text: &str) -> (History, Option<u64>) {
+    let mut history = History::default();
+    let mut final_from = None;
+    let mut open = Vec::new();
+
+    for (process, step) in (0..).zip(text.replace('|', ",|,").split(',').map(str::trim)) {
+        let words: Vec<&str> = step.trim_end_matches(['?', '&']).split_whitespace().collect();
+        let event = |process, kind, key, value| {
+            let f = words[0].into();
+            Event { index: 0, time: Duration::ZERO, process, node: None, kind, f, key, value, error: None }
+        };
+
+        match words[..] {
+            [] => {}
+            ["|"] => final_from = Some(history.events.len() as u64),
+            [_] => history.events.push(event(Actor::Other("nemesis".into()), Kind::Info, Value::Nil, Value::Nil)),
+            [f, key, value] => {
+                let value = value.parse().map_or(Value::Nil, Value::Int);
+                let argument = if f == "read" { Value::Nil } else { value.clone() };
+                let outcome = if step.ends_with('?') { Kind::Info } else { Kind::Ok };
+                history.events.push(event(Actor::Process(process), Kind::Invoke, key.into(), argument));
+                open.push(event(Actor::Process(process), outcome, key.into(), value));
+                if !step.ends_with('&') {
+                    history.events.append(&mut open);
+                }
+            }
+            _ => panic!("unknown step: {step}"),
+        }
+    }
+
+    (0..).zip(&mut history.events).for_each(|(index, event)| event.index = index);
+    (history, final_from)
+}
+
+/// The inputs of [`decide`] that are not in the history.
+#[derive(Default)]
+struct Terms {
+    contract: Contract,
+    shortfall: Option<&'static str>,
+    limits: Limits,
+}
+
+fn decide_text(model: Model, text: &str, terms: &Terms) -> Decision {
+    let (history, final_from) = parse(text);
+    let facts = Facts::new(&history, history.operations().unwrap(), Schema::new(Some(DataType::Register), final_from));
+
+    let verdict = match model.level() {
+        Some(level) => {
+            let guarantee = ConsistencyGuarantee { level, settled_from: final_from.unwrap_or(u64::MAX) };
+            let mut checker = guarantee.register_checkers(cas_register()).remove(0);
+            checker.set_limits(terms.limits);
+            checker.check(&history)
+        }
+        None => durability::check(&facts, &[], &mut Vec::new()),
+    };
+    decide(&terms.contract, &facts, terms.shortfall, model, &verdict)
+}
+
+fn summarize(outcome: &Outcome) -> String {
+    match outcome {
+        Outcome::Violated => "violated".to_owned(),
+        Outcome::Undecided => "undecided".to_owned(),
+        Outcome::WithoutEvidence(reason) => reason.clone(),
+        Outcome::Kept(left_out) if left_out.is_empty() => "kept".to_owned(),
+        Outcome::Kept(LeftOut { keys, early_faults, late_faults, concurrent_histories }) => {
+            format!("kept without {:?}", [keys, early_faults, late_faults, concurrent_histories])
+        }
+    }
+}
+
+#[test]
+fn each_row_of_the_table_decides() {
+    let plain = Terms::default();
+    let hurried = Terms { limits: Limits { time: Duration::ZERO, ..Limits::default() }, ..Terms::default() };
+    let starved = Terms { shortfall: Some("too few"), ..Terms::default() };
+    let contract = Contract { unconfirmable: Some("cannot confirm".into()), ..Contract::default() };
+    let weak = Terms { contract, ..Terms::default() };
+
+    for (row, model, terms, history, expected) in [
+        (1, LINEARIZABLE, &starved, "crash, heal-crash, write x 1, read x nil", "violated"),
+        (1, DURABLE, &plain, "write x 1 | read x nil", "violated"),
+        (2, LINEARIZABLE, &hurried, "write x 1 &, write x 1 &, write x 2, read x 1, read x 1", "undecided"),
+        (3, DURABLE, &plain, "write x 1, read x 1 | read x 1?", "no final read could have revealed a lost write"),
+        (3, EVENTUAL, &plain, "write x 1, read x 1", "nothing was read after the settle time"),
+        (4, LINEARIZABLE, &starved, "write x 1, read x 1", "too few"),
+        (5, LINEARIZABLE, &weak, "write x 1, read x 1", "cannot confirm"),
+        (5, DURABLE, &weak, "write x 1 | read x 1", "kept"),
+        (6, LINEARIZABLE, &plain, "read x nil, write x 1", "no key was read after it was written"),
+        (6, LINEARIZABLE, &plain, "write x 1, read y nil", "no key was read after it was written"),
+        (7, EVENTUAL, &plain, "write x 1, read x 1 | read y nil", "no written key has a final read"),
+        (8, DURABLE, &plain, "crash, heal-crash, write x 1 | read x 1", "no fault was tested, because each one ended"),
+        (8, LINEARIZABLE, &plain, "write x 1, read x 1, partition, read x 1?, heal-partition", "no fault was tested"),
+        (8, LINEARIZABLE, &plain, "write x 1, crash, read x 1, heal-crash", "no fault was tested"),
+        (8, LINEARIZABLE, &plain, "write x 1, read x 1, kill, kill, start, start", "no fault was tested"),
+        (8, LINEARIZABLE, &plain, "start, start, stop, stop, write x 1, read x 1", "no fault was tested"),
+        (9, DURABLE, &plain, "write x 1, write y 2, crash, heal-crash | read x 1, read y 2?", "kept without [1, 0, 0, 0]"),
+        (9, DURABLE, &plain, "pause, heal-pause, write x 1, crash, heal-crash | read x 1", "kept without [0, 1, 0, 0]"),
+        (9, LINEARIZABLE, &plain, "write x 1, partition, read x 1, heal-partition", "kept without [0, 0, 1, 0]"),
+        (9, LINEARIZABLE, &plain, "write x 1 &, read x 1", "kept without [0, 0, 0, 1]"),
+        (10, LINEARIZABLE, &plain, "write x 1, write y 2, read x 1", "kept"),
+        (10, LINEARIZABLE, &plain, "crash, write x 1?, heal-crash, write x 2, read x 2", "kept"),
+        (10, LINEARIZABLE, &plain, "start, start, write x 1, read x 1, stop, stop", "kept"),
+        (10, EVENTUAL, &plain, "write x 1, crash, heal-crash | read x 1", "kept"),
+    ] {
+        let actual = summarize(&decide_text(model, history, terms).outcome);
+        let is_match = if expected == "kept" { actual == expected } else { actual.starts_with(expected) };
+        assert!(is_match, "row {row}, {history}: {actual}");
+    }
+}
+
+#[test]
+fn the_contract_changes_the_basis_but_not_the_outcome() {
+    for (level, basis, expected) in [
+        (Level::Linearizable, Basis::Guaranteed, Basis::Guaranteed),
+        (Level::Eventual, Basis::Guaranteed, Basis::NotGuaranteed),
+        (Level::Linearizable, Basis::UncoveredFaults, Basis::UncoveredFaults),
+    ] {
+        let terms = Terms { contract: Contract { level, basis, ..Contract::default() }, ..Terms::default() };
+        let decision = decide_text(LINEARIZABLE, "write x 1, read x nil", &terms);
+        assert_eq!(decision, Decision { outcome: Outcome::Violated, basis: expected });
+    }
+}
+
+/// Returns the steps of a store that loses all of its keys in a fault, up to the final reads, and then those reads.
+fn forgetful_store(rng: &mut impl Rng) -> (Vec<String>, Vec<String>) {
+    let keys = &["x", "y", "z"][..rng.random_range(1..=3)];
+    let fault = ["crash", "partition", "power-loss"][rng.random_range(0..3)];
+    let length = rng.random_range(4..14);
+    let start = rng.random_range(1..length);
+    let end = rng.random_range(start..length);
+
+    let mut values = vec!["nil".to_owned(); keys.len()];
+    let mut steps = Vec::new();
+    for step in 0..length {
+        if step == start {
+            steps.push(fault.to_owned());
+        }
+        if step == end {
+            steps.push(format!("heal-{fault}"));
+            values.fill("nil".to_owned());
+        }
+
+        let key = rng.random_range(0..keys.len());
+        let is_write = rng.random();
+        if is_write {
+            values[key] = step.to_string();
+        }
+        steps.push(format!("{} {} {}", if is_write { "write" } else { "read" }, keys[key], values[key]));
+    }
+    (steps, keys.iter().zip(values).map(|(key, value)| format!("read {key} {value}")).collect())
+}
+
+#[test]
+fn a_failing_history_without_its_evidence_is_never_an_unqualified_pass() {
+    let mut failing_count = 0;
+    for seed in 0..300 {
+        let (steps, final_reads) = forgetful_store(&mut labeled_rng(seed, "histories"));
+        let join = |steps: &[String], final_reads: &[String]| format!("{} | {}", steps.join(", "), final_reads.join(", "));
+        let without_reads: Vec<String> = steps.iter().filter(|step| !step.starts_with("read")).cloned().collect();
+        let healed_at = steps.iter().position(|step| step.starts_with("heal")).unwrap();
+
+        for model in [LINEARIZABLE, EVENTUAL, DURABLE] {
+            let outcome = |text: &str| decide_text(model, text, &Terms::default()).outcome;
+            if outcome(&join(&steps, &final_reads)) != Outcome::Violated {
+                continue;
+            }
+            failing_count += 1;
+
+            let mut weakened = vec![join(&without_reads, &[]), join(&steps[..=healed_at], &[])];
+            // Linearizability does not depend on final reads, so the other reads remain evidence for it.
+            if model != LINEARIZABLE {
+                weakened.push(join(&steps, &[]));
+                let has_value = |read: &&String| !read.ends_with("nil");
+                weakened.push(join(&steps, &final_reads.iter().filter(has_value).cloned().collect::<Vec<_>>()));
+            }
+            for text in weakened {
+                assert_ne!(outcome(&text), Outcome::Kept(LeftOut::default()), "seed {seed}, {model:?}: {text}");
+            }
+        }
+    }
+    assert!(failing_count > 300, "{failing_count}");
+}
