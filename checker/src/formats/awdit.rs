@@ -3,41 +3,30 @@
 //! Each line is `r KEY VALUE` or `w KEY VALUE`. A line of `-` separates transactions, and a line of `=` separates
 //! sessions.
 
-use super::FormatError;
-use super::cursor::{ReadContext, decode_utf8};
+use super::cursor::ReadContext;
 use super::input::Input;
 use super::transactions::{MICRO_OP_BYTES, MicroOp, Transaction, build_history, parse_token};
-use crate::History;
+use super::{FormatError, ReadResult};
 use crate::excerpt::truncate_for_display;
 
-pub(super) fn read(input: &mut Input<'_>, context: &mut ReadContext) -> Result<(History, Vec<String>), FormatError> {
+pub(super) fn read(input: &mut Input<'_>, context: &mut ReadContext) -> ReadResult {
     let mut sessions: Vec<(u64, Vec<Transaction>)> = vec![(0, Vec::new())];
     let mut transaction = Transaction::default();
-    let mut record = Vec::new();
-    input.skip_byte_order_mark()?;
-    loop {
-        let line = input.line;
-        if !input.next_line(&mut record)? {
-            break;
-        }
-        let text = decode_utf8(&record, line)?.trim();
-        if text.is_empty() {
-            continue;
-        }
-        let error_at_line = |reason| FormatError { line, reason };
+    input.for_each_line(|text| {
         let is_separator = |separator: u8| text.bytes().all(|byte| byte == separator);
         if is_separator(b'-') {
             finish_transaction(&mut sessions, &mut transaction);
         } else if is_separator(b'=') {
             finish_transaction(&mut sessions, &mut transaction);
             let next_session = sessions.last().map_or(0, |(session, _)| session + 1);
-            context.charge_memory(MICRO_OP_BYTES).map_err(error_at_line)?;
+            context.charge_memory(MICRO_OP_BYTES)?;
             sessions.push((next_session, Vec::new()));
         } else {
-            context.charge_memory(MICRO_OP_BYTES).map_err(error_at_line)?;
-            transaction.steps.push(parse_micro_op(text, context).map_err(error_at_line)?);
+            context.charge_memory(MICRO_OP_BYTES)?;
+            transaction.steps.push(parse_micro_op(text, context)?);
         }
-    }
+        Ok(())
+    })?;
     finish_transaction(&mut sessions, &mut transaction);
     let history = build_history(sessions, context).map_err(|reason| FormatError { line: input.line, reason })?;
     Ok((history, Vec::new()))

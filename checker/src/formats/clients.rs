@@ -28,7 +28,7 @@ pub(super) fn number_named_clients(events: &mut [Event]) -> Option<String> {
     if names.is_empty() {
         return None;
     }
-    let mut used_numbers: BTreeSet<u64> = events.iter().filter_map(|event| as_number(&event.process)).collect();
+    let mut used_numbers: BTreeSet<u64> = events.iter().filter_map(Event::client_process).collect();
     let mut next_free = 0;
     for name in &names {
         // A numeric name keeps its number, unless that number is already in use.
@@ -64,36 +64,47 @@ fn format_renaming_warning(names: &[Arc<str>], numbers: &BTreeMap<Arc<str>, u64>
     (!renamed_clients.is_empty()).then(|| format!("named clients were given process numbers: {mappings}{suffix}"))
 }
 
-fn as_number(process: &Actor) -> Option<u64> {
-    match process {
-        Actor::Process(number) => Some(*number),
-        Actor::Other(_) => None,
-    }
-}
-
 /// Returns whether an event of this kind shows that `name` is a client.
 pub(super) fn is_client(name: &str, kind: Kind) -> bool {
     kind != Kind::Info && !name.get(..7).is_some_and(|first| first.eq_ignore_ascii_case("nemesis"))
 }
 
+/// Hands out the lowest process number that is not in use.
+#[derive(Default)]
+pub(super) struct ProcessPool {
+    idle: BTreeSet<u64>,
+    size: u64,
+}
+
+impl ProcessPool {
+    pub(super) fn take(&mut self) -> u64 {
+        self.idle.pop_first().unwrap_or_else(|| {
+            self.size += 1;
+            self.size - 1
+        })
+    }
+
+    pub(super) fn release(&mut self, process: u64) {
+        self.idle.insert(process);
+    }
+}
+
 /// Maps operations that each have their own process onto as few processes as possible. No process runs two operations
 /// at once.
 pub(super) fn reuse_processes(events: &mut [Event]) {
-    let (mut idle_processes, mut pending_ops, mut next_process) = (BTreeSet::new(), BTreeMap::new(), 0);
+    let mut pool = ProcessPool::default();
+    let mut pending_ops = BTreeMap::new();
     for event in events {
         let Actor::Process(original_process) = event.process else { continue };
         let process = if event.kind == Kind::Invoke {
-            let process = idle_processes.pop_first().unwrap_or_else(|| {
-                next_process += 1;
-                next_process - 1
-            });
+            let process = pool.take();
             pending_ops.insert(original_process, process);
             process
         } else {
             let Some(process) = pending_ops.remove(&original_process) else { continue };
             // After `info`, the operation may still be running, so its process is never reused.
             if event.kind != Kind::Info {
-                idle_processes.insert(process);
+                pool.release(process);
             }
             process
         };
@@ -102,7 +113,7 @@ pub(super) fn reuse_processes(events: &mut [Event]) {
 }
 
 /// The maximum number of open operations in a history that has no process field.
-const MAX_OPEN_OPS: usize = 256;
+const MAX_OPEN_OPS: u64 = 256;
 
 /// Assigns a process to every event in a history that has no process field.
 ///
@@ -110,20 +121,15 @@ const MAX_OPEN_OPS: usize = 256;
 /// the oldest invocation wins a tie.
 pub(super) fn infer_processes(events: &mut [Event]) -> Result<(), String> {
     let mut pending_ops: Vec<(u64, usize)> = Vec::new();
-    let mut retired_processes = BTreeSet::new();
+    let mut pool = ProcessPool::default();
     for index in 0..events.len() {
         if matches!(events[index].process, Actor::Other(_)) {
             continue;
         }
         let process = if events[index].kind == Kind::Invoke {
-            let is_free = |process: &u64| {
-                !pending_ops.iter().any(|(pending_process, _)| pending_process == process)
-                    && !retired_processes.contains(process)
-            };
-            let max_process = u64::try_from(MAX_OPEN_OPS).expect("a small constant");
-            let free_process = (0..=max_process).find(is_free).expect("the range has more numbers than can be in use");
+            let free_process = pool.take();
             pending_ops.push((free_process, index));
-            if pending_ops.len() + retired_processes.len() > MAX_OPEN_OPS {
+            if free_process == MAX_OPEN_OPS {
                 return Err(format!(
                     "no event has a `process`, and more than {MAX_OPEN_OPS} operations are open at once; add a \
                      `process` field"
@@ -142,8 +148,8 @@ pub(super) fn infer_processes(events: &mut [Event]) -> Result<(), String> {
                 ));
             };
             let (process, _) = pending_ops.remove(match_index);
-            if events[index].kind == Kind::Info {
-                retired_processes.insert(process);
+            if events[index].kind != Kind::Info {
+                pool.release(process);
             }
             process
         };

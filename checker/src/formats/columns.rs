@@ -170,7 +170,7 @@ const TIME_UNITS: [(&str, i32); 13] = [
 ///
 /// If the name of a time column ends in a unit, also returns the power of ten that converts the unit to nanoseconds.
 pub(super) fn parse_column(name: &str) -> Option<(Column, Option<i32>)> {
-    let normalized_name: String = name.chars().filter(|c| c.is_alphanumeric()).flat_map(char::to_lowercase).collect();
+    let normalized_name = normalize(name);
     let lookup = |normalized_name: &str| {
         COLUMN_NAMES.iter().find(|(_, names)| names.contains(&normalized_name)).map(|(column, _)| *column)
     };
@@ -181,6 +181,10 @@ pub(super) fn parse_column(name: &str) -> Option<(Column, Option<i32>)> {
             .then_some((column, Some(*power)))
     };
     lookup(&normalized_name).map(|column| (column, None)).or_else(lookup_with_unit)
+}
+
+fn normalize(name: &str) -> String {
+    name.chars().filter(|c| c.is_alphanumeric()).flat_map(char::to_lowercase).collect()
 }
 
 /// Returns the canonical name of a column.
@@ -218,7 +222,7 @@ pub(super) fn parse_kind(name: &str) -> Option<Kind> {
     if let Some(standard_kind) = super::native::parse_kind(name) {
         return Some(standard_kind);
     }
-    let normalized_name: String = name.chars().filter(|c| c.is_alphanumeric()).flat_map(char::to_lowercase).collect();
+    let normalized_name = normalize(name);
     KIND_NAMES.iter().find(|(_, names)| names.contains(&&*normalized_name)).map(|(kind, _)| *kind)
 }
 

@@ -9,43 +9,35 @@
 
 use std::io::{self, Write};
 
-use super::FormatError;
 use super::cursor::ReadContext;
 use super::input::Input;
 use super::json_value::write as write_value;
 use super::jsonl::parse_json_cell;
 use super::native::{FIELDS, Fields, kind_name};
-use super::records::{Record, RecordReader};
+use super::records::Record;
 use super::spreadsheet::RoundingDetector;
 use super::table::{self, Header};
+use super::{FormatError, ReadResult};
 use super::{columns, native, times};
 use crate::{Actor, Event, History, Value, escape};
 
-/// Reads a CSV file. Returns the history, the warnings, and whether the file is in netsplit's native format.
-pub(super) fn read(
-    input: &mut Input<'_>,
-    context: &mut ReadContext,
-) -> Result<(History, Vec<String>, bool), FormatError> {
-    input.skip_byte_order_mark()?;
-    let prefix = String::from_utf8_lossy(input.prefix()?).into_owned();
-    let prefix = prefix.trim_start_matches('\u{feff}');
+/// Reads a CSV file with netsplit's header or any other header.
+pub(super) fn read(input: &mut Input<'_>, context: &mut ReadContext) -> ReadResult {
+    let prefix = String::from_utf8_lossy(input.prefix());
     if prefix.trim().is_empty() {
         return Err(FormatError { line: 1, reason: "expected a header row, found the end of the file".to_owned() });
     }
-    match Header::detect(prefix) {
-        Some(header) if header.is_native() => {
-            read_native(input, context).map(|(history, warnings)| (history, warnings, true))
-        }
-        Some(header) => table::read(input, &header, context).map(|(history, warnings)| (history, warnings, false)),
+    match Header::detect(&prefix) {
+        Some(header) if header.is_native() => read_native(input, context),
+        Some(header) => table::read(input, &header, context),
         None => Err(FormatError { line: 1, reason: format!("expected a header such as {}", FIELDS.join(",")) }),
     }
 }
 
-fn read_native(input: &mut Input<'_>, context: &mut ReadContext) -> Result<(History, Vec<String>), FormatError> {
-    let mut records = RecordReader::new(input, b',');
+fn read_native(input: &mut Input<'_>, context: &mut ReadContext) -> ReadResult {
     let mut record = Record::default();
     let (mut events, mut rounding_detector) = (Vec::new(), RoundingDetector::default());
-    while records.read_record(&mut record)? {
+    while record.read(input, b',')? {
         let error_at_line = |reason| FormatError { line: record.line, reason };
         if record.line == 1 || record.is_empty() {
             continue;
@@ -58,6 +50,7 @@ fn read_native(input: &mut Input<'_>, context: &mut ReadContext) -> Result<(Hist
         rounding_detector.observe(&event.value, record.line);
         events.push(event);
     }
+    context.is_native = true;
     Ok((History { events }, rounding_detector.warning().into_iter().collect()))
 }
 
@@ -94,7 +87,7 @@ fn parse_event(record: &Record, context: &mut ReadContext) -> Result<Event, Stri
                 Value::Text(context.intern(text))
             }
         };
-        fields.set(name, value).inspect_err(|_| context.has_rejected_field = true)?;
+        fields.set(name, value)?;
     }
     fields.into_event(context)
 }

@@ -12,6 +12,7 @@ use crate::Value;
 use crate::hash::BuildWordHasher;
 
 /// The state shared by all records of a file: the limits, the memory used so far, and the interned values.
+#[expect(clippy::struct_excessive_bools, reason = "each flag records an independent property of the file")]
 pub(super) struct ReadContext {
     limits: Limits,
     used_bytes: u64,
@@ -28,6 +29,8 @@ pub(super) struct ReadContext {
     pub(super) ignored_fields: IgnoredFields,
     /// Whether the order of events from different processes reflects real time.
     pub(super) has_real_time_order: bool,
+    /// Whether the file is in a native format.
+    pub(super) is_native: bool,
     /// Whether the strict format rejected a field, either for its name or for the type of its value.
     pub(super) has_rejected_field: bool,
 }
@@ -59,6 +62,7 @@ impl ReadContext {
             sorted_by_time: false,
             ignored_fields: IgnoredFields::default(),
             has_real_time_order: true,
+            is_native: false,
             has_rejected_field: false,
         }
     }

@@ -3,13 +3,13 @@
 //! The file is an object whose `data` field holds sessions. A session is a list of transactions, and a transaction is a
 //! list of reads and writes. There are no timestamps. Both layouts that dbcop's versions have written are supported.
 
-use super::FormatError;
 use super::cursor::{Cursor, ReadContext, decode_utf8, to_format_error};
 use super::input::{Input, Syntax};
 use super::json_scan::{find_array, top_level_fields};
 use super::json_value::parse_single_value;
 use super::transactions::{MICRO_OP_BYTES, MicroOp, Transaction, assume_initial_zero, build_history};
-use crate::{History, Value};
+use super::{FormatError, ReadResult};
+use crate::Value;
 
 /// The name of the top-level field that holds the sessions.
 const SESSIONS_FIELD: &str = "data";
@@ -24,8 +24,7 @@ pub(super) fn is_dbcop_history(prefix: &str) -> bool {
     (is_object || without_whitespace.starts_with("[[{")) && without_whitespace.contains("\"events\":[")
 }
 
-pub(super) fn read(input: &mut Input<'_>, context: &mut ReadContext) -> Result<(History, Vec<String>), FormatError> {
-    context.has_real_time_order = false;
+pub(super) fn read(input: &mut Input<'_>, context: &mut ReadContext) -> ReadResult {
     let mut sessions: Vec<(u64, Vec<Transaction>)> = Vec::new();
     if input.next_token(Syntax::Json)? == Some(b'{') {
         find_array(input, &[SESSIONS_FIELD])?;

@@ -3,7 +3,7 @@
 use super::cursor::ReadContext;
 use super::json_scan::{HISTORY_FIELD_NAMES, top_level_fields};
 use super::table::Header;
-use super::{Format, Limits, dbcop, jepsen_log, jsonl, logfmt, other_files};
+use super::{Format, Limits, dbcop, jepsen_log, jsonl, logfmt};
 use crate::excerpt::truncate_for_display;
 
 /// Detects the format of a file from its first bytes, after decompression. A few kilobytes are enough. Returns `None`
@@ -48,9 +48,6 @@ fn strip_json_preamble(text: &str) -> Option<&str> {
 
 /// Returns the error message for a file that starts with `prefix` and has no recognized format.
 pub(super) fn unknown_format_message(prefix: &[u8]) -> String {
-    if let Some(message) = other_files::describe_non_history(prefix) {
-        return message;
-    }
     let text = String::from_utf8_lossy(prefix);
     let Some(line) = text.lines().find(|line| !line.trim().is_empty()) else { return "the file is empty".to_owned() };
     let (excerpt, format_names) =

@@ -5,20 +5,19 @@
 
 use std::io::{self, Write};
 
-use super::FormatError;
 use super::cursor::{Cursor, ParseError, ReadContext, decode_utf8, to_format_error};
 use super::edn_value::{for_each_entry, parse_value, skip_whitespace, write as write_value, write_name, write_string};
 use super::fields::Fields;
 use super::input::{Input, Syntax};
 use super::native::kind_name;
 use super::third_party::Importer;
+use super::{FormatError, ReadResult};
 use crate::{Actor, History, Value};
 
-pub(super) fn read(input: &mut Input<'_>, context: &mut ReadContext) -> Result<(History, Vec<String>), FormatError> {
+pub(super) fn read(input: &mut Input<'_>, context: &mut ReadContext) -> ReadResult {
     let mut importer = Importer::for_jepsen();
     let mut form_bytes = Vec::new();
-    input.skip_byte_order_mark()?;
-    let is_test_map = starts_with_test_map(&String::from_utf8_lossy(input.prefix()?));
+    let is_test_map = starts_with_test_map(&String::from_utf8_lossy(input.prefix()));
     if is_test_map {
         skip_to_history(input)?;
         importer.warn("reading the history from `:history` and ignoring the rest of the file".to_owned());
@@ -51,11 +50,7 @@ pub(super) fn read(input: &mut Input<'_>, context: &mut ReadContext) -> Result<(
     Err(FormatError { line: input.line, reason })
 }
 
-fn finish_at_eof(
-    input: &mut Input<'_>,
-    importer: Importer,
-    context: &mut ReadContext,
-) -> Result<(History, Vec<String>), FormatError> {
+fn finish_at_eof(input: &mut Input<'_>, importer: Importer, context: &mut ReadContext) -> ReadResult {
     if input.next_token(Syntax::Edn)?.is_none() {
         return importer.finish(context);
     }
@@ -68,7 +63,7 @@ const HISTORY_KEYWORD: &str = ":history";
 /// Returns whether the file starts with a map that has a `:history` field, such as a Jepsen test map, rather than with
 /// an operation.
 fn starts_with_test_map(prefix: &str) -> bool {
-    let is_map = prefix.trim_start_matches('\u{feff}').trim_start().starts_with('{');
+    let is_map = prefix.trim_start().starts_with('{');
     let keyword_split =
         prefix.split_once(HISTORY_KEYWORD).map(|(text_before_keyword, rest)| (text_before_keyword, rest.trim_start()));
     is_map

@@ -3,7 +3,7 @@
 use crate::Value;
 
 /// The recognized fields of a third-party operation.
-#[derive(Default)]
+#[derive(Clone, Default)]
 pub(super) struct Fields {
     /// The event type: `invoke`, `ok`, `fail` or `info`.
     pub(super) kind: Value,

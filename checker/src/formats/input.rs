@@ -4,10 +4,11 @@
 use std::io::{self, BufRead, Read};
 
 use super::FormatError;
+use super::cursor::decode_utf8;
 use super::unpack::{DecompressionLimits, LimitedGzDecoder};
 use super::utf16::{BIG_ENDIAN_MARK, LITTLE_ENDIAN_MARK, Utf16Reader};
 
-pub(super) const CHUNK_BYTES: usize = 64 << 10;
+const CHUNK_BYTES: u64 = 64 << 10;
 /// A lookup table of the bytes that the form scanner must inspect: brackets, quotes, the comment and escape characters,
 /// and newlines (for line counting).
 const IS_SPECIAL_BYTE: [bool; 256] = {
@@ -52,47 +53,59 @@ impl<'r> Input<'r> {
             Ok(BIG_ENDIAN_MARK) => Box::new(Utf16Reader::new(bytes, u16::from_be_bytes)),
             _ => Box::new(bytes),
         };
-        Ok(Input { inner, chunk: Vec::new(), offset: 0, line: 1, max_record_bytes })
-    }
-
-    pub(super) fn max_record_bytes(&self) -> usize {
-        self.max_record_bytes
-    }
-
-    /// Returns up to 64 KiB from the start of the input without consuming it.
-    pub(super) fn prefix(&mut self) -> Result<&[u8], FormatError> {
-        if self.chunk.is_empty() {
-            self.refill()?;
+        let mut input = Input { inner, chunk: Vec::new(), offset: 0, line: 1, max_record_bytes };
+        input.refill()?;
+        // Windows editors write a byte order mark.
+        if input.chunk.starts_with(b"\xef\xbb\xbf") {
+            input.offset = 3;
         }
-        Ok(&self.chunk)
+        Ok(input)
     }
 
-    /// Skips the byte order mark that Windows editors write, if there is one.
-    pub(super) fn skip_byte_order_mark(&mut self) -> Result<(), FormatError> {
-        if self.prefix()?.starts_with(b"\xef\xbb\xbf") && self.offset == 0 {
-            self.offset = 3;
-        }
-        Ok(())
+    /// Returns the buffered bytes. Before anything is consumed, these are up to 64 KiB from the start of the input.
+    pub(super) fn prefix(&self) -> &[u8] {
+        &self.chunk[self.offset..]
     }
 
     fn refill(&mut self) -> Result<bool, FormatError> {
         self.chunk.clear();
         self.offset = 0;
-        let limit = u64::try_from(CHUNK_BYTES).expect("a small constant");
-        let read_result = self.inner.by_ref().take(limit).read_to_end(&mut self.chunk);
+        let read_result = self.inner.by_ref().take(CHUNK_BYTES).read_to_end(&mut self.chunk);
         read_result.map(|bytes_read| bytes_read > 0).map_err(|error| read_error(self.line, &error))
     }
 
-    fn next_byte(&mut self) -> Result<Option<u8>, FormatError> {
-        if self.offset == self.chunk.len() && !self.refill()? {
-            return Ok(None);
+    /// Returns the next byte without consuming it.
+    pub(super) fn peek(&mut self) -> Result<Option<u8>, FormatError> {
+        if self.offset == self.chunk.len() {
+            self.refill()?;
         }
-        let byte = self.chunk[self.offset];
-        self.offset += 1;
-        if byte == b'\n' {
-            self.line += 1;
+        Ok(self.chunk.get(self.offset).copied())
+    }
+
+    pub(super) fn next_byte(&mut self) -> Result<Option<u8>, FormatError> {
+        let byte = self.peek()?;
+        self.offset += usize::from(byte.is_some());
+        self.line += u64::from(byte == Some(b'\n'));
+        Ok(byte)
+    }
+
+    /// Passes each line that is not blank to `parse`, without the surrounding whitespace. Adds the line number to an
+    /// error.
+    pub(super) fn for_each_line(
+        &mut self,
+        mut parse: impl FnMut(&str) -> Result<(), String>,
+    ) -> Result<(), FormatError> {
+        let mut record = Vec::new();
+        loop {
+            let line = self.line;
+            if !self.next_line(&mut record)? {
+                return Ok(());
+            }
+            let text = decode_utf8(&record, line)?.trim();
+            if !text.is_empty() {
+                parse(text).map_err(|reason| FormatError { line, reason })?;
+            }
         }
-        Ok(Some(byte))
     }
 
     /// Reads the next line into `line`, without the line terminator. Returns `false` at the end of the file.
@@ -108,9 +121,7 @@ impl<'r> Input<'r> {
             let end = memchr::memchr(b'\n', rest);
             line.extend_from_slice(&rest[..end.unwrap_or(rest.len())]);
             self.offset += end.map_or(rest.len(), |end| end + 1);
-            if line.len() > self.max_record_bytes {
-                return Err(self.too_long_error(self.line));
-            }
+            self.check_length(line.len(), self.line)?;
             if end.is_some() {
                 self.line += 1;
                 if line.last() == Some(&b'\r') {
@@ -139,12 +150,16 @@ impl<'r> Input<'r> {
         Ok(Some(line.strip_suffix(b"\r").unwrap_or(line)))
     }
 
-    fn too_long_error(&self, line: u64) -> FormatError {
+    /// Fails if the record that starts on `line` is too long.
+    pub(super) fn check_length(&self, record_bytes: usize, line: u64) -> Result<(), FormatError> {
+        if record_bytes <= self.max_record_bytes {
+            return Ok(());
+        }
         let reason = format!(
             "a line or operation is longer than {} bytes; raise the limit with --max-line",
             self.max_record_bytes
         );
-        FormatError { line, reason }
+        Err(FormatError { line, reason })
     }
 
     /// Returns the next byte that is not whitespace or part of a comment. EDN treats commas as whitespace.
@@ -177,13 +192,7 @@ impl<'r> Input<'r> {
         form_bytes.clear();
         form_bytes.push(first_byte);
         let mut depth = usize::from(first_byte == b'{');
-        loop {
-            self.copy_until_special(form_bytes);
-            if form_bytes.len() > self.max_record_bytes {
-                return Err(self.too_long_error(start_line));
-            }
-            let Some(byte) = self.next_byte()? else { break };
-            form_bytes.push(byte);
+        while let Some(byte) = self.copy_through_special(form_bytes, start_line)? {
             match byte {
                 b'{' | b'[' | b'(' => depth += 1,
                 b'}' | b']' | b')' => {
@@ -207,23 +216,21 @@ impl<'r> Input<'r> {
         Err(FormatError { line: start_line, reason: "the file ends inside the operation that begins here".to_owned() })
     }
 
-    /// Copies buffered bytes up to the next byte that is special in any syntax, inside or outside a string.
-    fn copy_until_special(&mut self, form_bytes: &mut Vec<u8>) {
+    /// Copies bytes up to and including the next byte that is special in any syntax, inside or outside a string. May
+    /// stop earlier. Returns the last byte, or `None` at the end of the file.
+    fn copy_through_special(&mut self, form_bytes: &mut Vec<u8>, start_line: u64) -> Result<Option<u8>, FormatError> {
         let rest = &self.chunk[self.offset..];
         let len = rest.iter().position(|&byte| IS_SPECIAL_BYTE[usize::from(byte)]).unwrap_or(rest.len());
         form_bytes.extend_from_slice(&rest[..len]);
         self.offset += len;
+        self.check_length(form_bytes.len(), start_line)?;
+
+        Ok(self.next_byte()?.inspect(|byte| form_bytes.push(*byte)))
     }
 
     fn copy_string(&mut self, form_bytes: &mut Vec<u8>) -> Result<(), FormatError> {
         let start_line = self.line;
-        loop {
-            self.copy_until_special(form_bytes);
-            if form_bytes.len() > self.max_record_bytes {
-                return Err(self.too_long_error(start_line));
-            }
-            let Some(byte) = self.next_byte()? else { break };
-            form_bytes.push(byte);
+        while let Some(byte) = self.copy_through_special(form_bytes, start_line)? {
             match byte {
                 b'"' => return Ok(()),
                 b'\\' => form_bytes.extend(self.next_byte()?),
@@ -231,18 +238,6 @@ impl<'r> Input<'r> {
             }
         }
         Err(FormatError { line: start_line, reason: "the file ends inside the string that begins here".to_owned() })
-    }
-}
-
-impl Read for Input<'_> {
-    fn read(&mut self, buffer: &mut [u8]) -> io::Result<usize> {
-        if self.offset == self.chunk.len() && !self.refill().map_err(|error| io::Error::other(error.reason))? {
-            return Ok(0);
-        }
-        let len = buffer.len().min(self.chunk.len() - self.offset);
-        buffer[..len].copy_from_slice(&self.chunk[self.offset..self.offset + len]);
-        self.offset += len;
-        Ok(len)
     }
 }
 

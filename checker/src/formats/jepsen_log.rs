@@ -10,14 +10,14 @@
 
 use std::collections::BTreeMap;
 
-use super::FormatError;
 use super::cursor::{Cursor, ParseError, ReadContext, decode_utf8, to_format_error};
 use super::edn_value;
 use super::fields::Fields;
 use super::input::Input;
 use super::native::parse_kind;
 use super::third_party::Importer;
-use crate::{History, Kind, Value};
+use super::{FormatError, ReadResult};
+use crate::{Kind, Value};
 
 /// The fields of a log line that describes an operation.
 pub(super) struct LogLine<'t> {
@@ -30,7 +30,7 @@ pub(super) struct LogLine<'t> {
     value_and_error: &'t str,
 }
 
-pub(super) fn read(input: &mut Input<'_>, context: &mut ReadContext) -> Result<(History, Vec<String>), FormatError> {
+pub(super) fn read(input: &mut Input<'_>, context: &mut ReadContext) -> ReadResult {
     let mut importer = Importer::for_jepsen();
     let mut record = Vec::new();
     let mut pending_arguments = BTreeMap::new();
@@ -38,7 +38,6 @@ pub(super) fn read(input: &mut Input<'_>, context: &mut ReadContext) -> Result<(
     // A console log ends with the Knossos report, which lists pending operations in the `history.txt` layout. Those
     // lines are not events.
     let mut is_console_log = false;
-    input.skip_byte_order_mark()?;
     loop {
         let line = input.line;
         if !input.next_line(&mut record)? {

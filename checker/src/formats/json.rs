@@ -12,17 +12,13 @@ use super::json_scan::{HISTORY_FIELD_NAMES, error_at_current_line, find_array};
 use super::json_value::{expect_end, for_each_member, parse_value};
 use super::rows::Row;
 use super::third_party::Importer;
-use super::{FormatError, dbcop, logfmt};
-use crate::{History, Value};
+use super::{FormatError, ReadResult, dbcop, logfmt};
+use crate::Value;
 
 /// Reads an array of operations, or an object that holds such an array in a field listed in [`HISTORY_FIELD_NAMES`].
-pub(super) fn read_array(
-    input: &mut Input<'_>,
-    context: &mut ReadContext,
-) -> Result<(History, Vec<String>), FormatError> {
+pub(super) fn read_array(input: &mut Input<'_>, context: &mut ReadContext) -> ReadResult {
     let mut importer = Importer::default();
-    input.skip_byte_order_mark()?;
-    if dbcop::is_dbcop_history(&String::from_utf8_lossy(input.prefix()?)) {
+    if dbcop::is_dbcop_history(&String::from_utf8_lossy(input.prefix())) {
         return dbcop::read(input, context);
     }
     match input.next_token(Syntax::Json)? {
@@ -131,13 +127,9 @@ fn is_kind(value: &Value) -> bool {
 }
 
 /// Reads a stream of JSON objects or logfmt lines. An object may span several lines.
-pub(super) fn read_lines(
-    input: &mut Input<'_>,
-    context: &mut ReadContext,
-) -> Result<(History, Vec<String>), FormatError> {
+pub(super) fn read_lines(input: &mut Input<'_>, context: &mut ReadContext) -> ReadResult {
     let mut importer = Importer::default();
     let mut object_bytes = Vec::new();
-    input.skip_byte_order_mark()?;
     let mut ignored_line_count = 0_u64;
     while let Some(token) = input.next_token(Syntax::Json)? {
         let line = input.line;

@@ -5,29 +5,23 @@
 
 use std::io::{self, Write};
 
-use super::cursor::{Cursor, ParseError, ReadContext, decode_utf8, to_format_error};
+use super::cursor::{Cursor, ParseError, ReadContext};
 use super::input::Input;
 use super::json_value::{
     expect_end, for_each_member, parse_single_value, parse_value, write as write_value, write_string,
 };
 use super::native::{Fields, kind_name};
-use super::{FormatError, native};
+use super::{ReadResult, native};
 use crate::{Actor, Event, History, Value};
 
-pub(super) fn read(input: &mut Input<'_>, context: &mut ReadContext) -> Result<History, FormatError> {
+pub(super) fn read(input: &mut Input<'_>, context: &mut ReadContext) -> ReadResult {
+    context.is_native = true;
     let mut events = Vec::new();
-    let mut record = Vec::new();
-    input.skip_byte_order_mark()?;
-    loop {
-        let line = input.line;
-        if !input.next_line(&mut record)? {
-            return Ok(History { events });
-        }
-        let text = decode_utf8(&record, line)?.trim_ascii();
-        if !text.is_empty() {
-            events.push(parse_event(text, context).map_err(|error| to_format_error(error, text, line))?);
-        }
-    }
+    input.for_each_line(|text| {
+        events.push(parse_event(text, context).map_err(|error| error.reason)?);
+        Ok(())
+    })?;
+    Ok((History { events }, Vec::new()))
 }
 
 /// Returns whether the line is a valid event in the canonical format.

@@ -158,6 +158,9 @@ impl FromStr for Format {
     }
 }
 
+/// The history that a reader produced, and its warnings.
+type ReadResult = Result<(History, Vec<String>), FormatError>;
+
 /// An error from parsing a history file.
 ///
 /// The message does not include the file name. It is a single line, unless it ends with a [conversion
@@ -263,7 +266,7 @@ pub fn read_with_decompression_limits(
     decompression_limits: DecompressionLimits,
 ) -> Result<Imported, FormatError> {
     let mut input = input::Input::new(bytes, limits.record_bytes, decompression_limits)?;
-    let prefix = input.prefix()?;
+    let prefix = input.prefix();
     if let Some(message) = other_files::describe_non_history(prefix) {
         return Err(FormatError { line: 1, reason: message });
     }
@@ -274,13 +277,9 @@ pub fn read_with_decompression_limits(
         }
     };
     let mut context = ReadContext::new(limits);
-    let mut is_native = format == Format::Jsonl;
     let (mut history, mut warnings) = match format {
-        Format::Jsonl => jsonl::read(&mut input, &mut context).map(|history| (history, Vec::new())),
-        Format::Csv => csv::read(&mut input, &mut context).map(|(history, warnings, is_native_csv)| {
-            is_native = is_native_csv;
-            (history, warnings)
-        }),
+        Format::Jsonl => jsonl::read(&mut input, &mut context),
+        Format::Csv => csv::read(&mut input, &mut context),
         Format::Edn => edn::read(&mut input, &mut context),
         Format::JepsenLog => jepsen_log::read(&mut input, &mut context),
         Format::Json => json::read_array(&mut input, &mut context),
@@ -289,13 +288,9 @@ pub fn read_with_decompression_limits(
         Format::AwditTest => awdit::read(&mut input, &mut context),
     }
     .map_err(|error| {
-        if is_native && format_override.is_none() && context.has_rejected_field {
-            add_ndjson_hint(error)
-        } else {
-            error
-        }
+        if format_override.is_none() && context.has_rejected_field { add_ndjson_hint(error) } else { error }
     })?;
-    let is_literal = is_native;
+    let mut is_native = context.is_native;
     if is_native {
         warnings.extend(clients::number_named_clients(&mut history.events));
         warnings.extend(versions::strip_versions(&mut history.events));
@@ -306,17 +301,15 @@ pub fn read_with_decompression_limits(
             warnings.push(warning);
         }
     }
-    let has_real_time_order = context.has_real_time_order && !matches!(format, Format::Plume | Format::AwditTest);
-    let ReadContext { first_final_index: final_from, sorted_by_time: by_time, .. } = context;
     Ok(Imported {
         history,
         format,
-        real_time: has_real_time_order,
-        final_from,
-        by_time,
+        real_time: context.has_real_time_order,
+        final_from: context.first_final_index,
+        by_time: context.sorted_by_time,
         warnings,
         is_native,
-        is_literal,
+        is_literal: context.is_native,
     })
 }
 

@@ -5,6 +5,7 @@ use std::sync::Arc;
 use std::time::Duration;
 
 use super::cursor::ReadContext;
+use super::third_party::checked_duration;
 use super::times;
 use crate::{Actor, Event, Kind, Value};
 
@@ -23,7 +24,13 @@ pub(super) fn kind_name(kind: Kind) -> &'static str {
 
 /// Parses the exact name of an event type.
 pub(super) fn parse_kind(name: &str) -> Option<Kind> {
-    [Kind::Invoke, Kind::Ok, Kind::Fail, Kind::Info].into_iter().find(|&kind| kind_name(kind) == name)
+    Some(match name {
+        "invoke" => Kind::Invoke,
+        "ok" => Kind::Ok,
+        "fail" => Kind::Fail,
+        "info" => Kind::Info,
+        _ => return None,
+    })
 }
 
 /// The fields of an event that is being parsed.
@@ -119,12 +126,9 @@ pub(super) fn parse_u64(value: &Value) -> Option<u64> {
 }
 
 fn parse_nanoseconds(value: &Value) -> Option<Duration> {
-    const NANOS_PER_SEC: u128 = 1_000_000_000;
-    let total_nanos: u128 = match value {
-        Value::Int(n) => u128::try_from(*n).ok()?,
+    checked_duration(match value {
+        Value::Int(n) => (*n).into(),
         Value::Number(n) => n.parse().ok()?,
         _ => return None,
-    };
-    let subsec_nanos = u32::try_from(total_nanos % NANOS_PER_SEC).expect("less than a second");
-    Some(Duration::new(u64::try_from(total_nanos / NANOS_PER_SEC).ok()?, subsec_nanos))
+    })
 }

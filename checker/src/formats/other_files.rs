@@ -103,7 +103,7 @@ pub(super) fn conversion_scripts() -> impl Iterator<Item = String> {
 
 /// Describes a text file that is not a history but would otherwise be parsed as EDN or JSON.
 fn describe_text_file(prefix: &str) -> Option<&'static str> {
-    let content = prefix.trim_start_matches('\u{feff}').trim_start();
+    let content = prefix.trim_start();
     let names: Vec<&str> = super::json_scan::top_level_fields(content).into_iter().map(|(name, _)| name).collect();
     if content.starts_with("{:") && content.contains(":valid?") && !content.contains(":type") {
         Some("the results file of a Jepsen test; check the history.edn in the same directory")
@@ -153,7 +153,7 @@ fn is_printed_struct(content: &str) -> bool {
 
 /// Returns the index of the entry in [`CONVERSION_SCRIPTS`] that applies to the file, if any.
 fn find_conversion_script(prefix: &str) -> Option<usize> {
-    let content = prefix.trim_start_matches('\u{feff}').trim_start();
+    let content = prefix.trim_start();
     if LOAD_TEST_PREFIXES.iter().any(|marker| content.starts_with(marker)) {
         return Some(6);
     }

@@ -19,10 +19,13 @@ use std::time::Duration;
 
 use super::cursor::ReadContext;
 use super::input::Input;
+use super::native::parse_kind;
 use super::never_returned::is_largest_integer;
+use super::third_party::MAX_RUN_DURATION;
+use super::times::UNIX_SECONDS;
 use super::unpack::DecompressionLimits;
 use super::{Format, Limits, detect};
-use crate::history::compact::{Cell, CompactHistory, EncodedEvent, NIL};
+use crate::history::compact::{Cell, CompactHistory, EncodedEvent};
 use crate::{Actor, Event, Kind};
 pub use appends::{read_plain_appends, read_plain_appends_to};
 use pairs::OperationPairer;
@@ -41,45 +44,53 @@ pub fn read_plain(
     const MEMORY_CHECK_INTERVAL: usize = 64;
     /// A line of at least this many bytes triggers an immediate check of the memory limit.
     const LONG_LINE_BYTES: usize = 1 << 12;
-    let mut input = Input::new(bytes, limits.record_bytes, decompression_limits).ok()?;
-    let format = format_override.or(detect(input.prefix().ok()?))?;
+    let (mut input, format) = open(bytes, format_override, limits, decompression_limits)?;
     if format == Format::Csv {
         return table::read(&mut input, limits.memory_bytes);
     }
     if !matches!(format, Format::Jsonl | Format::Ndjson | Format::Edn) {
         return None;
     }
-    let (history, pairer, order_tracker) =
-        (CompactHistory::default(), OperationPairer::default(), OrderTracker::default());
-    let mut reader = Reader { format, history, pairer, common_name_ids: [None; 4], order_tracker };
+    let mut reader = Reader::default();
+    scan_events(&mut input, format, limits, |text, scanner| {
+        reader.read_event(scanner, format)?;
+        let is_check_due = text.len() >= LONG_LINE_BYTES || reader.history.len().is_multiple_of(MEMORY_CHECK_INTERVAL);
+        (!is_check_due || reader.history.memory_bytes() as u64 <= limits.memory_bytes).then_some(())
+    })?;
+    (format != Format::Ndjson || reader.order_tracker.has_relative_nanos()).then_some(reader.history)
+}
+
+/// Returns the input and its format.
+fn open<'r>(
+    bytes: impl BufRead + 'r,
+    format_override: Option<Format>,
+    limits: Limits,
+    decompression_limits: DecompressionLimits,
+) -> Option<(Input<'r>, Format)> {
+    let input = Input::new(bytes, limits.record_bytes, decompression_limits).ok()?;
+    let format = format_override.or(detect(input.prefix()))?;
+    Some((input, format))
+}
+
+/// Passes the text of each event, and a scanner for that text, to `read_event`. Gives up if `read_event` does.
+fn scan_events(
+    input: &mut Input<'_>,
+    format: Format,
+    limits: Limits,
+    mut read_event: impl FnMut(&str, &mut Scanner<'_, '_>) -> Option<()>,
+) -> Option<()> {
     let mut context = ReadContext::new(limits);
-    let (mut brackets, mut scan_cache) = (OuterBrackets::default(), ScanCache::default());
+    let mut brackets = OuterBrackets::default();
+    let mut scan_cache = ScanCache::default();
     let mut line_buf = Vec::new();
     while let Some(line) = input.next_line_borrowed(&mut line_buf).ok()? {
         let text = std::str::from_utf8(line).ok()?.trim_ascii();
         let text = if format == Format::Edn { brackets.strip(text)? } else { text };
         if !text.is_empty() {
-            reader.read_event(&mut Scanner::new(text, format, &mut context, &mut scan_cache))?;
-        }
-        if (text.len() >= LONG_LINE_BYTES || reader.history.len().is_multiple_of(MEMORY_CHECK_INTERVAL))
-            && reader.history.memory_bytes() as u64 > limits.memory_bytes
-        {
-            return None;
+            read_event(text, &mut Scanner::new(text, format, &mut context, &mut scan_cache))?;
         }
     }
-    let is_plain = brackets.are_closed() && (format != Format::Ndjson || reader.order_tracker.has_relative_nanos());
-    is_plain.then_some(reader.history)
-}
-
-/// Parses the exact name of an event type. A `match` is faster than searching a list.
-fn parse_kind(name: &str) -> Option<Kind> {
-    Some(match name {
-        "invoke" => Kind::Invoke,
-        "ok" => Kind::Ok,
-        "fail" => Kind::Fail,
-        "info" => Kind::Info,
-        _ => return None,
-    })
+    (brackets.closing_bracket.is_none() || brackets.has_ended).then_some(())
 }
 
 /// Tracks the optional brackets around all of the maps in an EDN history.
@@ -106,10 +117,6 @@ impl OuterBrackets {
             text = rest.trim_ascii_end();
         }
         Some(text)
-    }
-
-    fn are_closed(&self) -> bool {
-        self.closing_bracket.is_none() || self.has_ended
     }
 }
 
@@ -164,15 +171,14 @@ impl OrderTracker {
 
     /// Returns whether the unitless timestamps are relative nanoseconds rather than Unix times in any unit.
     fn has_relative_nanos(&self) -> bool {
-        const TEN_YEARS_NS: u64 = 10 * 365 * 86_400 * 1_000_000_000;
-        let is_unix_time = |time: u64, unit| (1_200_000_000..4_000_000_000).contains(&(time / unit));
+        let is_unix_time = |time: u64, unit| UNIX_SECONDS.contains(&u128::from(time / unit));
         let are_unix_times = |unit: &u64| is_unix_time(self.first_time, *unit) && is_unix_time(self.last_time, *unit);
-        self.first_time < TEN_YEARS_NS && ![1, 1_000, 1_000_000].iter().any(are_unix_times)
+        Duration::from_nanos(self.first_time) < MAX_RUN_DURATION && ![1, 1_000, 1_000_000].iter().any(are_unix_times)
     }
 }
 
+#[derive(Default)]
 struct Reader {
-    format: Format,
     history: CompactHistory,
     pairer: OperationPairer,
     /// The cached interned IDs of `read`, `write`, `cas` and `add`, in that order.
@@ -181,7 +187,7 @@ struct Reader {
 }
 
 impl Reader {
-    fn read_event(&mut self, scanner: &mut Scanner<'_, '_>) -> Option<()> {
+    fn read_event(&mut self, scanner: &mut Scanner<'_, '_>, format: Format) -> Option<()> {
         let mut fields = Fields::default();
         scanner.begin_event()?;
         while let NextItem::Field(field) = scanner.next_field()? {
@@ -191,7 +197,7 @@ impl Reader {
             self.read_field(field, &mut fields, scanner).filter(|()| !is_duplicate)?;
         }
         scanner.expect_end()?;
-        self.push(&fields)
+        self.push(&fields, format)
     }
 
     fn read_field<'t>(&mut self, field: Field, fields: &mut Fields<'t>, scanner: &mut Scanner<'t, '_>) -> Option<()> {
@@ -229,17 +235,17 @@ impl Reader {
         *cached_id.get_or_insert_with(|| self.history.cells.intern_text(op_name))
     }
 
-    fn push(&mut self, fields: &Fields<'_>) -> Option<()> {
+    fn push(&mut self, fields: &Fields<'_>, format: Format) -> Option<()> {
         let position = self.history.len() as u64;
-        let index = if self.format == Format::Jsonl { Some(fields.index?) } else { fields.index };
-        self.order_tracker.advance(index, fields.time, self.format == Format::Jsonl)?;
+        let index = if format == Format::Jsonl { Some(fields.index?) } else { fields.index };
+        self.order_tracker.advance(index, fields.time, format == Format::Jsonl)?;
         let index = index.unwrap_or(position);
         let (kind, f) = (fields.kind?, fields.f?);
         let process = match fields.actor? {
             PlainActor::Client(process) => process,
             PlainActor::Nemesis => return self.push_nemesis(index, kind, fields),
         };
-        if self.format == Format::Ndjson && f.bytes().any(|byte| byte.is_ascii_uppercase()) {
+        if format == Format::Ndjson && f.bytes().any(|byte| byte.is_ascii_uppercase()) {
             return None;
         }
         let f = self.intern_name(f);
@@ -269,7 +275,7 @@ impl Reader {
             node: fields.node.map(Arc::from),
             kind,
             f: Arc::from(fields.f?),
-            key: if fields.key == NIL { crate::Value::Nil } else { self.history.cells.decode(fields.key) },
+            key: self.history.cells.decode(fields.key),
             value: self.history.cells.decode(fields.value),
             error: fields.error.map(Arc::from),
         });

@@ -6,33 +6,21 @@
 
 use std::collections::BTreeMap;
 
-use super::FormatError;
-use super::cursor::{ReadContext, decode_utf8};
+use super::cursor::ReadContext;
 use super::input::Input;
 use super::transactions::{MICRO_OP_BYTES, MicroOp, Transaction, assume_initial_zero, build_history, parse_token};
-use crate::History;
+use super::{FormatError, ReadResult};
 use crate::excerpt::truncate_for_display;
 
-pub(super) fn read(input: &mut Input<'_>, context: &mut ReadContext) -> Result<(History, Vec<String>), FormatError> {
+pub(super) fn read(input: &mut Input<'_>, context: &mut ReadContext) -> ReadResult {
     let mut sessions: Vec<(u64, Vec<Transaction>)> = Vec::new();
     let mut session_indices = BTreeMap::new();
     let mut transaction_indices = BTreeMap::new();
     let mut previous_txn = None;
     let mut interleaved_count = 0_u64;
-    let mut record = Vec::new();
-    input.skip_byte_order_mark()?;
-    loop {
-        let line = input.line;
-        if !input.next_line(&mut record)? {
-            break;
-        }
-        let text = decode_utf8(&record, line)?.trim();
-        if text.is_empty() {
-            continue;
-        }
-        let error_at_line = |reason| FormatError { line, reason };
-        let (step, session, txn_id) = parse_step(text, context).map_err(error_at_line)?;
-        context.charge_memory(MICRO_OP_BYTES).map_err(error_at_line)?;
+    input.for_each_line(|text| {
+        let (step, session, txn_id) = parse_step(text, context)?;
+        context.charge_memory(MICRO_OP_BYTES)?;
         let index = *session_indices.entry(session).or_insert_with(|| {
             sessions.push((session, Vec::new()));
             sessions.len() - 1
@@ -51,7 +39,8 @@ pub(super) fn read(input: &mut Input<'_>, context: &mut ReadContext) -> Result<(
         interleaved_count += u64::from(!is_same_txn && !transactions[index].steps.is_empty());
         transactions[index].steps.push(step);
         previous_txn = Some((session, txn_id));
-    }
+        Ok(())
+    })?;
     let mut warnings = Vec::new();
     if interleaved_count > 0 {
         warnings.push(format!(

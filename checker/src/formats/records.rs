@@ -1,8 +1,6 @@
 //! Splits a CSV file (RFC 4180) into records and tracks their line numbers. Any separator and any line ending are
 //! supported.
 
-use std::io::Read;
-
 use super::FormatError;
 use super::input::Input;
 
@@ -46,119 +44,57 @@ impl Record {
         let digit_count = text.iter().take_while(|byte| byte.is_ascii_digit()).count();
         self.cell_ends.len() == 1 && digit_count > 0 && text[digit_count..].starts_with(b" row")
     }
-}
 
-/// A streaming reader of CSV records.
-pub(super) struct RecordReader<'i, 'r> {
-    input: &'i mut Input<'r>,
-    chunk: Vec<u8>,
-    offset: usize,
-    line: u64,
-    separator: u8,
-    max_record_bytes: usize,
-}
-
-impl<'i, 'r> RecordReader<'i, 'r> {
-    /// Creates a reader for the rest of `input`, which must be on its first line.
-    pub(super) fn new(input: &'i mut Input<'r>, separator: u8) -> RecordReader<'i, 'r> {
-        let max_record_bytes = input.max_record_bytes();
-        RecordReader { input, chunk: Vec::new(), offset: 0, line: 1, separator, max_record_bytes }
-    }
-
-    fn peek(&mut self) -> Result<Option<u8>, FormatError> {
-        if self.offset == self.chunk.len() {
-            self.chunk.resize(super::input::CHUNK_BYTES, 0);
-            let to_format_error = |error: std::io::Error| FormatError { line: self.line, reason: error.to_string() };
-            let bytes_read = self.input.read(&mut self.chunk).map_err(to_format_error)?;
-            self.chunk.truncate(bytes_read);
-            self.offset = 0;
-        }
-        Ok(self.chunk.get(self.offset).copied())
-    }
-
-    /// Consumes the rest of a line ending. `first_byte` is the byte that was just consumed.
-    fn consume_line_ending(&mut self, first_byte: u8) -> Result<(), FormatError> {
-        self.line += 1;
-        if first_byte == b'\r' && self.peek()? == Some(b'\n') {
-            self.offset += 1;
-        }
-        Ok(())
-    }
-
-    /// Reads the next record into `record`, skipping empty lines. Returns `false` at the end of the file.
-    pub(super) fn read_record(&mut self, record: &mut Record) -> Result<bool, FormatError> {
-        record.text.clear();
-        record.cell_ends.clear();
-        while let Some(byte @ (b'\r' | b'\n')) = self.peek()? {
-            self.offset += 1;
-            self.consume_line_ending(byte)?;
-        }
-        record.line = self.line;
-        if self.peek()?.is_none() {
+    /// Replaces this record with the next record of `input`. Returns `false` at the end of the file.
+    pub(super) fn read(&mut self, input: &mut Input<'_>, separator: u8) -> Result<bool, FormatError> {
+        self.text.clear();
+        self.cell_ends.clear();
+        self.line = input.line;
+        if input.peek()?.is_none() {
             return Ok(false);
         }
-        loop {
-            let cell_start = record.cell_ends.last().copied().unwrap_or(0);
-            match self.peek()? {
+
+        while let Some(byte) = next_byte(input)? {
+            let cell_start = self.cell_ends.last().copied().unwrap_or(0);
+            match byte {
                 // Ignore spaces before an opening quote. netsplit never writes them, and in other files they are only
                 // padding.
-                Some(b'"') if record.text[cell_start..].iter().all(|byte| *byte == b' ') => {
-                    record.text.truncate(cell_start);
-                    self.offset += 1;
-                    self.read_quoted_cell(record)?;
+                b'"' if self.text[cell_start..].iter().all(|byte| *byte == b' ') => {
+                    self.text.truncate(cell_start);
+                    self.read_quoted_cell(input)?;
                 }
-                Some(byte) if byte == self.separator => {
-                    self.offset += 1;
-                    record.cell_ends.push(record.text.len());
-                }
-                Some(byte @ (b'\r' | b'\n')) => {
-                    self.offset += 1;
-                    self.consume_line_ending(byte)?;
-                    record.cell_ends.push(record.text.len());
-                    return Ok(true);
-                }
-                Some(byte) => {
-                    self.offset += 1;
-                    record.text.push(byte);
-                }
-                None => {
-                    record.cell_ends.push(record.text.len());
-                    return Ok(true);
-                }
+                b'\r' if input.peek()? == Some(b'\n') => {}
+                b'\r' | b'\n' => break,
+                _ if byte == separator => self.cell_ends.push(self.text.len()),
+                _ => self.text.push(byte),
             }
-            if record.text.len() + record.cell_ends.len() > self.max_record_bytes {
-                return Err(self.too_long_error(record.line));
-            }
+            input.check_length(self.text.len() + self.cell_ends.len(), self.line)?;
         }
+        self.cell_ends.push(self.text.len());
+        Ok(true)
     }
 
     /// Copies a quoted cell up to its closing quote. The opening quote has already been consumed.
-    fn read_quoted_cell(&mut self, record: &mut Record) -> Result<(), FormatError> {
-        let start_line = self.line;
-        while let Some(byte) = self.peek()? {
-            self.offset += 1;
+    fn read_quoted_cell(&mut self, input: &mut Input<'_>) -> Result<(), FormatError> {
+        let line = input.line;
+        while let Some(byte) = next_byte(input)? {
             match byte {
-                b'"' if self.peek()? == Some(b'"') => self.offset += 1,
+                b'"' if input.peek()? == Some(b'"') => drop(input.next_byte()?),
                 b'"' => return Ok(()),
-                b'\n' => self.line += 1,
-                b'\r' if self.peek()? != Some(b'\n') => self.line += 1,
                 _ => {}
             }
-            record.text.push(byte);
-            if record.text.len() > self.max_record_bytes {
-                return Err(self.too_long_error(start_line));
-            }
+            self.text.push(byte);
+            input.check_length(self.text.len(), line)?;
         }
-        Err(FormatError {
-            line: start_line,
-            reason: "the file ends inside the quoted cell that begins here".to_owned(),
-        })
+        Err(FormatError { line, reason: "the file ends inside the quoted cell that begins here".to_owned() })
     }
+}
 
-    fn too_long_error(&self, line: u64) -> FormatError {
-        FormatError {
-            line,
-            reason: format!("a record is longer than {} bytes; raise the limit with --max-line", self.max_record_bytes),
-        }
+/// Like [`Input::next_byte`], but a CR without an LF also counts as the end of a line.
+fn next_byte(input: &mut Input<'_>) -> Result<Option<u8>, FormatError> {
+    let byte = input.next_byte()?;
+    if byte == Some(b'\r') && input.peek()? != Some(b'\n') {
+        input.line += 1;
     }
+    Ok(byte)
 }

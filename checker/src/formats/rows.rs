@@ -379,17 +379,6 @@ impl Row {
             (false, false) if returns_number && fields.value.as_int().is_some() => (fields.value, Value::Nil),
             (false, false) => (fields.value.clone(), fields.value),
         };
-        let completion = is_completed.then(|| Fields {
-            kind: kind_to_value(kind),
-            process: fields.process.clone(),
-            f: fields.f.clone(),
-            key: fields.key.clone(),
-            node: fields.node.clone(),
-            value: if kind == Kind::Ok { response } else { argument.clone() },
-            error: fields.error,
-            time: self.end,
-            ..Fields::default()
-        });
         let invocation = Fields {
             kind: kind_to_value(Kind::Invoke),
             process: fields.process,
@@ -400,6 +389,13 @@ impl Row {
             time: self.start,
             ..Fields::default()
         };
-        importer.push_operation((invocation, completion), line, context)
+        let completion = is_completed.then(|| Fields {
+            kind: kind_to_value(kind),
+            value: if kind == Kind::Ok { response } else { invocation.value.clone() },
+            error: fields.error,
+            time: self.end,
+            ..invocation.clone()
+        });
+        importer.push_operation(invocation, completion, line, context)
     }
 }

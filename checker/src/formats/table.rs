@@ -1,18 +1,18 @@
 //! Reads third-party CSV files. Supports any header that names the required columns, several separators, and the cell
 //! formats of spreadsheets and scripts.
 
-use super::FormatError;
 use super::columns::{Column, OutcomeColumn, parse_column};
 use super::cursor::{Cursor, ParseError, ReadContext};
 use super::input::Input;
-use super::json_value::parse_single_value;
-use super::records::{Record, RecordReader};
+use super::json_value::{expect_end, parse_single_value};
+use super::records::Record;
 use super::rows::Row;
 use super::spreadsheet::RoundingDetector;
 use super::third_party::Importer;
+use super::{FormatError, ReadResult};
 use super::{edn_value, jsonl};
+use crate::Value;
 use crate::excerpt::truncate_for_display;
-use crate::{History, Value};
 
 /// The supported cell separators, most common first.
 const SEPARATORS: [u8; 4] = [b',', b';', b'\t', b'|'];
@@ -151,11 +151,7 @@ fn split_lines(text: &str) -> impl Iterator<Item = &str> {
     })
 }
 
-pub(super) fn read(
-    input: &mut Input<'_>,
-    header: &Header,
-    context: &mut ReadContext,
-) -> Result<(History, Vec<String>), FormatError> {
+pub(super) fn read(input: &mut Input<'_>, header: &Header, context: &mut ReadContext) -> ReadResult {
     let error_at_line = |line, reason| FormatError { line, reason };
     if let Some(column) = header.missing_required_column() {
         let names = truncate_for_display(&header.names.join(", "));
@@ -169,10 +165,9 @@ pub(super) fn read(
             importer.guesses.record_column(*column, name);
         }
     }
-    let mut records = RecordReader::new(input, header.separator);
     let mut record = Record::default();
     let mut rounding_detector = RoundingDetector::default();
-    while records.read_record(&mut record)? {
+    while record.read(input, header.separator)? {
         if record.line <= header.line || record.is_empty() {
             continue;
         }
@@ -204,14 +199,6 @@ pub(super) fn read(
 fn parse_column_value(column: Column, text: &str, context: &mut ReadContext) -> Result<Value, String> {
     match column {
         _ if text.is_empty() => Ok(Value::Nil),
-        Column::Key
-        | Column::Value
-        | Column::Result
-        | Column::Index
-        | Column::Process
-        | Column::Outcome(_)
-        | Column::Store
-        | Column::Txn => parse_cell(text, context),
         // Fast path: nearly all timestamps are integers, and a file can have millions of them.
         Column::Time | Column::Start | Column::End | Column::Duration
             if text.len() < 19 && text.bytes().all(|byte| byte.is_ascii_digit()) =>
@@ -230,6 +217,7 @@ fn parse_column_value(column: Column, text: &str, context: &mut ReadContext) -> 
             context.charge_memory(text.len())?;
             Ok(Value::Text(context.intern(text)))
         }
+        _ => parse_cell(text, context),
     }
 }
 
@@ -293,9 +281,6 @@ fn parse_edn_cell(text: &str, context: &mut ReadContext) -> Result<Value, ParseE
     let mut cursor = Cursor::new(text, context);
     let value = edn_value::parse_value(&mut cursor)?;
     edn_value::skip_whitespace(&mut cursor)?;
-    if cursor.peek().is_none() {
-        Ok(value)
-    } else {
-        cursor.fail(format!("expected the end of the value, found {}", cursor.describe_next()))
-    }
+    expect_end(&cursor)?;
+    Ok(value)
 }

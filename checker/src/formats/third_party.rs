@@ -6,7 +6,6 @@ use std::mem::size_of;
 use std::sync::Arc;
 use std::time::Duration;
 
-use super::FormatError;
 use super::columns::Column;
 use super::cursor::ReadContext;
 use super::durations::DurationColumn;
@@ -18,6 +17,7 @@ use super::outcomes::StatusCodeDetector;
 use super::result_words::{AmbiguousRead, ResultWords};
 use super::steps::{MergedTransaction, TransactionTable};
 use super::times::TimestampParser;
+use super::{FormatError, ReadResult};
 use super::{clients, columns, completions, conditions, names, native, never_returned, write_results};
 use crate::excerpt::describe_value;
 use crate::{Actor, Event, History, Kind, Value};
@@ -152,7 +152,8 @@ impl Importer {
     /// Appends a complete operation as an invocation and, if the operation ended, a completion.
     pub(super) fn push_operation(
         &mut self,
-        (mut invocation, mut completion): (Fields, Option<Fields>),
+        mut invocation: Fields,
+        mut completion: Option<Fields>,
         line: u64,
         context: &mut ReadContext,
     ) -> Result<(), String> {
@@ -220,8 +221,8 @@ impl Importer {
 
     /// Normalizes the events, and returns the history and the warnings. Fails if missing processes cannot be inferred
     /// or if the order of events is ambiguous.
-    pub(super) fn finish(mut self, context: &mut ReadContext) -> Result<(History, Vec<String>), FormatError> {
-        self.flush_transactions(context).map_err(|(line, reason)| FormatError { line, reason })?;
+    pub(super) fn finish(mut self, context: &mut ReadContext) -> ReadResult {
+        self.flush_transactions(context)?;
         if let Some(line) = self.result_classifier.first_read_without_value() {
             let reason = "the results are status codes, so the values that were read are missing; add a column `value`"
                 .to_owned();
@@ -287,17 +288,17 @@ impl Importer {
 
     /// Appends the assembled transactions to the history. If the file has no timestamps, only the order within each
     /// process is meaningful.
-    fn flush_transactions(&mut self, context: &mut ReadContext) -> Result<(), (u64, String)> {
+    fn flush_transactions(&mut self, context: &mut ReadContext) -> Result<(), FormatError> {
         let transactions = std::mem::take(&mut self.transactions);
         let has_timestamps = transactions.has_timestamps();
         context.has_real_time_order &= has_timestamps || transactions.is_empty();
-        for MergedTransaction { line, invocation, completion, is_completed: is_over } in transactions.merge() {
+        for MergedTransaction { line, invocation, completion, is_completed } in transactions.merge() {
             let push_result = if has_timestamps {
-                self.push_operation((invocation, is_over.then_some(completion)), line, context)
+                self.push_operation(invocation, is_completed.then_some(completion), line, context)
             } else {
                 self.push(invocation, line, context).and_then(|()| self.push(completion, line, context))
             };
-            push_result.map_err(|reason| (line, reason))?;
+            push_result.map_err(|reason| FormatError { line, reason })?;
         }
         Ok(())
     }
@@ -447,7 +448,7 @@ fn to_optional_text(value: Value, context: &mut ReadContext) -> Option<Arc<str>>
 }
 
 /// Converts nanoseconds to a `Duration`. Returns `None` if the value is negative or too large.
-fn checked_duration(nanoseconds: i128) -> Option<Duration> {
+pub(super) fn checked_duration(nanoseconds: i128) -> Option<Duration> {
     const NANOS_PER_SEC: i128 = 1_000_000_000;
     let subsec_nanos = u32::try_from(nanoseconds.rem_euclid(NANOS_PER_SEC)).ok()?;
     Some(Duration::new(u64::try_from(nanoseconds.div_euclid(NANOS_PER_SEC)).ok()?, subsec_nanos))

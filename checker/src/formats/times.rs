@@ -32,6 +32,8 @@ pub(super) struct TimestampParser {
     ambiguous_date: Option<Box<str>>,
 }
 
+/// The numbers of seconds that are taken to be Unix times, from 2008 to 2096.
+pub(super) const UNIX_SECONDS: std::ops::Range<u128> = 1_200_000_000..4_000_000_000;
 const SECONDS_EXPONENT: i32 = 9;
 const NANOS_PER_SEC: u128 = 1_000_000_000;
 const NANOS_PER_DAY: i128 = 86_400_000_000_000;
@@ -79,10 +81,10 @@ impl TimestampParser {
     pub(super) fn infer_unit(&mut self, time: &Value) -> bool {
         let text = super::decimal::numeric_text(time);
         let integer_part = text.as_deref().and_then(|text| parse_decimal(text, 0)).unwrap_or_default();
-        let is_plausible_unix_time = |power: &i32| {
-            (1_200_000_000..4_000_000_000).contains(&(integer_part / 10_i128.pow(9 - power.unsigned_abs())))
+        let is_unix_time = |power: &i32| {
+            UNIX_SECONDS.contains(&(integer_part.cast_unsigned() / 10_u128.pow(9 - power.unsigned_abs())))
         };
-        let unix_time_unit = [9, 6, 3, 0].into_iter().find(|power: &i32| is_plausible_unix_time(power));
+        let unix_time_unit = [9, 6, 3, 0].into_iter().find(is_unix_time);
         let has_fraction = text.is_some_and(|text| text.contains('.'));
         self.assumes_seconds |= has_fraction && self.unit_exponent.or(unix_time_unit).is_none();
         self.unit_exponent = self.unit_exponent.or(unix_time_unit).or(has_fraction.then_some(SECONDS_EXPONENT));
@@ -145,9 +147,7 @@ impl TimestampParser {
             return 1;
         }
         let is_unix_time = |divisor: &u128| {
-            let is_plausible_date =
-                |time: Duration| (1_200_000_000..4_000_000_000).contains(&(time.as_nanos() / NANOS_PER_SEC / divisor));
-            is_plausible_date(first_time) && is_plausible_date(last_time)
+            [first_time, last_time].iter().all(|time| UNIX_SECONDS.contains(&(u128::from(time.as_secs()) / divisor)))
         };
         let unix_divisor = [1, 1_000, 1_000_000].into_iter().find(is_unix_time);
         unix_divisor.unwrap_or(if self.has_fraction { 1 } else { NANOS_PER_SEC })

@@ -66,6 +66,7 @@ pub(super) fn build_history(
     sessions: Vec<(u64, Vec<Transaction>)>,
     context: &mut ReadContext,
 ) -> Result<History, String> {
+    context.has_real_time_order = false;
     let (txn_name, read_name, write_name) = (context.intern("txn"), context.intern("r"), context.intern("w"));
     let mut events = Vec::new();
     for (session, transactions) in sessions {

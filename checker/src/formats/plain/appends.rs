@@ -4,11 +4,9 @@
 use std::collections::BTreeSet;
 use std::io::BufRead;
 
-use super::scanner::{Field, NameToken, NextItem, ScanCache, Scanner, Step};
-use super::{OrderTracker, OuterBrackets, parse_kind};
-use crate::formats::cursor::ReadContext;
-use crate::formats::input::Input;
-use crate::formats::{DecompressionLimits, Format, Limits, detect, read_with_limits};
+use super::scanner::{Field, NameToken, NextItem, Scanner, Step};
+use super::{OrderTracker, open, parse_kind, scan_events};
+use crate::formats::{DecompressionLimits, Format, Limits, read_with_limits};
 use crate::txn::appends::CompactAppendHistory;
 use crate::{History, Kind, Value};
 
@@ -20,35 +18,23 @@ pub fn read_plain_appends(
     limits: Limits,
     decompression_limits: DecompressionLimits,
 ) -> Option<CompactAppendHistory> {
-    let mut input = Input::new(bytes, limits.record_bytes, decompression_limits).ok()?;
-    let format = format_override.or(detect(input.prefix().ok()?))?;
+    let (mut input, format) = open(bytes, format_override, limits, decompression_limits)?;
     if !matches!(format, Format::Jsonl | Format::Edn) {
         return None;
     }
-    let (mut brackets, mut scan_cache, mut order_tracker) =
-        (OuterBrackets::default(), ScanCache::default(), OrderTracker::default());
-    let (mut context, mut line_buf, mut reader) = (ReadContext::new(limits), Vec::new(), Reader::default());
-    while let Some(line) = input.next_line_borrowed(&mut line_buf).ok()? {
-        let text = std::str::from_utf8(line).ok()?.trim_ascii();
-        let text = if format == Format::Edn { brackets.strip(text)? } else { text };
-        if !text.is_empty() {
-            reader.read_event(
-                &mut Scanner::new(text, format, &mut context, &mut scan_cache),
-                &mut order_tracker,
-                format == Format::Jsonl,
-            )?;
-        }
-        if reader.appends.size_bytes() as u64 > limits.memory_bytes {
-            return None;
-        }
-    }
+    let mut reader = Reader::default();
+    scan_events(&mut input, format, limits, |_, scanner| {
+        reader.read_event(scanner, format == Format::Jsonl)?;
+        (reader.appends.size_bytes() as u64 <= limits.memory_bytes).then_some(())
+    })?;
+
     // An append that is still pending at the end may have taken effect, so it needs the general reader.
     let has_no_pending_appends = reader
         .pending_invocations
         .iter()
         .flatten()
         .all(|(_, invoked_steps)| invoked_steps.iter().all(|step| step.appended_element.is_none()));
-    (brackets.are_closed() && has_no_pending_appends).then_some(reader.appends)
+    has_no_pending_appends.then_some(reader.appends)
 }
 
 /// Reads only the transaction steps that access the given lists. Each event keeps the index that it has in the full
@@ -60,26 +46,21 @@ pub fn read_plain_appends_to(
     limits: Limits,
     decompression_limits: DecompressionLimits,
 ) -> Option<History> {
-    let mut input = Input::new(bytes, limits.record_bytes, decompression_limits).ok()?;
-    let format = format_override.or(detect(input.prefix().ok()?))?;
-    let (mut brackets, mut scan_cache, mut context) =
-        (OuterBrackets::default(), ScanCache::default(), ReadContext::new(limits));
-    let (mut line_buf, mut reader, mut position) = (Vec::new(), Reader::default(), 0);
+    let (mut input, format) = open(bytes, format_override, limits, decompression_limits)?;
+    let mut reader = Reader::default();
+    let mut position = 0;
     let (mut selected_lines, mut selected_indices) = (Vec::new(), Vec::new());
-    while let Some(line) = input.next_line_borrowed(&mut line_buf).ok()? {
-        let text = std::str::from_utf8(line).ok()?.trim_ascii();
-        let text = if format == Format::Edn { brackets.strip(text)? } else { text };
-        if text.is_empty() {
-            continue;
-        }
-        let header = reader.parse_event(&mut Scanner::new(text, format, &mut context, &mut scan_cache))?;
+    scan_events(&mut input, format, limits, |text, scanner| {
+        let header = reader.parse_event(scanner)?;
         if reader.steps.iter().any(|step| list_keys.contains(&step.key)) {
             selected_lines.extend_from_slice(text.as_bytes());
             selected_lines.push(b'\n');
             selected_indices.push(header.index.unwrap_or(position));
         }
         position += 1;
-    }
+        Some(())
+    })?;
+
     let mut history = read_with_limits(&selected_lines[..], Some(format), limits).ok()?.history;
     let accesses_list = |step: &&Value| {
         let key = step.as_list().and_then(|step| step.get(1)?.as_int());
@@ -93,6 +74,7 @@ pub fn read_plain_appends_to(
 }
 
 /// The fields of an event other than its steps.
+#[derive(Default)]
 struct EventHeader {
     index: Option<u64>,
     time: u64,
@@ -111,12 +93,13 @@ struct Reader {
     /// The elements that the reads in `steps` returned. Each read holds a range of this buffer.
     read_elements: Vec<i64>,
     next_position: u32,
+    order_tracker: OrderTracker,
 }
 
 impl Reader {
     /// Parses an event. Returns its header, and leaves its steps in `self.steps`.
     fn parse_event(&mut self, scanner: &mut Scanner<'_, '_>) -> Option<EventHeader> {
-        let mut header = EventHeader { index: None, time: 0, process: None, kind: None, is_txn: false };
+        let mut header = EventHeader::default();
         self.steps.clear();
         self.read_elements.clear();
         scanner.begin_event()?;
@@ -144,14 +127,9 @@ impl Reader {
         Some(header)
     }
 
-    fn read_event(
-        &mut self,
-        scanner: &mut Scanner<'_, '_>,
-        order_tracker: &mut OrderTracker,
-        is_native: bool,
-    ) -> Option<()> {
+    fn read_event(&mut self, scanner: &mut Scanner<'_, '_>, is_native: bool) -> Option<()> {
         let header = self.parse_event(scanner)?;
-        order_tracker.advance(header.index, header.time, is_native)?;
+        self.order_tracker.advance(header.index, header.time, is_native)?;
         let position = self.next_position;
         self.next_position = position.checked_add(1)?;
         if !header.is_txn {

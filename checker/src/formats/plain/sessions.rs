@@ -5,9 +5,8 @@ use std::io::BufRead;
 
 use hashbrown::{HashMap, HashSet};
 
-use crate::formats::input::Input;
 use crate::formats::transactions::INITIAL_ZERO_WARNING;
-use crate::formats::{DecompressionLimits, Format, Limits, detect};
+use crate::formats::{DecompressionLimits, Format, Limits};
 use crate::hash::BuildWordHasher;
 use crate::txn::compact_sessions::{CompactSessions, Step};
 
@@ -43,8 +42,8 @@ pub fn read_plain_sessions(
 ) -> Option<(CompactSessions, Option<&'static str>)> {
     /// The estimated memory per step, including its copies in the checker and in the index of writes.
     const STEP_BYTES: u64 = 200;
-    let mut input = Input::new(bytes, limits.record_bytes, decompression_limits).ok()?;
-    if format_override.or(detect(input.prefix().ok()?))? != Format::Plume {
+    let (mut input, format) = super::open(bytes, format_override, limits, decompression_limits)?;
+    if format != Format::Plume {
         return None;
     }
     let (mut reader, mut line_buf) = (Reader::default(), Vec::new());

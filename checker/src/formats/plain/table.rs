@@ -1,9 +1,10 @@
 //! The fast path for CSV files that have one operation per row, with integer start and end times.
 
-use std::collections::{BTreeMap, BTreeSet};
+use std::collections::BTreeMap;
 use std::time::Duration;
 
 use crate::Kind;
+use crate::formats::clients::ProcessPool;
 use crate::formats::columns::{Column, parse_column};
 use crate::formats::guesses::is_guessed_key;
 use crate::formats::input::Input;
@@ -129,42 +130,28 @@ fn into_sorted_events(rows: &[Row], has_processes: bool, mut history: CompactHis
             .extend([(row.start, false, process, to_u32(row_index)?), (row.end, true, process, to_u32(row_index)?)]);
     }
     endpoints.sort_unstable();
-    // The order is ambiguous if a process has several events with the same time, so such files are left to the general
-    // reader.
-    let mut open_ops: BTreeMap<u32, u32> = BTreeMap::new();
-    let mut last_times = BTreeMap::new();
+
     let [read_name_id, write_name_id] = ["read", "write"].map(|name| history.cells.intern_text(name));
     let (nanos_per_unit, origin_ns) = time_scale(endpoints.first()?.0, endpoints.iter().map(|end| end.0).max()?)?;
-    let mut idle_processes = BTreeSet::new();
-    let mut next_process = 0;
-    for (index, (time, is_end, process, row_index)) in (0..).zip(endpoints) {
+    let mut pool = ProcessPool::default();
+    // The row that each process has open, or the process of each open row if the file names no processes.
+    let mut open_ops = BTreeMap::new();
+    let mut last_times = BTreeMap::new();
+    for (index, (time, is_end, mut process, row_index)) in (0..).zip(endpoints) {
         let row = &rows[row_index as usize];
-        let process = if has_processes {
-            if last_times.insert(process, time) == Some(time) {
+        if has_processes {
+            let open_row = if is_end { open_ops.remove(&process) } else { open_ops.insert(process, row_index) };
+            // The order is ambiguous if a process has several events with the same time, so such files are left to the
+            // general reader.
+            if open_row != is_end.then_some(row_index) || last_times.insert(process, time) == Some(time) {
                 return None;
             }
-            process
         } else if is_end {
-            open_ops[&row_index]
+            process = open_ops.remove(&row_index)?;
+            pool.release(process.into());
         } else {
-            idle_processes.pop_first().unwrap_or_else(|| {
-                next_process += 1;
-                next_process - 1
-            })
-        };
-        if is_end {
-            let open_row_index = open_ops.remove(if has_processes { &process } else { &row_index })?;
-            if has_processes && open_row_index != row_index {
-                return None;
-            }
-            if !has_processes {
-                idle_processes.insert(process);
-            }
-        } else if open_ops
-            .insert(if has_processes { process } else { row_index }, if has_processes { row_index } else { process })
-            .is_some()
-        {
-            return None;
+            process = u32::try_from(pool.take()).ok()?;
+            open_ops.insert(row_index, process);
         }
         history.push_encoded(EncodedEvent {
             index,
