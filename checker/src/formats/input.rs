@@ -28,6 +28,8 @@ pub(super) struct Input<'r> {
     offset: usize,
     /// The 1-based line number of the next byte.
     pub(super) line: u64,
+    /// Whether the file ended in the line that was read last, before any line ending.
+    pub(super) is_line_unterminated: bool,
     max_record_bytes: usize,
 }
 
@@ -53,7 +55,8 @@ impl<'r> Input<'r> {
             Ok(BIG_ENDIAN_MARK) => Box::new(Utf16Reader::new(bytes, u16::from_be_bytes)),
             _ => Box::new(bytes),
         };
-        let mut input = Input { inner, chunk: Vec::new(), offset: 0, line: 1, max_record_bytes };
+        let mut input =
+            Input { inner, chunk: Vec::new(), offset: 0, line: 1, is_line_unterminated: false, max_record_bytes };
         input.refill()?;
         // Windows editors write a byte order mark.
         if input.chunk.starts_with(b"\xef\xbb\xbf") {
@@ -114,6 +117,7 @@ impl<'r> Input<'r> {
         let mut has_data = false;
         loop {
             if self.offset == self.chunk.len() && !self.refill()? {
+                self.is_line_unterminated |= has_data;
                 return Ok(has_data);
             }
             has_data = true;
@@ -239,6 +243,12 @@ impl<'r> Input<'r> {
         }
         Err(FormatError { line: start_line, reason: "the file ends inside the string that begins here".to_owned() })
     }
+}
+
+/// Returns the error for a last line that has no line ending and lacks a part.
+pub(super) fn cut_off_error(line: u64) -> FormatError {
+    let reason = "the last line seems to be cut off; remove it, or add a line ending if it is complete";
+    FormatError { line, reason: reason.to_owned() }
 }
 
 fn read_error(line: u64, error: &io::Error) -> FormatError {

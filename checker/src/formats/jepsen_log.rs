@@ -13,7 +13,7 @@ use std::collections::BTreeMap;
 use super::cursor::{Cursor, ParseError, ReadContext, decode_utf8, to_format_error};
 use super::edn_value;
 use super::fields::Fields;
-use super::input::Input;
+use super::input::{Input, cut_off_error};
 use super::native::parse_kind;
 use super::third_party::Importer;
 use super::{FormatError, ReadResult};
@@ -45,6 +45,9 @@ pub(super) fn read(input: &mut Input<'_>, context: &mut ReadContext) -> ReadResu
         }
         // Lines that are not operations may be in any encoding.
         let lossy_text = String::from_utf8_lossy(&record);
+        if input.is_line_unterminated && is_cut_off(&lossy_text) {
+            return Err(cut_off_error(line));
+        }
         let operation =
             parse_log_line(&lossy_text).filter(|parsed_line| !(parsed_line.lacks_logger_name && is_console_log));
         is_console_log |= lossy_text.contains("jepsen.");
@@ -71,11 +74,8 @@ const LOGGERS: [&str; 2] = ["jepsen.util", "jepsen.print"];
 
 /// Parses a log line. Returns `None` if the line does not describe an operation.
 pub(super) fn parse_log_line(line: &str) -> Option<LogLine<'_>> {
-    let split_at_logger = LOGGERS.iter().find_map(|split_at_logger| line.split_once(split_at_logger));
-    let (tail, lacks_logger_name) = match split_at_logger {
-        Some((_, tail)) => (strip_logger_suffix(tail), false),
-        None => (line, true),
-    };
+    let tail = strip_logger(line);
+    let lacks_logger_name = tail.len() == line.len();
     let (process, tail) = split_first_token(tail)?;
     let (kind_name, tail) = split_first_token(tail)?;
     let kind = parse_kind(kind_name.strip_prefix(':')?)?;
@@ -84,8 +84,17 @@ pub(super) fn parse_log_line(line: &str) -> Option<LogLine<'_>> {
     Some(LogLine { lacks_logger_name, process, kind, f, value_and_error: rest.trim() })
 }
 
-/// Strips the ` - `, `:` and `[ time ]` that some Jepsen versions print after the logger name.
-fn strip_logger_suffix(tail: &str) -> &str {
+/// Returns whether a line that has no line ending is a client's operation that ends before its value, or inside `nil`.
+fn is_cut_off(line: &str) -> bool {
+    let tokens: Vec<&str> = strip_logger(line).split_whitespace().collect();
+    let [process, rest @ ..] = &tokens[..] else { return false };
+    let is_operation = process.parse::<u64>().is_ok() && rest.first().is_none_or(|kind| kind.starts_with(':'));
+    is_operation && matches!(rest, [] | [_] | [_, _] | [_, _, "n" | "ni"])
+}
+
+/// Strips everything up to the logger name, and the ` - `, `:` and `[ time ]` that some Jepsen versions print after it.
+fn strip_logger(line: &str) -> &str {
+    let Some((_, tail)) = LOGGERS.iter().find_map(|logger| line.split_once(logger)) else { return line };
     let tail = tail.trim_start();
     let tail = tail.strip_prefix(['-', ':']).unwrap_or(tail).trim_start();
     tail.strip_prefix('[').and_then(|after_bracket| after_bracket.split_once(']')).map_or(tail, |(_, tail)| tail)

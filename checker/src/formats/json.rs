@@ -7,7 +7,7 @@ use std::sync::Arc;
 
 use super::columns::{Column, OutcomeColumn, parse_column, parse_kind};
 use super::cursor::{Cursor, ParseError, ReadContext, decode_utf8, to_format_error};
-use super::input::{Input, Syntax};
+use super::input::{Input, Syntax, cut_off_error};
 use super::json_scan::{HISTORY_FIELD_NAMES, error_at_current_line, find_array};
 use super::json_value::{expect_end, for_each_member, parse_value};
 use super::rows::Row;
@@ -139,6 +139,9 @@ pub(super) fn read_lines(input: &mut Input<'_>, context: &mut ReadContext) -> Re
                 input.next_line(&mut object_bytes)?;
                 object_bytes.insert(0, token);
                 let text = decode_utf8(&object_bytes, line)?;
+                if input.is_line_unterminated && logfmt::is_cut_off(text) {
+                    return Err(cut_off_error(line));
+                }
                 if !logfmt::is_operation_line(text) {
                     if token == b'[' {
                         return error_at_current_line(input, "expected an object for an operation");

@@ -54,19 +54,23 @@ impl Record {
             return Ok(false);
         }
 
-        while let Some(byte) = next_byte(input)? {
+        loop {
+            let Some(byte) = next_byte(input)? else {
+                input.is_line_unterminated = true;
+                break;
+            };
             let cell_start = self.cell_ends.last().copied().unwrap_or(0);
             match byte {
                 // Ignore spaces before an opening quote. netsplit never writes them, and in other files they are only
                 // padding.
                 b'"' if self.text[cell_start..].iter().all(|byte| *byte == b' ') => {
                     self.text.truncate(cell_start);
-                    self.read_quoted_cell(input)?;
+                    self.read_quoted_cell(input, separator)?;
                 }
                 b'\r' if input.peek()? == Some(b'\n') => {}
                 b'\r' | b'\n' => break,
                 _ if byte == separator => self.cell_ends.push(self.text.len()),
-                _ => self.text.push(byte),
+                _ => self.text.push(unescape(byte, input, separator)?),
             }
             input.check_length(self.text.len() + self.cell_ends.len(), self.line)?;
         }
@@ -75,7 +79,7 @@ impl Record {
     }
 
     /// Copies a quoted cell up to its closing quote. The opening quote has already been consumed.
-    fn read_quoted_cell(&mut self, input: &mut Input<'_>) -> Result<(), FormatError> {
+    fn read_quoted_cell(&mut self, input: &mut Input<'_>, separator: u8) -> Result<(), FormatError> {
         let line = input.line;
         while let Some(byte) = next_byte(input)? {
             match byte {
@@ -83,11 +87,20 @@ impl Record {
                 b'"' => return Ok(()),
                 _ => {}
             }
-            self.text.push(byte);
+            self.text.push(unescape(byte, input, separator)?);
             input.check_length(self.text.len(), line)?;
         }
         Err(FormatError { line, reason: "the file ends inside the quoted cell that begins here".to_owned() })
     }
+}
+
+/// Returns `byte`, unless it starts the `\|` of a Markdown table. In that case, consumes and returns the pipe.
+fn unescape(byte: u8, input: &mut Input<'_>, separator: u8) -> Result<u8, FormatError> {
+    if byte == b'\\' && separator == b'|' && input.peek()? == Some(b'|') {
+        input.next_byte()?;
+        return Ok(b'|');
+    }
+    Ok(byte)
 }
 
 /// Like [`Input::next_byte`], but a CR without an LF also counts as the end of a line.

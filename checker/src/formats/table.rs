@@ -3,7 +3,7 @@
 
 use super::columns::{Column, OutcomeColumn, parse_column};
 use super::cursor::{Cursor, ParseError, ReadContext};
-use super::input::Input;
+use super::input::{Input, cut_off_error};
 use super::json_value::{expect_end, parse_single_value};
 use super::records::Record;
 use super::rows::Row;
@@ -51,10 +51,13 @@ impl Header {
     }
 
     fn parse(line: u64, text: &str, separator: u8) -> Header {
-        let names: Vec<String> = text
-            .split(char::from(separator))
-            .map(|name| name.trim_matches([' ', '"', '\'', '\t']).to_owned())
-            .collect();
+        let mut is_quoted = false;
+        let is_separator = |c: char| {
+            is_quoted ^= c == '"';
+            c == char::from(separator) && !is_quoted
+        };
+        let names: Vec<String> =
+            text.split(is_separator).map(|name| name.trim_matches([' ', '"', '\'', '\t']).to_owned()).collect();
         let mut columns: Vec<Option<(Column, Option<i32>)>> = names.iter().map(|name| parse_column(name)).collect();
         // If another column holds the event type, `type` holds the name of the operation.
         let count_of = |meaning: Column| columns.iter().flatten().filter(|(column, _)| *column == meaning).count();
@@ -167,12 +170,25 @@ pub(super) fn read(input: &mut Input<'_>, header: &Header, context: &mut ReadCon
     }
     let mut record = Record::default();
     let mut rounding_detector = RoundingDetector::default();
+    // Spreadsheets pad the header with empty cells, and the last pipe of a Markdown row also leaves an empty cell.
+    let column_count = header.names.iter().rposition(|name| !name.is_empty()).map_or(0, |index| index + 1);
+    let full_row_len = if header.separator == b'|' { header.names.len() } else { column_count };
     while record.read(input, header.separator)? {
         if record.line <= header.line || record.is_empty() {
             continue;
         }
         let line = record.line;
+        if record.cells().skip(column_count).any(|cell| !cell.trim_ascii().is_empty()) {
+            let reason = "the row has more values than the header has columns; name every column, and quote a value \
+                          that contains the separator";
+            return Err(error_at_line(line, reason.to_owned()));
+        }
+        if input.is_line_unterminated && record.len() < full_row_len {
+            return Err(cut_off_error(line));
+        }
+
         let mut row = Row::default();
+        let mut lacks_last_value = false;
         for (index, cell) in record.cells().enumerate() {
             let Some((column, unit)) = header.columns.get(index).copied().flatten() else { continue };
             let name = &header.names[index];
@@ -186,6 +202,12 @@ pub(super) fn read(input: &mut Input<'_>, header: &Header, context: &mut ReadCon
                 rounding_detector.observe(&value, line);
             }
             *row.cell_mut(column) = value;
+            lacks_last_value =
+                index + 1 == record.len() && text.is_empty() && matches!(column, Column::Value | Column::Result);
+        }
+        // A row that was cut off after its last separator has every cell, and would look like a read of nil.
+        if input.is_line_unterminated && lacks_last_value && row.fields.value.is_nil() && row.result.is_nil() {
+            return Err(cut_off_error(line));
         }
         if row.fields.f.is_nil() {
             return Err(error_at_line(line, "the row has no operation name, such as read or write".to_owned()));

@@ -2,6 +2,7 @@
 //! interpreted as intended or rejected with a reason. It must never be silently misread.
 
 mod assumptions;
+mod damaged_rows;
 mod formats;
 mod logs;
 mod never_returned;

@@ -55,6 +55,10 @@ pub(super) fn read(input: &mut Input<'_>, max_bytes: u64) -> Option<CompactHisto
             return None;
         }
     }
+    // The last row may have been cut off before its value.
+    if input.is_line_unterminated && rows.last()?.value == NIL {
+        return None;
+    }
     into_sorted_events(&rows, count_of(Column::Process) == 1, history)
 }
 
