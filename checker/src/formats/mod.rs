@@ -13,6 +13,7 @@
 
 mod awdit;
 mod clients;
+mod coarse_times;
 mod columns;
 mod completions;
 mod conditions;

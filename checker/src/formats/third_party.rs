@@ -6,6 +6,7 @@ use std::mem::size_of;
 use std::sync::Arc;
 use std::time::Duration;
 
+use super::coarse_times::CoarseTimes;
 use super::columns::Column;
 use super::cursor::ReadContext;
 use super::durations::DurationColumn;
@@ -31,6 +32,7 @@ pub(super) struct Importer {
     warnings: Vec<String>,
     pub(super) guesses: Guesses,
     pub(super) timestamp_parser: TimestampParser,
+    coarse_times: CoarseTimes,
     /// The units in the names of the start and end columns.
     interval_units: BTreeSet<i32>,
     pub(super) duration_column: DurationColumn,
@@ -97,6 +99,7 @@ impl Importer {
             kind = Kind::Info;
             Some(self.latest_time(process.as_ref()))
         } else {
+            self.coarse_times.observe(&fields.time, line);
             self.timestamp_parser.parse_nanos(&fields.time).and_then(checked_duration)
         };
         let index = parse_u64(&fields.index);
@@ -183,15 +186,15 @@ impl Importer {
             Err(format!("`{field_name}` must be a time, found {}; {hint}", describe_value(&fields.time)))
         };
         push_with_timestamp(invocation, "start")?;
-        completion.map_or(Ok(()), |completion| push_with_timestamp(completion, "end"))?;
-        match &self.events[..] {
-            [.., invoke_event, completion_event]
-                if completion_event.kind != Kind::Invoke && completion_event.time < invoke_event.time =>
-            {
-                Err("the operation ends before it starts; if it never returned, leave `end` empty".to_owned())
-            }
-            _ => Ok(()),
+        let Some(completion) = completion else { return Ok(()) };
+        push_with_timestamp(completion, "end")?;
+
+        let [start, end] = self.events.last_chunk().expect("two events were just pushed");
+        if end.time < start.time {
+            return Err("the operation ends before it starts; if it never returned, leave `end` empty".to_owned());
         }
+        self.coarse_times.instant_op_count += usize::from(end.time == start.time);
+        Ok(())
     }
 
     /// Records the unit of a time or duration column, if its name includes one. `unit_exponent` is the power of ten
@@ -264,6 +267,11 @@ impl Importer {
                     .push("no event has a `process`; completions were matched to invocations by value".to_owned());
             }
             self.resolve_order(context)?;
+            if context.sorted_by_time {
+                self.coarse_times.check_order(&self.events, self.line_map.line_of(0))?;
+            } else if let Some(rounding) = self.coarse_times.rounding() {
+                self.warnings.push(format!("{rounding}; using the order of the lines"));
+            }
         }
         if let Some(line) = self.first_op_without_process {
             if self.has_op_with_process {

@@ -10,6 +10,7 @@ mod order;
 mod outcomes;
 mod request_matching;
 mod responses;
+mod rounded_times;
 mod tables;
 mod tuples;
 mod unreadable;
