@@ -31,6 +31,8 @@ pub(super) enum Column {
     Store,
     /// The ID of the transaction that the row belongs to.
     Txn,
+    /// Whether the operation is a final read.
+    Final,
 }
 
 /// The meaning of an outcome column: the outcome that `true` represents, or the kind of code that the column holds.
@@ -52,7 +54,7 @@ pub(super) enum OutcomeColumn {
 
 /// The accepted names of each column, in lowercase and without spaces or punctuation. The first name is the canonical
 /// name, as used in netsplit's formats.
-const COLUMN_NAMES: [(Column, &[&str]); 21] = [
+const COLUMN_NAMES: [(Column, &[&str]); 22] = [
     (Column::Index, &["index", "idx", "seq", "sequence", "eventindex"]),
     (Column::Time, &["time", "timestamp", "ts", "datetime", "at", "when", "eventtime"]),
     (
@@ -147,6 +149,7 @@ const COLUMN_NAMES: [(Column, &[&str]); 21] = [
     ),
     (Column::Store, &["table", "tablename", "collection", "bucket", "keyspace", "namespace"]),
     (Column::Txn, &["txn", "txnid", "tx", "txid", "transaction", "transactionid"]),
+    (Column::Final, &["final", "isfinal"]),
 ];
 
 /// The unit suffixes of time columns, each with the power of ten that converts the unit to nanoseconds.

@@ -1,5 +1,6 @@
 //! A cursor over the text of one record. The cursor enforces the memory and nesting limits for all value parsers.
 
+use std::collections::BTreeSet;
 use std::hash::BuildHasher;
 use std::mem::size_of;
 use std::sync::Arc;
@@ -21,8 +22,8 @@ pub(super) struct ReadContext {
     interned_lists: Vec<Option<Arc<[Value]>>>,
     /// The EDN type with which each short string first appeared.
     first_text_kinds: HashMap<Arc<str>, EdnTextKind, BuildWordHasher>,
-    /// The index of the first operation that is marked as final.
-    pub(super) first_final_index: Option<u64>,
+    /// The positions of the events that are marked as final.
+    pub(super) final_positions: BTreeSet<usize>,
     /// Whether the events were sorted by timestamp.
     pub(super) sorted_by_time: bool,
     /// The unrecognized columns and fields that were ignored.
@@ -58,7 +59,7 @@ impl ReadContext {
             interned_strings: vec![None; INTERN_SLOTS],
             interned_lists: Vec::new(),
             first_text_kinds: HashMap::default(),
-            first_final_index: None,
+            final_positions: BTreeSet::new(),
             sorted_by_time: false,
             ignored_fields: IgnoredFields::default(),
             has_real_time_order: true,

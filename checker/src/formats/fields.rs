@@ -16,7 +16,7 @@ pub(super) struct Fields {
     pub(super) error: Value,
     pub(super) time: Value,
     pub(super) index: Value,
-    /// Whether Maelstrom marked the operation as part of the final phase.
+    /// Whether the operation is marked as part of the final phase.
     pub(super) is_final: Value,
     /// Jepsen's `rebalance-log` for a log consumer: a list of maps whose `keys` were assigned to or revoked from the
     /// consumer during the operation.

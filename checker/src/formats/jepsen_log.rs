@@ -28,6 +28,7 @@ pub(super) struct LogLine<'t> {
     /// The name of the operation, such as `read` or `write`.
     f: &'t str,
     value_and_error: &'t str,
+    is_final: bool,
 }
 
 pub(super) fn read(input: &mut Input<'_>, context: &mut ReadContext) -> ReadResult {
@@ -72,6 +73,9 @@ pub(super) fn read(input: &mut Input<'_>, context: &mut ReadContext) -> ReadResu
 /// The names of the Jepsen loggers that log operations.
 const LOGGERS: [&str; 2] = ["jepsen.util", "jepsen.print"];
 
+/// The endings that mark a line as a final read. Jepsen does not log this field, so a user has to add it.
+const FINAL_MARKS: [&str; 2] = [":final? true", "{:final? true}"];
+
 /// Parses a log line. Returns `None` if the line does not describe an operation.
 pub(super) fn parse_log_line(line: &str) -> Option<LogLine<'_>> {
     let tail = strip_logger(line);
@@ -81,7 +85,9 @@ pub(super) fn parse_log_line(line: &str) -> Option<LogLine<'_>> {
     let kind = parse_kind(kind_name.strip_prefix(':')?)?;
     let (f, rest) = split_first_token(tail)?;
     let f = f.strip_prefix(':').or_else(|| f.strip_prefix('"')?.strip_suffix('"'))?;
-    Some(LogLine { lacks_logger_name, process, kind, f, value_and_error: rest.trim() })
+    let before_mark = FINAL_MARKS.iter().find_map(|mark| rest.trim_end().strip_suffix(mark));
+    let value_and_error = before_mark.unwrap_or(rest).trim();
+    Some(LogLine { lacks_logger_name, process, kind, f, value_and_error, is_final: before_mark.is_some() })
 }
 
 /// Returns whether a line that has no line ending is a client's operation that ends before its value, or inside `nil`.
@@ -140,7 +146,7 @@ fn parse_fields(
     }
     let kind = Value::Text(context.intern(super::native::kind_name(line.kind)));
     let f = Value::Text(context.intern(line.f));
-    Ok(Fields { kind, process, f, value, error, ..Fields::default() })
+    Ok(Fields { kind, process, f, value, error, is_final: Value::Bool(line.is_final), ..Fields::default() })
 }
 
 /// Parses the value and the error that may follow it.

@@ -1,7 +1,7 @@
 //! Reads and writes the canonical format: one JSON object per line, with the fields in [`native::FIELDS`].
 //!
 //! `node`, `key`, `value` and `error` may be omitted if they are empty. `time` is only informational, and may be
-//! omitted if it is 0.
+//! omitted if it is 0. The reader also accepts `final?`, which a user may add to mark the final reads.
 
 use std::io::{self, Write};
 
@@ -11,6 +11,7 @@ use super::json_value::{
     expect_end, for_each_member, parse_single_value, parse_value, write as write_value, write_string,
 };
 use super::native::{Fields, kind_name};
+use super::outcomes::parse_bool;
 use super::{ReadResult, native};
 use crate::{Actor, Event, History, Value};
 
@@ -18,7 +19,7 @@ pub(super) fn read(input: &mut Input<'_>, context: &mut ReadContext) -> ReadResu
     context.is_native = true;
     let mut events = Vec::new();
     input.for_each_line(|text| {
-        events.push(parse_event(text, context).map_err(|error| error.reason)?);
+        events.push(parse_event(text, events.len(), context).map_err(|error| error.reason)?);
         Ok(())
     })?;
     Ok((History { events }, Vec::new()))
@@ -26,10 +27,10 @@ pub(super) fn read(input: &mut Input<'_>, context: &mut ReadContext) -> ReadResu
 
 /// Returns whether the line is a valid event in the canonical format.
 pub(super) fn is_event(line: &str, context: &mut ReadContext) -> bool {
-    parse_event(line.trim_ascii(), context).is_ok()
+    parse_event(line.trim_ascii(), 0, context).is_ok()
 }
 
-fn parse_event(text: &str, context: &mut ReadContext) -> Result<Event, ParseError> {
+fn parse_event(text: &str, position: usize, context: &mut ReadContext) -> Result<Event, ParseError> {
     let mut cursor = Cursor::new(text, context);
     cursor.decode_escapes = true;
     let mut fields = Fields::default();
@@ -41,6 +42,10 @@ fn parse_event(text: &str, context: &mut ReadContext) -> Result<Event, ParseErro
             return cursor.fail(format!("duplicate field `{name}`"));
         }
         let value = parse_value(cursor)?;
+        if name == "final?" {
+            cursor.context.final_positions.extend((parse_bool(&value) == Some(true)).then_some(position));
+            return Ok(());
+        }
         fields.set(name, value).or_else(|reason| {
             cursor.context.has_rejected_field = true;
             cursor.fail(reason)

@@ -65,6 +65,7 @@ mod utf16;
 mod versions;
 mod write_results;
 
+use std::collections::{BTreeMap, BTreeSet};
 use std::fmt;
 use std::io::{self, BufRead, Write};
 use std::str::FromStr;
@@ -80,10 +81,10 @@ pub use test_results::TestResult;
 #[doc(hidden)]
 pub use unpack::DecompressionLimits;
 
-use crate::History;
 #[doc(hidden)]
 pub use crate::compat::in_formats::*;
 use crate::history::lint;
+use crate::{History, Kind};
 use cursor::ReadContext;
 
 /// A file format for histories.
@@ -303,15 +304,28 @@ pub fn read_with_decompression_limits(
         }
     }
     Ok(Imported {
+        final_from: first_final_index(&history, &context.final_positions),
         history,
         format,
         real_time: context.has_real_time_order,
-        final_from: context.first_final_index,
         by_time: context.sorted_by_time,
         warnings,
         is_native,
         is_literal: context.is_native,
     })
+}
+
+/// Returns the index of the first operation whose invocation or completion is at one of `final_positions`.
+fn first_final_index(history: &History, final_positions: &BTreeSet<usize>) -> Option<u64> {
+    let mut invocation_indices = BTreeMap::new();
+    let events = history.events[..=*final_positions.last()?].iter().enumerate();
+    let final_indices = events.filter_map(|(position, event)| {
+        if event.kind == Kind::Invoke {
+            invocation_indices.insert(&event.process, event.index);
+        }
+        final_positions.contains(&position).then(|| *invocation_indices.get(&event.process).unwrap_or(&event.index))
+    });
+    final_indices.min()
 }
 
 /// Adds a hint about the lenient `ndjson` reader, because a hand-written file may have fields that the strict native

@@ -86,21 +86,26 @@ pub(super) fn mark_native_events(events: &mut [Event]) -> Option<String> {
     first_index.map(|index| warning(&format!("event {index}")))
 }
 
-/// Completes an operation with `info` if it has no end and its process invokes another operation. `has_no_end` takes
-/// the position of an invocation.
-pub(super) fn complete_abandoned(events: Vec<Event>, has_no_end: impl Fn(usize) -> bool) -> Vec<Event> {
+/// Completes an operation with `info` if it has no end and its process invokes another operation. Appends these
+/// completions to `events`, and returns `order` with their positions inserted. `endless_positions` must be sorted.
+pub(super) fn complete_abandoned(
+    events: &mut Vec<Event>,
+    order: Vec<usize>,
+    endless_positions: &[usize],
+) -> Vec<usize> {
     let mut abandoned: BTreeMap<Actor, Event> = BTreeMap::new();
-    let mut completed_events = Vec::with_capacity(events.len());
-    for (position, event) in events.into_iter().enumerate() {
-        if event.kind == Kind::Invoke
-            && let Some(invocation) = abandoned.remove(&event.process)
+    let mut completed_order = Vec::with_capacity(order.len());
+    for position in order {
+        if events[position].kind == Kind::Invoke
+            && let Some(invocation) = abandoned.remove(&events[position].process)
         {
-            completed_events.push(Event { kind: Kind::Info, time: event.time, ..invocation });
+            completed_order.push(events.len());
+            events.push(Event { kind: Kind::Info, time: events[position].time, ..invocation });
         }
-        if has_no_end(position) {
-            abandoned.insert(event.process.clone(), event.clone());
+        if endless_positions.binary_search(&position).is_ok() {
+            abandoned.insert(events[position].process.clone(), events[position].clone());
         }
-        completed_events.push(event);
+        completed_order.push(position);
     }
-    completed_events
+    completed_order
 }

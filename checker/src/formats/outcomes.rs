@@ -99,7 +99,7 @@ pub(super) fn parse_http_status(value: &Value) -> Option<i64> {
     code.filter(|code| HTTP_STATUS_CODES.contains(code))
 }
 
-fn parse_bool(value: &Value) -> Option<bool> {
+pub(super) fn parse_bool(value: &Value) -> Option<bool> {
     match value {
         Value::Bool(flag) => Some(*flag),
         Value::Int(0) => Some(false),

@@ -57,6 +57,7 @@ impl Row {
             Column::Error => &mut self.fields.error,
             Column::Store => &mut self.table_name,
             Column::Txn => &mut self.txn,
+            Column::Final => &mut self.fields.is_final,
             Column::Outcome(outcome_column) => {
                 self.outcome_cells.push((outcome_column, Value::Nil));
                 &mut self.outcome_cells.last_mut().expect("an event was just pushed").1
@@ -387,6 +388,7 @@ impl Row {
             node: fields.node,
             value: argument,
             time: self.start,
+            is_final: fields.is_final,
             ..Fields::default()
         };
         let completion = is_completed.then(|| Fields {

@@ -5,12 +5,13 @@ use std::collections::BTreeMap;
 
 use super::cursor::ReadContext;
 use super::fields::Fields;
-use super::outcomes::ReportedOutcome;
+use super::outcomes::{ReportedOutcome, parse_bool};
 use super::times::TimestampParser;
 use crate::excerpt::describe_value;
 use crate::{Kind, Value};
 
 /// A transaction that is being assembled from its rows.
+#[derive(Default)]
 struct Transaction {
     /// The line of its first row.
     line: u64,
@@ -24,6 +25,8 @@ struct Transaction {
     outcome: Option<ReportedOutcome>,
     /// Whether the last row has a start time but no end time.
     is_last_step_open: bool,
+    /// Whether any row is marked as final.
+    is_final: bool,
     /// The invocation and completion form of each step.
     steps: Vec<[Value; 2]>,
 }
@@ -111,12 +114,8 @@ impl TransactionTable {
                 process: fields.process,
                 node: fields.node,
                 start: start.clone(),
-                end: Value::Nil,
                 start_ns,
-                end_ns: None,
-                outcome: None,
-                is_last_step_open: false,
-                steps: Vec::new(),
+                ..Transaction::default()
             });
         }
         let transaction = &mut self.transactions[index];
@@ -127,6 +126,7 @@ impl TransactionTable {
             (transaction.end_ns, transaction.end) = (end_ns, end);
         }
         transaction.is_last_step_open = start_ns.is_some() && end_ns.is_none();
+        transaction.is_final |= parse_bool(&fields.is_final) == Some(true);
         let mut outcome = outcome.or_else(|| (!fields.error.is_nil()).then_some(ReportedOutcome::Unknown));
         let text_value = |name: &str| Value::from(name);
         match step_kind {
@@ -172,6 +172,7 @@ impl TransactionTable {
                 node: transaction.node.clone(),
                 value: Value::list(steps),
                 time,
+                is_final: Value::Bool(transaction.is_final),
                 ..Fields::default()
             };
             let completion_steps = if kind == Kind::Ok { response_steps } else { request_steps.clone() };

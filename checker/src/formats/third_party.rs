@@ -14,7 +14,7 @@ use super::fields::Fields;
 use super::guesses::Guesses;
 use super::native::parse_u64;
 use super::order::{self, LineMap, OrderConflict};
-use super::outcomes::StatusCodeDetector;
+use super::outcomes::{StatusCodeDetector, parse_bool};
 use super::result_words::{AmbiguousRead, ResultWords};
 use super::steps::{MergedTransaction, TransactionTable};
 use super::times::TimestampParser;
@@ -56,8 +56,6 @@ pub(super) struct Importer {
     has_event_with_process: bool,
     /// Whether keys are qualified by a table or bucket.
     pub(super) has_table_names: bool,
-    /// The position of the first operation that is marked as final.
-    first_final_position: Option<usize>,
     /// The line of the first operation that ends at the end of time.
     pub(super) first_never_returned: Option<u64>,
     /// The positions of the invocations of the complete operations that have no end, in increasing order.
@@ -80,11 +78,10 @@ impl Importer {
             format!("`type` must be invoke, ok, fail or info, found {}", describe_value(&fields.kind))
         })?;
         let process = self.parse_process(fields.process, kind, line)?;
-        if fields.is_final == Value::Bool(true) && self.first_final_position.is_none() {
-            let is_own_invocation =
-                |event: &Event| event.kind == Kind::Invoke && Some(&event.process) == process.as_ref();
-            let invocation_position = self.events.iter().rposition(is_own_invocation).filter(|_| kind != Kind::Invoke);
-            self.first_final_position = invocation_position.or(Some(position));
+        match parse_bool(&fields.is_final) {
+            Some(true) => drop(context.final_positions.insert(position)),
+            None if !fields.is_final.is_nil() => context.ignored_fields.record("final?"),
+            _ => {}
         }
         let op_name = match fields.f {
             Value::Text(op_name) => op_name,
@@ -258,7 +255,8 @@ impl Importer {
         if completions::has_only_completed_transactions(&self.events) {
             context.charge_memory(size_of_val(&self.events[..])).map_err(|reason| FormatError { line: 1, reason })?;
             self.events = completions::add_invocations(self.events, self.has_event_with_process);
-            (context.has_real_time_order, self.first_final_position) = (false, None);
+            context.has_real_time_order = false;
+            context.final_positions.clear();
             self.warnings.push("no transaction has an invocation, so their real-time order is unknown".to_owned());
         } else {
             if let Some(line) = self.first_event_without_process {
@@ -280,7 +278,7 @@ impl Importer {
             }
             clients::reuse_processes(&mut self.events);
         }
-        self.normalize_indices(context);
+        self.normalize_indices();
         self.normalize_times();
         if self.needs_time_sort {
             self.warnings.extend(super::skew::clock_skew_warning(&self.events));
@@ -325,17 +323,14 @@ impl Importer {
                 let warning = "some operations end exactly when others start; assuming that they ended first";
                 self.warnings.push(warning.to_owned());
             }
-            self.reorder(&order);
-            if !self.endless_positions.is_empty() {
-                let has_no_end = |position: usize| self.endless_positions.binary_search(&order[position]).is_ok();
-                self.events = never_returned::complete_abandoned(std::mem::take(&mut self.events), has_no_end);
-            }
+            let order = never_returned::complete_abandoned(&mut self.events, order, &self.endless_positions);
+            self.reorder(&order, context);
             context.sorted_by_time = true;
             return Ok(());
         }
         if !self.has_missing_time {
             let Some(conflict) = order::find_order_conflict(&self.events, time_of) else { return Ok(()) };
-            context.sorted_by_time = self.resolve_order_conflict(conflict, time_of, "time")?;
+            context.sorted_by_time = self.resolve_order_conflict(conflict, time_of, "time", context)?;
             return Ok(());
         }
         // Indices may repeat or go backward. They only matter if they restart at the beginning of another log.
@@ -343,7 +338,8 @@ impl Importer {
             Some(OrderConflict::Concatenated(position) | OrderConflict::PossiblyConcatenated(position))
                 if !self.has_missing_index =>
             {
-                self.resolve_order_conflict(OrderConflict::Concatenated(position), index_of, "index").map(|_| ())
+                self.resolve_order_conflict(OrderConflict::Concatenated(position), index_of, "index", context)
+                    .map(|_| ())
             }
             _ => Ok(()),
         }
@@ -355,6 +351,7 @@ impl Importer {
         conflict: OrderConflict,
         sort_key: impl Fn(&Event) -> u128,
         field_name: &str,
+        context: &mut ReadContext,
     ) -> Result<bool, FormatError> {
         let (OrderConflict::Concatenated(position)
         | OrderConflict::PossiblyConcatenated(position)
@@ -381,7 +378,7 @@ impl Importer {
             self.warnings.push(format!(
                 "line {line} is out of order; sorted the lines by `{field_name}`, assuming a single clock"
             ));
-            self.reorder(&order);
+            self.reorder(&order, context);
             return Ok(true);
         };
         if matches!(conflict, OrderConflict::PossiblyConcatenated(_)) {
@@ -391,22 +388,20 @@ impl Importer {
         Err(FormatError { line, reason: format!("`{field_name}` is lower than in preceding lines, {detail}; {hint}") })
     }
 
-    fn reorder(&mut self, order: &[usize]) {
-        self.first_final_position = self
-            .first_final_position
-            .and_then(|position| order.iter().position(|old_position| *old_position == position));
+    fn reorder(&mut self, order: &[usize], context: &mut ReadContext) {
+        let is_final = |position: &usize| context.final_positions.contains(&order[*position]);
+        context.final_positions = (0..order.len()).filter(is_final).collect();
         let mut events: Vec<Option<Event>> = std::mem::take(&mut self.events).into_iter().map(Some).collect();
         self.events = order.iter().filter_map(|position| events[*position].take()).collect();
     }
 
     /// Keeps the indices from the file if they are strictly increasing. Otherwise, numbers the events by position.
-    fn normalize_indices(&mut self, context: &mut ReadContext) {
+    fn normalize_indices(&mut self) {
         if self.has_missing_index || !self.events.is_sorted_by(|a, b| a.index < b.index) {
             for (index, event) in (0..).zip(&mut self.events) {
                 event.index = index;
             }
         }
-        context.first_final_index = self.first_final_position.map(|position| self.events[position].index);
     }
 
     /// Scales the times by their inferred unit, and makes Unix times relative to the first event.

@@ -3,6 +3,7 @@
 
 mod assumptions;
 mod damaged_rows;
+mod final_reads;
 mod formats;
 mod logs;
 mod never_returned;
