@@ -16,6 +16,11 @@ pub(crate) fn decode_calls<S: Specification>(
     decode_calls_where(specification, object_history, &|_| true)
 }
 
+/// Returns copies of the calls at `positions`.
+pub(super) fn select<C: Clone>(calls: &[C], positions: impl IntoIterator<Item = usize>) -> Vec<C> {
+    positions.into_iter().map(|position| calls[position].clone()).collect()
+}
+
 /// Like `decode_calls`, but only decodes the operations whose invocation position satisfies `should_include`.
 pub(crate) fn decode_calls_where<S: Specification>(
     specification: &S,

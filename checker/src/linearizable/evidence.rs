@@ -78,6 +78,16 @@ pub(crate) fn explain<S: Specification>(
     Some(explain_dead_end(specification, calls, dead_end, evidence_budget))
 }
 
+/// Lists calls that contradict each other, without an explanation. The last call is the culprit.
+pub(super) fn list<Op, Ret>(calls: &[Call<Op, Ret>]) -> Evidence {
+    Evidence {
+        summary: "These operations have no valid order".to_owned(),
+        operations: calls.iter().map(|call| call.index).collect(),
+        culprit: calls.last().map(|call| call.index),
+        ..Evidence::default()
+    }
+}
+
 /// Like `explain`, but starts from the point where an earlier search got stuck.
 pub(crate) fn explain_dead_end<S: Specification>(
     specification: &S,

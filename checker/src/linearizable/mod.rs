@@ -8,6 +8,8 @@
 //!   equal.
 //! * `general` is a bounded search (Wing, Gong & Lowe) that works for every [`Model`](crate::models::Model).
 //! * `porcupine` calls porcupine-rs, with which `cross_check` verifies a verdict. Both need the `porcupine` feature.
+//!
+//! If a search is hard, `linear_pass` looks for a violation that needs no search.
 
 mod by_name;
 mod call;
@@ -17,6 +19,7 @@ mod evidence;
 mod general;
 mod grow_set;
 mod lifecycles;
+mod linear_pass;
 mod near_linear;
 mod objects;
 mod pair;
@@ -59,7 +62,8 @@ pub use crate::limits::Limits;
 pub use crate::models::{Call, Decision, PENDING};
 
 use general::SearchResult;
-use near_linear::{ZoneResult, ZoneViolation};
+use linear_pass::Violation;
+use near_linear::ZoneResult;
 use split::{ObjectHistory, SplitHistory};
 
 #[doc(hidden)]
@@ -94,6 +98,11 @@ pub struct Linearizable<S> {
 /// The maximum number of objects checked concurrently. Each object gets an equal share of the budget. The number is
 /// fixed so that the verdict on a hard object does not depend on the machine's core count.
 const MAX_CONCURRENT_OBJECTS: usize = 16;
+
+/// The states that a search may visit before the linear pass runs, and the further states for each call. The search
+/// comes first because its counterexample is minimal.
+const FIRST_SEARCH_STATES: u64 = 1_000_000;
+const FIRST_SEARCH_STATES_PER_CALL: u64 = 4;
 
 /// Returns whether `verdict` reports that the two engines of [`Engine::Both`] disagreed. A disagreement is a bug in an
 /// engine, not in the system under test.
@@ -199,10 +208,7 @@ impl<S: Specification<Model: 'static>> Linearizable<S> {
         object_history: &ObjectHistory<'_>,
         budget: &Budget,
     ) -> Result<ObjectResult, Undecodable> {
-        if let Some(cause) = budget
-            .memory_limit_cause(near_linear::memory_bytes(object_history.pairs.len()))
-            .or_else(|| budget.time_limit_cause())
-        {
+        if let Some(cause) = budget.memory_limit_cause(near_linear::memory_bytes(object_history.pairs.len())) {
             return Ok(ObjectResult { verdict: Verdict::Unknown(cause), is_nonvacuous: true });
         }
         let Some(object_steps) = register_steps::register_steps(&self.specification, object_history)? else {
@@ -217,50 +223,65 @@ impl<S: Specification<Model: 'static>> Linearizable<S> {
                 let invoked_at = |&step_index: &u32| object_steps.steps[step_index as usize].invoked_at as usize - 1;
                 let positions: Vec<usize> = steps.iter().map(invoked_at).collect();
                 drop(object_steps);
-                let evidence = self.zone_evidence(object_history, violation, &positions, budget)?;
-                Ok(ObjectResult { verdict: Verdict::Invalid(vec![evidence]), is_nonvacuous })
+                let is_suspect = |position| positions.binary_search(&position).is_ok();
+                let suspect_calls = call::decode_calls_where(&self.specification, object_history, &is_suspect)?;
+                let verdict = self.explain_suspects(object_history, &suspect_calls, violation.name(), budget)?;
+                Ok(ObjectResult { verdict, is_nonvacuous })
             }
         }
     }
 
-    /// Builds the evidence for a violation that the zone check found among the calls at `positions`. Falls back to all
-    /// of the object's calls if those calls are not contradictory on their own.
-    fn zone_evidence(
-        &self,
-        object_history: &ObjectHistory<'_>,
-        violation: ZoneViolation,
-        positions: &[usize],
-        budget: &Budget,
-    ) -> Result<Evidence, Undecodable> {
-        let suspect_calls = call::decode_calls_where(&self.specification, object_history, &|position| {
-            positions.binary_search(&position).is_ok()
-        })?;
-        self.evidence_from_suspects(object_history, &suspect_calls, violation.name(), budget)
-    }
-
-    /// Builds evidence from the calls in `suspect_calls`. Falls back to all of the object's calls if `suspect_calls`
+    /// Builds an invalid verdict from the calls in `suspect_calls`. Falls back to all of the object's calls if `suspect_calls`
     /// yields no explanation.
-    fn evidence_from_suspects(
+    fn explain_suspects(
         &self,
         object_history: &ObjectHistory<'_>,
         suspect_calls: &Calls<S::Model>,
         anomaly: &str,
         budget: &Budget,
-    ) -> Result<Evidence, Undecodable> {
+    ) -> Result<Verdict, Undecodable> {
         let mut evidence_budget = evidence::EvidenceBudget::for_object(budget);
         let mut explanation = evidence::explain(&self.specification, suspect_calls, &mut evidence_budget);
         if explanation.is_none() {
             let all_calls = call::decode_calls(&self.specification, object_history)?;
             explanation = evidence::explain(&self.specification, &all_calls, &mut evidence_budget);
         }
-        let mut explanation = explanation.unwrap_or_else(|| Evidence {
-            summary: "These operations have no valid order".to_owned(),
-            operations: suspect_calls.iter().map(|call| call.index).collect(),
-            culprit: suspect_calls.last().map(|call| call.index),
-            ..Evidence::default()
-        });
-        anomaly.clone_into(&mut explanation.anomaly);
-        Ok(explanation)
+        let explanation = explanation.unwrap_or_else(|| evidence::list(suspect_calls));
+        Ok(Verdict::Invalid(vec![Evidence { anomaly: anomaly.to_owned(), ..explanation }]))
+    }
+
+    /// Returns the verdict of `search`, which gets the budget to use. If the search is hard, a violation that needs no
+    /// search decides instead.
+    fn search_or_refute(
+        &self,
+        object_history: &ObjectHistory<'_>,
+        calls: &Calls<S::Model>,
+        budget: &Budget,
+        search: &dyn Fn(&Budget) -> Verdict,
+    ) -> Result<Verdict, Undecodable> {
+        let first_states = FIRST_SEARCH_STATES + FIRST_SEARCH_STATES_PER_CALL * calls.len() as u64;
+        let mut first_budget = *budget;
+        first_budget.limits.states = budget.limits.states.min(first_states);
+        let verdict = search(&first_budget);
+        let Verdict::Unknown(cause) = &verdict else { return Ok(verdict) };
+
+        match linear_pass::find(&self.specification.initial(), calls, budget.limits.bytes) {
+            Some(Violation::NeverWritten(position)) => {
+                self.explain_suspects(object_history, &calls[position..=position], "never-written", budget)
+            }
+            // These calls may lack the writes that they depend on, so a search among them would blame the wrong call.
+            Some(Violation::StaleRead(positions)) => {
+                let listed = evidence::list(&call::select(calls, positions));
+                Ok(Verdict::Invalid(vec![Evidence { anomaly: "stale-read".to_owned(), ..listed }]))
+            }
+            None => match decide_without_search(&self.specification, calls) {
+                Some(Decision::Not { why, calls: positions }) => {
+                    self.explain_suspects(object_history, &call::select(calls, positions), why, budget)
+                }
+                _ if matches!(cause, Cause::States(_)) && first_states < budget.limits.states => Ok(search(budget)),
+                _ => Ok(verdict),
+            },
+        }
     }
 
     fn check_decoded_calls(
@@ -275,31 +296,34 @@ impl<S: Specification<Model: 'static>> Linearizable<S> {
         }
         let calls = call::decode_calls(&self.specification, object_history)?;
         let is_nonvacuous = self.is_nonvacuous(&calls);
-        // `Engine::General` serves as a cross-check, so it must not use the near-linear engines.
+        // `Engine::General` serves as a cross-check, so it uses the near-linear engines only if its search is hard.
         let decision =
             if self.engine == Engine::General { None } else { decide_without_search(&self.specification, &calls) };
-        match decision {
-            Some(Decision::Linearizable) => return Ok(ObjectResult { verdict: Verdict::VALID, is_nonvacuous }),
-            Some(Decision::Not { why: anomaly, calls: suspect_positions }) => {
-                let suspect_calls: Vec<_> = suspect_positions.iter().map(|&position| calls[position].clone()).collect();
+        let verdict = match decision {
+            Some(Decision::Linearizable) => Verdict::VALID,
+            Some(Decision::Not { why, calls: positions }) => {
+                let suspect_calls = call::select(&calls, positions);
                 drop(calls);
-                let evidence = self.evidence_from_suspects(object_history, &suspect_calls, anomaly, budget)?;
-                return Ok(ObjectResult { verdict: Verdict::Invalid(vec![evidence]), is_nonvacuous });
+                self.explain_suspects(object_history, &suspect_calls, why, budget)?
             }
-            None => {}
-        }
-        let is_skippable = self.specification.needless(&calls);
-        let verdict = match general::search(&self.specification.initial(), &calls, &is_skippable, budget) {
-            SearchResult::Linearizable => Verdict::VALID,
-            SearchResult::Unknown(cause) => Verdict::Unknown(cause),
-            SearchResult::NotLinearizable(dead_end) => {
-                let mut evidence_budget = evidence::EvidenceBudget::for_object(budget);
-                Verdict::Invalid(vec![evidence::explain_dead_end(
-                    &self.specification,
+            None => {
+                let initial = self.specification.initial();
+                let is_skippable = self.specification.needless(&calls);
+                self.search_or_refute(object_history, &calls, budget, &|search_budget| match general::search(
+                    &initial,
                     &calls,
-                    dead_end,
-                    &mut evidence_budget,
-                )])
+                    &is_skippable,
+                    search_budget,
+                ) {
+                    SearchResult::Linearizable => Verdict::VALID,
+                    SearchResult::Unknown(cause) => Verdict::Unknown(cause),
+                    SearchResult::NotLinearizable(dead_end) => {
+                        let evidence_budget = &mut evidence::EvidenceBudget::for_object(budget);
+                        let evidence =
+                            evidence::explain_dead_end(&self.specification, &calls, dead_end, evidence_budget);
+                        Verdict::Invalid(vec![evidence])
+                    }
+                })?
             }
         };
         Ok(ObjectResult { verdict, is_nonvacuous })

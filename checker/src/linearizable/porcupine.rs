@@ -230,31 +230,23 @@ impl<S: Specification<Model: 'static>> Linearizable<S> {
     ) -> Result<ObjectResult, Undecodable> {
         let calls = call::decode_calls(&self.specification, object_history)?;
         let is_nonvacuous = self.is_nonvacuous(&calls);
-        let verdict = match self.run_on_object(object_history, &calls, budget) {
+        let search = |search_budget: &Budget| match self.run_on_object(object_history, &calls, search_budget) {
             Ok(true) => Verdict::VALID,
             Err(cause) => Verdict::Unknown(cause),
             Ok(false) => {
                 let mut evidence_budget = evidence::EvidenceBudget::for_object(budget);
                 let explanation = evidence::explain(&self.specification, &calls, &mut evidence_budget);
-                Verdict::Invalid(vec![explanation.unwrap_or_else(|| unminimized_evidence(&calls, calls.len() - 1))])
+                Verdict::Invalid(vec![explanation.unwrap_or_else(|| unminimized_evidence(&calls))])
             }
         };
-        Ok(ObjectResult { verdict, is_nonvacuous })
+        Ok(ObjectResult { verdict: self.search_or_refute(object_history, &calls, budget, &search)?, is_nonvacuous })
     }
 }
 
-/// Returns evidence that lists every call invoked up to the culprit's return. This is the fallback when there are too
-/// many calls to minimize.
-fn unminimized_evidence<Op, Ret>(calls: &[Call<Op, Ret>], culprit: usize) -> Evidence {
-    let culprit_return_time = calls[culprit].ret;
-    let index = calls[culprit].index;
-    Evidence {
-        anomaly: "non-linearizable".to_owned(),
-        summary: format!("no order of the operations up to the return of #{index} is legal"),
-        operations: calls.iter().filter(|call| call.call <= culprit_return_time).map(|call| call.index).collect(),
-        culprit: Some(index),
-        ..Evidence::default()
-    }
+/// Returns evidence that lists every call. This is the fallback when there are too many calls to minimize.
+fn unminimized_evidence<Op, Ret>(calls: &[Call<Op, Ret>]) -> Evidence {
+    let summary = format!("no order of the operations up to the return of #{} is legal", calls[calls.len() - 1].index);
+    Evidence { anomaly: "non-linearizable".to_owned(), summary, ..evidence::list(calls) }
 }
 
 /// Combines the results of two engines. If one verdict is unknown, the other is used. Opposite verdicts are reported as

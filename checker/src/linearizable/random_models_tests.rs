@@ -8,6 +8,7 @@ use std::sync::Arc;
 use std::time::Duration;
 
 use super::general::{self, SearchResult};
+use super::linear_pass::{self, Violation};
 #[cfg(feature = "porcupine")]
 use super::porcupine;
 use super::rejections::{RejectionSpec, Response};
@@ -18,6 +19,7 @@ use crate::limits::{Budget, Limits};
 use crate::models::counter::{Counter, CounterOp, CounterSpec};
 use crate::models::fenced_mutex::{FencedMutexSpec, FencedRet};
 use crate::models::kv::{KvOp, KvSpec};
+use crate::models::link::LinkSpec;
 use crate::models::multi_register::{MicroOp, MultiRegisterSpec};
 use crate::models::mutex::{MutexOp, MutexRet, MutexSpec};
 use crate::models::queue::{QueueOp, QueueRet, QueueSpec};
@@ -109,6 +111,26 @@ impl<S: Specification> Generator<S> {
         }
     }
 
+    /// Asserts that the linear pass accuses only invalid histories, and that an unwritten value is invalid on its own.
+    fn check_linear_pass(&self, calls: &Calls<S::Model>, is_valid: bool, seed: u64)
+    where
+        S::Model: 'static,
+    {
+        // Make all times distinct, as in a real history. Calls with equal times stay concurrent.
+        let mut calls = calls.to_vec();
+        for call in &mut calls {
+            call.call = 32 * call.call + call.index;
+            call.ret = call.ret.saturating_mul(32).saturating_add(16 + call.index);
+        }
+
+        let initial = self.specification.initial();
+        let Some(violation) = linear_pass::find(&initial, &calls, u64::MAX) else { return };
+        assert!(!is_valid, "linear pass, seed {seed}: {violation:?} in {calls:#?}");
+        if let Violation::NeverWritten(position) = violation {
+            assert!(!has_legal_order(&initial, &calls[position..=position], 0), "seed {seed}: {calls:#?}");
+        }
+    }
+
     /// Compares all engines on `history_count` histories. Returns two `[invalid, valid]` pairs: the total counts, and
     /// the counts that a near-linear engine decided.
     fn compare_engines(&self, history_count: u64) -> [[u64; 2]; 2]
@@ -128,6 +150,7 @@ impl<S: Specification> Generator<S> {
                 SearchResult::NotLinearizable(_) => assert!(!is_valid, "general engine, seed {seed}: {calls:#?}"),
                 SearchResult::Unknown(cause) => panic!("seed {seed}: {cause}"),
             }
+            self.check_linear_pass(&calls, is_valid, seed);
             let decision = decide_without_search(&self.specification, &calls);
             counts[1][usize::from(is_valid)] += u64::from(decision.is_some());
             match decision {
@@ -217,10 +240,11 @@ fn engines_agree_on_registers_with_claim_create_and_delete() {
         RegisterOp::Read => [Value::Nil].into_iter().chain((0..7).map(Value::Int)).map(RegisterRet::Value).collect(),
         _ => (0..7).flat_map(refused_or_done).skip(usize::from(rng.below(2) == 0)).collect(),
     };
-    assert_engines_agree(
-        &Generator { specification: RegisterSpec::new(Value::Nil), generate_op: op, possible_responses: responses },
-        false,
-    );
+    for initial in [Value::Nil, Value::Int(1)] {
+        let specification = RegisterSpec::new(initial);
+        assert_engines_agree(&Generator { specification, generate_op: op, possible_responses: responses }, false);
+    }
+    assert_engines_agree(&Generator { specification: LinkSpec, generate_op: op, possible_responses: responses }, false);
 }
 
 #[test]

@@ -4,6 +4,7 @@
 use std::time::Duration;
 
 use super::general::{self, SearchResult};
+use super::linear_pass::{self, Violation};
 use super::near_linear::{self, NO_RETURN, NONE, Step, ZoneResult};
 #[cfg(feature = "porcupine")]
 use super::porcupine;
@@ -87,6 +88,25 @@ fn check_with_zones(spec: &RegisterSpec, calls: &[RegisterCall]) -> Option<bool>
         ZoneResult::NotLinearizable(..) => Some(false),
         ZoneResult::NotUnique => None,
     }
+}
+
+#[test]
+fn the_linear_pass_accuses_only_invalid_histories() {
+    let initial = Register(Value::Int(0));
+    let mut counts = [0; 2];
+    for seed in 0..random::history_count() {
+        let (mut calls, _) = random_calls(seed);
+        // Make all times distinct, as in a real history. Calls with equal times stay concurrent.
+        for call in &mut calls {
+            call.call = 32 * call.call + call.index;
+            call.ret = call.ret.saturating_mul(32).saturating_add(16 + call.index);
+        }
+
+        let Some(violation) = linear_pass::find(&initial, &calls, u64::MAX) else { continue };
+        assert!(!has_legal_order(&initial, &calls, 0), "seed {seed}: {violation:?} in {calls:#?}");
+        counts[usize::from(matches!(violation, Violation::StaleRead(_)))] += 1;
+    }
+    assert!(counts.iter().all(|count| *count >= random::history_count() / 200), "unwritten and stale: {counts:?}");
 }
 
 #[test]

@@ -13,6 +13,7 @@ mod request_matching;
 mod responses;
 mod rounded_times;
 mod tables;
+mod timeouts;
 mod tuples;
 mod unreadable;
 
