@@ -19,13 +19,13 @@ use std::time::Duration;
 
 use super::cursor::ReadContext;
 use super::input::Input;
-use super::native::parse_kind;
+use super::native::{FIELDS, parse_kind};
 use super::never_returned::is_largest_integer;
 use super::third_party::MAX_RUN_DURATION;
 use super::times::UNIX_SECONDS;
 use super::unpack::DecompressionLimits;
 use super::{Format, Limits, detect};
-use crate::history::compact::{Cell, CompactHistory, EncodedEvent};
+use crate::history::compact::{CompactHistory, EncodedEvent, NIL};
 use crate::{Actor, Event, Kind};
 pub use appends::{read_plain_appends, read_plain_appends_to};
 use pairs::OperationPairer;
@@ -127,11 +127,9 @@ enum PlainActor {
     Nemesis,
 }
 
-/// The fields of the event that is being parsed.
+/// The fields of an event other than its key and value.
 #[derive(Default)]
 struct Fields<'t> {
-    /// A bit set of the fields that have been parsed, used to detect duplicates.
-    seen_mask: u16,
     index: Option<u64>,
     time: u64,
     actor: Option<PlainActor>,
@@ -140,8 +138,42 @@ struct Fields<'t> {
     f: Option<&'t str>,
     node: Option<&'t str>,
     error: Option<&'t str>,
-    key: Cell,
-    value: Cell,
+}
+
+impl<'t> Fields<'t> {
+    /// Parses an event. `parse_data` must consume the key or the value.
+    fn parse(
+        scanner: &mut Scanner<'t, '_>,
+        mut parse_data: impl FnMut(Field, &mut Scanner<'t, '_>) -> Option<()>,
+    ) -> Option<Fields<'t>> {
+        let mut fields = Fields::default();
+        let mut is_seen = [false; FIELDS.len()];
+        scanner.begin_event()?;
+        while let NextItem::Field(field) = scanner.next_field()? {
+            if std::mem::replace(&mut is_seen[field as usize], true) {
+                return None;
+            }
+            match field {
+                Field::Index => fields.index = Some(scanner.parse_u64()?),
+                Field::Time => fields.time = scanner.parse_u64()?,
+                Field::Process => {
+                    fields.actor = Some(match scanner.parse_name()? {
+                        NameToken::Text("nemesis") => PlainActor::Nemesis,
+                        NameToken::Text(_) => return None,
+                        NameToken::None => PlainActor::Client(
+                            u32::try_from(scanner.parse_u64()?).ok().filter(|process| *process < u32::MAX)?,
+                        ),
+                    });
+                }
+                Field::Kind => fields.kind = Some(parse_kind(scanner.parse_name()?.text()?)?),
+                Field::F => fields.f = Some(scanner.parse_name()?.text()?),
+                Field::Node => fields.node = scanner.parse_name_or_nil()?.text(),
+                Field::Error => fields.error = scanner.parse_name_or_nil()?.text(),
+                Field::Key | Field::Value => parse_data(field, scanner)?,
+            }
+        }
+        Some(fields)
+    }
 }
 
 /// Checks that the indices and timestamps of successive events are in order.
@@ -187,42 +219,6 @@ struct Reader {
 }
 
 impl Reader {
-    fn read_event(&mut self, scanner: &mut Scanner<'_, '_>, format: Format) -> Option<()> {
-        let mut fields = Fields::default();
-        scanner.begin_event()?;
-        while let NextItem::Field(field) = scanner.next_field()? {
-            let bit = 1 << field as u16;
-            let is_duplicate = fields.seen_mask & bit != 0;
-            fields.seen_mask |= bit;
-            self.read_field(field, &mut fields, scanner).filter(|()| !is_duplicate)?;
-        }
-        scanner.expect_end()?;
-        self.push(&fields, format)
-    }
-
-    fn read_field<'t>(&mut self, field: Field, fields: &mut Fields<'t>, scanner: &mut Scanner<'t, '_>) -> Option<()> {
-        match field {
-            Field::Index => fields.index = Some(scanner.parse_u64()?),
-            Field::Time => fields.time = scanner.parse_u64()?,
-            Field::Process => {
-                fields.actor = Some(match scanner.parse_name()? {
-                    NameToken::Text("nemesis") => PlainActor::Nemesis,
-                    NameToken::Text(_) => return None,
-                    NameToken::None => PlainActor::Client(
-                        u32::try_from(scanner.parse_u64()?).ok().filter(|process| *process < u32::MAX)?,
-                    ),
-                });
-            }
-            Field::Kind => fields.kind = Some(parse_kind(scanner.parse_name()?.text()?)?),
-            Field::F => fields.f = Some(scanner.parse_name()?.text()?),
-            Field::Node => fields.node = scanner.parse_name_or_nil()?.text(),
-            Field::Error => fields.error = scanner.parse_name_or_nil()?.text(),
-            Field::Key => fields.key = scanner.parse_key(&mut self.history.cells)?,
-            Field::Value => fields.value = scanner.parse_value(&mut self.history.cells)?,
-        }
-        Some(())
-    }
-
     /// Returns the interned ID of an operation name. The most common names are cached to avoid a table lookup.
     fn intern_name(&mut self, op_name: &str) -> u32 {
         let cached_id = match op_name {
@@ -235,16 +231,36 @@ impl Reader {
         *cached_id.get_or_insert_with(|| self.history.cells.intern_text(op_name))
     }
 
-    fn push(&mut self, fields: &Fields<'_>, format: Format) -> Option<()> {
+    fn read_event(&mut self, scanner: &mut Scanner<'_, '_>, format: Format) -> Option<()> {
+        let (mut key, mut value) = (NIL, NIL);
+        let fields = Fields::parse(scanner, |field, scanner| {
+            match field {
+                Field::Key => key = scanner.parse_key(&mut self.history.cells)?,
+                _ => value = scanner.parse_value(&mut self.history.cells)?,
+            }
+            Some(())
+        })?;
+
         let position = self.history.len() as u64;
         let index = if format == Format::Jsonl { Some(fields.index?) } else { fields.index };
         self.order_tracker.advance(index, fields.time, format == Format::Jsonl)?;
         let index = index.unwrap_or(position);
         let (kind, f) = (fields.kind?, fields.f?);
-        let process = match fields.actor? {
-            PlainActor::Client(process) => process,
-            PlainActor::Nemesis => return self.push_nemesis(index, kind, fields),
+        let PlainActor::Client(process) = fields.actor? else {
+            self.history.push(Event {
+                index,
+                time: Duration::from_nanos(fields.time),
+                process: Actor::Other(Arc::from("nemesis")),
+                node: fields.node.map(Arc::from),
+                kind,
+                f: Arc::from(f),
+                key: self.history.cells.decode(key),
+                value: self.history.cells.decode(value),
+                error: fields.error.map(Arc::from),
+            });
+            return Some(());
         };
+
         if format == Format::Ndjson && f.bytes().any(|byte| byte.is_ascii_uppercase()) {
             return None;
         }
@@ -258,27 +274,12 @@ impl Reader {
             node_id: node,
             kind,
             op_name_id: f,
-            key: fields.key,
-            value: fields.value,
+            key,
+            value,
             error_id: error,
         };
         self.pairer.record_event(&mut event, &mut self.history)?;
         self.history.push_encoded(event);
-        Some(())
-    }
-
-    fn push_nemesis(&mut self, index: u64, kind: Kind, fields: &Fields<'_>) -> Option<()> {
-        self.history.push(Event {
-            index,
-            time: Duration::from_nanos(fields.time),
-            process: Actor::Other(Arc::from("nemesis")),
-            node: fields.node.map(Arc::from),
-            kind,
-            f: Arc::from(fields.f?),
-            key: self.history.cells.decode(fields.key),
-            value: self.history.cells.decode(fields.value),
-            error: fields.error.map(Arc::from),
-        });
         Some(())
     }
 }

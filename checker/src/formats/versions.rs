@@ -3,9 +3,9 @@
 use std::collections::BTreeMap;
 
 use super::columns::{self, Column};
+use super::write_results::{find_successes, has_data, is_unconditional_write};
 use crate::{Event, Kind, Value};
 
-const WRITE_OPS: [&str; 5] = ["write", "put", "set", "store", "update"];
 const READ_OPS: [&str; 3] = ["read", "get", "load"];
 
 /// The location of the value in a response.
@@ -58,7 +58,7 @@ fn is_value_field(name: &Value) -> bool {
 /// the shape of such a response. In any other history, a read of a map is a read of that map.
 pub(super) fn strip_versions(events: &mut [Event]) -> Option<String> {
     let location = find_value_location(events)?;
-    let is_write_invocation = |event: &&Event| event.kind == Kind::Invoke && WRITE_OPS.contains(&&*event.f);
+    let is_write_invocation = |event: &&Event| event.kind == Kind::Invoke && is_unconditional_write(&event.f);
     let has_response_shape = |event: &Event| match &location {
         ValueLocation::Field(name) => event.value.as_map().is_some_and(|fields| fields.contains_key(name)),
         ValueLocation::PairElement(_) => location.extract(&event.value).is_some(),
@@ -73,7 +73,7 @@ pub(super) fn strip_versions(events: &mut [Event]) -> Option<String> {
             written_values.insert(process, event.value.clone());
         } else if let Some(value) = location.extract(&event.value).filter(|_| event.kind == Kind::Ok) {
             let is_read = READ_OPS.contains(&&*event.f);
-            let is_echo = WRITE_OPS.contains(&&*event.f) && written_values.get(&process) == Some(&value);
+            let is_echo = is_unconditional_write(&event.f) && written_values.get(&process) == Some(&value);
             if super::responses::classify(&event.value) == super::responses::ResponseKind::Error {
                 event.kind = if is_read { Kind::Fail } else { event.kind };
             } else if is_read || is_echo {
@@ -86,20 +86,10 @@ pub(super) fn strip_versions(events: &mut [Event]) -> Option<String> {
 }
 
 fn find_value_location(events: &[Event]) -> Option<ValueLocation> {
-    let mut pending_writes = BTreeMap::new();
     let (mut candidates, mut writes_return_data): (Option<Vec<ValueLocation>>, bool) = (None, false);
-    for event in events.iter().filter(|event| WRITE_OPS.contains(&&*event.f)) {
-        let Some(process) = event.client_process() else { continue };
-        if event.kind == Kind::Invoke {
-            pending_writes.insert(process, &event.value);
-            continue;
-        }
-        let Some(written_value) = pending_writes.remove(&process).filter(|written_value| !written_value.is_nil())
-        else {
-            continue;
-        };
-        let response = &event.value;
-        if event.kind != Kind::Ok || response.is_nil() || response == written_value || response.as_refused().is_some() {
+    for (invoke_index, position) in find_successes(events, is_unconditional_write) {
+        let (written_value, response) = (&events[invoke_index].value, &events[position].value);
+        if written_value.is_nil() || !has_data(written_value, response) {
             continue;
         }
         writes_return_data = true;

@@ -50,28 +50,30 @@ pub(super) fn is_delete(op_name: &str) -> bool {
     matches!(op_name, "delete" | "del" | "remove")
 }
 
-/// Returns the positions of the invocation and the completion of each `ok` write or delete that returned something
-/// other than its argument.
-fn find_write_responses(events: &[Event]) -> Vec<(usize, usize)> {
+/// Returns the positions of the invocation and the completion of each `ok` operation whose name satisfies `has_name`.
+pub(super) fn find_successes(events: &[Event], has_name: fn(&str) -> bool) -> Vec<(usize, usize)> {
     let (mut pending_invocations, mut position_pairs) = (BTreeMap::new(), Vec::new());
-    for (position, event) in events.iter().enumerate().filter(|(_, event)| is_write(&event.f) || is_delete(&event.f)) {
+    for (position, event) in events.iter().enumerate().filter(|(_, event)| has_name(&event.f)) {
         let Some(process) = event.client_process() else { continue };
         if event.kind == Kind::Invoke {
             pending_invocations.insert(process, position);
         } else if let Some(invoke_index) = pending_invocations.remove(&process).filter(|_| event.kind == Kind::Ok) {
-            let response = &event.value;
-            if !response.is_nil() && *response != events[invoke_index].value && response.as_refused().is_none() {
-                position_pairs.push((invoke_index, position));
-            }
+            position_pairs.push((invoke_index, position));
         }
     }
     position_pairs
 }
 
+/// Returns whether the response to a write is something other than nil, its argument or a refusal.
+pub(super) fn has_data(argument: &Value, response: &Value) -> bool {
+    !response.is_nil() && response != argument && response.as_refused().is_none()
+}
+
 /// Turns writes and deletes that returned an error into `info`, and normalizes the results of deletes: `true` if the
 /// key existed, and a refusal if it was absent. Returns a warning if an outcome changed.
 fn interpret_responses(events: &mut [Event]) -> Option<String> {
-    let position_pairs = find_write_responses(events);
+    let mut position_pairs = find_successes(events, |name| is_write(name) || is_delete(name));
+    position_pairs.retain(|&(invoke_index, position)| has_data(&events[invoke_index].value, &events[position].value));
     if position_pairs.is_empty() {
         return None;
     }
@@ -147,26 +149,15 @@ fn interpret_responses(events: &mut [Event]) -> Option<String> {
 /// nothing also keeps the value of its invocation. The number that an increment returns is never its amount.
 pub(super) fn reconcile_values(events: &mut [Event], guesses: &mut Guesses) -> Vec<String> {
     let indeterminate_warning = interpret_responses(events);
-    let (mut pending_invocations, mut first_backfilled, mut first_ignored_response) = (BTreeMap::new(), None, None);
-    for position in 0..events.len() {
+    let (mut first_backfilled, mut first_ignored_response) = (None, None);
+    for (invoke_index, position) in find_successes(events, |name| name == "txn" || OPS_WITH_ARGUMENT.contains(&name)) {
         let event = &events[position];
-        let Actor::Process(process) = event.process else { continue };
-        let is_txn = &*event.f == "txn";
-        if event.kind == Kind::Invoke {
-            if is_txn || OPS_WITH_ARGUMENT.contains(&&*event.f) {
-                pending_invocations.insert(process, position);
-            }
-            continue;
-        }
-        let Some(invoke_index) = pending_invocations.remove(&process).filter(|_| event.kind == Kind::Ok) else {
-            continue;
-        };
         let (argument, response) = (&events[invoke_index].value, &event.value);
-        if is_txn {
+        if &*event.f == "txn" {
             if response.is_nil() && is_write_only_txn(argument) {
                 events[position].value = argument.clone();
             }
-        } else if response.is_nil() || response == argument || response.as_refused().is_some() {
+        } else if !has_data(argument, response) {
         } else if is_counter_result(&event.f, argument, response) {
             guesses.record_counter_result();
         } else if argument.is_nil() {

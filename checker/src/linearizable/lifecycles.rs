@@ -1,6 +1,9 @@
 //! Finds the calls that insert and remove each value of a queue or stack. The queue and stack engines both start from
 //! this data, and both require that each value is inserted once.
 
+use std::cmp::Reverse;
+use std::ops::Range;
+
 use hashbrown::HashMap;
 
 use super::{Call, Decision};
@@ -39,6 +42,24 @@ pub(super) struct Lifecycles {
     pub(super) empty_removes: Vec<usize>,
     /// The pending removals, which may have removed any value.
     pub(super) pending_removes: Vec<usize>,
+}
+
+/// Returns the calls of a small set of values whose intervals together cover `span`. Each entry of `presences` has an
+/// interval and the value's calls. The entries must be sorted by the start of the interval.
+pub(super) fn covering_calls<T: Copy + Ord>(
+    span: Range<T>,
+    presences: impl Iterator<Item = (Range<T>, [Option<usize>; 2])>,
+) -> Vec<usize> {
+    let mut presences = presences.peekable();
+    let mut positions = Vec::new();
+    let mut covered_until = span.start;
+    while covered_until < span.end {
+        let adjoining = std::iter::from_fn(|| presences.next_if(|(interval, _)| interval.start <= covered_until));
+        let Some((interval, calls)) = adjoining.min_by_key(|(interval, _)| Reverse(interval.end)) else { break };
+        covered_until = interval.end;
+        positions.extend(calls.into_iter().flatten());
+    }
+    positions
 }
 
 impl Lifecycles {

@@ -12,6 +12,8 @@
 //! cluster conflicts with a forward cluster that strictly contains it. Two backward clusters never conflict. A single
 //! sort is therefore enough to find a conflict.
 
+use std::collections::BTreeSet;
+
 use crate::history::compact::to_u32;
 
 /// The return time of a call that never returned.
@@ -117,7 +119,7 @@ pub(crate) fn decide(steps: &[Step], value_count: usize) -> ZoneResult {
     let mut has_cas = false;
     for (position, step) in steps.iter().enumerate() {
         let position = to_u32(position);
-        if step.observed_id == NONE || (step.returned_at == NO_RETURN && !effective_cas.get(position)) {
+        if step.observed_id == NONE || (step.returned_at == NO_RETURN && !effective_cas.contains(&position)) {
             continue;
         }
         let cluster = &mut clusters[step.observed_id as usize];
@@ -151,7 +153,9 @@ pub(crate) fn decide(steps: &[Step], value_count: usize) -> ZoneResult {
             let is_unobserved =
                 step.returned_at == NO_RETURN && cluster.min_return_step == NONE && cluster.successor == NONE;
             if is_unobserved
-                || (step.returned_at == NO_RETURN && step.observed_id != NONE && !effective_cas.get(cluster.writer))
+                || (step.returned_at == NO_RETURN
+                    && step.observed_id != NONE
+                    && !effective_cas.contains(&cluster.writer))
             {
                 cluster.writer = NONE;
             } else {
@@ -187,38 +191,22 @@ fn init_clusters(steps: &[Step], value_count: usize) -> Option<Vec<Cluster>> {
 
 /// Returns the pending compare-and-set operations that must have taken effect. Such an operation wrote a value that was
 /// observed by a completed call or by another operation in this set. The remaining pending operations can be ignored.
-fn find_effective_pending_cas(steps: &[Step], clusters: &[Cluster]) -> BitSet {
+fn find_effective_pending_cas(steps: &[Step], clusters: &[Cluster]) -> BTreeSet<u32> {
     let is_pending_cas =
         |step: &Step| step.returned_at == NO_RETURN && step.observed_id != NONE && step.written_id != NONE;
-    let mut effective_cas = BitSet::default();
+    let mut effective_cas = BTreeSet::new();
     if !steps.iter().any(is_pending_cas) {
         return effective_cas;
     }
-    effective_cas.0 = vec![0; steps.len().div_ceil(64)];
     let observers = steps.iter().filter(|step| step.returned_at != NO_RETURN && step.observed_id != NONE);
     let mut worklist: Vec<u32> = observers.map(|step| step.observed_id).collect();
     while let Some(value) = worklist.pop() {
         let writer = clusters[value as usize].writer;
-        if writer != NONE && is_pending_cas(&steps[writer as usize]) && !effective_cas.get(writer) {
-            effective_cas.set(writer);
+        if writer != NONE && is_pending_cas(&steps[writer as usize]) && effective_cas.insert(writer) {
             worklist.push(steps[writer as usize].observed_id);
         }
     }
     effective_cas
-}
-
-/// A bit set of step positions. The vector must be sized before `set` is called.
-#[derive(Default)]
-struct BitSet(Vec<u64>);
-
-impl BitSet {
-    fn get(&self, position: u32) -> bool {
-        self.0.get(position as usize / 64).is_some_and(|word| word >> (position % 64) & 1 == 1)
-    }
-
-    fn set(&mut self, position: u32) {
-        self.0[position as usize / 64] |= 1 << (position % 64);
-    }
 }
 
 /// Merges each compare-and-set chain into the cluster of its first value, and checks the order within the chain. Any
@@ -237,21 +225,12 @@ fn join_chains(steps: &[Step], clusters: &mut [Cluster]) -> Result<(), ZoneResul
             // The required order is: all calls on one value, then the compare-and-set, then all calls on the next
             // value.
             let link = &steps[chain_tail.successor as usize];
-            if link.returned_at < merged_cluster.max_invocation {
-                return Err(ZoneResult::NotLinearizable(
-                    ZoneViolation::Conflict,
-                    sorted_unique([merged_cluster.max_invocation_step, chain_tail.successor, chain_tail.writer]),
-                ));
-            }
-            if next_cluster.min_return < merged_cluster.max_invocation {
-                return Err(ZoneResult::NotLinearizable(
-                    ZoneViolation::Conflict,
-                    sorted_unique([
-                        merged_cluster.max_invocation_step,
-                        chain_tail.successor,
-                        next_cluster.min_return_step,
-                    ]),
-                ));
+            for (returned_at, step) in
+                [(link.returned_at, chain_tail.writer), (next_cluster.min_return, next_cluster.min_return_step)]
+            {
+                if returned_at < merged_cluster.max_invocation {
+                    return Err(conflict([merged_cluster.max_invocation_step, chain_tail.successor, step]));
+                }
             }
             if next_cluster.min_return < merged_cluster.min_return {
                 (merged_cluster.min_return, merged_cluster.min_return_step) =
@@ -277,7 +256,7 @@ fn join_chains(steps: &[Step], clusters: &mut [Cluster]) -> Result<(), ZoneResul
                 calls.push(clusters[observed_id as usize].writer);
                 observed_id = steps[clusters[observed_id as usize].writer as usize].observed_id;
             }
-            Err(ZoneResult::NotLinearizable(ZoneViolation::Conflict, sorted_unique(calls)))
+            Err(conflict(calls))
         }
     }
 }
@@ -301,6 +280,10 @@ pub(crate) fn with_writers(steps: &[Step], value_count: usize, calls: &[u32]) ->
     sorted_unique(calls)
 }
 
+fn conflict(calls: impl IntoIterator<Item = u32>) -> ZoneResult {
+    ZoneResult::NotLinearizable(ZoneViolation::Conflict, sorted_unique(calls))
+}
+
 fn sorted_unique(calls: impl IntoIterator<Item = u32>) -> Vec<u32> {
     let mut calls: Vec<u32> = calls.into_iter().filter(|&call| call != NONE).collect();
     calls.sort_unstable();
@@ -322,7 +305,7 @@ fn find_conflict(clusters: &[Cluster]) -> ZoneResult {
         let calls = [a, b]
             .map(|value| [zone(value).min_return_step, zone(value).max_invocation_step, zone(value).writer])
             .concat();
-        ZoneResult::NotLinearizable(ZoneViolation::Conflict, sorted_unique(calls))
+        conflict(calls)
     };
     for pair in forward_zones.windows(2) {
         if pair[1].0 < zone(pair[0].1).max_invocation {

@@ -17,7 +17,7 @@
 //! dequeue, with the earliest deadline going to the earliest dequeue. If the resulting history is legal, so is the
 //! original. Otherwise the general engine decides.
 
-use super::lifecycles::{Effect, Lifecycle, Lifecycles};
+use super::lifecycles::{Effect, Lifecycle, Lifecycles, covering_calls};
 use super::{Call, Decision};
 use crate::models::queue::{QueueOp, QueueRet};
 
@@ -157,28 +157,16 @@ fn find_false_empty(calls: &[QueueCall], presences: &[PresenceInterval], empty_d
         let call = &calls[empty_dequeue];
         let started_count = nonempty_intervals.partition_point(|(start_time, _)| *start_time < call.call);
         if started_count > 0 && call.ret < nonempty_intervals[started_count - 1].1 {
-            return Some(Decision::violation("not-empty", covering_calls(call, presences).chain([empty_dequeue])));
+            // A value is present only after the time at which its enqueue returns.
+            let intervals =
+                presences.iter().filter(|presence| presence.start_time < presence.end_time).map(|presence| {
+                    (presence.start_time + 1..presence.end_time, [Some(presence.enqueue), presence.dequeue])
+                });
+            let covering = covering_calls(call.call..call.ret + 1, intervals);
+            return Some(Decision::violation("not-empty", covering.into_iter().chain([empty_dequeue])));
         }
     }
     None
-}
-
-/// Returns the calls of a small set of values whose presence intervals together cover the call `empty_dequeue`.
-fn covering_calls(empty_dequeue: &QueueCall, presences: &[PresenceInterval]) -> impl Iterator<Item = usize> {
-    let (mut call_positions, mut covered_until) = (Vec::new(), empty_dequeue.call);
-    let mut candidates = presences.iter().filter(|presence| presence.start_time < presence.end_time).peekable();
-    while covered_until <= empty_dequeue.ret {
-        let mut longest_interval: Option<&PresenceInterval> = None;
-        while let Some(presence) = candidates.next_if(|presence| presence.start_time < covered_until) {
-            if longest_interval.is_none_or(|longest_interval| longest_interval.end_time < presence.end_time) {
-                longest_interval = Some(presence);
-            }
-        }
-        let Some(longest_interval) = longest_interval else { break };
-        covered_until = longest_interval.end_time;
-        call_positions.push([Some(longest_interval.enqueue), longest_interval.dequeue]);
-    }
-    call_positions.into_iter().flatten().flatten()
 }
 
 #[cfg(test)]

@@ -20,7 +20,7 @@
 
 use std::ops::Range;
 
-use super::lifecycles::{Effect, Lifecycle, Lifecycles};
+use super::lifecycles::{Effect, Lifecycle, Lifecycles, covering_calls};
 use super::segment_tree::{MIN_HEIGHT, MaxSegmentTree};
 use super::{Call, Decision, PENDING};
 use crate::models::stack::{StackOp, StackRet};
@@ -175,26 +175,16 @@ impl Timeline {
 
     /// Returns the calls of a small set of values whose presence intervals together cover `gaps`.
     fn covering_calls(&self, gaps: &Range<usize>) -> Vec<usize> {
-        let (mut call_positions, mut covered_until) = (Vec::new(), gaps.start);
         let values = self
             .endpoints
             .iter()
             .filter(|endpoint| endpoint.is_start)
             .map(|endpoint| &self.values[endpoint.value_index]);
-        let mut values = values.filter(|presence| !presence.is_eliminated).peekable();
-        while covered_until < gaps.end {
-            let mut longest_presence: Option<&Presence> = None;
-            while let Some(presence) = values.next_if(|presence| presence.interval.start <= covered_until) {
-                if longest_presence.is_none_or(|longest_presence| longest_presence.interval.end < presence.interval.end)
-                {
-                    longest_presence = Some(presence);
-                }
-            }
-            let Some(longest_presence) = longest_presence else { break };
-            covered_until = longest_presence.interval.end;
-            call_positions.extend([Some(longest_presence.push), longest_presence.pop].into_iter().flatten());
-        }
-        call_positions
+        let values = values.filter(|presence| !presence.is_eliminated);
+        covering_calls(
+            gaps.clone(),
+            values.map(|presence| (presence.interval.clone(), [Some(presence.push), presence.pop])),
+        )
     }
 }
 

@@ -4,11 +4,14 @@
 use std::collections::BTreeSet;
 use std::io::BufRead;
 
-use super::scanner::{Field, NameToken, NextItem, Scanner, Step};
-use super::{OrderTracker, open, parse_kind, scan_events};
+use super::scanner::{Field, Scanner, Step};
+use super::{Fields, OrderTracker, PlainActor, open, scan_events};
 use crate::formats::{DecompressionLimits, Format, Limits, read_with_limits};
 use crate::txn::appends::CompactAppendHistory;
 use crate::{History, Kind, Value};
+
+/// The limit on process numbers, which are indices into a vector.
+const MAX_PROCESSES: u32 = 1 << 20;
 
 /// Reads list-append transactions with the fast reader. Returns `None` if the history is not plain, in which case the
 /// caller must use [`record_read`](crate::formats::read).
@@ -73,16 +76,6 @@ pub fn read_plain_appends_to(
     (history.events.len() == selected_indices.len()).then_some(history)
 }
 
-/// The fields of an event other than its steps.
-#[derive(Default)]
-struct EventHeader {
-    index: Option<u64>,
-    time: u64,
-    process: Option<usize>,
-    kind: Option<Kind>,
-    is_txn: bool,
-}
-
 #[derive(Default)]
 struct Reader {
     appends: CompactAppendHistory,
@@ -97,34 +90,14 @@ struct Reader {
 }
 
 impl Reader {
-    /// Parses an event. Returns its header, and leaves its steps in `self.steps`.
-    fn parse_event(&mut self, scanner: &mut Scanner<'_, '_>) -> Option<EventHeader> {
-        let mut header = EventHeader::default();
+    /// Parses an event, and leaves its steps in `self.steps`.
+    fn parse_event<'t>(&mut self, scanner: &mut Scanner<'t, '_>) -> Option<Fields<'t>> {
         self.steps.clear();
         self.read_elements.clear();
-        scanner.begin_event()?;
-        while let NextItem::Field(field) = scanner.next_field()? {
-            match field {
-                Field::Index => header.index = Some(scanner.parse_u64()?),
-                Field::Time => header.time = scanner.parse_u64()?,
-                Field::Process => match scanner.parse_name()? {
-                    NameToken::Text(_) => return None,
-                    NameToken::None => {
-                        header.process =
-                            Some(usize::try_from(scanner.parse_u64()?).ok().filter(|process| *process < 1 << 20)?);
-                    }
-                },
-                Field::Kind => header.kind = Some(parse_kind(scanner.parse_name()?.text()?)?),
-                Field::F => header.is_txn = scanner.parse_name()?.text()? == "txn",
-                Field::Value => scanner.parse_steps(&mut self.steps, &mut self.read_elements)?,
-                Field::Key => scanner.parse_name_or_nil()?.text().is_none().then_some(())?,
-                Field::Node | Field::Error => {
-                    scanner.parse_name_or_nil()?;
-                }
-            }
-        }
-        scanner.expect_end()?;
-        Some(header)
+        Fields::parse(scanner, |field, scanner| match field {
+            Field::Key => scanner.parse_nil(),
+            _ => scanner.parse_steps(&mut self.steps, &mut self.read_elements),
+        })
     }
 
     fn read_event(&mut self, scanner: &mut Scanner<'_, '_>, is_native: bool) -> Option<()> {
@@ -132,10 +105,10 @@ impl Reader {
         self.order_tracker.advance(header.index, header.time, is_native)?;
         let position = self.next_position;
         self.next_position = position.checked_add(1)?;
-        if !header.is_txn {
+        let (Some("txn"), Some(PlainActor::Client(process @ ..MAX_PROCESSES))) = (header.f, header.actor) else {
             return None;
-        }
-        self.push(header.process?, header.kind?, position)
+        };
+        self.push(process as usize, header.kind?, position)
     }
 
     fn push(&mut self, process: usize, kind: Kind, position: u32) -> Option<()> {

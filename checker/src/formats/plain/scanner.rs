@@ -129,7 +129,8 @@ impl<'t, 's> Scanner<'t, 's> {
         self.cursor.enter_nested().ok()
     }
 
-    /// Consumes the next field name, leaving the cursor at its value, or consumes the closing brace.
+    /// Consumes the next field name, leaving the cursor at its value, or consumes the closing brace, which must end
+    /// the text.
     #[inline]
     pub(super) fn next_field(&mut self) -> Option<NextItem> {
         let start = self.cursor.offset;
@@ -142,11 +143,10 @@ impl<'t, 's> Scanner<'t, 's> {
         }
         self.skip_whitespace();
         if self.consume("}").is_some() {
-            return Some(NextItem::End);
+            return self.peek().is_none().then_some(NextItem::End);
         }
-        if self.is_json && self.field_count > 0 {
-            self.consume(",")?;
-            self.skip_whitespace();
+        if self.field_count > 0 {
+            self.skip_separator()?;
         }
         let name = if self.is_json { self.parse_simple_string()? } else { self.parse_keyword()? };
         self.skip_whitespace();
@@ -159,11 +159,6 @@ impl<'t, 's> Scanner<'t, 's> {
         self.cache.field_prefixes.push((self.cursor.text.as_bytes()[start..self.cursor.offset].to_vec(), field));
         self.field_count += 1;
         Some(NextItem::Field(field))
-    }
-
-    /// Returns `None` if any input remains.
-    pub(super) fn expect_end(&self) -> Option<()> {
-        self.peek().is_none().then_some(())
     }
 
     /// Consumes a string that contains no escapes.
@@ -201,7 +196,7 @@ impl<'t, 's> Scanner<'t, 's> {
         }
     }
 
-    fn parse_nil(&mut self) -> Option<()> {
+    pub(super) fn parse_nil(&mut self) -> Option<()> {
         self.consume(if self.is_json { "null" } else { "nil" })?;
         self.at_token_end().then_some(())
     }
@@ -237,6 +232,7 @@ impl<'t, 's> Scanner<'t, 's> {
     /// Consumes a value of any type. Unlike `parse_value`, this accepts a quoted number.
     pub(super) fn parse_key(&mut self, cells: &mut CellStore) -> Option<Cell> {
         let start = self.cursor.offset;
+        let mut ints = Vec::new();
         match self.peek()? {
             b'0'..=b'9' | b'-' => {
                 if let Some(n) = self.parse_int() {
@@ -252,16 +248,12 @@ impl<'t, 's> Scanner<'t, 's> {
                     }
                 }
             }
-            b'[' => {
-                if let Some(ints) = self.parse_ints(b']') {
-                    return Some(cells.encode_int_list(&ints));
-                }
+            b'[' if self.parse_ints("[", "]", &mut ints).is_some() && !ints.is_empty() => {
+                return Some(cells.encode_int_list(&ints));
             }
-            b'#' if !self.is_json && self.consume("#").is_some() && self.peek() == Some(b'{') => {
-                if let Some(mut ints) = self.parse_ints(b'}') {
-                    ints.sort_unstable();
-                    return Some(cells.encode_int_list(&ints));
-                }
+            b'#' if !self.is_json && self.parse_ints("#{", "}", &mut ints).is_some() && !ints.is_empty() => {
+                ints.sort_unstable();
+                return Some(cells.encode_int_list(&ints));
             }
             _ => {}
         }
@@ -275,9 +267,8 @@ impl<'t, 's> Scanner<'t, 's> {
         self.consume("[")?;
         self.skip_whitespace();
         while self.consume("]").is_none() {
-            if !steps.is_empty() && self.is_json {
-                self.consume(",")?;
-                self.skip_whitespace();
+            if !steps.is_empty() {
+                self.skip_separator()?;
             }
             self.consume("[")?;
             let is_append = match self.parse_name()?.text()? {
@@ -296,7 +287,7 @@ impl<'t, 's> Scanner<'t, 's> {
                 if self.peek() != Some(b']') {
                     self.skip_separator()?;
                     if self.parse_nil().is_none() {
-                        self.parse_int_list_into(read_elements)?;
+                        self.parse_ints("[", "]", read_elements)?;
                     }
                 }
                 steps.push(Step { key, appended_element: None, read_range: start..read_elements.len() });
@@ -318,16 +309,17 @@ impl<'t, 's> Scanner<'t, 's> {
         Some(())
     }
 
-    /// Parses a list of integers and adds them to `read_elements`.
-    fn parse_int_list_into(&mut self, read_elements: &mut Vec<i64>) -> Option<()> {
-        self.consume("[")?;
+    /// Parses a list or a set of integers and adds them to `ints`.
+    #[inline]
+    fn parse_ints(&mut self, opening: &str, closing: &str, ints: &mut Vec<i64>) -> Option<()> {
+        self.consume(opening)?;
         self.skip_whitespace();
-        let start = read_elements.len();
-        while self.consume("]").is_none() {
-            if read_elements.len() > start {
+        let start = ints.len();
+        while self.consume(closing).is_none() {
+            if ints.len() > start {
                 self.skip_separator()?;
             }
-            read_elements.push(self.parse_int()?);
+            ints.push(self.parse_int()?);
             self.skip_whitespace();
         }
         Some(())
@@ -358,25 +350,6 @@ impl<'t, 's> Scanner<'t, 's> {
         };
         self.cursor.context.restore_memory_used(memory_before);
         value.ok()
-    }
-
-    /// Parses a non-empty bracketed list of integers. The cursor must be at the opening bracket.
-    fn parse_ints(&mut self, closing_bracket: u8) -> Option<Vec<i64>> {
-        self.cursor.offset += 1;
-        let mut ints = Vec::new();
-        loop {
-            self.skip_whitespace();
-            ints.push(self.parse_int()?);
-            self.skip_whitespace();
-            match self.peek()? {
-                byte if byte == closing_bracket => break,
-                b',' => self.cursor.offset += 1,
-                _ if self.is_json => return None,
-                _ => {}
-            }
-        }
-        self.cursor.offset += 1;
-        Some(ints)
     }
 }
 
