@@ -58,7 +58,7 @@ pub(super) fn is_operation_line(line: &str) -> bool {
     columns.contains(&Column::F) && has_type_or_timing
 }
 
-/// Returns whether a line that has no line ending is only the start of an operation: it has no value, or it ends inside
+/// Returns whether a line that has no line ending is only the start of an operation: it lacks a field, or it ends inside
 /// a name or a quoted text.
 pub(super) fn is_cut_off(line: &str) -> bool {
     let pairs = parse_pairs(line);
@@ -67,7 +67,7 @@ pub(super) fn is_cut_off(line: &str) -> bool {
         columns().any(|(column, value)| matches!(column, Column::Value | Column::Result) && value.is_some());
     let ends_in_name = line.split_whitespace().last().is_some_and(|token| !token.contains(['=', '"']));
     let ends_in_quote = line.replace("\\\\", "").replace("\\\"", "").matches('"').count() % 2 == 1;
-    columns().next().is_some() && (!has_value || ends_in_name || ends_in_quote)
+    columns().next().is_some() && (!has_value || !is_operation_line(line) || ends_in_name || ends_in_quote)
 }
 
 /// Converts a line to a JSON object. If a name appears more than once, the last value wins.

@@ -84,6 +84,7 @@ fn a_log_that_is_cut_off_in_its_last_line_is_refused() {
     for (lines, start, rest) in [
         ("start=1 end=2 op=write key=x value=1\n", "start=", "3 end=4 op=read key=x value=1"),
         ("start=1 end=2 op=write value=\"a b\"\n", "start=", "3 end=4 op=read value=\"a b\""),
+        ("op=read value=null type=invoke\n", "op=", "read value=null type=ok"),
         ("0 :invoke :write 1\n0 :ok :write 1\n1 :invoke :read nil\n", "1", " :ok :read 1"),
         ("jepsen.util - 0 :invoke :read nil\n", "jepsen.util - 0", "\t:ok\t:read\tnil"),
         (
