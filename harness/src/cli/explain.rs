@@ -1,6 +1,6 @@
 //! `netsplit explain`: prints a run's report in the terminal.
 
-use std::io::BufReader;
+use std::io::{BufReader, Read};
 use std::path::{Path, PathBuf};
 use std::time::Duration;
 
@@ -11,7 +11,7 @@ use super::arguments::OpenArgument;
 use super::ignored_flags;
 use super::output::{self, is_json, print, warn};
 use super::replay::ProgramConsent;
-use super::{CliError, run_path};
+use super::{CliError, history_source, run_path};
 use crate::capsule::capsule_path;
 use crate::judge::{Results, check_run};
 use crate::pipeline::Trial;
@@ -43,11 +43,12 @@ pub(super) struct Arguments {
 /// Prints the report and returns the exit code of the run's verdict.
 pub(super) fn explain(arguments: &Arguments, registry: &Registry) -> Result<u8, CliError> {
     let path = &run_path::resolve_preferring_shrunk(arguments.run.as_deref())?;
-    arguments.consent.apply(&capsule_path(path), registry)?;
+    let to_hint = |error| history_hint(path).unwrap_or(error);
+    arguments.consent.apply(&capsule_path(path), registry).map_err(to_hint)?;
     if is_json() {
         ignored_flags::warn(&["--width"], "to JSON output");
     }
-    let exit_code = print_report(path, arguments.width, registry)?;
+    let exit_code = print_report(path, arguments.width, registry).map_err(to_hint)?;
 
     let page = capsule_path(path).with_file_name("report.html");
     if page.is_file() {
@@ -56,6 +57,23 @@ pub(super) fn explain(arguments: &Arguments, registry: &Registry) -> Result<u8, 
         ignored_flags::warn(&["--open"], "to a run without report.html; `netsplit view --open` generates the page");
     }
     Ok(exit_code)
+}
+
+/// Returns an error that points to `check` if `path` has no capsule, but may be a history or another tool's run.
+fn history_hint(path: &Path) -> Option<CliError> {
+    const SEARCHED_BYTES: u64 = 1 << 16;
+    let has_capsule = if path.is_dir() {
+        capsule_path(path).exists()
+    } else {
+        let mut start = Vec::new();
+        untrusted::open(path).ok()?.take(SEARCHED_BYTES).read_to_end(&mut start).ok()?;
+        String::from_utf8_lossy(&start).contains("\"netsplit capsule\"")
+    };
+    (!has_capsule && history_source::resolve_history_file(path).is_file()).then(|| {
+        let path = untrusted::shell_quote(&path.to_string_lossy());
+        let command = Launcher::current().command("check");
+        CliError::usage(format!("{path}: not a netsplit capsule or run; to check a history, use `{command} {path}`"))
+    })
 }
 
 /// Loads the run of a run directory or a capsule, with its recorded finding first.

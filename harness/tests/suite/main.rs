@@ -19,6 +19,7 @@ mod determinism;
 mod digests;
 mod direct;
 mod explain;
+mod explain_history;
 mod families;
 mod gossip_cost;
 mod grammar;
