@@ -15,12 +15,12 @@ const EXACT_DIGITS: usize = 13;
 /// The exponent of a Unix time in seconds. Spreadsheets show smaller numbers in full.
 const MIN_EXPONENT: usize = 9;
 /// A coarse clock that shows more distinct times than this still orders most operations.
-const MAX_COLLAPSED_TIMES: usize = 8;
+pub(super) const MAX_COLLAPSED_TIMES: usize = 8;
 
 /// Tracks the precision of a file's timestamps.
 #[derive(Default)]
 pub(super) struct CoarseTimes {
-    /// The times whose exponent stands for missing digits.
+    /// The times whose exponent hides missing digits.
     rounded_times: BTreeSet<Arc<str>>,
     /// The line and text of the first rounded time that repeats.
     first_repeat: Option<(u64, String)>,

@@ -146,7 +146,7 @@ fn find_unwritten(accesses: &[Access], writes: &Writes<'_>) -> Option<Violation>
 
 fn find_stale(accesses: &[Access], writes: &Writes<'_>) -> Option<Violation> {
     let to_event = |(index, access): (u64, &Access)| {
-        // Numbers stand for the values, because some maps would be taken for refusals.
+        // Numbers replace the values, because some maps would be taken for refusals.
         let first_write = writes.get(&(&access.key, &access.value)).filter(|_| !access.value.is_nil());
         let value = first_write.map_or(Value::Nil, |indices| Value::Int((indices[0] as u64).cast_signed()));
         let f = if access.is_write { "write" } else { "read" };

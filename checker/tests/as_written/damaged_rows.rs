@@ -74,6 +74,7 @@ fn the_fast_reader_leaves_damaged_rows_to_the_general_reader() {
         let text = format!("start,end,f,value\n1,2,write,1\n{last_row}");
         formats::read_plain(text.as_bytes(), None, Limits::default(), DecompressionLimits::default()).is_some()
     };
+    assert!(!is_plain("1,1,read,\n1,1,read,\n2,2,read,\n2,2,read,\n"), "the times have lost the order");
     assert_eq!(["3,4,read,1", "3,4,read,\n"].map(is_plain), [true; 2]);
     assert_eq!(["3,4,read,1,2\n", "3,4,read", "3,4,read,"].map(is_plain), [false; 3]);
 }

@@ -5,6 +5,7 @@ use std::time::Duration;
 
 use crate::Kind;
 use crate::formats::clients::ProcessPool;
+use crate::formats::coarse_times::MAX_COLLAPSED_TIMES;
 use crate::formats::columns::{Column, parse_column};
 use crate::formats::guesses::is_guessed_key;
 use crate::formats::input::Input;
@@ -134,6 +135,11 @@ fn into_sorted_events(rows: &[Row], has_processes: bool, mut history: CompactHis
             .extend([(row.start, false, process, to_u32(row_index)?), (row.end, true, process, to_u32(row_index)?)]);
     }
     endpoints.sort_unstable();
+    // The general reader decides whether so few times still order the operations.
+    let has_few_times = endpoints.chunk_by(|a, b| a.0 == b.0).nth(MAX_COLLAPSED_TIMES).is_none();
+    if has_few_times && rows.iter().any(|row| row.start == row.end) {
+        return None;
+    }
 
     let [read_name_id, write_name_id] = ["read", "write"].map(|name| history.cells.intern_text(name));
     let (nanos_per_unit, origin_ns) = time_scale(endpoints.first()?.0, endpoints.iter().map(|end| end.0).max()?)?;
