@@ -31,6 +31,8 @@ pub(super) enum Column {
     Store,
     /// The ID of the transaction that the row belongs to.
     Txn,
+    /// Whether the operation is a final read.
+    Final,
 }
 
 /// The meaning of an outcome column: the outcome that `true` represents, or the kind of code that the column holds.
@@ -52,7 +54,7 @@ pub(super) enum OutcomeColumn {
 
 /// The accepted names of each column, in lowercase and without spaces or punctuation. The first name is the canonical
 /// name, as used in netsplit's formats.
-const COLUMN_NAMES: [(Column, &[&str]); 21] = [
+const COLUMN_NAMES: [(Column, &[&str]); 22] = [
     (Column::Index, &["index", "idx", "seq", "sequence", "eventindex"]),
     (Column::Time, &["time", "timestamp", "ts", "datetime", "at", "when", "eventtime"]),
     (
@@ -147,6 +149,7 @@ const COLUMN_NAMES: [(Column, &[&str]); 21] = [
     ),
     (Column::Store, &["table", "tablename", "collection", "bucket", "keyspace", "namespace"]),
     (Column::Txn, &["txn", "txnid", "tx", "txid", "transaction", "transactionid"]),
+    (Column::Final, &["final", "isfinal"]),
 ];
 
 /// The unit suffixes of time columns, each with the power of ten that converts the unit to nanoseconds.
@@ -170,7 +173,7 @@ const TIME_UNITS: [(&str, i32); 13] = [
 ///
 /// If the name of a time column ends in a unit, also returns the power of ten that converts the unit to nanoseconds.
 pub(super) fn parse_column(name: &str) -> Option<(Column, Option<i32>)> {
-    let normalized_name: String = name.chars().filter(|c| c.is_alphanumeric()).flat_map(char::to_lowercase).collect();
+    let normalized_name = normalize(name);
     let lookup = |normalized_name: &str| {
         COLUMN_NAMES.iter().find(|(_, names)| names.contains(&normalized_name)).map(|(column, _)| *column)
     };
@@ -181,6 +184,10 @@ pub(super) fn parse_column(name: &str) -> Option<(Column, Option<i32>)> {
             .then_some((column, Some(*power)))
     };
     lookup(&normalized_name).map(|column| (column, None)).or_else(lookup_with_unit)
+}
+
+fn normalize(name: &str) -> String {
+    name.chars().filter(|c| c.is_alphanumeric()).flat_map(char::to_lowercase).collect()
 }
 
 /// Returns the canonical name of a column.
@@ -218,7 +225,7 @@ pub(super) fn parse_kind(name: &str) -> Option<Kind> {
     if let Some(standard_kind) = super::native::parse_kind(name) {
         return Some(standard_kind);
     }
-    let normalized_name: String = name.chars().filter(|c| c.is_alphanumeric()).flat_map(char::to_lowercase).collect();
+    let normalized_name = normalize(name);
     KIND_NAMES.iter().find(|(_, names)| names.contains(&&*normalized_name)).map(|(kind, _)| *kind)
 }
 

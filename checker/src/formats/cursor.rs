@@ -1,5 +1,6 @@
 //! A cursor over the text of one record. The cursor enforces the memory and nesting limits for all value parsers.
 
+use std::collections::BTreeSet;
 use std::hash::BuildHasher;
 use std::mem::size_of;
 use std::sync::Arc;
@@ -12,6 +13,7 @@ use crate::Value;
 use crate::hash::BuildWordHasher;
 
 /// The state shared by all records of a file: the limits, the memory used so far, and the interned values.
+#[expect(clippy::struct_excessive_bools, reason = "each flag records an independent property of the file")]
 pub(super) struct ReadContext {
     limits: Limits,
     used_bytes: u64,
@@ -20,14 +22,16 @@ pub(super) struct ReadContext {
     interned_lists: Vec<Option<Arc<[Value]>>>,
     /// The EDN type with which each short string first appeared.
     first_text_kinds: HashMap<Arc<str>, EdnTextKind, BuildWordHasher>,
-    /// The index of the first operation that is marked as final.
-    pub(super) first_final_index: Option<u64>,
+    /// The positions of the events that are marked as final.
+    pub(super) final_positions: BTreeSet<usize>,
     /// Whether the events were sorted by timestamp.
     pub(super) sorted_by_time: bool,
     /// The unrecognized columns and fields that were ignored.
     pub(super) ignored_fields: IgnoredFields,
     /// Whether the order of events from different processes reflects real time.
     pub(super) has_real_time_order: bool,
+    /// Whether the file is in a native format.
+    pub(super) is_native: bool,
     /// Whether the strict format rejected a field, either for its name or for the type of its value.
     pub(super) has_rejected_field: bool,
 }
@@ -55,10 +59,11 @@ impl ReadContext {
             interned_strings: vec![None; INTERN_SLOTS],
             interned_lists: Vec::new(),
             first_text_kinds: HashMap::default(),
-            first_final_index: None,
+            final_positions: BTreeSet::new(),
             sorted_by_time: false,
             ignored_fields: IgnoredFields::default(),
             has_real_time_order: true,
+            is_native: false,
             has_rejected_field: false,
         }
     }

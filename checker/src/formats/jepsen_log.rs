@@ -10,14 +10,14 @@
 
 use std::collections::BTreeMap;
 
-use super::FormatError;
 use super::cursor::{Cursor, ParseError, ReadContext, decode_utf8, to_format_error};
 use super::edn_value;
 use super::fields::Fields;
-use super::input::Input;
+use super::input::{Input, cut_off_error};
 use super::native::parse_kind;
 use super::third_party::Importer;
-use crate::{History, Kind, Value};
+use super::{FormatError, ReadResult};
+use crate::{Kind, Value};
 
 /// The fields of a log line that describes an operation.
 pub(super) struct LogLine<'t> {
@@ -28,9 +28,10 @@ pub(super) struct LogLine<'t> {
     /// The name of the operation, such as `read` or `write`.
     f: &'t str,
     value_and_error: &'t str,
+    is_final: bool,
 }
 
-pub(super) fn read(input: &mut Input<'_>, context: &mut ReadContext) -> Result<(History, Vec<String>), FormatError> {
+pub(super) fn read(input: &mut Input<'_>, context: &mut ReadContext) -> ReadResult {
     let mut importer = Importer::for_jepsen();
     let mut record = Vec::new();
     let mut pending_arguments = BTreeMap::new();
@@ -38,7 +39,6 @@ pub(super) fn read(input: &mut Input<'_>, context: &mut ReadContext) -> Result<(
     // A console log ends with the Knossos report, which lists pending operations in the `history.txt` layout. Those
     // lines are not events.
     let mut is_console_log = false;
-    input.skip_byte_order_mark()?;
     loop {
         let line = input.line;
         if !input.next_line(&mut record)? {
@@ -46,6 +46,9 @@ pub(super) fn read(input: &mut Input<'_>, context: &mut ReadContext) -> Result<(
         }
         // Lines that are not operations may be in any encoding.
         let lossy_text = String::from_utf8_lossy(&record);
+        if input.is_line_unterminated && is_cut_off(&lossy_text) {
+            return Err(cut_off_error(line));
+        }
         let operation =
             parse_log_line(&lossy_text).filter(|parsed_line| !(parsed_line.lacks_logger_name && is_console_log));
         is_console_log |= lossy_text.contains("jepsen.");
@@ -70,23 +73,34 @@ pub(super) fn read(input: &mut Input<'_>, context: &mut ReadContext) -> Result<(
 /// The names of the Jepsen loggers that log operations.
 const LOGGERS: [&str; 2] = ["jepsen.util", "jepsen.print"];
 
+/// The endings that mark a line as a final read. Jepsen does not log this field, so a user has to add it.
+const FINAL_MARKS: [&str; 2] = [":final? true", "{:final? true}"];
+
 /// Parses a log line. Returns `None` if the line does not describe an operation.
 pub(super) fn parse_log_line(line: &str) -> Option<LogLine<'_>> {
-    let split_at_logger = LOGGERS.iter().find_map(|split_at_logger| line.split_once(split_at_logger));
-    let (tail, lacks_logger_name) = match split_at_logger {
-        Some((_, tail)) => (strip_logger_suffix(tail), false),
-        None => (line, true),
-    };
+    let tail = strip_logger(line);
+    let lacks_logger_name = tail.len() == line.len();
     let (process, tail) = split_first_token(tail)?;
     let (kind_name, tail) = split_first_token(tail)?;
     let kind = parse_kind(kind_name.strip_prefix(':')?)?;
     let (f, rest) = split_first_token(tail)?;
     let f = f.strip_prefix(':').or_else(|| f.strip_prefix('"')?.strip_suffix('"'))?;
-    Some(LogLine { lacks_logger_name, process, kind, f, value_and_error: rest.trim() })
+    let before_mark = FINAL_MARKS.iter().find_map(|mark| rest.trim_end().strip_suffix(mark));
+    let value_and_error = before_mark.unwrap_or(rest).trim();
+    Some(LogLine { lacks_logger_name, process, kind, f, value_and_error, is_final: before_mark.is_some() })
 }
 
-/// Strips the ` - `, `:` and `[ time ]` that some Jepsen versions print after the logger name.
-fn strip_logger_suffix(tail: &str) -> &str {
+/// Returns whether a line that has no line ending is a client's operation that ends before its value, or inside `nil`.
+fn is_cut_off(line: &str) -> bool {
+    let tokens: Vec<&str> = strip_logger(line).split_whitespace().collect();
+    let [process, rest @ ..] = &tokens[..] else { return false };
+    let is_operation = process.parse::<u64>().is_ok() && rest.first().is_none_or(|kind| kind.starts_with(':'));
+    is_operation && matches!(rest, [] | [_] | [_, _] | [_, _, "n" | "ni"])
+}
+
+/// Strips everything up to the logger name, and the ` - `, `:` and `[ time ]` that some Jepsen versions print after it.
+fn strip_logger(line: &str) -> &str {
+    let Some((_, tail)) = LOGGERS.iter().find_map(|logger| line.split_once(logger)) else { return line };
     let tail = tail.trim_start();
     let tail = tail.strip_prefix(['-', ':']).unwrap_or(tail).trim_start();
     tail.strip_prefix('[').and_then(|after_bracket| after_bracket.split_once(']')).map_or(tail, |(_, tail)| tail)
@@ -132,7 +146,7 @@ fn parse_fields(
     }
     let kind = Value::Text(context.intern(super::native::kind_name(line.kind)));
     let f = Value::Text(context.intern(line.f));
-    Ok(Fields { kind, process, f, value, error, ..Fields::default() })
+    Ok(Fields { kind, process, f, value, error, is_final: Value::Bool(line.is_final), ..Fields::default() })
 }
 
 /// Parses the value and the error that may follow it.

@@ -7,22 +7,18 @@ use std::sync::Arc;
 
 use super::columns::{Column, OutcomeColumn, parse_column, parse_kind};
 use super::cursor::{Cursor, ParseError, ReadContext, decode_utf8, to_format_error};
-use super::input::{Input, Syntax};
+use super::input::{Input, Syntax, cut_off_error};
 use super::json_scan::{HISTORY_FIELD_NAMES, error_at_current_line, find_array};
 use super::json_value::{expect_end, for_each_member, parse_value};
 use super::rows::Row;
 use super::third_party::Importer;
-use super::{FormatError, dbcop, logfmt};
-use crate::{History, Value};
+use super::{FormatError, ReadResult, dbcop, logfmt};
+use crate::Value;
 
 /// Reads an array of operations, or an object that holds such an array in a field listed in [`HISTORY_FIELD_NAMES`].
-pub(super) fn read_array(
-    input: &mut Input<'_>,
-    context: &mut ReadContext,
-) -> Result<(History, Vec<String>), FormatError> {
+pub(super) fn read_array(input: &mut Input<'_>, context: &mut ReadContext) -> ReadResult {
     let mut importer = Importer::default();
-    input.skip_byte_order_mark()?;
-    if dbcop::is_dbcop_history(&String::from_utf8_lossy(input.prefix()?)) {
+    if dbcop::is_dbcop_history(&String::from_utf8_lossy(input.prefix())) {
         return dbcop::read(input, context);
     }
     match input.next_token(Syntax::Json)? {
@@ -131,13 +127,9 @@ fn is_kind(value: &Value) -> bool {
 }
 
 /// Reads a stream of JSON objects or logfmt lines. An object may span several lines.
-pub(super) fn read_lines(
-    input: &mut Input<'_>,
-    context: &mut ReadContext,
-) -> Result<(History, Vec<String>), FormatError> {
+pub(super) fn read_lines(input: &mut Input<'_>, context: &mut ReadContext) -> ReadResult {
     let mut importer = Importer::default();
     let mut object_bytes = Vec::new();
-    input.skip_byte_order_mark()?;
     let mut ignored_line_count = 0_u64;
     while let Some(token) = input.next_token(Syntax::Json)? {
         let line = input.line;
@@ -147,6 +139,9 @@ pub(super) fn read_lines(
                 input.next_line(&mut object_bytes)?;
                 object_bytes.insert(0, token);
                 let text = decode_utf8(&object_bytes, line)?;
+                if input.is_line_unterminated && logfmt::is_cut_off(text) {
+                    return Err(cut_off_error(line));
+                }
                 if !logfmt::is_operation_line(text) {
                     if token == b'[' {
                         return error_at_current_line(input, "expected an object for an operation");

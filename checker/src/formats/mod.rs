@@ -13,6 +13,7 @@
 
 mod awdit;
 mod clients;
+mod coarse_times;
 mod columns;
 mod completions;
 mod conditions;
@@ -64,6 +65,7 @@ mod utf16;
 mod versions;
 mod write_results;
 
+use std::collections::{BTreeMap, BTreeSet};
 use std::fmt;
 use std::io::{self, BufRead, Write};
 use std::str::FromStr;
@@ -79,10 +81,10 @@ pub use test_results::TestResult;
 #[doc(hidden)]
 pub use unpack::DecompressionLimits;
 
-use crate::History;
 #[doc(hidden)]
 pub use crate::compat::in_formats::*;
 use crate::history::lint;
+use crate::{History, Kind};
 use cursor::ReadContext;
 
 /// A file format for histories.
@@ -157,6 +159,9 @@ impl FromStr for Format {
         })
     }
 }
+
+/// The history that a reader produced, and its warnings.
+type ReadResult = Result<(History, Vec<String>), FormatError>;
 
 /// An error from parsing a history file.
 ///
@@ -263,7 +268,7 @@ pub fn read_with_decompression_limits(
     decompression_limits: DecompressionLimits,
 ) -> Result<Imported, FormatError> {
     let mut input = input::Input::new(bytes, limits.record_bytes, decompression_limits)?;
-    let prefix = input.prefix()?;
+    let prefix = input.prefix();
     if let Some(message) = other_files::describe_non_history(prefix) {
         return Err(FormatError { line: 1, reason: message });
     }
@@ -274,13 +279,9 @@ pub fn read_with_decompression_limits(
         }
     };
     let mut context = ReadContext::new(limits);
-    let mut is_native = format == Format::Jsonl;
     let (mut history, mut warnings) = match format {
-        Format::Jsonl => jsonl::read(&mut input, &mut context).map(|history| (history, Vec::new())),
-        Format::Csv => csv::read(&mut input, &mut context).map(|(history, warnings, is_native_csv)| {
-            is_native = is_native_csv;
-            (history, warnings)
-        }),
+        Format::Jsonl => jsonl::read(&mut input, &mut context),
+        Format::Csv => csv::read(&mut input, &mut context),
         Format::Edn => edn::read(&mut input, &mut context),
         Format::JepsenLog => jepsen_log::read(&mut input, &mut context),
         Format::Json => json::read_array(&mut input, &mut context),
@@ -289,13 +290,9 @@ pub fn read_with_decompression_limits(
         Format::AwditTest => awdit::read(&mut input, &mut context),
     }
     .map_err(|error| {
-        if is_native && format_override.is_none() && context.has_rejected_field {
-            add_ndjson_hint(error)
-        } else {
-            error
-        }
+        if format_override.is_none() && context.has_rejected_field { add_ndjson_hint(error) } else { error }
     })?;
-    let is_literal = is_native;
+    let mut is_native = context.is_native;
     if is_native {
         warnings.extend(clients::number_named_clients(&mut history.events));
         warnings.extend(versions::strip_versions(&mut history.events));
@@ -306,18 +303,29 @@ pub fn read_with_decompression_limits(
             warnings.push(warning);
         }
     }
-    let has_real_time_order = context.has_real_time_order && !matches!(format, Format::Plume | Format::AwditTest);
-    let ReadContext { first_final_index: final_from, sorted_by_time: by_time, .. } = context;
     Ok(Imported {
+        final_from: first_final_index(&history, &context.final_positions),
         history,
         format,
-        real_time: has_real_time_order,
-        final_from,
-        by_time,
+        real_time: context.has_real_time_order,
+        by_time: context.sorted_by_time,
         warnings,
         is_native,
-        is_literal,
+        is_literal: context.is_native,
     })
+}
+
+/// Returns the index of the first operation whose invocation or completion is at one of `final_positions`.
+fn first_final_index(history: &History, final_positions: &BTreeSet<usize>) -> Option<u64> {
+    let mut invocation_indices = BTreeMap::new();
+    let events = history.events[..=*final_positions.last()?].iter().enumerate();
+    let final_indices = events.filter_map(|(position, event)| {
+        if event.kind == Kind::Invoke {
+            invocation_indices.insert(&event.process, event.index);
+        }
+        final_positions.contains(&position).then(|| *invocation_indices.get(&event.process).unwrap_or(&event.index))
+    });
+    final_indices.min()
 }
 
 /// Adds a hint about the lenient `ndjson` reader, because a hand-written file may have fields that the strict native

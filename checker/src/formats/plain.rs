@@ -19,10 +19,13 @@ use std::time::Duration;
 
 use super::cursor::ReadContext;
 use super::input::Input;
+use super::native::{FIELDS, parse_kind};
 use super::never_returned::is_largest_integer;
+use super::third_party::MAX_RUN_DURATION;
+use super::times::UNIX_SECONDS;
 use super::unpack::DecompressionLimits;
 use super::{Format, Limits, detect};
-use crate::history::compact::{Cell, CompactHistory, EncodedEvent, NIL};
+use crate::history::compact::{CompactHistory, EncodedEvent, NIL};
 use crate::{Actor, Event, Kind};
 pub use appends::{read_plain_appends, read_plain_appends_to};
 use pairs::OperationPairer;
@@ -41,45 +44,53 @@ pub fn read_plain(
     const MEMORY_CHECK_INTERVAL: usize = 64;
     /// A line of at least this many bytes triggers an immediate check of the memory limit.
     const LONG_LINE_BYTES: usize = 1 << 12;
-    let mut input = Input::new(bytes, limits.record_bytes, decompression_limits).ok()?;
-    let format = format_override.or(detect(input.prefix().ok()?))?;
+    let (mut input, format) = open(bytes, format_override, limits, decompression_limits)?;
     if format == Format::Csv {
         return table::read(&mut input, limits.memory_bytes);
     }
     if !matches!(format, Format::Jsonl | Format::Ndjson | Format::Edn) {
         return None;
     }
-    let (history, pairer, order_tracker) =
-        (CompactHistory::default(), OperationPairer::default(), OrderTracker::default());
-    let mut reader = Reader { format, history, pairer, common_name_ids: [None; 4], order_tracker };
+    let mut reader = Reader::default();
+    scan_events(&mut input, format, limits, |text, scanner| {
+        reader.read_event(scanner, format)?;
+        let is_check_due = text.len() >= LONG_LINE_BYTES || reader.history.len().is_multiple_of(MEMORY_CHECK_INTERVAL);
+        (!is_check_due || reader.history.memory_bytes() as u64 <= limits.memory_bytes).then_some(())
+    })?;
+    (format != Format::Ndjson || reader.order_tracker.has_relative_nanos()).then_some(reader.history)
+}
+
+/// Returns the input and its format.
+fn open<'r>(
+    bytes: impl BufRead + 'r,
+    format_override: Option<Format>,
+    limits: Limits,
+    decompression_limits: DecompressionLimits,
+) -> Option<(Input<'r>, Format)> {
+    let input = Input::new(bytes, limits.record_bytes, decompression_limits).ok()?;
+    let format = format_override.or(detect(input.prefix()))?;
+    Some((input, format))
+}
+
+/// Passes the text of each event, and a scanner for that text, to `read_event`. Gives up if `read_event` does.
+fn scan_events(
+    input: &mut Input<'_>,
+    format: Format,
+    limits: Limits,
+    mut read_event: impl FnMut(&str, &mut Scanner<'_, '_>) -> Option<()>,
+) -> Option<()> {
     let mut context = ReadContext::new(limits);
-    let (mut brackets, mut scan_cache) = (OuterBrackets::default(), ScanCache::default());
+    let mut brackets = OuterBrackets::default();
+    let mut scan_cache = ScanCache::default();
     let mut line_buf = Vec::new();
     while let Some(line) = input.next_line_borrowed(&mut line_buf).ok()? {
         let text = std::str::from_utf8(line).ok()?.trim_ascii();
         let text = if format == Format::Edn { brackets.strip(text)? } else { text };
         if !text.is_empty() {
-            reader.read_event(&mut Scanner::new(text, format, &mut context, &mut scan_cache))?;
-        }
-        if (text.len() >= LONG_LINE_BYTES || reader.history.len().is_multiple_of(MEMORY_CHECK_INTERVAL))
-            && reader.history.memory_bytes() as u64 > limits.memory_bytes
-        {
-            return None;
+            read_event(text, &mut Scanner::new(text, format, &mut context, &mut scan_cache))?;
         }
     }
-    let is_plain = brackets.are_closed() && (format != Format::Ndjson || reader.order_tracker.has_relative_nanos());
-    is_plain.then_some(reader.history)
-}
-
-/// Parses the exact name of an event type. A `match` is faster than searching a list.
-fn parse_kind(name: &str) -> Option<Kind> {
-    Some(match name {
-        "invoke" => Kind::Invoke,
-        "ok" => Kind::Ok,
-        "fail" => Kind::Fail,
-        "info" => Kind::Info,
-        _ => return None,
-    })
+    (brackets.closing_bracket.is_none() || brackets.has_ended).then_some(())
 }
 
 /// Tracks the optional brackets around all of the maps in an EDN history.
@@ -107,10 +118,6 @@ impl OuterBrackets {
         }
         Some(text)
     }
-
-    fn are_closed(&self) -> bool {
-        self.closing_bracket.is_none() || self.has_ended
-    }
 }
 
 /// The process of an event in a plain history.
@@ -120,11 +127,9 @@ enum PlainActor {
     Nemesis,
 }
 
-/// The fields of the event that is being parsed.
+/// The fields of an event other than its key and value.
 #[derive(Default)]
 struct Fields<'t> {
-    /// A bit set of the fields that have been parsed, used to detect duplicates.
-    seen_mask: u16,
     index: Option<u64>,
     time: u64,
     actor: Option<PlainActor>,
@@ -133,8 +138,42 @@ struct Fields<'t> {
     f: Option<&'t str>,
     node: Option<&'t str>,
     error: Option<&'t str>,
-    key: Cell,
-    value: Cell,
+}
+
+impl<'t> Fields<'t> {
+    /// Parses an event. `parse_data` must consume the key or the value.
+    fn parse(
+        scanner: &mut Scanner<'t, '_>,
+        mut parse_data: impl FnMut(Field, &mut Scanner<'t, '_>) -> Option<()>,
+    ) -> Option<Fields<'t>> {
+        let mut fields = Fields::default();
+        let mut is_seen = [false; FIELDS.len()];
+        scanner.begin_event()?;
+        while let NextItem::Field(field) = scanner.next_field()? {
+            if std::mem::replace(&mut is_seen[field as usize], true) {
+                return None;
+            }
+            match field {
+                Field::Index => fields.index = Some(scanner.parse_u64()?),
+                Field::Time => fields.time = scanner.parse_u64()?,
+                Field::Process => {
+                    fields.actor = Some(match scanner.parse_name()? {
+                        NameToken::Text("nemesis") => PlainActor::Nemesis,
+                        NameToken::Text(_) => return None,
+                        NameToken::None => PlainActor::Client(
+                            u32::try_from(scanner.parse_u64()?).ok().filter(|process| *process < u32::MAX)?,
+                        ),
+                    });
+                }
+                Field::Kind => fields.kind = Some(parse_kind(scanner.parse_name()?.text()?)?),
+                Field::F => fields.f = Some(scanner.parse_name()?.text()?),
+                Field::Node => fields.node = scanner.parse_name_or_nil()?.text(),
+                Field::Error => fields.error = scanner.parse_name_or_nil()?.text(),
+                Field::Key | Field::Value => parse_data(field, scanner)?,
+            }
+        }
+        Some(fields)
+    }
 }
 
 /// Checks that the indices and timestamps of successive events are in order.
@@ -164,15 +203,14 @@ impl OrderTracker {
 
     /// Returns whether the unitless timestamps are relative nanoseconds rather than Unix times in any unit.
     fn has_relative_nanos(&self) -> bool {
-        const TEN_YEARS_NS: u64 = 10 * 365 * 86_400 * 1_000_000_000;
-        let is_unix_time = |time: u64, unit| (1_200_000_000..4_000_000_000).contains(&(time / unit));
+        let is_unix_time = |time: u64, unit| UNIX_SECONDS.contains(&u128::from(time / unit));
         let are_unix_times = |unit: &u64| is_unix_time(self.first_time, *unit) && is_unix_time(self.last_time, *unit);
-        self.first_time < TEN_YEARS_NS && ![1, 1_000, 1_000_000].iter().any(are_unix_times)
+        Duration::from_nanos(self.first_time) < MAX_RUN_DURATION && ![1, 1_000, 1_000_000].iter().any(are_unix_times)
     }
 }
 
+#[derive(Default)]
 struct Reader {
-    format: Format,
     history: CompactHistory,
     pairer: OperationPairer,
     /// The cached interned IDs of `read`, `write`, `cas` and `add`, in that order.
@@ -181,42 +219,6 @@ struct Reader {
 }
 
 impl Reader {
-    fn read_event(&mut self, scanner: &mut Scanner<'_, '_>) -> Option<()> {
-        let mut fields = Fields::default();
-        scanner.begin_event()?;
-        while let NextItem::Field(field) = scanner.next_field()? {
-            let bit = 1 << field as u16;
-            let is_duplicate = fields.seen_mask & bit != 0;
-            fields.seen_mask |= bit;
-            self.read_field(field, &mut fields, scanner).filter(|()| !is_duplicate)?;
-        }
-        scanner.expect_end()?;
-        self.push(&fields)
-    }
-
-    fn read_field<'t>(&mut self, field: Field, fields: &mut Fields<'t>, scanner: &mut Scanner<'t, '_>) -> Option<()> {
-        match field {
-            Field::Index => fields.index = Some(scanner.parse_u64()?),
-            Field::Time => fields.time = scanner.parse_u64()?,
-            Field::Process => {
-                fields.actor = Some(match scanner.parse_name()? {
-                    NameToken::Text("nemesis") => PlainActor::Nemesis,
-                    NameToken::Text(_) => return None,
-                    NameToken::None => PlainActor::Client(
-                        u32::try_from(scanner.parse_u64()?).ok().filter(|process| *process < u32::MAX)?,
-                    ),
-                });
-            }
-            Field::Kind => fields.kind = Some(parse_kind(scanner.parse_name()?.text()?)?),
-            Field::F => fields.f = Some(scanner.parse_name()?.text()?),
-            Field::Node => fields.node = scanner.parse_name_or_nil()?.text(),
-            Field::Error => fields.error = scanner.parse_name_or_nil()?.text(),
-            Field::Key => fields.key = scanner.parse_key(&mut self.history.cells)?,
-            Field::Value => fields.value = scanner.parse_value(&mut self.history.cells)?,
-        }
-        Some(())
-    }
-
     /// Returns the interned ID of an operation name. The most common names are cached to avoid a table lookup.
     fn intern_name(&mut self, op_name: &str) -> u32 {
         let cached_id = match op_name {
@@ -229,17 +231,37 @@ impl Reader {
         *cached_id.get_or_insert_with(|| self.history.cells.intern_text(op_name))
     }
 
-    fn push(&mut self, fields: &Fields<'_>) -> Option<()> {
+    fn read_event(&mut self, scanner: &mut Scanner<'_, '_>, format: Format) -> Option<()> {
+        let (mut key, mut value) = (NIL, NIL);
+        let fields = Fields::parse(scanner, |field, scanner| {
+            match field {
+                Field::Key => key = scanner.parse_key(&mut self.history.cells)?,
+                _ => value = scanner.parse_value(&mut self.history.cells)?,
+            }
+            Some(())
+        })?;
+
         let position = self.history.len() as u64;
-        let index = if self.format == Format::Jsonl { Some(fields.index?) } else { fields.index };
-        self.order_tracker.advance(index, fields.time, self.format == Format::Jsonl)?;
+        let index = if format == Format::Jsonl { Some(fields.index?) } else { fields.index };
+        self.order_tracker.advance(index, fields.time, format == Format::Jsonl)?;
         let index = index.unwrap_or(position);
         let (kind, f) = (fields.kind?, fields.f?);
-        let process = match fields.actor? {
-            PlainActor::Client(process) => process,
-            PlainActor::Nemesis => return self.push_nemesis(index, kind, fields),
+        let PlainActor::Client(process) = fields.actor? else {
+            self.history.push(Event {
+                index,
+                time: Duration::from_nanos(fields.time),
+                process: Actor::Other(Arc::from("nemesis")),
+                node: fields.node.map(Arc::from),
+                kind,
+                f: Arc::from(f),
+                key: self.history.cells.decode(key),
+                value: self.history.cells.decode(value),
+                error: fields.error.map(Arc::from),
+            });
+            return Some(());
         };
-        if self.format == Format::Ndjson && f.bytes().any(|byte| byte.is_ascii_uppercase()) {
+
+        if format == Format::Ndjson && f.bytes().any(|byte| byte.is_ascii_uppercase()) {
             return None;
         }
         let f = self.intern_name(f);
@@ -252,27 +274,12 @@ impl Reader {
             node_id: node,
             kind,
             op_name_id: f,
-            key: fields.key,
-            value: fields.value,
+            key,
+            value,
             error_id: error,
         };
         self.pairer.record_event(&mut event, &mut self.history)?;
         self.history.push_encoded(event);
-        Some(())
-    }
-
-    fn push_nemesis(&mut self, index: u64, kind: Kind, fields: &Fields<'_>) -> Option<()> {
-        self.history.push(Event {
-            index,
-            time: Duration::from_nanos(fields.time),
-            process: Actor::Other(Arc::from("nemesis")),
-            node: fields.node.map(Arc::from),
-            kind,
-            f: Arc::from(fields.f?),
-            key: if fields.key == NIL { crate::Value::Nil } else { self.history.cells.decode(fields.key) },
-            value: self.history.cells.decode(fields.value),
-            error: fields.error.map(Arc::from),
-        });
         Some(())
     }
 }

@@ -57,6 +57,7 @@ impl Row {
             Column::Error => &mut self.fields.error,
             Column::Store => &mut self.table_name,
             Column::Txn => &mut self.txn,
+            Column::Final => &mut self.fields.is_final,
             Column::Outcome(outcome_column) => {
                 self.outcome_cells.push((outcome_column, Value::Nil));
                 &mut self.outcome_cells.last_mut().expect("an event was just pushed").1
@@ -379,17 +380,6 @@ impl Row {
             (false, false) if returns_number && fields.value.as_int().is_some() => (fields.value, Value::Nil),
             (false, false) => (fields.value.clone(), fields.value),
         };
-        let completion = is_completed.then(|| Fields {
-            kind: kind_to_value(kind),
-            process: fields.process.clone(),
-            f: fields.f.clone(),
-            key: fields.key.clone(),
-            node: fields.node.clone(),
-            value: if kind == Kind::Ok { response } else { argument.clone() },
-            error: fields.error,
-            time: self.end,
-            ..Fields::default()
-        });
         let invocation = Fields {
             kind: kind_to_value(Kind::Invoke),
             process: fields.process,
@@ -398,8 +388,16 @@ impl Row {
             node: fields.node,
             value: argument,
             time: self.start,
+            is_final: fields.is_final,
             ..Fields::default()
         };
-        importer.push_operation((invocation, completion), line, context)
+        let completion = is_completed.then(|| Fields {
+            kind: kind_to_value(kind),
+            value: if kind == Kind::Ok { response } else { invocation.value.clone() },
+            error: fields.error,
+            time: self.end,
+            ..invocation.clone()
+        });
+        importer.push_operation(invocation, completion, line, context)
     }
 }

@@ -1,18 +1,18 @@
 //! Reads third-party CSV files. Supports any header that names the required columns, several separators, and the cell
 //! formats of spreadsheets and scripts.
 
-use super::FormatError;
 use super::columns::{Column, OutcomeColumn, parse_column};
 use super::cursor::{Cursor, ParseError, ReadContext};
-use super::input::Input;
-use super::json_value::parse_single_value;
-use super::records::{Record, RecordReader};
+use super::input::{Input, cut_off_error};
+use super::json_value::{expect_end, parse_single_value};
+use super::records::Record;
 use super::rows::Row;
 use super::spreadsheet::RoundingDetector;
 use super::third_party::Importer;
+use super::{FormatError, ReadResult};
 use super::{edn_value, jsonl};
+use crate::Value;
 use crate::excerpt::truncate_for_display;
-use crate::{History, Value};
 
 /// The supported cell separators, most common first.
 const SEPARATORS: [u8; 4] = [b',', b';', b'\t', b'|'];
@@ -51,10 +51,13 @@ impl Header {
     }
 
     fn parse(line: u64, text: &str, separator: u8) -> Header {
-        let names: Vec<String> = text
-            .split(char::from(separator))
-            .map(|name| name.trim_matches([' ', '"', '\'', '\t']).to_owned())
-            .collect();
+        let mut is_quoted = false;
+        let is_separator = |c: char| {
+            is_quoted ^= c == '"';
+            c == char::from(separator) && !is_quoted
+        };
+        let names: Vec<String> =
+            text.split(is_separator).map(|name| name.trim_matches([' ', '"', '\'', '\t']).to_owned()).collect();
         let mut columns: Vec<Option<(Column, Option<i32>)>> = names.iter().map(|name| parse_column(name)).collect();
         // If another column holds the event type, `type` holds the name of the operation.
         let count_of = |meaning: Column| columns.iter().flatten().filter(|(column, _)| *column == meaning).count();
@@ -151,11 +154,7 @@ fn split_lines(text: &str) -> impl Iterator<Item = &str> {
     })
 }
 
-pub(super) fn read(
-    input: &mut Input<'_>,
-    header: &Header,
-    context: &mut ReadContext,
-) -> Result<(History, Vec<String>), FormatError> {
+pub(super) fn read(input: &mut Input<'_>, header: &Header, context: &mut ReadContext) -> ReadResult {
     let error_at_line = |line, reason| FormatError { line, reason };
     if let Some(column) = header.missing_required_column() {
         let names = truncate_for_display(&header.names.join(", "));
@@ -169,15 +168,27 @@ pub(super) fn read(
             importer.guesses.record_column(*column, name);
         }
     }
-    let mut records = RecordReader::new(input, header.separator);
     let mut record = Record::default();
     let mut rounding_detector = RoundingDetector::default();
-    while records.read_record(&mut record)? {
+    // Spreadsheets pad the header with empty cells, and the last pipe of a Markdown row also leaves an empty cell.
+    let column_count = header.names.iter().rposition(|name| !name.is_empty()).map_or(0, |index| index + 1);
+    let full_row_len = if header.separator == b'|' { header.names.len() } else { column_count };
+    while record.read(input, header.separator)? {
         if record.line <= header.line || record.is_empty() {
             continue;
         }
         let line = record.line;
+        if record.cells().skip(column_count).any(|cell| !cell.trim_ascii().is_empty()) {
+            let reason = "the row has more values than the header has columns; name every column, and quote a value \
+                          that contains the separator";
+            return Err(error_at_line(line, reason.to_owned()));
+        }
+        if input.is_line_unterminated && record.len() < full_row_len {
+            return Err(cut_off_error(line));
+        }
+
         let mut row = Row::default();
+        let mut lacks_last_value = false;
         for (index, cell) in record.cells().enumerate() {
             let Some((column, unit)) = header.columns.get(index).copied().flatten() else { continue };
             let name = &header.names[index];
@@ -191,6 +202,12 @@ pub(super) fn read(
                 rounding_detector.observe(&value, line);
             }
             *row.cell_mut(column) = value;
+            lacks_last_value =
+                index + 1 == record.len() && text.is_empty() && matches!(column, Column::Value | Column::Result);
+        }
+        // A row that was cut off after its last separator has every cell, and would look like a read of nil.
+        if input.is_line_unterminated && lacks_last_value && row.fields.value.is_nil() && row.result.is_nil() {
+            return Err(cut_off_error(line));
         }
         if row.fields.f.is_nil() {
             return Err(error_at_line(line, "the row has no operation name, such as read or write".to_owned()));
@@ -204,14 +221,6 @@ pub(super) fn read(
 fn parse_column_value(column: Column, text: &str, context: &mut ReadContext) -> Result<Value, String> {
     match column {
         _ if text.is_empty() => Ok(Value::Nil),
-        Column::Key
-        | Column::Value
-        | Column::Result
-        | Column::Index
-        | Column::Process
-        | Column::Outcome(_)
-        | Column::Store
-        | Column::Txn => parse_cell(text, context),
         // Fast path: nearly all timestamps are integers, and a file can have millions of them.
         Column::Time | Column::Start | Column::End | Column::Duration
             if text.len() < 19 && text.bytes().all(|byte| byte.is_ascii_digit()) =>
@@ -230,6 +239,7 @@ fn parse_column_value(column: Column, text: &str, context: &mut ReadContext) -> 
             context.charge_memory(text.len())?;
             Ok(Value::Text(context.intern(text)))
         }
+        _ => parse_cell(text, context),
     }
 }
 
@@ -293,9 +303,6 @@ fn parse_edn_cell(text: &str, context: &mut ReadContext) -> Result<Value, ParseE
     let mut cursor = Cursor::new(text, context);
     let value = edn_value::parse_value(&mut cursor)?;
     edn_value::skip_whitespace(&mut cursor)?;
-    if cursor.peek().is_none() {
-        Ok(value)
-    } else {
-        cursor.fail(format!("expected the end of the value, found {}", cursor.describe_next()))
-    }
+    expect_end(&cursor)?;
+    Ok(value)
 }

@@ -6,7 +6,7 @@ use std::mem::size_of;
 use std::sync::Arc;
 use std::time::Duration;
 
-use super::FormatError;
+use super::coarse_times::CoarseTimes;
 use super::columns::Column;
 use super::cursor::ReadContext;
 use super::durations::DurationColumn;
@@ -14,10 +14,11 @@ use super::fields::Fields;
 use super::guesses::Guesses;
 use super::native::parse_u64;
 use super::order::{self, LineMap, OrderConflict};
-use super::outcomes::StatusCodeDetector;
+use super::outcomes::{StatusCodeDetector, parse_bool};
 use super::result_words::{AmbiguousRead, ResultWords};
 use super::steps::{MergedTransaction, TransactionTable};
 use super::times::TimestampParser;
+use super::{FormatError, ReadResult};
 use super::{clients, columns, completions, conditions, names, native, never_returned, write_results};
 use crate::excerpt::describe_value;
 use crate::{Actor, Event, History, Kind, Value};
@@ -31,6 +32,7 @@ pub(super) struct Importer {
     warnings: Vec<String>,
     pub(super) guesses: Guesses,
     pub(super) timestamp_parser: TimestampParser,
+    coarse_times: CoarseTimes,
     /// The units in the names of the start and end columns.
     interval_units: BTreeSet<i32>,
     pub(super) duration_column: DurationColumn,
@@ -54,8 +56,6 @@ pub(super) struct Importer {
     has_event_with_process: bool,
     /// Whether keys are qualified by a table or bucket.
     pub(super) has_table_names: bool,
-    /// The position of the first operation that is marked as final.
-    first_final_position: Option<usize>,
     /// The line of the first operation that ends at the end of time.
     pub(super) first_never_returned: Option<u64>,
     /// The positions of the invocations of the complete operations that have no end, in increasing order.
@@ -78,11 +78,10 @@ impl Importer {
             format!("`type` must be invoke, ok, fail or info, found {}", describe_value(&fields.kind))
         })?;
         let process = self.parse_process(fields.process, kind, line)?;
-        if fields.is_final == Value::Bool(true) && self.first_final_position.is_none() {
-            let is_own_invocation =
-                |event: &Event| event.kind == Kind::Invoke && Some(&event.process) == process.as_ref();
-            let invocation_position = self.events.iter().rposition(is_own_invocation).filter(|_| kind != Kind::Invoke);
-            self.first_final_position = invocation_position.or(Some(position));
+        match parse_bool(&fields.is_final) {
+            Some(true) => drop(context.final_positions.insert(position)),
+            None if !fields.is_final.is_nil() => context.ignored_fields.record("final?"),
+            _ => {}
         }
         let op_name = match fields.f {
             Value::Text(op_name) => op_name,
@@ -97,6 +96,7 @@ impl Importer {
             kind = Kind::Info;
             Some(self.latest_time(process.as_ref()))
         } else {
+            self.coarse_times.observe(&fields.time, line);
             self.timestamp_parser.parse_nanos(&fields.time).and_then(checked_duration)
         };
         let index = parse_u64(&fields.index);
@@ -152,7 +152,8 @@ impl Importer {
     /// Appends a complete operation as an invocation and, if the operation ended, a completion.
     pub(super) fn push_operation(
         &mut self,
-        (mut invocation, mut completion): (Fields, Option<Fields>),
+        mut invocation: Fields,
+        mut completion: Option<Fields>,
         line: u64,
         context: &mut ReadContext,
     ) -> Result<(), String> {
@@ -182,15 +183,15 @@ impl Importer {
             Err(format!("`{field_name}` must be a time, found {}; {hint}", describe_value(&fields.time)))
         };
         push_with_timestamp(invocation, "start")?;
-        completion.map_or(Ok(()), |completion| push_with_timestamp(completion, "end"))?;
-        match &self.events[..] {
-            [.., invoke_event, completion_event]
-                if completion_event.kind != Kind::Invoke && completion_event.time < invoke_event.time =>
-            {
-                Err("the operation ends before it starts; if it never returned, leave `end` empty".to_owned())
-            }
-            _ => Ok(()),
+        let Some(completion) = completion else { return Ok(()) };
+        push_with_timestamp(completion, "end")?;
+
+        let [start, end] = self.events.last_chunk().expect("two events were just pushed");
+        if end.time < start.time {
+            return Err("the operation ends before it starts; if it never returned, leave `end` empty".to_owned());
         }
+        self.coarse_times.instant_op_count += usize::from(end.time == start.time);
+        Ok(())
     }
 
     /// Records the unit of a time or duration column, if its name includes one. `unit_exponent` is the power of ten
@@ -220,8 +221,8 @@ impl Importer {
 
     /// Normalizes the events, and returns the history and the warnings. Fails if missing processes cannot be inferred
     /// or if the order of events is ambiguous.
-    pub(super) fn finish(mut self, context: &mut ReadContext) -> Result<(History, Vec<String>), FormatError> {
-        self.flush_transactions(context).map_err(|(line, reason)| FormatError { line, reason })?;
+    pub(super) fn finish(mut self, context: &mut ReadContext) -> ReadResult {
+        self.flush_transactions(context)?;
         if let Some(line) = self.result_classifier.first_read_without_value() {
             let reason = "the results are status codes, so the values that were read are missing; add a column `value`"
                 .to_owned();
@@ -254,7 +255,8 @@ impl Importer {
         if completions::has_only_completed_transactions(&self.events) {
             context.charge_memory(size_of_val(&self.events[..])).map_err(|reason| FormatError { line: 1, reason })?;
             self.events = completions::add_invocations(self.events, self.has_event_with_process);
-            (context.has_real_time_order, self.first_final_position) = (false, None);
+            context.has_real_time_order = false;
+            context.final_positions.clear();
             self.warnings.push("no transaction has an invocation, so their real-time order is unknown".to_owned());
         } else {
             if let Some(line) = self.first_event_without_process {
@@ -263,6 +265,11 @@ impl Importer {
                     .push("no event has a `process`; completions were matched to invocations by value".to_owned());
             }
             self.resolve_order(context)?;
+            if context.sorted_by_time {
+                self.coarse_times.check_order(&self.events, self.line_map.line_of(0))?;
+            } else if let Some(rounding) = self.coarse_times.rounding() {
+                self.warnings.push(format!("{rounding}; using the order of the lines"));
+            }
         }
         if let Some(line) = self.first_op_without_process {
             if self.has_op_with_process {
@@ -271,7 +278,7 @@ impl Importer {
             }
             clients::reuse_processes(&mut self.events);
         }
-        self.normalize_indices(context);
+        self.normalize_indices();
         self.normalize_times();
         if self.needs_time_sort {
             self.warnings.extend(super::skew::clock_skew_warning(&self.events));
@@ -287,17 +294,17 @@ impl Importer {
 
     /// Appends the assembled transactions to the history. If the file has no timestamps, only the order within each
     /// process is meaningful.
-    fn flush_transactions(&mut self, context: &mut ReadContext) -> Result<(), (u64, String)> {
+    fn flush_transactions(&mut self, context: &mut ReadContext) -> Result<(), FormatError> {
         let transactions = std::mem::take(&mut self.transactions);
         let has_timestamps = transactions.has_timestamps();
         context.has_real_time_order &= has_timestamps || transactions.is_empty();
-        for MergedTransaction { line, invocation, completion, is_completed: is_over } in transactions.merge() {
+        for MergedTransaction { line, invocation, completion, is_completed } in transactions.merge() {
             let push_result = if has_timestamps {
-                self.push_operation((invocation, is_over.then_some(completion)), line, context)
+                self.push_operation(invocation, is_completed.then_some(completion), line, context)
             } else {
                 self.push(invocation, line, context).and_then(|()| self.push(completion, line, context))
             };
-            push_result.map_err(|reason| (line, reason))?;
+            push_result.map_err(|reason| FormatError { line, reason })?;
         }
         Ok(())
     }
@@ -316,17 +323,14 @@ impl Importer {
                 let warning = "some operations end exactly when others start; assuming that they ended first";
                 self.warnings.push(warning.to_owned());
             }
-            self.reorder(&order);
-            if !self.endless_positions.is_empty() {
-                let has_no_end = |position: usize| self.endless_positions.binary_search(&order[position]).is_ok();
-                self.events = never_returned::complete_abandoned(std::mem::take(&mut self.events), has_no_end);
-            }
+            let order = never_returned::complete_abandoned(&mut self.events, order, &self.endless_positions);
+            self.reorder(&order, context);
             context.sorted_by_time = true;
             return Ok(());
         }
         if !self.has_missing_time {
             let Some(conflict) = order::find_order_conflict(&self.events, time_of) else { return Ok(()) };
-            context.sorted_by_time = self.resolve_order_conflict(conflict, time_of, "time")?;
+            context.sorted_by_time = self.resolve_order_conflict(conflict, time_of, "time", context)?;
             return Ok(());
         }
         // Indices may repeat or go backward. They only matter if they restart at the beginning of another log.
@@ -334,7 +338,8 @@ impl Importer {
             Some(OrderConflict::Concatenated(position) | OrderConflict::PossiblyConcatenated(position))
                 if !self.has_missing_index =>
             {
-                self.resolve_order_conflict(OrderConflict::Concatenated(position), index_of, "index").map(|_| ())
+                self.resolve_order_conflict(OrderConflict::Concatenated(position), index_of, "index", context)
+                    .map(|_| ())
             }
             _ => Ok(()),
         }
@@ -346,6 +351,7 @@ impl Importer {
         conflict: OrderConflict,
         sort_key: impl Fn(&Event) -> u128,
         field_name: &str,
+        context: &mut ReadContext,
     ) -> Result<bool, FormatError> {
         let (OrderConflict::Concatenated(position)
         | OrderConflict::PossiblyConcatenated(position)
@@ -372,7 +378,7 @@ impl Importer {
             self.warnings.push(format!(
                 "line {line} is out of order; sorted the lines by `{field_name}`, assuming a single clock"
             ));
-            self.reorder(&order);
+            self.reorder(&order, context);
             return Ok(true);
         };
         if matches!(conflict, OrderConflict::PossiblyConcatenated(_)) {
@@ -382,22 +388,20 @@ impl Importer {
         Err(FormatError { line, reason: format!("`{field_name}` is lower than in preceding lines, {detail}; {hint}") })
     }
 
-    fn reorder(&mut self, order: &[usize]) {
-        self.first_final_position = self
-            .first_final_position
-            .and_then(|position| order.iter().position(|old_position| *old_position == position));
+    fn reorder(&mut self, order: &[usize], context: &mut ReadContext) {
+        let is_final = |position: &usize| context.final_positions.contains(&order[*position]);
+        context.final_positions = (0..order.len()).filter(is_final).collect();
         let mut events: Vec<Option<Event>> = std::mem::take(&mut self.events).into_iter().map(Some).collect();
         self.events = order.iter().filter_map(|position| events[*position].take()).collect();
     }
 
     /// Keeps the indices from the file if they are strictly increasing. Otherwise, numbers the events by position.
-    fn normalize_indices(&mut self, context: &mut ReadContext) {
+    fn normalize_indices(&mut self) {
         if self.has_missing_index || !self.events.is_sorted_by(|a, b| a.index < b.index) {
             for (index, event) in (0..).zip(&mut self.events) {
                 event.index = index;
             }
         }
-        context.first_final_index = self.first_final_position.map(|position| self.events[position].index);
     }
 
     /// Scales the times by their inferred unit, and makes Unix times relative to the first event.
@@ -447,7 +451,7 @@ fn to_optional_text(value: Value, context: &mut ReadContext) -> Option<Arc<str>>
 }
 
 /// Converts nanoseconds to a `Duration`. Returns `None` if the value is negative or too large.
-fn checked_duration(nanoseconds: i128) -> Option<Duration> {
+pub(super) fn checked_duration(nanoseconds: i128) -> Option<Duration> {
     const NANOS_PER_SEC: i128 = 1_000_000_000;
     let subsec_nanos = u32::try_from(nanoseconds.rem_euclid(NANOS_PER_SEC)).ok()?;
     Some(Duration::new(u64::try_from(nanoseconds.div_euclid(NANOS_PER_SEC)).ok()?, subsec_nanos))

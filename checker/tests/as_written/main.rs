@@ -2,6 +2,8 @@
 //! interpreted as intended or rejected with a reason. It must never be silently misread.
 
 mod assumptions;
+mod damaged_rows;
+mod final_reads;
 mod formats;
 mod logs;
 mod never_returned;
@@ -9,7 +11,9 @@ mod order;
 mod outcomes;
 mod request_matching;
 mod responses;
+mod rounded_times;
 mod tables;
+mod timeouts;
 mod tuples;
 mod unreadable;
 
