@@ -72,9 +72,9 @@ pub(crate) mod in_cluster {
 /// Old names and undocumented items of `crate::judge`.
 pub(crate) mod in_judge {
     pub use netsplit_core::judge::{
-        CheckerResult as Judged, EXIT_HARNESS_FAILURE, check_run as judge, collect_findings, convergence, coverage,
-        effects, experiment, invariants, misconfiguration_hint as hint, misconfiguration_hint, overall_verdict,
-        run_checkers, signature, total_operations, worst_exit_code,
+        CheckerResult as Judged, EXIT_HARNESS_FAILURE, check_run as judge, convergence, coverage, effects, experiment,
+        invariants, misconfiguration_hint as hint, misconfiguration_hint, overall_verdict, run_checkers, signature,
+        total_operations, worst_exit_code,
     };
     pub use netsplit_diagnosis::recovery::{self, data_loss};
     pub use netsplit_diagnosis::sources::no_success_reason;

@@ -172,7 +172,7 @@ pub(super) fn read(input: &mut Input<'_>, header: &Header, context: &mut ReadCon
     let mut rounding_detector = RoundingDetector::default();
     // Spreadsheets pad the header with empty cells, and the last pipe of a Markdown row also leaves an empty cell.
     let column_count = header.names.iter().rposition(|name| !name.is_empty()).map_or(0, |index| index + 1);
-    let full_row_len = if header.separator == b'|' { header.names.len() } else { column_count };
+    let mut min_row_len = if header.separator == b'|' { header.names.len() } else { column_count };
     while record.read(input, header.separator)? {
         if record.line <= header.line || record.is_empty() {
             continue;
@@ -183,12 +183,12 @@ pub(super) fn read(input: &mut Input<'_>, header: &Header, context: &mut ReadCon
                           that contains the separator";
             return Err(error_at_line(line, reason.to_owned()));
         }
-        if input.is_line_unterminated && record.len() < full_row_len {
+        if input.is_line_unterminated && record.len() < min_row_len {
             return Err(cut_off_error(line));
         }
+        min_row_len = min_row_len.min(record.len());
 
         let mut row = Row::default();
-        let mut lacks_last_value = false;
         for (index, cell) in record.cells().enumerate() {
             let Some((column, unit)) = header.columns.get(index).copied().flatten() else { continue };
             let name = &header.names[index];
@@ -202,12 +202,11 @@ pub(super) fn read(input: &mut Input<'_>, header: &Header, context: &mut ReadCon
                 rounding_detector.observe(&value, line);
             }
             *row.cell_mut(column) = value;
-            lacks_last_value =
-                index + 1 == record.len() && text.is_empty() && matches!(column, Column::Value | Column::Result);
         }
-        // A row that was cut off after its last separator has every cell, and would look like a read of nil.
-        if input.is_line_unterminated && lacks_last_value && row.fields.value.is_nil() && row.result.is_nil() {
-            return Err(cut_off_error(line));
+        // Some spreadsheets write no last line ending, so this may be a read of nil, or a row that was cut off before its value.
+        let ends_early = record.len() < column_count || record.cells().last().is_some_and(<[u8]>::is_empty);
+        if input.is_line_unterminated && ends_early && row.fields.value.is_nil() && row.result.is_nil() {
+            importer.warn(format!("line {line} has no value and no line ending; remove it if it was cut off"));
         }
         if row.fields.f.is_nil() {
             return Err(error_at_line(line, "the row has no operation name, such as read or write".to_owned()));

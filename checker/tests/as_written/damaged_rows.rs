@@ -52,9 +52,10 @@ fn an_escaped_pipe_is_part_of_a_markdown_cell() {
 fn a_table_that_is_cut_off_in_its_last_row_is_refused() {
     for text in dialects("start,end,f,key,value\n1,2,write,x,a\n3,4,read,x,a\n") {
         let row_start = text.find('3').unwrap();
-        for end in row_start + 1..=text.rfind('a').unwrap() {
+        for end in row_start + 1..=text.rfind('x').unwrap() + 1 {
             assert_check_output("register", &text[..end], "refused: line 3", "cut off");
         }
+        assert_check_output("register", &text[..text.rfind('a').unwrap()], "", "line 3");
         assert_check_output("register", text.trim_end(), "valid", "");
     }
     assert_check_output("register", "| start | end | f | value |\n| 1 | 2 | write | 1", "refused: line 2", "cut off");
@@ -64,6 +65,8 @@ fn a_table_that_is_cut_off_in_its_last_row_is_refused() {
 fn a_complete_last_row_needs_no_line_ending() {
     assert_check_output("register", WRITE_THEN_READ.trim_end(), "valid", "");
     assert_check_output("register", "start,end,f,value,\n1,2,write,a\n3,4,read,a", "valid", "");
+    assert_check_output("register", "start,end,f,value,error\n1,2,write,a\n3,4,read,a", "valid", "");
+    assert_check_output("register", "start,end,f,value\n1,2,write,a\n3,4,read,", "invalid", "line 3 has no value");
     assert_check_output("register", "start,end,f,value\n1,2,write,a\n3,4,read,nil", "invalid", "");
     assert_check_output("register", "start,end,f,value,result\n1,2,write,a,\n3,4,read,a,", "valid", "");
 }

@@ -34,6 +34,12 @@ pub enum Model {
     Durable,
 }
 
+impl Default for Model {
+    fn default() -> Model {
+        Model::LINEARIZABLE
+    }
+}
+
 impl From<Level> for Model {
     fn from(level: Level) -> Model {
         Model::Consistency(level)

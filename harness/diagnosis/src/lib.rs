@@ -5,7 +5,7 @@
 //!
 //! | Modules | Question |
 //! |---|---|
-//! | `misconfiguration`, `link_requests`, `actions`, [`activity`], [`guesses`] | Does the test work as its author intended? |
+//! | `misconfiguration`, `link_requests`, `dead_requests`, `actions`, [`activity`], [`guesses`] | Does the test work as its author intended? |
 //! | [`crashes`], `crash_loops`, [`exits`], [`server_errors`], `node_errors` | Did a program fail? |
 //! | `disturbances` | Does a fault excuse that? |
 //! | [`checks`], [`monotonic`], `observed_updates` | Did the rules hold? |

@@ -14,9 +14,10 @@ use netsplit_checker::models::{Options, UnknownModel};
 use netsplit_checker::txn::Model;
 use netsplit_checker::{Actor, Cause, Checker, History, Kind, Verdict};
 use netsplit_core::judge::decide::LeftOut;
-use netsplit_core::judge::stored::{Label, StoredRun, decide_imported};
+use netsplit_core::judge::stored::{Label, StoredRun};
 use netsplit_core::model;
 
+use super::evidence::require_evidence;
 use super::model_choice::{self, Choice};
 use super::output::{self, print_important, print_info, warn};
 use super::search_flags::SearchFlags;
@@ -404,19 +405,6 @@ fn check_imported(
     }
     let is_pass = judgement.verdict == Verdict::VALID;
     Ok((judgement, if is_pass { left_out } else { LeftOut::default() }))
-}
-
-/// Makes each pass among `verdicts` vacuous if the history could not have failed, and returns what a pass leaves out.
-pub(super) fn require_evidence<'v>(
-    interpretation: &Interpretation<'_>,
-    verdicts: impl Iterator<Item = &'v mut Verdict>,
-) -> LeftOut {
-    let mut passes: Vec<_> = verdicts.filter(|verdict| **verdict == Verdict::VALID).collect();
-    let Some(first) = passes.pop() else { return LeftOut::default() };
-
-    let left_out = decide_imported(interpretation, &interpretation.facts(None), model::Model::LINEARIZABLE, first);
-    passes.into_iter().for_each(|pass| pass.clone_from(first));
-    left_out
 }
 
 /// Reads and lints a history file.

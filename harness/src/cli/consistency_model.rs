@@ -14,13 +14,13 @@ use netsplit_checker::verdict::catch_panic;
 use netsplit_checker::{Cause, Checker, Verdict, divergence, linearizable};
 use netsplit_core::judge::assessment::{Assessment, Counts};
 use netsplit_core::judge::decide::LeftOut;
-use netsplit_core::judge::stored::decide_imported;
 use netsplit_core::model::{self, Model};
 use netsplit_report::assessment_text::describe_lost_writes;
 use netsplit_runtime::system::Level;
 use netsplit_workloads::ConsistencyGuarantee;
 
 use super::check::{Notes, model_usage_error};
+use super::evidence::decide_imported;
 use super::search_flags::SearchFlags;
 use super::summary::print_rows;
 use super::{CliError, history_source, netsplit_run};
@@ -111,6 +111,9 @@ pub(super) fn check_final_reads(
     let exit_code = netsplit_run::report(path, model.word(), verdict, left_out, facts.history)?;
 
     print_lost_writes(&facts);
+    if data_type == "counter" && init.is_none() && facts.losses().hidden > 0 {
+        notes.warn_of(["assuming that every counter starts at 0; otherwise, pass its first value with --init"]);
+    }
     Ok(exit_code)
 }
 

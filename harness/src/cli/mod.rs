@@ -14,6 +14,7 @@ mod consistency_model;
 mod crashes;
 mod dependency;
 mod doctor;
+mod evidence;
 mod explain;
 mod fast_path;
 mod grade;

@@ -42,7 +42,7 @@ pub(super) fn check(
         }
     }
     let verdicts = model_results.rungs.iter_mut().map(|model_result| &mut model_result.verdict);
-    let left_out = super::check::require_evidence(&interpretation, verdicts);
+    let left_out = super::evidence::require_evidence(&interpretation, verdicts);
     notes.warn_of(interpretation.assumptions(&model_results.rungs[0].verdict, Options::default()));
 
     for model_result in &model_results.rungs {

@@ -18,8 +18,9 @@ use crate::plan::case::Case;
 use crate::plan::default_mix::{can_confirm, describe_untestable_model, is_ping_pong_or_shortener};
 use crate::system_name::SystemName;
 
-/// The terms of one run. A history's [label](super::stored) stores the fields that need the design's code.
-#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+/// The terms of one run. A history's [label](super::stored) stores the fields that need the design's code. The default
+/// is a linearizable design without exceptions.
+#[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(default)]
 pub struct Contract {
     /// The design's own consistency model.
@@ -78,25 +79,6 @@ impl Basis {
     /// Returns whether a violation is a bug.
     pub fn is_binding(self) -> bool {
         matches!(self, Basis::Guaranteed | Basis::Configured | Basis::DeliberateBug)
-    }
-}
-
-/// The terms for a history from another tool, whose design is unknown.
-impl Default for Contract {
-    fn default() -> Contract {
-        Contract {
-            level: Level::Linearizable,
-            basis: Basis::Configured,
-            uncovered_faults: BTreeSet::new(),
-            loss_reasons: None,
-            model: Model::LINEARIZABLE,
-            is_chosen: false,
-            unconfirmable: None,
-            counts_anomalies: false,
-            excluded_faults: BTreeSet::new(),
-            expects_faults: false,
-            disclaimed: &[],
-        }
     }
 }
 

@@ -56,7 +56,7 @@ use serde::{Deserialize, Serialize};
 pub use crate::judge::effects::Effect;
 use crate::judge::effects::measure_effects;
 use crate::judge::experiment::Experiment;
-pub use crate::judge::run::{Run, collect_findings, run_checkers};
+pub use crate::judge::run::{Run, run_checkers};
 pub use crate::judge::signature::Signature;
 use crate::judge::sources::CommonSources;
 use crate::plan::case::Case;

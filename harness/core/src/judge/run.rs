@@ -138,8 +138,3 @@ fn schema(case: &Case, history: &History) -> Schema {
 pub fn run_checkers(case: &Case, history: &History, error_kinds: &ErrorKinds) -> Vec<CheckerResult> {
     Run::of_history(case, history, error_kinds).check().verdicts
 }
-
-/// Returns the typed findings of the violations in `results`.
-pub fn collect_findings(case: &Case, recording: &Recording, results: &Results) -> Vec<Finding> {
-    Run::new(case, recording).findings(results)
-}

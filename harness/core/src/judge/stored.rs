@@ -6,16 +6,13 @@
 use std::borrow::Cow;
 use std::time::Duration;
 
-use netsplit_checker::facts::Facts;
-use netsplit_checker::judge::Interpretation;
-use netsplit_checker::{Actor, Checker, Event, History, Kind, Value, Verdict};
+use netsplit_checker::{Actor, Checker, Event, History, Kind, Value};
 use netsplit_runtime::system::{Claim, Level, Offer, System};
 use serde::{Deserialize, Serialize};
 
 use super::assessment::{Assessment, Assessor};
 use super::availability::find_missing_writes;
 use super::contract::Contract;
-use super::decide::{LeftOut, Outcome, decide};
 use super::precedence::{self, Finding, Judgment};
 use super::{CheckerResult, Overall, Results, Run, sources};
 use crate::config::Behavior;
@@ -180,19 +177,4 @@ impl StoredRun {
         let assessment = Assessor::new(&run, &verdicts, overall).assess();
         StoredVerdict { overall, verdicts, vacuous, assessment }
     }
-}
-
-/// Applies [`decide`] to the `verdict` on a history from another tool. A pass without evidence becomes vacuous.
-pub fn decide_imported(
-    history: &Interpretation<'_>,
-    facts: &Facts<'_>,
-    model: Model,
-    verdict: &mut Verdict,
-) -> LeftOut {
-    match decide(&Contract::default(), facts, history.missing_writes(facts), model, verdict).outcome {
-        Outcome::Kept(left_out) => return left_out,
-        Outcome::WithoutEvidence(reason) => *verdict = Verdict::vacuous(reason),
-        Outcome::Violated | Outcome::Undecided => {}
-    }
-    LeftOut::default()
 }

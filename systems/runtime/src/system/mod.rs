@@ -12,10 +12,11 @@ use crate::system::description::SystemDescription;
 pub use loss::LossReason;
 
 /// A consistency model that a system claims or provides.
-#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, serde::Serialize, serde::Deserialize)]
+#[derive(Clone, Copy, Debug, Default, PartialEq, Eq, PartialOrd, Ord, serde::Serialize, serde::Deserialize)]
 #[serde(rename_all = "lowercase")]
 pub enum Level {
     /// Every operation appears to take effect at one instant between its invocation and its completion.
+    #[default]
     Linearizable,
     /// All operations appear to take effect in a single order that respects the order of each process.
     Sequential,

@@ -122,7 +122,11 @@ impl<'a, 'r> Assessor<'a, 'r> {
         let Run { case, contract, .. } = self.run;
         let level = case.checked_level();
         let mut guarantee = Guarantee::of_result(case, level, result);
-        let mut decision = self.run.decide(contract.model, &result.verdict);
+
+        // A pass that cannot confirm the chosen model still speaks for the design's own model.
+        let is_about_own_model = contract.unconfirmable.is_some() && !result.verdict.is_invalid();
+        let model = if is_about_own_model { contract.level.into() } else { contract.model };
+        let mut decision = self.run.decide(model, &result.verdict);
         let is_violated_history =
             result.verdict.is_invalid() && self.own_results().iter().any(|own| own.checker == result.checker);
 

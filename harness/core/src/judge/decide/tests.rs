@@ -115,7 +115,13 @@ fn each_row_of_the_table_decides() {
         (8, LINEARIZABLE, &plain, "write x 1, crash, read x 1, heal-crash", "no fault was tested"),
         (8, LINEARIZABLE, &plain, "write x 1, read x 1, kill, kill, start, start", "no fault was tested"),
         (8, LINEARIZABLE, &plain, "start, start, stop, stop, write x 1, read x 1", "no fault was tested"),
-        (9, DURABLE, &plain, "write x 1, write y 2, crash, heal-crash | read x 1, read y 2?", "kept without [1, 0, 0, 0]"),
+        (
+            9,
+            DURABLE,
+            &plain,
+            "write x 1, write y 2, crash, heal-crash | read x 1, read y 2?",
+            "kept without [1, 0, 0, 0]",
+        ),
         (9, DURABLE, &plain, "pause, heal-pause, write x 1, crash, heal-crash | read x 1", "kept without [0, 1, 0, 0]"),
         (9, LINEARIZABLE, &plain, "write x 1, partition, read x 1, heal-partition", "kept without [0, 0, 1, 0]"),
         (9, LINEARIZABLE, &plain, "write x 1 &, read x 1", "kept without [0, 0, 0, 1]"),
@@ -177,7 +183,8 @@ fn a_failing_history_without_its_evidence_is_never_an_unqualified_pass() {
     let mut failing_count = 0;
     for seed in 0..300 {
         let (steps, final_reads) = forgetful_store(&mut labeled_rng(seed, "histories"));
-        let join = |steps: &[String], final_reads: &[String]| format!("{} | {}", steps.join(", "), final_reads.join(", "));
+        let join =
+            |steps: &[String], final_reads: &[String]| format!("{} | {}", steps.join(", "), final_reads.join(", "));
         let without_reads: Vec<String> = steps.iter().filter(|step| !step.starts_with("read")).cloned().collect();
         let healed_at = steps.iter().position(|step| step.starts_with("heal")).unwrap();
 
