@@ -165,34 +165,29 @@ impl crate::browse::runs::Runs {
     }
 }
 
+#[doc(hidden)]
 impl crate::serve::layout::Layout {
-    #[doc(hidden)]
     pub fn names(&self) -> Vec<std::sync::Arc<str>> {
         self.node_names()
     }
 
-    #[doc(hidden)]
     pub fn free(nodes: u16) -> Result<crate::serve::layout::Layout, crate::serve::layout::LayoutError> {
         Self::on_free_ports(nodes)
     }
 
-    #[doc(hidden)]
     #[must_use]
     pub fn on(self, redis: Option<std::net::SocketAddr>) -> crate::serve::layout::Layout {
         self.with_redis(redis)
     }
 
-    #[doc(hidden)]
     pub fn must_be_free(&self) -> Result<(), crate::serve::layout::LayoutError> {
         self.check_ports_free()
     }
 
-    #[doc(hidden)]
     pub fn clients_of(&self, node: &str) -> std::net::SocketAddr {
         self.client_addr(node)
     }
 
-    #[doc(hidden)]
     pub fn book(&self) -> netsplit_runtime::net::AddressBook {
         self.address_book()
     }

@@ -32,16 +32,15 @@ pub(crate) mod inject_aliases {
     pub type Strikes = FaultImpacts;
 }
 
+#[doc(hidden)]
 impl Fault {
     /// The earlier name of [`Fault::describe`].
-    #[doc(hidden)]
     #[deprecated(since = "0.2.0", note = "renamed to `describe`")]
     pub fn told(&self, hosts: &[String]) -> String {
         self.describe(hosts)
     }
 
     /// The earlier name of [`Fault::affects_messages`].
-    #[doc(hidden)]
     #[deprecated(since = "0.2.0", note = "renamed to `affects_messages`")]
     pub fn is_weather(&self) -> bool {
         self.affects_messages()
@@ -91,55 +90,47 @@ pub(crate) mod in_uneven_disks {
     pub use crate::uneven_disks::generate_sync_times as draw;
 }
 
+#[doc(hidden)]
 impl crate::Fault {
-    #[doc(hidden)]
     pub fn aimed_at(&self, leader: Option<&str>) -> Vec<String> {
         self.resolve_targets(leader)
     }
 
-    #[doc(hidden)]
     pub fn aimed_between(&self, leader: Option<&str>, message: Option<&(String, String)>) -> Vec<String> {
         self.resolve_targets_with_message(leader, message)
     }
 
-    #[doc(hidden)]
     pub fn is_void(&self) -> bool {
         self.is_noop()
     }
 
-    #[doc(hidden)]
     pub fn hits_messages(&self) -> bool {
         self.affects_messages()
     }
 
-    #[doc(hidden)]
     pub fn cut_kind(&self) -> Option<crate::CutKind> {
         self.partition_kind()
     }
 
-    #[doc(hidden)]
     pub fn flaw(&self, cluster: &crate::Cluster) -> Option<String> {
         self.validation_error(cluster)
     }
 }
 
+#[doc(hidden)]
 impl crate::inject::ThreadControl {
-    #[doc(hidden)]
     pub fn order(&self, seed: Option<u32>) {
         self.set_order_seed(seed);
     }
 
-    #[doc(hidden)]
     pub fn present_order(&self) -> Option<u32> {
         self.order_seed()
     }
 
-    #[doc(hidden)]
     pub fn held(&self, count: u64) {
         self.record_stalls(count);
     }
 
-    #[doc(hidden)]
     pub fn take_held(&self) -> u64 {
         self.take_stalls()
     }
@@ -152,23 +143,20 @@ impl crate::Cluster {
     }
 }
 
+#[doc(hidden)]
 impl crate::Step {
-    #[doc(hidden)]
     pub fn pulses(&self, phase_end_ms: u64) -> Vec<(u64, u64)> {
         self.active_intervals(phase_end_ms)
     }
 
-    #[doc(hidden)]
     pub fn pulse_count(&self, phase_end_ms: u64) -> u64 {
         self.active_interval_count(phase_end_ms)
     }
 
-    #[doc(hidden)]
     pub fn begins_by_ms(&self, end_ms: u64) -> u64 {
         self.latest_start_ms(end_ms)
     }
 
-    #[doc(hidden)]
     #[must_use]
     pub fn begun(&self, at_ms: u64) -> crate::Step {
         self.with_actual_start(at_ms)

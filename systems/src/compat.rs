@@ -64,8 +64,8 @@ impl crate::hash_ring::HashRing {
     }
 }
 
+#[doc(hidden)]
 impl crate::membership::Membership {
-    #[doc(hidden)]
     pub fn heard(
         &self,
         from: std::sync::Arc<str>,
@@ -74,12 +74,10 @@ impl crate::membership::Membership {
         self.handle_heartbeat(from, heartbeat)
     }
 
-    #[doc(hidden)]
     pub fn up(&self) -> Vec<std::sync::Arc<str>> {
         self.live_peers()
     }
 
-    #[doc(hidden)]
     pub fn known(&self) -> std::collections::BTreeSet<std::sync::Arc<str>> {
         self.known_nodes()
     }

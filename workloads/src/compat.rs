@@ -45,20 +45,17 @@ pub(crate) mod in_read_write {
     pub use crate::read_write::{generate_with_keys as on, to_history_value as shown};
 }
 
+#[doc(hidden)]
 impl crate::load::KeyDistribution {
-    #[doc(hidden)]
     pub const OF_OPERATIONS: crate::load::KeyDistribution = Self::DEFAULT_FOR_OPERATIONS;
 
-    #[doc(hidden)]
     pub const OF_TRANSACTIONS: crate::load::KeyDistribution = Self::DEFAULT_FOR_TRANSACTIONS;
 
-    #[doc(hidden)]
     #[must_use]
     pub fn varied(self, rng: &mut rand_chacha::ChaCha8Rng) -> crate::load::KeyDistribution {
         self.randomized(rng)
     }
 
-    #[doc(hidden)]
     #[must_use]
     pub fn lasting(self, in_use: usize) -> crate::load::KeyDistribution {
         self.with_fixed_keys(in_use)

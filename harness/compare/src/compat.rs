@@ -1,7 +1,7 @@
 //! Hidden aliases that keep the names of earlier releases compiling. New code should not use these names.
 
+#[doc(hidden)]
 impl crate::bugs::Bug {
-    #[doc(hidden)]
     pub fn known(
         &self,
         registry: &netsplit_core::registry::Registry,
@@ -9,12 +9,10 @@ impl crate::bugs::Bug {
         self.check_registered(registry)
     }
 
-    #[doc(hidden)]
     pub fn shows(&self, signature: &netsplit_core::judge::signature::Signature) -> bool {
         self.is_detected_by(signature)
     }
 
-    #[doc(hidden)]
     pub fn first(
         &self,
         last_seed: u64,

@@ -42,18 +42,16 @@ impl crate::capsule::Capsule {
     }
 }
 
+#[doc(hidden)]
 impl crate::judge::coverage::Coverage {
-    #[doc(hidden)]
     pub fn add(&mut self, other: &crate::judge::coverage::Coverage) {
         self.merge(other);
     }
 
-    #[doc(hidden)]
     pub fn missing(&self) -> Vec<String> {
         self.uncovered_goals()
     }
 
-    #[doc(hidden)]
     pub fn of(
         case: &crate::plan::case::Case,
         recording: &crate::recording::Recording,
@@ -61,7 +59,6 @@ impl crate::judge::coverage::Coverage {
         Self::from_run(case, recording)
     }
 
-    #[doc(hidden)]
     pub fn lines(&self) -> Vec<String> {
         self.summary_lines()
     }
@@ -81,8 +78,8 @@ impl crate::pipeline::Trial {
     }
 }
 
+#[doc(hidden)]
 impl crate::plan::case::Case {
-    #[doc(hidden)]
     pub fn draw(
         seed: u64,
         config: &crate::plan::Config,
@@ -91,7 +88,6 @@ impl crate::plan::case::Case {
         Self::generate(seed, config, registry)
     }
 
-    #[doc(hidden)]
     pub fn of(
         plan: crate::plan::Plan,
         registry: &crate::registry::Registry,
@@ -99,27 +95,22 @@ impl crate::plan::case::Case {
         Self::from_plan(plan, registry)
     }
 
-    #[doc(hidden)]
     pub fn with(&self, plan: crate::plan::Plan) -> Result<crate::plan::case::Case, crate::plan::BadConfig> {
         self.with_plan(plan)
     }
 
-    #[doc(hidden)]
     pub fn promised(&self) -> &'static netsplit_runtime::system::Claim {
         self.applicable_claim()
     }
 
-    #[doc(hidden)]
     pub fn is_beyond(&self) -> bool {
         self.has_unclaimed_faults()
     }
 
-    #[doc(hidden)]
     pub fn beyond(&self) -> Vec<&str> {
         self.unclaimed_families()
     }
 
-    #[doc(hidden)]
     pub fn cannot_repeat(&self) -> bool {
         self.is_nondeterministic()
     }
@@ -132,8 +123,8 @@ impl crate::plan::Config {
     }
 }
 
+#[doc(hidden)]
 impl crate::registry::Registry {
-    #[doc(hidden)]
     pub fn nemeses_named(
         &self,
         names: &str,
@@ -141,7 +132,6 @@ impl crate::registry::Registry {
         self.parse_nemesis_list(names)
     }
 
-    #[doc(hidden)]
     pub fn workload_for(
         &self,
         system: &netsplit_runtime::system::System,
@@ -149,28 +139,23 @@ impl crate::registry::Registry {
         self.first_supported_workload(system)
     }
 
-    #[doc(hidden)]
     pub fn of(systems: &'static [netsplit_runtime::system::System]) -> crate::registry::Registry {
         Self::new(systems)
     }
 
-    #[doc(hidden)]
     #[must_use]
     pub fn with_only(self, workload: &'static netsplit_workloads::Workload) -> crate::registry::Registry {
         self.with_only_workload(workload)
     }
 
-    #[doc(hidden)]
     pub fn ready_made(&self) -> &'static [crate::config::built_in::BuiltInServer] {
         self.builtin_servers()
     }
 
-    #[doc(hidden)]
     pub fn weakened(&self) -> &[&'static netsplit_runtime::system::System] {
         self.buggy_variants()
     }
 
-    #[doc(hidden)]
     pub fn served(
         &self,
         workload: &netsplit_workloads::Workload,
@@ -180,8 +165,8 @@ impl crate::registry::Registry {
     }
 }
 
+#[doc(hidden)]
 impl crate::regressions::BugTrigger {
-    #[doc(hidden)]
     pub fn of(
         plan: &crate::plan::Plan,
         history: &netsplit_checker::History,
@@ -191,7 +176,6 @@ impl crate::regressions::BugTrigger {
         Self::new(plan, history, signature, evidence)
     }
 
-    #[doc(hidden)]
     pub fn in_run(
         trial: &crate::pipeline::Trial,
         expected: Option<&crate::judge::signature::Signature>,
@@ -200,8 +184,8 @@ impl crate::regressions::BugTrigger {
     }
 }
 
+#[doc(hidden)]
 impl crate::capsule::Bug {
-    #[doc(hidden)]
     pub fn of(
         trial: &crate::pipeline::Trial,
         trigger: Option<crate::regressions::BugTrigger>,
@@ -210,17 +194,14 @@ impl crate::capsule::Bug {
         Self::from_trial(trial, trigger, commit)
     }
 
-    #[doc(hidden)]
     pub fn witness(self) -> Option<crate::regressions::BugTrigger> {
         self.into_trigger()
     }
 
-    #[doc(hidden)]
     pub fn is_shown(&self, trial: &crate::pipeline::Trial) -> bool {
         self.is_reproduced_by(trial)
     }
 
-    #[doc(hidden)]
     pub fn lacks(&self, trial: &crate::pipeline::Trial) -> Vec<String> {
         self.unmet_conditions(trial)
     }

@@ -79,16 +79,15 @@ pub(crate) mod pause_aliases {
     pub type Gate = PauseGate;
 }
 
+#[doc(hidden)]
 impl LinkConditions {
     /// The earlier name of [`LinkConditions::without_faults`].
-    #[doc(hidden)]
     #[deprecated(since = "0.2.0", note = "renamed to `without_faults`")]
     pub fn fair(seed: u64) -> LinkConditions {
         LinkConditions::without_faults(seed)
     }
 
     /// The earlier name of [`LinkConditions::fault_counts`].
-    #[doc(hidden)]
     #[deprecated(since = "0.2.0", note = "renamed to `fault_counts`")]
     pub fn mishaps(&self, from: &str, to: &str) -> MessageFaultCounts {
         self.fault_counts(from, to)
@@ -104,16 +103,15 @@ impl Node {
     }
 }
 
+#[doc(hidden)]
 impl InvariantMonitor {
     /// The earlier name of [`InvariantMonitor::begin_incarnation`].
-    #[doc(hidden)]
     #[deprecated(since = "0.2.0", note = "renamed to `begin_incarnation`")]
     pub fn live(&self, node: &Arc<str>, journal: &'static str, life: u64) {
         self.begin_incarnation(node, journal, life);
     }
 
     /// The earlier name of [`InvariantMonitor::violations`].
-    #[doc(hidden)]
     #[deprecated(since = "0.2.0", note = "renamed to `violations`")]
     pub fn contradictions(&self) -> Vec<Violation> {
         self.violations()
@@ -202,25 +200,23 @@ impl crate::net::conditions::Conditions {
     }
 }
 
+#[doc(hidden)]
 impl crate::net::conditions::LinkConditions {
-    #[doc(hidden)]
     pub fn perfect(seed: u64) -> crate::net::conditions::LinkConditions {
         Self::without_faults(seed)
     }
 
-    #[doc(hidden)]
     pub fn set_passage(&self, from: &str, to: &str, state: crate::net::packets::Passage, delay: std::time::Duration) {
         self.set_link_state(from, to, state, delay);
     }
 }
 
+#[doc(hidden)]
 impl crate::net::contents::MessageContents {
-    #[doc(hidden)]
     pub fn whole(&self, position: usize) -> Option<&[u8]> {
         self.full_payload(position)
     }
 
-    #[doc(hidden)]
     pub fn of<'a>(
         &'a self,
         messages: &'a [crate::net::message_log::Message],
@@ -236,68 +232,59 @@ impl crate::net::message_log::MessageEvent {
     }
 }
 
+#[doc(hidden)]
 impl crate::net::Net {
-    #[doc(hidden)]
     pub async fn datagrams(&self, port: u16) -> std::io::Result<crate::net::datagram::DatagramSocket> {
         self.bind_datagram_socket(port).await
     }
 
-    #[doc(hidden)]
     #[must_use]
     pub fn with_page(self, page: &str) -> crate::net::Net {
         self.with_index_page(page)
     }
 
-    #[doc(hidden)]
     pub fn passage(&self, from: &str, to: &str) -> crate::net::packets::Passage {
         self.link_state(from, to)
     }
 
-    #[doc(hidden)]
     pub fn is_narrow(&self, from: &str, to: &str) -> bool {
         self.is_throttled(from, to)
     }
 
-    #[doc(hidden)]
     pub fn packet_arrived(&self, now: std::time::Duration, packet: &crate::net::packets::Packet<'_>) {
         self.record_packet_arrival(now, packet);
     }
 }
 
+#[doc(hidden)]
 impl crate::net::traffic::TrafficTracker {
-    #[doc(hidden)]
     pub fn seldom_hit(&self) -> Option<(String, String)> {
         self.least_targeted_message()
     }
 
-    #[doc(hidden)]
     pub fn hit(&self) {
         self.mark_targeted();
     }
 
-    #[doc(hidden)]
     pub fn look_again(&self) {
         self.reset_recent_messages();
     }
 }
 
+#[doc(hidden)]
 impl crate::node::clock::Clock {
-    #[doc(hidden)]
     pub fn ahead_ms(&self) -> i64 {
         self.skew_ms()
     }
 
-    #[doc(hidden)]
     pub fn drift(&self, ppm: i64, now: std::time::Duration) {
         self.set_drift(ppm, now);
     }
 
-    #[doc(hidden)]
     pub fn reading(time_source: fn() -> std::time::Duration) -> crate::node::clock::Clock {
         Self::from_time_source(time_source)
     }
 
-    #[doc(hidden)]
     pub fn correct(&self) {
         self.reset_skew();
     }
@@ -310,33 +297,28 @@ impl crate::node::disk::Disk {
     }
 }
 
+#[doc(hidden)]
 impl crate::node::disk::SimulatedDisk {
-    #[doc(hidden)]
     pub fn with_syncs_of(sync_latency: std::time::Duration) -> crate::node::disk::SimulatedDisk {
         Self::with_sync_latency(sync_latency)
     }
 
-    #[doc(hidden)]
     pub fn forget(&self) -> usize {
         self.wipe()
     }
 
-    #[doc(hidden)]
     pub fn take_troubled(&self) -> u64 {
         self.take_faulted_op_count()
     }
 
-    #[doc(hidden)]
     pub fn stand_for(&self, faulted_ops: u64, is_syncing: bool) {
         self.mirror_real_disk(faulted_ops, is_syncing);
     }
 
-    #[doc(hidden)]
     pub fn trouble(&self, trouble: crate::node::disk::DiskFault) {
         self.set_fault(trouble);
     }
 
-    #[doc(hidden)]
     pub fn present_trouble(&self) -> crate::node::disk::DiskFault {
         self.current_fault()
     }
@@ -349,92 +331,78 @@ impl crate::node::Node {
     }
 }
 
+#[doc(hidden)]
 impl crate::node::monitor::InvariantMonitor {
-    #[doc(hidden)]
     pub fn lead(&self, node: &std::sync::Arc<str>, term: u64) {
         self.record_leader(node, term);
     }
 
-    #[doc(hidden)]
     pub fn elected(&self, node: &std::sync::Arc<str>, term: u64, majority: usize) {
         self.record_election(node, term, majority);
     }
 
-    #[doc(hidden)]
     pub fn chosen(&self, node: &std::sync::Arc<str>, term: u64, majority: usize) {
         self.record_election_without_self_vote(node, term, majority);
     }
 
-    #[doc(hidden)]
     pub fn follow(&self, node: &std::sync::Arc<str>) {
         self.record_follower(node);
     }
 
-    #[doc(hidden)]
     pub fn commit(&self, node: &std::sync::Arc<str>, index: u64, term: u64) {
         self.record_commit(node, index, term);
     }
 
-    #[doc(hidden)]
     pub fn vote(&self, voter: &std::sync::Arc<str>, term: u64, candidate: &std::sync::Arc<str>) {
         self.record_vote(voter, term, candidate);
     }
 
-    #[doc(hidden)]
     pub fn remember(&self, voter: &std::sync::Arc<str>, term: u64, candidate: Option<&std::sync::Arc<str>>) {
         self.check_recovered_vote(voter, term, candidate);
     }
 
-    #[doc(hidden)]
     pub fn agree(&self, node: &std::sync::Arc<str>, kind: &'static str, key: String, value: &str) {
         self.check_agreement(node, kind, key, value);
     }
 
-    #[doc(hidden)]
     pub fn rely(&self, node: &std::sync::Arc<str>, kind: &'static str, key: &str, version: (u64, u64)) {
         self.record_acknowledged(node, kind, key, version);
     }
 
-    #[doc(hidden)]
     pub fn commit_in(&self, node: &std::sync::Arc<str>, index: u64, term: u64, current_term: u64) {
         self.record_commit_in_term(node, index, term, current_term);
     }
 
-    #[doc(hidden)]
     pub fn ended(&self, node: &std::sync::Arc<str>) {
         self.record_process_reset(node);
     }
 }
 
+#[doc(hidden)]
 impl crate::node::pause::PauseGate {
-    #[doc(hidden)]
     pub fn of(host: &str) -> crate::node::pause::PauseGate {
         Self::for_host(host)
     }
 
-    #[doc(hidden)]
     pub fn present_host() -> Option<std::sync::Arc<str>> {
         Self::current_host()
     }
 
-    #[doc(hidden)]
     pub fn shut(&self) {
         self.pause();
     }
 
-    #[doc(hidden)]
     pub fn open(&self) {
         self.resume();
     }
 
-    #[doc(hidden)]
     pub fn is_shut(&self) -> bool {
         self.is_paused()
     }
 }
 
+#[doc(hidden)]
 impl crate::redis::EmbeddedRedis {
-    #[doc(hidden)]
     pub fn load_with(
         disk: crate::node::disk::Disk,
         torn_policy: crate::redis::aof::TornTransactionPolicy,
@@ -442,7 +410,6 @@ impl crate::redis::EmbeddedRedis {
         Self::load_with_policy(disk, torn_policy)
     }
 
-    #[doc(hidden)]
     #[must_use]
     pub fn shown_on(
         self,
@@ -460,13 +427,12 @@ impl crate::system::Level {
     }
 }
 
+#[doc(hidden)]
 impl crate::system::Offer {
-    #[doc(hidden)]
     pub fn word(self) -> &'static str {
         self.description()
     }
 
-    #[doc(hidden)]
     pub const WHOLE_SHORTENER: &'static [crate::system::Offer] = Self::ALL_SHORTENER_FEATURES;
 }
 
@@ -477,13 +443,12 @@ impl crate::system::FsyncPolicy {
     }
 }
 
+#[doc(hidden)]
 impl crate::system::description::SystemDescription {
-    #[doc(hidden)]
     pub fn explains(&self, anomaly: &str) -> Option<&'static crate::system::description::FailureMode> {
         self.best_explanation(anomaly)
     }
 
-    #[doc(hidden)]
     pub fn explaining<'a>(
         &self,
         anomaly: &'a str,
@@ -538,14 +503,13 @@ impl crate::clients::shortener::LinkClient<'_> {
     }
 }
 
+#[doc(hidden)]
 impl crate::net::http::Client {
-    #[doc(hidden)]
     #[must_use]
     pub fn on_port(self, port: u16) -> crate::net::http::Client {
         self.with_port(port)
     }
 
-    #[doc(hidden)]
     #[must_use]
     pub fn fork(&self) -> crate::net::http::Client {
         self.clone_without_connections()

@@ -99,30 +99,27 @@ pub(crate) mod in_servers_describe {
     pub use crate::servers::describe::{render_markdown as markdown, single_row_table as row};
 }
 
+#[doc(hidden)]
 impl crate::matrix::aggregate::Aggregate {
-    #[doc(hidden)]
     pub fn is_broken(&self) -> bool {
         self.violates_claim()
     }
 
-    #[doc(hidden)]
     pub fn counterexample(&self) -> Option<String> {
         self.counterexample_dir()
     }
 
-    #[doc(hidden)]
     pub fn latency(&self, percent: usize) -> Option<std::time::Duration> {
         self.latency_percentile(percent)
     }
 }
 
+#[doc(hidden)]
 impl crate::matrix::counterexamples::Counterexample {
-    #[doc(hidden)]
     pub fn name(&self) -> String {
         self.dir_name()
     }
 
-    #[doc(hidden)]
     pub fn smallest(
         &self,
         scope: &crate::matrix::Scope,
@@ -158,20 +155,19 @@ impl crate::matrix::model_results::ModelStatus {
     }
 }
 
+#[doc(hidden)]
 impl crate::matrix::model_results::ModelResults {
-    #[doc(hidden)]
     pub fn height(&self) -> Option<u8> {
         self.strongest_rank()
     }
 
-    #[doc(hidden)]
     pub fn described(text: &str) -> crate::matrix::model_results::ModelResults {
         Self::parse(text)
     }
 }
 
+#[doc(hidden)]
 impl crate::planted_bugs::BugResult {
-    #[doc(hidden)]
     pub fn of(
         bug: crate::planted_bugs::bugs::Bug,
         runs: &crate::planted_bugs::SignaturesByCell,
@@ -179,31 +175,28 @@ impl crate::planted_bugs::BugResult {
         Self::from_runs(bug, runs)
     }
 
-    #[doc(hidden)]
     pub fn is_right(&self) -> bool {
         self.passed()
     }
 }
 
+#[doc(hidden)]
 impl crate::planted_bugs::MedianExampleSize {
-    #[doc(hidden)]
     pub fn of(examples: &[crate::planted_bugs::ExampleSize]) -> Option<crate::planted_bugs::MedianExampleSize> {
         Self::from_examples(examples)
     }
 
-    #[doc(hidden)]
     pub fn are_small(&self) -> bool {
         self.meet_targets()
     }
 }
 
+#[doc(hidden)]
 impl crate::speed::SpeedStats {
-    #[doc(hidden)]
     pub fn cpu(&self) -> std::time::Duration {
         self.total_cpu_time()
     }
 
-    #[doc(hidden)]
     pub fn of(
         config: &netsplit_core::plan::Config,
         runs: u32,
@@ -212,7 +205,6 @@ impl crate::speed::SpeedStats {
         Self::measure(config, runs, registry)
     }
 
-    #[doc(hidden)]
     pub fn cpu_of_one(&self) -> f64 {
         self.cpu_seconds_per_run()
     }
