@@ -148,42 +148,38 @@ async fn accept_with_retry(listener: &tokio::net::TcpListener) -> (tokio::net::T
     }
 }
 
+/// The transport behind an open [`Socket`].
+trait Transport: AsyncRead + AsyncWrite + Unpin {}
+
+impl<T: AsyncRead + AsyncWrite + Unpin> Transport for T {}
+
+impl Socket {
+    fn stream(&mut self) -> io::Result<Pin<&mut dyn Transport>> {
+        match self {
+            Socket::Simulated(stream) => Ok(Pin::new(stream)),
+            Socket::Turmoil(stream) => Ok(Pin::new(stream)),
+            Socket::Real(stream) => Ok(Pin::new(stream)),
+            Socket::Closed => Err(io::ErrorKind::NotConnected.into()),
+        }
+    }
+}
+
 impl AsyncRead for Socket {
     fn poll_read(self: Pin<&mut Self>, cx: &mut Context<'_>, buffer: &mut ReadBuf<'_>) -> Poll<io::Result<()>> {
-        match self.get_mut() {
-            Socket::Simulated(stream) => Pin::new(stream).poll_read(cx, buffer),
-            Socket::Turmoil(stream) => Pin::new(stream).poll_read(cx, buffer),
-            Socket::Real(stream) => Pin::new(stream).poll_read(cx, buffer),
-            Socket::Closed => Poll::Ready(Err(io::ErrorKind::NotConnected.into())),
-        }
+        self.get_mut().stream()?.poll_read(cx, buffer)
     }
 }
 
 impl AsyncWrite for Socket {
     fn poll_write(self: Pin<&mut Self>, cx: &mut Context<'_>, buffer: &[u8]) -> Poll<io::Result<usize>> {
-        match self.get_mut() {
-            Socket::Simulated(stream) => Pin::new(stream).poll_write(cx, buffer),
-            Socket::Turmoil(stream) => Pin::new(stream).poll_write(cx, buffer),
-            Socket::Real(stream) => Pin::new(stream).poll_write(cx, buffer),
-            Socket::Closed => Poll::Ready(Err(io::ErrorKind::NotConnected.into())),
-        }
+        self.get_mut().stream()?.poll_write(cx, buffer)
     }
 
     fn poll_flush(self: Pin<&mut Self>, cx: &mut Context<'_>) -> Poll<io::Result<()>> {
-        match self.get_mut() {
-            Socket::Simulated(stream) => Pin::new(stream).poll_flush(cx),
-            Socket::Turmoil(stream) => Pin::new(stream).poll_flush(cx),
-            Socket::Real(stream) => Pin::new(stream).poll_flush(cx),
-            Socket::Closed => Poll::Ready(Err(io::ErrorKind::NotConnected.into())),
-        }
+        self.get_mut().stream()?.poll_flush(cx)
     }
 
     fn poll_shutdown(self: Pin<&mut Self>, cx: &mut Context<'_>) -> Poll<io::Result<()>> {
-        match self.get_mut() {
-            Socket::Simulated(stream) => Pin::new(stream).poll_shutdown(cx),
-            Socket::Turmoil(stream) => Pin::new(stream).poll_shutdown(cx),
-            Socket::Real(stream) => Pin::new(stream).poll_shutdown(cx),
-            Socket::Closed => Poll::Ready(Err(io::ErrorKind::NotConnected.into())),
-        }
+        self.get_mut().stream()?.poll_shutdown(cx)
     }
 }
