@@ -24,6 +24,18 @@ pub enum CallError {
     Lost(String),
 }
 
+impl CallError {
+    pub(super) fn broken_connection(node: &str, error: impl std::fmt::Display) -> CallError {
+        let text = format!("the connection to {node} broke: {error}");
+        CallError::Lost(FailureReason::ConnectionBroke(node.into()).sent_as(text))
+    }
+
+    pub(super) fn no_reply(node: &str, timeout: std::time::Duration) -> CallError {
+        let text = format!("{node} did not answer within {timeout:?}");
+        CallError::Lost(FailureReason::NoReply(node.into()).sent_as(text))
+    }
+}
+
 /// The reason why a node could not serve a request, and whether the request may still take effect.
 #[derive(Clone, Debug, PartialEq, Eq, thiserror::Error)]
 pub enum Unavailable {

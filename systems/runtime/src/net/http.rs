@@ -143,14 +143,8 @@ impl Client {
                 self.connections.insert(node.clone(), connection);
                 Ok(response)
             }
-            Ok(Err(error)) => Err(CallError::Lost(
-                FailureReason::ConnectionBroke(node.to_string())
-                    .sent_as(format!("the connection to {node} broke: {error}")),
-            )),
-            Err(_) => Err(CallError::Lost(
-                FailureReason::NoReply(node.to_string())
-                    .sent_as(format!("{node} did not answer within {:?}", self.timeout)),
-            )),
+            Ok(Err(error)) => Err(CallError::broken_connection(node, error)),
+            Err(_) => Err(CallError::no_reply(node, self.timeout)),
         }
     }
 

@@ -15,7 +15,6 @@ use serde::Serialize;
 use serde::de::DeserializeOwned;
 use tokio::io::{AsyncReadExt, AsyncWriteExt};
 
-use crate::annotations::failures::FailureReason;
 #[doc(hidden)]
 pub use crate::compat::in_net_rpc::*;
 use crate::net::call::CallError;
@@ -90,14 +89,8 @@ impl<Q: Serialize, R: DeserializeOwned> RpcClient<Q, R> {
                 self.connections.insert(node.clone(), connection);
                 Ok(reply)
             }
-            Ok(Err(error)) => Err(CallError::Lost(
-                FailureReason::ConnectionBroke(node.to_string())
-                    .sent_as(format!("the connection to {node} broke: {error}")),
-            )),
-            Err(_) => Err(CallError::Lost(
-                FailureReason::NoReply(node.to_string())
-                    .sent_as(format!("{node} did not answer within {:?}", self.timeout)),
-            )),
+            Ok(Err(error)) => Err(CallError::broken_connection(node, error)),
+            Err(_) => Err(CallError::no_reply(node, self.timeout)),
         }
     }
 }
