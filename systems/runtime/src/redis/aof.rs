@@ -10,8 +10,6 @@
 //! As in Redis, deadlines are logged as Unix times, and an expiry is logged as a `DEL`. No key expires during a replay,
 //! so each command sees the keys that it saw originally.
 
-use std::fmt;
-
 use bytes::{Bytes, BytesMut};
 
 use super::keyspace::{Keyspace, Value};
@@ -33,21 +31,14 @@ pub struct ReplayOutcome {
 
 /// The log is corrupted rather than just truncated, so the rest of it cannot be trusted. Redis refuses to start with
 /// such a file.
-#[derive(Clone, Debug, PartialEq, Eq)]
+#[derive(Clone, Debug, PartialEq, Eq, thiserror::Error)]
+#[error("bad append-only log at byte {at_byte}: {reason}")]
 pub struct CorruptLogError {
     /// The byte offset of the corrupted record.
     pub at_byte: usize,
     /// A description of the problem.
     pub reason: String,
 }
-
-impl fmt::Display for CorruptLogError {
-    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        write!(f, "bad append-only log at byte {}: {}", self.at_byte, self.reason)
-    }
-}
-
-impl std::error::Error for CorruptLogError {}
 
 /// Selects how recovery handles a transaction that a power loss tore in the middle of a command.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]

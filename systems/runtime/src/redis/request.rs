@@ -1,8 +1,6 @@
 //! Parses and encodes RESP2 requests. A request is an array of bulk strings, which is the format that all client
 //! libraries send.
 
-use std::fmt;
-
 use bytes::{Buf, Bytes, BytesMut};
 use redis_protocol::resp2::decode::decode_range;
 use redis_protocol::resp2::types::RangeFrame;
@@ -11,7 +9,8 @@ use super::reply::{Reply, put_bulk, put_line};
 
 /// The received bytes are not a valid request. The connection is unusable, so send [`ProtocolError::reply`] and close
 /// it, as Redis does.
-#[derive(Clone, Debug, PartialEq, Eq)]
+#[derive(Clone, Debug, PartialEq, Eq, thiserror::Error)]
+#[error("not a Redis request: {0}")]
 pub struct ProtocolError(String);
 
 impl ProtocolError {
@@ -20,14 +19,6 @@ impl ProtocolError {
         Reply::Error(format!("ERR Protocol error: {}", self.0).into())
     }
 }
-
-impl fmt::Display for ProtocolError {
-    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        write!(f, "not a Redis request: {}", self.0)
-    }
-}
-
-impl std::error::Error for ProtocolError {}
 
 /// Removes the first complete request from `read_buffer` and returns it, or returns `None` if more bytes are needed.
 /// Empty requests are skipped, as in Redis.

@@ -59,16 +59,9 @@ fn expected_names(fault_entries: &[(&str, &str)]) -> &'static [&'static str] {
 }
 
 /// A deserialization error that captures the names that serde expected.
-#[derive(Debug)]
+#[derive(Debug, thiserror::Error)]
+#[error("one of {0:?}")]
 struct ExpectedNames(&'static [&'static str]);
-
-impl fmt::Display for ExpectedNames {
-    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        write!(f, "one of {:?}", self.0)
-    }
-}
-
-impl std::error::Error for ExpectedNames {}
 
 impl serde::de::Error for ExpectedNames {
     fn custom<T: fmt::Display>(_: T) -> ExpectedNames {
