@@ -99,7 +99,7 @@ fn end_ms(steps: &[Step]) -> u64 {
     steps.iter().map(Step::ends_ms).max().unwrap_or(0)
 }
 
-fn to_ms(duration: Duration) -> u64 {
+pub(crate) fn to_ms(duration: Duration) -> u64 {
     u64::try_from(duration.as_millis()).unwrap_or(u64::MAX)
 }
 

@@ -151,7 +151,7 @@ pub struct Phase {
 
 impl Phase {
     fn length_ms(self) -> u64 {
-        u64::try_from(self.length.as_millis()).unwrap_or(u64::MAX)
+        durations::to_ms(self.length)
     }
 }
 

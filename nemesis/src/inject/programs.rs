@@ -5,6 +5,7 @@ use turmoil::Sim;
 
 use super::{Injector, Machines, ProgramFaultEvent};
 use crate::Step;
+use crate::durations::to_ms;
 
 /// The label that counts the time by which a slow shutdown extended a step.
 pub const OVERRUN_LABEL: &str = "extra milliseconds of shutdown";
@@ -36,7 +37,7 @@ impl<M: Machines> Injector<M> {
         self.machines.end_program_fault(step.id);
         self.poll_program_faults(sim);
         if self.extended_steps.remove(&step.id) {
-            let now_ms = u64::try_from(sim.elapsed().as_millis()).unwrap_or(u64::MAX);
+            let now_ms = to_ms(sim.elapsed());
             self.impacts.add_count(step.id, OVERRUN_LABEL, now_ms.saturating_sub(step.ends_ms()));
         }
     }

@@ -17,6 +17,7 @@ use netsplit_runtime::net::conditions::LinkConditions;
 use netsplit_workloads::{Op, outcome};
 use turmoil::{Builder, Sim};
 
+use crate::plan::to_millis;
 use crate::recording::EarlyTermination;
 use crate::registry::{Registry, UnknownNameError};
 use crate::simulate::fault_queue::{FaultQueue, apply_due_faults};
@@ -87,10 +88,10 @@ pub fn drive(
         let mut sim = build_sim(builder, writer);
         let machines = BareMachines(LinkConditions::without_faults(seed));
         let mut injector = Injector::new(cluster, BTreeMap::new(), machines, FaultImpacts::default());
-        let length_ms = u64::try_from(config.length.as_millis()).unwrap_or(u64::MAX);
+        let length_ms = to_millis(config.length);
         let mut fault_queue = FaultQueue::new(&schedule, length_ms, length_ms);
         loop {
-            let now_ms = u64::try_from(sim.elapsed().as_millis()).unwrap_or(u64::MAX);
+            let now_ms = to_millis(sim.elapsed());
             apply_due_faults(&mut sim, &mut fault_queue, now_ms, &mut injector, &history_writer);
             let step_result = sim.step();
             panics::check_no_panic()?;

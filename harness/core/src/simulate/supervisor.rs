@@ -11,6 +11,7 @@ use netsplit_runtime::net::message_log;
 use netsplit_runtime::node::pause::PauseGate;
 use netsplit_runtime::node::{NodeError, NodeFuture};
 
+use crate::plan::to_millis;
 use crate::recording::Exit;
 
 /// The delay before a process is restarted, in milliseconds.
@@ -37,7 +38,7 @@ impl Supervisor {
         let reason = result.err().map_or_else(|| "it returned".to_owned(), |error| error.to_string());
         tracing::error!("{host} exited: {reason}");
         gate.pause();
-        let at_ms = u64::try_from(message_log::now().as_millis()).unwrap_or(u64::MAX);
+        let at_ms = to_millis(message_log::now());
         self.0.borrow_mut().exits.push(Exit { at_ms, host, reason });
         // The fault injector cleans up the process's remaining tasks.
         std::future::pending().await

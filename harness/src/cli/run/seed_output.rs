@@ -1,5 +1,6 @@
 //! Prints the result of one seed.
 
+use netsplit_core::plan::to_millis;
 use netsplit_report::{assessment_text, format_count};
 use serde_json::json;
 
@@ -46,7 +47,7 @@ pub(super) fn print_run(run: &FinishedRun, layout: Layout) {
         "operations": total_operations(overall_stats),
         "ok": overall_stats.ok, "fail": overall_stats.fail, "info": overall_stats.info, "messages": results.messages,
         "faults": results.effects.len(), "faults_hit": results.effects.iter().filter(|effect| effect.is_effective()).count(),
-        "simulated_ms": u64::try_from(results.simulated.as_millis()).unwrap_or(u64::MAX), "digest": results.digest,
+        "simulated_ms": to_millis(results.simulated), "digest": results.digest,
         "folder": run.dir, "actions": run.notes.activity.actions, "rules": run.notes.activity.rules, "guesses": run.notes.guesses,
     });
     output::emit_json("run", &document);

@@ -12,6 +12,7 @@ use toml::de::{DeString, DeTable, DeValue};
 
 use super::kinds::{fault_kinds, fields_of_kind, is_field, main_field, resolve_key, resolve_kind, values_of_field};
 use super::{DISKS_TABLE, HOST_FIELDS, MS_SUFFIX, ScheduleFile};
+use crate::plan::faults::number_steps;
 use crate::suggestions::{
     NameError, did_you_mean, explain_toml_error, explain_toml_syntax_error, format_names, unknown_name_message,
 };
@@ -32,10 +33,7 @@ pub struct ScheduleError {
 pub fn read(text: &str, cluster: &Cluster, main_phase_length: Duration) -> Result<ScheduleFile, ScheduleError> {
     let parser = Parser { text, cluster, valid_targets: valid_target_names(cluster), main_phase_length };
     let mut schedule_file = parser.parse_file()?;
-    schedule_file.schedule.sort_by_key(|step| step.at_ms);
-    for (id, step) in (0..).zip(&mut schedule_file.schedule) {
-        step.id = id;
-    }
+    schedule_file.schedule = number_steps(schedule_file.schedule);
     Ok(schedule_file)
 }
 
