@@ -14,8 +14,8 @@ const MAX_COUNT_ARG: &str = "--max-count=20";
 pub fn current_commit(dir: &Path) -> Option<String> {
     let mut git = Command::new("git");
     git.args(["describe", "--always", "--abbrev=40", "--dirty", "--exclude=*"]).current_dir(dir);
-    let output = between_runs(|| git.output()).ok().filter(|output| output.status.success())?;
-    String::from_utf8(output.stdout).ok().map(|text| text.trim().to_owned()).filter(|text| !text.is_empty())
+    let output = stdout_of(&mut git)?;
+    String::from_utf8(output).ok().map(|text| text.trim().to_owned()).filter(|text| !text.is_empty())
 }
 
 /// Returns the SHA-256 of the uncommitted changes to the tracked files of the repository around `dir`. Env files are
@@ -25,15 +25,15 @@ pub fn changes_digest(dir: &Path) -> Option<String> {
     let mut git = Command::new("git");
     git.args(["diff-index", "--patch", "--binary", "--full-index", "HEAD", "--", ":/"]).current_dir(dir);
     git.args([":(top,exclude,glob)**/*.env", ":(top,exclude,glob)**/.env.*"]);
-    let output = between_runs(|| git.output()).ok().filter(|output| output.status.success())?;
-    Some(format!("{:x}", Sha256::digest(output.stdout)))
+    let output = stdout_of(&mut git)?;
+    Some(format!("{:x}", Sha256::digest(output)))
 }
 
 /// Returns whether the repository around the working directory tracks `file`.
 pub(crate) fn is_tracked(file: &Path) -> bool {
     let mut git = Command::new("git");
     git.args(["--literal-pathspecs", "ls-files", "--error-unmatch", "--"]).arg(file);
-    between_runs(|| git.output()).is_ok_and(|output| output.status.success())
+    stdout_of(&mut git).is_some()
 }
 
 /// Returns whether the repository around the working directory ignores `file`, so that a fresh clone lacks it.
@@ -41,7 +41,7 @@ pub(crate) fn is_tracked(file: &Path) -> bool {
 pub fn is_ignored(file: &Path) -> bool {
     let mut git = Command::new("git");
     git.args(["check-ignore", "--quiet", "--"]).arg(file);
-    between_runs(|| git.output()).is_ok_and(|output| output.status.success())
+    stdout_of(&mut git).is_some()
 }
 
 /// Returns the commit hash without its `-dirty` suffix, or `None` if the untrusted string is not a hash.
@@ -66,9 +66,13 @@ pub fn log_between(commit: &str, last: &str) -> Vec<String> {
 fn log(range: &str) -> Vec<String> {
     let mut git = Command::new("git");
     git.args(["log", "--format=%h %s", MAX_COUNT_ARG, range]);
-    let output = between_runs(|| git.output()).ok().filter(|output| output.status.success());
-    let text = output.map(|output| String::from_utf8_lossy(&output.stdout).into_owned()).unwrap_or_default();
+    let text = stdout_of(&mut git).map(|output| String::from_utf8_lossy(&output).into_owned()).unwrap_or_default();
     text.lines().map(|line| line.chars().filter(|c| !c.is_control()).take(200).collect()).collect()
+}
+
+/// Runs `git`, and returns its output if it succeeds.
+fn stdout_of(git: &mut Command) -> Option<Vec<u8>> {
+    between_runs(|| git.output()).ok().filter(|output| output.status.success()).map(|output| output.stdout)
 }
 
 #[cfg(test)]

@@ -33,17 +33,16 @@ impl BudgetClock {
     }
 
     pub(crate) fn should_stop_regressions(&self) -> bool {
-        self.time_until_percent(REGRESSIONS_END_PERCENT).is_some_and(|remaining| remaining.is_zero())
+        self.has_spent(REGRESSIONS_END_PERCENT)
     }
 
     pub(crate) fn should_stop_runs(&self, has_findings: bool) -> bool {
-        self.time_until_percent(if has_findings { RUNS_WITH_FINDINGS_END_PERCENT } else { RUNS_END_PERCENT })
-            .is_some_and(|remaining| remaining.is_zero())
+        self.has_spent(if has_findings { RUNS_WITH_FINDINGS_END_PERCENT } else { RUNS_END_PERCENT })
     }
 
     /// Returns `true` if the whole budget is spent, in which case work in progress must be abandoned.
     pub(crate) fn is_expired(&self) -> bool {
-        self.time_until_percent(DEADLINE_PERCENT).is_some_and(|remaining| remaining.is_zero())
+        self.has_spent(DEADLINE_PERCENT)
     }
 
     /// Returns the time limit for each of `search_count` shrink searches, of which `parallelism` run in parallel. Half
@@ -51,6 +50,10 @@ impl BudgetClock {
     pub(crate) fn time_per_search(&self, search_count: usize, parallelism: usize) -> Option<Duration> {
         let rounds = u32::try_from(search_count.div_ceil(parallelism.max(1))).unwrap_or(u32::MAX).max(1);
         self.time_until_percent(SHRINKING_END_PERCENT).map(|remaining| remaining / 2 / rounds)
+    }
+
+    fn has_spent(&self, percent: u32) -> bool {
+        self.time_until_percent(percent) == Some(Duration::ZERO)
     }
 
     fn time_until_percent(&self, percent: u32) -> Option<Duration> {

@@ -27,6 +27,7 @@ const MAX_GUESS_CHARS: usize = 1000;
 const MAX_LISTED_MISMATCHES: usize = 10;
 
 /// Totals accumulated over all runs in the journal.
+#[derive(Default)]
 struct Totals {
     /// The run counts for each cell.
     cells: BTreeMap<Cell, Tally>,
@@ -110,14 +111,7 @@ impl Outcome {
 
 impl Totals {
     fn from_journal(spec: &Spec, journal_path: &Path) -> Result<Totals, JournalError> {
-        let mut totals = Totals {
-            cells: BTreeMap::new(),
-            canary: CanaryResult { runs: 0, shown: 0 },
-            determinism: DeterminismCheck::default(),
-            unfinished_groups: BTreeMap::new(),
-            goals: Goals::default(),
-            guesses: BTreeSet::new(),
-        };
+        let mut totals = Totals::default();
         for record in journal::records(journal_path)? {
             totals.add(spec, record?);
         }

@@ -52,7 +52,7 @@ pub fn expected_range(runs: u64) -> (u64, u64) {
 }
 
 /// The result of the canary self-check.
-#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+#[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
 pub struct CanaryResult {
     /// The number of canary runs.
     pub runs: u64,
