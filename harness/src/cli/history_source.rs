@@ -77,7 +77,7 @@ pub(super) fn open(path: &Path) -> Result<Box<dyn BufRead>, CliError> {
     if path == Path::new(STANDARD_INPUT) {
         return Ok(Box::new(io::stdin().lock()));
     }
-    let file_error = |reason: String| CliError::usage(format!("{}: {reason}", path.display()));
+    let file_error = |reason: String| CliError::in_file(path, reason);
     if path.is_dir() {
         return Err(file_error(
             "this directory contains no history.jsonl or history.edn, with or without .gz; pass the path of a \

@@ -58,8 +58,7 @@ const EXIT_VACUOUS: u8 = 2;
 /// Checks every row. Returns exit code 0 only if at least one row was scored and every scored row has the expected
 /// verdict.
 pub(super) fn check(manifest_path: &Path, options: Options) -> Result<u8, CliError> {
-    let manifest_error =
-        |error: &dyn std::fmt::Display| CliError::usage(format!("{}: {error}", manifest_path.display()));
+    let manifest_error = |error: &dyn std::fmt::Display| CliError::in_file(manifest_path, error);
     if manifest_path.is_dir() {
         return Err(manifest_error(&"expected a manifest file, but this is a directory"));
     }

@@ -209,6 +209,11 @@ impl CliError {
         CliError { exit_code: EXIT_USAGE, message: message.to_string().replace('\n', "\\n") }
     }
 
+    /// Creates a usage error about the file at `path`.
+    fn in_file(path: &Path, reason: impl std::fmt::Display) -> CliError {
+        CliError::usage(format!("{}: {reason}", path.display()))
+    }
+
     /// Creates an internal error (exit code 70).
     fn internal(message: impl std::fmt::Display) -> CliError {
         CliError { exit_code: EXIT_HARNESS_FAILURE, message: message.to_string() }

@@ -241,7 +241,7 @@ fn campaign_options(arguments: &Arguments, registry: &Registry) -> Result<(Campa
         return Ok((cli_options, arguments.model.level));
     };
 
-    let file_error = |error: &dyn std::fmt::Display| CliError::usage(format!("{}: {error}", path.display()));
+    let file_error = |error: &dyn std::fmt::Display| CliError::in_file(path, error);
     let text = untrusted::read_text(path, MAX_CAMPAIGN_FILE_BYTES).map_err(|error| file_error(&error))?;
     let (mut file_options, file_model) =
         CampaignOptions::parse_with_model(&text).map_err(|error| file_error(&error))?;

@@ -63,7 +63,7 @@ pub(super) struct Arguments {
 pub(super) fn grade(arguments: &Arguments, registry: &Registry) -> Result<u8, CliError> {
     arguments.seeds.validate(MAX_SEEDS)?;
     let path = &arguments.config;
-    let file_error = |reason: &dyn std::fmt::Display| CliError::usage(format!("{}: {reason}", path.display()));
+    let file_error = |reason: &dyn std::fmt::Display| CliError::in_file(path, reason);
     let student_registry = resolve_registry(Some(path), None, registry)?;
     let api = student_registry.cluster().and_then(|cluster| cluster.application.api);
     let no_api =

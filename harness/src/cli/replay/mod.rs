@@ -215,7 +215,7 @@ pub(super) fn rerun(path: &Path, registry: &Registry) -> Result<(Capsule, Trial)
 
 /// Fails if a server that the run needs is not installed, and warns if the run's programs have changed.
 pub(super) fn require_runnable(path: &Path, capsule: &Capsule, case: &Case) -> Result<(), CliError> {
-    let file_error = |error: &dyn std::fmt::Display| CliError::usage(format!("{}: {error}", path.display()));
+    let file_error = |error: &dyn std::fmt::Display| CliError::in_file(path, error);
     if let Some(cluster) = &case.plan.cluster {
         // With `--config`, the run uses another project than the capsule.
         if capsule.plan.cluster.as_ref().is_some_and(|recorded| recorded.file == cluster.file) {
@@ -244,7 +244,7 @@ pub(super) fn require_runnable(path: &Path, capsule: &Capsule, case: &Case) -> R
 /// Returns an error if the run cannot be replayed exactly, which shrinking requires.
 pub(super) fn require_replayable(path: &Path, registry: &Registry) -> Result<(), CliError> {
     let (_, case) = read_capsule(path, registry)?;
-    let not_replayable_error = || CliError::usage(format!("{}: {NO_REPLAY_REASON}", path.display()));
+    let not_replayable_error = || CliError::in_file(path, NO_REPLAY_REASON);
     if case.is_nondeterministic() { Err(not_replayable_error()) } else { Ok(()) }
 }
 
