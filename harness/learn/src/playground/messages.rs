@@ -8,6 +8,7 @@ use serde::Serialize;
 use super::labels::Label;
 use super::timeline::Values;
 use super::urls;
+use crate::lessons;
 use crate::lessons::playback::{display_name, to_millis};
 use crate::report::context::ReportContext;
 use crate::report::message_trace::{self, DeliveryOutcome, host_name};
@@ -15,17 +16,8 @@ use crate::report::message_trace::{self, DeliveryOutcome, host_name};
 /// A message in the diagram. Times are in milliseconds.
 #[derive(Serialize)]
 pub(super) struct Message {
-    from: String,
-    to: String,
-    sent: u64,
-    /// The time at which the message arrived, or would have arrived.
-    ends: u64,
-    /// The latency of the link without faults.
-    takes: u64,
-    lost: bool,
-    /// The page that the message carries.
-    value: Option<usize>,
-    word: String,
+    #[serde(flatten)]
+    flight: lessons::messages::Message,
     /// Whether the message is background traffic, which the diagram draws faintly.
     is_routine: bool,
 }
@@ -38,8 +30,7 @@ pub(super) fn collect(context: &ReportContext<'_>, values: &Values, period_ms: &
 
     for trace in &traces {
         // A connection attempt matters only if it fails, because the request then never appears.
-        let lost = trace.outcome == DeliveryOutcome::Lost;
-        if trace.is_connection_attempt() && !lost {
+        if trace.is_connection_attempt() && trace.outcome != DeliveryOutcome::Lost {
             continue;
         }
 
@@ -55,18 +46,9 @@ pub(super) fn collect(context: &ReportContext<'_>, values: &Values, period_ms: &
         let is_routine = is_background && value.is_none();
         routine_by_link.insert((trace.from, trace.to), is_routine);
 
-        let latency = message_trace::latency(context, trace.from, trace.to);
-        messages.push(Message {
-            from: display_name(host_name(context, trace.from)),
-            to: display_name(host_name(context, trace.to)),
-            sent: to_millis(trace.sent_at),
-            ends: to_millis(trace.arrival_time().unwrap_or(trace.sent_at + latency)),
-            takes: to_millis(latency),
-            lost,
-            value,
-            word: label.text().to_owned(),
-            is_routine,
-        });
+        let hosts = [trace.from, trace.to].map(|host| display_name(host_name(context, host)));
+        let flight = lessons::messages::Message::new(context, trace, hosts, value, label.text().to_owned());
+        messages.push(Message { flight, is_routine });
     }
     messages
 }
