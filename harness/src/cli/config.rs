@@ -317,7 +317,7 @@ impl PlanSource {
         let invalid = |reason: String| CliError::usage(format!("{origin}: {reason}"));
         let source = PlanSource { nemesis: Some(NONE.name.into()), ..self };
         let case = source.generate_case(0).map_err(CliError::usage)?;
-        let schedule = schedule::read(text, &case.cluster(), Duration::from_millis(case.length_ms));
+        let schedule = schedule::read(text, &case.cluster(), case.main_phase().end);
 
         let source = PlanSource { manual_schedule: Some(schedule.map_err(describe).map_err(invalid)?), ..source };
         source.generate_case(0).map_err(|error| invalid(error.to_string()))?;

@@ -47,7 +47,7 @@ pub(super) fn plan(arguments: &Arguments, registry: &Registry) -> Result<u8, Cli
 /// Returns the comment lines at the top of a schedule file, which describe the rest of the plan.
 fn schedule_header(case: &Case, command: &str) -> String {
     let operation_count: usize = case.scripts.iter().map(Vec::len).sum();
-    let duration = humantime::format_duration(std::time::Duration::from_millis(case.length_ms));
+    let duration = humantime::format_duration(case.main_phase().end);
     format!(
         "# {} ({}, seed {}) for {}, with {operation_count} `{}` operations in {duration}\n\
          # hosts: {}\n\

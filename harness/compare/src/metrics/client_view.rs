@@ -55,7 +55,7 @@ fn as_seen_by_clients(completed_run: &CompletedRun<'_>, fault: Option<&RegionFau
     let case = &trial.case;
     let history = &trial.recording.history;
     let main_phase = completed_run.main_phase();
-    let timeout = Duration::from_millis(case.deadline_ms);
+    let timeout = case.request_timeout();
     let mut rng = labeled_rng(case.seed, "distant clients");
     let mut events = history.events.clone();
     let mut idle_since: BTreeMap<u64, Duration> = BTreeMap::new();

@@ -22,7 +22,7 @@ pub(crate) struct CompletedRun<'a> {
 
 impl CompletedRun<'_> {
     pub(super) fn main_phase(&self) -> Range<Duration> {
-        Duration::from_millis(self.trial.case.start_ms)..Duration::from_millis(self.trial.case.length_ms)
+        self.trial.case.main_phase()
     }
 
     /// Returns the planned period of the first fault.

@@ -1,7 +1,5 @@
 //! Counts the messages and the bytes that the hosts of a system exchange.
 
-use std::time::Duration;
-
 use netsplit_runtime::net::message_log::{MessageEvent, MessageLog};
 
 use super::streams::after_warm_up;
@@ -22,7 +20,7 @@ pub(crate) fn measure(case: &Case, log: &MessageLog, placement: &Placement) -> C
     let mut cost = Cost::default();
     for message in log.messages.iter().filter(|message| message.what == MessageEvent::Send) {
         let link = regions[usize::from(message.from)].zip(regions[usize::from(message.to)]);
-        if let Some((from, to)) = link.filter(|_| period.contains(&Duration::from_nanos(message.time_ns))) {
+        if let Some((from, to)) = link.filter(|_| period.contains(&message.time())) {
             cost.messages += 1;
             cost.cross_region_bytes += if from == to { 0 } else { u64::from(message.size_bytes) };
         }

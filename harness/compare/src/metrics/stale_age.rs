@@ -20,7 +20,7 @@ pub(super) fn measure(
     let observable_age = if run.scenario.has_long_fault() {
         run.fault_length(settings)
     } else {
-        observable_age(operations, Duration::from_millis(trial.case.settled_ms()))
+        observable_age(operations, trial.case.settled_at())
     };
     if age > observable_age / 2 { Estimate::more_than(to_ms(age)) } else { Estimate::exact(to_ms(age)) }
 }

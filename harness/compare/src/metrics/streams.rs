@@ -88,7 +88,7 @@ pub(crate) struct Pause {
 
 /// Returns the part of the main phase that counts in a run without a planned fault.
 pub fn after_warm_up(case: &Case) -> Range<Duration> {
-    let [start, end] = [case.start_ms, case.length_ms].map(Duration::from_millis);
+    let Range { start, end } = case.main_phase();
     start + end.saturating_sub(start) / 5..end
 }
 

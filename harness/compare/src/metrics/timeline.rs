@@ -66,7 +66,7 @@ impl Timeline {
 
         Timeline {
             measured: super::streams::window(completed_run).map(|window| window.measured()),
-            final_reads_from: Duration::from_millis(case.settled_ms()),
+            final_reads_from: case.settled_at(),
             faults: results.effects.iter().map(|effect| (to_period(effect.window_ms), effect.fault.clone())).collect(),
             is_disturbed: !case.families_in_plan().is_empty() || case.nemesis.contains(IDLE_PERIODS.name),
             requests: operations.iter().filter_map(to_request).collect(),

@@ -28,6 +28,12 @@ impl Plan {
         reconnected_ms.max(self.faults_end_ms()) + self.quiet_ms
     }
 
+    /// Returns [`Plan::settled_ms`] as a duration.
+    #[doc(hidden)]
+    pub fn settled_at(&self) -> Duration {
+        Duration::from_millis(self.settled_ms())
+    }
+
     /// Returns the time after the main phase within which a node must respond to the final reads. The run does not show
     /// whether a node would recover later.
     #[doc(hidden)]
@@ -38,7 +44,7 @@ impl Plan {
     /// Returns how long a run of length `simulated` waited for its nodes. A crash loop ends the wait before the window.
     #[doc(hidden)]
     pub fn recovery_wait(&self, simulated: Duration) -> Duration {
-        let waited = simulated.saturating_sub(Duration::from_millis(self.length_ms));
+        let waited = simulated.saturating_sub(self.main_phase().end);
         // A client gives up just before the window ends.
         let has_ended_early = waited + Duration::from_millis(2 * super::FINAL_READ_RETRY_MS) < self.recovery_window();
         if has_ended_early { waited } else { self.recovery_window() }

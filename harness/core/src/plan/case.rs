@@ -158,8 +158,8 @@ impl Case {
             setup: &self.setup,
             plan_format: self.format,
             client_count: self.scripts.len(),
-            start_time: Duration::from_millis(self.start_ms),
-            request_timeout: Duration::from_millis(self.deadline_ms),
+            start_time: self.main_phase().start,
+            request_timeout: self.request_timeout(),
         }
     }
 

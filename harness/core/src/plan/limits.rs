@@ -108,7 +108,7 @@ fn check_operations(plan: &Plan) -> Result<(), BadConfig> {
     for planned_op in plan.scripts.iter().flatten() {
         check_range("the time of an operation in milliseconds", planned_op.at_ms, 0, latest_ms)?;
     }
-    for op in plan.scripts.iter().flatten().map(|planned_op| &planned_op.op).chain(&plan.finale).chain(&plan.setup) {
+    for op in plan.ops().chain(&plan.setup) {
         check_range("the length of an operation's name in bytes", op.f.len() as u64, 1, MAX_NAME_BYTES)?;
         check_range("the length of a key in bytes", op.key().len() as u64, 0, MAX_NAME_BYTES)?;
         for argument in &op.args {

@@ -15,6 +15,7 @@ pub mod shutdown;
 mod waits;
 
 use std::collections::{BTreeMap, BTreeSet};
+use std::ops::Range;
 use std::time::Duration;
 
 use netsplit_checker::specification::is_quiet;
@@ -276,6 +277,30 @@ pub(crate) fn setup_clients(cluster: Option<&ProgramCluster>, client_count: usiz
 }
 
 impl Plan {
+    /// Returns the period in which the clients run their scripts.
+    #[doc(hidden)]
+    pub fn main_phase(&self) -> Range<Duration> {
+        Duration::from_millis(self.start_ms)..Duration::from_millis(self.length_ms)
+    }
+
+    /// Returns how long a client waits for a response.
+    #[doc(hidden)]
+    pub fn request_timeout(&self) -> Duration {
+        Duration::from_millis(self.deadline_ms)
+    }
+
+    /// Returns the length of a simulation step.
+    #[doc(hidden)]
+    pub fn tick(&self) -> Duration {
+        Duration::from_millis(self.tick_ms)
+    }
+
+    /// Returns the operations of the scripts and of the final phase.
+    #[doc(hidden)]
+    pub fn ops(&self) -> impl Iterator<Item = &Op> {
+        self.scripts.iter().flatten().map(|planned| &planned.op).chain(&self.finale)
+    }
+
     /// Returns the operations that every final node receives.
     #[doc(hidden)]
     pub fn final_reads(&self) -> &[Op] {

@@ -48,7 +48,7 @@ impl Plan {
 
     /// Returns the longest time that one action can take, or 0 if the plan has no actions.
     pub(crate) fn max_action_ms(&self) -> u64 {
-        let timeout = Duration::from_millis(self.deadline_ms);
+        let timeout = self.request_timeout();
         let time = self.cluster.as_ref().map(|cluster| cluster.application.max_action_time(timeout));
         // A refused final action is repeated for up to a minute.
         if self.runs_actions() { to_millis(time.unwrap_or_default()).saturating_add(60_000) } else { 0 }

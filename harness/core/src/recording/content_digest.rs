@@ -63,7 +63,7 @@ impl ContentDigest {
         let mut hashes: BTreeMap<(Stream, &str), [u64; INTERVAL_COUNT]> = BTreeMap::new();
         let Recording { record, contents, .. } = recording;
         let messages = contents.payload_hashes(&record.messages).map(|(message, _, hash)| {
-            (Stream::Messages, &*record.hosts[usize::from(message.from)], Duration::from_nanos(message.time_ns), hash)
+            (Stream::Messages, &*record.hosts[usize::from(message.from)], message.time(), hash)
         });
         let lines = contents.annotations.program_output.iter().zip(line_hashes(recording));
         let lines = lines.map(|(line, hash)| (Stream::Output, line.host.as_str(), line.time, hash));
@@ -145,7 +145,7 @@ pub fn render_contents(recording: &Recording) -> String {
         writeln!(text, "{:>10}  {line}", format_timestamp(time)).expect("writing to memory does not fail");
     };
     for entry in contents.payload_hashes(&record.messages).map(Some).chain([None]) {
-        let time = entry.map_or(Duration::MAX, |(message, ..)| Duration::from_nanos(message.time_ns));
+        let time = entry.map_or(Duration::MAX, |(message, ..)| message.time());
         while let Some(line) = lines.next_if(|line| line.time <= time) {
             push_line(line.time, format_args!("{} prints {}", line.host, escape_for_terminal(&line.text)));
         }

@@ -84,8 +84,7 @@ fn find_refused_scenario(baseline: &Trial, bug: &Bug) -> Result<Option<String>, 
 }
 
 fn find_dead_operation(scenario: &Case, control: &Trial) -> Option<String> {
-    let operations = scenario.scripts.iter().flatten().map(|planned| &planned.op).chain(&scenario.finale);
-    let names: BTreeSet<&str> = operations.map(|op| op.f.as_str()).collect();
+    let names: BTreeSet<&str> = scenario.ops().map(|op| op.f.as_str()).collect();
     let min_attempts = if scenario.runs_actions() { 1 } else { MIN_ATTEMPTS };
     names.into_iter().find_map(|name| {
         let events = control.recording.history.events.iter();

@@ -41,8 +41,7 @@ pub fn add_providers(plan: &Plan, positions: &mut BTreeSet<OpPosition>) {
 
 /// Removes the setup of the clients that have no actions left.
 pub fn remove_unused_client_setups(plan: &mut Plan) {
-    let ops = plan.scripts.iter().flatten().map(|planned_op| &planned_op.op).chain(&plan.finale);
-    let clients: BTreeSet<u32> = ops.filter_map(PlannedAction::from_op).map(|op| op.client).collect();
+    let clients: BTreeSet<u32> = plan.ops().filter_map(PlannedAction::from_op).map(|op| op.client).collect();
     plan.setup
         .retain(|op| op.f != CLIENT_SETUP || PlannedAction::from_op(op).is_some_and(|op| clients.contains(&op.client)));
 }

@@ -103,7 +103,7 @@ impl Size {
             clients: plan.scripts.len(),
             keys: netsplit_workloads::op::keys(&plan.scripts).len(),
             nodes: plan.nodes.len(),
-            length: Duration::from_millis(plan.length_ms),
+            length: plan.main_phase().end,
         }
     }
 

@@ -40,7 +40,7 @@ pub struct ShortenedCase {
 
 /// Returns the simulated time for which a run continued after its main phase.
 pub fn wait_after_main_phase(trial: &Trial) -> Duration {
-    trial.recording.simulated.saturating_sub(Duration::from_millis(trial.case.length_ms))
+    trial.recording.simulated.saturating_sub(trial.case.main_phase().end)
 }
 
 /// Runs candidates until the time budget or the work limit is reached.

@@ -86,7 +86,7 @@ pub(super) fn run_main_loop<D: Driver>(
             injector.set_base_latency(sim, link, *latency_ms);
         }
 
-        Process::enforce_pauses(Duration::from_millis(plan.tick_ms), || max_pause_duration(plan, now_ms))?;
+        Process::enforce_pauses(plan.tick(), || max_pause_duration(plan, now_ms))?;
 
         // One step delivers the messages that are due, and runs every host for one tick.
         let is_finished = sim.step().map_err(|error| format!("the simulation ended: {error}"))?;

@@ -155,7 +155,7 @@ pub fn run_idle(case: &Case, duration: Duration) {
 }
 
 fn build_sim(plan: &Plan) -> Sim<'static> {
-    let tick = Duration::from_millis(plan.tick_ms);
+    let tick = plan.tick();
     turmoil::Builder::new()
         .epoch(SystemTime::UNIX_EPOCH)
         .rng_seed(plan.seed)

@@ -16,7 +16,7 @@ pub(super) async fn wait_until_ready(RunState { case, hosts, history, .. }: &Run
     let wait_until = async |is_ready: &dyn Fn() -> bool, limit_ms: u64| {
         let deadline = start_time + Duration::from_millis(limit_ms.min(max_wait_ms(case)));
         while !is_ready() && Instant::now() < deadline {
-            sleep(Duration::from_millis(case.tick_ms)).await;
+            sleep(case.tick()).await;
         }
     };
 

@@ -107,7 +107,7 @@ pub(super) fn apply(stored: &Plan, registry: &Registry) -> Result<Case, BadConfi
 }
 
 fn planned_actions(plan: &Plan) -> impl Iterator<Item = PlannedAction> {
-    plan.scripts.iter().flatten().map(|planned| &planned.op).chain(&plan.finale).filter_map(PlannedAction::from_op)
+    plan.ops().filter_map(PlannedAction::from_op)
 }
 
 /// Adds and removes nodes. The links that remain keep their latencies.

@@ -194,7 +194,7 @@ fn take_recording(
         ..state.take_recording(end, &stopped_services)
     };
 
-    let mut checks = take_checks(Duration::from_millis(case.length_ms));
+    let mut checks = take_checks(case.main_phase().end);
     redis_keys::accept_used_keys(&mut checks, case, &recording.record, &recording.contents);
 
     let annotations = &mut recording.contents.annotations;

@@ -39,7 +39,7 @@ impl ServiceStats {
         let Availability { majority, minority } = by_side(case, recording, &operations);
         let period = after_warm_up(case);
         let sent_messages = recording.record.messages.iter().filter(|message| message.what == MessageEvent::Send);
-        let messages = sent_messages.filter(|message| period.contains(&Duration::from_nanos(message.time_ns))).count();
+        let messages = sent_messages.filter(|message| period.contains(&message.time())).count();
         let Totals { served, latencies, .. } = Totals::new(case, &operations);
         ServiceStats { answered: served, majority, minority, latencies, messages: messages as u64 }
     }

@@ -1,8 +1,6 @@
 //! Explains a lost element by tracing the messages that carried it to the node that missed it, and whether those
 //! messages arrived.
 
-use std::time::Duration;
-
 use netsplit_checker::{Event, Evidence, Value};
 use netsplit_runtime::net::message_log::{Message, MessageEvent};
 use netsplit_runtime::net::message_text;
@@ -55,7 +53,7 @@ fn delivery_steps(evidence: &Evidence, recording: &Recording) -> Option<Vec<Stri
     let (element, node) = (written_numbers(&write_event.value).pop()?, read_event.node.as_deref()?);
     let host_name = |index: u16| &*recording.record.hosts[usize::from(index)];
     let messages: Vec<(&Message, &[u8])> = recording.contents.pair_with_prefixes(&recording.record.messages).collect();
-    let is_before_read = |message: &Message| Duration::from_nanos(message.time_ns) < read_event.time;
+    let is_before_read = |message: &Message| message.time() < read_event.time;
     let is_from_peer = |message: &Message| host_name(message.to) == node && host_name(message.from).starts_with('n');
     let inbound_messages = messages.iter().filter(|(message, _)| {
         matches!(message.what, MessageEvent::Send | MessageEvent::Lose)
@@ -83,7 +81,7 @@ fn delivery_steps(evidence: &Evidence, recording: &Recording) -> Option<Vec<Stri
         format!(
             "{} sent {element} to {node} at {}, {outcome}: {text}",
             host_name(message.from),
-            format_timestamp(Duration::from_nanos(message.time_ns))
+            format_timestamp(message.time())
         )
     };
     if let Some(first_delivered) = delivered_messages.first() {

@@ -1,7 +1,5 @@
 //! The flags of `netsplit replay` that start gdb, and `--until crash`.
 
-use std::time::Duration;
-
 use netsplit_core::config::find_installed_program;
 use netsplit_core::simulate;
 use netsplit_diagnosis::debug_options::{DebugOptions, GdbOptions};
@@ -55,7 +53,7 @@ pub(super) fn stop_at_first_crash(case: &Case, options: &mut DebugOptions) -> Re
         }));
     };
     // The run stops at the first step boundary at or after this time.
-    options.stop_at = Some(crashes[index].time.saturating_sub(Duration::from_millis(case.tick_ms)));
+    options.stop_at = Some(crashes[index].time.saturating_sub(case.tick()));
     if let Some(gdb) = &mut options.gdb {
         gdb.crash_index = Some(index);
     }

@@ -144,6 +144,14 @@ impl Recorder {
     }
 }
 
+impl Message {
+    /// Returns the simulated time of the event.
+    #[doc(hidden)]
+    pub fn time(&self) -> Duration {
+        Duration::from_nanos(self.time_ns)
+    }
+}
+
 impl MessageLog {
     fn intern_host(&mut self, name: &Arc<str>) -> u16 {
         let index = self.hosts.iter().position(|host| host == name).unwrap_or_else(|| {

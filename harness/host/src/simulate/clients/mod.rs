@@ -115,7 +115,7 @@ pub(super) async fn run_final_reads(task: &mut ClientTask, case: &Case, start_ms
 
             is_retry = true;
             if case.settings().may_miss_deadlines {
-                task.client.wait_longer(Duration::from_millis(case.deadline_ms) * FINAL_READ_TIMEOUT_FACTOR);
+                task.client.wait_longer(case.request_timeout() * FINAL_READ_TIMEOUT_FACTOR);
             }
 
             // The recovery checks wait for minutes, so the pauses grow to keep the history short.

@@ -56,11 +56,11 @@ pub(crate) fn start_with_margin(ready_at: Duration, now: Duration, plan: &Plan) 
         0 => Duration::ZERO,
         operation_count => SETUP_TIME + SETUP_TIME_PER_OPERATION * operation_count,
     };
-    let request_timeout = Duration::from_millis(plan.deadline_ms);
+    let request_timeout = plan.request_timeout();
     let step_time = plan.cluster.as_ref().map(|cluster| cluster.application.setup_time(request_timeout));
     let setup_time = setup_time.max(step_time.unwrap_or_default());
     let start = (ready_at + ready_at / 3 + FIXED_MARGIN).max(now) + setup_time;
-    Duration::from_secs(start.as_secs() + 1).min(Duration::from_millis(plan.start_ms))
+    Duration::from_secs(start.as_secs() + 1).min(plan.main_phase().start)
 }
 
 impl MeasuredStartup {

@@ -58,7 +58,7 @@ impl AssertionCapture {
             engine.set_variable("ANTITHESIS_OUTPUT_DIR", CAPTURE_DIRECTORY);
             engine.set_variable("ANTITHESIS_SDK_LOCAL_OUTPUT", &format!("{CAPTURE_DIRECTORY}/{OUTPUT_FILE_NAME}"));
         }
-        AssertionCapture { main_phase_start: Duration::from_millis(plan.start_ms), ..AssertionCapture::default() }
+        AssertionCapture { main_phase_start: plan.main_phase().start, ..AssertionCapture::default() }
     }
 
     fn handle_write(&mut self, node: &str, write: &CapturedWrite) {

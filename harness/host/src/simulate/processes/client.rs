@@ -67,7 +67,7 @@ impl Programs {
     /// Returns the client with index `client_index`, or `None` if the clients of `case` are not programs.
     pub(crate) fn client(&self, case: &Case, client_index: usize, net: &Net) -> Option<Box<dyn Client>> {
         let node_index = self.find_node_index(CLIENTS)? + client_index;
-        let request_timeout = Duration::from_millis(case.deadline_ms);
+        let request_timeout = case.request_timeout();
         let (programs, net, workload, port) = (self.clone(), net.clone(), case.workload.name, self.0.borrow().port);
         let cluster = case.plan.cluster.as_ref();
         Some(Box::new(ProgramClient {

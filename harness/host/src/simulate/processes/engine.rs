@@ -160,7 +160,7 @@ impl Programs {
         } else {
             Cluster::Virtual(new_virtual_engine(case, dir.path(), clock_start_time)?.into())
         };
-        let (mut nodes, main_phase_start) = (Vec::new(), Duration::from_millis(case.start_ms));
+        let (mut nodes, main_phase_start) = (Vec::new(), case.main_phase().start);
         let config = case.plan.cluster.as_ref();
         for (index, name) in case.cluster().hosts().iter().enumerate() {
             let Some(program) = programs.remove(name) else { continue };

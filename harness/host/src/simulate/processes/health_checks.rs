@@ -25,7 +25,7 @@ impl Programs {
             // Services have their own detection of crash loops.
             if case.settings().checks_exits && case.plan.cluster.as_ref().is_none_or(ProgramCluster::has_command_nodes)
             {
-                spawn_task(self.clone().watch_startup_loops(Duration::from_millis(case.start_ms)));
+                spawn_task(self.clone().watch_startup_loops(case.main_phase().start));
             }
             self.start_test_setup(case);
             for node in nodes_to_poll(case) {
@@ -38,13 +38,12 @@ impl Programs {
     async fn wait_until_ready(self, case: Case, net: Net, node: String) {
         let node_kind = case.node_kind();
         let Some(server) = node_kind.server() else { return };
-        let (start_time, startup_timeout) = (Instant::now(), Duration::from_millis(case.start_ms));
+        let (start_time, startup_timeout) = (Instant::now(), case.main_phase().start);
         let host: Arc<str> = node.as_str().into();
         let mut previous_error = None;
         loop {
             let remaining_time = startup_timeout.saturating_sub(start_time.elapsed());
-            let attempt =
-                server.probe_readiness(&net, &host, remaining_time.min(Duration::from_millis(case.deadline_ms)));
+            let attempt = server.probe_readiness(&net, &host, remaining_time.min(case.request_timeout()));
             let Err(error) = attempt.await else { return self.0.borrow_mut().record_passed_request_check() };
             if start_time.elapsed() + RETRY_DELAY >= startup_timeout {
                 let state = &mut *self.0.borrow_mut();

@@ -65,7 +65,7 @@ impl SimulatedLinks {
                 .flat_map(|((a, b), ms)| [((a.into(), b.into()), ms.clone()), ((b.into(), a.into()), ms)])
                 .collect(),
             rng: labeled_rng(plan.seed, "varying latencies of packets"),
-            default_latency: if plan.has_local_network() { LOCAL_LATENCY } else { Duration::from_millis(plan.tick_ms) },
+            default_latency: if plan.has_local_network() { LOCAL_LATENCY } else { plan.tick() },
             uniform_until: Duration::from_millis(if has_services { plan.start_ms } else { 0 }),
             step_end: Duration::ZERO,
             frozen_nodes: FrozenNodes::default(),

@@ -18,8 +18,7 @@ impl Programs {
     /// Starts polling every counter on every node that serves clients.
     pub(crate) fn start_polling_counters(&self, case: &Case, net: &Net) {
         let Some(cluster) = &case.plan.cluster else { return };
-        let (main_phase_start, request_timeout) =
-            (Duration::from_millis(case.start_ms), Duration::from_millis(case.deadline_ms));
+        let (main_phase_start, request_timeout) = (case.main_phase().start, case.request_timeout());
         for node in case.client_facing_nodes() {
             for (name, request) in &cluster.monotonic {
                 let reader = plugin::program_support().number_reader(

@@ -86,7 +86,7 @@ impl RecoveryWatch {
         let hold_from = if !is_enabled {
             None
         } else if plan.has(Behavior::Evidence) {
-            Some(Duration::from_millis(plan.start_ms))
+            Some(plan.main_phase().start)
         } else {
             healed_periods(plan).first().map(|period| period.outage_start)
         };

@@ -79,7 +79,7 @@ impl Programs {
             state.start_session(case, node_index, argv)?;
             (state.nodes[node_index].id, state.engine.now())
         };
-        let (tick, mut waited) = (Duration::from_millis(case.tick_ms), Duration::ZERO);
+        let (tick, mut waited) = (case.tick(), Duration::ZERO);
         loop {
             log::set_time_between_steps(now);
             self.advance_to(now).map_err(DebugError::Failed)?;

@@ -32,7 +32,7 @@ impl Programs {
             return;
         }
         self.0.borrow_mut().services.pending_request_checks += 1;
-        let deadline = Instant::now() + Duration::from_millis(case.start_ms).saturating_sub(DEADLINE_MARGIN);
+        let deadline = Instant::now() + case.main_phase().start.saturating_sub(DEADLINE_MARGIN);
         let programs = self.clone();
         spawn_task(async move {
             let result = programs.run_test_setup(waits_for_signal, template, deadline).await;

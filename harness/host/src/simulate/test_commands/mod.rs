@@ -55,7 +55,7 @@ impl TestRun {
     pub(super) fn new(plan: &Plan, start_time: Instant) -> Option<Rc<TestRun>> {
         Some(Rc::new(TestRun {
             template: Template::select(plan)?,
-            main_phase_end: start_time + Duration::from_millis(plan.length_ms),
+            main_phase_end: start_time + plan.main_phase().end,
             driver_permits: Arc::new(Semaphore::new(DRIVER_PERMITS.into())),
             records: RefCell::default(),
             has_started: Cell::new(false),

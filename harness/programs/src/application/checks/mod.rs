@@ -151,10 +151,10 @@ async fn run_checks(context: CheckContext) -> Result<(), String> {
     }
     let timeline = Timeline {
         origin: tokio::time::Instant::now(),
-        start: Duration::from_millis(plan.start_ms),
+        start: plan.main_phase().start,
         first_fault: plan.schedule.iter().map(|step| Duration::from_millis(step.at_ms)).min(),
         end: Duration::from_millis(plan.faults_end_ms()),
-        settled: sender.is_current().then(|| Duration::from_millis(plan.settled_ms())),
+        settled: sender.is_current().then(|| plan.settled_at()),
         last_change: Cell::default(),
         clock_step: plan.largest_clock_step(),
         is_workload_finished: &|| context.is_workload_finished(),

@@ -102,7 +102,7 @@ impl Services {
         let new_node = |(index, node): (usize, &String)| Some((index, ServiceNode::new(cluster, node)?));
         let mut services = Services {
             nodes: plan.nodes.iter().enumerate().filter_map(new_node).collect(),
-            main_phase_start: Duration::from_millis(plan.start_ms),
+            main_phase_start: plan.main_phase().start,
             is_probe: purpose == Purpose::Probe && cluster.application.measure_startup,
             setup_needs_health: plan.has(Behavior::Containers) && !plan.setup.is_empty(),
             is_legacy: !plan.has(Behavior::Containers),

@@ -63,7 +63,7 @@ impl Programs {
     /// The run fails if a service is not ready when the main phase begins.
     pub(crate) async fn wait_for_services(&self, plan: &Plan, run_start: Instant) -> Instant {
         let node_indices: Vec<usize> = self.0.borrow().services.nodes.keys().copied().collect();
-        let planned_start = Duration::from_millis(plan.start_ms);
+        let planned_start = plan.main_phase().start;
         if node_indices.is_empty() || planned_start.is_zero() {
             return run_start;
         }
