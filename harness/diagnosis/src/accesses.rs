@@ -2,7 +2,7 @@
 
 use std::collections::BTreeMap;
 
-use netsplit_checker::{Operation, Outcome, Value};
+use netsplit_checker::{Operation, Value};
 
 /// A read or write of a single object. A transaction consists of several accesses.
 pub(super) struct Access<'h> {
@@ -35,7 +35,7 @@ impl<'h> Accesses<'h> {
         let mut new_links = Vec::new();
         for &operation in operations {
             let (key, request) = (&operation.invocation.key, &operation.invocation.value);
-            let response = if let Outcome::Ok(value) = operation.outcome() { Some(value) } else { None };
+            let response = operation.response();
             let access = |key, value| Access { operation, key, value };
             match operation.f() {
                 "write" | "cas" | "add" | "enqueue" => accesses.writes.push(access(key, list_items(request).last())),
@@ -85,6 +85,6 @@ impl<'h> Accesses<'h> {
 }
 
 /// Returns the elements of a list. Any other value is treated as a list with a single element.
-fn list_items(value: &Value) -> &[Value] {
+pub(super) fn list_items(value: &Value) -> &[Value] {
     value.as_list().unwrap_or(std::slice::from_ref(value))
 }

@@ -26,9 +26,9 @@ pub(super) fn find_crash_loops(case: &Case, recording: &Recording) -> Vec<NodeFa
         let may_recover =
             !case.has_unclaimed_faults() && !disturbances.may_see_storage_failure(node, recording.simulated);
         let phases = PhaseBoundaries {
-            main_phase_start: Duration::from_millis(case.start_ms),
+            main_phase_start: case.main_phase().start,
             first_fault_at: first_fault_time.unwrap_or(Duration::MAX),
-            healed_at: may_recover.then(|| Duration::from_millis(case.length_ms)),
+            healed_at: may_recover.then(|| case.main_phase().end),
             run_end: recording.simulated,
         };
         let failure_times: Vec<Duration> =

@@ -7,7 +7,7 @@
 use std::collections::{BTreeMap, BTreeSet};
 use std::time::Duration;
 
-use netsplit_checker::{Kind, Outcome};
+use netsplit_checker::{Kind, Operation, Outcome};
 use netsplit_core::plan::case::Case;
 use netsplit_core::recording::error_kinds::ErrorKind;
 use netsplit_core::recording::{Recording, log};
@@ -42,16 +42,20 @@ const ERROR_KEYWORDS: &[&str] = &[
 ];
 
 /// Returns the reason if the test appears to be misconfigured. `has_violation` is true if a checker found a violation.
-pub(super) fn find_misconfiguration(case: &Case, recording: &Recording, has_violation: bool) -> Option<String> {
-    let operations = recording.history.operations().ok()?;
+pub(super) fn find_misconfiguration(
+    case: &Case,
+    recording: &Recording,
+    operations: &[Operation<'_>],
+    has_violation: bool,
+) -> Option<String> {
     let analysis = RunAnalysis {
-        accesses: Accesses::from_operations(&operations),
+        accesses: Accesses::from_operations(operations),
         disturbances: Disturbances::from_run(case, recording),
         recording,
         has_links: case.workload.needs.contains(&Offer::Links),
     };
     if analysis.has_links
-        && let Some(reason) = crate::link_requests::find_mistake(case, recording, &operations, &analysis.disturbances)
+        && let Some(reason) = crate::link_requests::find_mistake(case, recording, operations, &analysis.disturbances)
     {
         return Some(reason);
     }
@@ -62,8 +66,11 @@ pub(super) fn find_misconfiguration(case: &Case, recording: &Recording, has_viol
 
 /// Reports a response that exceeded a limit before any fault. The client then closes the connection, which can crash
 /// the server.
-pub(super) fn find_oversized_response(case: &Case, recording: &Recording) -> Option<String> {
-    let operations = recording.history.operations().ok()?;
+pub(super) fn find_oversized_response(
+    case: &Case,
+    recording: &Recording,
+    operations: &[Operation<'_>],
+) -> Option<String> {
     let (completion, error) = operations.iter().find_map(|operation| {
         let completion = operation.completion?;
         Some((completion, recording.error_details(completion).filter(|error| error.kind == ErrorKind::Oversized)?))

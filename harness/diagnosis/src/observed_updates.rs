@@ -47,7 +47,7 @@ impl Checker for ObservedUpdates {
 
 /// Finds an acknowledged update at a node that had already returned the final value.
 fn find_lost_update(operations: &[Operation<'_>], final_read: &Operation<'_>) -> Option<Evidence> {
-    let Outcome::Ok(old_value) = final_read.outcome() else { return None };
+    let old_value = final_read.response()?;
     let key = &final_read.invocation.key;
     let accesses = || operations.iter().filter(|operation| operation.invocation.key == *key);
 

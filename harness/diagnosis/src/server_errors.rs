@@ -7,7 +7,7 @@ use std::collections::BTreeSet;
 use std::time::Duration;
 
 use netsplit_checker::specification::{find_unanswered_request, request_name};
-use netsplit_checker::{Event, Evidence, Kind, Verdict};
+use netsplit_checker::{Event, Evidence, Kind, Operation, Verdict};
 use netsplit_core::config::application::action_record::{CLIENT_SETUP, SETUP};
 use netsplit_core::judge::{CheckerResult, unanswered};
 use netsplit_core::plan::case::Case;
@@ -36,7 +36,7 @@ pub(super) struct ServerError<'r> {
 impl ServerError<'_> {
     fn is_violation(&self, case: &Case) -> bool {
         let prepares_link =
-            case.workload.needs.contains(&Offer::Links) && self.invocation.time < Duration::from_millis(case.start_ms);
+            case.workload.needs.contains(&Offer::Links) && self.invocation.time < case.main_phase().start;
         !is_setup(self.invocation) && !prepares_link && (case.runs_actions() || case.recovery_settings().is_some())
     }
 }
@@ -48,11 +48,11 @@ fn is_setup(event: &Event) -> bool {
     [SETUP, CLIENT_SETUP].contains(&&*event.f)
 }
 
-fn find_in_request_table(recording: &Recording) -> Vec<ServerError<'_>> {
+fn find_in_request_table<'r>(recording: &Recording, operations: &[Operation<'r>]) -> Vec<ServerError<'r>> {
     if recording.contents.annotations.errors.is_empty() {
         return Vec::new();
     }
-    let errors = recording.history.operations().unwrap_or_default().into_iter().filter_map(|operation| {
+    let errors = operations.iter().filter_map(|operation| {
         let completion = operation.completion?;
         let details = recording.error_details(completion)?;
         let ErrorKind::ServerError(status) = details.kind else { return None };
@@ -66,10 +66,12 @@ fn find_in_request_table(recording: &Recording) -> Vec<ServerError<'_>> {
 /// Returns the first error of each operation that no fault explains, in the order of the completions.
 fn find_unexplained<'r>(
     case: &Case,
-    recording: &'r Recording,
+    recording: &Recording,
+    operations: &[Operation<'r>],
     actions: Option<&ActionOutcomes<'r>>,
 ) -> Vec<ServerError<'r>> {
-    let mut errors = actions.map_or_else(|| find_in_request_table(recording), ActionOutcomes::server_errors);
+    let mut errors =
+        actions.map_or_else(|| find_in_request_table(recording, operations), ActionOutcomes::server_errors);
     if errors.is_empty() {
         return errors;
     }
@@ -82,7 +84,7 @@ fn find_unexplained<'r>(
     });
     let first_timeout = slow_errors.map(|error| error.completion.time).min();
     errors.retain(|error| first_timeout.is_none_or(|time| error.completion.time < time));
-    let failing_quietly = recording.history.operations().ok().and_then(|all| find_unanswered_request(&all));
+    let failing_quietly = find_unanswered_request(operations);
     errors.retain(|error| match error.status {
         // An earlier fault does not explain why one kind of request always fails after the service has recovered.
         _ if failing_quietly.iter().flatten().any(|attempt| attempt.index() == error.invocation.index) => true,
@@ -93,15 +95,16 @@ fn find_unexplained<'r>(
         }
         _ => disturbances.is_healthy_until(error.completion.time),
     });
-    let mut operations = BTreeSet::new();
-    errors.retain(|error| operations.insert(error.invocation.index));
+    let mut seen_operations = BTreeSet::new();
+    errors.retain(|error| seen_operations.insert(error.invocation.index));
     errors.sort_by_key(|error| error.completion.index);
     errors
 }
 
 /// Returns a line about the unexplained 5xx responses that are not violations.
-pub fn describe_tolerated(case: &Case, recording: &Recording) -> Option<String> {
-    let mut errors = find_unexplained(case, recording, ActionOutcomes::from_run(case, recording).as_ref());
+pub fn describe_tolerated(case: &Case, recording: &Recording, operations: &[Operation<'_>]) -> Option<String> {
+    let actions = ActionOutcomes::from_run(case, recording, operations);
+    let mut errors = find_unexplained(case, recording, operations, actions.as_ref());
     errors.retain(|error| !error.is_violation(case));
     let example = &errors.first()?.description;
     Some(format!("{} got a server error without any fault: {example}", format_count(errors.len(), "operation")))
@@ -109,17 +112,20 @@ pub fn describe_tolerated(case: &Case, recording: &Recording) -> Option<String> 
 
 /// Returns the names of the operations whose 5xx responses are violations.
 pub fn failing_operations(case: &Case, recording: &Recording) -> BTreeSet<String> {
-    let errors = find_unexplained(case, recording, ActionOutcomes::from_run(case, recording).as_ref());
+    let operations = recording.history.operations().unwrap_or_default();
+    let actions = ActionOutcomes::from_run(case, recording, &operations);
+    let errors = find_unexplained(case, recording, &operations, actions.as_ref());
     errors.iter().filter(|error| error.is_violation(case)).map(|error| error.invocation.f.to_string()).collect()
 }
 
 /// Returns a finding for the first 5xx response that neither a fault nor the config explains.
 pub(super) fn check<'r>(
     case: &Case,
-    recording: &'r Recording,
+    recording: &Recording,
+    operations: &[Operation<'r>],
     actions: Option<&ActionOutcomes<'r>>,
 ) -> Option<CheckerResult> {
-    let mut errors = find_unexplained(case, recording, actions);
+    let mut errors = find_unexplained(case, recording, operations, actions);
     errors.retain(|error| error.is_violation(case));
     let first = errors.first()?;
     let logged_error = find_logged_error(&case.nodes, &recording.log, first.invocation.time, first.completion.time);

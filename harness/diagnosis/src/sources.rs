@@ -83,12 +83,12 @@ impl Sources for ProgramSources<'_> {
 impl<'r> ProgramSources<'r> {
     /// Adds the analyses of real programs to those of every run.
     pub fn new(common: CommonSources<'r>) -> ProgramSources<'r> {
-        let CommonSources { case, recording, .. } = common;
+        let CommonSources { case, recording, operations, .. } = common;
         let settings = case.settings();
         let crash_loops =
             if settings.checks_exits { crash_loops::find_crash_loops(case, recording) } else { Vec::new() };
-        let actions = ActionOutcomes::from_run(case, recording);
-        let recovery = RecoveryAnalysis::new(case, recording, &common.checker_results);
+        let actions = ActionOutcomes::from_run(case, recording, operations);
+        let recovery = RecoveryAnalysis::new(case, recording, operations, &common.checker_results);
         ProgramSources { common, case, recording, settings, crash_loops, actions, recovery }
     }
 
@@ -123,7 +123,7 @@ impl<'r> ProgramSources<'r> {
     fn report_exits(&self, failures: &[NodeFailure]) -> Vec<Finding> {
         let result = node_errors::to_checker_result(&Vec::from_iter(failures), &self.recording.log);
         results(result.map(|mut result| {
-            actions::add_open_actions(&mut result, &failures[0], &self.recording.history);
+            actions::add_open_actions(&mut result, &failures[0], self.common.operations);
             CheckerResult { checker: EXIT_CHECKER.into(), ..result }
         }))
     }
@@ -151,7 +151,7 @@ fn rule_mistake(run: &ProgramSources<'_>) -> Vec<Finding> {
 }
 
 fn oversized_response(run: &ProgramSources<'_>) -> Vec<Finding> {
-    run.report_mistake(|| misconfiguration::find_oversized_response(run.case, run.recording))
+    run.report_mistake(|| misconfiguration::find_oversized_response(run.case, run.recording, run.common.operations))
 }
 
 fn config_mistake(run: &ProgramSources<'_>) -> Vec<Finding> {
@@ -159,9 +159,9 @@ fn config_mistake(run: &ProgramSources<'_>) -> Vec<Finding> {
     let has_violation = run.common.checker_results.iter().any(|result| result.verdict.is_invalid());
     run.report_mistake(|| match &run.actions {
         Some(actions) => actions.setup_error().or_else(no_success),
-        None => {
-            no_success().or_else(|| misconfiguration::find_misconfiguration(run.case, run.recording, has_violation))
-        }
+        None => no_success().or_else(|| {
+            misconfiguration::find_misconfiguration(run.case, run.recording, run.common.operations, has_violation)
+        }),
     })
 }
 
@@ -207,7 +207,8 @@ fn dead_actions(run: &ProgramSources<'_>) -> Vec<Finding> {
 }
 
 fn rules(run: &ProgramSources<'_>) -> Vec<Finding> {
-    results(checks::check_records(run.recording, &Logins::from_plan(run.case), !run.case.schedule.is_empty()))
+    let logins = Logins::from_plan(run.case);
+    results(checks::check_records(run.recording, run.common.operations, &logins, !run.case.schedule.is_empty()))
 }
 
 fn recovery(run: &ProgramSources<'_>) -> Vec<Finding> {
@@ -218,7 +219,7 @@ fn recovery(run: &ProgramSources<'_>) -> Vec<Finding> {
 }
 
 fn server_errors(run: &ProgramSources<'_>) -> Vec<Finding> {
-    results(crate::server_errors::check(run.case, run.recording, run.actions.as_ref()))
+    results(crate::server_errors::check(run.case, run.recording, run.common.operations, run.actions.as_ref()))
 }
 
 fn idle_faults(run: &ProgramSources<'_>) -> Vec<Finding> {

@@ -123,10 +123,6 @@ impl Run<'_> {
         ViolationTime { signature, time, node, earlier_events, may_be_down }
     }
 
-    fn tick(&self) -> Duration {
-        Duration::from_millis(self.case.tick_ms)
-    }
-
     /// Returns the start of the simulation step that contains `time`.
     fn step_start(&self, time: Duration) -> Duration {
         let millis = to_millis(time);
@@ -138,7 +134,7 @@ impl Run<'_> {
         let step_start = self.step_start(violation.at);
         let node = violation.observation.node.clone();
         if record.is_assertion {
-            return Some((step_start + self.tick(), node));
+            return Some((step_start + self.case.tick(), node));
         }
         // A result arrives two steps after the service has executed the query, so that is when the state was the same.
         // A command has no such delay, and a client's write can precede the query within its step. In these cases, the
@@ -148,12 +144,12 @@ impl Run<'_> {
         let runs_commands = checks.get(&record.name).is_none_or(|check| check.commands().next().is_some());
         let has_clients = node.as_ref().is_none_or(|node| self.case.client_facing_nodes().contains(node));
         let step_count = if runs_commands || has_clients { 1 } else { 2 };
-        Some((step_start.saturating_sub(self.tick() * step_count), node))
+        Some((step_start.saturating_sub(self.case.tick() * step_count), node))
     }
 
     /// Locates a violated invariant, a counter that decreased or a protocol error.
     fn locate_node_state(&self, checker: &str, evidence: &Evidence) -> Option<Location> {
-        let after = |time, node: &str| Some((self.step_start(time) + self.tick(), Some(node.to_owned())));
+        let after = |time, node: &str| Some((self.step_start(time) + self.case.tick(), Some(node.to_owned())));
         if checker == monotonic::CHECKER_NAME {
             let reading = monotonic::find_decrease(&self.recording.readings, evidence)?;
             return Some((reading.at, Some(reading.node.clone())));
@@ -170,10 +166,10 @@ impl Run<'_> {
     }
 
     fn locate_recovery(&self, checker: &str, evidence: &Evidence) -> Option<Location> {
-        let analysis = RecoveryAnalysis::new(self.case, self.recording, &self.results.verdicts);
+        let analysis = RecoveryAnalysis::new(self.case, self.recording, &self.operations, &self.results.verdicts);
         let findings = analysis.filter(|_| checker == RECOVERY_CHECKER)?.findings();
         let finding = findings.iter().find(|finding| finding.anomaly() == evidence.anomaly)?;
-        finding.observed_at(Duration::from_millis(self.case.length_ms), self.recording.simulated)
+        finding.observed_at(self.case.main_phase().end, self.recording.simulated)
     }
 
     fn locate_operation(&self, evidence: &Evidence) -> Option<Location> {
@@ -192,7 +188,7 @@ impl Run<'_> {
             return Some((failure.at, Some(failure.node)));
         }
         // An exit is noticed in the step after the one in which the process ended.
-        Some((self.step_start(failure.at).saturating_sub(self.tick()), Some(failure.node)))
+        Some((self.step_start(failure.at).saturating_sub(self.case.tick()), Some(failure.node)))
     }
 
     fn operation(&self, index: u64) -> Option<&Operation<'_>> {

@@ -134,8 +134,9 @@ impl Bug {
         // A fixed system may accept requests that used to fail and reject requests that wrongly succeeded, so record
         // the new outcomes.
         if signature.as_ref().is_some_and(|signature| !trial.signatures().contains(signature)) {
+            let recorded_operations = trial.recording.history.operations().unwrap_or_default();
             for operation in &mut operations {
-                operation.answered = operation.succeeded_in(trial) == Some(true);
+                operation.answered = operation.succeeded_in(&recorded_operations) == Some(true);
             }
         }
         Bug { commit, signature, faults: fault_ids, operations }
@@ -199,8 +200,9 @@ impl Bug {
         if let Some(end) = &trial.recording.panicked {
             conditions.push(format!("the run ended early: {}", sanitize(&end.message, 200)));
         }
+        let recorded_operations = trial.recording.history.operations().unwrap_or_default();
         conditions.extend(self.operations.iter().filter_map(|operation| {
-            let problem = match operation.succeeded_in(trial) {
+            let problem = match operation.succeeded_in(&recorded_operations) {
                 None => "was not sent",
                 Some(false) if operation.answered => "did not succeed",
                 Some(_) => return None,
@@ -215,10 +217,9 @@ impl Bug {
 }
 
 impl RequiredOperation {
-    /// Returns whether the operation succeeded in `trial`, or `None` if it was never invoked. An operation that was
-    /// invoked several times counts as successful if any invocation succeeded.
-    fn succeeded_in(&self, trial: &Trial) -> Option<bool> {
-        let operations = trial.recording.history.operations().unwrap_or_default();
+    /// Returns whether the operation succeeded among `operations`, or `None` if it was never invoked. An operation
+    /// that was invoked several times counts as successful if any invocation succeeded.
+    fn succeeded_in(&self, operations: &[Operation<'_>]) -> Option<bool> {
         let invocations =
             operations.iter().filter(|operation| is_invocation_of(operation.invocation, &self.node, &self.op));
         invocations.map(has_succeeded).reduce(|any_ok, is_ok| any_ok || is_ok)

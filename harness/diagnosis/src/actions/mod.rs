@@ -5,9 +5,8 @@ mod legacy;
 mod refusals;
 
 use std::collections::BTreeMap;
-use std::time::Duration;
 
-use netsplit_checker::{Event, History, Kind, Verdict};
+use netsplit_checker::{Event, Kind, Operation, Verdict};
 use netsplit_core::config::Behavior;
 use netsplit_core::config::application::action_record::{ActionRecord, CLIENT_SETUP, PlannedAction, SETUP};
 use netsplit_core::config::application::actions::Action;
@@ -87,10 +86,13 @@ pub(super) struct ActionOutcomes<'r> {
 
 impl<'r> ActionOutcomes<'r> {
     /// Returns `None` if the run has another workload.
-    pub(super) fn from_run(case: &'r Case, recording: &'r Recording) -> Option<ActionOutcomes<'r>> {
+    pub(super) fn from_run(
+        case: &'r Case,
+        recording: &Recording,
+        operations: &[Operation<'r>],
+    ) -> Option<ActionOutcomes<'r>> {
         let disturbances = case.runs_actions().then(|| Disturbances::from_run(case, recording))?;
         let mut completions: BTreeMap<&str, Vec<Completion<'_>>> = BTreeMap::new();
-        let operations = recording.history.operations().unwrap_or_default();
         let mut pairs: Vec<_> =
             operations.iter().filter_map(|operation| Some((operation.invocation, operation.completion?))).collect();
         pairs.sort_by_key(|(_, completion)| completion.index);
@@ -215,7 +217,7 @@ impl<'r> ActionOutcomes<'r> {
     /// connection. Timeouts have a rule of their own.
     fn describe_undisturbed_failures(&self, name: &str, completions: &[Completion<'_>]) -> Option<String> {
         let undisturbed = || completions.iter().filter(|completion| completion.is_undisturbed);
-        let timeout = Duration::from_millis(self.case.deadline_ms);
+        let timeout = self.case.request_timeout();
         let is_failure = |completion: &&Completion<'_>| {
             !completion.is_response()
                 && !self.is_listed(completion)
@@ -253,7 +255,7 @@ impl<'r> ActionOutcomes<'r> {
 
     /// Reports the first setup operation that did not succeed. A client that had no time to log in does so later.
     fn find_failed_setup(&self) -> Option<String> {
-        let start_time = Duration::from_millis(self.case.start_ms);
+        let start_time = self.case.main_phase().start;
         self.case.setup.iter().find_map(|op| {
             let number = PlannedAction::from_op(op)?.number;
             let mut completions = self.completions.get(op.f.as_str()).into_iter().flatten();
@@ -277,9 +279,9 @@ impl<'r> ActionOutcomes<'r> {
 }
 
 /// Adds the latest actions that were in progress on the crashed node to the explanation in `result`.
-pub(super) fn add_open_actions(result: &mut CheckerResult, crash: &NodeFailure, history: &History) {
+pub(super) fn add_open_actions(result: &mut CheckerResult, crash: &NodeFailure, operations: &[Operation<'_>]) {
     let Verdict::Invalid(evidence) = &mut result.verdict else { return };
-    let mut operations = history.operations().unwrap_or_default();
+    let mut operations = Vec::from_iter(operations);
     operations.retain(|operation| {
         operation.invocation.node.as_deref() == Some(crash.node.as_str())
             && operation.invocation.time < crash.at

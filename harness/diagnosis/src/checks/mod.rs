@@ -16,7 +16,7 @@ mod related;
 #[cfg(test)]
 mod tests;
 
-use netsplit_checker::{Evidence, Verdict};
+use netsplit_checker::{Evidence, Operation, Verdict};
 use netsplit_core::judge::CheckerResult;
 use netsplit_core::recording::Recording;
 use sha2::{Digest, Sha256};
@@ -89,7 +89,12 @@ pub(super) fn find_misconfiguration(recording: &Recording) -> Option<String> {
 }
 
 /// Returns one result for each kind of check that can decide the verdict of a single run.
-pub(super) fn check_records(recording: &Recording, logins: &Logins, has_faults: bool) -> Vec<CheckerResult> {
+pub(super) fn check_records(
+    recording: &Recording,
+    operations: &[Operation<'_>],
+    logins: &Logins,
+    has_faults: bool,
+) -> Vec<CheckerResult> {
     let violations = violations(recording);
     let result_for = |checker: &str| {
         let is_reported = |record: &CheckRecord| checker_name(record.kind) == checker;
@@ -97,7 +102,7 @@ pub(super) fn check_records(recording: &Recording, logins: &Logins, has_faults: 
         for (record, violation) in violations.iter().filter(|(record, _)| is_reported(record)) {
             // Assertions with similar names can share a signature, and a report finds only the first of them.
             if evidence.iter().all(|earlier| earlier.anomaly != anomaly_name(&record.name)) {
-                evidence.push(to_evidence(recording, logins, record, violation, has_faults));
+                evidence.push(to_evidence(recording, operations, logins, record, violation, has_faults));
             }
         }
         let mut records = recording.checks().records.iter().filter(|record| is_reported(record)).peekable();
@@ -117,12 +122,13 @@ pub(super) fn check_records(recording: &Recording, logins: &Logins, has_faults: 
 
 fn to_evidence(
     recording: &Recording,
+    operations: &[Operation<'_>],
     logins: &Logins,
     record: &CheckRecord,
     violation: &CheckViolation,
     has_faults: bool,
 ) -> Evidence {
-    let related::Related { identifier, operations, culprit } = related::find(&recording.history, logins, violation);
+    let related::Related { identifier, operations, culprit } = related::find(operations, logins, violation);
     let observed = describe::violation(recording.checks(), record, violation, has_faults);
     Evidence {
         anomaly: anomaly_name(&record.name),

@@ -5,7 +5,7 @@
 
 use std::collections::BTreeSet;
 
-use netsplit_checker::{History, Operation, Outcome};
+use netsplit_checker::{Operation, Outcome};
 use netsplit_core::config::application::action_record::{ActionRecord, CLIENT_SETUP};
 
 use crate::logins::Logins;
@@ -29,7 +29,7 @@ pub(super) struct Related {
 }
 
 /// Returns the operations that started before the violation and that mention the offending row.
-pub(super) fn find(history: &History, logins: &Logins, violation: &CheckViolation) -> Related {
+pub(super) fn find(operations: &[Operation<'_>], logins: &Logins, violation: &CheckViolation) -> Related {
     let observation = &violation.observation;
     let first_id = match &observation.mismatch {
         Mismatch::Ids { missing, refused, .. } => missing.items.first().or(refused.items.first()),
@@ -39,7 +39,6 @@ pub(super) fn find(history: &History, logins: &Logins, violation: &CheckViolatio
     if let Some((id, index)) = first_id {
         return Related { identifier: Some(id.clone()), operations: vec![*index], culprit: Some(*index) };
     }
-    let operations = history.operations().unwrap_or_default();
     let requests: Vec<(&Operation<'_>, String, Option<u32>)> = operations
         .iter()
         .filter(|operation| operation.invocation.time <= violation.at)

@@ -41,7 +41,7 @@ fn the_first_violation_of_each_assertion_is_a_finding() {
         (CheckKind::Sometimes, "retried", Some(false)),
     ]);
     let mut summaries = Vec::new();
-    for CheckerResult { checker, verdict } in check_records(&recording, &Logins::default(), false) {
+    for CheckerResult { checker, verdict } in check_records(&recording, &[], &Logins::default(), false) {
         let Verdict::Invalid(all_evidence) = verdict else { panic!("{checker} is not invalid") };
         assert!(all_evidence.iter().all(|evidence| find_violation(&recording, &checker, evidence).is_some()));
         summaries.extend(

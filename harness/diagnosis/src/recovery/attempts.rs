@@ -4,7 +4,7 @@ use std::collections::{BTreeMap, BTreeSet};
 use std::time::Duration;
 
 use netsplit_checker::specification::is_quiet;
-use netsplit_checker::{History, Kind};
+use netsplit_checker::{History, Kind, Operation};
 use netsplit_core::config::application::action_record::{ActionRecord, is_response, is_success};
 
 use crate::recovery::events::RecoveryEvent;
@@ -36,8 +36,7 @@ pub struct Attempt {
 }
 
 /// Returns the requests whose results show whether the system works, in the order in which they started.
-pub fn find_attempts(history: &History, client_count: usize) -> Vec<Attempt> {
-    let operations = history.operations().unwrap_or_default();
+pub fn find_attempts(history: &History, operations: &[Operation<'_>], client_count: usize) -> Vec<Attempt> {
     let recorded_attempts = operations.iter().filter_map(|operation| {
         let (invocation, completion) = (operation.invocation, operation.completion?);
         let is_conditional = (CONDITIONAL_OPERATIONS.contains(&operation.f()) || is_quiet(operation.f()))
@@ -45,7 +44,7 @@ pub fn find_attempts(history: &History, client_count: usize) -> Vec<Attempt> {
         (!is_conditional).then(|| Attempt {
             index: Some(operation.index()),
             client: operation.process() % client_count.max(1) as u64,
-            node: invocation.node.as_deref().unwrap_or_default().to_owned(),
+            node: operation.node().to_owned(),
             operation: operation.f().to_owned(),
             started_at: invocation.time,
             ended_at: completion.time,

@@ -12,9 +12,10 @@
 use std::collections::BTreeSet;
 use std::time::Duration;
 
-use netsplit_checker::{History, Operation, Outcome, Value, Verdict};
+use netsplit_checker::{Operation, Outcome, Value, Verdict};
 use netsplit_core::judge::CheckerResult;
 
+use crate::accesses::list_items;
 use crate::recovery::periods::HealedPeriod;
 
 /// The anomalies that disappear if a system catches up.
@@ -50,20 +51,19 @@ pub struct Backlog {
 
 impl Backlog {
     /// Measures the backlog from the operations that completed by `time`.
-    pub fn at(history: &History, time: Duration) -> Backlog {
-        let mut operations = history.operations().unwrap_or_default();
+    pub fn at(operations: &[Operation<'_>], time: Duration) -> Backlog {
+        let mut operations = Vec::from_iter(operations);
         operations.retain(|operation| operation.completion.is_some_and(|completion| completion.time <= time));
         let (mut backlog, mut done_jobs) = (Backlog::default(), BTreeSet::<&Value>::new());
         for operation in operations.iter().filter(|operation| matches!(operation.f(), "read" | "dequeue" | "drain")) {
             if let Outcome::Ok(value) = operation.outcome() {
-                done_jobs.extend(value.as_list().unwrap_or(std::slice::from_ref(value)));
+                done_jobs.extend(list_items(value));
                 backlog.last_read = Some(operation.index());
             }
         }
-        let is_accepted_job = |operation: &&Operation<'_>| {
-            matches!((operation.f(), operation.outcome()), ("add" | "enqueue", Outcome::Ok(_)))
-        };
-        for job in operations.iter().filter(is_accepted_job) {
+        let is_accepted_job =
+            |operation: &&Operation<'_>| operation.is_ok() && matches!(operation.f(), "add" | "enqueue");
+        for job in operations.into_iter().filter(is_accepted_job) {
             backlog.accepted += 1;
             if done_jobs.contains(&job.invocation.value) {
                 backlog.newest_missing.clear();
@@ -89,11 +89,10 @@ impl Backlog {
 /// Returns the backlog at the end of `period` if no job was done between two reads that are `min_time` apart. The
 /// second value is the time between the reads.
 pub(super) fn find_stall_between_faults(
-    history: &History,
+    operations: &[Operation<'_>],
     period: &HealedPeriod,
     min_time: Duration,
 ) -> Option<(Backlog, Duration)> {
-    let operations = history.operations().ok()?;
     let mut reads = operations.iter().filter_map(|operation| {
         let (start, end) = (operation.invocation.time, operation.completion?.time);
         let is_read = operation.f() == "read" && matches!(operation.outcome(), Outcome::Ok(Value::List(_)));
@@ -101,7 +100,7 @@ pub(super) fn find_stall_between_faults(
     });
     let ((_, first_end), (last_start, last_end)) = (reads.next()?, reads.next_back()?);
     let stalled_for = Some(last_start.saturating_sub(first_end)).filter(|time| *time >= min_time)?;
-    let (before, after) = (Backlog::at(history, first_end), Backlog::at(history, last_end));
+    let (before, after) = (Backlog::at(operations, first_end), Backlog::at(operations, last_end));
     let had_work = before.newest_missing.iter().any(|(_, time)| period.contains(*time));
     (had_work && before.done() == after.done() && after.is_stalled(period.start)).then_some((after, stalled_for))
 }

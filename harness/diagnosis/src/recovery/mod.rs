@@ -28,7 +28,7 @@ pub(super) mod tests;
 
 use std::time::Duration;
 
-use netsplit_checker::{Evidence, History, Verdict};
+use netsplit_checker::{Evidence, History, Operation, Verdict};
 use netsplit_core::config::application::action_record::is_success;
 use netsplit_core::config::application::recovery::RecoverySettings;
 use netsplit_core::judge::signature::RECOVERY_CHECKER;
@@ -56,6 +56,7 @@ pub struct RecoveryAnalysis<'r> {
     plan: &'r Plan,
     settings: &'r RecoverySettings,
     history: &'r History,
+    operations: &'r [Operation<'r>],
     periods: Vec<HealedPeriod>,
     attempts: Vec<Attempt>,
     /// The start times of the last round of final reads that missed work, and of the following round.
@@ -67,10 +68,15 @@ pub struct RecoveryAnalysis<'r> {
 impl<'r> RecoveryAnalysis<'r> {
     /// Analyzes a run whose checkers returned `verdicts`. Returns `None` if the plan does not use the recovery checks,
     /// or if the run ended early.
-    pub fn new(plan: &'r Plan, recording: &'r Recording, verdicts: &[CheckerResult]) -> Option<RecoveryAnalysis<'r>> {
+    pub fn new(
+        plan: &'r Plan,
+        recording: &'r Recording,
+        operations: &'r [Operation<'r>],
+        verdicts: &[CheckerResult],
+    ) -> Option<RecoveryAnalysis<'r>> {
         let (settings, history) =
             (plan.recovery_settings().filter(|_| recording.panicked.is_none())?, &recording.history);
-        let (mut previous_round, mut late_rounds) = (Duration::from_millis(plan.settled_ms()), None);
+        let (mut previous_round, mut late_rounds) = (plan.settled_at(), None);
         for (event, observation) in RecoveryEvent::find_all(history) {
             if let RecoveryEvent::FinalReads { was_behind } = observation {
                 late_rounds = was_behind.then_some((previous_round, event.time)).or(late_rounds);
@@ -82,14 +88,15 @@ impl<'r> RecoveryAnalysis<'r> {
             plan,
             settings,
             history,
+            operations,
             periods: HealedPeriod::find_all(steps, plan.length_ms),
-            attempts: find_attempts(history, plan.scripts.len()),
+            attempts: find_attempts(history, operations, plan.scripts.len()),
             late_rounds,
             is_behind: verdicts.iter().any(|result| is_behind(std::slice::from_ref(result))),
         };
         // In stored results, the finding about a backlog has replaced the findings about lost jobs.
         analysis.is_behind |=
-            late_rounds.is_some() && Backlog::at(history, Duration::MAX).is_stalled(analysis.healed_at());
+            late_rounds.is_some() && Backlog::at(operations, Duration::MAX).is_stalled(analysis.healed_at());
         Some(analysis)
     }
 
@@ -169,7 +176,7 @@ impl<'r> RecoveryAnalysis<'r> {
     /// Describes errors that lasted until the end of the load, which came too early to call them a violation.
     fn describe_late_errors(&self) -> Option<String> {
         let period = *self.periods.last()?;
-        let loaded_time = Duration::from_millis(self.plan.length_ms).saturating_sub(period.start);
+        let loaded_time = self.plan.main_phase().end.saturating_sub(period.start);
         let delay = (loaded_time / 2).max(RECONNECTION_TIME + period.start.saturating_sub(period.outage_start));
         let relapse = self.find_relapse(period, delay)?;
         // Errors that stopped well before the end were part of the recovery.
@@ -184,7 +191,7 @@ impl<'r> RecoveryAnalysis<'r> {
 
     fn describe_recovery_time(&self) -> Option<String> {
         let comebacks = find_comebacks(&self.attempts, &self.periods);
-        let load_end = Duration::from_millis(self.plan.length_ms);
+        let load_end = self.plan.main_phase().end;
         let (mut longest_recovery, mut longest_failure) = (None, None);
         for comeback in &comebacks {
             let Some(response) = comeback.first_response else { continue };
@@ -228,7 +235,7 @@ impl<'r> RecoveryAnalysis<'r> {
     }
 
     fn time_after_load(&self, time: Duration) -> Duration {
-        time.saturating_sub(Duration::from_millis(self.plan.length_ms))
+        time.saturating_sub(self.plan.main_phase().end)
     }
 
     fn healed_at(&self) -> Duration {
@@ -239,13 +246,14 @@ impl<'r> RecoveryAnalysis<'r> {
     /// progress.
     fn find_final_backlog(&self) -> Option<Problem> {
         let (_, last_round) = self.late_rounds.filter(|_| self.is_behind)?;
-        let backlog = Some(Backlog::at(self.history, Duration::MAX)).filter(|all| all.is_stalled(self.healed_at()))?;
+        let backlog =
+            Some(Backlog::at(self.operations, Duration::MAX)).filter(|all| all.is_stalled(self.healed_at()))?;
         let waited = self.time_after_load(last_round);
         // The first round of reads shows no progress, because it has no earlier round to compare with.
         let (second_round, _) = RecoveryEvent::find_all(self.history)
             .find(|(_, event)| matches!(event, RecoveryEvent::FinalReads { was_behind: true }))?;
         let recently = second_round.time.max(last_round.saturating_sub(self.settings.stall_timeout() / 2));
-        Some(if Backlog::at(self.history, recently).done() < backlog.done() {
+        Some(if Backlog::at(self.operations, recently).done() < backlog.done() {
             Problem::Unfinished { backlog, waited }
         } else {
             Problem::Stalled { backlog, waited, next_fault: None }
@@ -256,7 +264,7 @@ impl<'r> RecoveryAnalysis<'r> {
         self.periods.iter().find_map(|period| {
             let min_time = period.allowed_time(self.settings);
             period.end.filter(|end| end.saturating_sub(period.start) >= min_time)?;
-            let (backlog, waited) = find_stall_between_faults(self.history, period, min_time)?;
+            let (backlog, waited) = find_stall_between_faults(self.operations, period, min_time)?;
             Some(Problem::Stalled { backlog, waited, next_fault: period.end })
         })
     }
@@ -304,8 +312,8 @@ impl<'r> RecoveryAnalysis<'r> {
 
     fn find_low_success_rate(&self) -> Option<Problem> {
         let bound = self.settings.min_success_rate?;
-        let main_phase = Duration::from_millis(self.plan.start_ms)..Duration::from_millis(self.plan.length_ms);
-        let mut operations = self.history.operations().ok()?;
+        let main_phase = self.plan.main_phase();
+        let mut operations = Vec::from_iter(self.operations);
         operations.retain(|operation| main_phase.contains(&operation.invocation.time));
         let succeeded = operations.iter().filter(|operation| operation.completion.is_some_and(is_success)).count();
         let total = operations.len();
@@ -319,8 +327,13 @@ impl<'r> RecoveryAnalysis<'r> {
 
 /// Describes how long the recovery took, as a sentence without the final period. Returns `None` if there was nothing to
 /// recover from, or if nothing recovered.
-pub fn describe_recovery_time(plan: &Plan, recording: &Recording, results: &Results) -> Option<String> {
-    RecoveryAnalysis::new(plan, recording, &results.verdicts)
+pub fn describe_recovery_time(
+    plan: &Plan,
+    recording: &Recording,
+    operations: &[Operation<'_>],
+    results: &Results,
+) -> Option<String> {
+    RecoveryAnalysis::new(plan, recording, operations, &results.verdicts)
         .filter(|_| results.was_checked())?
         .describe_recovery_time()
 }

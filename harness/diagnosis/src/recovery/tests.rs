@@ -80,7 +80,8 @@ impl Script {
         let loss = Verdict::Invalid(vec![Evidence { anomaly: "lost".into(), ..Evidence::default() }]);
         let mut verdicts = Vec::from_iter(has_loss.then(|| CheckerResult { checker: "set".into(), verdict: loss }));
         let recording = Recording { history: self.history.clone(), ..Recording::default() };
-        let analysis = RecoveryAnalysis::new(&plan, &recording, &verdicts).unwrap();
+        let operations = recording.history.operations().unwrap();
+        let analysis = RecoveryAnalysis::new(&plan, &recording, &operations, &verdicts).unwrap();
         verdicts.retain(|result| !analysis.explains(result));
         verdicts.extend(analysis.to_result());
         let evidence = verdicts.into_iter().flat_map(|result| match result.verdict {

@@ -126,7 +126,8 @@ pub(crate) fn title(context: &ReportContext<'_>, evidence: &Evidence) -> String 
     let failed_node = exits::find_failure(context.case, context.recording, &evidence.anomaly)
         .filter(|_| context.has_several_services());
     let system_name = failed_node.as_ref().map_or(context.subject(), |failure| &failure.node);
-    let analysis = RecoveryAnalysis::new(context.case, context.recording, &context.results.verdicts);
+    let analysis =
+        RecoveryAnalysis::new(context.case, context.recording, &context.operations, &context.results.verdicts);
     let mut recovery_findings = analysis.iter().flat_map(RecoveryAnalysis::findings);
     if let Some(finding) = recovery_findings.find(|finding| finding.anomaly() == evidence.anomaly) {
         return finding.title(system_name);
@@ -199,7 +200,7 @@ fn has_unknown_outcome(context: &ReportContext<'_>, evidence: &Evidence) -> bool
 /// Returns whether the anomalous read found no value, although an earlier read in `evidence` returned a value.
 pub(crate) fn found_no_value_after_a_read(context: &ReportContext<'_>, evidence: &Evidence) -> bool {
     let read_response =
-        |index: u64| context.operation(index).filter(|read| read.f() == "read" && formatting::is_ok(read))?.completion;
+        |index: u64| context.operation(index).filter(|read| read.f() == "read" && read.is_ok())?.completion;
     evidence.culprit.is_some_and(|culprit| {
         let mut responses = evidence.operations.iter().filter_map(|&index| read_response(index));
         read_response(culprit).is_some_and(|response| response.value.is_nil())

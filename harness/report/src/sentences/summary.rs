@@ -54,7 +54,8 @@ pub(crate) fn lines(context: &ReportContext<'_>, account: Option<&Account<'_>>) 
         Overall::Invalid | Overall::Liveness => lines.extend(explanation_lines(context, &cause)),
         Overall::Valid | Overall::Vacuous | Overall::Unknown => {}
     }
-    let recovery_time = recovery::describe_recovery_time(context.case, context.recording, context.results);
+    let recovery_time =
+        recovery::describe_recovery_time(context.case, context.recording, &context.operations, context.results);
     lines.extend(recovery_time.map(|text| ("Recovery", format!("{}.", formatting::capitalize(&text)))));
     let guesses = netsplit_diagnosis::guesses::describe_all(context.recording);
     lines.extend(guesses.into_iter().map(|guess| ("Guess", format!("{guess}."))));

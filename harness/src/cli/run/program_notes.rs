@@ -33,15 +33,16 @@ impl ProgramNotes {
     pub(super) fn collect(trial: &Trial, source: &PlanSource) -> ProgramNotes {
         let Trial { case, recording, results } = trial;
         bytecode_hint::warn_about_missing_bytecode(&recording.files_read);
+        let operations = recording.history.operations().unwrap_or_default();
 
         ProgramNotes {
             goals: Goals::from_run(recording),
             activity: Activity::from_run(case, recording),
             guesses: guesses::describe_all(recording),
-            server_errors: server_errors::describe_tolerated(case, recording),
+            server_errors: server_errors::describe_tolerated(case, recording, &operations),
             load_description: source.describe_load(case),
             convergence: describe::convergence(recording.checks(), !case.schedule.is_empty()),
-            recovery_time: recovery::describe_recovery_time(case, recording, results),
+            recovery_time: recovery::describe_recovery_time(case, recording, &operations, results),
             crash_lines: crashes::summarize(trial),
         }
     }

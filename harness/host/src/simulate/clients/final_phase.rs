@@ -60,7 +60,7 @@ const MAX_EXITS: usize = 15;
 
 /// Returns whether the plan uses the recovery checks and a program keeps exiting, so that waiting is not cheap.
 pub(super) fn is_crash_looping(plan: &Plan, history: &SharedHistory) -> bool {
-    plan.recovery_settings().is_some() && history.exit_count_since(Duration::from_millis(plan.length_ms)) >= MAX_EXITS
+    plan.recovery_settings().is_some() && history.exit_count_since(plan.main_phase().end) >= MAX_EXITS
 }
 
 /// Returns whether the checkers allow reads to miss acknowledged writes for a while.
@@ -81,7 +81,7 @@ pub(super) fn reads_between_faults(case: &Case) -> Vec<PlannedOp> {
         return Vec::new();
     }
     // Each read can take as long as the request timeout.
-    let margin = Duration::from_millis(case.deadline_ms);
+    let margin = case.request_timeout();
     let read_times = healed_periods(case).into_iter().filter_map(|period| {
         let last_time = period.end?.checked_sub(margin)?;
         let first_time = last_time.checked_sub(period.allowed_time(settings) + margin)?;
@@ -147,7 +147,7 @@ impl RecoveryPhase<'_> {
     fn untested_bound(&self) -> Option<Duration> {
         let bound = self.settings.within.filter(|_| self.case.has(Behavior::Evidence))?;
         let time = healed_periods(self.case).last()?.start + bound;
-        (time + MIN_LOAD_AFTER_BOUND > Duration::from_millis(self.case.length_ms)).then(|| time.max(self.load_end()))
+        (time + MIN_LOAD_AFTER_BOUND > self.case.main_phase().end).then(|| time.max(self.load_end()))
     }
 
     async fn run_final_round(&mut self) {
@@ -157,7 +157,7 @@ impl RecoveryPhase<'_> {
 
     /// Performs the final reads, and repeats them for as long as they miss work that may only be late.
     async fn run_final_reads(&mut self) {
-        let (load_end, settled_at) = (self.load_end(), Duration::from_millis(self.case.settled_ms()));
+        let (load_end, settled_at) = (self.load_end(), self.case.settled_at());
         let first_round = self.settings.within.filter(|_| may_lag(self.case)).map(|bound| load_end + bound);
         if let Some(time) = first_round.filter(|time| *time < settled_at) {
             sleep(time.saturating_sub(now())).await;
@@ -175,7 +175,7 @@ impl RecoveryPhase<'_> {
             let history = self.snapshot();
             let was_behind = is_behind(&run_checkers(self.case, &history, &BTreeMap::new()));
             let next_round = if was_behind {
-                let backlog = Backlog::at(&history, Duration::MAX);
+                let backlog = Backlog::at(&history.operations().unwrap_or_default(), Duration::MAX);
                 if backlog.done() > progress.0 {
                     progress = (backlog.done(), if progress.0 == 0 { load_end } else { round_start });
                 }
@@ -234,7 +234,8 @@ impl RecoveryPhase<'_> {
         if healed_periods(self.case).is_empty() {
             return true;
         }
-        let attempts = find_attempts(&self.snapshot(), self.clients.len());
+        let history = self.snapshot();
+        let attempts = find_attempts(&history, &history.operations().unwrap_or_default(), self.clients.len());
         let mut pending = last_attempts(&attempts);
         pending.retain(|attempt| attempt.error.is_some() || attempt.started_at < self.healed_at());
         pending.retain(|attempt| !self.case.dead.contains(&attempt.node));
