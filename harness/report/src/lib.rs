@@ -28,6 +28,7 @@ use std::path::Path;
 use netsplit_core::capsule::OutputFiles;
 use netsplit_core::pipeline::Analysis;
 pub use netsplit_core::pipeline::Frequency;
+use netsplit_core::pipeline::Trial;
 use netsplit_core::run_files::{ReportRenderer, ReportRequest};
 #[cfg(test)]
 use netsplit_core::{capsule, pipeline};
@@ -74,7 +75,13 @@ pub struct Report<'a> {
     pub frequency: Option<Frequency>,
 }
 
-impl Report<'_> {
+impl<'a> Report<'a> {
+    /// Returns the report of a trial, without a replay command or a frequency.
+    #[doc(hidden)]
+    pub fn of_trial(Trial { case, recording, results }: &'a Trial) -> Report<'a> {
+        Report { case, recording, results, replay: "", frequency: None }
+    }
+
     /// Renders the report as a single HTML file of at most 0.5 MB. The file needs neither network access nor
     /// JavaScript.
     pub fn html(&self) -> String {

@@ -43,8 +43,7 @@ impl<'a> SavedRun<'a> {
     }
 
     pub(crate) fn context(&self) -> ReportContext<'_> {
-        let Trial { case, recording, results } = self.trial;
-        let report = Report { case, recording, results, replay: &self.replay_command, frequency: None };
+        let report = Report { replay: &self.replay_command, ..Report::of_trial(self.trial) };
 
         let mut context = ReportContext::new(&report);
         context.playground_capsule = self.playground_capsule;

@@ -6,7 +6,6 @@ use super::events::Event;
 use super::lesson::Lesson;
 use super::playback::{HostView, StoredValue, to_millis};
 use crate::report::context::ReportContext;
-use crate::report::formatting;
 use crate::report::message_trace::{TracedMessage, host_name};
 
 /// The text shown for a read that finds no value.
@@ -88,7 +87,7 @@ pub(super) fn operation_events(lesson: &Lesson, context: &ReportContext<'_>, ope
         (_, Outcome::Fail) => format!("{node} rejects {client}’s {request_kind}."),
         _ => format!("{client} does not learn whether the {request_kind} succeeded."),
     };
-    let is_successful_read = operation.f() == "read" && formatting::is_ok(operation);
+    let is_successful_read = operation.f() == "read" && operation.is_ok();
     let read_values = is_successful_read
         .then(|| response_values(lesson, operation).iter().map(|stored_value| stored_value.value).collect());
     vec![request_event, Event { at: to_millis(completion.time), says: response_sentence, read: read_values }]

@@ -4,7 +4,7 @@ use std::collections::BTreeSet;
 use std::ops::Range;
 
 use maud::{Markup, html};
-use netsplit_checker::{Operation, Outcome};
+use netsplit_checker::Operation;
 use netsplit_core::judge::assessment::AnomalyClass;
 
 use super::faults::ActiveFault;
@@ -21,8 +21,8 @@ use crate::report::{Report, formatting};
 
 /// Renders the design at `position` of the scenario. The player shows `period_ms`.
 pub(super) fn render(scenario: &Scenario, position: usize, run: &DesignRun, period_ms: &Range<u64>) -> Markup {
-    let Trial { case, recording, results } = &run.trial;
-    let context = ReportContext::new(&Report { case, recording, results, replay: "", frequency: None });
+    let Trial { case, results, .. } = &run.trial;
+    let context = ReportContext::new(&Report::of_trial(&run.trial));
     let faults = ActiveFault::all(&context);
     let timeline = Timeline::new(&context, &faults, period_ms);
     let link = |path: &str| format!("{}&design={position}", scenario.address(path));
@@ -61,7 +61,7 @@ pub(super) fn render(scenario: &Scenario, position: usize, run: &DesignRun, peri
                         summary { "Final reads, if you stop here" }
                         p.about { "netsplit ends every fault, waits, and then reads at every node." }
                         (render_list(&final_reads))
-                        @if final_reads.iter().any(|read| !matches!(read.outcome(), Outcome::Ok(_))) {
+                        @if final_reads.iter().any(|read| !read.is_ok()) {
                             p.about { "A node can need time to recover, so netsplit retries these reads." }
                         }
                     }
@@ -127,7 +127,7 @@ fn render_operation(
         li.evidence[is_evidence] data-sent=(sent_ms) data-answered=(answered_ms) {
             span.number { "#" (operation.index()) } " "
             @if is_evidence { span role="img" aria-label="Part of the anomaly:" { "⚠ " } }
-            small { (wording::seconds(sent_ms)) } " " (invocation.node.as_deref().unwrap_or_default()) ": " (request) " "
+            small { (wording::seconds(sent_ms)) } " " (operation.node()) ": " (request) " "
             b.response .(formatting::outcome_class(operation)) { "→ " (wording::describe_response(operation)) }
             @if let Some(error) = operation.completion.and_then(|completion| completion.error.as_deref()) {
                 " " small.response { "(" (context.failure_reason(error).map_or(error.to_owned(), |(_, reason)| reason.to_string())) ")" }

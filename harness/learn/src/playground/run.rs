@@ -3,7 +3,7 @@
 use std::collections::BTreeSet;
 
 use netsplit_checker::data::DataType;
-use netsplit_checker::{Operation, Outcome, Value};
+use netsplit_checker::{Operation, Value};
 use netsplit_core::judge::Run;
 use netsplit_core::judge::assessment::{Assessment, Basis};
 use netsplit_core::simulate::run_unless_canceled;
@@ -112,15 +112,13 @@ impl DesignRun {
 
     /// Returns the checker's summary of a finding that has no name of its own in a comparison.
     pub(super) fn summary(&self, anomaly: &Anomaly) -> String {
-        let Trial { case, recording, results } = &self.with_evidence(anomaly);
-        Report { case, recording, results, replay: "", frequency: None }.heading()
+        Report::of_trial(&self.with_evidence(anomaly)).heading()
     }
 
     /// Returns the Cause entry of the anomaly's report.
     pub(super) fn cause(&self, anomaly: &Anomaly) -> Option<String> {
         let trial = self.with_evidence(anomaly);
-        let Trial { case, recording, results } = &own_stale_read(&trial, anomaly).unwrap_or(trial);
-        Report { case, recording, results, replay: "", frequency: None }.cause()
+        Report::of_trial(&own_stale_read(&trial, anomaly).unwrap_or(trial)).cause()
     }
 
     /// Returns whether an anomaly has happened by a time. A write is lost once no host can bring it back.
@@ -129,8 +127,7 @@ impl DesignRun {
         match anomaly.name.as_str() {
             STALE_READ => own_stale_read(&trial, anomaly).is_some(),
             LOST_WRITE => {
-                let Trial { case, recording, results } = &trial;
-                let context = ReportContext::new(&Report { case, recording, results, replay: "", frequency: None });
+                let context = ReportContext::new(&Report::of_trial(&trial));
                 context.account().and_then(|account| account.loss_time()).is_none_or(|at| to_millis(at) <= now_ms)
             }
             _ => true,
@@ -159,7 +156,7 @@ impl DesignRun {
         let is_wrong = |read: &&Operation<'_>| {
             let repeats_result =
                 last_write.is_some_and(|end| end < read.invoked_at) && Some(read.outcome()) == wrong_result;
-            let is_served_read = read.f() == "read" && matches!(read.outcome(), Outcome::Ok(_));
+            let is_served_read = read.f() == "read" && read.is_ok();
             is_served_read && (repeats_result || anomaly.name == LOST_WRITE && self.is_final(read))
         };
         indexes.extend(on_key.filter(is_wrong).map(Operation::index));

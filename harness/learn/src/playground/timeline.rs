@@ -2,7 +2,7 @@
 
 use std::ops::Range;
 
-use netsplit_checker::{Operation, Outcome, Value};
+use netsplit_checker::{Operation, Value};
 use serde::Serialize;
 
 use super::faults::ActiveFault;
@@ -60,7 +60,7 @@ impl UserRequest {
             sent: to_millis(operation.invocation.time),
             answered: to_millis(operation.completion?.time),
             response: wording::abbreviate_response(operation),
-            is_served: matches!(operation.outcome(), Outcome::Ok(_)),
+            is_served: operation.is_ok(),
         })
     }
 }

@@ -109,10 +109,7 @@ fn describe_lost_pings(run: &DesignRun, anomaly: &Anomaly) -> String {
     operations.retain(|operation| Some(&operation.invocation.key) == anomaly.key.as_ref());
 
     let ping_count = operations.iter().filter(|ping| ping.f() == "add" && is_acknowledged(ping)).count();
-    let final_counts = operations.iter().filter(|read| run.is_final(read)).filter_map(|read| match read.outcome() {
-        Outcome::Ok(count) => count.as_int(),
-        _ => None,
-    });
+    let final_counts = operations.iter().filter(|read| run.is_final(read)).filter_map(|read| read.response()?.as_int());
 
     format!(
         "{} acknowledged {}, but the highest count in the final reads is {}.",

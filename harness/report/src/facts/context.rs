@@ -246,16 +246,11 @@ impl<'a> ReportContext<'a> {
 
     /// Returns the time by which all faults are healed.
     pub(crate) fn heal_time(&self) -> Duration {
-        Duration::from_millis(self.case.length_ms)
+        self.case.main_phase().end
     }
 
     /// Returns the counterexample that the report describes in full, with the name of the checker that found it.
     pub(crate) fn counterexample(&self) -> Option<(&'a str, &'a Evidence)> {
         self.results.evidence().next()
     }
-}
-
-/// Returns whether the operation completed with `ok`. A rejected request also completes with `ok`.
-pub fn is_ok(operation: &Operation<'_>) -> bool {
-    operation.is_ok()
 }

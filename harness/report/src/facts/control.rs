@@ -6,7 +6,7 @@ use netsplit_checker::{Operation, Verdict};
 use netsplit_core::pipeline::Trial;
 
 use super::account::operations::{only_observes, precedes};
-use super::context::{ReportContext, is_ok};
+use super::context::ReportContext;
 use super::counterexample::{counterexample_operations, find_violation};
 use crate::judge::Overall;
 use crate::plan::case::Case;
@@ -80,8 +80,8 @@ impl Control {
         }
 
         let operations = trial.recording.history.operations().ok()?;
-        let heal_time = Duration::from_millis(trial.case.length_ms);
-        let originals = counterexample_operations(context, evidence).into_iter().filter(|original| is_ok(original));
+        let heal_time = trial.case.main_phase().end;
+        let originals = counterexample_operations(context, evidence).into_iter().filter(|original| original.is_ok());
         let pairs: Vec<_> =
             originals.map(|original| (original, find_repetition(context, original, &operations, heal_time))).collect();
 
@@ -116,7 +116,7 @@ fn find_price(pairs: &[(&Operation<'_>, Option<&Operation<'_>>)]) -> Price {
         Some(changed.map(|(original, _)| original.index()).collect::<Vec<_>>()).filter(|indexes| !indexes.is_empty())
     };
     if let Some(price) =
-        newly(|operation| !is_ok(operation)).map(Price::Unavailable).or(newly(only_observes).map(Price::Refused))
+        newly(|operation| !operation.is_ok()).map(Price::Unavailable).or(newly(only_observes).map(Price::Refused))
     {
         return price;
     }
@@ -145,7 +145,7 @@ fn find_repetition<'o, 'h>(
         let [own, request] = [original.invocation, other.invocation];
         // A final read is retried until it succeeds.
         let has_same_sender =
-            if is_final { request.node == own.node && is_ok(other) } else { client(other) == client(original) };
+            if is_final { request.node == own.node && other.is_ok() } else { client(other) == client(original) };
         has_same_sender
             && is_final == (request.time >= heal_time)
             && (&request.f, &request.key, &request.value) == (&own.f, &own.key, &own.value)

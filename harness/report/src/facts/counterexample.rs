@@ -1,7 +1,6 @@
 //! The operations and the time span of a checker's finding.
 
 use std::collections::BTreeSet;
-use std::time::Duration;
 
 use netsplit_checker::finding::Finding;
 use netsplit_checker::{Evidence, Operation};
@@ -43,7 +42,7 @@ pub(crate) fn counterexample_operations<'s, 'a>(
 /// Returns the group of lost writes of which `evidence` shows one: a final read that misses the write.
 pub(crate) fn counted_loss<'s>(context: &'s ReportContext<'_>, evidence: &Evidence) -> Option<&'s Anomaly> {
     let read = context.operation(evidence.culprit?)?;
-    if read.invocation.time < Duration::from_millis(context.case.settled_ms()) {
+    if read.invocation.time < context.case.settled_at() {
         return None;
     }
 

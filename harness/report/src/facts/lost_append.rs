@@ -2,12 +2,10 @@
 //!
 //! A transaction that misses an append must precede it, so a checker reports a lost append as a cycle.
 
-use std::time::Duration;
-
 use netsplit_checker::data::transaction_steps;
 use netsplit_checker::{Evidence, Operation, Value};
 
-use super::context::{ReportContext, is_ok};
+use super::context::ReportContext;
 use super::{survivors, transactions};
 
 /// The prefixes of the anomaly names of dependency cycles.
@@ -43,7 +41,7 @@ impl<'h> LostAppend<'h> {
 
     /// Returns the list that `reader` read from the key, unless `reader` is the writer.
     fn list_read_by(&self, reader: &Operation<'h>) -> Option<&'h [Value]> {
-        if reader.index() == self.writer || !is_ok(reader) {
+        if reader.index() == self.writer || !reader.is_ok() {
             return None;
         }
         let (_, list) = transaction_steps(&reader.completion?.value, "r").find(|(key, _)| *key == self.key)?;
@@ -58,7 +56,7 @@ impl<'h> LostAppend<'h> {
             return false;
         }
         // Without one of these facts, the append could merely be late.
-        let settle_time = Duration::from_millis(context.case.settled_ms());
+        let settle_time = context.case.settled_at();
         reads().any(|(reader, _)| reader.invocation.time >= settle_time)
             || transactions::was_aborted_by_a_participant(context, self.writer)
             || self.is_overtaken(context)

@@ -246,7 +246,7 @@ fn new_traced_message<'a>(log_index: usize, message: &Message, content: &'a [u8]
     TracedMessage {
         from: message.from,
         to: message.to,
-        sent_at: Duration::from_nanos(message.time_ns),
+        sent_at: message.time(),
         outcome: DeliveryOutcome::Unread,
         stopped_by: None,
         size_bytes: message.size_bytes,
@@ -267,7 +267,7 @@ fn apply_delivery(queue: &mut InFlightQueue, delivery: &Message, mut on_arrival:
             return;
         }
         delivered_bytes -= *remaining_bytes;
-        on_arrival(*index, Duration::from_nanos(delivery.time_ns));
+        on_arrival(*index, delivery.time());
         queue.pop_front();
     }
 }

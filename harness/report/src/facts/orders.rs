@@ -9,7 +9,7 @@ use netsplit_runtime::system::Level;
 use netsplit_workloads::ConsistencyGuarantee;
 
 use super::account::operations::{is_read, precedes};
-use super::context::{ReportContext, is_ok};
+use super::context::ReportContext;
 
 /// Anomalies that mean that a read returned a value that was never written. A counterexample may omit writes that its
 /// reads observed, so these anomalies can be false positives here.
@@ -66,7 +66,7 @@ impl OrderChecker {
             Outcome::Fail => false,
         };
         let operations: Vec<&Operation<'_>> = operations.iter().copied().filter(may_have_effect).collect();
-        let ok_count = |order: &[&Operation<'_>]| order.iter().filter(|operation| is_ok(operation)).count();
+        let ok_count = |order: &[&Operation<'_>]| order.iter().filter(|operation| operation.is_ok()).count();
 
         // The search is breadth-first, so an order has no write with an unknown outcome that it does not need.
         let mut orders: Vec<Vec<&Operation<'_>>> = vec![Vec::new()];
@@ -87,7 +87,7 @@ impl OrderChecker {
                     return None;
                 } else if self.check(&longer_order).is_empty() {
                     orders.push(longer_order);
-                } else if is_ok(next) && rank > best.as_ref().map(|(best_rank, _)| *best_rank) {
+                } else if next.is_ok() && rank > best.as_ref().map(|(best_rank, _)| *best_rank) {
                     let operations = order.iter().map(|operation| operation.index()).collect();
                     best = rank.zip(Some(LegalOrder { operations, blocked: next.index() }));
                 }
@@ -107,7 +107,7 @@ fn next_operations<'a, 'h>(operations: &[&'a Operation<'h>], order: &[&Operation
 /// Returns the completion of an operation. A write with an unknown outcome takes effect at its place in the order.
 fn successful_completion(operation: &Operation<'_>) -> Event {
     match operation.completion {
-        Some(completion) if is_ok(operation) => completion.clone(),
+        Some(completion) if operation.is_ok() => completion.clone(),
         _ => Event { kind: Kind::Ok, ..operation.invocation.clone() },
     }
 }

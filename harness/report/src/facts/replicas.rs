@@ -293,7 +293,7 @@ fn find_load_time(context: &ReportContext<'_>, host: &str, restart: Duration) ->
 
     let follows_message = recording.record.messages.iter().any(|message| {
         message.what == MessageEvent::Deliver
-            && (restart..=first_report.at).contains(&Duration::from_nanos(message.time_ns))
+            && (restart..=first_report.at).contains(&message.time())
             && message_trace::host_name(context, message.to) == host
     });
     if follows_message { restart } else { first_report.at }

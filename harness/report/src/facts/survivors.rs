@@ -1,12 +1,10 @@
 //! Decides whether a write that a read missed still exists somewhere, which distinguishes a late write from a lost one.
 
-use std::time::Duration;
-
 use netsplit_checker::{Evidence, Value};
 
 use super::account::operations::{MissedWrite, precedes, text, unnamed_stale_read, written_value};
 use super::account::scene::{client_key, keys_of_write};
-use super::context::{ReportContext, is_ok};
+use super::context::ReportContext;
 use super::counterexample::is_stale_at_every_node;
 use super::replicas::{FOREVER, Replica, items};
 
@@ -15,11 +13,11 @@ use super::replicas::{FOREVER, Replica, items};
 pub(crate) fn is_value_held_elsewhere(context: &ReportContext<'_>, evidence: &Evidence) -> bool {
     let Some(write) = context.missed_write(evidence) else { return false };
     let (key, value) = (&write.invocation.key, &write.invocation.value);
-    let settle_time = Duration::from_millis(context.case.settled_ms());
+    let settle_time = context.case.settled_at();
     let final_reads = context
         .operations
         .iter()
-        .filter(|read| read.invocation.time >= settle_time && read.invocation.key == *key && is_ok(read));
+        .filter(|read| read.invocation.time >= settle_time && read.invocation.key == *key && read.is_ok());
     let mut final_values = final_reads.filter_map(|read| Some(&read.completion?.value));
     final_values.any(|result| result == value || result.as_list().is_some_and(|elements| elements.contains(value)))
         || is_stored_at_end(context, &Value::Nil, value)
@@ -69,7 +67,7 @@ pub(crate) fn is_lost_by_all_replicas(context: &ReportContext<'_>, evidence: &Ev
         let is_write = other.f() == "delete" || written_value(other).is_some_and(|value| !is_older(&value));
         is_write && is_between && is_other && other.invocation.key == missed.write.invocation.key
     });
-    is_ok(&missed.write) && !keys.is_empty() && !may_be_replaced && replicas.iter().all(has_lost_it)
+    missed.write.is_ok() && !keys.is_empty() && !may_be_replaced && replicas.iter().all(has_lost_it)
 }
 
 /// Returns whether the evidence shows a lost write, although a checker may call it a stale read.

@@ -4,8 +4,6 @@
 //! from the operations, adding timestamps and real-time ordering constraints: an operation that starts after another
 //! operation completes must take effect after it (Herlihy & Wing 1990).
 
-use std::time::Duration;
-
 use netsplit_checker::{Evidence, Operation, Outcome};
 use netsplit_runtime::system::Level;
 
@@ -58,7 +56,7 @@ fn explain_missing_element(
     let ack_time = add_op.completion.map_or(add_op.invocation.time, |event| event.time);
     let (element, read_start) = (formatting::truncate(&add_op.invocation.value.to_string()), read_op.invocation.time);
     let allows_stale_reads = matches!(context.case.checked_level(), Level::Eventual | Level::Causal | Level::Timeline);
-    let has_settled = read_start >= Duration::from_millis(context.case.settled_ms());
+    let has_settled = read_start >= context.case.settled_at();
     let start_condition = if allows_stale_reads || has_settled {
         "starts after the cluster has settled".to_owned()
     } else {
@@ -135,7 +133,7 @@ fn describe_operation(context: &ReportContext<'_>, operation: &Operation<'_>) ->
         _ => "Its outcome is unknown, so it may take effect at any later time, or never.".to_owned(),
     };
     // After a redirect, the history names the node that responded, not the node that first received the request.
-    let destination = if formatting::is_ok(operation) { String::new() } else { format!(" to {node}") };
+    let destination = if operation.is_ok() { String::new() } else { format!(" to {node}") };
     format!(
         "#{}: At {start_time}, process {} sent {request}{destination}. {outcome_text}",
         operation.index(),

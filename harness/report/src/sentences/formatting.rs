@@ -9,7 +9,6 @@ pub(crate) use netsplit_core::text::truncate as truncate_to;
 use netsplit_runtime::annotations::failures::FailureReason;
 
 use crate::facts::context::ReportContext;
-pub use crate::facts::context::is_ok;
 pub use crate::recording::format_timestamp;
 
 /// The maximum number of characters of a value in a table cell.

@@ -29,13 +29,13 @@ pub(super) fn print(result: &StageResult, trial: Option<&Trial>, config: &Path, 
     let stage = result.stage.name;
     print_important(&format!("\nThe first failure, in the stage {stage}:"));
 
-    if let Some(Trial { case, recording, results }) = trial {
-        let report = Report { case, recording, results, replay: "", frequency: None };
+    if let Some(trial) = trial {
+        let report = Report::of_trial(trial);
         let mut summary = report.summary();
         // A paragraph needs fewer lines than the numbered steps.
         summary.retain(|(label, _)| *label != "Cause");
         summary.extend(report.cause().map(|cause| ("Cause", cause)));
-        let exception = exception::describe(&recording.log, &exception::list_project_files(config));
+        let exception = exception::describe(&trial.recording.log, &exception::list_project_files(config));
         summary.extend(exception.map(|exception| ("Exception", exception)));
 
         let mut lines_left = SUMMARY_LINES;

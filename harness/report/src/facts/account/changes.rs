@@ -1,10 +1,10 @@
 //! Collects the changes of the keys and of the log entries, and the changes that replicas refused.
 
+use netsplit_checker::Operation;
 use netsplit_core::judge::assessment::AnomalyClass;
 use netsplit_runtime::annotations::storage::Place;
 
 use super::{Entry, Fact, FactKind, Scene};
-use crate::facts::context::is_ok;
 use crate::facts::replicas::{FOREVER, Replica, ValueCopy};
 
 pub(super) fn collect(scene: &Scene<'_, '_>) -> Vec<Fact> {
@@ -54,7 +54,7 @@ fn log_changes(scene: &Scene<'_, '_>, replica: &Replica<'_>) -> Vec<Fact> {
         let id = Entry::from(*entry);
         let is_repeated =
             replica.log.iter().any(|(_, other)| other.parents.operation == id.operation && other.index != id.index);
-        let is_acknowledged = scene.operation(id.operation).is_some_and(is_ok);
+        let is_acknowledged = scene.operation(id.operation).is_some_and(Operation::is_ok);
         if entry.place != Place::Recovered && (is_repeated || !is_acknowledged) {
             facts.push(Fact { order: 1, ..Fact::new(period.start, &replica.name, FactKind::Logged(id)) });
         }

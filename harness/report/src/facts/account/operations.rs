@@ -7,7 +7,7 @@ use netsplit_checker::data::transaction_steps;
 use netsplit_checker::finding::Finding;
 use netsplit_checker::{Evidence, Operation, Outcome, Value};
 
-use crate::facts::context::{ReportContext, is_ok};
+use crate::facts::context::ReportContext;
 use crate::facts::counterexample::{counterexample_operations, typed_finding};
 
 /// The anomalies that can be a missed write. The writes of other anomalies, such as increments, have no unique values.
@@ -98,10 +98,10 @@ impl<'r> MissedWrite<'r> {
         list: Option<&str>,
     ) -> Option<MissedWrite<'r>> {
         let mut candidates = Vec::new();
-        for &&write in writers.iter().filter(|write| is_ok(write)) {
+        for &&write in writers.iter().filter(|write| write.is_ok()) {
             let appends = transaction_steps(&write.invocation.value, "append");
             for (key, element) in appends.filter(|(key, _)| list.is_none_or(|list| list == key.to_string())) {
-                let observers = readers.iter().filter(|other| other.index() != write.index() && is_ok(other));
+                let observers = readers.iter().filter(|other| other.index() != write.index() && other.is_ok());
                 for &&observer in observers.filter(|observer| may_miss(observer, &write, key, element)) {
                     candidates.push(MissedWrite {
                         write,
@@ -171,12 +171,12 @@ pub(super) fn order_witnesses(context: &ReportContext<'_>, transactions: &[&Oper
 
 fn find_witness<'r>(operations: &[&Operation<'r>], write: &Operation<'r>, value: &str) -> Option<Operation<'r>> {
     let readers = operations.iter().copied().filter(|read| seen_value(read).is_some_and(|seen| includes(seen, value)));
-    readers.chain(is_ok(write).then_some(write)).min_by_key(|witness| witness.completed_at).copied()
+    readers.chain(write.is_ok().then_some(write)).min_by_key(|witness| witness.completed_at).copied()
 }
 
 /// Returns whether `first` succeeded before `second` started.
 pub(crate) fn precedes(first: &Operation<'_>, second: &Operation<'_>) -> bool {
-    is_ok(first) && first.completed_at.is_some_and(|end| end < second.invoked_at)
+    first.is_ok() && first.completed_at.is_some_and(|end| end < second.invoked_at)
 }
 
 /// Returns whether an operation only reads.
@@ -186,7 +186,7 @@ pub(crate) fn is_read(operation: &Operation<'_>) -> bool {
 
 /// Returns whether an operation is a read, or a write that was refused.
 pub(crate) fn only_observes(operation: &Operation<'_>) -> bool {
-    is_read(operation) || matches!(operation.outcome(), Outcome::Ok(result) if result.as_refused().is_some())
+    is_read(operation) || operation.response().and_then(Value::as_refused).is_some()
 }
 
 /// Returns the single value that an operation wrote or may have written.
@@ -218,7 +218,7 @@ pub(super) fn expected_value<'r>(operation: &Operation<'r>) -> Option<&'r Value>
 
 /// Returns the value that an operation found, if its response reveals that value.
 pub(crate) fn seen_value<'r>(operation: &Operation<'r>) -> Option<&'r Value> {
-    let Outcome::Ok(result) = operation.outcome() else { return None };
+    let result = operation.response()?;
     if is_read(operation) { Some(result) } else { result.as_refused().or_else(|| expected_value(operation)) }
 }
 

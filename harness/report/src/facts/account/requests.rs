@@ -9,7 +9,6 @@ use netsplit_runtime::annotations::storage::Read;
 use super::operations::{only_observes, seen_value};
 use super::scene::{client_key, host_state};
 use super::{Fact, FactKind, Scene};
-use crate::facts::context::is_ok;
 
 pub(super) fn collect(scene: &Scene<'_, '_>, operation: &Operation<'_>) -> Vec<Fact> {
     let mut facts: Vec<Fact> = reads(scene, operation).filter_map(|read| to_fact(scene, operation, read)).collect();
@@ -84,7 +83,7 @@ fn are_reads_relevant(scene: &Scene<'_, '_>, operation: &Operation<'_>, reads: &
 fn response(scene: &Scene<'_, '_>, operation: &Operation<'_>) -> Option<Fact> {
     let message = client_exchange(scene, operation).get(1).map(|position| &scene.messages[*position]);
     let at = message.map_or(operation.completion?.time, |message| message.sent_at);
-    if !is_ok(operation) || !scene.period.contains(&at) {
+    if !operation.is_ok() || !scene.period.contains(&at) {
         return None;
     }
 

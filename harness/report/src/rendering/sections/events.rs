@@ -225,7 +225,7 @@ fn supporting_operations<'s>(
     evidence: &'s Evidence,
 ) -> impl Iterator<Item = &'s Operation<'s>> {
     let is_small_run = context.case.scripts.iter().flatten().count() <= MAX_SMALL_RUN_OPERATIONS;
-    let main_phase = Duration::from_millis(context.case.start_ms)..context.heal_time();
+    let main_phase = context.case.main_phase();
     context.operations.iter().filter(move |operation| {
         is_small_run
             && main_phase.contains(&operation.invocation.time)
@@ -255,7 +255,7 @@ fn operation_events(context: &ReportContext<'_>, operation: &Operation<'_>) -> V
     let request_text = format!("#{index}: sends {} to {node}", abbreviate(&context.format_request(operation)));
     let response = match formatting::format_response(context, operation) {
         Some(response) => abbreviate(&response),
-        None if formatting::is_ok(operation) => "ok".to_owned(),
+        None if operation.is_ok() => "ok".to_owned(),
         None => "outcome unknown".to_owned(),
     };
     let completion_event = completion_time(operation).map(|at| event(at, format!("#{index}: result: {response}")));

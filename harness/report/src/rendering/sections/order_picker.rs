@@ -4,7 +4,7 @@
 use maud::{Markup, html};
 use netsplit_checker::{Evidence, Operation};
 
-use crate::facts::context::{ReportContext, is_ok};
+use crate::facts::context::ReportContext;
 use crate::facts::orders::{MISSING_WRITE_ANOMALIES, OrderChecker};
 use crate::rendering::document::Block;
 use crate::rendering::table::captioned::CaptionedTable;
@@ -23,7 +23,7 @@ struct InvalidOrder {
 /// Returns the interactive figure and a table of all orders. Returns `None` if ordering alone does not explain the
 /// violation.
 pub(crate) fn blocks(context: &ReportContext<'_>, checker: &str, operations: &[&Operation<'_>]) -> Option<Vec<Block>> {
-    if !(2..=MAX_OPERATIONS).contains(&operations.len()) || !operations.iter().all(|operation| is_ok(operation)) {
+    if !(2..=MAX_OPERATIONS).contains(&operations.len()) || !operations.iter().all(|operation| operation.is_ok()) {
         return None;
     }
     let checker = OrderChecker::new(context, checker)?;

@@ -92,14 +92,14 @@ fn violation_facts(context: &ReportContext<'_>, evidence: &Evidence) -> Option<V
         evidence.operations.iter().filter_map(|&index| context.operation(index)).collect();
     let write_read_pair = find_write_and_read(evidence, &evidence_operations);
     let mut operations = write_read_pair.map_or_else(|| evidence_operations.clone(), Vec::from);
-    operations.retain(|operation| formatting::is_ok(operation));
+    operations.retain(|operation| operation.is_ok());
     let first_start = operations.iter().map(|operation| operation.invocation.time).min()?;
     let last_end_time = operations.iter().map(|operation| context.end_time(operation)).max()?;
     let window_end = if is_lost_until_end(evidence) { context.end } else { last_end_time };
     let nodes: Vec<&str> = operations.iter().filter_map(|operation| operation.invocation.node.as_deref()).collect();
 
     let mut successful_operations = evidence_operations.clone();
-    successful_operations.retain(|operation| formatting::is_ok(operation));
+    successful_operations.retain(|operation| operation.is_ok());
     let listed_operations = [&successful_operations, &operations].into_iter().find(|list| list.len() <= MAX_OPERATIONS);
     let mut facts: Vec<Fact> = listed_operations
         .into_iter()
@@ -235,7 +235,7 @@ fn explain_partitioned_read(context: &ReportContext<'_>, evidence: &Evidence) ->
     let operations = || evidence.operations.iter().filter_map(|&index| context.operation(index));
     // The newer value is known from the acknowledgment of its write, or from a read that returned it.
     let (source, write) = operations()
-        .filter(|source| matches!(source.f(), "read" | "write") && formatting::is_ok(source))
+        .filter(|source| matches!(source.f(), "read" | "write") && source.is_ok())
         .filter_map(|source| {
             let end = source.completion.filter(|end| end.index < read.index() && end.value != response.value)?;
             Some((source, operations().find(|write| write.f() == "write" && write.invocation.value == end.value)?))
@@ -298,7 +298,7 @@ fn peer_senders<'c>(
         let [sender, receiver] = [message.from, message.to].map(|host| message_trace::host_name(context, host));
         let is_peer_data = message.what == MessageEvent::Deliver
             && message.size_bytes > 0
-            && (from..=to).contains(&Duration::from_nanos(message.time_ns))
+            && (from..=to).contains(&message.time())
             && receiver == node
             && ![node, CLIENTS].contains(&sender);
         is_peer_data.then_some(sender)
@@ -307,7 +307,7 @@ fn peer_senders<'c>(
 
 /// Returns whether the message log shows that only clients delivered data to `node` between `from` and `to`.
 fn received_no_peer_data(context: &ReportContext<'_>, node: &str, from: Duration, to: Duration) -> bool {
-    let is_late = |message: &Message| Duration::from_nanos(message.time_ns) >= to;
+    let is_late = |message: &Message| message.time() >= to;
     // A real-time run does not record the traffic between nodes, and a message log can end early.
     let is_recorded = !context.case.is_nondeterministic() && context.recording.record.messages.iter().any(is_late);
     is_recorded && peer_senders(context, node, from, to).next().is_none()
@@ -470,7 +470,7 @@ fn describe_data_flow(
     let is_delivery = |message: &Message| {
         message.what == MessageEvent::Deliver
             && message.size_bytes > 0
-            && (from..=to).contains(&Duration::from_nanos(message.time_ns))
+            && (from..=to).contains(&message.time())
             && endpoints(message) == [source, reader]
     };
     (!messages.iter().any(is_delivery)).then(|| {

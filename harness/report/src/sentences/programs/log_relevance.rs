@@ -51,7 +51,7 @@ pub(crate) fn ranked_lines<'l>(
     should_include: impl Fn(Duration) -> bool,
 ) -> Vec<RankedLine<'l>> {
     let is_unstructured = case.settings().has_unstructured_logs;
-    let workload_start = Duration::from_millis(case.start_ms);
+    let workload_start = case.main_phase().start;
     let startup_lines = log::parse_lines(log).filter(|line| is_unstructured && line.time < workload_start);
     let startup_patterns: BTreeSet<String> =
         startup_lines.map(|line| line_pattern(&log_format::format_line(case, line.text))).collect();

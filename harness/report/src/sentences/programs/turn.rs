@@ -4,7 +4,7 @@ use netsplit_checker::{Operation, Value};
 
 use super::Fact;
 use crate::facts::account::operations::{includes, precedes, written_value};
-use crate::facts::context::{ReportContext, is_ok};
+use crate::facts::context::ReportContext;
 use crate::sentences::fault_text::FaultWindow;
 use crate::sentences::formatting::{format_response, format_timestamp, truncate};
 
@@ -23,7 +23,7 @@ impl<'s, 'a> Turn<'s, 'a> {
     ) -> Option<Turn<'s, 'a>> {
         let is_same_read = |read: &&Operation<'_>| {
             let [own, other] = [culprit, *read].map(|read| (read.f(), &read.invocation.key, &read.invocation.node));
-            read.f() == "read" && own == other && is_ok(read) && read.index() <= culprit.index()
+            read.f() == "read" && own == other && read.is_ok() && read.index() <= culprit.index()
         };
         let reads: Vec<&Operation<'a>> = context.operations.iter().filter(is_same_read).collect();
 

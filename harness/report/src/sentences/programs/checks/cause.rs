@@ -80,7 +80,7 @@ fn concurrency_fact(
     let last_held_at = check.violation.last_held_at.unwrap_or_default();
     let acknowledged = || {
         let operations = operations.iter().copied();
-        operations.filter(|operation| formatting::is_ok(operation) && context.end_time(operation) > last_held_at)
+        operations.filter(|operation| operation.is_ok() && context.end_time(operation) > last_held_at)
     };
     let overlaps = |earlier: &Operation<'_>, later: &Operation<'_>| {
         earlier.index() < later.index() && earlier.completion.is_some_and(|end| end.index > later.index())
