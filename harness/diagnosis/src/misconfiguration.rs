@@ -48,6 +48,11 @@ pub(super) fn find_misconfiguration(
     operations: &[Operation<'_>],
     has_violation: bool,
 ) -> Option<String> {
+    // A history that cannot be paired has no operations, which would look like a setup that created no links.
+    if operations.is_empty() && recording.history.operations().is_err() {
+        return None;
+    }
+
     let analysis = RunAnalysis {
         accesses: Accesses::from_operations(operations),
         disturbances: Disturbances::from_run(case, recording),
