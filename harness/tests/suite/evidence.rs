@@ -85,8 +85,7 @@ fn the_fast_path_needs_the_same_evidence() {
     ] {
         for flags in ["--model register", "--model register --engine general", "--ladder"] {
             let output = check(history, flags);
-            let expected_code = if flags == "--ladder" { code / 2 } else { code };
-            assert_eq!((output.code, output.stdout.contains("warning")), (expected_code, warns), "{history} {flags}");
+            assert_eq!((output.code, output.stdout.contains("warning")), (code, warns), "{history} {flags}");
         }
     }
 }

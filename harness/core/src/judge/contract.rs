@@ -31,12 +31,9 @@ pub struct Contract {
     pub(super) uncovered_faults: BTreeSet<String>,
     /// The only reasons for which the design may lose a write. Without a declaration, `level` alone decides.
     pub(super) loss_reasons: Option<Vec<LossReason>>,
-    /// The model that decides the verdict.
+    /// The model that decides the verdict. Unless `--model` or a preset chose it, the system claims it.
     #[serde(skip)]
     pub(super) model: Model,
-    /// Whether `--model` or a preset chose `model`. Otherwise, the system claims it.
-    #[serde(skip)]
-    pub(super) is_chosen: bool,
     /// The reason why the workload can refute the chosen model, but not confirm it.
     #[serde(skip)]
     pub(super) unconfirmable: Option<String>,
@@ -108,8 +105,7 @@ impl Contract {
         };
 
         let model = case.checked_model();
-        let is_chosen = case.model().is_some();
-        let is_unconfirmable = is_chosen && !can_confirm(registry, system, workload, model);
+        let is_unconfirmable = case.model().is_some() && !can_confirm(registry, system, workload, model);
         let covers_faults = |defaults: &System| defaults.claim_under(&planned).is_some();
 
         Contract {
@@ -118,7 +114,6 @@ impl Contract {
             uncovered_faults,
             loss_reasons: declared_loss_reasons(case).map(<[_]>::to_vec),
             model,
-            is_chosen,
             unconfirmable: is_unconfirmable.then(|| describe_untestable_model(registry, system, workload, model)),
             counts_anomalies: is_ping_pong_or_shortener(system) || model == Model::Durable,
             excluded_faults: excluded_faults(case, &claims),
@@ -144,11 +139,11 @@ impl Contract {
     }
 
     /// Returns the reasons that excuse a lost write, or `None` if only a violation of the model makes the run invalid.
-    pub(super) fn excuses_for_losses(&self) -> Option<&[LossReason]> {
-        match self.model {
-            Model::Durable => Some(&[]),
-            Model::Consistency(_) if self.is_chosen || !self.counts_anomalies => None,
-            Model::Consistency(_) => self.loss_reasons.as_deref(),
+    pub(super) fn excuses_for_losses(&self, chosen: Option<Model>) -> Option<&[LossReason]> {
+        match chosen {
+            Some(Model::Durable) => Some(&[]),
+            None if self.counts_anomalies => self.loss_reasons.as_deref(),
+            _ => None,
         }
     }
 }

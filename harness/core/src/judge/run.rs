@@ -88,7 +88,8 @@ impl<'r> Run<'r> {
     /// Runs `checks`, followed by the check for lost writes if the contract calls for it.
     pub(super) fn check_with(&self, checks: &HistoryChecks<'_>) -> Checked {
         let mut checked = checks.run();
-        let Some(excuses) = self.facts.schema.data_type.and(self.contract.excuses_for_losses()) else { return checked };
+        let excuses = self.contract.excuses_for_losses(self.case.model());
+        let Some(excuses) = self.facts.schema.data_type.and(excuses) else { return checked };
 
         // A loss that already violates the design's consistency model must not count as a second bug.
         let is_required = self.contract.model == Model::Durable;
@@ -104,7 +105,7 @@ impl<'r> Run<'r> {
     /// Returns the checkers of `model`: those of the deployment, and the one for the quiet phase.
     pub(super) fn checks_of(&self, model: Model) -> HistoryChecks<'r> {
         let Run { case, contract, facts, .. } = self;
-        let chosen = (contract.is_chosen || model != contract.model).then_some(model);
+        let chosen = if model == contract.model { case.model() } else { Some(model) };
         let mut checks = case.deployment().history_checks(self, chosen);
 
         let has_quiet_phase =
