@@ -11,6 +11,15 @@ pub(crate) trait CollectMap<K: Ord, V>: Iterator<Item = (K, V)> + Sized {
         map.extend(self);
         map
     }
+
+    /// Collects the values of each key, in order.
+    fn collect_groups(self) -> BTreeMap<K, Vec<V>> {
+        let mut groups: BTreeMap<K, Vec<V>> = BTreeMap::new();
+        for (key, value) in self {
+            groups.entry(key).or_default().push(value);
+        }
+        groups
+    }
 }
 
 impl<K: Ord, V, I: Iterator<Item = (K, V)>> CollectMap<K, V> for I {}

@@ -9,9 +9,9 @@ use serde::{Deserialize, Serialize};
 #[doc(hidden)]
 pub use crate::compat::in_verdict::*;
 use crate::data::DataType;
-use crate::finding::Finding;
+use crate::finding::{Finding, append_findings};
 use crate::linearizable::Engine;
-use crate::{CompactHistory, History, Limits};
+use crate::{CompactHistory, History, Limits, Value};
 
 /// The reason why a checker could not reach a verdict.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, thiserror::Error)]
@@ -54,6 +54,22 @@ pub struct Evidence {
     pub key: String,
 }
 
+impl Evidence {
+    /// Creates evidence without a summary or steps. The last of `operations` is the culprit.
+    pub(crate) fn new(anomaly: &str, key: &Value, operations: impl IntoIterator<Item = u64>) -> Evidence {
+        let operations = Vec::from_iter(operations);
+        let culprit = operations.last().copied();
+        Evidence { anomaly: anomaly.to_owned(), operations, culprit, key: key.to_key_string(), ..Evidence::default() }
+    }
+
+    /// Sorts the operations and removes duplicates. The culprit stays the same.
+    pub(crate) fn sorted(mut self) -> Evidence {
+        self.operations.sort_unstable();
+        self.operations.dedup();
+        self
+    }
+}
+
 /// The result of checking a history.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(rename_all = "kebab-case", tag = "verdict", content = "because")]
@@ -78,6 +94,26 @@ impl Verdict {
         Verdict::Valid { vacuous: Some(reason.into()) }
     }
 
+    /// Creates a valid verdict, which is vacuous for `reason` if `is_vacuous` is set.
+    pub(crate) fn vacuous_if(is_vacuous: bool, reason: &str) -> Verdict {
+        Verdict::Valid { vacuous: is_vacuous.then(|| reason.to_owned()) }
+    }
+
+    /// Creates an unknown verdict for a history that lacks the information that the check needs.
+    pub(crate) fn undecided(reason: impl Into<String>) -> Verdict {
+        Verdict::Unknown(Cause::Undecided(reason.into()))
+    }
+
+    /// Like [`Verdict::from_violations`], and appends the violations to `findings`.
+    pub(crate) fn from_findings(
+        violations: Vec<Finding>,
+        findings: &mut Vec<Finding>,
+        parse_error: Option<String>,
+        otherwise: Verdict,
+    ) -> Verdict {
+        Verdict::from_violations(append_findings(violations, findings), parse_error, || otherwise)
+    }
+
     /// Returns an invalid verdict if there are violations, an unknown verdict if a response was malformed, and
     /// `otherwise()` if neither applies. A malformed response therefore prevents a pass, but never hides a violation.
     pub(crate) fn from_violations(
@@ -87,7 +123,7 @@ impl Verdict {
     ) -> Verdict {
         match parse_error {
             _ if !violations.is_empty() => Verdict::Invalid(violations),
-            Some(reason) => Verdict::Unknown(Cause::Undecided(reason)),
+            Some(reason) => Verdict::undecided(reason),
             None => otherwise(),
         }
     }
@@ -208,15 +244,14 @@ pub trait Checker: Send + Sync {
 pub fn catch_panic(check: impl FnOnce() -> Verdict) -> Verdict {
     std::panic::catch_unwind(AssertUnwindSafe(check)).unwrap_or_else(|panic| {
         let message = panic.downcast_ref::<String>().map(String::as_str).or(panic.downcast_ref::<&str>().copied());
-        let reason = format!("internal error in the checker: {}", message.unwrap_or("panic without a message"));
-        Verdict::Unknown(Cause::Undecided(reason))
+        Verdict::undecided(format!("internal error in the checker: {}", message.unwrap_or("panic without a message")))
     })
 }
 
 /// Converts a pairing error into an unknown verdict.
 impl From<crate::history::PairingError> for Verdict {
     fn from(error: crate::history::PairingError) -> Verdict {
-        Verdict::Unknown(Cause::Undecided(error.to_string()))
+        Verdict::undecided(error.to_string())
     }
 }
 

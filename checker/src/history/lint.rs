@@ -145,24 +145,13 @@ pub(crate) const MICRO_OP_NAMES: [&str; 7] = ["r", "w", "append", "read", "write
 /// A nil response to a transaction does not match, because it would hide the transaction's writes.
 fn response_matches_request(op_name: &str, request: &Value, response: &Value) -> bool {
     let Some(request) = request.as_list() else { return true };
-    let is_micro_op = |step: &Value| {
-        step.as_list()
-            .and_then(|step| step.first()?.as_text())
-            .is_some_and(|step_name| MICRO_OP_NAMES.contains(&step_name))
-    };
-    if request.first().is_some_and(is_micro_op) {
+    if request.first().and_then(step_name).is_some_and(|name| MICRO_OP_NAMES.contains(&name)) {
         let Some(response) = response.as_list() else { return !response.is_nil() };
         // The importer appends a `rebalance` step that lists the keys reassigned during the operation.
-        let step_name = |step: &Value| step.as_list().and_then(|step| step.first()).cloned();
-        let is_not_rebalance =
-            |step: &&Value| step_name(step).is_none_or(|step_name| step_name.as_text() != Some("rebalance"));
-        let mut response = response.iter().filter(is_not_rebalance);
+        let mut response = response.iter().filter(|step| step_name(step) != Some("rebalance"));
         // A log consumer may poll more often than the request specified.
-        let is_poll = |step: &Value| step_name(step).is_some_and(|step_name| step_name.as_text() == Some("poll"));
-        let is_log_step = |step: &Value| {
-            step_name(step).is_some_and(|step_name| matches!(step_name.as_text(), Some("send" | "poll")))
-        };
-        let allows_extra_polls = request.iter().all(is_log_step);
+        let is_poll = |step: &Value| step_name(step) == Some("poll");
+        let allows_extra_polls = request.iter().all(|step| matches!(step_name(step), Some("send" | "poll")));
         let has_matching_step = |step| {
             let returned_step = response.by_ref().find(|candidate_step| {
                 is_same_step(step, candidate_step) || !allows_extra_polls || !is_poll(candidate_step)
@@ -178,6 +167,10 @@ fn response_matches_request(op_name: &str, request: &Value, response: &Value) ->
         }
         _ => true,
     }
+}
+
+fn step_name(step: &Value) -> Option<&str> {
+    step.as_list()?.first()?.as_text()
 }
 
 fn is_same_step(request: &Value, returned_step: &Value) -> bool {

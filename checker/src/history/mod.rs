@@ -176,6 +176,21 @@ impl<'h> Operation<'h> {
         self.response().is_some()
     }
 
+    /// Returns the result of the operation if its outcome is `ok` and the system did not refuse it.
+    pub(crate) fn accepted_response(&self) -> Option<&'h Value> {
+        self.response().filter(|response| response.as_refused().is_none())
+    }
+
+    /// Returns whether the result of the operation is a refusal (see [`Value::refused`]).
+    pub(crate) fn is_refused(&self) -> bool {
+        self.response().and_then(Value::as_refused).is_some()
+    }
+
+    /// Returns whether the operation failed or was refused.
+    pub(crate) fn had_no_effect(&self) -> bool {
+        self.outcome() == Outcome::Fail || self.is_refused()
+    }
+
     /// Returns whether this operation succeeded before `other` started.
     pub(crate) fn precedes(&self, other: &Operation<'_>) -> bool {
         self.is_ok() && self.completed_at < Some(other.invoked_at)

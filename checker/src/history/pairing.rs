@@ -3,7 +3,7 @@
 use std::collections::BTreeMap;
 
 use super::compact::to_u32;
-use super::{Actor, Event, History, Kind, Operation};
+use super::{Event, History, Kind, Operation};
 
 /// Random access to the events of a history, regardless of how they are stored.
 pub(crate) trait Events: Sync {
@@ -162,29 +162,12 @@ impl History {
 
     /// Returns the client operations in invocation order. The error identifies the first event that cannot be paired.
     pub fn operations(&self) -> Result<Vec<Operation<'_>>, PairingError> {
-        let mut operations: Vec<Operation<'_>> = Vec::with_capacity(self.events.len() / 2);
-        let mut open_operations = BTreeMap::new();
-        for (position, event) in self.events.iter().enumerate() {
-            let Actor::Process(process) = event.process else { continue };
-            if event.kind == Kind::Invoke {
-                if let Some(previous_op_index) = open_operations.insert(process, operations.len()) {
-                    let open_index = operations[previous_op_index].index();
-                    return Err(PairingError::TwoAtOnce { index: event.index, process, open: open_index });
-                }
-                operations.push(Operation {
-                    invocation: event,
-                    completion: None,
-                    invoked_at: position,
-                    completed_at: None,
-                });
-            } else {
-                let Some(op_index) = open_operations.remove(&process) else {
-                    return Err(PairingError::NotInvoked { index: event.index, process });
-                };
-                operations[op_index].completion = Some(event);
-                operations[op_index].completed_at = Some(position);
-            }
-        }
-        Ok(operations)
+        let to_operation = |span: Span| {
+            let invoked_at = span.invoked_at as usize;
+            let completed_at = (span.completed_at != NO_POSITION).then_some(span.completed_at as usize);
+            let completion = completed_at.map(|position| &self.events[position]);
+            Operation { invocation: &self.events[invoked_at], completion, invoked_at, completed_at }
+        };
+        Ok(operation_spans(self)?.into_iter().map(to_operation).collect())
     }
 }

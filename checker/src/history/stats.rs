@@ -220,10 +220,7 @@ impl Checker for Availability {
     }
 
     fn check(&self, history: &History) -> Verdict {
-        let overall = match Stats::from_history(history, &[]) {
-            Ok(stats) => stats.overall,
-            Err(error) => return error.into(),
-        };
+        let overall = try_verdict!(Stats::from_history(history, &[])).overall;
         match (self.floor_permille, overall.availability_permille) {
             (Some(min_permille), Some(permille)) if permille < min_permille => Verdict::Invalid(vec![Evidence {
                 anomaly: "unavailable".to_owned(),
@@ -231,8 +228,7 @@ impl Checker for Availability {
                 steps: vec![format!("{} ok, {} fail, {} info", overall.ok, overall.fail, overall.info)],
                 ..Evidence::default()
             }]),
-            _ if overall.ok == 0 => Verdict::vacuous("no operation succeeded"),
-            _ => Verdict::VALID,
+            _ => Verdict::vacuous_if(overall.ok == 0, "no operation succeeded"),
         }
     }
 }

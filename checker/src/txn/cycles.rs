@@ -234,3 +234,9 @@ pub(crate) fn classify_cycle(cycle: &[Dependency]) -> Option<Anomaly> {
         _ => Some(Anomaly::GNonadjacent(scope)),
     }
 }
+
+/// Formats the operations of a cycle, such as `#1 → #4 → #1`.
+pub(crate) fn format_cycle(indices: &[u64]) -> String {
+    let labels: Vec<String> = indices.iter().chain(indices.first()).map(|index| format!("#{index}")).collect();
+    labels.join(" → ")
+}
