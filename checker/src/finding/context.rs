@@ -64,6 +64,11 @@ impl<'a> Context<'a> {
         }
     }
 
+    /// Formats operations as an English list, such as `#1 at n1 and #4 at n2`.
+    pub(super) fn format_ops(&self, indices: &[u64]) -> String {
+        format_list(&indices.iter().map(|index| self.format_op(*index)).collect::<Vec<_>>())
+    }
+
     /// Returns whether both operations completed, and each started before the other completed.
     pub(super) fn are_concurrent(&self, first: u64, second: u64) -> bool {
         let (Some(first), Some(second)) = (self.operation(first), self.operation(second)) else { return false };
@@ -116,7 +121,7 @@ pub(super) fn format_list(items: &[String]) -> String {
 
 /// Formats operation indices as an English list, such as `#1, #4 and #6`.
 pub(super) fn format_indices(indices: &[u64]) -> String {
-    format_list(&indices.iter().map(|index| format!("#{index}")).collect::<Vec<_>>())
+    Context::default().format_ops(indices)
 }
 
 /// Formats a count as `once`, `twice` or `3 times`.

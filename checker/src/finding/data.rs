@@ -211,28 +211,26 @@ impl Anomaly for QueueAnomaly {
 
     fn describe(&self, key: &str, context: &Context<'_>) -> String {
         let (message, queue) = (format_value(&self.message), context.format_object("queue", key));
-        let format_ops =
-            |indices: &[u64]| format_list(&indices.iter().map(|index| context.format_op(*index)).collect::<Vec<_>>());
         let possible_enqueues = [&self.acknowledged_enqueues[..], &self.indeterminate_enqueues[..]].concat();
         let enqueue_sentence = match (&self.acknowledged_enqueues[..], &self.indeterminate_enqueues[..]) {
             ([], []) if self.failed_enqueues.is_empty() => format!("No client enqueued message {message} in {queue}"),
             ([], []) => {
                 format!(
                     "Every attempt to enqueue message {message} in {queue} failed ({})",
-                    format_ops(&self.failed_enqueues)
+                    context.format_ops(&self.failed_enqueues)
                 )
             }
             ([_], []) => format!(
                 "Enqueue {} put message {message} in {queue} and was acknowledged",
-                format_ops(&possible_enqueues)
+                context.format_ops(&possible_enqueues)
             ),
             ([], [_]) => {
                 format!(
                     "Enqueue {} sent message {message} to {queue} once, with an unknown outcome",
-                    format_ops(&possible_enqueues)
+                    context.format_ops(&possible_enqueues)
                 )
             }
-            _ => format!("Enqueues {} sent message {message} to {queue}", format_ops(&possible_enqueues)),
+            _ => format!("Enqueues {} sent message {message} to {queue}", context.format_ops(&possible_enqueues)),
         };
         let delivery_sentence = match (self.dequeues.len(), self.drain) {
             (0, Some(drain)) => {
@@ -241,7 +239,7 @@ impl Anomaly for QueueAnomaly {
             (0, None) => "No dequeue returned it".to_owned(),
             (count, _) => {
                 let count = format_times(i64::try_from(count).unwrap_or(i64::MAX));
-                format!("It was delivered {count}, to {}", format_ops(&self.dequeues))
+                format!("It was delivered {count}, to {}", context.format_ops(&self.dequeues))
             }
         };
         format!("{enqueue_sentence}. {delivery_sentence}")
@@ -351,8 +349,7 @@ impl Anomaly for SnapshotAnomaly {
                 [first, second] if context.are_concurrent(first, second) => "ran concurrently and each ",
                 _ => "",
             };
-            let related_swaps =
-                format_list(&related_swaps.iter().map(|swap| context.format_op(*swap)).collect::<Vec<_>>());
+            let related_swaps = context.format_ops(related_swaps);
             sentences.push(format!("{swap_noun} {related_swaps} {timing}involved at least one of these {noun}s"));
         }
         sentences.extend(

@@ -3,7 +3,7 @@
 use super::context::format_node;
 use super::order::counterexample_ops;
 use super::{Anomaly, Context, Title};
-use crate::{Evidence, Operation, Outcome, Value};
+use crate::{Evidence, Operation, Value};
 
 /// The index of an operation and the fencing token that the operation carried or received.
 pub(crate) type IndexedToken = (u64, i64);
@@ -31,15 +31,12 @@ pub(crate) fn classify(operations: &[Operation<'_>], evidence: &Evidence) -> Opt
     let involved_ops = counterexample_ops(operations, evidence);
     let culprit = involved_ops.iter().find(|operation| Some(operation.index()) == evidence.culprit)?;
     // For an `ok` operation, returns whether the request was granted, and the fencing token if the response has one.
-    let grant_result = |operation: &Operation<'_>| match operation.outcome() {
-        Outcome::Ok(response) => Some((response.as_refused().is_none(), response.as_int())),
-        Outcome::Fail | Outcome::Info => None,
-    };
-    let is_rejected = |operation: &Operation<'_>| matches!(grant_result(operation), Some((false, _)));
+    let grant_result =
+        |operation: &Operation<'_>| operation.response().map(|response| (!operation.is_refused(), response.as_int()));
     let other_ops_named = |op_name: &'static str| {
         involved_ops
             .iter()
-            .filter(move |other| other.f() == op_name && other.index() != culprit.index() && !is_rejected(other))
+            .filter(move |other| other.f() == op_name && other.index() != culprit.index() && !other.is_refused())
     };
     let release_of = |acquire: &Operation<'_>| {
         other_ops_named("release")
@@ -47,7 +44,7 @@ pub(crate) fn classify(operations: &[Operation<'_>], evidence: &Evidence) -> Opt
     };
     let is_held = |acquire: &&Operation<'_>| {
         let is_unreleased = release_of(acquire).is_none_or(|release| culprit.precedes(release));
-        grant_result(acquire).is_some() && acquire.completed_at < culprit.completed_at && is_unreleased
+        acquire.is_ok() && acquire.completed_at < culprit.completed_at && is_unreleased
     };
     let index = culprit.index();
     match (culprit.f(), grant_result(culprit)?) {

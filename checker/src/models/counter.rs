@@ -75,9 +75,8 @@ impl Specification for CounterSpec {
             ("add" | "inc" | "increment" | "dec" | "decrement", response) => {
                 let is_decrement = operation.f().starts_with("dec");
                 let amount = match argument {
-                    Value::Int(amount) => {
-                        Some(*amount).and_then(|n| if is_decrement { n.checked_neg() } else { Some(n) })
-                    }
+                    Value::Int(amount) if is_decrement => amount.checked_neg(),
+                    Value::Int(amount) => Some(*amount),
                     Value::Nil if operation.f() != "add" => Some(if is_decrement { -1 } else { 1 }),
                     _ => None,
                 };

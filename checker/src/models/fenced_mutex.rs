@@ -5,9 +5,10 @@
 //! stricter. A process that waited for the lock must get a larger token than the previous holder, even if the two
 //! requests were concurrent.
 
+use super::mutex::MutexRet::{Done, Refused};
 use super::mutex::{Mutex, MutexOp, MutexSpec};
 use super::{DecodedOp, Model, Specification, Undecodable};
-use crate::finding::{Finding, locks};
+use crate::finding::Finding;
 use crate::{Evidence, Operation, Outcome};
 
 /// The state of a fenced lock: its holder and the most recently issued token.
@@ -34,7 +35,6 @@ impl Model for FencedMutex {
     type Ret = FencedRet;
 
     fn step(&self, op: &MutexOp, ret: Option<&FencedRet>) -> Option<FencedMutex> {
-        use super::mutex::MutexRet::{Done, Refused};
         let (mutex_ret, last_token) = match ret {
             Some(FencedRet::Granted(token)) if *token <= self.last_token => return None,
             Some(FencedRet::Granted(token)) => (Some(Done), *token),
@@ -94,17 +94,16 @@ impl Specification for FencedMutexSpec {
     }
 
     fn classify(&self, operations: &[Operation<'_>], evidence: &Evidence) -> Option<Finding> {
-        Some(Finding::from_rendered_evidence(Box::new(locks::classify(operations, evidence)?), evidence.clone()))
+        UNFENCED_SPEC.classify(operations, evidence)
     }
 
     fn say(&self, op: &MutexOp, ret: Option<&FencedRet>) -> String {
-        let (MutexOp::Acquire(process) | MutexOp::Release(process)) = op;
-        let op_name = if matches!(op, MutexOp::Acquire(_)) { "acquire" } else { "release" };
+        let describe = |mutex_ret| UNFENCED_SPEC.say(op, mutex_ret);
         match ret {
-            Some(FencedRet::Granted(token)) => format!("{op_name} by process {process}, token {token}"),
-            Some(FencedRet::Released) => format!("{op_name} by process {process}"),
-            Some(FencedRet::Refused) => format!("{op_name} by process {process}, refused"),
-            None => format!("{op_name} by process {process} (outcome unknown)"),
+            Some(FencedRet::Granted(token)) => format!("{}, token {token}", describe(Some(&Done))),
+            Some(FencedRet::Released) => describe(Some(&Done)),
+            Some(FencedRet::Refused) => describe(Some(&Refused)),
+            None => describe(None),
         }
     }
 }

@@ -4,7 +4,7 @@
 
 use super::{DecodedOp, Model, Specification, Undecodable};
 use crate::finding::{Finding, locks};
-use crate::{Evidence, Operation, Outcome};
+use crate::{Evidence, Operation};
 
 /// The process that holds the lock, if any. A lock without owners always records process 0.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Hash)]
@@ -82,11 +82,7 @@ impl Specification for MutexSpec {
             "create" | "delete" | "read" | "retarget" | "write" if self.owners => return Ok(None),
             _ => return Err(Undecodable::unknown_operation(operation, "acquire, release")),
         };
-        let ret = match operation.outcome() {
-            Outcome::Ok(response) if response.as_refused().is_some() => Some(MutexRet::Refused),
-            Outcome::Ok(_) => Some(MutexRet::Done),
-            Outcome::Fail | Outcome::Info => None,
-        };
+        let ret = operation.is_ok().then(|| if operation.is_refused() { MutexRet::Refused } else { MutexRet::Done });
         Ok(Some((op, ret)))
     }
 

@@ -112,7 +112,7 @@ impl Specification for QueueSpec {
     fn decode(&self, operation: &Operation<'_>) -> Result<Option<DecodedOp<Queue>>, Undecodable> {
         let response = operation.response();
         match operation.f() {
-            "enqueue" if response.is_some_and(|response| response.as_refused().is_some()) => Ok(None),
+            "enqueue" if operation.is_refused() => Ok(None),
             "enqueue" => {
                 let op = QueueOp::Enqueue(operation.invocation.value.clone());
                 Ok(Some((op, response.map(|_| QueueRet::Done))))

@@ -201,11 +201,7 @@ impl Specification for RegisterSpec {
             name if is_quiet(name) => return Ok(None),
             _ => return Err(Undecodable::unknown_operation(operation, SUPPORTED_OPERATIONS)),
         };
-        let ret = match (response, refusal) {
-            (None, _) => None,
-            (_, Some(current)) => Some(RegisterRet::Refused(current.clone())),
-            (Some(_), None) => Some(RegisterRet::Done),
-        };
+        let ret = response.map(|_| refusal.cloned().map_or(RegisterRet::Done, RegisterRet::Refused));
         Ok(Some((op, ret)))
     }
 

@@ -82,9 +82,8 @@ impl Specification for SetSpec {
                 Ok(Some((SetOp::Read, Some(has_no_duplicates.then(|| Arc::new(set))))))
             }
             ("read", Some(other)) => Err(Undecodable::wrong_shape(operation, other, "a set or a list")),
-            ("add", Some(response)) if response.as_refused().is_some() => Ok(None),
+            ("add" | "remove", _) if operation.is_refused() => Ok(None),
             ("add", response) => Ok(Some((SetOp::Add(operation.invocation.value.clone()), response.map(|_| None)))),
-            ("remove", Some(response)) if response.as_refused().is_some() => Ok(None),
             ("remove", response) => {
                 Ok(Some((SetOp::Remove(operation.invocation.value.clone()), response.map(|_| None))))
             }
@@ -109,8 +108,7 @@ impl Specification for SetSpec {
     }
 
     fn known_object<'c>(&self, calls: &'c Calls<GrowSet>) -> Option<KnownObject<'c>> {
-        let is_removal = |call: &super::Call<SetOp, <GrowSet as Model>::Ret>| matches!(call.op, SetOp::Remove(_));
-        (!calls.iter().any(is_removal)).then_some(KnownObject::GrowSet(calls))
+        (!calls.iter().any(|call| matches!(call.op, SetOp::Remove(_)))).then_some(KnownObject::GrowSet(calls))
     }
 
     /// Skips each pending add whose element was never read.

@@ -91,7 +91,7 @@ impl Specification for StackSpec {
     fn decode(&self, operation: &Operation<'_>) -> Result<Option<DecodedOp<Stack>>, Undecodable> {
         let response = operation.response();
         match operation.f() {
-            "push" if response.is_some_and(|response| response.as_refused().is_some()) => Ok(None),
+            "push" if operation.is_refused() => Ok(None),
             "push" => {
                 let op = StackOp::Push(operation.invocation.value.clone());
                 Ok(Some((op, response.map(|_| StackRet::Done))))

@@ -6,7 +6,7 @@
 
 use std::collections::BTreeMap;
 
-use crate::{Checker, Evidence, History, Outcome, Value, Verdict};
+use crate::{Checker, Evidence, History, Value, Verdict};
 
 /// A checker that reports keys for which more than one conditional insert committed.
 #[derive(Clone, Copy, Debug, Default)]
@@ -26,35 +26,28 @@ impl Checker for AdyaG2 {
             let tuple_key = invocation.value.as_list().and_then(<[Value]>::first);
             let key = tuple_key.filter(|_| invocation.key.is_nil()).unwrap_or(&invocation.key);
             *attempts_by_key.entry(key).or_default() += 1;
-            if matches!(operation.outcome(), Outcome::Ok(response) if response.as_refused().is_none()) {
+            if operation.accepted_response().is_some() {
                 commits_by_key.entry(key).or_default().push(operation.index());
             }
         }
         let violations: Vec<Evidence> =
             commits_by_key.iter().filter(|(_, indices)| indices.len() > 1).map(build_evidence).collect();
-        if !violations.is_empty() {
-            return Verdict::Invalid(violations);
-        }
-        if attempts_by_key.values().all(|count| *count < 2) {
-            return Verdict::vacuous("no two transactions queried the same rows");
-        }
-        Verdict::VALID
+        let is_vacuous = attempts_by_key.values().all(|count| *count < 2);
+        Verdict::from_violations(violations, None, || {
+            Verdict::vacuous_if(is_vacuous, "no two transactions queried the same rows")
+        })
     }
 }
 
 fn build_evidence((key, indices): (&&Value, &Vec<u64>)) -> Evidence {
     let labels: Vec<String> = indices.iter().map(|index| format!("#{index}")).collect();
     Evidence {
-        anomaly: "G2".to_owned(),
         summary: format!(
             "{} each inserted a row for {key}, although each transaction inserts only if no row exists",
             labels.join(" and ")
         ),
-        operations: indices.clone(),
         steps: labels.iter().map(|label| format!("{label} found no row for {key} and inserted one")).collect(),
-        culprit: indices.last().copied(),
-        key: key.to_key_string(),
-        ..Evidence::default()
+        ..Evidence::new("G2", key, indices.clone())
     }
 }
 

@@ -4,12 +4,12 @@
 //! the first announcement was invoked. If the bids are linearizable, that node saw every bid that was acknowledged
 //! before then.
 
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
 
+use crate::finding::Finding;
 use crate::finding::data::AuctionAnomaly;
-use crate::finding::{Finding, append_findings};
 use crate::history::Operation;
-use crate::{Cause, Checker, Evidence, History, Outcome, Value, Verdict};
+use crate::{Checker, Evidence, History, Outcome, Value, Verdict};
 
 /// A checker for auctions, where each key is an item. `bid` takes an integer amount. `announce` returns the winning
 /// amount, or nil if there are no bids.
@@ -81,10 +81,9 @@ impl<'h> ItemHistory<'h> {
 
     /// Finds a bid that was acknowledged before the first announcement was invoked, but lost to a lower bid.
     fn find_ignored_higher_bid(&self) -> Option<[(i64, Operation<'h>); 2]> {
-        let first_announced_at = self.announcements.first()?.invoked_at;
-        let is_acked_before_announcement =
-            |(_, bid): &&(i64, Operation<'_>)| bid.is_ok() && bid.completed_at < Some(first_announced_at);
-        let highest_bid = self.bids.iter().filter(is_acked_before_announcement).max_by_key(|(amount, _)| *amount)?;
+        let first_announcement = self.announcements.first()?;
+        let earlier_bids = self.bids.iter().filter(|(_, bid)| bid.precedes(first_announcement));
+        let highest_bid = earlier_bids.max_by_key(|(amount, _)| *amount)?;
         self.winners.iter().find(|(winner, _)| *winner < highest_bid.0).map(|lower| [*highest_bid, *lower])
     }
 }
@@ -94,15 +93,10 @@ impl Checker for Auction {
         "auction"
     }
 
-    fn check(&self, history: &History) -> Verdict {
-        self.check_with_findings(history, &mut Vec::new())
-    }
+    check_without_findings!();
 
     fn check_with_findings(&self, history: &History, findings: &mut Vec<Finding>) -> Verdict {
-        let (items, decode_error) = match group_by_item(history) {
-            Ok(grouped) => grouped,
-            Err(reason) => return Verdict::Unknown(Cause::Undecided(reason)),
-        };
+        let (items, decode_error) = try_verdict!(group_by_item(history).map_err(Verdict::undecided));
         let mut violations = Vec::new();
         for (key, item) in &items {
             violations.extend(item.find_phantom_winner().map(|culprits| build_finding("phantom", key, &culprits)));
@@ -116,13 +110,11 @@ impl Checker for Auction {
                     .map(|culprits| build_finding("outbid", key, &culprits)),
             );
         }
-        Verdict::from_violations(append_findings(violations, findings), decode_error, || {
-            if items.values().any(|item| item.winners.len() > 1) {
-                Verdict::VALID
-            } else {
-                Verdict::vacuous("no item had its winner announced twice")
-            }
-        })
+        let pass = Verdict::vacuous_if(
+            items.values().all(|item| item.winners.len() < 2),
+            "no item had its winner announced twice",
+        );
+        Verdict::from_findings(violations, findings, decode_error, pass)
     }
 }
 
@@ -134,12 +126,7 @@ pub fn winners(history: &History) -> Result<Vec<usize>, String> {
         return Err(reason);
     }
     let sold_items = items.into_values().filter(|item| !item.winners.is_empty());
-    let count_distinct = |mut winners: Vec<i64>| {
-        winners.sort_unstable();
-        winners.dedup();
-        winners.len()
-    };
-    Ok(sold_items.map(|item| count_distinct(item.winners.iter().map(|(winner, _)| *winner).collect())).collect())
+    Ok(sold_items.map(|item| item.winners.iter().map(|(winner, _)| winner).collect::<BTreeSet<_>>().len()).collect())
 }
 
 fn build_finding(anomaly_name: &str, item: &Value, culprits: &[(i64, Operation<'_>)]) -> Finding {
@@ -150,24 +137,18 @@ fn build_finding(anomaly_name: &str, item: &Value, culprits: &[(i64, Operation<'
             _ => format!("#{}: {node} announced the winning bid {amount}", operation.index()),
         }
     };
-    let (first, last) = (&culprits[0], &culprits[culprits.len() - 1]);
-    let index_of = |entry: &(i64, Operation<'_>)| entry.1.index();
-    let [first_entry, last_entry] = [first, last].map(|entry| (index_of(entry), entry.0));
+    let entries: Vec<_> = culprits.iter().map(|(amount, operation)| (operation.index(), *amount)).collect();
+    let (first_entry, last_entry) = (entries[0], entries[entries.len() - 1]);
     let anomaly = match anomaly_name {
         "phantom" => AuctionAnomaly::Phantom(first_entry),
         "two-winners" => AuctionAnomaly::TwoWinners([first_entry, last_entry]),
         _ => AuctionAnomaly::Outbid { bid: first_entry, winner: last_entry },
     };
-    let mut operations: Vec<u64> = culprits.iter().map(index_of).collect();
-    operations.sort_unstable();
-    let evidence = Evidence {
-        anomaly: anomaly_name.to_owned(),
-        operations,
+    let mut evidence = Evidence {
         steps: culprits.iter().map(describe).collect(),
-        culprit: Some(index_of(last)),
-        key: item.to_key_string(),
-        ..Evidence::default()
+        ..Evidence::new(anomaly_name, item, entries.iter().map(|(index, _)| *index))
     };
+    evidence.operations.sort_unstable();
     Finding::new(Box::new(anomaly), evidence)
 }
 

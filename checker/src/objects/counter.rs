@@ -10,8 +10,8 @@
 use std::collections::{BTreeMap, BTreeSet};
 
 use crate::data::DataType;
+use crate::finding::Finding;
 use crate::finding::data::{CounterAnomaly, Updates};
-use crate::finding::{Finding, append_findings};
 use crate::history::Operation;
 use crate::models::counter::{CounterSpec, as_new_value};
 use crate::verdict::CrossCheck;
@@ -56,12 +56,6 @@ type ObservedRead<'h> = (Operation<'h>, i64);
 struct CounterUpdate<'h> {
     operation: Operation<'h>,
     amount: i128,
-}
-
-impl CounterUpdate<'_> {
-    fn acknowledged_before(&self, position: usize) -> bool {
-        self.operation.is_ok() && self.operation.completed_at.is_some_and(|end| end < position)
-    }
 }
 
 /// The number of updates that a read may have observed, and the number that it must have observed.
@@ -163,11 +157,10 @@ impl Counter {
     /// Returns every total formed by the acknowledged amounts plus any subset of the other amounts. Returns `None` if
     /// there are more than `MAX_SUMS` totals.
     fn possible_sums(&self, adds: &[CounterUpdate<'_>], read: &Operation<'_>) -> PossibleSums {
-        let read_end = read.completed_at.expect("only successful reads are checked");
         let mut certain_sum = i128::from(self.initial);
         let mut uncertain_counts: BTreeMap<i128, i128> = BTreeMap::new();
-        for add in adds.iter().take_while(|add| add.operation.invoked_at < read_end) {
-            if add.acknowledged_before(read.invoked_at) {
+        for add in adds.iter().take_while(|add| Some(add.operation.invoked_at) < read.completed_at) {
+            if add.operation.precedes(read) {
                 certain_sum += add.amount;
             } else {
                 *uncertain_counts.entry(add.amount).or_default() += 1;
@@ -201,11 +194,10 @@ impl Counter {
         legal_ranges: &[(i128, i128)],
     ) -> Finding {
         let is_too_low = anomaly_name == "below-lower-bound";
-        let read_end = read.completed_at.expect("only successful reads are checked");
         // The evidence lists only the updates that contribute to the violated bound.
         let affects_bound = |add: &&CounterUpdate<'_>| {
-            add.operation.invoked_at < read_end
-                && (add.acknowledged_before(read.invoked_at)
+            Some(add.operation.invoked_at) < read.completed_at
+                && (add.operation.precedes(read)
                     || add.operation.invoked_at == read.invoked_at
                     || anomaly_name == "inexact-final-read"
                     || (add.amount < 0) == is_too_low)
@@ -230,24 +222,17 @@ impl Counter {
             })
             .collect();
         let describe_add = |add: &&CounterUpdate<'_>| {
-            let status = if add.acknowledged_before(read.invoked_at) {
-                "was acknowledged before the read"
-            } else {
-                "may have been counted"
-            };
+            let status =
+                if add.operation.precedes(read) { "was acknowledged before the read" } else { "may have been counted" };
             format!("#{} adds {} and {status}", add.operation.index(), add.amount)
         };
         let other_adds = relevant_adds.iter().map(|add| add.operation.index()).filter(|add| *add != read.index());
         let evidence = Evidence {
-            anomaly: anomaly_name.to_owned(),
-            operations: other_adds.chain([read.index()]).collect(),
             steps: std::iter::once(format!("the counter starts at {}", self.initial))
                 .chain(relevant_adds.iter().map(describe_add))
                 .collect(),
-            culprit: Some(read.index()),
             legal: legal_ranges,
-            key: key.to_key_string(),
-            ..Evidence::default()
+            ..Evidence::new(anomaly_name, key, other_adds.chain([index]))
         };
         Finding::new(Box::new(anomaly), evidence)
             .allow_stale_reads_until(self.settled_from.filter(|_| self.may_lag && is_too_low))
@@ -280,9 +265,7 @@ impl Checker for Counter {
         Linearizable::new(CounterSpec { initial: self.initial }).cross_check(&history, verdict)
     }
 
-    fn check(&self, history: &History) -> Verdict {
-        self.check_with_findings(history, &mut Vec::new())
-    }
+    check_without_findings!();
 
     fn check_with_findings(&self, history: &History, findings: &mut Vec<Finding>) -> Verdict {
         let operations = try_verdict!(history.operations());
@@ -293,7 +276,7 @@ impl Checker for Counter {
             match (operation.f(), operation.outcome()) {
                 (_, Outcome::Fail) => {}
                 // A refused update has no effect.
-                (f, Outcome::Ok(response)) if f != "read" && response.as_refused().is_some() => {}
+                (f, _) if f != "read" && operation.is_refused() => {}
                 ("read", Outcome::Ok(response)) => match response.as_refused().unwrap_or(response) {
                     Value::Int(observed) => reads.push((operation, *observed)),
                     other => {
@@ -301,12 +284,10 @@ impl Checker for Counter {
                         decode_error = decode_error.or(Some(reason));
                     }
                 },
-                (_, outcome) => {
+                _ => {
                     let Some(amount) = update_amount(&operation) else { continue };
                     adds.push(CounterUpdate { operation, amount: i128::from(amount) });
-                    if let Outcome::Ok(response) = outcome {
-                        reads.extend(as_new_value(response).map(|value| (operation, value)));
-                    }
+                    reads.extend(operation.response().and_then(as_new_value).map(|value| (operation, value)));
                 }
             }
         }
@@ -323,16 +304,9 @@ impl Checker for Counter {
                  possible sums"
             )
         };
-        Verdict::from_violations(
-            append_findings(violations, findings),
-            decode_error.or_else(|| first_undecided_read.map(too_many_sums_message)),
-            || {
-                if ops_by_key.values().all(|(_, reads)| reads.is_empty()) {
-                    return Verdict::vacuous("no read succeeded");
-                }
-                Verdict::VALID
-            },
-        )
+        let reason = decode_error.or_else(|| first_undecided_read.map(too_many_sums_message));
+        let pass = Verdict::vacuous_if(ops_by_key.values().all(|(_, reads)| reads.is_empty()), "no read succeeded");
+        Verdict::from_findings(violations, findings, reason, pass)
     }
 }
 

@@ -12,10 +12,10 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
-use super::regression::find_regression;
+use super::regression::{find_duplicate, find_regression};
 use crate::data::DataType;
+use crate::finding::Finding;
 use crate::finding::locks::{IndexedToken, LockAnomaly};
-use crate::finding::{Finding, append_findings};
 use crate::history::{Operation, PairingError};
 use crate::{Checker, Evidence, History, Outcome, Value, Verdict};
 
@@ -115,11 +115,7 @@ fn find_violations(key: &Value, key_history: &KeyHistory<'_>, issued_tokens: &BT
         let anomaly = LockAnomaly::StaleToken { newest: newest_op.indexed_token(), stale: stale_op.indexed_token() };
         violations.push(build_finding("stale-token-accepted", anomaly, key, &[newest_op, stale_op]));
     }
-    let mut acquisitions_by_token: BTreeMap<i64, &TokenOp<'_>> = BTreeMap::new();
-    let duplicate = key_history
-        .acquisitions
-        .iter()
-        .find_map(|op| acquisitions_by_token.insert(op.token, op).map(|first| (first, op)));
+    let duplicate = find_duplicate(&key_history.acquisitions, |op| op.token);
     let token_regression = find_regression(&key_history.acquisitions, true, |op| (op.operation, op.token))
         .map(|pair| ("token-not-newer", pair));
     if let Some((anomaly_name, (first, second))) =
@@ -155,12 +151,8 @@ fn build_finding(anomaly_name: &str, anomaly: LockAnomaly, key: &Value, ops: &[&
         }
     };
     let evidence = Evidence {
-        anomaly: anomaly_name.to_owned(),
-        operations: ops.iter().map(|op| op.operation.index()).collect(),
         steps: ops.iter().map(describe).collect(),
-        culprit: ops.last().map(|op| op.operation.index()),
-        key: key.to_key_string(),
-        ..Evidence::default()
+        ..Evidence::new(anomaly_name, key, ops.iter().map(|op| op.operation.index()))
     };
     Finding::new(Box::new(anomaly), evidence)
 }
@@ -174,9 +166,7 @@ impl Checker for Fencing {
         Some(DataType::Register)
     }
 
-    fn check(&self, history: &History) -> Verdict {
-        self.check_with_findings(history, &mut Vec::new())
-    }
+    check_without_findings!();
 
     fn check_with_findings(&self, history: &History, findings: &mut Vec<Finding>) -> Verdict {
         let KeyHistories { by_key: histories, decode_error, .. } = try_verdict!(KeyHistories::from_history(history));
@@ -186,13 +176,11 @@ impl Checker for Fencing {
             histories.iter().flat_map(|(key, key_history)| find_violations(key, key_history, &issued_tokens)).collect();
         let has_comparable_tokens =
             |key_history: &KeyHistory<'_>| key_history.write_tokens.len() > 1 || key_history.acquisitions.len() > 1;
-        Verdict::from_violations(append_findings(violations, findings), decode_error, || {
-            if histories.values().any(has_comparable_tokens) {
-                Verdict::VALID
-            } else {
-                Verdict::vacuous("no two responses contain tokens that can be compared")
-            }
-        })
+        let pass = Verdict::vacuous_if(
+            !histories.values().any(has_comparable_tokens),
+            "no two responses contain tokens that can be compared",
+        );
+        Verdict::from_findings(violations, findings, decode_error, pass)
     }
 }
 

@@ -8,7 +8,7 @@ use std::collections::{BTreeMap, BTreeSet};
 
 use crate::history::{Events, OperationScratch, PairingError, Span, operation_spans};
 use crate::objects::set_full::{ElementOutcome, SetFull};
-use crate::{Cause, Checker, CompactHistory, Event, History, Outcome, Value, Verdict};
+use crate::{Checker, CompactHistory, Event, History, Outcome, Value, Verdict};
 
 /// A checker that examines the final read of each key. It accepts the same operations as [`SetFull`].
 #[derive(Clone, Copy, Debug, Default)]
@@ -68,21 +68,16 @@ impl Checker for FinalSet {
 }
 
 fn check_events(events: &dyn Events) -> Verdict {
-    let filtered_history = match with_final_reads(events) {
-        Ok(Some(filtered_history)) => filtered_history,
-        Ok(None) => return Verdict::Unknown(Cause::Undecided("the set was never read".to_owned())),
-        Err(pairing_error) => return pairing_error.into(),
+    let Some(filtered_history) = try_verdict!(with_final_reads(events)) else {
+        return Verdict::undecided("the set was never read");
     };
     let report = try_verdict!(SetFull::default().report(&filtered_history));
     let is_decided = |outcome| matches!(outcome, ElementOutcome::Stable | ElementOutcome::Failed);
     match report.verdict(false) {
         // The final read is empty, and no element was required to be present.
         Verdict::Unknown(_) if report.unreadable.is_empty() && report.counts.stable == 0 => {
-            if report.elements.iter().any(|element| is_decided(element.fate)) {
-                Verdict::VALID
-            } else {
-                Verdict::vacuous("there was no element for the final read to check")
-            }
+            let has_decided_element = report.elements.iter().any(|element| is_decided(element.fate));
+            Verdict::vacuous_if(!has_decided_element, "there was no element for the final read to check")
         }
         verdict => verdict,
     }

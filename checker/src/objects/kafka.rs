@@ -25,7 +25,7 @@ mod traffic;
 
 use std::collections::BTreeMap;
 
-use crate::{Cause, Checker, Evidence, History, Kind, Value, Verdict};
+use crate::{Checker, Evidence, History, Kind, Value, Verdict};
 
 use final_polls::FinalPolls;
 use offsets::OffsetIndex;
@@ -57,9 +57,7 @@ impl Findings {
         if *count > MAX_REPORTS_PER_ANOMALY {
             return;
         }
-        let mut evidence = evidence();
-        evidence.operations.sort_unstable();
-        evidence.operations.dedup();
+        let evidence = evidence().sorted();
         self.evidence.push(Evidence { anomaly: anomaly.to_owned(), key: log_key.to_key_string(), ..evidence });
     }
 }
@@ -100,10 +98,7 @@ pub(crate) fn count_unpolled_messages(history: &History) -> Option<usize> {
 
 impl Kafka {
     fn check_logs(self, history: &History, final_polls: fn(&ParsedHistory<'_>) -> FinalPolls) -> Verdict {
-        let traffic = match ParsedHistory::from_history(history) {
-            Ok(traffic) => traffic,
-            Err(reason) => return Verdict::Unknown(Cause::Undecided(reason)),
-        };
+        let traffic = try_verdict!(ParsedHistory::from_history(history).map_err(Verdict::undecided));
         let (offsets, mut findings) = (OffsetIndex::from_traffic(&traffic), Findings::default());
         delivery::check_invalid_polls(&traffic, &mut findings);
         delivery::check_offsets(&traffic, &offsets, &mut findings);
@@ -114,11 +109,8 @@ impl Kafka {
         // List `unseen` messages last, because a missing message is weaker evidence than the other anomalies.
         crate::sort::by_key(&mut findings.evidence, |evidence| evidence.anomaly == "unseen");
         Verdict::from_violations(findings.evidence, describe_duplicate_send(&traffic), || {
-            if traffic.messages.iter().any(|message| message.first_ok_poll.is_some()) {
-                Verdict::VALID
-            } else {
-                Verdict::vacuous("no successful poll returned a message")
-            }
+            let is_vacuous = traffic.messages.iter().all(|message| message.first_ok_poll.is_none());
+            Verdict::vacuous_if(is_vacuous, "no successful poll returned a message")
         })
     }
 }

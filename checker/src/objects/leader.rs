@@ -13,8 +13,8 @@
 use std::collections::BTreeMap;
 
 use super::regression::find_regression;
+use crate::finding::Finding;
 use crate::finding::locks::{JobRun, JobRunConflict, LeaderAnomaly};
-use crate::finding::{Finding, append_findings};
 use crate::history::{Operation, PairingError};
 use crate::{Checker, Evidence, History, Outcome, Value, Verdict};
 
@@ -122,11 +122,8 @@ fn build_finding(anomaly_name: &str, conflict: JobRunConflict, pair: [&LeaderAct
         )
     };
     let evidence = Evidence {
-        anomaly: anomaly_name.to_owned(),
-        operations: pair.iter().map(|act| act.index()).collect(),
         steps: pair.iter().map(describe).collect(),
-        culprit: Some(pair[1].index()),
-        ..Evidence::default()
+        ..Evidence::new(anomaly_name, &Value::Nil, pair.map(LeaderAction::index))
     };
     Finding::new(Box::new(LeaderAnomaly { conflict, runs }), evidence)
 }
@@ -136,17 +133,12 @@ impl Checker for Leader {
         "leader"
     }
 
-    fn check(&self, history: &History) -> Verdict {
-        self.check_with_findings(history, &mut Vec::new())
-    }
+    check_without_findings!();
 
     fn check_with_findings(&self, history: &History, findings: &mut Vec<Finding>) -> Verdict {
         let (acts, decode_error) = try_verdict!(parse_acts(history));
-        let violations = find_violations(&acts);
-        Verdict::from_violations(append_findings(violations, findings), decode_error, || match acts.len() {
-            0 | 1 => Verdict::vacuous("fewer than two `act` operations succeeded"),
-            _ => Verdict::VALID,
-        })
+        let pass = Verdict::vacuous_if(acts.len() < 2, "fewer than two `act` operations succeeded");
+        Verdict::from_findings(find_violations(&acts), findings, decode_error, pass)
     }
 }
 

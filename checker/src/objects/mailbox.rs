@@ -9,10 +9,10 @@ use std::collections::BTreeMap;
 use crate::collect_map::CollectMap;
 #[doc(hidden)]
 pub use crate::compat::in_objects_mailbox::*;
+use crate::finding::Finding;
 use crate::finding::processes::MailboxAnomaly;
-use crate::finding::{Finding, append_findings};
 use crate::history::{Operation, PairingError};
-use crate::{Cause, Checker, Evidence, History, Outcome, Value, Verdict};
+use crate::{Checker, Evidence, History, Outcome, Value, Verdict};
 
 /// A checker for mailboxes. `send` runs on the sending node and takes a unique message, with the receiver as its key.
 /// `read` returns the contacted node's mailbox as a list of `[sender message]` pairs.
@@ -54,11 +54,7 @@ fn parse_mailbox(response: &Value) -> Option<Vec<(&str, &Value)>> {
 
 /// Returns the successful reads with their responses.
 fn successful_reads<'h>(operations: &[Operation<'h>]) -> Vec<(Operation<'h>, &'h Value)> {
-    let with_response = |op: &Operation<'h>| match (op.f(), op.outcome()) {
-        ("read", Outcome::Ok(response)) => Some((*op, response)),
-        _ => None,
-    };
-    operations.iter().filter_map(with_response).collect()
+    operations.iter().filter(|op| op.f() == "read").filter_map(|read| Some((*read, read.response()?))).collect()
 }
 
 /// Finds the first message that arrived after a later message from the same sender. Returns both sends in arrival
@@ -133,12 +129,9 @@ fn build_finding(
         _ => None,
     };
     let evidence = Evidence {
-        anomaly: anomaly_name.to_owned(),
-        operations: sends.iter().chain([read]).map(Operation::index).collect(),
         steps: sends.iter().map(describe).chain(order_step).collect(),
-        culprit: Some(read.index()),
         key: read.node().to_owned(),
-        ..Evidence::default()
+        ..Evidence::new(anomaly_name, &Value::Nil, sends.iter().chain([read]).map(Operation::index))
     };
     Finding::new(Box::new(anomaly), evidence)
 }
@@ -176,15 +169,13 @@ impl Checker for Mailbox {
         "mailbox"
     }
 
-    fn check(&self, history: &History) -> Verdict {
-        self.check_with_findings(history, &mut Vec::new())
-    }
+    check_without_findings!();
 
     fn check_with_findings(&self, history: &History, findings: &mut Vec<Finding>) -> Verdict {
         let operations = try_verdict!(history.operations());
         let send_index = index_sends(&operations);
         if send_index.len() < operations.iter().filter(|operation| operation.f() == "send").count() {
-            return Verdict::Unknown(Cause::Undecided("a message was sent twice; messages must be unique".into()));
+            return Verdict::undecided("a message was sent twice; messages must be unique");
         }
         let (mut violations, mut decode_error, mut any_order_checked) = (Vec::new(), None, false);
         for (read, response) in successful_reads(&operations) {
@@ -197,9 +188,8 @@ impl Checker for Mailbox {
             any_order_checked |= entries.len() > 1;
             violations.extend(check_read(&read, &send_index, &entries));
         }
-        Verdict::from_violations(append_findings(violations, findings), decode_error, || {
-            if any_order_checked { Verdict::VALID } else { Verdict::vacuous("no mailbox contained two messages") }
-        })
+        let pass = Verdict::vacuous_if(!any_order_checked, "no mailbox contained two messages");
+        Verdict::from_findings(violations, findings, decode_error, pass)
     }
 }
 

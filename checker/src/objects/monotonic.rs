@@ -6,11 +6,11 @@
 
 use std::collections::BTreeMap;
 
-use super::regression::find_regression;
+use super::regression::{find_duplicate, find_regression};
 #[doc(hidden)]
 pub use crate::compat::in_objects_growing::*;
 use crate::history::Operation;
-use crate::{Cause, Checker, Evidence, History, Outcome, Value, Verdict};
+use crate::{Checker, Evidence, History, Outcome, Value, Verdict};
 
 /// A checker for monotonic numbers. Every operation must return an integer, regardless of its name. Each key is a
 /// separate sequence.
@@ -22,19 +22,6 @@ pub struct Monotonic {
 
 /// A successful operation and the number that it returned.
 type Observation<'h> = (Operation<'h>, i64);
-
-impl Monotonic {
-    /// In strict mode, finds two concurrent operations that returned the same number.
-    fn find_duplicate<'s, 'h>(
-        self,
-        observations: &'s [Observation<'h>],
-    ) -> Option<(&'s Observation<'h>, &'s Observation<'h>)> {
-        let mut first_by_number: BTreeMap<i64, &Observation<'_>> = BTreeMap::new();
-        observations.iter().filter(|_| self.strictly).find_map(|observation| {
-            first_by_number.insert(observation.1, observation).map(|earlier| (earlier, observation))
-        })
-    }
-}
 
 impl Checker for Monotonic {
     fn name(&self) -> &'static str {
@@ -56,22 +43,17 @@ impl Checker for Monotonic {
                 None => {}
             }
         }
-        if observations_by_key.is_empty() && decode_error.is_none() {
-            return Verdict::vacuous("no operation returned a number");
-        }
         let violations = observations_by_key.iter().filter_map(|(key, observations)| {
             let regression = find_regression(observations, self.strictly, |observation| *observation)
                 .map(|pair| ("went-back", pair));
-            regression
-                .or_else(|| self.find_duplicate(observations).map(|pair| ("duplicated", pair)))
-                .map(|violation| build_evidence(key, violation))
+            // In strict mode, even concurrent operations must not return the same number.
+            let duplicate = || find_duplicate(observations, |(_, number)| *number).map(|pair| ("duplicated", pair));
+            let violation = if self.strictly { regression.or_else(duplicate) } else { regression };
+            Some(build_evidence(key, violation?))
         });
-        let violations: Vec<Evidence> = violations.collect();
-        match decode_error {
-            _ if !violations.is_empty() => Verdict::Invalid(violations),
-            Some(reason) => Verdict::Unknown(Cause::Undecided(reason)),
-            None => Verdict::VALID,
-        }
+        Verdict::from_violations(violations.collect(), decode_error, || {
+            Verdict::vacuous_if(observations_by_key.is_empty(), "no operation returned a number")
+        })
     }
 }
 

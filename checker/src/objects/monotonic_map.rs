@@ -8,9 +8,9 @@ use std::collections::BTreeMap;
 
 #[doc(hidden)]
 pub use crate::compat::in_objects_growing_map::*;
-use crate::txn::cycles::find_shortest_cycle;
+use crate::txn::cycles::{Dependency, find_shortest_cycle, format_cycle};
 use crate::txn::graph::{GraphBuilder, WW};
-use crate::{Cause, Checker, Evidence, History, Outcome, Value, Verdict};
+use crate::{Checker, Evidence, History, Outcome, Value, Verdict};
 
 /// A checker for monotonic registers. A read returns a map from keys to integers. An increment returns `[key number]`
 /// or a map.
@@ -54,19 +54,12 @@ impl Checker for MonotonicMap {
                 }
             }
         }
-        if let Some(cycle) = find_shortest_cycle(&build_order_graph(&observations).build()) {
-            return Verdict::Invalid(vec![build_evidence(
-                &observations,
-                &cycle.iter().map(|step| step.from as usize).collect::<Vec<_>>(),
-            )]);
-        }
-        match decode_error {
-            Some(reason) => Verdict::Unknown(Cause::Undecided(reason)),
-            None if observations.iter().all(|observation| observation.numbers.len() < 2) => {
-                Verdict::vacuous("no read returned more than one number")
-            }
-            None => Verdict::VALID,
-        }
+        let cycle = find_shortest_cycle(&build_order_graph(&observations).build());
+        let violations = cycle.iter().map(|cycle| build_evidence(&observations, cycle)).collect();
+        let is_vacuous = observations.iter().all(|observation| observation.numbers.len() < 2);
+        Verdict::from_violations(violations, decode_error, || {
+            Verdict::vacuous_if(is_vacuous, "no read returned more than one number")
+        })
     }
 }
 
@@ -87,9 +80,9 @@ fn build_order_graph(observations: &[Observation<'_>]) -> GraphBuilder {
     graph
 }
 
-fn build_evidence(observations: &[Observation<'_>], cycle: &[usize]) -> Evidence {
+fn build_evidence(observations: &[Observation<'_>], cycle: &[Dependency]) -> Evidence {
+    let cycle: Vec<&Observation<'_>> = cycle.iter().map(|step| &observations[step.from as usize]).collect();
     let steps = cycle.iter().zip(cycle.iter().cycle().skip(1)).map(|(earlier, later)| {
-        let (earlier, later) = (&observations[*earlier], &observations[*later]);
         let increase = earlier.numbers.iter().find_map(|(key, smaller)| {
             later.numbers.get(key).filter(|larger| smaller < *larger).map(|larger| (key, smaller, larger))
         });
@@ -99,21 +92,11 @@ fn build_evidence(observations: &[Observation<'_>], cycle: &[usize]) -> Evidence
             earlier.index, later.index, later.index
         )
     });
-    let cycle_labels: Vec<String> =
-        cycle.iter().chain(cycle.first()).map(|position| format!("#{}", observations[*position].index)).collect();
-    let mut operations: Vec<u64> = cycle.iter().map(|position| observations[*position].index).collect();
+    let mut operations: Vec<u64> = cycle.iter().map(|observation| observation.index).collect();
+    let summary =
+        format!("some number decreases in every order of the operations: {} is a cycle", format_cycle(&operations));
     operations.sort_unstable();
-    Evidence {
-        anomaly: "read-skew".to_owned(),
-        summary: format!(
-            "some number decreases in every order of the operations: {} is a cycle",
-            cycle_labels.join(" → ")
-        ),
-        culprit: operations.last().copied(),
-        operations,
-        steps: steps.collect(),
-        ..Evidence::default()
-    }
+    Evidence { summary, steps: steps.collect(), ..Evidence::new("read-skew", &Value::Nil, operations) }
 }
 
 #[cfg(test)]

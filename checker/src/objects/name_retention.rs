@@ -10,13 +10,14 @@
 
 use std::collections::BTreeMap;
 
+use crate::collect_map::CollectMap;
 #[doc(hidden)]
 pub use crate::compat::in_objects_name_retention::*;
+use crate::finding::Finding;
 use crate::finding::processes::NameAnomaly;
-use crate::finding::{Finding, append_findings};
 use crate::history::Operation;
 use crate::registers::monotonic::Monotonic;
-use crate::{Checker, Evidence, History, Outcome, Value, Verdict};
+use crate::{Checker, Evidence, History, Value, Verdict};
 
 /// A checker for name registries, with one name per key. `claim` takes a process, and either returns that process or is
 /// refused. `read` returns the process that holds the name, or nil.
@@ -45,19 +46,14 @@ impl Holder<'_> {
     }
 
     fn was_confirmed_before(&self, later: &Operation<'_>) -> bool {
-        self.confirmed_by.is_some_and(|confirmation| confirmation.completed_at < Some(later.invoked_at))
+        self.confirmed_by.is_some_and(|confirmation| confirmation.precedes(later))
     }
 }
 
 /// Returns the holder that a successful claim or read reported. Refusals are ignored, because the holder that they
 /// report may be out of date.
-fn reported_holder<'h>(operation: &Operation<'h>) -> Option<&'h Value> {
-    match operation.outcome() {
-        Outcome::Ok(response) if matches!(operation.f(), "claim" | "read") && response.as_refused().is_none() => {
-            Some(response)
-        }
-        _ => None,
-    }
+pub(super) fn reported_holder<'h>(operation: &Operation<'h>) -> Option<&'h Value> {
+    operation.accepted_response().filter(|_| matches!(operation.f(), "claim" | "read"))
 }
 
 /// Returns every process that may have acquired the name in `operations`, in claim order.
@@ -71,12 +67,7 @@ fn possible_holders<'h>(operations: &[Operation<'h>], stops_by_node: &BTreeMap<&
             }
         }
     }
-    let is_refused = |claim: &Operation<'_>| match claim.outcome() {
-        Outcome::Ok(response) => response.as_refused().is_some(),
-        Outcome::Fail => true,
-        Outcome::Info => false,
-    };
-    let claims = operations.iter().filter(|operation| operation.f() == "claim" && !is_refused(operation));
+    let claims = operations.iter().filter(|operation| operation.f() == "claim" && !operation.had_no_effect());
     let to_holder = |claim: &Operation<'h>| {
         let node = claim.node();
         let process = &claim.invocation.value;
@@ -138,10 +129,8 @@ fn build_finding(anomaly_name: &str, holder: &Holder<'_>, later_op: &Operation<'
     let (first_index, last_index) =
         (holder.confirmed_by.map_or(holder.claim.index(), |confirmation| confirmation.index()), later_op.index());
     let reported_process = reported_holder(later_op).cloned().unwrap_or_default();
-    let result_text = match reported_holder(later_op) {
-        Some(returned_holder) if !returned_holder.is_nil() => format!("returned {returned_holder}"),
-        _ => "found no holder".to_owned(),
-    };
+    let result_text =
+        if reported_process.is_nil() { "found no holder".to_owned() } else { format!("returned {reported_process}") };
     let node = holder.claim.invocation.node.as_deref().unwrap_or("a node");
     let anomaly = if reported_process == *process {
         NameAnomaly::DeadHolder {
@@ -159,16 +148,12 @@ fn build_finding(anomaly_name: &str, holder: &Holder<'_>, later_op: &Operation<'
         }
     };
     let evidence = Evidence {
-        anomaly: anomaly_name.to_owned(),
-        operations: vec![first_index, last_index],
         steps: vec![
             format!("#{first_index}: {process} on {node} holds {name}"),
             middle_step.to_owned(),
             format!("#{last_index} {result_text}"),
         ],
-        culprit: Some(last_index),
-        key: name.to_key_string(),
-        ..Evidence::default()
+        ..Evidence::new(anomaly_name, name, [first_index, last_index])
     };
     Finding::new(Box::new(anomaly), evidence)
 }
@@ -178,17 +163,12 @@ impl Checker for NameRetention {
         "kept-names"
     }
 
-    fn check(&self, history: &History) -> Verdict {
-        self.check_with_findings(history, &mut Vec::new())
-    }
+    check_without_findings!();
 
     fn check_with_findings(&self, history: &History, findings: &mut Vec<Finding>) -> Verdict {
         let operations = try_verdict!(history.operations());
         let stops_by_node = Monotonic { forgetful: self.deadly }.stop_positions_by_node(history, &operations);
-        let mut ops_by_name: BTreeMap<&Value, Vec<Operation<'_>>> = BTreeMap::new();
-        for operation in &operations {
-            ops_by_name.entry(&operation.invocation.key).or_default().push(*operation);
-        }
+        let ops_by_name = operations.iter().map(|operation| (&operation.invocation.key, *operation)).collect_groups();
         let (mut violations, mut any_name_checked) = (Vec::new(), false);
         for operations in ops_by_name.values() {
             let holders = possible_holders(operations, &stops_by_node);
@@ -201,11 +181,8 @@ impl Checker for NameRetention {
                 None => find_lost_or_stolen_name(operations, &holders),
             });
         }
-        match (violations.is_empty(), any_name_checked) {
-            (false, _) => Verdict::Invalid(append_findings(violations, findings)),
-            (true, false) => Verdict::vacuous("no name was looked up after a process had registered it"),
-            (true, true) => Verdict::VALID,
-        }
+        let pass = Verdict::vacuous_if(!any_name_checked, "no name was looked up after a process had registered it");
+        Verdict::from_findings(violations, findings, None, pass)
     }
 }
 

@@ -40,9 +40,7 @@ impl Checker for PnCounter {
         Some(DataType::Counter)
     }
 
-    fn check(&self, history: &History) -> Verdict {
-        self.check_with_findings(history, &mut Vec::new())
-    }
+    check_without_findings!();
 
     fn check_with_findings(&self, history: &History, findings: &mut Vec<Finding>) -> Verdict {
         let operations = try_verdict!(history.operations());

@@ -6,11 +6,11 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
+use crate::finding::Finding;
 use crate::finding::processes::{MemberAnomaly, MemberProblem};
-use crate::finding::{Finding, append_findings};
 use crate::history::Operation;
 use crate::registers::monotonic::Monotonic;
-use crate::{Cause, Checker, Evidence, History, Outcome, Value, Verdict};
+use crate::{Checker, Evidence, History, Outcome, Value, Verdict};
 
 /// A checker for group membership, with one group per key. `join` and `leave` take a member, and `leave` returns
 /// whether the member was present. `read` returns the list of members.
@@ -23,12 +23,11 @@ pub struct Presence {
 }
 
 /// The expected status of a member after the quiet period.
-#[derive(Clone, Copy, Debug, PartialEq, Eq)]
 enum MemberStatus {
     /// The member must be listed.
     Alive,
-    /// The member must not be listed.
-    Gone,
+    /// The member must not be listed, for this reason.
+    Gone(MemberProblem),
     /// The member may or may not be listed.
     Unknown,
 }
@@ -42,36 +41,31 @@ struct Member<'h> {
 
 impl<'h> Member<'h> {
     fn status(&self, stops_by_node: &BTreeMap<&str, Vec<usize>>) -> MemberStatus {
-        let Some(join) = self.join.filter(|join| join.outcome() != Outcome::Fail) else { return MemberStatus::Gone };
-        let leave_outcome = self.leave.map(|leave| leave.outcome());
-        let node = join.node();
-        let stop_positions = stops_by_node.get(node).map_or(&[][..], Vec::as_slice);
-        let stopped_after = |position: usize| stop_positions.last().is_some_and(|&last_stop| last_stop > position);
-        match (join.outcome(), join.completed_at) {
-            (_, _) if leave_outcome == Some(Outcome::Ok(&Value::Bool(true))) => MemberStatus::Gone,
-            (Outcome::Ok(_), Some(joined_at)) if stopped_after(joined_at) => MemberStatus::Gone,
-            (Outcome::Ok(_), _) if stopped_after(join.invoked_at) || leave_outcome == Some(Outcome::Info) => {
-                MemberStatus::Unknown
-            }
-            (Outcome::Ok(_), _) => MemberStatus::Alive,
-            _ => MemberStatus::Unknown,
+        let Some(join) = self.join.filter(|join| join.outcome() != Outcome::Fail) else {
+            let attempts = self.operations().map(|op| op.index()).collect();
+            return MemberStatus::Gone(MemberProblem::NeverJoined { attempts });
+        };
+        if let Some(leave) = self.leave.filter(|leave| leave.response() == Some(&Value::Bool(true))) {
+            return MemberStatus::Gone(MemberProblem::Left { join: join.index(), leave: leave.index() });
+        }
+        if !join.is_ok() {
+            return MemberStatus::Unknown;
+        }
+
+        let last_stop = stops_by_node.get(join.node()).and_then(|positions| positions.last().copied());
+        if last_stop > join.completed_at {
+            let node = join.invocation.node.as_deref().unwrap_or("its node").to_owned();
+            MemberStatus::Gone(MemberProblem::Died { join: join.index(), node })
+        } else if last_stop > Some(join.invoked_at) || self.leave.is_some_and(|leave| leave.outcome() == Outcome::Info)
+        {
+            MemberStatus::Unknown
+        } else {
+            MemberStatus::Alive
         }
     }
 
     fn operations(&self) -> impl Iterator<Item = Operation<'h>> {
         self.join.into_iter().chain(self.leave)
-    }
-
-    /// Returns the reason that a member with status `Gone` must not be listed.
-    fn departure_reason(&self) -> MemberProblem {
-        let Some(join) = self.join.filter(|join| join.outcome() != Outcome::Fail) else {
-            return MemberProblem::NeverJoined { attempts: self.operations().map(|op| op.index()).collect() };
-        };
-        if let Some(leave) = self.leave.filter(|leave| leave.outcome() == Outcome::Ok(&Value::Bool(true))) {
-            return MemberProblem::Left { join: join.index(), leave: leave.index() };
-        }
-        let node = join.invocation.node.as_deref().unwrap_or("its node").to_owned();
-        MemberProblem::Died { join: join.index(), node }
     }
 }
 
@@ -80,16 +74,11 @@ type Groups<'h> = BTreeMap<&'h Value, BTreeMap<&'h Value, Member<'h>>>;
 
 fn collect_groups<'h>(operations: &[Operation<'h>]) -> Result<Groups<'h>, String> {
     let mut groups = Groups::new();
-    for operation in operations {
-        let record_operation = |member: &mut Member<'h>| match operation.f() {
-            "join" => member.join.replace(*operation),
-            _ => member.leave.replace(*operation),
-        };
-        if !matches!(operation.f(), "join" | "leave") {
-            continue;
-        }
-        let members = groups.entry(&operation.invocation.key).or_default();
-        if let Some(previous) = record_operation(members.entry(&operation.invocation.value).or_default()) {
+    for operation in operations.iter().filter(|operation| matches!(operation.f(), "join" | "leave")) {
+        let member =
+            groups.entry(&operation.invocation.key).or_default().entry(&operation.invocation.value).or_default();
+        let slot = if operation.f() == "join" { &mut member.join } else { &mut member.leave };
+        if let Some(previous) = slot.replace(*operation) {
             let (f, member, previous) = (operation.f(), &operation.invocation.value, previous.index());
             return Err(format!(
                 "#{}: a second {f} of {member} after #{previous}; each member may join and leave only once",
@@ -127,7 +116,7 @@ impl Presence {
                     let leave = member.leave.map(|leave| leave.index());
                     ("lost-member", MemberProblem::Missing { join: member.join?.index(), leave })
                 }
-                (MemberStatus::Gone, true) => ("dead-member", member.departure_reason()),
+                (MemberStatus::Gone(reason), true) => ("dead-member", reason),
                 _ => return None,
             };
             Some(build_finding(anomaly_name, name, problem, &member.operations().collect::<Vec<_>>(), read))
@@ -150,13 +139,10 @@ fn build_finding(
         let node = op.invocation.node.as_deref().unwrap_or("a node");
         format!("#{}: {} {} at {node}", op.index(), op.f(), op.invocation.value)
     };
+    let operations = related_ops.iter().chain([&read.operation]).map(Operation::index);
     let evidence = Evidence {
-        anomaly: anomaly_name.to_owned(),
-        operations: related_ops.iter().chain([&read.operation]).map(Operation::index).collect(),
         steps: related_ops.iter().map(describe).chain(death_step).collect(),
-        culprit: Some(read.operation.index()),
-        key: read.operation.invocation.key.to_key_string(),
-        ..Evidence::default()
+        ..Evidence::new(anomaly_name, &read.operation.invocation.key, operations)
     };
     Finding::new(Box::new(MemberAnomaly { member: member.clone(), read: read.operation.index(), problem }), evidence)
 }
@@ -166,16 +152,11 @@ impl Checker for Presence {
         "presence"
     }
 
-    fn check(&self, history: &History) -> Verdict {
-        self.check_with_findings(history, &mut Vec::new())
-    }
+    check_without_findings!();
 
     fn check_with_findings(&self, history: &History, findings: &mut Vec<Finding>) -> Verdict {
         let operations = try_verdict!(history.operations());
-        let groups = match collect_groups(&operations) {
-            Ok(groups) => groups,
-            Err(reason) => return Verdict::Unknown(Cause::Undecided(reason)),
-        };
+        let groups = try_verdict!(collect_groups(&operations).map_err(Verdict::undecided));
         let stops_by_node = Monotonic { forgetful: self.deadly }.stop_positions_by_node(history, &operations);
         let (empty_group, mut violations, mut decode_error) = (BTreeMap::new(), Vec::new(), None);
         let mut first_reads: BTreeMap<&Value, FinalRead<'_>> = BTreeMap::new();
@@ -202,13 +183,8 @@ impl Checker for Presence {
             violations.extend(violation.or_else(find_divergence));
             first_reads.entry(key).or_insert(read);
         }
-        Verdict::from_violations(append_findings(violations, findings), decode_error, || {
-            if first_reads.is_empty() {
-                Verdict::vacuous("no group was read after the settle time")
-            } else {
-                Verdict::VALID
-            }
-        })
+        let pass = Verdict::vacuous_if(first_reads.is_empty(), "no group was read after the settle time");
+        Verdict::from_findings(violations, findings, decode_error, pass)
     }
 }
 

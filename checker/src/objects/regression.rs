@@ -1,4 +1,6 @@
-//! Finds a number that decreases in real-time order, such as a fencing token or a revision.
+//! Finds a number that repeats or decreases in real-time order, such as a fencing token or a revision.
+
+use std::collections::BTreeMap;
 
 use crate::Operation;
 
@@ -27,4 +29,10 @@ pub(super) fn find_regression<'a, 'h, T>(
         let earlier = highest?;
         (number_of(earlier) > number || (reject_equal && number_of(earlier) == number)).then_some((earlier, later))
     })
+}
+
+/// Finds the first item that has the same number as an earlier item. Returns `(earlier, later)`.
+pub(super) fn find_duplicate<T>(items: &[T], number_of: impl Fn(&T) -> i64) -> Option<(&T, &T)> {
+    let mut items_by_number = BTreeMap::new();
+    items.iter().find_map(|later| Some((items_by_number.insert(number_of(later), later)?, later)))
 }

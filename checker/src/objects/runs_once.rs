@@ -7,8 +7,8 @@
 
 use std::collections::BTreeMap;
 
+use crate::finding::Finding;
 use crate::finding::processes::PlacementAnomaly;
-use crate::finding::{Finding, append_findings};
 use crate::history::Operation;
 use crate::{Checker, Evidence, History, Outcome, Value, Verdict};
 
@@ -20,31 +20,26 @@ pub struct RunsOnce {
     pub settled_from: u64,
 }
 
-impl RunsOnce {
-    /// Checks one lookup. For a violation, returns the anomaly's name, its details, and the index of the conflicting
-    /// operation, if any.
-    fn check_lookup<'h>(
-        lookup_index: u64,
-        nodes: &[Value],
-        start_op: Option<&Operation<'h>>,
-        first_lookup: Option<&(Operation<'h>, &[Value])>,
-    ) -> Option<(&'static str, PlacementAnomaly, Option<u64>)> {
-        match (nodes, start_op, first_lookup) {
-            ([], Some(start), _) => Some((
-                "not-running",
-                PlacementAnomaly::NotRunning { start: start.index(), lookup: lookup_index },
-                Some(start.index()),
-            )),
-            ([_], _, Some((other_lookup, other_nodes))) if *other_nodes != nodes => {
-                let lookups = [(other_lookup.index(), other_nodes.to_vec()), (lookup_index, nodes.to_vec())];
-                Some(("divergence", PlacementAnomaly::LookupsDisagree(lookups), Some(other_lookup.index())))
-            }
-            ([] | [_], ..) => None,
-            _ => {
-                Some(("runs-twice", PlacementAnomaly::RunsTwice { lookup: lookup_index, nodes: nodes.to_vec() }, None))
-            }
+/// Checks one lookup, which returned `nodes`.
+fn check_lookup(
+    lookup: &Operation<'_>,
+    nodes: &[Value],
+    start_op: Option<&Operation<'_>>,
+    first_lookup: Option<&(Operation<'_>, &[Value])>,
+) -> Option<Finding> {
+    let index = lookup.index();
+    let (anomaly_name, anomaly, operations) = match (nodes, start_op.map(Operation::index), first_lookup) {
+        ([], Some(start), _) => {
+            ("not-running", PlacementAnomaly::NotRunning { start, lookup: index }, vec![start, index])
         }
-    }
+        ([_], _, Some((other_lookup, other_nodes))) if *other_nodes != nodes => {
+            let lookups = [(other_lookup.index(), other_nodes.to_vec()), (index, nodes.to_vec())];
+            ("divergence", PlacementAnomaly::LookupsDisagree(lookups), vec![other_lookup.index(), index])
+        }
+        ([] | [_], ..) => return None,
+        _ => ("runs-twice", PlacementAnomaly::RunsTwice { lookup: index, nodes: nodes.to_vec() }, vec![index]),
+    };
+    Some(Finding::new(Box::new(anomaly), Evidence::new(anomaly_name, &lookup.invocation.key, operations)))
 }
 
 impl Checker for RunsOnce {
@@ -52,9 +47,7 @@ impl Checker for RunsOnce {
         "runs-once"
     }
 
-    fn check(&self, history: &History) -> Verdict {
-        self.check_with_findings(history, &mut Vec::new())
-    }
+    check_without_findings!();
 
     fn check_with_findings(&self, history: &History, findings: &mut Vec<Finding>) -> Verdict {
         let operations = try_verdict!(history.operations());
@@ -74,37 +67,13 @@ impl Checker for RunsOnce {
                 decode_error.get_or_insert_with(reason);
                 continue;
             };
-            let earlier_start = starts.get(key).filter(|start| start.completed_at < Some(operation.invoked_at));
-            if let Some(violation) =
-                RunsOnce::check_lookup(operation.index(), nodes, earlier_start, first_lookups.get(key))
-            {
-                violations.push(build_finding(operation, violation));
-            }
+            let earlier_start = starts.get(key).filter(|start| start.precedes(operation));
+            violations.extend(check_lookup(operation, nodes, earlier_start, first_lookups.get(key)));
             first_lookups.entry(key).or_insert((*operation, nodes));
         }
-        Verdict::from_violations(append_findings(violations, findings), decode_error, || {
-            if first_lookups.is_empty() {
-                Verdict::vacuous("no process was located after the settle time")
-            } else {
-                Verdict::VALID
-            }
-        })
+        let pass = Verdict::vacuous_if(first_lookups.is_empty(), "no process was located after the settle time");
+        Verdict::from_findings(violations, findings, decode_error, pass)
     }
-}
-
-fn build_finding(
-    lookup: &Operation<'_>,
-    (anomaly_name, anomaly, conflicting_op): (&str, PlacementAnomaly, Option<u64>),
-) -> Finding {
-    let (index, process) = (lookup.index(), &lookup.invocation.key);
-    let evidence = Evidence {
-        anomaly: anomaly_name.to_owned(),
-        operations: conflicting_op.into_iter().chain([index]).collect(),
-        culprit: Some(index),
-        key: process.to_key_string(),
-        ..Evidence::default()
-    };
-    Finding::new(Box::new(anomaly), evidence)
 }
 
 #[cfg(test)]

@@ -12,10 +12,10 @@ use std::time::Duration;
 use serde::{Deserialize, Serialize};
 
 use crate::data::DataType;
+use crate::finding::Finding;
 use crate::finding::data::{SetAnomaly, SetProblem};
-use crate::finding::{Finding, append_findings};
-use crate::history::{Events, Operation, OperationScratch, PairingError, Span, operation_spans};
-use crate::{Cause, Checker, CompactHistory, Event, Evidence, History, Outcome, Value, Verdict};
+use crate::history::{Events, OperationScratch, PairingError, Span, operation_spans};
+use crate::{Checker, CompactHistory, Event, Evidence, History, Outcome, Value, Verdict};
 
 #[doc(hidden)]
 pub use crate::compat::in_objects_set_full::*;
@@ -201,7 +201,8 @@ impl SetFull {
         let missing_read_position = last_absent_rank
             .map(|rank| reads[rank].invoked_at)
             .filter(|position| *position > stats.first_confirmation.completed_at);
-        if index_at(missing_read_position.unwrap_or(ABSENT_INDEX))
+        if missing_read_position
+            .and_then(index_at)
             .is_some_and(|read_index| self.settled_from.is_some_and(|start_index| read_index >= start_index))
         {
             summary.fate = ElementOutcome::Lost;
@@ -225,7 +226,7 @@ fn collect_adds(events: &dyn Events, spans: &[Span]) -> BTreeMap<Value, SetState
         if *events.event_at(span.invoked_at as usize, &mut event_buffer).f == *"add" {
             let add = span.operation(events, &mut scratch);
             let stats = set_for_key(&mut sets, &add.invocation.key).stats_mut(&add.invocation.value);
-            stats.record_add(*span, is_acknowledged_add(&add), is_failed_add(&add));
+            stats.record_add(*span, add.accepted_response().is_some(), add.had_no_effect());
         }
     }
     sets
@@ -236,14 +237,6 @@ fn set_for_key<'s>(sets: &'s mut BTreeMap<Value, SetState>, key: &Value) -> &'s 
         sets.insert(key.clone(), SetState::default());
     }
     sets.get_mut(key).expect("just inserted")
-}
-
-fn is_acknowledged_add(add: &Operation<'_>) -> bool {
-    matches!(add.outcome(), Outcome::Ok(response) if response.as_refused().is_none())
-}
-
-fn is_failed_add(add: &Operation<'_>) -> bool {
-    add.outcome() == Outcome::Fail || matches!(add.outcome(), Outcome::Ok(response) if response.as_refused().is_some())
 }
 
 impl Counts {
@@ -275,7 +268,6 @@ impl Element {
         let mut operations: Vec<u64> = related_ops.iter().copied().chain([read_index]).collect();
         operations.sort_unstable();
         operations.dedup();
-        let key = self.key.clone();
         let describe = |index: Option<u64>, text: &str| index.map(|index| format!("#{index} {text}"));
         let is_acknowledged = self.known.is_some() && self.known == self.added;
         let steps = [
@@ -289,12 +281,9 @@ impl Element {
             describe(self.last_absent, "is a read that does not include the element"),
         ];
         let evidence = Evidence {
-            anomaly: anomaly_name.to_owned(),
             steps: steps.into_iter().flatten().collect(),
-            culprit: operations.last().copied(),
-            operations,
-            key,
-            ..Evidence::default()
+            key: self.key.clone(),
+            ..Evidence::new(anomaly_name, &Value::Nil, operations)
         };
         Finding::new(Box::new(SetAnomaly { element: self.element.clone(), read: read_index, problem }), evidence)
     }
@@ -347,15 +336,13 @@ impl Report {
                 violations.push(finding.allow_stale_reads_until(settled_from.filter(|_| may_lag)));
             }
         }
-        let unknown_verdict = |reason: &str| Verdict::Unknown(Cause::Undecided(reason.to_owned()));
-        match (violations.is_empty(), self.unreadable.first()) {
-            (false, _) => Verdict::Invalid(append_findings(violations, findings)),
-            (_, Some(read)) => unknown_verdict(&format!("the result of read #{read} is not a list of elements")),
-            _ if self.counts.stable == 0 => {
-                unknown_verdict("no element is stable: no added element was visible through the last read")
-            }
+        let parse_error =
+            self.unreadable.first().map(|read| format!("the result of read #{read} is not a list of elements"));
+        let otherwise = match self.counts.stable {
+            0 => Verdict::undecided("no element is stable: no added element was visible through the last read"),
             _ => Verdict::VALID,
-        }
+        };
+        Verdict::from_findings(violations, findings, parse_error, otherwise)
     }
 }
 
@@ -368,17 +355,14 @@ impl Checker for SetFull {
         Some(DataType::Set)
     }
 
-    fn check(&self, history: &History) -> Verdict {
-        self.check_with_findings(history, &mut Vec::new())
-    }
+    check_without_findings!();
 
     fn check_with_findings(&self, history: &History, findings: &mut Vec<Finding>) -> Verdict {
-        self.report(history).map_or_else(Verdict::from, |report| report.verdict_with_findings(*self, findings))
+        try_verdict!(self.report(history)).verdict_with_findings(*self, findings)
     }
 
     fn check_compact(&self, compact: &CompactHistory) -> Verdict {
-        self.report_from_events(compact)
-            .map_or_else(Verdict::from, |report| report.verdict_with_findings(*self, &mut Vec::new()))
+        try_verdict!(self.report_from_events(compact)).verdict_with_findings(*self, &mut Vec::new())
     }
 }
 

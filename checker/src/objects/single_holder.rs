@@ -8,12 +8,13 @@
 
 use std::collections::BTreeMap;
 
+use super::name_retention::reported_holder;
 use crate::collect_map::CollectMap;
+use crate::finding::Finding;
 use crate::finding::processes::{HoldingPeriod, NameAnomaly};
-use crate::finding::{Finding, append_findings};
 use crate::history::Operation;
 use crate::registers::monotonic::Monotonic;
-use crate::{Checker, Evidence, History, Outcome, Value, Verdict};
+use crate::{Checker, Evidence, History, Value, Verdict};
 
 /// A checker for name registries, with one name per key. `claim` takes a process, and either returns that process or is
 /// refused. `read` returns the process that holds the name, or nil. Each process registers once, on its own node.
@@ -30,12 +31,11 @@ type Observations<'h> = BTreeMap<&'h Value, Vec<Operation<'h>>>;
 fn collect_observations<'h>(operations: &[Operation<'h>]) -> BTreeMap<&'h Value, Observations<'h>> {
     let mut observations_by_name: BTreeMap<&Value, Observations<'_>> = BTreeMap::new();
     for operation in operations {
-        let Outcome::Ok(response) = operation.outcome() else { continue };
-        if matches!(operation.f(), "claim" | "read") && !response.is_nil() && response.as_refused().is_none() {
+        if let Some(holder) = reported_holder(operation).filter(|holder| !holder.is_nil()) {
             observations_by_name
                 .entry(&operation.invocation.key)
                 .or_default()
-                .entry(response)
+                .entry(holder)
                 .or_default()
                 .push(*operation);
         }
@@ -106,12 +106,8 @@ fn two_holders_finding(name: &Value, [first_holder, second_holder]: [HoldInterva
     crate::sort::by_key(&mut observations, |observation| observation.index());
     observations.dedup_by_key(|observation| observation.index());
     let evidence = Evidence {
-        anomaly: "two-holders".to_owned(),
-        operations: observations.iter().map(|observation| observation.index()).collect(),
         steps: observations.iter().map(describe).collect(),
-        culprit: observations.last().map(|observation| observation.index()),
-        key: name.to_key_string(),
-        ..Evidence::default()
+        ..Evidence::new("two-holders", name, observations.iter().map(|observation| observation.index()))
     };
     Finding::new(Box::new(NameAnomaly::TwoHolders([first_holder, second_holder].map(to_tenure))), evidence)
 }
@@ -133,16 +129,12 @@ fn find_dead_holder(
         let read = observations.iter().find(|observation| observation.invoked_at > stop_position)?;
         let (observed_index, read_index) = (first_observation.index(), read.index());
         let evidence = Evidence {
-            anomaly: "dead-holder".to_owned(),
-            operations: vec![observed_index, read_index],
             steps: vec![
                 format!("#{observed_index}: {process} on {node} holds {name}"),
                 format!("{node} was then stopped, which killed {process}"),
                 format!("#{read_index}, which started later, got a response from {process}"),
             ],
-            culprit: Some(read_index),
-            key: name.to_key_string(),
-            ..Evidence::default()
+            ..Evidence::new("dead-holder", name, [observed_index, read_index])
         };
         let anomaly = NameAnomaly::DeadHolder {
             process: (*process).clone(),
@@ -159,9 +151,7 @@ impl Checker for SingleHolder {
         "single-holder"
     }
 
-    fn check(&self, history: &History) -> Verdict {
-        self.check_with_findings(history, &mut Vec::new())
-    }
+    check_without_findings!();
 
     fn check_with_findings(&self, history: &History, findings: &mut Vec<Finding>) -> Verdict {
         let operations = try_verdict!(history.operations());
@@ -177,11 +167,8 @@ impl Checker for SingleHolder {
         }
         let has_enough_observations =
             observations_by_name.values().any(|observations| observations.values().map(Vec::len).sum::<usize>() > 2);
-        match (violations.is_empty(), has_enough_observations) {
-            (false, _) => Verdict::Invalid(append_findings(violations, findings)),
-            (true, false) => Verdict::vacuous("no name was observed three times"),
-            (true, true) => Verdict::VALID,
-        }
+        let pass = Verdict::vacuous_if(!has_enough_observations, "no name was observed three times");
+        Verdict::from_findings(violations, findings, None, pass)
     }
 }
 

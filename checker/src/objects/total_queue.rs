@@ -14,10 +14,10 @@ use std::collections::BTreeMap;
 
 use serde::{Deserialize, Serialize};
 
+use crate::finding::Finding;
 use crate::finding::data::QueueAnomaly;
-use crate::finding::{Finding, append_findings};
-use crate::history::{Operation, PairingError};
-use crate::{Cause, Checker, Evidence, History, Outcome, Value, Verdict};
+use crate::history::PairingError;
+use crate::{Checker, Evidence, History, Outcome, Value, Verdict};
 
 /// A checker for queues. `enqueue` takes a value, `dequeue` returns a value, and `drain` returns the list of all
 /// remaining values.
@@ -49,24 +49,24 @@ pub struct Counts {
 
 /// The enqueues of one value, grouped by outcome, and the operations that dequeued it.
 #[derive(Default)]
-struct ValueHistory<'h> {
+struct ValueHistory {
     acked_enqueues: Vec<u64>,
     pending_enqueues: Vec<u64>,
     failed_enqueues: Vec<u64>,
-    dequeues: Vec<Operation<'h>>,
+    dequeues: Vec<u64>,
 }
 
-impl ValueHistory<'_> {
-    fn dequeue_indices(&self) -> Vec<u64> {
-        self.dequeues.iter().map(Operation::index).collect()
+impl ValueHistory {
+    fn possible_enqueue_count(&self) -> usize {
+        self.acked_enqueues.len() + self.pending_enqueues.len()
     }
 
     fn excess_dequeue_count(&self) -> usize {
-        self.dequeues.len().saturating_sub(self.acked_enqueues.len() + self.pending_enqueues.len())
+        self.dequeues.len().saturating_sub(self.possible_enqueue_count())
     }
 
     fn is_redelivered(&self) -> bool {
-        self.excess_dequeue_count() > 0 && !(self.acked_enqueues.is_empty() && self.pending_enqueues.is_empty())
+        self.excess_dequeue_count() > 0 && self.possible_enqueue_count() > 0
     }
 
     fn lost_count(&self) -> usize {
@@ -75,7 +75,7 @@ impl ValueHistory<'_> {
 }
 
 /// The history of each value, indexed by `(queue key, value)`.
-type ValueHistories<'h> = BTreeMap<(&'h Value, &'h Value), ValueHistory<'h>>;
+type ValueHistories<'h> = BTreeMap<(&'h Value, &'h Value), ValueHistory>;
 
 /// The removals from one queue whose outcome is unknown.
 #[derive(Clone, Copy, Default)]
@@ -97,21 +97,18 @@ fn collect_value_histories(
             ("enqueue", outcome) => {
                 let value_history = histories.entry((key, &operation.invocation.value)).or_default();
                 match outcome {
-                    Outcome::Ok(response) if response.as_refused().is_some() => {
-                        value_history.failed_enqueues.push(index);
-                    }
+                    _ if operation.had_no_effect() => value_history.failed_enqueues.push(index),
                     Outcome::Ok(_) => value_history.acked_enqueues.push(index),
-                    Outcome::Fail => value_history.failed_enqueues.push(index),
-                    Outcome::Info => value_history.pending_enqueues.push(index),
+                    _ => value_history.pending_enqueues.push(index),
                 }
             }
             ("dequeue", Outcome::Ok(value)) if !value.is_nil() => {
-                histories.entry((key, value)).or_default().dequeues.push(operation);
+                histories.entry((key, value)).or_default().dequeues.push(index);
             }
             ("drain", Outcome::Ok(Value::List(values))) => {
                 pending_removals.entry(key).or_default().last_drain = Some(index);
                 for value in values.iter() {
-                    histories.entry((key, value)).or_default().dequeues.push(operation);
+                    histories.entry((key, value)).or_default().dequeues.push(index);
                 }
             }
             ("dequeue", Outcome::Info) => pending_removals.entry(key).or_default().dequeue_count += 1,
@@ -127,7 +124,7 @@ impl TotalQueue {
     pub fn counts(&self, history: &History) -> Result<Counts, PairingError> {
         let mut counts = Counts::default();
         for value_history in collect_value_histories(history)?.0.values() {
-            let possible_enqueues = value_history.acked_enqueues.len() + value_history.pending_enqueues.len();
+            let possible_enqueues = value_history.possible_enqueue_count();
             counts.attempted += (possible_enqueues + value_history.failed_enqueues.len()) as u64;
             counts.acknowledged += value_history.acked_enqueues.len() as u64;
             counts.dequeued += value_history.dequeues.len() as u64;
@@ -142,18 +139,13 @@ impl TotalQueue {
     }
 }
 
-fn check_value(
-    key: &Value,
-    value: &Value,
-    value_history: &ValueHistory<'_>,
-    last_drain: Option<u64>,
-) -> Option<Finding> {
-    let dequeues = value_history.dequeue_indices();
+fn check_value(key: &Value, value: &Value, value_history: &ValueHistory, last_drain: Option<u64>) -> Option<Finding> {
+    let dequeues = value_history.dequeues.clone();
     let (anomaly_name, mut operations) = if value_history.lost_count() > 0 {
         ("lost", value_history.acked_enqueues.clone())
     } else if value_history.excess_dequeue_count() == 0 {
         return None;
-    } else if value_history.acked_enqueues.is_empty() && value_history.pending_enqueues.is_empty() {
+    } else if value_history.possible_enqueue_count() == 0 {
         ("unexpected", [&value_history.failed_enqueues[..], &dequeues].concat())
     } else {
         ("duplicated", [&value_history.acked_enqueues[..], &value_history.pending_enqueues, &dequeues].concat())
@@ -164,15 +156,12 @@ fn check_value(
     let pending_steps =
         value_history.pending_enqueues.iter().map(|index| format!("#{index} may have enqueued {value}"));
     let evidence = Evidence {
-        anomaly: anomaly_name.to_owned(),
         steps: enqueue_steps
             .chain(pending_steps)
             .chain(dequeues.iter().map(|index| format!("#{index} dequeued {value}")))
             .collect(),
         culprit: if anomaly_name == "lost" { operations.first() } else { dequeues.last() }.copied(),
-        operations,
-        key: key.to_key_string(),
-        ..Evidence::default()
+        ..Evidence::new(anomaly_name, key, operations)
     };
     let anomaly = QueueAnomaly {
         message: value.clone(),
@@ -190,9 +179,7 @@ impl Checker for TotalQueue {
         "total-queue"
     }
 
-    fn check(&self, history: &History) -> Verdict {
-        self.check_with_findings(history, &mut Vec::new())
-    }
+    check_without_findings!();
 
     fn check_with_findings(&self, history: &History, findings: &mut Vec<Finding>) -> Verdict {
         check_delivery(history, findings, false)
@@ -236,13 +223,10 @@ fn check_delivery(history: &History, findings: &mut Vec<Finding>, allows_redeliv
         })
         .collect();
     let excused_count: usize = excused_losses.values().sum();
-    match (violations.is_empty(), excused_count) {
-        (false, _) => Verdict::Invalid(append_findings(violations, findings)),
-        (true, 0) => Verdict::VALID,
-        (true, _) => Verdict::Unknown(Cause::Undecided(format!(
-            "{excused_count} values were never dequeued, but dequeues with unknown outcomes may have removed them"
-        ))),
-    }
+    let reason = (excused_count > 0).then(|| {
+        format!("{excused_count} values were never dequeued, but dequeues with unknown outcomes may have removed them")
+    });
+    Verdict::from_findings(violations, findings, reason, Verdict::VALID)
 }
 
 #[cfg(test)]

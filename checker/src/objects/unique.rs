@@ -20,32 +20,27 @@ impl Checker for Unique {
             let Some(completion) = operation.completion.filter(|event| event.kind == Kind::Ok) else { continue };
             requests_by_id.entry((&completion.key, &completion.value)).or_default().push(operation.index());
         }
-        if requests_by_id.is_empty() {
-            return Verdict::vacuous("no ID was generated");
-        }
         let duplicates: Vec<Evidence> = requests_by_id
             .iter()
             .filter(|(_, requests)| requests.len() > 1)
             .map(|((key, value), requests)| build_evidence(key, value, requests))
             .collect();
-        if duplicates.is_empty() { Verdict::VALID } else { Verdict::Invalid(duplicates) }
+        Verdict::from_violations(duplicates, None, || {
+            Verdict::vacuous_if(requests_by_id.is_empty(), "no ID was generated")
+        })
     }
 }
 
 fn build_evidence(key: &Value, value: &Value, requests: &[u64]) -> Evidence {
     Evidence {
-        anomaly: "duplicated".to_owned(),
         summary: format!(
             "#{} and #{} both received {value} ({} times in total)",
             requests[0],
             requests[1],
             requests.len()
         ),
-        operations: requests[..2].to_vec(),
         steps: requests.iter().map(|index| format!("#{index} received {value}")).collect(),
-        culprit: Some(requests[1]),
-        legal: Vec::new(),
-        key: key.to_key_string(),
+        ..Evidence::new("duplicated", key, [requests[0], requests[1]])
     }
 }
 

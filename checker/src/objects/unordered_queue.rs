@@ -52,20 +52,17 @@ impl Checker for UnorderedQueue {
                 _ => {}
             }
         }
-        if any_dequeued { Verdict::VALID } else { Verdict::vacuous("nothing was dequeued") }
+        Verdict::vacuous_if(!any_dequeued, "nothing was dequeued")
     }
 }
 
 fn build_evidence(event: &crate::Event, index: u64) -> Evidence {
     Evidence {
-        anomaly: "unexpected".to_owned(),
         summary: format!(
             "#{index} dequeued {}, but there is no matching enqueue that started before the dequeue completed",
             event.value
         ),
-        operations: vec![index],
-        culprit: Some(index),
-        ..Evidence::default()
+        ..Evidence::new("unexpected", &Value::Nil, [index])
     }
 }
 

@@ -4,10 +4,10 @@
 use std::collections::BTreeMap;
 
 use crate::collect_map::CollectMap;
+use crate::finding::Finding;
 use crate::finding::processes::WordCountAnomaly;
-use crate::finding::{Finding, append_findings};
 use crate::history::Operation;
-use crate::{Cause, Checker, Evidence, History, Outcome, Value, Verdict};
+use crate::{Checker, Evidence, History, Outcome, Value, Verdict};
 
 /// A checker for word-count jobs, with one job per key. `submit` takes a text. `read` returns a map from words to
 /// counts, or nil if the job does not exist.
@@ -24,18 +24,9 @@ fn count_words(text: &str) -> WordCounts<'_> {
     })
 }
 
-/// Parses the counts in a read's response. Returns `Ok(None)` for nil, and an error for anything that is not a map of
-/// counts.
-fn parse_counts(response: &Value) -> Result<Option<WordCounts<'_>>, String> {
-    match response {
-        Value::Nil => Ok(None),
-        Value::Map(entries) => {
-            let counts = entries.iter().map(|(word, count)| Some((word.as_text()?, count.as_int()?)));
-            let counts: Option<WordCounts<'_>> = counts.collect();
-            counts.map(Some).ok_or_else(|| format!("{response} is not a map from words to counts"))
-        }
-        other => Err(format!("{other} is not a map from words to counts")),
-    }
+/// Parses the counts in a read's response. Returns `None` for anything that is not a map of counts.
+fn parse_counts(response: &Value) -> Option<WordCounts<'_>> {
+    response.as_map()?.iter().map(|(word, count)| Some((word.as_text()?, count.as_int()?))).collect()
 }
 
 /// Finds the first word with a wrong count. Returns the word, its expected count and its actual count.
@@ -63,17 +54,12 @@ fn check_read(
         (None, None) => None,
         (None, Some(_)) => Some(("phantom", WordCountAnomaly::Phantom { read: read_index })),
         (Some(submit), None) => {
-            let ended_before_read =
-                |op: &&Operation<'_>| op.completed_at.is_some_and(|completed_at| completed_at < read.invoked_at);
-            let was_accepted = submit.is_ok() && ended_before_read(&submit);
-            let lost_anomaly = |earlier_read| {
-                ("lost", WordCountAnomaly::Lost { submit: submit.index(), earlier_read, read: read_index })
-            };
-            if was_accepted {
-                Some(lost_anomaly(None))
+            let earlier_read = if submit.precedes(read) {
+                None
             } else {
-                earlier_read.filter(ended_before_read).map(|earlier_read| lost_anomaly(Some(earlier_read.index())))
-            }
+                Some(earlier_read.filter(|earlier_read| earlier_read.precedes(read))?.index())
+            };
+            Some(("lost", WordCountAnomaly::Lost { submit: submit.index(), earlier_read, read: read_index }))
         }
         (Some(submit), Some(reported_counts)) => {
             let text = submit.invocation.value.as_text().unwrap_or_default();
@@ -93,9 +79,7 @@ impl Checker for WordCount {
         "word-count"
     }
 
-    fn check(&self, history: &History) -> Verdict {
-        self.check_with_findings(history, &mut Vec::new())
-    }
+    check_without_findings!();
 
     fn check_with_findings(&self, history: &History, findings: &mut Vec<Finding>) -> Verdict {
         let operations = try_verdict!(history.operations());
@@ -103,19 +87,18 @@ impl Checker for WordCount {
         let submits: BTreeMap<&Value, &Operation<'_>> =
             ops_named("submit").map(|op| (&op.invocation.key, op)).collect_map();
         if submits.len() < ops_named("submit").count() {
-            return Verdict::Unknown(Cause::Undecided("a job was submitted twice; job names must be unique".into()));
+            return Verdict::undecided("a job was submitted twice; job names must be unique");
         }
         let (mut violations, mut decode_error) = (Vec::new(), None);
         let mut first_reads: BTreeMap<&Value, &Operation<'_>> = BTreeMap::new();
         for read in ops_named("read") {
             let Outcome::Ok(response) = read.outcome() else { continue };
-            let counts = match parse_counts(response) {
-                Ok(counts) => counts,
-                Err(reason) => {
-                    decode_error.get_or_insert_with(|| format!("#{}: {reason}", read.index()));
-                    continue;
-                }
-            };
+            let counts = parse_counts(response);
+            if counts.is_none() && !response.is_nil() {
+                decode_error
+                    .get_or_insert_with(|| format!("#{}: {response} is not a map from words to counts", read.index()));
+                continue;
+            }
             let (key, counts) = (&read.invocation.key, counts.as_ref());
             let (submit, earlier_read) = (submits.get(key).copied(), first_reads.get(key).copied());
             if let Some((anomaly_name, anomaly)) = check_read(submit, earlier_read, read, counts) {
@@ -126,9 +109,8 @@ impl Checker for WordCount {
                 first_reads.insert(key, read);
             }
         }
-        Verdict::from_violations(append_findings(violations, findings), decode_error, || {
-            if first_reads.is_empty() { Verdict::vacuous("no job's counts were read") } else { Verdict::VALID }
-        })
+        let pass = Verdict::vacuous_if(first_reads.is_empty(), "no job's counts were read");
+        Verdict::from_findings(violations, findings, decode_error, pass)
     }
 }
 
@@ -140,15 +122,9 @@ fn build_finding(
     read: &Operation<'_>,
 ) -> Finding {
     let earlier_read = earlier_read.filter(|_| matches!(anomaly, WordCountAnomaly::Lost { earlier_read: Some(_), .. }));
-    let mut operations: Vec<u64> = submit.into_iter().chain(earlier_read).chain([read]).map(Operation::index).collect();
-    operations.sort_unstable();
-    let evidence = Evidence {
-        anomaly: anomaly_name.to_owned(),
-        operations,
-        culprit: Some(read.index()),
-        key: read.invocation.key.to_key_string(),
-        ..Evidence::default()
-    };
+    let operations = submit.into_iter().chain(earlier_read).chain([read]).map(Operation::index);
+    let mut evidence = Evidence::new(anomaly_name, &read.invocation.key, operations);
+    evidence.operations.sort_unstable();
     Finding::new(Box::new(anomaly), evidence)
 }
 

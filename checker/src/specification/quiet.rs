@@ -8,8 +8,9 @@ use std::collections::{BTreeMap, BTreeSet};
 use super::ping_pong::{Counts, Exchange, PingPong};
 use super::shortener::{Link, Shortener};
 use super::{Model, UNSUPPORTED, decode, is_quiet, request_name};
+use crate::collect_map::CollectMap;
+use crate::finding::Finding;
 use crate::finding::responses::wrong_response;
-use crate::finding::{Finding, append_findings};
 use crate::{Checker, History, Operation, Outcome, Value, Verdict};
 
 /// The name of the checker.
@@ -33,9 +34,7 @@ impl Checker for QuietPhase {
         CHECKER_NAME
     }
 
-    fn check(&self, history: &History) -> Verdict {
-        self.check_with_findings(history, &mut Vec::new())
-    }
+    check_without_findings!();
 
     fn check_with_findings(&self, history: &History, findings: &mut Vec<Finding>) -> Verdict {
         let mut operations = try_verdict!(history.operations());
@@ -49,10 +48,9 @@ impl Checker for QuietPhase {
                 Vec::from_iter(replay::<PingPong>(states, &operations, decode::ping_operation))
             }
         };
-        Verdict::from_violations(append_findings(violations, findings), None, || Verdict::Valid {
-            vacuous: unanswered
-                .map(|attempts| format!("every `{}` request like #{} failed", attempts[0].f(), attempts[0].index())),
-        })
+        let vacuous = unanswered
+            .map(|attempts| format!("every `{}` request like #{} failed", attempts[0].f(), attempts[0].index()));
+        Verdict::from_findings(violations, findings, None, Verdict::Valid { vacuous })
     }
 }
 
@@ -73,8 +71,7 @@ pub fn find_unanswered_request<'h>(operations: &[Operation<'h>]) -> Option<Vec<O
         }
     }
 
-    let has_response = |attempt: &Operation<'_>| attempt.is_ok();
-    groups.into_values().find(|attempts| attempts.len() >= MIN_FAILURES && !attempts.iter().any(has_response))
+    groups.into_values().find(|attempts| attempts.len() >= MIN_FAILURES && !attempts.iter().any(Operation::is_ok))
 }
 
 /// Applies the quiet `operations` to all possible `states`, and describes the first response that fits none of them.
@@ -111,10 +108,7 @@ fn replay<M: Model>(
 
 fn check_links(history: &History, operations: &[Operation<'_>]) -> Vec<Finding> {
     let had_skew = history.events.iter().any(|event| &*event.f == "skew");
-    let mut by_key: BTreeMap<&Value, Vec<Operation<'_>>> = BTreeMap::new();
-    for operation in operations {
-        by_key.entry(&operation.invocation.key).or_default().push(*operation);
-    }
+    let by_key = operations.iter().map(|operation| (&operation.invocation.key, *operation)).collect_groups();
 
     let check = |link: &Vec<_>| replay::<Shortener>(settled_links(link, had_skew), link, decode::link_operation);
     let mut violations: Vec<Finding> = by_key.values().filter_map(check).collect();

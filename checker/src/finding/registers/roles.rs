@@ -188,8 +188,7 @@ fn find_disagreeing_reads(
     let is_read = |access: &Access| access.written_value().is_none();
     accesses.iter().filter(|(_, other)| is_read(other) && is_read(&read.1)).find_map(|other_read| {
         let value = other_read.1.observed_value().filter(|value| Some(*value) != read.1.observed_value())?;
-        let mut writers = accesses.iter().filter(|(_, write)| write.written_value() == Some(value));
-        let (Some(other_write), None) = (writers.next(), writers.next()) else { return None };
+        let [other_write] = writers_of(accesses, value)[..] else { return None };
         let is_before_both = |write: &TimedAccess<'_>| write.0.precedes(&read.0) && write.0.precedes(&other_read.0);
         let writes_overlap = !write.0.precedes(&other_write.0) && !other_write.0.precedes(&write.0);
         (writes_overlap && is_before_both(write) && is_before_both(other_write)).then(|| {

@@ -4,7 +4,7 @@
 //! There are no write-write edges. Transactions on logs are not isolated from each other, so their messages may
 //! interleave.
 
-use crate::txn::cycles::{Dependency, find_cycles_by_anomaly};
+use crate::txn::cycles::{Dependency, find_cycles_by_anomaly, format_cycle};
 use crate::txn::graph::{GraphBuilder, REALTIME, WR};
 use crate::{Evidence, Kind};
 
@@ -47,14 +47,13 @@ fn cycle_evidence(traffic: &ParsedHistory<'_>, cycle: &[Dependency]) -> Evidence
             .map(|polled| format!("{} to {}", traffic.message_value(polled.message), traffic.log_key(polled.message)));
         format!("#{before} sent {}, which #{after} polled", description.unwrap_or_default())
     };
-    let cycle_labels =
-        cycle.iter().chain(cycle.first()).map(|step| format!("#{}", index_of(step.from))).collect::<Vec<_>>();
+    let operations: Vec<u64> = cycle.iter().map(|step| index_of(step.from)).collect();
     Evidence {
         summary: format!(
             "each of these operations must precede the next, which is a cycle: {}",
-            cycle_labels.join(" → ")
+            format_cycle(&operations)
         ),
-        operations: cycle.iter().map(|step| index_of(step.from)).collect(),
+        operations,
         steps: cycle.iter().map(describe_edge).collect(),
         ..Evidence::default()
     }

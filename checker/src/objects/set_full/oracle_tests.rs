@@ -2,7 +2,7 @@
 
 use std::fmt::Write;
 
-use super::{ElementOutcome, SetFull, is_acknowledged_add, is_failed_add};
+use super::{ElementOutcome, SetFull};
 use crate::history::Operation;
 use crate::history::notation::parse_history;
 use crate::history::random::{SplitMix, history_count};
@@ -55,12 +55,13 @@ fn reference_summary(checker: SetFull, operations: &[Operation<'_>], element: &V
     if let Some(phantom_read) = reads_with_element.iter().find(precedes_all_adds) {
         return (ElementOutcome::Phantom, Some(phantom_read.index()), None, false, duplicated_in);
     }
-    if adds.iter().all(|add| is_failed_add(add)) {
+    if adds.iter().all(|add| add.outcome() == Outcome::Fail || add.is_refused()) {
         let outcome =
             if reads_with_element.is_empty() { ElementOutcome::Failed } else { ElementOutcome::FailedButVisible };
         return (outcome, None, None, false, duplicated_in);
     }
-    let confirmations = adds.iter().filter(|add| is_acknowledged_add(add)).chain(reads_with_element.iter().copied());
+    let confirmations =
+        adds.iter().filter(|add| add.is_ok() && !add.is_refused()).chain(reads_with_element.iter().copied());
     let Some(first_confirmation) = confirmations.min_by_key(|op| op.completed_at) else {
         return (ElementOutcome::NeverRead, None, None, false, duplicated_in);
     };
