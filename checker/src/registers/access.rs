@@ -3,10 +3,9 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
-use crate::history::PairingError;
 use crate::models::register::{CLEAR_OPERATION, Register, RegisterOp, RegisterRet, RegisterSpec};
-use crate::models::{Model, NilReads, Specification, Undecodable};
-use crate::{Cause, History, Operation, Outcome, Value, Verdict};
+use crate::models::{Model, NilReads, Specification};
+use crate::{History, Operation, Outcome, Value, Verdict};
 
 /// One operation on one register, as decoded by [`RegisterSpec`]. A refusal observes the current value, and a
 /// successful claim observes an empty register.
@@ -31,21 +30,6 @@ pub(crate) struct Access<'h> {
     found_empty: bool,
 }
 
-/// The reason that a history cannot be decoded as register operations.
-#[derive(Clone, Debug, PartialEq, Eq, thiserror::Error)]
-pub(crate) enum HistoryError {
-    #[error(transparent)]
-    Unpaired(#[from] PairingError),
-    #[error(transparent)]
-    Undecodable(#[from] Undecodable),
-}
-
-impl From<HistoryError> for Verdict {
-    fn from(error: HistoryError) -> Verdict {
-        Verdict::Unknown(Cause::Undecided(error.to_string()))
-    }
-}
-
 /// The bookkeeping overhead of one heap allocation, in bytes.
 pub(crate) const ALLOCATION_BYTES: usize = 24;
 
@@ -55,7 +39,8 @@ pub(crate) fn memory_bytes(history: &History) -> usize {
 }
 
 /// Returns the accesses of a history in invocation order. Failed operations and reads without a result are omitted.
-pub(crate) fn decode_accesses<'h>(history: &'h History, initial: &Value) -> Result<Vec<Access<'h>>, HistoryError> {
+/// The error is the unknown verdict for a history that cannot be decoded as register operations.
+pub(crate) fn decode_accesses<'h>(history: &'h History, initial: &Value) -> Result<Vec<Access<'h>>, Verdict> {
     let mut specification = RegisterSpec::new(initial.clone());
     let mut accesses = Vec::new();
     let (mut current_incarnations, mut incarnation_count) = (BTreeMap::new(), 0);
@@ -64,7 +49,8 @@ pub(crate) fn decode_accesses<'h>(history: &'h History, initial: &Value) -> Resu
         specification.nil_reads = NilReads::Absent;
     }
     for operation in operations.iter().filter(|operation| operation.outcome() != Outcome::Fail) {
-        if let Some((op, ret)) = specification.decode(operation)? {
+        let decoded = specification.decode(operation).map_err(|error| Verdict::undecided(error.to_string()))?;
+        if let Some((op, ret)) = decoded {
             let key = specification.key(operation);
             let (index, process) = (operation.index(), operation.process());
             let node = operation.invocation.node.as_deref();
@@ -190,6 +176,11 @@ pub(crate) fn find_source_writes(accesses: &[Access<'_>], initial: &Value) -> Re
     accesses.iter().enumerate().map(source_of).collect()
 }
 
+/// Returns the verdict for accesses that violate nothing. It is vacuous if none of them observed a value.
+pub(crate) fn pass_verdict(accesses: &[Access<'_>]) -> Verdict {
+    Verdict::vacuous_if(accesses.iter().all(|access| access.observed_value().is_none()), "nothing was read")
+}
+
 /// Describes why [`find_source_writes`] rejected an access.
 pub(crate) fn describe_bad_pattern(pattern: &str, access: &Access<'_>) -> String {
     if pattern == "BogusRefusal" {
@@ -199,11 +190,14 @@ pub(crate) fn describe_bad_pattern(pattern: &str, access: &Access<'_>) -> String
     }
 }
 
-static ABSENT: Value = Value::Nil;
-
 impl Access<'_> {
     pub(crate) fn is_pending(&self) -> bool {
         self.ret.is_none()
+    }
+
+    /// Returns whether the access got its response before the event with the history index `index`.
+    pub(crate) fn returned_before(&self, index: u64) -> bool {
+        !self.is_pending() && self.completion_index.is_some_and(|completion_index| completion_index < index)
     }
 
     /// Returns whether the access is a plain read.
@@ -214,24 +208,14 @@ impl Access<'_> {
     /// Returns the value that the access definitely observed.
     pub(crate) fn observed_value(&self) -> Option<&Value> {
         match (&self.op, self.ret.as_ref()?) {
-            (_, RegisterRet::Value(current) | RegisterRet::Refused(current)) => Some(current),
-            (RegisterOp::Cas(old, _), RegisterRet::Done) => Some(old),
-            (RegisterOp::Claim(_), RegisterRet::Done) => Some(&ABSENT),
-            (RegisterOp::Create(_), RegisterRet::Done) if self.found_empty => Some(&ABSENT),
-            _ => None,
+            (RegisterOp::Create(_), RegisterRet::Done) if !self.found_empty => None,
+            (op, ret) => op.observed_value(Some(ret)),
         }
     }
 
     /// Returns the value that the access writes if it takes effect.
     pub(crate) fn written_value(&self) -> Option<&Value> {
-        match (&self.op, &self.ret) {
-            (RegisterOp::Read, _) | (_, Some(RegisterRet::Refused(_))) => None,
-            (
-                RegisterOp::Write(new) | RegisterOp::Cas(_, new) | RegisterOp::Claim(new) | RegisterOp::Create(new),
-                _,
-            ) => Some(new),
-            (RegisterOp::Delete, _) => Some(&ABSENT),
-        }
+        self.op.written_value().filter(|_| !matches!(self.ret, Some(RegisterRet::Refused(_))))
     }
 
     /// Returns whether the access and its response are legal while the register holds `current`.

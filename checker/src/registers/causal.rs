@@ -12,8 +12,9 @@
 use std::collections::{BTreeMap, BTreeSet};
 
 use crate::limits::{Budget, Limits};
+use crate::registers::access::pass_verdict;
 use crate::registers::happens_before::{
-    BadPattern, CausalOrder, CheckError, VectorClocks, decode_with_sources, pattern_evidence,
+    CausalOrder, CheckError, VectorClocks, check_order, decode_with_sources, successors,
 };
 use crate::txn::graph::Graph;
 use crate::{Cause, Checker, History, Value, Verdict};
@@ -87,10 +88,7 @@ impl ProcessView<'_, '_, '_> {
             }
             let is_visible =
                 |next: &usize| *next == self.last_access || self.order.happens_before(*next, self.last_access);
-            let successors = self.graph.outgoing(u32::try_from(target).expect("accesses are counted in 32 bits"));
-            let successors = successors
-                .iter()
-                .map(|(next, _)| *next as usize)
+            let successors = successors(self.graph, target)
                 .chain(self.implied_successors.get(&target).into_iter().flatten().copied());
             worklist.extend(successors.filter(is_visible).map(|next| (target, next)));
         }
@@ -140,20 +138,10 @@ impl Checker for Causal {
         if accesses.len() > self.operations {
             return Verdict::Unknown(Cause::States(self.operations as u64));
         }
-        let to_verdict =
-            |(pattern, positions): BadPattern| Verdict::Invalid(vec![pattern_evidence(pattern, &positions, &accesses)]);
-        let mut order = CausalOrder::new(&accesses, source_writes);
-        if let Some(cause) = budget.memory_limit_cause(order.memory_bytes(2)) {
-            return Verdict::Unknown(cause);
-        }
-        match self.find_bad_pattern(&mut order, &budget) {
-            Err(CheckError::Unknown(cause)) => Verdict::Unknown(cause),
-            Err(CheckError::Violation(bad_pattern)) => to_verdict(bad_pattern),
-            Ok(()) if accesses.iter().all(|access| access.observed_value().is_none()) => {
-                Verdict::vacuous("nothing was read")
-            }
-            Ok(()) => Verdict::VALID,
-        }
+        check_order(&accesses, source_writes, 2, &budget, |order| {
+            self.find_bad_pattern(order, &budget)?;
+            Ok(pass_verdict(&accesses))
+        })
     }
 }
 

@@ -9,7 +9,8 @@
 //! convergence but not causal memory.
 
 use crate::limits::{Budget, Limits};
-use crate::registers::happens_before::{BadPattern, CausalOrder, CheckError, decode_with_sources, pattern_evidence};
+use crate::registers::access::pass_verdict;
+use crate::registers::happens_before::{CheckError, check_order, decode_with_sources};
 use crate::{Checker, History, Value, Verdict};
 
 /// A checker for causal convergence of registers. All keys are checked together, and all written values must be
@@ -35,24 +36,13 @@ impl Checker for Convergence {
     fn check(&self, history: &History) -> Verdict {
         let budget = Budget::start(self.limits);
         let (accesses, source_writes) = try_verdict!(decode_with_sources(history, &self.initial, &budget));
-        let to_verdict =
-            |(pattern, positions): BadPattern| Verdict::Invalid(vec![pattern_evidence(pattern, &positions, &accesses)]);
-        let mut order = CausalOrder::new(&accesses, source_writes);
-        if let Some(cause) = budget.memory_limit_cause(order.memory_bytes(1)) {
-            return Verdict::Unknown(cause);
-        }
-        let violation = match order.check_causal_patterns(&budget) {
-            Ok(conflicts) => order.find_cycle("CyclicCF", &conflicts),
-            Err(CheckError::Violation(bad_pattern)) => Some(bad_pattern),
-            Err(CheckError::Unknown(cause)) => return Verdict::Unknown(cause),
-        };
-        match violation {
-            Some(bad_pattern) => to_verdict(bad_pattern),
-            None if accesses.iter().all(|access| access.observed_value().is_none()) => {
-                Verdict::vacuous("nothing was read")
+        check_order(&accesses, source_writes, 1, &budget, |order| {
+            let conflicts = order.check_causal_patterns(&budget)?;
+            match order.find_cycle("CyclicCF", &conflicts) {
+                Some(cycle) => Err(CheckError::Violation(cycle)),
+                None => Ok(pass_verdict(&accesses)),
             }
-            None => Verdict::VALID,
-        }
+        })
     }
 }
 
@@ -62,6 +52,7 @@ mod tests {
     use crate::history::notation::{check_and_summarize, expand_register_ops};
     use crate::history::random;
     use crate::registers::access::{Access, decode_accesses, drop_unobserved_writes, find_source_writes};
+    use crate::registers::happens_before::CausalOrder;
 
     fn check(operations: &str) -> String {
         check_and_summarize(&Convergence::default(), &expand_register_ops(operations))

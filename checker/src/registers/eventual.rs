@@ -10,9 +10,10 @@
 use std::collections::BTreeMap;
 use std::time::Duration;
 
+use crate::collect_map::CollectMap;
 use crate::data::DataType;
+use crate::finding::Finding;
 use crate::finding::replicas::ReplicaAnomaly;
-use crate::finding::{Finding, append_findings};
 use crate::models::RegisterSpec;
 use crate::registers::access::{Access, decode_accesses};
 use crate::{Checker, Evidence, History, Linearizable, Outcome, Value, Verdict};
@@ -63,16 +64,11 @@ impl Checker for Eventual {
         (!self.ephemeral && self.initial.is_nil()).then_some(DataType::Register)
     }
 
-    fn check(&self, history: &History) -> Verdict {
-        self.check_with_findings(history, &mut Vec::new())
-    }
+    check_without_findings!();
 
     fn check_with_findings(&self, history: &History, findings: &mut Vec<Finding>) -> Verdict {
         let accesses = try_verdict!(decode_accesses(history, &self.initial));
-        let mut accesses_by_key: BTreeMap<&Value, Vec<&Access<'_>>> = BTreeMap::new();
-        for access in &accesses {
-            accesses_by_key.entry(access.key).or_default().push(access);
-        }
+        let accesses_by_key = accesses.iter().map(|access| (access.key, access)).collect_groups();
         let mut first_reads: BTreeMap<&Value, (u64, &Value)> = BTreeMap::new();
         let mut late_writes: BTreeMap<&Value, bool> = BTreeMap::new();
         let mut violations = self.find_impossible_responses(&accesses);
@@ -104,11 +100,8 @@ impl Checker for Eventual {
                 violations.extend(self.check_final_value(&accesses_by_key[read.key], read, observed_value));
             }
         }
-        match (violations.is_empty(), first_reads.is_empty()) {
-            (false, _) => Verdict::Invalid(append_findings(violations, findings)),
-            (true, true) => Verdict::vacuous("nothing was read after the settle time"),
-            (true, false) => Verdict::VALID,
-        }
+        let pass = Verdict::vacuous_if(first_reads.is_empty(), "nothing was read after the settle time");
+        Verdict::from_findings(violations, findings, None, pass)
     }
 }
 
@@ -176,13 +169,8 @@ impl Eventual {
         observed_value: &Value,
     ) -> Option<Finding> {
         let key_accesses = || accesses.iter().copied().filter(|access| Some(access.index) < read.completion_index);
-        let completed_before_read =
-            |access: &&Access<'_>| access.completion_index.is_some_and(|completed_at| completed_at < read.index);
-        let updates = || {
-            key_accesses()
-                .filter(|access| access.written_value().is_some() && !access.is_pending())
-                .filter(completed_before_read)
-        };
+        let updates =
+            || key_accesses().filter(|access| access.written_value().is_some() && access.returned_before(read.index));
         let writers: Vec<&Access<'_>> =
             key_accesses().filter(|access| access.written_value() == Some(observed_value)).collect();
         let read_step = (read.index, format!("started after the settle time and read {observed_value}"));
@@ -192,12 +180,8 @@ impl Eventual {
                 return None;
             }
             // A delete that completed before the write was invoked cannot have removed the value.
-            let survives_deletes = |write: &Access<'_>| {
-                let is_before_write = |deletion: &&Access<'_>| {
-                    deletion.completion_index.is_some_and(|completed_at| completed_at < write.index)
-                };
-                writers.iter().all(|deletion| !deletion.is_pending() && is_before_write(deletion))
-            };
+            let survives_deletes =
+                |write: &Access<'_>| writers.iter().all(|deletion| deletion.returned_before(write.index));
             let lost_write =
                 updates().find(|update| update.written_value() != Some(observed_value) && survives_deletes(update))?;
             let anomaly =
@@ -210,9 +194,7 @@ impl Eventual {
         }
         let find_replacement = |write: &Access<'_>| {
             updates().find(|update| {
-                let is_after_write = !write.is_pending()
-                    && write.completion_index.is_some_and(|completed_at| completed_at < update.index);
-                is_after_write
+                write.returned_before(update.index)
                     && update.node.is_some()
                     && update.node == write.node
                     && update.written_value() != Some(observed_value)
@@ -250,19 +232,9 @@ fn build_finding(
     op_descriptions: &[(u64, String)],
     key: &Value,
 ) -> Finding {
-    let mut operations: Vec<u64> = op_descriptions.iter().map(|(index, _)| *index).collect();
-    let culprit = operations.last().copied();
-    operations.sort_unstable();
-    operations.dedup();
+    let operations = op_descriptions.iter().map(|(index, _)| *index);
     let steps = op_descriptions.iter().map(|(index, description)| format!("#{index} {description}")).collect();
-    let evidence = Evidence {
-        anomaly: anomaly_name.to_owned(),
-        steps,
-        operations,
-        culprit,
-        key: key.to_key_string(),
-        ..Evidence::default()
-    };
+    let evidence = Evidence { steps, ..Evidence::new(anomaly_name, key, operations).sorted() };
     Finding::new(Box::new(anomaly), evidence)
 }
 

@@ -8,9 +8,10 @@ use std::collections::BTreeMap;
 use super::access::{
     self, Access, SourceError, decode_accesses, describe_bad_pattern, drop_unobserved_writes, find_source_writes,
 };
+use crate::history::compact::to_u32;
 use crate::limits::Budget;
-use crate::txn::cycles::find_shortest_cycle;
-use crate::txn::graph::{GraphBuilder, PROCESS, WR, WW};
+use crate::txn::cycles::{find_shortest_cycle, format_cycle};
+use crate::txn::graph::{Graph, GraphBuilder, PROCESS, WR, WW};
 use crate::{Cause, Evidence, History, Value, Verdict};
 
 /// The name of a bad pattern, and the positions of its accesses in explanation order.
@@ -77,7 +78,7 @@ pub(super) fn decode_with_sources<'h>(
     budget.check_deadline().map_err(Verdict::Unknown)?;
     match find_source_writes(&accesses, initial) {
         Ok(source_writes) => Ok((accesses, source_writes)),
-        Err(SourceError::Undecided(reason)) => Err(Verdict::Unknown(Cause::Undecided(reason))),
+        Err(SourceError::Undecided(reason)) => Err(Verdict::undecided(reason)),
         Err(SourceError::BadPattern(pattern, position)) => {
             Err(Verdict::Invalid(vec![pattern_evidence(pattern, &[position], &accesses)]))
         }
@@ -91,7 +92,33 @@ pub(super) fn decode_within_budget<'h>(
     budget: &Budget,
 ) -> Result<Vec<Access<'h>>, Verdict> {
     budget.memory_limit_cause(access::memory_bytes(history)).map_or(Ok(()), |cause| Err(Verdict::Unknown(cause)))?;
-    Ok(decode_accesses(history, initial)?)
+    decode_accesses(history, initial)
+}
+
+/// Builds the causal order of `accesses` and returns the verdict of `check`, unless `clock_count` vector clocks per
+/// access would exceed the memory limit.
+pub(super) fn check_order(
+    accesses: &[Access<'_>],
+    source_writes: Vec<Option<usize>>,
+    clock_count: usize,
+    budget: &Budget,
+    check: impl FnOnce(&mut CausalOrder<'_, '_>) -> Result<Verdict, CheckError>,
+) -> Verdict {
+    let mut order = CausalOrder::new(accesses, source_writes);
+    if let Some(cause) = budget.memory_limit_cause(order.memory_bytes(clock_count)) {
+        return Verdict::Unknown(cause);
+    }
+    check(&mut order).unwrap_or_else(|error| match error {
+        CheckError::Violation((pattern, positions)) => {
+            Verdict::Invalid(vec![pattern_evidence(pattern, &positions, accesses)])
+        }
+        CheckError::Unknown(cause) => Verdict::Unknown(cause),
+    })
+}
+
+/// Returns the accesses that directly follow the access at `position` in a dependency graph.
+pub(super) fn successors(graph: &Graph, position: usize) -> impl Iterator<Item = usize> {
+    graph.outgoing(to_u32(position)).iter().map(|(next, _)| *next as usize)
 }
 
 /// The accesses of a history and their causal order.
@@ -157,15 +184,14 @@ impl<'a, 'h> CausalOrder<'a, 'h> {
     /// Builds the dependency graph from process order, reads-from edges, and the extra write-write edges in
     /// `conflicts`.
     pub(super) fn dependency_graph(&self, conflicts: &[(usize, usize)]) -> GraphBuilder {
-        let to_u32 = |position: usize| u32::try_from(position).expect("accesses are counted in 32 bits");
         let mut graph = GraphBuilder::new(self.accesses.len());
         for position in 0..self.accesses.len() {
-            self.previous_access[position]
-                .into_iter()
-                .for_each(|previous| graph.add_edge(to_u32(previous), to_u32(position), PROCESS));
-            self.source_writes[position]
-                .into_iter()
-                .for_each(|source| graph.add_edge(to_u32(source), to_u32(position), WR));
+            if let Some(previous) = self.previous_access[position] {
+                graph.add_edge(to_u32(previous), to_u32(position), PROCESS);
+            }
+            if let Some(source) = self.source_writes[position] {
+                graph.add_edge(to_u32(source), to_u32(position), WR);
+            }
         }
         for (first, second) in conflicts {
             graph.add_edge(to_u32(*first), to_u32(*second), WW);
@@ -183,10 +209,7 @@ impl<'a, 'h> CausalOrder<'a, 'h> {
     /// cycle.
     pub(super) fn compute_clocks(&mut self, extra_edges: &[(usize, usize)], budget: &Budget) -> Result<bool, Cause> {
         let graph = self.dependency_graph(extra_edges).build();
-        let successors = |position: usize| {
-            let position = u32::try_from(position).expect("accesses are counted in 32 bits");
-            graph.outgoing(position).iter().map(|(next, _)| *next as usize)
-        };
+        let successors = |position| successors(&graph, position);
         let mut in_degree = vec![0_u32; self.accesses.len()];
         (0..self.accesses.len()).flat_map(successors).for_each(|next| in_degree[next] += 1);
         let mut ready_accesses: Vec<usize> =
@@ -277,7 +300,8 @@ impl<'a, 'h> CausalOrder<'a, 'h> {
 }
 
 /// Builds the evidence for a bad pattern that involves the accesses at the given positions.
-pub(super) fn pattern_evidence(pattern: &str, positions: &[usize], accesses: &[Access<'_>]) -> Evidence {
+fn pattern_evidence(pattern: &str, positions: &[usize], accesses: &[Access<'_>]) -> Evidence {
+    let operations: Vec<u64> = positions.iter().map(|&access_position| accesses[access_position].index).collect();
     let label = |access_position: usize| format!("#{}", accesses[access_position].index);
     let summary = match *positions {
         [only_position] => describe_bad_pattern(pattern, &accesses[only_position]),
@@ -291,27 +315,16 @@ pub(super) fn pattern_evidence(pattern: &str, positions: &[usize], accesses: &[A
             label(read)
         ),
         _ => {
-            let cycle_labels: Vec<String> =
-                positions.iter().chain(positions.first()).map(|access_position| label(*access_position)).collect();
             let problem = if pattern == "CyclicCO" {
                 "happened before itself"
             } else {
                 "does not fit into any single order of the writes"
             };
-            format!("{} {problem}: {} is a cycle", label(positions[0]), cycle_labels.join(" → "))
+            format!("{} {problem}: {} is a cycle", label(positions[0]), format_cycle(&operations))
         }
     };
-    let mut operations: Vec<u64> = positions.iter().map(|&access_position| accesses[access_position].index).collect();
-    operations.sort_unstable();
-    operations.dedup();
-    Evidence {
-        anomaly: pattern.to_owned(),
-        summary,
-        operations,
-        steps: positions.iter().map(|&access_position| accesses[access_position].describe()).collect(),
-        culprit: positions.last().map(|&access_position| accesses[access_position].index),
-        ..Evidence::default()
-    }
+    let steps = positions.iter().map(|&access_position| accesses[access_position].describe()).collect();
+    Evidence { summary, steps, ..Evidence::new(pattern, &Value::Nil, operations).sorted() }
 }
 
 #[cfg(test)]

@@ -9,8 +9,8 @@ use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
 
 use crate::collect_map::CollectMap;
+use crate::finding::Finding;
 use crate::finding::data::CounterAnomaly;
-use crate::finding::{Finding, append_findings};
 use crate::history::Operation;
 use crate::{Actor, Checker, Event, Evidence, History, Outcome, Value, Verdict};
 
@@ -78,9 +78,7 @@ impl Checker for Monotonic {
         "monotonic"
     }
 
-    fn check(&self, history: &History) -> Verdict {
-        self.check_with_findings(history, &mut Vec::new())
-    }
+    check_without_findings!();
 
     fn check_with_findings(&self, history: &History, findings: &mut Vec<Finding>) -> Verdict {
         let operations = try_verdict!(history.operations());
@@ -109,31 +107,19 @@ impl Checker for Monotonic {
                 }
             }
         }
-        match (violations.is_empty(), any_compared) {
-            (false, _) => Verdict::Invalid(append_findings(violations, findings)),
-            (true, false) => Verdict::vacuous("no key was read twice from the same node without a restart in between"),
-            (true, true) => Verdict::VALID,
-        }
+        let pass =
+            Verdict::vacuous_if(!any_compared, "no key was read twice from the same node without a restart in between");
+        Verdict::from_findings(violations, findings, None, pass)
     }
 }
 
 fn build_finding(earlier: &CompletedRead, read: &CompletedRead, node: &str, key: &Value) -> Finding {
-    let (highest_value, earlier_index, value, read_index) = (earlier.value, earlier.index, read.value, read.index);
     let evidence = Evidence {
-        anomaly: "went-back".to_owned(),
-        operations: vec![earlier_index, read_index],
-        culprit: Some(read_index),
-        legal: vec![format!("{highest_value} or more")],
-        key: key.to_key_string(),
-        ..Evidence::default()
+        legal: vec![format!("{} or more", earlier.value)],
+        ..Evidence::new("went-back", key, [earlier.index, read.index])
     };
-    Finding::new(
-        Box::new(CounterAnomaly::NonMonotonicRead {
-            node: node.to_owned(),
-            reads: [(earlier_index, highest_value), (read_index, value)],
-        }),
-        evidence,
-    )
+    let reads = [earlier, read].map(|read| (read.index, read.value));
+    Finding::new(Box::new(CounterAnomaly::NonMonotonicRead { node: node.to_owned(), reads }), evidence)
 }
 
 #[cfg(test)]

@@ -10,9 +10,7 @@ use crate::limits::{Budget, Limits};
 use crate::linearizable::Linearizable;
 use crate::models::RegisterSpec;
 use crate::registers::access::{self, Access};
-use crate::registers::happens_before::{
-    CausalOrder, CheckError, decode_with_sources, decode_within_budget, pattern_evidence,
-};
+use crate::registers::happens_before::{check_order, decode_with_sources, decode_within_budget};
 use crate::registers::total_order;
 use crate::{Cause, Checker, Evidence, History, Value, Verdict};
 
@@ -203,9 +201,7 @@ impl Sequential {
         }
         kept_accesses
     }
-}
 
-impl Sequential {
     /// Returns a pass if the history is linearizable, which implies sequential consistency and is fast to check.
     fn pass_if_linearizable(&self, history: &History) -> Option<Verdict> {
         let specification = RegisterSpec::new(self.initial.clone());
@@ -222,25 +218,18 @@ impl Sequential {
             Err(Verdict::Unknown(cause @ Cause::Undecided(_))) => return Err(cause),
             Err(verdict) => return Ok(verdict),
         };
-        let mut order = CausalOrder::new(&accesses, source_writes);
-        if let Some(cause) = budget.memory_limit_cause(order.memory_bytes(1)) {
-            return Ok(Verdict::Unknown(cause));
-        }
-        let edges = match total_order::infer_dependencies(&mut order, budget) {
-            Ok(edges) => edges,
-            Err(CheckError::Violation((pattern, positions))) => {
-                return Ok(Verdict::Invalid(vec![pattern_evidence(pattern, &positions, &accesses)]));
-            }
-            Err(CheckError::Unknown(cause)) => return Ok(Verdict::Unknown(cause)),
-        };
-        let try_order =
-            |time_of: &dyn Fn(usize) -> u64| total_order::greedy_order_is_valid(&order, &self.initial, &edges, time_of);
-        let found_order =
-            try_order(&|position| accesses[position].completion_index.unwrap_or(accesses[position].index))
-                || try_order(&|position| accesses[position].index);
-        let reason = "no violation was found, but neither was an order that explains every read; make each process read \
-             more often, or check fewer operations at a time";
-        Ok(if found_order { Verdict::VALID } else { Verdict::Unknown(Cause::Undecided(reason.to_owned())) })
+        Ok(check_order(&accesses, source_writes, 1, budget, |order| {
+            let edges = total_order::infer_dependencies(order, budget)?;
+            let try_order = |time_of: &dyn Fn(usize) -> u64| {
+                total_order::greedy_order_is_valid(order, &self.initial, &edges, time_of)
+            };
+            let found_order =
+                try_order(&|position| accesses[position].completion_index.unwrap_or(accesses[position].index))
+                    || try_order(&|position| accesses[position].index);
+            let reason = "no violation was found, but neither was an order that explains every read; make each process read \
+                 more often, or check fewer operations at a time";
+            Ok(if found_order { Verdict::VALID } else { Verdict::undecided(reason) })
+        }))
     }
 }
 
@@ -276,10 +265,7 @@ impl Checker for Sequential {
                 }
                 None => cause,
             }),
-            SearchResult::OrderFound if accesses.iter().all(|access| access.observed_value().is_none()) => {
-                Verdict::vacuous("nothing was read")
-            }
-            SearchResult::OrderFound => Verdict::VALID,
+            SearchResult::OrderFound => access::pass_verdict(&accesses),
             SearchResult::NoOrder(blocked_ops) => {
                 let counterexample = self.shrink(&accesses);
                 let culprit =

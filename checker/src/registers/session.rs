@@ -87,10 +87,9 @@ impl Checker for Session {
         let (accesses, sources) = try_verdict!(decode_with_sources(history, &self.initial, &budget));
         let sessions = Sessions::new(&accesses, &sources, self.guarantee);
         match sessions.check(&budget) {
-            CheckResult::Satisfied { any_read_constrained: false } => {
-                Verdict::vacuous("no read was constrained by this guarantee")
+            CheckResult::Satisfied { any_read_constrained } => {
+                Verdict::vacuous_if(!any_read_constrained, "no read was constrained by this guarantee")
             }
-            CheckResult::Satisfied { any_read_constrained: true } => Verdict::VALID,
             CheckResult::Violated(violation) => Verdict::Invalid(vec![self.build_evidence(&violation, &accesses)]),
             CheckResult::Unknown(cause) => Verdict::Unknown(cause),
         }
@@ -151,26 +150,17 @@ impl Session {
         } else {
             format!("{cause_label}, which precedes {read}, returned")
         };
-        match (self.guarantee, requirement.implied_by.map(label)) {
-            (Guarantee::ReadYourWrites, _) => {
-                format!("{read} must return {write} or a later write, because the same process wrote {write}")
-            }
+        let reason = match (self.guarantee, requirement.implied_by.map(label)) {
+            (Guarantee::ReadYourWrites, _) => format!("the same process wrote {write}"),
             (Guarantee::MonotonicWrites, Some(intermediate_write)) => {
-                format!(
-                    "{read} must return {write} or a later write, because {observation} {intermediate_write}, whose process had \
-                     already written {write}"
-                )
+                format!("{observation} {intermediate_write}, whose process had already written {write}")
             }
             (Guarantee::WritesFollowReads, Some(intermediate_write)) => {
-                format!(
-                    "{read} must return {write} or a later write, because {observation} {intermediate_write}, whose process had \
-                     already seen {write}"
-                )
+                format!("{observation} {intermediate_write}, whose process had already seen {write}")
             }
-            _ => format!(
-                "{read} must return {write} or a later write, because the same process had already seen it in {cause_label}"
-            ),
-        }
+            _ => format!("the same process had already seen it in {cause_label}"),
+        };
+        format!("{read} must return {write} or a later write, because {reason}")
     }
 
     fn explain_edge(&self, edge: &Edge, accesses: &[Access<'_>]) -> String {

@@ -52,9 +52,7 @@ impl Checker for Timeline {
         "timeline"
     }
 
-    fn check(&self, history: &History) -> Verdict {
-        self.check_with_findings(history, &mut Vec::new())
-    }
+    check_without_findings!();
 
     fn check_with_findings(&self, history: &History, findings: &mut Vec<Finding>) -> Verdict {
         let accesses = try_verdict!(decode_accesses(history, &Value::Nil));
@@ -64,13 +62,12 @@ impl Checker for Timeline {
             .filter_map(|operation| Some((operation.completion?.index, operation.completed_at?)))
             .collect_map();
         let (mut observations, thin_air_reads) = self.early_observations(&accesses, &completion_positions);
-        let mut operations_by_key: BTreeMap<&Value, Vec<&Operation<'_>>> = BTreeMap::new();
-        let must_linearize =
-            |operation: &&Operation<'_>| operation.f() != "read" || operation.index() >= self.settled_from;
-        for operation in operations.iter().filter(must_linearize) {
-            operations_by_key.entry(&operation.invocation.key).or_default().push(operation);
-        }
-        let checked_operations: Vec<&Operation<'_>> = operations.iter().filter(must_linearize).collect();
+        let checked_operations: Vec<&Operation<'_>> = operations
+            .iter()
+            .filter(|operation| operation.f() != "read" || operation.index() >= self.settled_from)
+            .collect();
+        let operations_by_key =
+            checked_operations.iter().map(|&operation| (&operation.invocation.key, operation)).collect_groups();
         let mut verdict = check_linearizable(&checked_operations, &EarlyCompletions::new());
         if !verdict.is_invalid() {
             for (key, operations) in &operations_by_key {
@@ -106,12 +103,8 @@ impl Timeline {
         accesses: &'a [Access<'_>],
         completion_positions: &BTreeMap<u64, usize>,
     ) -> (BTreeMap<&'a Value, Vec<EarlyObservation<'a>>>, Vec<Finding>) {
-        let mut writes_by_value: BTreeMap<(&Value, &Value), Vec<&Access<'_>>> = BTreeMap::new();
-        for write in accesses {
-            if let Some(written_value) = write.written_value() {
-                writes_by_value.entry((write.key, written_value)).or_default().push(write);
-            }
-        }
+        let writes_by_value =
+            accesses.iter().filter_map(|write| Some(((write.key, write.written_value()?), write))).collect_groups();
         let mut earliest_reads: BTreeMap<(&Value, &Value), (u64, u64)> = BTreeMap::new();
         let (mut observations, mut thin_air_reads) = (BTreeMap::<_, Vec<EarlyObservation<'_>>>::new(), Vec::new());
         for read in accesses.iter().filter(|access| access.is_read() && access.index < self.settled_from) {
@@ -136,11 +129,7 @@ impl Timeline {
         for ((key, value), (completion_index, read)) in earliest_reads {
             let has_started_write =
                 || writes_by_value[&(key, value)].iter().filter(|write| write.index < completion_index);
-            let completed_before_read = |write: &&Access<'_>| {
-                !write.is_pending()
-                    && write.completion_index.is_some_and(|write_completion| write_completion < completion_index)
-            };
-            if !has_started_write().any(completed_before_read) {
+            if !has_started_write().any(|write| write.returned_before(completion_index)) {
                 let (completed_at, candidate_writes) =
                     (completion_positions[&completion_index], has_started_write().map(|write| write.index).collect());
                 observations.entry(key).or_default().push(EarlyObservation {
@@ -232,13 +221,7 @@ fn add_early_reads(evidence: &mut Evidence, early_completions: &EarlyCompletions
 }
 
 fn thin_air_finding(read: &Access<'_>, value: &Value) -> Finding {
-    let evidence = Evidence {
-        anomaly: "thin-air-read".into(),
-        operations: vec![read.index],
-        culprit: Some(read.index),
-        key: read.key.to_key_string(),
-        ..Evidence::default()
-    };
+    let evidence = Evidence::new("thin-air-read", read.key, [read.index]);
     Finding::new(Box::new(ReplicaAnomaly::NeverWritten { read: read.index, value: value.clone() }), evidence)
 }
 

@@ -11,7 +11,7 @@ use std::cmp::Reverse;
 use std::collections::{BTreeMap, BinaryHeap};
 
 use super::access::Access;
-use super::happens_before::{CausalOrder, CheckError};
+use super::happens_before::{CausalOrder, CheckError, successors};
 use crate::Value;
 use crate::limits::Budget;
 
@@ -57,10 +57,8 @@ pub(super) fn infer_dependencies(
         new_edges.sort_unstable();
         new_edges.dedup();
         edges.extend(new_edges);
-        let cause = budget
-            .time_limit_cause()
-            .or_else(|| budget.memory_limit_cause(edges.len() * EDGE_BYTES + order.memory_bytes(1)));
-        if let Some(cause) = cause {
+        budget.check_deadline()?;
+        if let Some(cause) = budget.memory_limit_cause(edges.len() * EDGE_BYTES + order.memory_bytes(1)) {
             return Err(CheckError::Unknown(cause));
         }
         if !order.compute_clocks(&edges, budget)? {
@@ -100,10 +98,7 @@ pub(super) fn greedy_order_is_valid(
     let mut blocked_writes: Vec<Vec<usize>> = vec![Vec::new(); key_ids.len()];
 
     let graph = order.dependency_graph(edges).build();
-    let successors = |position: usize| {
-        let position = u32::try_from(position).expect("accesses are counted in 32 bits");
-        graph.outgoing(position).iter().map(|(successor, _)| *successor as usize)
-    };
+    let successors = |position| successors(&graph, position);
     let mut in_degree = vec![0_u32; access_count];
     (0..access_count).flat_map(successors).for_each(|successor| in_degree[successor] += 1);
     // Schedule reads first. A read changes nothing, so delaying it never helps.

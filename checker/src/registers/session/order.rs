@@ -28,20 +28,11 @@ pub(super) struct Edge {
 
 /// Returns a shortest cycle, or `None` if all constraints can be satisfied.
 pub(super) fn shortest_cycle(edges: &[Edge]) -> Option<Vec<Edge>> {
-    let mut outgoing: BTreeMap<usize, Vec<&Edge>> = BTreeMap::new();
-    for edge in edges {
-        outgoing.entry(edge.from).or_default().push(edge);
-    }
+    let outgoing = edges.iter().map(|edge| (edge.from, edge)).collect_groups();
     let remaining_writes = remove_acyclic_writes(edges, &outgoing);
-    let mut shortest: Option<Vec<Edge>> = None;
-    for &start in remaining_writes.keys() {
-        if let Some(cycle) = shortest_cycle_through(start, &outgoing, &remaining_writes)
-            && shortest.as_ref().is_none_or(|shortest| cycle.len() < shortest.len())
-        {
-            shortest = Some(cycle);
-        }
-    }
-    shortest
+    let cycles =
+        remaining_writes.keys().filter_map(|&start| shortest_cycle_through(start, &outgoing, &remaining_writes));
+    cycles.min_by_key(Vec::len)
 }
 
 /// Repeatedly removes the writes that have no predecessor (Kahn 1962). Returns the remaining writes with their
