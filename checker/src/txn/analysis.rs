@@ -10,7 +10,7 @@ use super::graph::{Graph, GraphBuilder, PROCESS, REALTIME};
 use super::model::{Anomaly, Model, Scope, models_ruled_out, strongest_models};
 use crate::finding::Finding;
 use crate::finding::transactions::{DependencyCycle, Edge, TransactionAnomaly};
-use crate::{Cause, Evidence, Value, Verdict};
+use crate::{Evidence, Value, Verdict};
 
 /// The anomalies in a transaction history, and the consistency models that they rule out.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
@@ -74,9 +74,7 @@ impl Analysis {
             return direct_verdict.clone();
         }
         if let (Verdict::Valid { .. }, Some(reason)) = (self.verdict(model), self.ambiguity_reason(model)) {
-            return Verdict::Unknown(Cause::Undecided(format!(
-                "{reason}, and whether {model} holds may depend on that"
-            )));
+            return Verdict::undecided(format!("{reason}, and whether {model} holds may depend on that"));
         }
         self.verdict_with_ambiguity(model, |stronger| self.ambiguity_reason(stronger).is_some())
     }
@@ -117,12 +115,10 @@ impl Analysis {
             return Verdict::Invalid(violations.filter_map(|(_, cases)| cases.first().cloned()).collect());
         }
         if let Some(problem) = &self.problem {
-            return Verdict::Unknown(Cause::Undecided(problem.clone()));
+            return Verdict::undecided(problem);
         }
         if self.is_truncated_for(model) {
-            return Verdict::Unknown(Cause::Undecided(
-                "there are too many cycles to determine which writes each read missed".to_owned(),
-            ));
+            return Verdict::undecided("there are too many cycles to determine which writes each read missed");
         }
         if self.vacuous {
             return Verdict::vacuous("no committed transaction read anything");
@@ -137,7 +133,7 @@ impl Analysis {
                 "no anomaly that violates {model} was found, but the checks are not sufficient to prove that \
                      it holds"
             );
-            return Verdict::Unknown(Cause::Undecided(reason));
+            return Verdict::undecided(reason);
         }
         Verdict::VALID
     }
@@ -228,15 +224,11 @@ fn describe_cycle(kind: Anomaly, cycle: &Cycle, txns: &Txns, explain: &impl Fn(D
             Edge { from: from_index, to: to_index, reason }
         })
         .collect();
-    let mut operations: Vec<u64> = cycle.iter().map(|step| history_index(step.from)).collect();
+    let operations: Vec<u64> = cycle.iter().map(|step| history_index(step.from)).collect();
     let steps = edges.iter().map(|Edge { from, to, reason }| format!("{reason}, so #{from} precedes #{to}"));
-    operations.sort_unstable();
-    operations.dedup();
-    let mut cycle_txns: Vec<u32> = cycle.iter().map(|step| step.from).collect();
-    cycle_txns.sort_unstable();
-    cycle_txns.dedup();
+    let cycle_txns: BTreeSet<u32> = cycle.iter().map(|step| step.from).collect();
     let steps = cycle_txns.into_iter().map(|txn| describe_txn(txns, txn)).chain(steps).collect();
-    let evidence = Evidence { anomaly: kind.to_string(), operations, steps, ..Evidence::default() };
+    let evidence = Evidence { anomaly: kind.to_string(), operations, steps, ..Evidence::default() }.sorted();
     Finding::new(Box::new(DependencyCycle { kind, edges }), evidence)
 }
 

@@ -65,10 +65,7 @@ fn analyze_with_findings(history: &History, findings: &mut Vec<Finding>) -> Anal
     let mut analysis = Analysis::default();
     let txns = match Txns::decode(history, "append") {
         Ok(txns) => txns,
-        Err(problem) => {
-            analysis.problem = Some(problem);
-            return analysis.finish();
-        }
+        Err(problem) => return Analysis { problem: Some(problem), ..analysis }.finish(),
     };
     analysis.vacuous = !txns.has_reads();
     let lists = Lists::new(&txns);
@@ -159,23 +156,19 @@ impl<'h> List<'h> {
     pub(crate) fn append_count(&self, element: &Value, txns: &Txns) -> usize {
         let start = self.appends.partition_point(|append| append.element < element);
         let appends = self.appends[start..].iter().take_while(|append| append.element == element);
-        appends.filter(|append| txns.outcome(append.txn) != TxnOutcome::Aborted).count()
+        appends.filter(|append| !txns.is_aborted(append.txn)).count()
     }
 
     fn infer_order(&mut self, txns: &Txns) {
         // If an element was appended twice, sort the aborted append last so that lookups find the other one.
-        self.appends.sort_by(|a, b| {
-            let is_aborted = |append: &Append| txns.outcome(append.txn) == TxnOutcome::Aborted;
-            a.element.cmp(b.element).then(is_aborted(a).cmp(&is_aborted(b)))
-        });
+        self.appends.sort_by_key(|append| (append.element, txns.is_aborted(append.txn)));
         for (_, read) in &self.reads {
             if read.len() > self.longest_read.len() {
                 self.longest_read = read;
             }
         }
         if self.longest_read.is_empty() {
-            let mut non_aborted_appends =
-                self.appends.iter().filter(|append| txns.outcome(append.txn) != TxnOutcome::Aborted);
+            let mut non_aborted_appends = self.appends.iter().filter(|append| !txns.is_aborted(append.txn));
             if let (Some(only_append), None) = (non_aborted_appends.next(), non_aborted_appends.next()) {
                 self.longest_read = std::slice::from_ref(only_append.element);
             }
@@ -218,7 +211,7 @@ impl<'t, 'h> Lists<'t, 'h> {
                         position: None,
                     });
                 } else {
-                    list.reads.push((txn, read_elements(mop)));
+                    list.reads.push((txn, mop.list()));
                 }
             }
         }
@@ -230,7 +223,13 @@ impl<'t, 'h> Lists<'t, 'h> {
 
     /// Returns `txn`, or `None` if that transaction aborted.
     fn unless_aborted(&self, txn: Option<u32>) -> Option<u32> {
-        txn.filter(|txn| self.txns.outcome(*txn) != TxnOutcome::Aborted)
+        txn.filter(|txn| !self.txns.is_aborted(*txn))
+    }
+
+    /// Returns the transaction of each append to `list` that may have taken effect but is not part of the known order.
+    fn unread_writers(&self, list: &List<'_>) -> Vec<u32> {
+        let unread_appends = list.appends.iter().filter(|append| append.position.is_none());
+        unread_appends.map(|append| append.txn).filter(|txn| !self.txns.is_aborted(*txn)).collect()
     }
 
     /// Returns the original key for a key number.
@@ -243,8 +242,7 @@ impl<'t, 'h> Lists<'t, 'h> {
     fn duplicate_appends(&self) -> BTreeMap<u32, String> {
         let find_duplicate = |(key_id, (key, list)): (u32, (usize, &List<'_>))| {
             let pair = list.appends.windows(2).find(|pair| {
-                pair[0].element == pair[1].element
-                    && pair.iter().all(|append| self.unless_aborted(Some(append.txn)).is_some())
+                pair[0].element == pair[1].element && pair.iter().all(|append| !self.txns.is_aborted(append.txn))
             })?;
             let (first_index, second_index) =
                 (self.txns.history_index(pair[0].txn), self.txns.history_index(pair[1].txn));
@@ -263,11 +261,8 @@ impl<'t, 'h> Lists<'t, 'h> {
     /// if there is such a pair.
     fn describe_unordered_appends(&self, component_ids: &[u32]) -> Option<String> {
         self.by_key.iter().enumerate().find_map(|(key, list)| {
-            let unread_appends = list.appends.iter().filter(|append| append.position.is_none());
-            let mut unread_appends: Vec<(u32, u32)> = unread_appends
-                .filter_map(|append| self.unless_aborted(Some(append.txn)))
-                .map(|txn| (component_ids[txn as usize], txn))
-                .collect();
+            let mut unread_appends: Vec<(u32, u32)> =
+                self.unread_writers(list).into_iter().map(|txn| (component_ids[txn as usize], txn)).collect();
             unread_appends.sort_unstable();
             unread_appends.dedup();
             let pair = unread_appends.windows(2).find(|pair| pair[0].0 == pair[1].0)?;
@@ -311,9 +306,7 @@ impl<'t, 'h> Lists<'t, 'h> {
                 previous_writer = writer;
             }
             // Unread appends come after every element that was read.
-            let unread_writers = list.appends.iter().filter(|append| append.position.is_none());
-            let unread_writers: Vec<u32> =
-                unread_writers.filter_map(|append| self.unless_aborted(Some(append.txn))).collect();
+            let unread_writers = self.unread_writers(list);
             if let Some(previous_writer) = previous_writer {
                 for writer in &unread_writers {
                     graph.add_edge(previous_writer, *writer, WW);
@@ -363,7 +356,7 @@ impl<'t, 'h> Lists<'t, 'h> {
             if mop.is_write {
                 written_keys.insert(mop.key);
             } else if !written_keys.contains(&mop.key) {
-                reads.entry(mop.key).or_insert_with(|| read_elements(mop));
+                reads.entry(mop.key).or_insert_with(|| mop.list());
             }
         }
         reads
@@ -427,13 +420,7 @@ impl<'t, 'h> Lists<'t, 'h> {
     }
 }
 
-fn read_elements<'h>(mop: &Mop<'h>) -> &'h [Value] {
-    mop.value.as_list().unwrap_or(&[])
-}
-
 /// Builds the evidence for an anomaly that involves individual reads and writes of one key.
-pub(crate) fn key_evidence(key: &Value, summary: String, mut operations: Vec<u64>, culprit: u64) -> Evidence {
-    operations.sort_unstable();
-    operations.dedup();
-    Evidence { summary, operations, culprit: Some(culprit), key: key.to_string(), ..Evidence::default() }
+pub(crate) fn key_evidence(key: &Value, summary: String, operations: Vec<u64>, culprit: u64) -> Evidence {
+    Evidence { summary, operations, culprit: Some(culprit), key: key.to_string(), ..Evidence::default() }.sorted()
 }

@@ -138,9 +138,8 @@ impl ReadDefects {
         let duplicate_position = surplus_copies.map(|(_, position)| *position).min();
         let first_position = |predicate: &dyn Fn(&Value) -> bool| read.iter().position(predicate);
         let garbage_position = first_position(&|element| list.find_append(element).is_none());
-        let has_aborted_append = list.appends.iter().any(|append| txns.outcome(append.txn) == TxnOutcome::Aborted);
-        let is_aborted =
-            |element: &Value| list.find_append(element).is_some_and(|a| txns.outcome(a.txn) == TxnOutcome::Aborted);
+        let has_aborted_append = list.appends.iter().any(|append| txns.is_aborted(append.txn));
+        let is_aborted = |element: &Value| list.find_append(element).is_some_and(|a| txns.is_aborted(a.txn));
         ReadDefects {
             duplicate_position,
             garbage_position,

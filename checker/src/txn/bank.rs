@@ -4,7 +4,7 @@
 use std::borrow::Cow;
 use std::collections::BTreeSet;
 
-use crate::{Checker, Evidence, History, Outcome, Value, Verdict};
+use crate::{Checker, Evidence, History, Value, Verdict};
 
 /// Checks the snapshots in a bank history. A `read` returns either a map from account to balance or a list of balances.
 /// `transfer` operations are ignored.
@@ -132,13 +132,10 @@ impl Checker for Bank {
     fn check(&self, history: &History) -> Verdict {
         let configured_accounts = self.accounts.as_ref().map(|accounts| accounts.iter().collect());
         let operations = try_verdict!(history.operations());
-        let (mut expected, mut violations, mut snapshot_count, mut parse_error) = (None, Vec::new(), 0, None);
+        let (mut expected, mut violations, mut parse_error) = (None, Vec::new(), None);
         let read_operations = operations.iter().filter(|operation| operation.f() == "read");
         let responses: Vec<(u64, Cow<'_, Value>)> = read_operations
-            .filter_map(|operation| match operation.outcome() {
-                Outcome::Ok(response) => Some((operation.index(), balances_by_account(response))),
-                Outcome::Fail | Outcome::Info => None,
-            })
+            .filter_map(|operation| Some((operation.index(), balances_by_account(operation.response()?))))
             .collect();
         for (read_index, response) in &responses {
             let read_index = *read_index;
@@ -149,7 +146,6 @@ impl Checker for Bank {
                     continue;
                 }
             };
-            snapshot_count += 1;
             let expected = expected.get_or_insert_with(|| Baseline {
                 total: self.total.map_or(snapshot.total, i128::from),
                 established_by: self.total.is_none().then_some(read_index),
@@ -159,12 +155,16 @@ impl Checker for Bank {
                 let baseline_read = expected
                     .established_by
                     .filter(|baseline_read| anomaly == "wrong-total" && *baseline_read != read_index);
-                violations.push(build_evidence(anomaly, summary, baseline_read, read_index, response));
+                let evidence = Evidence::new(anomaly, &Value::Nil, baseline_read.into_iter().chain([read_index]));
+                violations.push(Evidence {
+                    summary,
+                    steps: vec![format!("#{read_index} returned {response}")],
+                    ..evidence
+                });
             }
         }
-        Verdict::from_violations(violations, parse_error, || match snapshot_count {
-            0 => Verdict::vacuous("no snapshot was read"),
-            _ => Verdict::VALID,
+        Verdict::from_violations(violations, parse_error, || {
+            Verdict::vacuous_if(expected.is_none(), "no snapshot was read")
         })
     }
 }
@@ -174,23 +174,6 @@ fn balances_by_account(response: &Value) -> Cow<'_, Value> {
     match response {
         Value::List(balances) => Cow::Owned(Value::map((0..).map(Value::Int).zip(balances.iter().cloned()))),
         response => Cow::Borrowed(response),
-    }
-}
-
-fn build_evidence(
-    anomaly: &str,
-    summary: String,
-    baseline_read: Option<u64>,
-    read_index: u64,
-    response: &Value,
-) -> Evidence {
-    Evidence {
-        anomaly: anomaly.to_owned(),
-        summary,
-        operations: baseline_read.into_iter().chain([read_index]).collect(),
-        steps: vec![format!("#{read_index} returned {response}")],
-        culprit: Some(read_index),
-        ..Evidence::default()
     }
 }
 

@@ -61,13 +61,10 @@ impl Writes<'_> {
             self.acked_values[..acknowledged_count].iter().find(|value| !observed_values.contains(*value))?;
         let earlier_write = self.invocations.get(missing_value).map(|(earlier_write, _)| *earlier_write);
         Some(Evidence {
-            anomaly: "causal-reverse".to_owned(),
             summary: format!(
                 "#{read_index} saw {later_value} but not {missing_value}, which was acknowledged before #{later_write} wrote {later_value}"
             ),
-            operations: earlier_write.into_iter().chain([later_write, read_index]).collect(),
-            culprit: Some(read_index),
-            ..Evidence::default()
+            ..Evidence::new("causal-reverse", &Value::Nil, earlier_write.into_iter().chain([later_write, read_index]))
         })
     }
 
@@ -75,11 +72,8 @@ impl Writes<'_> {
     fn find_garbage_read(&self, read_index: u64, observed_values: &[Value]) -> Option<Evidence> {
         let value = observed_values.iter().find(|value| !self.invocations.contains_key(value))?;
         Some(Evidence {
-            anomaly: "garbage-read".to_owned(),
             summary: format!("#{read_index} read {value}, which was never written"),
-            operations: vec![read_index],
-            culprit: Some(read_index),
-            ..Evidence::default()
+            ..Evidence::new("garbage-read", &Value::Nil, [read_index])
         })
     }
 }
@@ -109,9 +103,7 @@ impl Checker for CausalReverse {
                 ),
             }
         }
-        Verdict::from_violations(violations, parse_error, || {
-            if reads.is_empty() { Verdict::vacuous("no read succeeded") } else { Verdict::VALID }
-        })
+        Verdict::from_violations(violations, parse_error, || Verdict::vacuous_if(reads.is_empty(), "no read succeeded"))
     }
 }
 

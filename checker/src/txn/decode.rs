@@ -28,9 +28,9 @@ pub(crate) struct Mop<'h> {
     pub(crate) value: &'h Value,
 }
 
-impl Mop<'_> {
+impl<'h> Mop<'h> {
     /// Returns the elements of the list that was read. Nil counts as an empty list.
-    pub(crate) fn list(&self) -> &[Value] {
+    pub(crate) fn list(&self) -> &'h [Value] {
         self.value.as_list().unwrap_or(&[])
     }
 }
@@ -86,12 +86,9 @@ impl<'h> Txns<'h> {
         let (outcome, value) = match operation.outcome() {
             // A refusal means that the transaction did not happen. It reveals nothing else, because a transaction has
             // no single state to report.
-            Outcome::Ok(response) if response.as_refused().is_some() => {
-                (TxnOutcome::Aborted, &operation.invocation.value)
-            }
+            _ if operation.had_no_effect() => (TxnOutcome::Aborted, &operation.invocation.value),
             Outcome::Ok(response) => (TxnOutcome::Committed, response),
-            Outcome::Fail => (TxnOutcome::Aborted, &operation.invocation.value),
-            Outcome::Info => (TxnOutcome::Indeterminate, &operation.invocation.value),
+            _ => (TxnOutcome::Indeterminate, &operation.invocation.value),
         };
         let index = operation.index();
         let items = match value {
@@ -169,6 +166,11 @@ impl<'h> Txns<'h> {
     /// Returns the outcome of `txn`.
     pub(crate) fn outcome(&self, txn: u32) -> TxnOutcome {
         self.by_id[txn as usize].outcome
+    }
+
+    /// Returns whether `txn` definitely had no effect.
+    pub(crate) fn is_aborted(&self, txn: u32) -> bool {
+        self.outcome(txn) == TxnOutcome::Aborted
     }
 
     /// Returns the history index of `txn`, which identifies it in evidence.

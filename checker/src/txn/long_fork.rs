@@ -57,7 +57,7 @@ impl Checker for LongFork {
                 .entry(snapshot.into_values().collect())
                 .or_insert(invocation_indices.get(&event.index).copied().unwrap_or(event.index));
         }
-        if groups.values().map(BTreeMap::len).all(|reads| reads == 0) {
+        if groups.is_empty() {
             return Verdict::vacuous("no read succeeded");
         }
         let (mut violations, mut unknown_cause) = (Vec::new(), None);
@@ -76,11 +76,7 @@ impl Checker for LongFork {
         if violations.is_empty() {
             violations.extend(find_garbage_read(&operations, &groups));
         }
-        match (violations.is_empty(), unknown_cause) {
-            (false, _) => Verdict::Invalid(violations),
-            (true, Some(cause)) => Verdict::Unknown(cause),
-            (true, None) => Verdict::VALID,
-        }
+        Verdict::from_violations(violations, None, || unknown_cause.map_or(Verdict::VALID, Verdict::Unknown))
     }
 }
 
@@ -102,11 +98,8 @@ fn find_garbage_read(operations: &[Operation<'_>], groups: &ReadGroups<'_>) -> O
         let (key, value) =
             keys.iter().zip(values).find(|(key, value)| !value.is_nil() && !writes.contains(&(**key, **value)))?;
         Some(Evidence {
-            anomaly: "garbage-read".to_owned(),
             summary: format!("#{index} read {value} from {key}, which was never written"),
-            operations: vec![index],
-            culprit: Some(index),
-            ..Evidence::default()
+            ..Evidence::new("garbage-read", &Value::Nil, [index])
         })
     })
 }
@@ -174,10 +167,7 @@ fn find_fork_in_group(keys: &[&Value], reads: &BTreeMap<Vec<&Value>, u64>) -> Re
 }
 
 fn fork_evidence((first_read, first_key): (u64, &Value), (second_read, second_key): (u64, &Value)) -> Evidence {
-    let mut operations = vec![first_read, second_read];
-    operations.sort_unstable();
     Evidence {
-        anomaly: "long-fork".to_owned(),
         summary: format!(
             "#{first_read} saw the write of {first_key} but not the write of {second_key}, and #{second_read} saw the opposite"
         ),
@@ -185,9 +175,7 @@ fn fork_evidence((first_read, first_key): (u64, &Value), (second_read, second_ke
             format!("according to #{first_read}, the write of {first_key} precedes the write of {second_key}"),
             format!("according to #{second_read}, the write of {second_key} precedes the write of {first_key}"),
         ],
-        culprit: operations.last().copied(),
-        operations,
-        ..Evidence::default()
+        ..Evidence::new("long-fork", &Value::Nil, [first_read.min(second_read), first_read.max(second_read)])
     }
 }
 

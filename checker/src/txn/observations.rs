@@ -57,7 +57,7 @@ impl Observations {
         let txns = lists.txns;
         let mut observations = Observations::new(txns);
         for (key, list) in (0..).zip(&lists.by_key) {
-            let is_not_aborted = |txn: &u32| txns.outcome(*txn) != TxnOutcome::Aborted;
+            let is_not_aborted = |txn: &u32| !txns.is_aborted(*txn);
             let mut ordered_writers: Vec<usize> = list
                 .element_order
                 .iter()
@@ -79,7 +79,7 @@ impl Observations {
                 unread_writers.filter(|txn| observations.took_effect[*txn] && !key_writers.contains(txn)).collect();
             observations.unordered_writers.insert(key, unread_writers.into_iter().collect());
         }
-        for (txn, _) in txns.outcomes().filter(|(txn, _)| txns.outcome(*txn) != TxnOutcome::Aborted) {
+        for (txn, _) in txns.outcomes().filter(|(txn, _)| !txns.is_aborted(*txn)) {
             observations.record_writes(txns, txn);
             let mut own_appends_by_key: BTreeMap<u32, Vec<&Value>> = BTreeMap::new();
             for (position, mop) in txns.mops(txn).iter().enumerate() {
@@ -133,9 +133,7 @@ impl Observations {
                 let is_initial = mop.value.is_nil() || initial_values.get(&mop.key) == Some(&mop.value);
                 let source_writer = match writes.writer(mop.key, mop.value) {
                     _ if is_initial => None,
-                    Some((writer_txn, false))
-                        if writer_txn != txn && txns.outcome(writer_txn) != TxnOutcome::Aborted =>
-                    {
+                    Some((writer_txn, false)) if writer_txn != txn && !txns.is_aborted(writer_txn) => {
                         Some(writer_txn as usize)
                     }
                     _ => return None,

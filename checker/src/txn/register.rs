@@ -112,10 +112,7 @@ pub fn analyze(history: &History, assumptions: Assumptions) -> Analysis {
     let mut analysis = Analysis::default();
     let txns = match Txns::decode(history, "w") {
         Ok(txns) => txns,
-        Err(problem) => {
-            analysis.problem = Some(problem);
-            return analysis.finish();
-        }
+        Err(problem) => return Analysis { problem: Some(problem), ..analysis }.finish(),
     };
     analysis.vacuous = !txns.has_reads();
     let writes = Writes::new(&txns);
@@ -154,6 +151,26 @@ fn compare_writes(write: &(u32, &Value, u32, bool), (key, value): (u32, &Value))
     })
 }
 
+/// A read that did not observe the final write of another transaction that may have committed.
+pub(crate) struct InvalidRead {
+    anomaly: Anomaly,
+    /// The history index of the transaction that wrote the value, or of the reader if there is none.
+    writer_index: u64,
+}
+
+impl InvalidRead {
+    /// Describes the read `mop` of the transaction `reader`.
+    pub(crate) fn describe(&self, txns: &Txns, reader: u32, mop: &Mop) -> String {
+        let read = format!("#{} read {} from {}", txns.history_index(reader), mop.value, txns.keys[mop.key as usize]);
+        match self.anomaly {
+            Anomaly::GarbageRead => format!("{read}, but that value was never written"),
+            Anomaly::G1a => format!("{read}, but #{}, which wrote that value, failed", self.writer_index),
+            Anomaly::FutureRead => format!("{read} before writing that value itself"),
+            _ => format!("{read}, an intermediate value that #{} overwrote before committing", self.writer_index),
+        }
+    }
+}
+
 /// An index of all writes in a history.
 pub(crate) struct Writes<'h> {
     /// `(key, value, transaction, is_overwritten)`, sorted. The flag is set if the same transaction wrote the key
@@ -176,9 +193,8 @@ impl<'h> Writes<'h> {
             }
         }
         // If a value was written twice, sort the aborted write last so that lookups find the other one.
-        let is_aborted = |txn: u32| txns.outcome(txn) == TxnOutcome::Aborted;
         entries.sort_by(|a, b| {
-            compare_writes(a, (b.0, b.1)).then_with(|| (is_aborted(a.2), a.2).cmp(&(is_aborted(b.2), b.2)))
+            compare_writes(a, (b.0, b.1)).then_with(|| (txns.is_aborted(a.2), a.2).cmp(&(txns.is_aborted(b.2), b.2)))
         });
         let mut first_index = HashMap::with_capacity_and_hasher(entries.len(), BuildWordHasher::default());
         for (position, (key, value, ..)) in entries.iter().enumerate() {
@@ -193,18 +209,31 @@ impl<'h> Writes<'h> {
         Some((txn, is_overwritten))
     }
 
+    /// Returns the transaction whose write the read `mop` of `reader` observed. A write of `reader` itself counts as a
+    /// future read, so the caller must excuse the writes that precede `mop`.
+    pub(crate) fn find_source(&self, txns: &Txns, reader: u32, mop: &Mop) -> Result<u32, InvalidRead> {
+        let (anomaly, writer) = match self.writer(mop.key, mop.value) {
+            None => (Anomaly::GarbageRead, reader),
+            Some((writer, _)) if txns.is_aborted(writer) => (Anomaly::G1a, writer),
+            Some((writer, _)) if writer == reader => (Anomaly::FutureRead, writer),
+            Some((writer, true)) => (Anomaly::G1b, writer),
+            Some((writer, false)) => return Ok(writer),
+        };
+        Err(InvalidRead { anomaly, writer_index: txns.history_index(writer) })
+    }
+
     /// Returns whether `value` may have been written to `key` twice.
     fn has_second_writer(&self, txns: &Txns, key: u32, value: &Value) -> bool {
         let next_entry = self.first_index.get(&(key, value)).and_then(|first| self.entries.get(first + 1));
         next_entry.is_some_and(|(next_key, next_value, txn, _)| {
-            (*next_key, *next_value) == (key, value) && txns.outcome(*txn) != TxnOutcome::Aborted
+            (*next_key, *next_value) == (key, value) && !txns.is_aborted(*txn)
         })
     }
 
     /// Returns the keys whose writes are ambiguous to readers, each with an error message. A key is ambiguous if a
     /// value was written to it twice, or if nil was written to it.
     pub(crate) fn duplicate_writes(&self, txns: &Txns) -> BTreeMap<u32, String> {
-        let is_not_aborted = |txn: u32| txns.outcome(txn) != TxnOutcome::Aborted;
+        let is_not_aborted = |txn: u32| !txns.is_aborted(txn);
         let duplicate_pairs = self.entries.windows(2).filter(|pair| {
             (pair[0].0, pair[0].1) == (pair[1].0, pair[1].1) && is_not_aborted(pair[0].2) && is_not_aborted(pair[1].2)
         });
@@ -264,46 +293,21 @@ impl<'h> Writes<'h> {
                 if initial_values.get(&mop.key) == Some(&value) {
                     continue;
                 }
-                let Some((writer, is_intermediate)) = self.writer(mop.key, value) else {
-                    let summary =
-                        || format!("#{reader_index} read {value} from {key}, but that value was never written");
-                    analysis.add_anomaly(Anomaly::GarbageRead, || {
-                        key_evidence(key, summary(), vec![reader_index], reader_index)
-                    });
+                let Err(read) = self.find_source(txns, txn, mop) else { continue };
+                let is_matching_write =
+                    |earlier: &Mop| earlier.is_write && earlier.key == mop.key && earlier.value == value;
+                // The read may have observed another write of the same value, or an earlier write of its transaction.
+                if self.has_second_writer(txns, mop.key, value) || mops[..position].iter().any(is_matching_write) {
                     continue;
-                };
-                let writer_index = txns.history_index(writer);
-                if txns.outcome(writer) == TxnOutcome::Aborted {
-                    let summary = || {
-                        format!(
-                            "#{reader_index} read {value} from {key}, but #{writer_index}, which wrote that value, failed"
-                        )
-                    };
-                    analysis.add_anomaly(Anomaly::G1a, || {
-                        key_evidence(key, summary(), vec![writer_index, reader_index], reader_index)
-                    });
-                } else if self.has_second_writer(txns, mop.key, value) {
-                    // The read may have observed the other write.
-                } else if writer == txn {
-                    let is_matching_write =
-                        |earlier: &Mop| earlier.is_write && earlier.key == mop.key && earlier.value == value;
-                    if !mops[..position].iter().any(is_matching_write) {
-                        let summary =
-                            || format!("#{reader_index} read {value} from {key} before writing that value itself");
-                        analysis.add_anomaly(Anomaly::FutureRead, || {
-                            key_evidence(key, summary(), vec![reader_index], reader_index)
-                        });
-                    }
-                } else if is_intermediate {
-                    let summary = || {
-                        format!(
-                            "#{reader_index} read {value} from {key}, an intermediate value that #{writer_index} overwrote before committing"
-                        )
-                    };
-                    analysis.add_anomaly(Anomaly::G1b, || {
-                        key_evidence(key, summary(), vec![writer_index, reader_index], reader_index)
-                    });
                 }
+                analysis.add_anomaly(read.anomaly, || {
+                    key_evidence(
+                        key,
+                        read.describe(txns, txn, mop),
+                        vec![read.writer_index, reader_index],
+                        reader_index,
+                    )
+                });
             }
         }
     }
@@ -335,7 +339,7 @@ fn check_internal_consistency(txns: &Txns, analysis: &mut Analysis) {
 }
 
 fn add_dependency_edges(txns: &Txns, writes: &Writes, versions: &Versions, graph: &mut GraphBuilder) {
-    let is_not_aborted = |txn: &u32| txns.outcome(*txn) != TxnOutcome::Aborted;
+    let is_not_aborted = |txn: &u32| !txns.is_aborted(*txn);
     let mut version_readers: Vec<Vec<u32>> = vec![Vec::new(); versions.entries.len()];
     let mut version_writers: Vec<Option<u32>> = vec![None; versions.entries.len()];
     for (txn, outcome) in txns.outcomes().filter(|(txn, _)| is_not_aborted(txn)) {

@@ -7,6 +7,7 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
+use super::cycles::{find_shortest_cycle, format_cycle};
 use super::decode::{TxnOutcome, Txns};
 use super::graph::{GraphBuilder, PROCESS, WR, WW};
 use super::model::Model;
@@ -15,7 +16,7 @@ use super::register::Writes;
 use super::rows::Rows;
 use super::versions::external_accesses;
 use crate::collect_map::CollectMap;
-use crate::{Cause, Evidence, History, Value, Verdict};
+use crate::{Evidence, History, Value, Verdict};
 
 /// The levels that [`check_session_levels`] decides, from weakest to strongest.
 pub const SESSION_LEVELS: [Model; 5] =
@@ -57,10 +58,9 @@ const MAX_TXNS_FOR_ALL_LEVELS: usize = 200;
 
 /// Like [`check_session_levels`], but stops at `strongest` unless the history is small.
 pub fn levels_up_to(history: &History, strongest: Model) -> BTreeMap<Model, Verdict> {
-    let unknown_verdict = |problem: String| Verdict::Unknown(Cause::Undecided(problem));
     match Txns::decode(history, "w") {
         Ok(txns) => check_levels(&txns, strongest),
-        Err(problem) => SESSION_LEVELS.iter().map(|level| (*level, unknown_verdict(problem.clone()))).collect_map(),
+        Err(problem) => SESSION_LEVELS.iter().map(|level| (*level, Verdict::undecided(&problem))).collect_map(),
     }
 }
 
@@ -78,10 +78,9 @@ pub(super) fn check_levels(txns: &Txns, strongest: Model) -> BTreeMap<Model, Ver
     let requested_levels = levels_to_check(strongest, txns);
     let for_all_levels =
         |verdict: &Verdict| requested_levels.iter().map(|level| (*level, verdict.clone())).collect_map();
-    let unknown_verdict = |problem| Verdict::Unknown(Cause::Undecided(problem));
     let writes = Writes::new(txns);
     if let Some((_, problem)) = writes.duplicate_writes(txns).pop_first() {
-        return for_all_levels(&unknown_verdict(problem));
+        return for_all_levels(&Verdict::undecided(problem));
     }
     let sessions = match Sessions::new(txns, &writes, true) {
         Ok(sessions) => sessions,
@@ -195,7 +194,7 @@ impl Sessions {
                 Vec::new(),
             )]);
         }
-        let shortest_cycle = super::cycles::find_shortest_cycle(&graph.build());
+        let shortest_cycle = find_shortest_cycle(&graph.build());
         let Some(cycle) = shortest_cycle else { return Verdict::VALID };
         let steps = cycle.iter().map(|step| {
             let (from_index, to_index) = (txns.history_index(step.from), txns.history_index(step.to));
@@ -209,8 +208,7 @@ impl Sessions {
             }
         });
         let operations: Vec<u64> = cycle.iter().map(|step| txns.history_index(step.from)).collect();
-        let cycle_labels: Vec<String> = operations.iter().chain(operations.first()).map(|n| format!("#{n}")).collect();
-        let summary = format!("no commit order satisfies {level}: {} is a cycle", cycle_labels.join(" → "));
+        let summary = format!("no commit order satisfies {level}: {} is a cycle", format_cycle(&operations));
         let steps = steps.collect();
         Verdict::Invalid(vec![violation_evidence(level, summary, operations, steps)])
     }
@@ -239,25 +237,9 @@ fn external_reads(txns: &Txns, writes: &Writes, txn: u32) -> Result<Vec<Read>, B
         } else if value.is_nil() {
             reads.push(Read { key: mop.key, writer: None });
         } else {
-            match writes.writer(mop.key, value) {
-                None => return reject(format!("#{index} read {value} from {key}, but that value was never written")),
-                Some((writer_txn, _)) if writer_txn == txn => {
-                    return reject(format!("#{index} read {value} from {key} before writing that value itself"));
-                }
-                Some((writer_txn, _)) if txns.outcome(writer_txn) == TxnOutcome::Aborted => {
-                    let writer_index = txns.history_index(writer_txn);
-                    return reject(format!(
-                        "#{index} read {value} from {key}, but #{writer_index}, which wrote that value, failed"
-                    ));
-                }
-                Some((writer_txn, true)) => {
-                    let writer_index = txns.history_index(writer_txn);
-                    return reject(format!(
-                        "#{index} read {value} from {key}, an intermediate value that #{writer_index} overwrote before \
-                         committing"
-                    ));
-                }
-                Some((writer_txn, false)) => reads.push(Read { key: mop.key, writer: Some(writer_txn) }),
+            match writes.find_source(txns, txn, mop) {
+                Ok(writer) => reads.push(Read { key: mop.key, writer: Some(writer) }),
+                Err(invalid_read) => return reject(invalid_read.describe(txns, txn, mop)),
             }
         }
     }
@@ -268,13 +250,11 @@ fn external_reads(txns: &Txns, writes: &Writes, txn: u32) -> Result<Vec<Read>, B
 pub(crate) fn violation_evidence(
     level: Model,
     summary: String,
-    mut operations: Vec<u64>,
+    operations: Vec<u64>,
     mut steps: Vec<String>,
 ) -> Evidence {
-    operations.sort_unstable();
-    operations.dedup();
     if steps.is_empty() {
         steps.push(summary.clone());
     }
-    Evidence { anomaly: format!("not-{level}"), summary, operations, steps, ..Evidence::default() }
+    Evidence { anomaly: format!("not-{level}"), summary, operations, steps, ..Evidence::default() }.sorted()
 }

@@ -7,10 +7,10 @@
 
 use std::collections::BTreeMap;
 
+use crate::finding::Finding;
 use crate::finding::data::SnapshotAnomaly;
-use crate::finding::{Finding, append_findings};
 use crate::history::Operation;
-use crate::{Cause, Checker, Evidence, History, Outcome, Value, Verdict};
+use crate::{Checker, Evidence, History, Outcome, Value, Verdict};
 
 /// Checks that swaps are atomic. `create` takes a unique value, `swap` takes the names of two objects, and `read`
 /// returns a map from object to value. Each key is an independent group of objects.
@@ -70,17 +70,16 @@ impl<'h> ObjectGroup<'h> {
         for value in snapshot.values().filter(|value| !value.is_nil()) {
             *value_counts.entry(value).or_default() += 1;
         }
-        let started_after_read = |create: &&Operation<'_>| Some(create.invoked_at) > read.completed_at;
-        let is_unexpected =
-            |value: &&&Value| self.creations.get(**value).is_none_or(|create| started_after_read(&create));
+        let is_unexpected = |value: &&&Value| {
+            self.creations.get(**value).is_none_or(|create| Some(create.invoked_at) > read.completed_at)
+        };
         if let Some(unexpected_value) = value_counts.keys().find(is_unexpected) {
             return Some(SnapshotDefect::Unexpected(unexpected_value));
         }
         let duplicate = value_counts.iter().find(|(_, count)| **count > 1).map(|(value, _)| *value);
         // A value may be absent if its creation was indeterminate or concurrent with the read.
-        let created_before_read = |create: &Operation<'_>| create.precedes(read);
         let mut required_values =
-            self.creations.iter().filter(|(_, create)| created_before_read(create)).map(|(value, _)| *value);
+            self.creations.iter().filter(|(_, create)| create.precedes(read)).map(|(value, _)| *value);
         let missing = required_values.find(|value| !value_counts.contains_key(value));
         (duplicate.is_some() || missing.is_some()).then_some(SnapshotDefect::Torn { duplicate, missing })
     }
@@ -162,8 +161,6 @@ impl<'h> ObjectGroup<'h> {
         } else if anomaly_name == "torn-swap" {
             steps.push(self.describe_unrepaired_swap(read).to_owned());
         }
-        operations.sort_unstable();
-        operations.dedup();
         let anomaly = match *defect {
             SnapshotDefect::Unexpected(value) => SnapshotAnomaly::Unexpected { read: index, value: value.clone() },
             SnapshotDefect::Torn { missing, .. } => SnapshotAnomaly::Torn {
@@ -175,15 +172,8 @@ impl<'h> ObjectGroup<'h> {
                 later_consistent_read: next_consistent.map(Operation::index),
             },
         };
-        let key = key.to_key_string();
-        let evidence = Evidence {
-            anomaly: anomaly_name.to_owned(),
-            operations,
-            steps,
-            culprit: Some(index),
-            key,
-            ..Evidence::default()
-        };
+        let evidence =
+            Evidence { steps, culprit: Some(index), ..Evidence::new(anomaly_name, key, operations).sorted() };
         Finding::new(Box::new(anomaly), evidence)
     }
 
@@ -244,15 +234,10 @@ impl Checker for Swaps {
         "swaps"
     }
 
-    fn check(&self, history: &History) -> Verdict {
-        self.check_with_findings(history, &mut Vec::new())
-    }
+    check_without_findings!();
 
     fn check_with_findings(&self, history: &History, findings: &mut Vec<Finding>) -> Verdict {
-        let (groups, parse_error) = match group_operations(history) {
-            Ok(grouped) => grouped,
-            Err(reason) => return Verdict::Unknown(Cause::Undecided(reason)),
-        };
+        let (groups, parse_error) = try_verdict!(group_operations(history).map_err(Verdict::undecided));
         let anomalies: Vec<Finding> = groups.iter().flat_map(|(key, group)| group.find_anomalies(key)).collect();
         // A snapshot that completed before the first swap began could not have seen half of a swap.
         let was_exercised = |group: &ObjectGroup<'_>| {
@@ -261,13 +246,8 @@ impl Checker for Swaps {
                 group.snapshots.iter().any(|(read, _)| read.completed_at > Some(first_swap_at))
             })
         };
-        Verdict::from_violations(append_findings(anomalies, findings), parse_error, || {
-            if groups.values().any(was_exercised) {
-                Verdict::VALID
-            } else {
-                Verdict::vacuous("no snapshot was read after a swap")
-            }
-        })
+        let pass = Verdict::vacuous_if(!groups.values().any(was_exercised), "no snapshot was read after a swap");
+        Verdict::from_findings(anomalies, findings, parse_error, pass)
     }
 }
 
