@@ -71,10 +71,7 @@ pub(super) fn bisect(arguments: &Arguments, registry: &Registry) -> Result<u8, C
     let conclusion = search(&tester, &good_commit, &bad_commit);
     git_stdout(&["bisect", "reset"])?;
     if interrupt::stop_requested() {
-        return Err(CliError {
-            exit_code: interrupt::EXIT_INTERRUPTED,
-            message: "interrupted; the original checkout was restored".into(),
-        });
+        return Err(CliError::interrupted("interrupted; the original checkout was restored".into()));
     }
     match conclusion? {
         Conclusion::Found(commit) => {

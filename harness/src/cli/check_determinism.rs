@@ -51,7 +51,7 @@ pub(super) fn check_determinism(arguments: &Arguments, registry: &Registry) -> R
     interrupt::install_handlers("stopping after the current runs finish");
     let seeds = arguments.seeds.for_tests();
     let source = arguments.plan.plan_source(registry)?;
-    let first_case = source.generate_case(seeds.start).map_err(CliError::usage)?;
+    let first_case = source.generate_case(seeds.start)?;
     if first_case.is_nondeterministic() {
         return Err(CliError::usage(NO_REPLAY_REASON));
     }
@@ -64,7 +64,7 @@ pub(super) fn check_determinism(arguments: &Arguments, registry: &Registry) -> R
     jobs.for_each_ordered(
         seeds.clone(),
         |seed| {
-            let case = source.generate_case(seed).map_err(CliError::usage)?;
+            let case = source.generate_case(seed)?;
             run_twice(&case)
         },
         |seed, result| {
@@ -162,7 +162,7 @@ pub(super) fn record_transcript(registry: &Registry) -> Result<u8, CliError> {
         serde_json::from_slice(&bytes).map_err(|error| CliError::usage(format!("invalid plan: {error}")))?;
     // The plan comes from the parent process, so its programs are trusted.
     plan.cluster.iter().for_each(ProgramCluster::allow);
-    let case = Case::from_plan(plan, registry).map_err(CliError::usage)?;
+    let case = Case::from_plan(plan, registry)?;
     let trial = Trial::run(case).map_err(CliError::internal)?;
     let text = render_transcript(&trial.recording) + "\n" + &render_contents(&trial.recording);
     let write_result = std::io::stdout().write_all(text.as_bytes());

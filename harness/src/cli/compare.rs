@@ -113,7 +113,7 @@ pub(super) struct Arguments {
 impl Arguments {
     fn settings(&self, study: &Study, columns: &[Column], registry: &Registry) -> Result<Settings, CliError> {
         let canonical_name = |name: &str| {
-            let nemeses = registry.parse_nemesis_list(name).map_err(CliError::usage)?;
+            let nemeses = registry.parse_nemesis_list(name)?;
             Ok(nemeses.iter().map(|nemesis| nemesis.name).collect::<Vec<_>>().join("+"))
         };
         let names = [&self.nemeses, &study.nemeses].into_iter().find(|names| !names.is_empty());
@@ -413,10 +413,7 @@ fn history_file(column: usize, label: &str, run: usize) -> String {
 /// Describes why the runs of `subject` ended early. Their total is unknown, because results decide which runs follow.
 fn jobs_error(error: JobsError<MeasureError>, subject: &str) -> CliError {
     match error {
-        JobsError::Stopped { .. } => CliError {
-            exit_code: interrupt::EXIT_INTERRUPTED,
-            message: format!("{subject}: interrupted; nothing was written"),
-        },
+        JobsError::Stopped { .. } => CliError::interrupted(format!("{subject}: interrupted; nothing was written")),
         JobsError::Failed(MeasureError::Plan(error)) => CliError::usage(format!("{subject}: {error}")),
         JobsError::Failed(error) => CliError::internal(format!("{subject}: {error}")),
     }

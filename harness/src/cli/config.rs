@@ -141,12 +141,12 @@ impl PlanArguments {
         let registry = self.complete_cluster(registry)?;
 
         let name = self.system(&registry)?.name;
-        let selection = Selection::new(&registry, name, self.model.level, self.latency).map_err(CliError::usage)?;
+        let selection = Selection::new(&registry, name, self.model.level, self.latency)?;
         super::ignored_flags::warn_about_nodes(&registry, [name], self.nodes);
         let nodes = selection.nodes.or(self.nodes).unwrap_or_else(|| Config::default_nodes(&registry));
 
         // The default faults follow the claims, which can depend on the number of nodes.
-        let system = registry.variant(&selection.name, Some(nodes)).map_err(CliError::usage)?.system;
+        let system = registry.variant(&selection.name, Some(nodes))?.system;
         if self.workload.is_none() && registry.first_supported_workload(system).is_none() {
             let name = system.name;
             return Err(CliError::usage(format!("system `{name}` supports none of the registered workloads")));
@@ -271,7 +271,7 @@ fn describe_action_phases(plan: &Plan) -> Option<String> {
 impl PlanSource {
     /// Creates a source that uses `config` for every seed. Names in `config` are looked up in `registry`.
     pub(super) fn from_config(config: Config, registry: &Registry) -> Result<PlanSource, CliError> {
-        let system = registry.system(&config.system).map_err(CliError::usage)?;
+        let system = registry.system(&config.system)?;
         let (workload, nemesis) = (Some(config.workload.clone()), Some(config.nemesis.clone()));
         let (clients, rate) = (Some(config.clients), Some(config.rate));
         Ok(PlanSource {
@@ -292,10 +292,8 @@ impl PlanSource {
     /// Replaces the random faults with the schedule in the file at `path`, if a path is given.
     pub(super) fn with_schedule(self, path: Option<&Path>) -> Result<PlanSource, CliError> {
         let Some(path) = path else { return Ok(self) };
-        let origin = path.display().to_string();
-        let text = untrusted::read_text(path, MAX_SCHEDULE_BYTES)
-            .map_err(|error| CliError::usage(format!("{origin}: {error}")))?;
-        self.with_schedule_text(&text, &origin, |error| error.to_string())
+        let text = untrusted::read_text(path, MAX_SCHEDULE_BYTES).map_err(|error| CliError::in_file(path, error))?;
+        self.with_schedule_text(&text, &path.display().to_string(), |error| error.to_string())
     }
 
     /// Replaces the random faults with the values of `--fault`, if there are any.
@@ -316,7 +314,7 @@ impl PlanSource {
     ) -> Result<PlanSource, CliError> {
         let invalid = |reason: String| CliError::usage(format!("{origin}: {reason}"));
         let source = PlanSource { nemesis: Some(NONE.name.into()), ..self };
-        let case = source.generate_case(0).map_err(CliError::usage)?;
+        let case = source.generate_case(0)?;
         let schedule = schedule::read(text, &case.cluster(), case.main_phase().end);
 
         let source = PlanSource { manual_schedule: Some(schedule.map_err(describe).map_err(invalid)?), ..source };

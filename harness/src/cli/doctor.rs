@@ -78,7 +78,7 @@ pub(super) fn doctor(arguments: &Arguments, registry: &Registry) -> Result<u8, C
         config = Config { nemesis: "none".into(), ..config.with_default_load(0, registry) };
     }
     config.time_limit = RUN_LENGTH;
-    let case = Case::generate(0, &config, registry).map_err(CliError::usage)?;
+    let case = Case::generate(0, &config, registry)?;
     match check_determinism::run_twice(&case)? {
         Ok(line_count) => {
             print_check(

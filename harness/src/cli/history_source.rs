@@ -77,17 +77,16 @@ pub(super) fn open(path: &Path) -> Result<Box<dyn BufRead>, CliError> {
     if path == Path::new(STANDARD_INPUT) {
         return Ok(Box::new(io::stdin().lock()));
     }
-    let file_error = |reason: String| CliError::in_file(path, reason);
     if path.is_dir() {
-        return Err(file_error(
+        return Err(CliError::in_file(
+            path,
             "this directory contains no history.jsonl or history.edn, with or without .gz; pass the path of a \
-             history file"
-                .to_owned(),
+             history file",
         ));
     }
     let file = File::open(path).map_err(|error| match error.kind() {
-        ErrorKind::NotFound => file_error("no such file".to_owned()),
-        _ => file_error(format!("cannot open the file: {error}")),
+        ErrorKind::NotFound => CliError::in_file(path, "no such file"),
+        _ => CliError::in_file(path, format!("cannot open the file: {error}")),
     })?;
     Ok(Box::new(BufReader::new(file)))
 }

@@ -101,12 +101,12 @@ pub(super) fn stop_requested() -> bool {
 /// Returns the error for an interrupted batch that skipped the seeds in `skipped_seeds`.
 pub(super) fn skipped_seeds_error(skipped_seeds: &Range<u64>) -> CliError {
     let Range { start, end } = skipped_seeds;
-    let message = format!("interrupted: seeds {start}..{end} were skipped; use --seeds {start}..{end} to run them");
-    CliError { exit_code: EXIT_INTERRUPTED, message }
+    CliError::interrupted(format!(
+        "interrupted: seeds {start}..{end} were skipped; use --seeds {start}..{end} to run them"
+    ))
 }
 
 /// Returns the error for an interrupted command that writes its output only after all runs finish.
 pub(super) fn nothing_written_error(completed_runs: u64, total_runs: u64) -> CliError {
-    let message = format!("interrupted after {completed_runs} of {total_runs} runs; nothing was written");
-    CliError { exit_code: EXIT_INTERRUPTED, message }
+    CliError::interrupted(format!("interrupted after {completed_runs} of {total_runs} runs; nothing was written"))
 }

@@ -149,8 +149,7 @@ fn print_system_details(names: &[String], registry: &Registry) -> Result<(), Cli
             Some(server) => Ok(server.cluster().system()),
             None => registry.system(name),
         })
-        .collect::<Result<_, _>>()
-        .map_err(CliError::usage)?;
+        .collect::<Result<_, _>>()?;
     for system in systems {
         print_system(system, registry);
         if registry.system(system.name).is_ok() {

@@ -124,15 +124,13 @@ pub(super) struct Arguments {
 
 impl Arguments {
     fn scope(&self, registry: &Registry) -> Result<Scope, CliError> {
-        let systems = self.systems.names().into_iter().map(|name| registry.system(&name));
-        let systems: Vec<_> = systems.collect::<Result<_, _>>().map_err(CliError::usage)?;
+        let systems = self.systems.names().iter().map(|name| registry.system(name)).collect::<Result<Vec<_>, _>>()?;
         let nemeses: Vec<String> = match self.nemeses.as_slice() {
             [] if self.quick => QUICK_NEMESES.split(',').map(str::to_owned).collect(),
             [] => registry.comparison_nemeses().iter().map(|nemesis| nemesis.name.to_owned()).collect(),
             explicit_names => explicit_names.iter().map(|name| name.trim().to_owned()).collect(),
         };
-        let nemeses = nemeses.iter().map(|names| registry.normalize_nemeses(names));
-        let nemeses: Vec<String> = nemeses.collect::<Result<_, _>>().map_err(CliError::usage)?;
+        let nemeses = nemeses.iter().map(|names| registry.normalize_nemeses(names)).collect::<Result<_, _>>()?;
         let cluster =
             self.cluster.as_deref().map(super::programs::read_config).transpose()?.map(|(cluster, _)| cluster);
         let cluster = cluster.and_then(|cluster| {

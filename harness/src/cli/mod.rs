@@ -68,7 +68,8 @@ use netsplit_campaign::{CampaignError, SweepError};
 use netsplit_checker::Evidence;
 
 use crate::judge::{EXIT_HARNESS_FAILURE, worst_exit_code};
-use crate::registry::Registry;
+use crate::plan::BadConfig;
+use crate::registry::{Registry, UnknownNameError};
 use crate::{browse, notice};
 use out_dir::{prepare_indexed_runs_dir, prepare_output_dir, prepare_runs_dir, write_error, write_file};
 use output::{print_important, print_info, warn};
@@ -219,6 +220,23 @@ impl CliError {
     fn internal(message: impl std::fmt::Display) -> CliError {
         CliError { exit_code: EXIT_HARNESS_FAILURE, message: message.to_string() }
     }
+
+    /// Creates the error of a command that was interrupted (exit code 130).
+    fn interrupted(message: String) -> CliError {
+        CliError { exit_code: interrupt::EXIT_INTERRUPTED, message }
+    }
+}
+
+impl From<BadConfig> for CliError {
+    fn from(error: BadConfig) -> CliError {
+        CliError::usage(error)
+    }
+}
+
+impl From<UnknownNameError> for CliError {
+    fn from(error: UnknownNameError) -> CliError {
+        CliError::usage(error)
+    }
 }
 
 impl From<SweepError> for CliError {
@@ -245,7 +263,7 @@ impl From<CampaignError> for CliError {
             CampaignError::Unusable(message) => CliError::usage(message),
             CampaignError::Files(path, error) => write_error(&path, &error),
             CampaignError::Journal(error) => CliError::internal(error),
-            CampaignError::Stopped(message) => CliError { exit_code: interrupt::EXIT_INTERRUPTED, message },
+            CampaignError::Stopped(message) => CliError::interrupted(message),
         }
     }
 }

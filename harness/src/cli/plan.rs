@@ -29,7 +29,7 @@ pub(super) struct Arguments {
 /// Prints the faults as a schedule file for `netsplit run --schedule`, or the complete plan with `--json`.
 pub(super) fn plan(arguments: &Arguments, registry: &Registry) -> Result<u8, CliError> {
     let source = arguments.plan.plan_source(registry)?;
-    let case = source.generate_case(arguments.seed).map_err(CliError::usage)?;
+    let case = source.generate_case(arguments.seed)?;
     source.warn_about_ignored_flags(&case, arguments.seed..arguments.seed.saturating_add(1));
 
     if is_json() {

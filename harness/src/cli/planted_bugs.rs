@@ -186,12 +186,10 @@ fn test_bug(
 
 fn to_cli_error(error: JobsError<SweepError>, completed_bugs: usize, total_bugs: usize, out_dir: &Path) -> CliError {
     let JobsError::Stopped { .. } = error else { return error.into() };
-    let csv_path = out_dir.join(CSV_FILE);
-    let message = format!(
+    CliError::interrupted(format!(
         "interrupted after {completed_bugs} of {total_bugs} bugs; the completed rows are in {}",
-        csv_path.display()
-    );
-    CliError { exit_code: interrupt::EXIT_INTERRUPTED, message }
+        out_dir.join(CSV_FILE).display()
+    ))
 }
 
 /// In JSON mode, prints each table row as a document whose keys are the CSV column names.

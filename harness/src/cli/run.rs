@@ -103,7 +103,7 @@ pub(super) fn run(arguments: &Arguments, registry: &Registry) -> Result<u8, CliE
     let seeds = arguments.seeds.for_tests();
 
     // A configuration error affects every seed, so report it before any run starts.
-    let first_case = source.generate_case(seeds.start).map_err(CliError::usage)?;
+    let first_case = source.generate_case(seeds.start)?;
     require_server_installed(&first_case.registry)?;
 
     let batch = Batch {
@@ -162,7 +162,7 @@ pub(super) struct Batch<'a> {
 impl Batch<'_> {
     /// Runs, checks and saves every seed, prints the results, and returns the exit code.
     pub(super) fn run(&self) -> Result<u8, CliError> {
-        let first_case = self.source.generate_case(self.seeds.start).map_err(CliError::usage)?;
+        let first_case = self.source.generate_case(self.seeds.start)?;
         prepare_indexed_runs_dir(self.out_dir, |name| self.may_write(name))?;
         interrupt::install_handlers("stopping after the current runs finish");
         self.print_header(&first_case);
@@ -296,7 +296,6 @@ impl Batch<'_> {
                 Err(SeedError::Run(message)) => (message, true),
                 Err(SeedError::Fatal(message)) => (message, false),
                 Err(SeedError::Startup(message)) => (message, !finished_runs.is_empty()),
-                Err(SeedError::Write(error)) => (error.message, false),
             };
 
             // Runs that were already in progress repeat the error that stops the batch.

@@ -62,13 +62,13 @@ pub(super) struct Arguments {
 /// Returns exit code 0 after Ctrl-C. Returns 70 if the cluster cannot start, or if the node selected with `--node`
 /// stops.
 pub(super) fn serve(arguments: &Arguments, registry: &Registry) -> Result<u8, CliError> {
-    let given_nodes = registry.variant(&arguments.system, None).map_err(CliError::usage)?.node_count();
+    let given_nodes = registry.variant(&arguments.system, None)?.node_count();
     let nodes = given_nodes.and_then(|nodes| u16::try_from(nodes).ok()).unwrap_or(arguments.nodes);
     ignored_flags::warn_about_nodes(registry, [arguments.system.as_str()], Some(arguments.nodes.into()));
     ignored_flags::warn_about_missing_json();
 
     let arguments = &Arguments { nodes, ..arguments.clone() };
-    let variant = registry.variant(&arguments.system, Some(nodes.into())).map_err(CliError::usage)?;
+    let variant = registry.variant(&arguments.system, Some(nodes.into()))?;
     let system = variant.system;
     let redis_addr = match (&arguments.redis, system.redis) {
         (Some(_), None) => {

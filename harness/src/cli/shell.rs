@@ -20,14 +20,14 @@ pub(super) struct Arguments {
 pub(super) fn completions(arguments: &Arguments) -> Result<u8, CliError> {
     let mut script = Vec::new();
     clap_complete::generate(arguments.shell, &mut Program::command(), "netsplit", &mut script);
-    write_stdout(&script).map_err(CliError::internal)
+    write_stdout(&script)
 }
 
 /// Prints the manual page.
 pub(super) fn man() -> Result<u8, CliError> {
     let mut page = Vec::new();
     clap_mangen::Man::new(Program::command()).render(&mut page).map_err(CliError::internal)?;
-    write_stdout(&page).map_err(CliError::internal)
+    write_stdout(&page)
 }
 
 /// Prints the JSON Schema of config files.
@@ -38,13 +38,13 @@ pub(super) fn schema() -> Result<u8, CliError> {
         super::output::print_json(&schema.lines().map(str::trim).collect::<String>());
         return Ok(0);
     }
-    write_stdout(schema.as_bytes()).map_err(CliError::internal)
+    write_stdout(schema.as_bytes())
 }
 
 /// Writes to standard output and returns exit code 0. A broken pipe is not an error.
-fn write_stdout(bytes: &[u8]) -> io::Result<u8> {
+fn write_stdout(bytes: &[u8]) -> Result<u8, CliError> {
     match io::stdout().lock().write_all(bytes) {
-        Err(error) if error.kind() != io::ErrorKind::BrokenPipe => Err(error),
+        Err(error) if error.kind() != io::ErrorKind::BrokenPipe => Err(CliError::internal(error)),
         _ => Ok(0),
     }
 }

@@ -241,10 +241,9 @@ fn campaign_options(arguments: &Arguments, registry: &Registry) -> Result<(Campa
         return Ok((cli_options, arguments.model.level));
     };
 
-    let file_error = |error: &dyn std::fmt::Display| CliError::in_file(path, error);
-    let text = untrusted::read_text(path, MAX_CAMPAIGN_FILE_BYTES).map_err(|error| file_error(&error))?;
+    let text = untrusted::read_text(path, MAX_CAMPAIGN_FILE_BYTES).map_err(|error| CliError::in_file(path, error))?;
     let (mut file_options, file_model) =
-        CampaignOptions::parse_with_model(&text).map_err(|error| file_error(&error))?;
+        CampaignOptions::parse_with_model(&text).map_err(|error| CliError::in_file(path, error))?;
     if cli_options.seeds.is_none() {
         super::spellings::print_campaign_file_note(&text);
     }
@@ -252,7 +251,7 @@ fn campaign_options(arguments: &Arguments, registry: &Registry) -> Result<(Campa
     let stem = path.file_stem().map(|stem| stem.to_string_lossy().into_owned());
     file_options.name = file_options.name.or(stem);
     let options = cli_options.or(file_options);
-    check_names(&options, &text, registry).map_err(|error| file_error(&error))?;
+    check_names(&options, &text, registry).map_err(|error| CliError::in_file(path, error))?;
     Ok((options, arguments.model.level.or(file_model)))
 }
 

@@ -175,7 +175,7 @@ fn resolve_one(Source { name, dir, location, .. }: &Source<'_>, registry: &Regis
     let builtin_server =
         registry.builtin_servers().iter().find(|server| server.name == SystemName::parse(program).base);
     if config_path.is_none() && builtin_server.is_none() {
-        let system = registry.system(name).map_err(CliError::usage)?;
+        let system = registry.system(name)?;
         let system = ComparedSystem { label: system.name.to_owned(), system, registry: registry.clone() };
         return Ok(Column { system, nodes: None, location });
     }
@@ -187,7 +187,7 @@ fn resolve_one(Source { name, dir, location, .. }: &Source<'_>, registry: &Regis
     let registry = with_observed_timeouts(resolve_registry(config_path.as_deref(), Some(program), registry)?);
     let system = match registry.cluster() {
         Some(cluster) => cluster.system(),
-        None => registry.system(name).map_err(CliError::usage)?,
+        None => registry.system(name)?,
     };
     let label = nodes.map_or_else(|| system.name.to_owned(), |nodes| format!("{}:nodes={nodes}", system.name));
     Ok(Column { system: ComparedSystem { label, system, registry }, nodes, location })

@@ -63,14 +63,13 @@ pub(super) struct Arguments {
 pub(super) fn grade(arguments: &Arguments, registry: &Registry) -> Result<u8, CliError> {
     arguments.seeds.validate(MAX_SEEDS)?;
     let path = &arguments.config;
-    let file_error = |reason: &dyn std::fmt::Display| CliError::in_file(path, reason);
     let student_registry = resolve_registry(Some(path), None, registry)?;
     let api = student_registry.cluster().and_then(|cluster| cluster.application.api);
     let no_api =
         "an exercise needs `api = \"shortener\"` or `api = \"ping-pong\"`; `netsplit new --exercise` writes a starter";
-    let exercise = Exercise::for_api(api.ok_or_else(|| file_error(&no_api))?);
-    let text = untrusted::read_text(path, MAX_CONFIG_BYTES).map_err(|error| file_error(&error))?;
-    let mut student_config: toml::Table = text.parse().map_err(|error| file_error(&error))?;
+    let exercise = Exercise::for_api(api.ok_or_else(|| CliError::in_file(path, no_api))?);
+    let text = untrusted::read_text(path, MAX_CONFIG_BYTES).map_err(|error| CliError::in_file(path, error))?;
+    let mut student_config: toml::Table = text.parse().map_err(|error| CliError::in_file(path, error))?;
 
     let stages = select_stages(exercise, &arguments.stages)?;
     let config_names: Vec<String> = stages.iter().map(|stage| format!("stage-{}.toml", stage.name)).collect();

@@ -201,8 +201,7 @@ pub(super) fn read_text(out_dir: &Path, name: &str) -> Result<String, CliError> 
 }
 
 pub(super) fn read_table(out_dir: &Path, name: &str) -> Result<Table, CliError> {
-    let file_error = |error| CliError::in_file(&out_dir.join(name), error);
-    Table::from_csv(&read_text(out_dir, name)?).map_err(file_error)
+    Table::from_csv(&read_text(out_dir, name)?).map_err(|error| CliError::in_file(&out_dir.join(name), error))
 }
 
 /// Returns up to `sample_size` evenly spaced indexes in `0..total`.

@@ -45,7 +45,7 @@ pub(super) fn measure(arguments: &Arguments, registry: &Registry) -> Result<u8, 
         let result = servers::reproduce_finding(server, budget, registry)?;
         if interrupt::stop_requested() {
             let message = format!("interrupted. Completed results are in {}", out_dir.join(TABLE_FILE).display());
-            return Err(CliError { exit_code: interrupt::EXIT_INTERRUPTED, message });
+            return Err(CliError::interrupted(message));
         }
         let row = describe::single_row_table(&result);
         let table = describe::merge_tables(&read_saved_table(out_dir)?, &row);

@@ -29,7 +29,7 @@ use crate::registry::Registry;
 pub(super) fn replay(path: &Path, arguments: &Arguments, registry: &Registry) -> Result<u8, CliError> {
     let (capsule, mut case) = super::read_for_run(path, registry)?;
     if let Some(variation) = arguments.shift {
-        case = case.with_plan(regressions::plan_variation(&case, variation)).map_err(CliError::usage)?;
+        case = case.with_plan(regressions::plan_variation(&case, variation))?;
     }
     let (case, flags) = (arguments.changes.apply(case)?, &arguments.debug);
     if flags.until.is_some() && case.is_nondeterministic() {

@@ -215,15 +215,14 @@ pub(super) fn rerun(path: &Path, registry: &Registry) -> Result<(Capsule, Trial)
 
 /// Fails if a server that the run needs is not installed, and warns if the run's programs have changed.
 pub(super) fn require_runnable(path: &Path, capsule: &Capsule, case: &Case) -> Result<(), CliError> {
-    let file_error = |error: &dyn std::fmt::Display| CliError::in_file(path, error);
     if let Some(cluster) = &case.plan.cluster {
         // With `--config`, the run uses another project than the capsule.
         if capsule.plan.cluster.as_ref().is_some_and(|recorded| recorded.file == cluster.file) {
-            capsule.require_project().map_err(|error| file_error(&error))?;
+            capsule.require_project().map_err(|error| CliError::in_file(path, error))?;
         }
         Capsule { plan: case.plan.clone(), ..capsule.clone() }
             .require_external_values()
-            .map_err(|error| file_error(&error))?;
+            .map_err(|error| CliError::in_file(path, error))?;
         require_installed(cluster)?;
     }
     warn_if_programs_changed(capsule, case);
@@ -232,10 +231,13 @@ pub(super) fn require_runnable(path: &Path, capsule: &Capsule, case: &Case) -> R
         let installed_version = redis_server::installed_version().map_err(CliError::usage)?;
         if capsule.redis_version.as_deref() != Some(installed_version.as_str()) {
             let recorded_version = capsule.redis_version.as_deref().unwrap_or("an unknown version");
-            return Err(file_error(&format_args!(
-                "the run was recorded with redis-server {recorded_version}, but {installed_version} is installed; install the recorded version, or \
+            return Err(CliError::in_file(
+                path,
+                format_args!(
+                    "the run was recorded with redis-server {recorded_version}, but {installed_version} is installed; install the recorded version, or \
                  run the seed again with `netsplit run`"
-            )));
+                ),
+            ));
         }
     }
     Ok(())
@@ -244,8 +246,7 @@ pub(super) fn require_runnable(path: &Path, capsule: &Capsule, case: &Case) -> R
 /// Returns an error if the run cannot be replayed exactly, which shrinking requires.
 pub(super) fn require_replayable(path: &Path, registry: &Registry) -> Result<(), CliError> {
     let (_, case) = read_capsule(path, registry)?;
-    let not_replayable_error = || CliError::in_file(path, NO_REPLAY_REASON);
-    if case.is_nondeterministic() { Err(not_replayable_error()) } else { Ok(()) }
+    if case.is_nondeterministic() { Err(CliError::in_file(path, NO_REPLAY_REASON)) } else { Ok(()) }
 }
 
 /// Prints a warning if the run's programs or files have changed since the capsule was recorded.

@@ -19,7 +19,7 @@ use crate::report::format_count;
 pub(super) fn run(path: &Path, arguments: &Arguments, registry: &Registry) -> Result<u8, CliError> {
     let (mut capsule, case) = load_scenario(path, registry)?;
     if let Some(variation) = arguments.shift {
-        let case = case.with_plan(regressions::plan_variation(&case, variation)).map_err(CliError::usage)?;
+        let case = case.with_plan(regressions::plan_variation(&case, variation))?;
         let trial = Trial::run(case).map_err(CliError::internal)?;
         print_variation(path, variation, &trial);
         if let Some(file) = &arguments.keep {

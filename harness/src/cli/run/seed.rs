@@ -29,12 +29,10 @@ const MAX_RUNS_WITH_REPORTS: u64 = 50;
 pub(super) enum SeedError {
     /// This seed could not run, but other seeds may succeed.
     Run(String),
-    /// No seed can run.
+    /// No seed can run, or the output files could not be written.
     Fatal(String),
     /// The programs did not start. This is fatal unless an earlier seed finished.
     Startup(String),
-    /// The output files could not be written, which is fatal for all seeds.
-    Write(CliError),
 }
 
 /// The data that stays in memory after a run's files are written.
@@ -70,7 +68,7 @@ impl Batch<'_> {
             pipeline::run(seed, self).map_err(|error| match error {
                 RunError::Plan(error) => SeedError::Run(error.to_string()),
                 RunError::Simulate(dir, unfinished_run) => handle_unfinished(&dir, *unfinished_run),
-                RunError::Report(dir, error) => SeedError::Write(write_error(&dir, &error)),
+                RunError::Report(dir, error) => SeedError::Fatal(write_error(&dir, &error).message),
             })?;
 
         let hint = if trial.results.was_checked() { misconfiguration_hint(&trial.recording.history) } else { None };
@@ -131,7 +129,7 @@ fn handle_unfinished(dir: &Path, UnfinishedRun { reason, log }: UnfinishedRun) -
             .and_then(|()| capsule::update_latest_link(dir))
         {
             Ok(()) => message = format!("{message}\n            log     {}", dir.join(capsule::LOG_FILE).display()),
-            Err(error) => return SeedError::Write(write_error(dir, &error)),
+            Err(error) => return SeedError::Fatal(write_error(dir, &error).message),
         }
     }
     make_error(message)
