@@ -47,7 +47,7 @@ pub(super) fn shrink_each_finding<'r>(
     }
     findings.sort_by_key(|(trial, _)| std::cmp::Reverse(trial.results.overall));
     let deadline = now() + REAL_PROGRAM_BUDGET;
-    let jobs = batch.parallelism();
+    let jobs = batch.jobs.count();
     let mut shrunk_runs = Vec::new();
     for (trial, signature) in findings {
         let Some(shrink_result) = try_shrink(trial, &signature, jobs, deadline.saturating_duration_since(now())) else {

@@ -55,8 +55,8 @@ pub(super) fn bisect(arguments: &Arguments, registry: &Registry) -> Result<u8, C
         None => last_good_commit(&path)
             .ok_or_else(|| CliError::usage("no good commit is known for this run; specify one with --good COMMIT"))?,
     };
-    let [good_commit, bad_commit] = [&good_commit, &arguments.bad].map(|name| resolve_commit(name));
-    let (good_commit, bad_commit) = (good_commit?, bad_commit?);
+    let good_commit = resolve_commit(&good_commit)?;
+    let bad_commit = resolve_commit(&arguments.bad)?;
     if !git(&["status", "--porcelain", "--untracked-files=no"])?.stdout.is_empty() {
         return Err(CliError::usage("the working tree has uncommitted changes; commit or stash them before bisecting"));
     }
@@ -265,13 +265,7 @@ fn git_stdout(arguments: &[&str]) -> Result<String, CliError> {
 }
 
 fn git(arguments: &[&str]) -> Result<Output, CliError> {
-    git_command(arguments).output().map_err(|error| {
+    Command::new("git").args(arguments).output().map_err(|error| {
         CliError::usage(format!("cannot run git: {error}; check that git is installed and on the PATH"))
     })
-}
-
-fn git_command(arguments: &[&str]) -> Command {
-    let mut git = Command::new("git");
-    git.args(arguments);
-    git
 }

@@ -246,7 +246,7 @@ pub(super) fn resolve_registry(
             None => registry.clone(),
         });
     };
-    let (config_file, warnings) = programs::read_config(file)?;
+    let (config_file, warnings) = netsplit_programs::config::read_with_warnings(file).map_err(CliError::usage)?;
     for warning in warnings {
         super::output::print_progress(&format!("note: {warning}"));
     }

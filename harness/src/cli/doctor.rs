@@ -6,12 +6,12 @@ use std::time::Duration;
 
 use netsplit_core::config::built_in::BuiltInServer;
 use netsplit_core::deployment::random_address_warning;
+use netsplit_host::simulate::processes::probe_engine;
 use netsplit_platform::Platform;
 use serde_json::json;
 
 use super::output::{self, print_info};
 use super::{CliError, EXIT_HARNESS_FAILURE, check_determinism, cpu_count};
-use crate::cli::programs::probe_engine;
 use crate::plan::Config;
 use crate::plan::case::Case;
 use crate::registry::Registry;

@@ -15,7 +15,7 @@ use netsplit_checker::models::Options;
 use netsplit_checker::txn::Model;
 
 use super::check::Notes;
-use super::limits;
+use super::limits::configured_read_limits;
 
 /// Checks a history file, and returns the verdict and the history's size.
 ///
@@ -35,10 +35,11 @@ pub(super) fn try_check(
     if let Some(judgement) = try_check_sessions(path, model, init, format, notes) {
         return Some(judgement);
     }
-    if options.engine != Engine::Own || !compact::supports_model(model) || !path.is_file() {
+    if options.engine != Engine::Own || !compact::supports_model(model) {
         return None;
     }
-    let compact_history = limits::read_plain(BufReader::new(File::open(path).ok()?), format)?;
+    let (limits, decompression_limits) = configured_read_limits();
+    let compact_history = formats::read_plain(open(path)?, format, limits, decompression_limits)?;
     let judgement = compact::judge(model, init, &compact_history, options)?;
     // A violation in a CSV history may be caused by clock skew, which only the slow path checks for.
     let is_reliable =
@@ -59,22 +60,20 @@ fn try_check_appends(
     options: Options,
 ) -> Option<(Judgement, HistorySize)> {
     let (kind, level) = model.split_once('/').map_or((model, None), |(kind, level)| (kind, Some(level)));
-    if kind != "list-append"
-        || init.is_some()
-        || level.is_some_and(|level| Model::from_name(level).is_none())
-        || !path.is_file()
-    {
+    if kind != "list-append" || init.is_some() || level.is_some_and(|level| Model::from_name(level).is_none()) {
         return None;
     }
-    let open_file = || File::open(path).map(BufReader::new).ok();
-    let appends = limits::read_plain_appends(open_file()?, format)?;
+    let (limits, decompression_limits) = configured_read_limits();
+    let appends = formats::read_plain_appends(open(path)?, format, limits, decompression_limits)?;
     let size = appends.size();
     let conflicting_lists = appends.anomalous_keys()?;
     if conflicting_lists.is_empty() {
         let valid_levels = || Model::ALL.iter().map(|level| (level.name(), Verdict::VALID)).collect();
         return Some((Judgement { verdict: Verdict::VALID, levels: valid_levels(), proven: valid_levels() }, size));
     }
-    let history = limits::read_plain_appends_to(&conflicting_lists, open_file()?, format)?;
+    let (limits, decompression_limits) = configured_read_limits();
+    let history =
+        formats::read_plain_appends_to(&conflicting_lists, open(path)?, format, limits, decompression_limits)?;
     judge::judge(model, None, &history, options).ok().map(|judgement| (judgement, size))
 }
 
@@ -86,16 +85,22 @@ fn try_check_sessions(
     format: Option<Format>,
     notes: &mut Notes,
 ) -> Option<(Judgement, HistorySize)> {
-    if !model.starts_with("rw-register(session)/") || !path.is_file() {
+    if !model.starts_with("rw-register(session)/") {
         return None;
     }
-    let (sessions, assumption) = limits::read_plain_sessions(BufReader::new(File::open(path).ok()?), format)?;
+    let (limits, decompression_limits) = configured_read_limits();
+    let (sessions, assumption) = formats::read_plain_sessions(open(path)?, format, limits, decompression_limits)?;
     if !sessions.has_writes() {
         return None;
     }
     let judgement = judge::check_plain_sessions(model, init, &sessions)?;
     notes.warn_of(assumption);
     Some((judgement, sessions.size()))
+}
+
+/// Opens a regular file. A pipe has no fast path, because the caller could not read it again.
+fn open(path: &Path) -> Option<BufReader<File>> {
+    if path.is_file() { File::open(path).ok().map(BufReader::new) } else { None }
 }
 
 fn is_csv(path: &Path, format: Option<Format>) -> bool {

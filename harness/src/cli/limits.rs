@@ -1,6 +1,5 @@
 //! Resource limits for `netsplit check`. The default memory limit depends on the memory available on this machine.
 
-use std::collections::BTreeSet;
 use std::fs;
 use std::io::BufRead;
 use std::sync::OnceLock;
@@ -8,9 +7,7 @@ use std::time::Duration;
 
 use clap::builder::RangedU64ValueParser;
 use netsplit_checker::formats::{self, DecompressionLimits, Format, FormatError, Imported};
-use netsplit_checker::txn::appends::CompactAppendHistory;
-use netsplit_checker::txn::compact_sessions::CompactSessions;
-use netsplit_checker::{CompactHistory, History, linearizable};
+use netsplit_checker::linearizable;
 
 /// Limits on reading and checking a history. Exceeding a limit is reported by name, and never produces a valid verdict.
 #[derive(clap::Args, Clone, Copy, Debug)]
@@ -63,7 +60,8 @@ impl Arguments {
     }
 }
 
-fn configured_read_limits() -> (formats::Limits, DecompressionLimits) {
+/// Returns the limits for the next read. The default memory limit depends on the memory that is available now.
+pub(super) fn configured_read_limits() -> (formats::Limits, DecompressionLimits) {
     CONFIGURED_LIMITS.get().map_or_else(Default::default, |arguments| arguments.read_limits())
 }
 
@@ -71,37 +69,6 @@ fn configured_read_limits() -> (formats::Limits, DecompressionLimits) {
 pub(super) fn read(reader: impl BufRead, format: Option<Format>) -> Result<Imported, FormatError> {
     let (limits, decompression_limits) = configured_read_limits();
     formats::read_with_decompression_limits(reader, format, limits, decompression_limits)
-}
-
-/// Calls [`formats::read_plain`] with the configured limits.
-pub(super) fn read_plain(reader: impl BufRead, format: Option<Format>) -> Option<CompactHistory> {
-    let (limits, decompression_limits) = configured_read_limits();
-    formats::read_plain(reader, format, limits, decompression_limits)
-}
-
-/// Calls [`formats::read_plain_appends`] with the configured limits.
-pub(super) fn read_plain_appends(reader: impl BufRead, format: Option<Format>) -> Option<CompactAppendHistory> {
-    let (limits, decompression_limits) = configured_read_limits();
-    formats::read_plain_appends(reader, format, limits, decompression_limits)
-}
-
-/// Calls [`formats::read_plain_sessions`] with the configured limits.
-pub(super) fn read_plain_sessions(
-    reader: impl BufRead,
-    format: Option<Format>,
-) -> Option<(CompactSessions, Option<&'static str>)> {
-    let (limits, decompression_limits) = configured_read_limits();
-    formats::read_plain_sessions(reader, format, limits, decompression_limits)
-}
-
-/// Calls [`formats::read_plain_appends_to`] with the configured limits.
-pub(super) fn read_plain_appends_to(
-    list_keys: &BTreeSet<i64>,
-    reader: impl BufRead,
-    format: Option<Format>,
-) -> Option<History> {
-    let (limits, decompression_limits) = configured_read_limits();
-    formats::read_plain_appends_to(list_keys, reader, format, limits, decompression_limits)
 }
 
 /// Returns the default memory limit for a parsed history, in bytes. The rest of the available memory is left for the

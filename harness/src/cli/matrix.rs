@@ -131,9 +131,8 @@ impl Arguments {
             explicit_names => explicit_names.iter().map(|name| name.trim().to_owned()).collect(),
         };
         let nemeses = nemeses.iter().map(|names| registry.normalize_nemeses(names)).collect::<Result<_, _>>()?;
-        let cluster =
-            self.cluster.as_deref().map(super::programs::read_config).transpose()?.map(|(cluster, _)| cluster);
-        let cluster = cluster.and_then(|cluster| {
+        let config = self.cluster.as_deref().map(netsplit_programs::config::read_with_warnings).transpose();
+        let cluster = config.map_err(CliError::usage)?.and_then(|(cluster, _)| {
             cluster.allow();
             super::programs::with_observed_timeouts(registry.with_cluster(&cluster)).cluster().cloned()
         });
@@ -218,10 +217,6 @@ impl Arguments {
             names.push(of_servers::PAGE_FILE);
         }
         names
-    }
-
-    fn parallelism(&self) -> usize {
-        self.jobs.count()
     }
 
     /// Returns whether any flag selects what to measure.
@@ -329,12 +324,12 @@ fn measure_messages(arguments: &Arguments, registry: &Registry) -> Result<u8, Cl
     let saved_scope = SavedScope::read(out_dir)?;
     let scope = saved_scope.apply_to(arguments)?.scope(registry)?;
     let message_counts =
-        with_bar(arguments.parallelism(), |jobs, _| messages::measure(&scope, &messages::CLUSTER_SIZES, jobs))?;
+        with_bar(arguments.jobs.count(), |jobs, _| messages::measure(&scope, &messages::CLUSTER_SIZES, jobs))?;
 
     let mut table = message_counts.clone();
     if arguments.has_explicit_scope() {
         let is_measured = |row: &Vec<String>| message_counts.rows.iter().any(|new_row| new_row[0] == row[0]);
-        let saved_rows = read_message_counts(out_dir)?.rows.into_iter();
+        let saved_rows = check::read_optional_table(out_dir, messages::CSV_FILE)?.rows.into_iter();
         table.rows.extend(saved_rows.filter(|row| row.len() == message_counts.head.len() && !is_measured(row)));
     }
     write_file(&out_dir.join(messages::CSV_FILE), &table.csv())?;
@@ -342,21 +337,6 @@ fn measure_messages(arguments: &Arguments, registry: &Registry) -> Result<u8, Cl
     check::render_pages(&arguments.without_scope(), registry)?;
     print_verbatim(message_counts.to_plain_text().trim_end());
     Ok(0)
-}
-
-/// Reads the saved message counts for each cluster size. Returns an empty table if they were not measured.
-fn read_message_counts(out_dir: &Path) -> Result<Table, CliError> {
-    if out_dir.join(messages::CSV_FILE).is_file() {
-        check::read_table(out_dir, messages::CSV_FILE)
-    } else {
-        Ok(Table::default())
-    }
-}
-
-/// Writes the Markdown and HTML pages for the CSV table `csv_table`.
-fn write_pages(arguments: &Arguments, csv_table: &Table, command: &str, scope: &Scope) -> Result<(), CliError> {
-    let pages = generate_pages(arguments, csv_table, &read_message_counts(arguments.out_dir())?, command, scope)?;
-    pages.iter().try_for_each(|(name, text)| write_file(&arguments.out_dir().join(name), text))
 }
 
 /// Returns the name and the text of each page, including any server results and analyses in the output directory.
@@ -370,12 +350,12 @@ fn generate_pages(
     let out_dir = arguments.out_dir();
     let rows = stored::parse_rows(csv_table);
     let designs =
-        with_bar(arguments.parallelism(), |jobs, _| Designs::measure_from(arguments.seeds().start, &rows, scope, jobs));
+        with_bar(arguments.jobs.count(), |jobs, _| Designs::measure_from(arguments.seeds().start, &rows, scope, jobs));
     let designs = designs.map_err(|error| match error {
         JobsError::Stopped { done, all } => interrupt::nothing_written_error(done, all),
         JobsError::Failed(error) => CliError::internal(error),
     })?;
-    let servers_table = servers::read_saved_table(out_dir)?;
+    let servers_table = check::read_optional_table(out_dir, of_servers::TABLE_FILE)?;
     let has_analyses = out_dir.join(page::ANALYSES_PATH).is_file();
     let mut pages = vec![
         ("matrix.md", describe::markdown_page(&rows, &designs, command)),

@@ -195,12 +195,7 @@ fn bank_parameters(options: &TestOptions) -> Option<String> {
 }
 
 /// Parses Maelstrom's `--availability`, which is `total` or a fraction.
-#[expect(clippy::cast_possible_truncation, clippy::cast_sign_loss, reason = "the fraction is between 0 and 1")]
 fn required_availability(options: &TestOptions) -> Option<Availability> {
-    let fraction = match options.values("availability")[..] {
-        ["total"] => 1.0,
-        [fraction] => fraction.parse::<f64>().ok().filter(|fraction| (0.0..=1.0).contains(fraction))?,
-        _ => return None,
-    };
-    Some(Availability::new((fraction * 1e6).round() as u32))
+    let [text] = options.values("availability")[..] else { return None };
+    super::programs::parse_availability(text).ok().map(Availability::new)
 }

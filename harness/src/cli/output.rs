@@ -47,25 +47,17 @@ pub(super) struct Arguments {
     verbose: bool,
 }
 
-#[derive(Clone, Copy, Debug, Default)]
-struct OutputMode {
-    is_json: bool,
-    is_quiet: bool,
-    is_verbose: bool,
-}
-
-static OUTPUT_MODE: OnceLock<OutputMode> = OnceLock::new();
+static OUTPUT_MODE: OnceLock<Arguments> = OnceLock::new();
 
 impl Arguments {
     /// Sets the output mode for the rest of the process.
     pub(super) fn apply(&self) {
-        let json = self.format == FORMATS[1];
-        OUTPUT_MODE.get_or_init(|| OutputMode { is_json: json, is_quiet: self.quiet, is_verbose: self.verbose });
+        OUTPUT_MODE.get_or_init(|| self.clone());
     }
 }
 
-fn output_mode() -> OutputMode {
-    OUTPUT_MODE.get().copied().unwrap_or_default()
+fn is_quiet() -> bool {
+    OUTPUT_MODE.get().is_some_and(|mode| mode.quiet)
 }
 
 /// Returns the width of the terminal, or `None` if standard output is not a terminal.
@@ -79,22 +71,22 @@ fn width_of(stream: &Term) -> Option<usize> {
 
 /// Returns `true` if `--verbose` is set.
 pub(super) fn is_verbose() -> bool {
-    output_mode().is_verbose
+    OUTPUT_MODE.get().is_some_and(|mode| mode.verbose)
 }
 
 /// Returns `true` if the output format is JSON.
 pub(super) fn is_json() -> bool {
-    output_mode().is_json
+    OUTPUT_MODE.get().is_some_and(|mode| mode.format == FORMATS[1])
 }
 
 /// Returns `true` if [`print_info`] prints its lines.
 pub(super) fn prints_info() -> bool {
-    !output_mode().is_quiet && !is_json()
+    !is_quiet() && !is_json()
 }
 
 /// Prints an informational line, unless `--quiet` is set or the format is JSON.
 pub(super) fn print_info(line: &str) {
-    if !output_mode().is_quiet {
+    if !is_quiet() {
         print_important(line);
     }
 }
@@ -108,7 +100,7 @@ pub(super) fn print_important(line: &str) {
 
 /// Like [`print_info`], for a command, a log line or a table, which wrapping would damage.
 pub(super) fn print_verbatim(line: &str) {
-    if !output_mode().is_quiet {
+    if !is_quiet() {
         print_important_verbatim(line);
     }
 }
@@ -143,7 +135,7 @@ fn sanitize(line: &str) -> String {
 /// Prints the seed, the verdict and the details of a run, and colors the verdict if colors are enabled. `--quiet`
 /// suppresses valid runs.
 pub(super) fn print_verdict_line(seed: u64, overall: Overall, details: &str) {
-    if is_json() || output_mode().is_quiet && overall == Overall::Valid {
+    if is_json() || is_quiet() && overall == Overall::Valid {
         return;
     }
     let verdict = colorize(&verdict_style(overall), overall.label());
@@ -154,7 +146,7 @@ pub(super) fn print_verdict_line(seed: u64, overall: Overall, details: &str) {
 
 /// Prints a sentence that starts with the label of `overall`, and colors that label. `--quiet` suppresses a pass.
 pub(super) fn print_verdict(overall: Overall, sentence: &str) {
-    if is_json() || output_mode().is_quiet && overall == Overall::Valid {
+    if is_json() || is_quiet() && overall == Overall::Valid {
         return;
     }
 

@@ -101,10 +101,6 @@ impl Arguments {
     fn out_dir(&self) -> &Path {
         self.out.as_deref().unwrap_or(Path::new(if self.quick { "results/quick" } else { "results" }))
     }
-
-    fn parallelism(&self) -> usize {
-        self.jobs.count()
-    }
 }
 
 /// Tests the buggy variants one at a time. Each row is saved as soon as it is complete, because a full run takes an
@@ -124,7 +120,7 @@ pub(super) fn planted_bugs(arguments: &Arguments, registry: &Registry) -> Result
     let skip_reasons: Vec<String> = unavailable_bugs.iter().filter_map(|bug| skip_reason(bug, registry)).collect();
     let saved_table = arguments.read_saved_table();
     let (mut signature_cache, mut new_rows) = (SignaturesByCell::new(), describe::empty_table());
-    with_bar(arguments.parallelism(), |jobs, bar| {
+    with_bar(arguments.jobs.count(), |jobs, bar| {
         for bug in &available_bugs {
             let row = test_bug(bug, &mut signature_cache, arguments, registry, jobs, bar);
             new_rows.rows.push(row.map_err(|jobs_error| {

@@ -227,14 +227,6 @@ impl Batch<'_> {
         self.seeds.end - self.seeds.start
     }
 
-    pub(super) fn parallelism(&self) -> usize {
-        self.jobs.count()
-    }
-
-    fn varies_by_seed(&self) -> bool {
-        self.seed_count() > 1 && self.source.varies_by_seed()
-    }
-
     fn print_header(&self, first_case: &Case) {
         self.source.header(first_case, &self.seeds).iter().for_each(|line| print_info(line));
         if let Some(version) = &self.redis_version {
@@ -316,7 +308,7 @@ impl Batch<'_> {
             result
         };
         let should_stop = || interrupt::stop_requested() || self.fail_fast && has_failed.load(Ordering::Relaxed);
-        let jobs = Jobs { at_a_time: self.parallelism(), stop: &should_stop, progress: &|_, _| () };
+        let jobs = Jobs { at_a_time: self.jobs.count(), stop: &should_stop, progress: &|_, _| () };
         jobs.for_each_ordered(self.seeds.clone(), run_seed, handle_result);
 
         bar.finish_and_clear();
@@ -326,7 +318,7 @@ impl Batch<'_> {
     fn print_seed(&self, run: &FinishedRun) {
         let layout = match self.seed_count() {
             1 => Layout::Single,
-            _ if self.varies_by_seed() => Layout::VariedRange,
+            _ if self.source.varies_by_seed() => Layout::VariedRange,
             _ => Layout::Range,
         };
         print_run(run, layout);

@@ -199,6 +199,9 @@ fn without_zero_columns(mut table: Table) -> Table {
 }
 
 fn sync_issues(outcome: &Outcome, triggers: &OtherTriggers, options: &ReportingOptions) -> Result<(), CliError> {
+    let update_error = |error| {
+        CliError::internal(format!("cannot update GitHub issues: {error}; use --dry-run to print them instead"))
+    };
     let commit_suffix = outcome.commit.as_ref().map(|commit| format!(" at commit {commit}")).unwrap_or_default();
     let close_comment = format!(
         "Closed by netsplit. The failure no longer reproduces{commit_suffix}, either in the recorded run or in variations of it."
@@ -210,9 +213,7 @@ fn sync_issues(outcome: &Outcome, triggers: &OtherTriggers, options: &ReportingO
         }
         if options.dry_run {
             print_important(&format!("\nissue    would close: netsplit: {}", fixed_finding.finding));
-        } else if github::close_issue(&fixed_finding.finding, &close_comment)
-            .map_err(|error| issue_update_error(&error))?
-        {
+        } else if github::close_issue(&fixed_finding.finding, &close_comment).map_err(update_error)? {
             print_info(&format!("issue    closed: netsplit: {}", fixed_finding.finding));
         }
     }
@@ -221,7 +222,7 @@ fn sync_issues(outcome: &Outcome, triggers: &OtherTriggers, options: &ReportingO
             print_important_verbatim(&format!("\nissue    {}\n\n{}", issue.title, issue.body));
             continue;
         }
-        let was_opened = issue.open_if_absent().map_err(|error| issue_update_error(&error))?;
+        let was_opened = issue.open_if_absent().map_err(update_error)?;
         print_info(&format!("issue    {} {}", if was_opened { "opened:" } else { "already open:" }, issue.title));
     }
     let skipped_count = outcome.findings.len().saturating_sub(options.most_issues);
@@ -235,22 +236,11 @@ fn sync_issues(outcome: &Outcome, triggers: &OtherTriggers, options: &ReportingO
     Ok(())
 }
 
-fn issue_update_error(error: &std::io::Error) -> CliError {
-    CliError::internal(format!("cannot update GitHub issues: {error}; use --dry-run to print them instead"))
-}
-
-/// Appends the campaign's summary to the GitHub Actions job summary.
+/// Appends the campaign's summary to the GitHub Actions job summary. Does nothing outside GitHub Actions.
 pub(super) fn publish_summary(dir: &Path) -> Result<(), CliError> {
-    fs::read_to_string(dir.join("summary.md")).map_or(Ok(()), |markdown| append_to_job_summary(&markdown))
-}
+    let Some(path) = std::env::var_os("GITHUB_STEP_SUMMARY") else { return Ok(()) };
+    let Ok(markdown) = fs::read_to_string(dir.join("summary.md")) else { return Ok(()) };
 
-/// Appends `text` to the GitHub Actions job summary. Does nothing outside GitHub Actions.
-fn append_to_job_summary(text: &str) -> Result<(), CliError> {
-    std::env::var_os("GITHUB_STEP_SUMMARY").map_or(Ok(()), |summary_path| append(Path::new(&summary_path), text))
-}
-
-/// Appends `text` to a file, creating the file if necessary.
-fn append(path: &Path, text: &str) -> Result<(), CliError> {
-    let open_result = fs::OpenOptions::new().append(true).create(true).open(path);
-    open_result.and_then(|mut file| file.write_all(text.as_bytes())).map_err(|error| write_error(path, &error))
+    let file = fs::OpenOptions::new().append(true).create(true).open(&path);
+    file.and_then(|mut file| file.write_all(markdown.as_bytes())).map_err(|error| write_error(path.as_ref(), &error))
 }

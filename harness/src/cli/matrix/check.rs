@@ -46,8 +46,8 @@ pub(super) fn check(arguments: &Arguments, registry: &Registry, sample_size: usi
     };
     let mut differences = saved_results.diff_scope(scope, &arguments.regenerate_command(scope));
     if differences.is_empty() {
-        differences.extend(saved_results.diff_sampled_rows(scope, sample_size, arguments.parallelism())?);
-        differences.extend(diff_message_counts(scope, out_dir, arguments.parallelism())?);
+        differences.extend(saved_results.diff_sampled_rows(scope, sample_size, arguments.jobs.count())?);
+        differences.extend(diff_message_counts(scope, out_dir, arguments.jobs.count())?);
     }
     differences.extend(saved_results.diff_gallery(scope, out_dir)?);
     differences.extend(diff_lessons(out_dir, registry)?);
@@ -98,7 +98,7 @@ pub(super) fn measure_again(arguments: &Arguments, registry: &Registry) -> Resul
         arguments.only.contains(&cell.system) || arguments.only.contains(&cell.nemesis) && !names_system(&cell.nemesis)
     });
     let new_rows =
-        with_bar(arguments.parallelism(), |jobs, _| scope.measure_from(saved_arguments.seeds().start, &cells, jobs))?;
+        with_bar(arguments.jobs.count(), |jobs, _| scope.measure_from(saved_arguments.seeds().start, &cells, jobs))?;
     for row in &mut rows {
         if let Some(new_row) = new_rows.iter().find(|new| new.system == row.system && new.nemesis == row.nemesis) {
             *row = MatrixRow::from(new_row);
@@ -140,7 +140,12 @@ pub(super) fn render_pages(arguments: &Arguments, registry: &Registry) -> Result
     let saved_scope = SavedScope::read(out_dir)?;
     let arguments = &Arguments { out: Some(out_dir.to_owned()), ..saved_scope.apply_to(arguments)? };
     let scope = arguments.scope(registry)?;
-    super::write_pages(arguments, &read_table(out_dir, "matrix.csv")?, &saved_scope.command(), &scope)?;
+    let table = read_table(out_dir, "matrix.csv")?;
+    let message_counts = read_optional_table(out_dir, messages::CSV_FILE)?;
+    for (name, text) in super::generate_pages(arguments, &table, &message_counts, &saved_scope.command(), &scope)? {
+        write_file(&out_dir.join(name), &text)?;
+    }
+
     Ok(scope)
 }
 
@@ -165,7 +170,7 @@ fn regenerate_counterexample(
 
 /// Measures the message counts of the smallest cluster size again, and returns the differences from the saved table.
 fn diff_message_counts(scope: &Scope, out_dir: &Path, jobs: usize) -> Result<Vec<String>, CliError> {
-    let saved_counts = super::read_message_counts(out_dir)?;
+    let saved_counts = read_optional_table(out_dir, messages::CSV_FILE)?;
     if saved_counts.rows.is_empty() {
         return Ok(Vec::new());
     }
@@ -202,6 +207,11 @@ pub(super) fn read_text(out_dir: &Path, name: &str) -> Result<String, CliError> 
 
 pub(super) fn read_table(out_dir: &Path, name: &str) -> Result<Table, CliError> {
     Table::from_csv(&read_text(out_dir, name)?).map_err(|error| CliError::in_file(&out_dir.join(name), error))
+}
+
+/// Like [`read_table`], but returns an empty table if the file does not exist.
+pub(super) fn read_optional_table(out_dir: &Path, name: &str) -> Result<Table, CliError> {
+    if out_dir.join(name).is_file() { read_table(out_dir, name) } else { Ok(Table::default()) }
 }
 
 /// Returns up to `sample_size` evenly spaced indexes in `0..total`.
@@ -250,15 +260,15 @@ impl SavedResults {
 
     fn diff_row(&self, index: usize, aggregate: &Aggregate) -> Vec<String> {
         let mut differences = Vec::new();
-        let mut add_difference = |name: &str, difference: String| {
-            differences.push(format!("{name}: {} under {}{difference}", aggregate.system, aggregate.nemesis));
-        };
+        let Aggregate { system, nemesis, .. } = aggregate;
         let current = stored::to_table(&[MatrixRow::from(aggregate)]);
         for ((column, current), saved_value) in
             current.head.iter().zip(&current.rows[0]).zip(&self.matrix_table.rows[index])
         {
             if current != saved_value {
-                add_difference("matrix.csv", format!(": {column} is {saved_value} but should be {current}"));
+                differences.push(format!(
+                    "matrix.csv: {system} under {nemesis}: {column} is {saved_value} but should be {current}"
+                ));
             }
         }
         differences
@@ -291,7 +301,7 @@ impl SavedResults {
         differences.extend(
             missing_examples.map(|name| format!("{name}: matrix.csv links to this counterexample, but it is missing")),
         );
-        let message_counts = super::read_message_counts(out_dir)?;
+        let message_counts = read_optional_table(out_dir, messages::CSV_FILE)?;
         let command = self.saved_scope.command();
         for (name, text) in super::generate_pages(arguments, &self.matrix_table, &message_counts, &command, scope)? {
             if read_text(out_dir, name)? != text {

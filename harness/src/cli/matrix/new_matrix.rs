@@ -57,13 +57,13 @@ fn measure(arguments: &Arguments, scope: &Scope) -> Result<Measurements, CliErro
     let max_candidates = if arguments.quick { MAX_SHRINK_CANDIDATES.1 } else { MAX_SHRINK_CANDIDATES.0 };
     let gallery_dir = arguments.out_dir().join(GALLERY_DIR);
 
-    with_bar(arguments.parallelism(), |jobs, _| {
+    with_bar(arguments.jobs.count(), |jobs, _| {
         let aggregates = scope.measure_from(first_seed, &scope.cells(), jobs)?;
         let examples = gallery::find_examples(scope, first_seed, &aggregates, !arguments.quick, jobs)?;
         let shrunk_examples =
             gallery::shrink_examples(scope, first_seed, &examples, max_candidates, &gallery_dir, jobs)?;
         let message_counts = if arguments.quick {
-            super::read_message_counts(arguments.out_dir())?
+            super::check::read_optional_table(arguments.out_dir(), messages::CSV_FILE)?
         } else {
             messages::measure(scope, &messages::CLUSTER_SIZES, jobs)?
         };

@@ -48,7 +48,7 @@ pub(super) fn measure(arguments: &Arguments, registry: &Registry) -> Result<u8, 
             return Err(CliError::interrupted(message));
         }
         let row = describe::single_row_table(&result);
-        let table = describe::merge_tables(&read_saved_table(out_dir)?, &row);
+        let table = describe::merge_tables(&check::read_optional_table(out_dir, TABLE_FILE)?, &row);
         write_file(&out_dir.join(TABLE_FILE), &table.csv())?;
         write_file(&out_dir.join(PAGE_FILE), &describe::render_markdown(&table))?;
         write_runs(&result, out_dir)?;
@@ -62,11 +62,6 @@ pub(super) fn measure(arguments: &Arguments, registry: &Registry) -> Result<u8, 
     print_info(describe::display_table(&new_rows).to_plain_text().trim_end());
     print_info(&format!("table   {}", out_dir.join(PAGE_FILE).display()));
     Ok(0)
-}
-
-/// Reads the saved server results. Returns an empty table if there are none.
-pub(super) fn read_saved_table(out_dir: &Path) -> Result<Table, CliError> {
-    if out_dir.join(TABLE_FILE).is_file() { check::read_table(out_dir, TABLE_FILE) } else { Ok(Table::default()) }
 }
 
 /// Writes the failing runs and the shrunk run to the `runs` directory under `out_dir`.

@@ -19,7 +19,7 @@ pub(super) fn check(arguments: &Arguments, registry: &Registry) -> Result<u8, Cl
     let rows: Vec<Option<Row<'_>>> =
         bugs.iter().map(|bug| table.rows().find(|row| describe::is_row_for(*row, bug))).collect();
     let rows: Vec<(Option<Row<'_>>, Bug)> = rows.into_iter().zip(bugs).collect();
-    let row_differences = with_bar(arguments.parallelism(), |jobs, _| {
+    let row_differences = with_bar(arguments.jobs.count(), |jobs, _| {
         jobs.try_map(&rows, |(row, bug)| {
             row.map_or(Ok(Some("missing from the table".to_owned())), |row| diff_row(row, bug, registry))
         })

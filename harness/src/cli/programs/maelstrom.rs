@@ -180,7 +180,7 @@ fn parse_positive(text: &str) -> Result<usize, String> {
 }
 
 /// Parses `total` or a fraction from 0 to 1, and returns it in parts per million.
-fn parse_availability(text: &str) -> Result<u32, String> {
+pub(in crate::cli) fn parse_availability(text: &str) -> Result<u32, String> {
     let fraction = if text == "total" { Some(1.0) } else { text.parse::<f64>().ok() };
     let fraction = fraction.filter(|fraction| (0.0..=1.0).contains(fraction));
     #[expect(clippy::cast_possible_truncation, clippy::cast_sign_loss, reason = "the fraction is between 0 and 1")]
@@ -221,9 +221,7 @@ pub(in crate::cli) fn maelstrom(arguments: &Arguments, registry: &Registry) -> R
     };
     let source = PlanSource::from_config(config, &registry)?.with_schedule(test_args.schedule.as_deref())?;
     let seeds = test_args.runs.map_or_else(|| test_args.seeds.for_tests(), |count| 0..count);
-    let out_dir: &Path = &test_args.out;
-    let print_log = test_args.log_stderr || test_args.log_net_send || test_args.log_net_recv;
-    let shrink_failures = !test_args.no_shrink;
+
     Batch {
         source,
         seeds,
@@ -232,9 +230,9 @@ pub(in crate::cli) fn maelstrom(arguments: &Arguments, registry: &Registry) -> R
         open: test_args.open,
         require_coverage: false,
         redis_version: None,
-        out_dir,
-        print_log,
-        shrink_failures,
+        out_dir: &test_args.out,
+        print_log: test_args.log_stderr || test_args.log_net_send || test_args.log_net_recv,
+        shrink_failures: !test_args.no_shrink,
     }
     .run()
 }

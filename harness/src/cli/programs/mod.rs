@@ -4,7 +4,6 @@ mod init;
 mod maelstrom;
 
 use std::collections::BTreeSet;
-use std::path::Path;
 
 use netsplit_core::config::ProgramCluster;
 use netsplit_core::config::built_in::BuiltInServer;
@@ -15,25 +14,14 @@ pub(super) use netsplit_processes::run_pinned_to_cpu;
 use netsplit_programs::application::images;
 
 pub(super) use self::init::{Arguments as InitArguments, create_config, init};
-pub(super) use self::maelstrom::{Arguments as MaelstromArguments, maelstrom};
+pub(super) use self::maelstrom::{Arguments as MaelstromArguments, maelstrom, parse_availability};
 use super::{CliError, print_info};
 use crate::registry::Registry;
 use crate::simulate::ProgramError;
 
-/// Reads a config file, and returns it with its warnings.
-pub(super) fn read_config(file: &Path) -> Result<(ProgramCluster, Vec<String>), CliError> {
-    let (cluster, warnings) = netsplit_programs::config::read_with_warnings(file).map_err(CliError::usage)?;
-    Ok((cluster, warnings.iter().map(ToString::to_string).collect()))
-}
-
 /// Fails if the platform does not support the engine.
 pub(super) fn require_engine() -> Result<(), CliError> {
     processes::require_engine().map_err(CliError::internal)
-}
-
-/// Runs a trivial program under the engine.
-pub(super) fn probe_engine() -> Result<(), String> {
-    processes::probe_engine().map_err(|error| error.to_string())
 }
 
 /// Like [`require_server_installed`], but prints nothing.

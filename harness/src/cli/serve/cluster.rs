@@ -25,6 +25,7 @@ use tokio::time::{Instant, sleep, timeout, timeout_at};
 use super::{Arguments, GUARD_COMMAND, describe, host_data_dir, stop};
 use crate::cli::output::print_verbatim;
 use crate::cli::{CliError, print_info, warn};
+use crate::report::format_count;
 use crate::serve::layout::{Layout, free_port};
 use crate::serve::redis;
 use crate::serve::requests::example_requests;
@@ -67,26 +68,24 @@ pub(super) fn run(
     external_redis: Option<SocketAddr>,
 ) -> Result<u8, CliError> {
     let layout = allocate_ports(arguments)?;
-    let temp_dir = match &arguments.data {
-        Some(_) => None,
-        None => Some(tempfile::Builder::new().prefix("netsplit-serve-").tempdir().map_err(CliError::internal)?),
-    };
-    let data_dir = match (&arguments.data, &temp_dir) {
-        (Some(path), _) => std::path::absolute(path).map_err(CliError::internal)?,
-        (None, dir) => dir.as_ref().map(|dir| dir.path().to_owned()).unwrap_or_default(),
+    let (data_dir, temp_dir) = if let Some(path) = &arguments.data {
+        (std::path::absolute(path).map_err(CliError::internal)?, None)
+    } else {
+        let dir = tempfile::Builder::new().prefix("netsplit-serve-").tempdir().map_err(CliError::internal)?;
+        (dir.path().to_owned(), Some(dir))
     };
     let mut cluster =
         LocalCluster { arguments, system: variant.system, fsync: variant.appendfsync(), layout, data_dir, temp_dir };
     let runtime = tokio::runtime::Builder::new_current_thread().enable_all().build().map_err(CliError::internal)?;
     let result = runtime.block_on(async {
         let mut children = Vec::new();
-        let startup_error = tokio::select! {
+        let result = tokio::select! {
             biased;
-            () = stop::wait_for_shutdown(false) => None,
-            cli_error = cluster.serve(external_redis, &mut children) => Some(cli_error),
+            () = stop::wait_for_shutdown(false) => Ok(()),
+            result = cluster.serve(external_redis, &mut children) => result,
         };
         stop_children(children).await?;
-        startup_error.map_or(Ok(()), Err)
+        result
     });
     if let Some(dir) = cluster.temp_dir {
         dir.close()
@@ -106,14 +105,7 @@ fn allocate_ports(arguments: &Arguments) -> Result<Layout, CliError> {
 
 impl LocalCluster<'_> {
     /// Starts all processes, and then reports each process that exits. Returns only if startup fails.
-    async fn serve(&mut self, external_redis: Option<SocketAddr>, children: &mut Vec<ChildProcess>) -> CliError {
-        match self.start(external_redis, children).await {
-            Ok(()) => report_exits(children).await,
-            Err(error) => error,
-        }
-    }
-
-    async fn start(
+    async fn serve(
         &mut self,
         external_redis: Option<SocketAddr>,
         children: &mut Vec<ChildProcess>,
@@ -133,8 +125,9 @@ impl LocalCluster<'_> {
             let address = self.layout.client_addr(&node.name);
             wait_until_ready(node, async || TcpStream::connect(address).await.is_ok()).await?;
         }
-        self.print_instructions(external_redis.is_none(), children);
-        Ok(())
+        self.print_instructions(children);
+        report_exits(children).await;
+        std::future::pending().await
     }
 
     fn start_node(&self, name: Arc<str>) -> Result<ChildProcess, CliError> {
@@ -179,20 +172,16 @@ impl LocalCluster<'_> {
         Ok(address)
     }
 
-    fn print_instructions(&self, is_private_redis: bool, children: &[ChildProcess]) {
+    fn print_instructions(&self, children: &[ChildProcess]) {
         let LocalCluster { system, layout, data_dir, .. } = self;
-        let node_count = layout.node_names().len();
-        print_info(&format!(
-            "{}: {node_count} node{} running (press Ctrl-C to stop)",
-            system.name,
-            if node_count == 1 { "" } else { "s" }
-        ));
+        let nodes = format_count(layout.node_names().len(), "node");
+        print_info(&format!("{}: {nodes} running (press Ctrl-C to stop)", system.name));
         for ChildProcess { name, pid, .. } in children.iter().filter(|process| process.name.as_ref() != REDIS_HOST) {
             print_info(&format!("  {name:<6} http://{}  process {pid}", layout.client_addr(name)));
         }
         if let (Some(address), Some(fsync)) = (layout.redis(), self.fsync) {
-            let redis_details = if is_private_redis {
-                let pid = children.iter().find(|child| child.name.as_ref() == REDIS_HOST).map_or(0, |child| child.pid);
+            let guard = children.iter().find(|child| child.name.as_ref() == REDIS_HOST);
+            let redis_details = if let Some(ChildProcess { pid, .. }) = guard {
                 format!("process {pid}, appendfsync {}", fsync.as_str())
             } else {
                 "external (netsplit does not start, stop or flush it)".to_owned()
@@ -253,8 +242,8 @@ async fn wait_until_ready(process: &mut ChildProcess, is_ready: impl AsyncFn() -
     timeout(STARTUP_TIMEOUT, poll_loop).await.unwrap_or_else(|_| Err(timeout_error()))
 }
 
-/// Prints a message whenever a child exits. Never returns.
-async fn report_exits(children: &mut [ChildProcess]) -> CliError {
+/// Prints a message whenever a child exits.
+async fn report_exits(children: &mut [ChildProcess]) {
     let exits = children
         .iter_mut()
         .map(|process| async { (process.child.wait().await, &process.name, &process.restart_command) });
@@ -263,7 +252,6 @@ async fn report_exits(children: &mut [ChildProcess]) -> CliError {
         let status = status.map_or_else(|error| error.to_string(), |status| status.to_string());
         print_verbatim(&format!("{name} exited ({status}). To restart it, run:\n  {restart_command}"));
     }
-    std::future::pending().await
 }
 
 /// Stops all children by closing their standard input, and kills any that do not exit in time.
