@@ -18,6 +18,7 @@ use axum::response::{IntoResponse, Redirect, Response};
 use axum::routing::get;
 use tokio::net::TcpListener;
 
+use super::cache::RunCache;
 use super::filter::RunFilter;
 use super::index;
 use super::regenerate;
@@ -52,19 +53,15 @@ type RootDirState = State<Arc<PathBuf>>;
 
 /// Scans the directory and responds with an up-to-date index page.
 async fn serve_index(State(root): RootDirState, Query(filter): Query<RunFilter>) -> Response {
-    match Runs::scan(&root, &[""]) {
-        Ok(mut runs) => {
-            for run in &mut runs.all {
-                // Always link to the report. A missing report is generated on request.
-                if !run.files.contains(&REPORT_FILE) {
-                    run.files.insert(0, REPORT_FILE);
-                }
-            }
-            filter.sort(&mut runs.all);
-            html_response(index::render_page(&root, &runs, Some(&filter)).into_bytes(), true)
+    let mut runs = Runs::scan_cached(&root, &[""], &mut RunCache::default());
+    for run in &mut runs.all {
+        // Always link to the report. A missing report is generated on request.
+        if !run.files.contains(&REPORT_FILE) {
+            run.files.insert(0, REPORT_FILE);
         }
-        Err(error) => (StatusCode::INTERNAL_SERVER_ERROR, format!("{}: {error}\n", root.display())).into_response(),
     }
+    filter.sort(&mut runs.all);
+    html_response(index::render_page(&root, &runs, Some(&filter)).into_bytes(), true)
 }
 
 /// Serves a file. A request for a run directory is redirected to the run's report.

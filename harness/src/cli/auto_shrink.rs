@@ -104,7 +104,7 @@ impl ShrunkRun {
     }
 }
 
-#[expect(clippy::disallowed_methods, reason = "the budget is measured in real time")]
+#[expect(clippy::disallowed_methods, reason = "budgets and run rates are measured in real time")]
 pub(super) fn now() -> Instant {
     Instant::now()
 }

@@ -6,7 +6,6 @@ use std::path::Path;
 use std::process::{Child, Command, Stdio};
 use std::time::Instant;
 
-use netsplit_campaign::jobs::Jobs;
 use netsplit_core::config::{NO_REPLAY_REASON, ProgramCluster};
 use netsplit_core::deployment::random_address_warning;
 use netsplit_core::recording::content_digest::render_contents;
@@ -60,7 +59,7 @@ pub(super) fn check_determinism(arguments: &Arguments, registry: &Registry) -> R
     let seed_count = seeds.end - seeds.start;
     let bar = progress_bar(seed_count);
     let (mut passed_count, mut failure) = (0, None);
-    let jobs = Jobs { at_a_time: arguments.jobs.count(), stop: &interrupt::stop_requested, progress: &|_, _| () };
+    let jobs = interrupt::jobs(arguments.jobs.count());
     jobs.for_each_ordered(
         seeds.clone(),
         |seed| {

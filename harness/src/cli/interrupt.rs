@@ -7,6 +7,7 @@ use std::io;
 use std::ops::Range;
 use std::sync::atomic::{AtomicBool, Ordering};
 
+use netsplit_campaign::jobs::Jobs;
 #[cfg(unix)]
 use tokio::signal::unix::{SignalKind, signal};
 
@@ -96,6 +97,11 @@ fn on_sigterm(_act: impl Fn() + Send + 'static) -> io::Result<()> {
 /// Returns `true` if Ctrl-C or SIGTERM has been received, or if the output has no reader.
 pub(super) fn stop_requested() -> bool {
     STOP_REQUESTED.load(Ordering::SeqCst) || is_pipe_closed()
+}
+
+/// Returns a pool of `parallelism` jobs that an interrupt stops, and that reports no progress.
+pub(super) fn jobs(parallelism: usize) -> Jobs<'static> {
+    Jobs { at_a_time: parallelism, stop: &stop_requested, progress: &|_, _| () }
 }
 
 /// Returns the error for an interrupted batch that skipped the seeds in `skipped_seeds`.

@@ -256,22 +256,20 @@ fn summarize_parameters(parameters: &[Parameter]) -> String {
 
 /// Formats the fault families that a claim covers, abbreviating the standard set as "the standard faults".
 fn format_families(claim: &Claim) -> String {
-    let join_names =
-        |families: &mut dyn Iterator<Item = &&'static str>| families.copied().collect::<Vec<_>>().join(", ");
     // The faults of programs and of their connections follow from the other families.
-    let faults =
-        claim.under.iter().filter(|family| **family != "none" && !netsplit_nemesis::family::Family::is_implied(family));
-    if faults.clone().next().is_none() {
+    let mut faults = claim.under.to_vec();
+    faults.retain(|family| *family != "none" && !netsplit_nemesis::family::Family::is_implied(family));
+    if faults.is_empty() {
         return "without faults".into();
     }
     if !BASELINE_FAULTS.iter().all(|standard_family| claim.under.contains(standard_family)) {
-        return format!("under {}", join_names(&mut faults.into_iter()));
+        return format!("under {}", faults.join(", "));
     }
-    let extra_families = join_names(&mut faults.filter(|family| !BASELINE_FAULTS.contains(family)));
-    if extra_families.is_empty() {
+    faults.retain(|family| !BASELINE_FAULTS.contains(family));
+    if faults.is_empty() {
         "under the standard faults".into()
     } else {
-        format!("under the standard faults plus {extra_families}")
+        format!("under the standard faults plus {}", faults.join(", "))
     }
 }
 

@@ -7,7 +7,6 @@ use super::arguments::JobsArgument;
 use super::campaign::outputs::{self, ReportingOptions};
 use super::campaign::regression_tests;
 use super::{CliError, interrupt};
-use netsplit_campaign::jobs::Jobs;
 use netsplit_campaign::merge;
 
 const EXAMPLES: &str = "\
@@ -46,7 +45,7 @@ pub(super) fn merge(arguments: &Arguments) -> Result<u8, CliError> {
     let out_dir = &arguments.out;
     let baseline = arguments.telling.resolve_baseline()?;
     interrupt::install_handlers("stopping and saving partial results");
-    let jobs = Jobs { at_a_time: arguments.jobs.count(), stop: &interrupt::stop_requested, progress: &|_, _| () };
+    let jobs = interrupt::jobs(arguments.jobs.count());
     let outcome = merge::merge(
         &arguments.shards,
         out_dir,

@@ -135,24 +135,21 @@ fn create_design(name: &str, arguments: &Arguments) -> Result<u8, CliError> {
         return Err(CliError::usage(format!("`{name}` is a built-in system; choose another name")));
     }
 
-    let dependency = create_crate(name, arguments, DESIGN_FILES)?;
-    print_info(&format!("created {name}: a link shortener with a primary and backups, in src/replica.rs"));
-    print_info(&format!("uses    netsplit from {dependency}"));
+    create_crate(name, arguments, DESIGN_FILES, "a link shortener with a primary and backups, in src/replica.rs")?;
     print_verbatim(&format!("compare cd {name} && cargo run -- compare"));
     Ok(0)
 }
 
 fn create_register(name: &str, arguments: &Arguments) -> Result<u8, CliError> {
-    let dependency = create_crate(name, arguments, REGISTER_FILES)?;
-    print_info(&format!("created {name}: a replicated register with a deliberate bug, and a test that finds the bug"));
-    print_info(&format!("uses    netsplit from {dependency}"));
+    let about = "a replicated register with a deliberate bug, and a test that finds the bug";
+    create_crate(name, arguments, REGISTER_FILES, about)?;
     print_verbatim(&format!("test    cd {name} && cargo test -- --nocapture"));
     print_verbatim(&format!("explore cd {name} && cargo run --features cli --example netsplit -- run --seeds 0..20"));
     Ok(0)
 }
 
-/// Writes a crate, and returns the source of its netsplit dependency.
-fn create_crate(name: &str, arguments: &Arguments, files: &[(&str, &str)]) -> Result<Dependency, CliError> {
+/// Writes a crate, and prints `about` and the source of its netsplit dependency.
+fn create_crate(name: &str, arguments: &Arguments, files: &[(&str, &str)], about: &str) -> Result<(), CliError> {
     let is_valid_name = name.starts_with(|c: char| c.is_ascii_lowercase())
         && name.bytes().all(|byte| byte.is_ascii_lowercase() || byte.is_ascii_digit() || b"-_".contains(&byte));
     if RESERVED_NAMES.contains(&name) {
@@ -175,7 +172,9 @@ fn create_crate(name: &str, arguments: &Arguments, files: &[(&str, &str)]) -> Re
     for (path, text) in files.iter().chain(COMMON_FILES) {
         write_file(&dir.join(path), &render_template(text, name, &dependency))?;
     }
-    Ok(dependency)
+    print_info(&format!("created {name}: {about}"));
+    print_info(&format!("uses    netsplit from {dependency}"));
+    Ok(())
 }
 
 /// Pairs the name of each file of an exercise's starter with its text.

@@ -110,14 +110,20 @@ pub(super) fn planted_bugs(arguments: &Arguments, registry: &Registry) -> Result
     let selected_bugs = select_bugs(&arguments.bugs.names())?;
     interrupt::install_handlers("stopping after the current runs; completed rows are saved");
     if arguments.check {
-        return check::check(arguments, registry);
+        return check::check(arguments, &selected_bugs, registry);
     }
 
     let arguments = &arguments.sparing_saved_rows(&selected_bugs);
     prepare_output_dir(arguments.out_dir(), &[CSV_FILE, PAGE_FILE])?;
-    let (available_bugs, unavailable_bugs): (Vec<Bug>, Vec<Bug>) =
-        selected_bugs.into_iter().partition(|bug| bug.check_registered(registry).is_ok());
-    let skip_reasons: Vec<String> = unavailable_bugs.iter().filter_map(|bug| skip_reason(bug, registry)).collect();
+    let mut available_bugs = Vec::new();
+    let mut skip_reasons = Vec::new();
+    for bug in selected_bugs {
+        match bug.check_registered(registry) {
+            Ok(()) => available_bugs.push(bug),
+            Err(error) => skip_reasons.push(format!("{}: {}", bug.system, error.short_message())),
+        }
+    }
+
     let saved_table = arguments.read_saved_table();
     let (mut signature_cache, mut new_rows) = (SignaturesByCell::new(), describe::empty_table());
     with_bar(arguments.jobs.count(), |jobs, bar| {
@@ -138,10 +144,9 @@ pub(super) fn planted_bugs(arguments: &Arguments, registry: &Registry) -> Result
 
 /// Returns the bugs with the given names, or all bugs if `names` is empty.
 fn select_bugs(names: &[String]) -> Result<Vec<Bug>, CliError> {
-    let unknown_name = names.iter().find(|name| !BUGS.iter().any(|bug| bug.system == name.as_str()));
-    if let Some(name) = unknown_name {
-        let mut known_names: Vec<&str> = BUGS.iter().map(|bug| bug.system).collect();
-        known_names.dedup();
+    let mut known_names: Vec<&str> = BUGS.iter().map(|bug| bug.system).collect();
+    known_names.dedup();
+    if let Some(name) = names.iter().find(|name| !known_names.contains(&name.as_str())) {
         let name = name.escape_debug();
         return Err(CliError::usage(format!(
             "unknown buggy variant `{name}`; expected one of: {}",
@@ -150,10 +155,6 @@ fn select_bugs(names: &[String]) -> Result<Vec<Bug>, CliError> {
     }
     let is_selected = |bug: &&Bug| names.is_empty() || names.iter().any(|name| name == bug.system);
     Ok(BUGS.iter().filter(is_selected).copied().collect())
-}
-
-fn skip_reason(bug: &Bug, registry: &Registry) -> Option<String> {
-    bug.check_registered(registry).err().map(|error| format!("{}: {}", bug.system, error.short_message()))
 }
 
 /// Searches for one bug, prints the result, and returns the bug's table row.

@@ -5,7 +5,7 @@ use std::path::PathBuf;
 use netsplit_learn::playground::Playground;
 
 use super::arguments::OpenArgument;
-use super::{CliError, print_info, run_path, view};
+use super::{CliError, run_path, view};
 use crate::browse;
 use crate::capsule::capsule_path;
 use crate::registry::Registry;
@@ -30,13 +30,8 @@ pub(super) fn playground(arguments: &Arguments, registry: &Registry) -> Result<u
     };
     let playground =
         Playground::new(registry, arguments.run.as_ref().map(read_run).transpose()?).map_err(CliError::usage)?;
-    view::serve_on(arguments.port, async |listener, address| {
-        let path = playground.start_address();
-        super::output::emit_json("server", &serde_json::json!({ "url": format!("http://{address}{path}") }));
-        print_info(&format!(
-            "The playground is at http://{address}{path} (local connections only). Press Ctrl-C to stop."
-        ));
-        arguments.open.show(format!("http://{address}{path}"));
-        browse::playground::serve(listener, playground).await
+    let path = playground.start_address();
+    view::serve_on(arguments.port, path, "The playground is", arguments.open, |listener| {
+        browse::playground::serve(listener, playground)
     })
 }

@@ -10,9 +10,11 @@ pub(super) fn progress_bar(total_runs: u64) -> ProgressBar {
     if total_runs == 1 {
         return ProgressBar::hidden();
     }
-    let style =
-        ProgressStyle::with_template("{bar:30} {pos}/{len} runs, {eta} left").expect("the template is well formed");
-    ProgressBar::new(total_runs).with_style(style)
+    ProgressBar::new(total_runs).with_style(style("{bar:30} {pos}/{len} runs, {eta} left"))
+}
+
+pub(super) fn style(template: &str) -> ProgressStyle {
+    ProgressStyle::with_template(template).expect("the template is well formed")
 }
 
 /// Calls `work` with a progress bar and a pool of `parallelism` parallel jobs. An interrupt stops the jobs.

@@ -8,7 +8,9 @@ use netsplit_core::run_files::ReportRequest;
 
 use super::auto_shrink::{ShrunkRun, now, shrink_with_progress};
 use super::output::{self, print_info, print_verbatim};
-use super::replay::{ProgramConsent, engine_mismatch_message, require_replayable, rerun, verify_replay};
+use super::replay::{
+    ProgramConsent, engine_mismatch_message, matches_capsule, require_replayable, rerun, verify_replay,
+};
 use super::shrink_progress::with_progress;
 use super::summary::print_summary;
 use super::{CliError, interrupt, run_path};
@@ -66,7 +68,7 @@ pub(super) fn shrink(arguments: &Arguments, registry: &Registry) -> Result<u8, C
         // A regression test runs the current config, so it need not match its recording.
         Err(_) if capsule.bug.is_some() => {}
         // Shrinking depends only on the history and the timing, not on the contents of messages and logs.
-        Err(_) if (&trial.results.digest, trial.results.overall) == (&capsule.digest, capsule.verdict) => {}
+        Err(_) if matches_capsule(&trial, &capsule) => {}
         comparison => comparison?,
     }
     let signatures = trial.signatures();

@@ -5,10 +5,11 @@ use std::sync::{Mutex, PoisonError};
 use std::thread;
 use std::time::{Duration, Instant};
 
-use indicatif::{ProgressBar, ProgressStyle};
+use indicatif::ProgressBar;
 
 use super::auto_shrink::now;
 use super::output::print_progress;
+use super::progress_bar::style;
 use crate::report::format_count;
 use crate::shrink::Size;
 
@@ -33,8 +34,9 @@ struct Status {
 
 /// Calls `work` while its progress is shown. `initial_text` describes the task until the first update.
 pub(super) fn with_progress<T>(initial_text: &str, work: impl FnOnce(&ShrinkProgress) -> T) -> T {
-    let style = ProgressStyle::with_template("{spinner} {msg} ({elapsed})").expect("the template is well formed");
-    let bar = ProgressBar::new_spinner().with_style(style).with_message(initial_text.to_owned());
+    let bar = ProgressBar::new_spinner()
+        .with_style(style("{spinner} {msg} ({elapsed})"))
+        .with_message(initial_text.to_owned());
     let status = Mutex::new(Status { text: initial_text.to_owned(), printed_counts: None });
     let progress = &ShrinkProgress { status, bar, started_at: now() };
     let result = thread::scope(|scope| {

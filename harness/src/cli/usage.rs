@@ -82,34 +82,31 @@ fn unknown_command_message(input: &str, parent: &Command) -> String {
 
 /// Describes an argument that `commands` (the subcommand and the root command) do not accept.
 fn unknown_argument_message(input: &str, commands: [&Command; 2]) -> String {
-    if !input.starts_with('-') && input.contains('=') {
-        let parameter = input.escape_debug();
-        return format!(
-            "unexpected argument `{parameter}`; a colon precedes each parameter, as in `SYSTEM:{parameter}`"
-        );
-    }
-    if !input.starts_with('-') && commands[0].get_name() == "run" {
-        return format!(
-            "unexpected argument `{}`; `run` takes one system, but `campaign` and `compare` take several",
-            input.escape_debug()
-        );
-    }
+    let argument = input.escape_debug();
     if !input.starts_with('-') {
-        return format!("unexpected argument `{}`", input.escape_debug());
+        let hint = if input.contains('=') {
+            format!("; a colon precedes each parameter, as in `SYSTEM:{argument}`")
+        } else if commands[0].get_name() == "run" {
+            "; `run` takes one system, but `campaign` and `compare` take several".to_owned()
+        } else {
+            String::new()
+        };
+        return format!("unexpected argument `{argument}`{hint}");
     }
+
+    let given_name = input.trim_start_matches('-');
     let options = || commands.into_iter().flat_map(Command::get_arguments);
-    if let Some(flag) = options().find_map(|option| with_value(option, input.trim_start_matches('-'))) {
-        return format!("unknown option `{}` (did you mean `{flag}`?)", input.escape_debug());
+    if let Some(flag) = options().find_map(|option| with_value(option, given_name)) {
+        return format!("unknown option `{argument}` (did you mean `{flag}`?)");
     }
 
     let spellings = options().filter_map(|option| Some((option, option.get_long()?))).flat_map(|(option, name)| {
         let aliases = option.get_all_aliases().unwrap_or_default();
         aliases.into_iter().chain([name]).map(move |spelling| (spelling, name))
     });
-    let suggestion =
-        closest_name(input.trim_start_matches('-'), spellings).map(|name| format!(" (did you mean `--{name}`?)"));
-    let suggestion = suggestion.or_else(|| name_command_with_option(input.trim_start_matches('-'), commands[1]));
-    format!("unknown option `{}`{}", input.escape_debug(), suggestion.unwrap_or_default())
+    let suggestion = closest_name(given_name, spellings).map(|name| format!(" (did you mean `--{name}`?)"));
+    let suggestion = suggestion.or_else(|| name_command_with_option(given_name, commands[1]));
+    format!("unknown option `{argument}`{}", suggestion.unwrap_or_default())
 }
 
 fn name_command_with_option(name: &str, root: &Command) -> Option<String> {

@@ -1,7 +1,6 @@
 //! `netsplit view`: serves a results directory for viewing in a browser.
 
 use std::io;
-use std::net::SocketAddr;
 use std::path::PathBuf;
 
 use serde_json::json;
@@ -34,28 +33,28 @@ pub(super) fn view(arguments: &Arguments) -> Result<u8, CliError> {
         );
         return Err(CliError::usage(message));
     }
-    serve_on(arguments.port, async |listener, address| {
-        super::output::emit_json("server", &json!({ "url": format!("http://{address}/") }));
-        print_info(&format!(
-            "Serving {} at http://{address}/ (local connections only). Press Ctrl-C to stop.",
-            dir.display()
-        ));
-        arguments.open.show(format!("http://{address}/"));
-        serve::serve(listener, dir.clone()).await
-    })
+    let subject = format!("Serving {}", dir.display());
+    serve_on(arguments.port, "/", &subject, arguments.open, |listener| serve::serve(listener, dir.clone()))
 }
 
-/// Listens on a loopback port, and runs `server` with the listener and its address.
+/// Listens on a loopback port, announces that `subject` is at the URL of `path`, and runs `server` with the listener.
 pub(super) fn serve_on(
     port: u16,
-    server: impl AsyncFnOnce(TcpListener, SocketAddr) -> io::Result<()>,
+    path: &str,
+    subject: &str,
+    open: OpenArgument,
+    server: impl AsyncFnOnce(TcpListener) -> io::Result<()>,
 ) -> Result<u8, CliError> {
     let runtime = tokio::runtime::Builder::new_current_thread().enable_all().build().map_err(CliError::internal)?;
     runtime.block_on(async {
         let listen_error =
             |error| CliError::usage(format!("cannot listen on port {port}: {error}; use --port 0 to pick a free port"));
         let (listener, address) = serve::listen(port).await.map_err(listen_error)?;
-        server(listener, address).await.map_err(CliError::internal)
+        let url = format!("http://{address}{path}");
+        super::output::emit_json("server", &json!({ "url": url }));
+        print_info(&format!("{subject} at {url} (local connections only). Press Ctrl-C to stop."));
+        open.show(url);
+        server(listener).await.map_err(CliError::internal)
     })?;
     Ok(0)
 }

@@ -108,23 +108,23 @@ pub(crate) fn probe_for(address: SocketAddr, required_fsync: AppendFsync) -> Res
     let response =
         query_config().map_err(|error| RedisSetupError::Silent { url: url.clone(), reason: error.to_string() })?;
     let Some(settings) = response else { return Ok(None) };
-    let has_setting = |name: &str, value: &str| settings.get(name).is_some_and(|actual| actual == value);
+    let get_setting = |name: &str| settings.get(name).map_or("", String::as_str);
+    let appendonly = get_setting("appendonly");
+    let fsync = get_setting("appendfsync");
     let syncs_often_enough = match required_fsync {
         AppendFsync::No => true,
-        AppendFsync::EverySecond => !has_setting("appendfsync", "no"),
-        _ => has_setting("appendfsync", "always"),
+        AppendFsync::EverySecond => fsync != "no",
+        _ => fsync == "always",
     };
-    let is_durable = has_setting("appendonly", "yes") && syncs_often_enough;
-    let get_setting = |name: &str| settings.get(name).cloned().unwrap_or_default();
-    let format_warning = || {
-        let (appendonly, fsync) = (get_setting("appendonly"), get_setting("appendfsync"));
-        format!(
-            "the server uses appendonly {appendonly} and appendfsync {fsync}, so a crash may lose acknowledged writes; this \
+    if appendonly == "yes" && syncs_often_enough {
+        return Ok(None);
+    }
+
+    Ok(Some(format!(
+        "the server uses appendonly {appendonly} and appendfsync {fsync}, so a crash may lose acknowledged writes; this \
              system expects appendonly yes and appendfsync {}",
-            required_fsync.as_str()
-        )
-    };
-    Ok((!is_durable).then(format_warning))
+        required_fsync.as_str()
+    )))
 }
 
 /// Returns the command-line arguments for a private `redis-server` that stores its files in `dir`.

@@ -10,7 +10,6 @@ use std::path::PathBuf;
 
 use netsplit_campaign::CampaignError;
 use netsplit_campaign::execution::directory;
-use netsplit_campaign::jobs::Jobs;
 use netsplit_campaign::run::{Campaign, Event};
 use netsplit_campaign::specification::options::CampaignOptions;
 use netsplit_campaign::specification::shard::{Shard, gitlab_matrix_job};
@@ -177,7 +176,7 @@ pub(super) fn campaign(arguments: &Arguments, registry: &Registry) -> Result<u8,
         Campaign { spec, folder: dir, regressions: regressions_dir, accepted: known_issues, resume: arguments.resume };
     let baseline = arguments.telling.resolve_baseline()?;
     interrupt::install_handlers("stopping and saving partial results");
-    let jobs = Jobs { at_a_time: parallelism, stop: &interrupt::stop_requested, progress: &|_, _| () };
+    let jobs = interrupt::jobs(parallelism);
     let mut run_options = netsplit_campaign::run::RunOptions::default();
     run_options.baseline = baseline.as_ref().map(|baseline| baseline.dir.clone());
     run_options.ignore_sometimes = arguments.ignore_sometimes;

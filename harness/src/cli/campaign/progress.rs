@@ -4,9 +4,11 @@
 use std::collections::BTreeSet;
 use std::time::{Duration, Instant};
 
-use indicatif::{ProgressBar, ProgressStyle};
+use indicatif::ProgressBar;
 
 use super::super::print_info;
+use crate::cli::auto_shrink::now;
+use crate::cli::progress_bar::style;
 use crate::report::format_count;
 use netsplit_campaign::execution::record::{RunOutcome, RunRecord};
 use netsplit_campaign::specification::spec::Spec;
@@ -31,18 +33,15 @@ pub(super) struct Progress {
 impl Progress {
     /// Creates the progress display for a campaign that has already completed `completed_runs` runs.
     pub(super) fn new(spec: &Spec, completed_runs: u64) -> Progress {
-        let budget = spec.budget_seconds.map(Duration::from_secs);
         // If the number of runs is unbounded, the bar measures elapsed time instead.
         let bar_length = spec.shard_scenario_runs().or(spec.budget_seconds).unwrap_or(0);
-        let style = ProgressStyle::with_template("{bar:30} {msg}").expect("the template is well formed");
-        let bar = ProgressBar::new(bar_length).with_style(style);
-        let (started_at, last_line_at) = (now(), now());
+        let bar = ProgressBar::new(bar_length).with_style(style("{bar:30} {msg}"));
         Progress {
             bar,
             total_runs: spec.shard_scenario_runs(),
-            time_budget: budget,
-            started_at,
-            last_status_at: last_line_at,
+            time_budget: spec.budget_seconds.map(Duration::from_secs),
+            started_at: now(),
+            last_status_at: now(),
             resumed_runs: completed_runs,
             completed_runs,
             seen_findings: BTreeSet::new(),
@@ -114,11 +113,6 @@ impl Drop for Progress {
     fn drop(&mut self) {
         self.bar.finish_and_clear();
     }
-}
-
-#[expect(clippy::disallowed_methods, reason = "a campaign's run rate is measured in real time")]
-fn now() -> Instant {
-    Instant::now()
 }
 
 #[cfg(test)]

@@ -3,11 +3,10 @@
 use std::cell::Cell;
 use std::io::IsTerminal;
 
-use indicatif::ProgressStyle;
 use netsplit_campaign::jobs::Jobs;
 
 use crate::cli::output;
-use crate::cli::progress_bar::with_bar;
+use crate::cli::progress_bar::{style, with_bar};
 
 /// The dots of one batch of runs.
 const DOT_COUNT: u64 = 10;
@@ -16,8 +15,7 @@ const DOT_COUNT: u64 = 10;
 pub(super) fn with_progress<T>(heading: &str, parallelism: usize, work: impl FnOnce(&Jobs<'_>) -> T) -> T {
     with_bar(parallelism, |jobs, bar| {
         if std::io::stderr().is_terminal() {
-            let template = "{prefix} {bar:20} {pos}/{len} runs";
-            bar.set_style(ProgressStyle::with_template(template).expect("the template is well formed"));
+            bar.set_style(style("{prefix} {bar:20} {pos}/{len} runs"));
             bar.set_prefix(crate::untrusted::sanitize(heading, 100));
             return work(jobs);
         }

@@ -17,20 +17,16 @@ impl PlanSource {
         let choices = self.choices_of_seed(first_case);
         let is_varied = |flag: &str| !is_single && choices.iter().any(|(name, _)| *name == flag);
 
-        let system = first_case.system.name;
-        let sized_system = format!("{system}{}", format_size(first_case));
-        let mut parts = match (is_varied("--nodes"), is_varied("--workload"), is_varied("--nemesis")) {
-            (true, true, _) => vec![system.to_owned(), "size, workload and faults vary by seed".to_owned()],
-            (true, ..) => {
-                vec![system.to_owned(), format!("{} · size and faults vary by seed", first_case.plan.workload)]
-            }
-            (_, true, true) => vec![sized_system, "workload and faults vary by seed".to_owned()],
-            (_, true, _) => {
-                vec![sized_system, format!("workload varies by seed · {}", first_case.nemesis.replace(',', "+"))]
-            }
-            (.., true) => vec![sized_system, format!("{} · faults vary by seed", first_case.plan.workload)],
-            _ => vec![sized_system, format_scenario(first_case)],
+        let size = if is_varied("--nodes") { String::new() } else { format_size(first_case) };
+        let scenario = match (is_varied("--nodes"), is_varied("--workload"), is_varied("--nemesis")) {
+            (true, true, _) => "size, workload and faults vary by seed".to_owned(),
+            (true, ..) => format!("{} · size and faults vary by seed", first_case.plan.workload),
+            (_, true, true) => "workload and faults vary by seed".to_owned(),
+            (_, true, _) => format!("workload varies by seed · {}", first_case.nemesis.replace(',', "+")),
+            (.., true) => format!("{} · faults vary by seed", first_case.plan.workload),
+            _ => format_scenario(first_case),
         };
+        let mut parts = vec![format!("{}{size}", first_case.system.name), scenario];
         if self.manual_schedule.is_some() {
             let faults =
                 serde_json::to_vec(&(&first_case.schedule, &first_case.syncs_ms)).expect("a plan is plain data");

@@ -7,7 +7,6 @@ use std::collections::BTreeSet;
 use std::path::{Path, PathBuf};
 
 use netsplit_campaign::exercises::{Exercise, Stage, StageResult, StageStatus, render_junit};
-use netsplit_campaign::jobs::Jobs;
 use netsplit_campaign::run::{Campaign, RunOptions};
 use netsplit_core::config::find_installed_program;
 use netsplit_core::output_dir;
@@ -167,8 +166,7 @@ fn run_stage(
     let is_real_time = registry.cluster().is_some_and(|cluster| cluster.real_time);
     // In real time, a run that has to wait for a core makes correct servers time out.
     let default_jobs = if is_real_time { (cpu_count() / 2).clamp(1, MAX_REAL_TIME_JOBS) } else { cpu_count() };
-    let at_a_time = arguments.jobs.count_or(default_jobs);
-    let jobs = Jobs { at_a_time, stop: &interrupt::stop_requested, progress: &|_, _| () };
+    let jobs = interrupt::jobs(arguments.jobs.count_or(default_jobs));
     let seeds = arguments.seeds.for_measurements().unwrap_or(0..1);
     if is_real_time {
         return Ok(stage.run_seeds_in_real_time(&registry, seeds, &folder, &jobs)?);

@@ -78,10 +78,8 @@ fn write_runs(result: &ServerResult, out_dir: &Path) -> Result<(), CliError> {
 
 /// Returns the servers with the given names, or all servers with a published finding if `names` is empty.
 fn select_servers(names: &[String]) -> Result<Vec<&'static BuiltInServer>, CliError> {
-    if let Some(unknown_name) =
-        names.iter().find(|name| !servers::servers_with_findings().any(|server| server.name == name.as_str()))
-    {
-        let known_names: Vec<&str> = servers::servers_with_findings().map(|server| server.name).collect();
+    let known_names: Vec<&str> = servers::servers_with_findings().map(|server| server.name).collect();
+    if let Some(unknown_name) = names.iter().find(|name| !known_names.contains(&name.as_str())) {
         let unknown_name = unknown_name.escape_debug();
         return Err(CliError::usage(format!(
             "--only: no server named `{unknown_name}` has a published finding. Choose from: {}",

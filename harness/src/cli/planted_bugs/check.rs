@@ -3,31 +3,26 @@
 
 use std::path::Path;
 
-use super::{Arguments, CSV_FILE, select_bugs};
+use super::{Arguments, CSV_FILE};
 use crate::cli::progress_bar::with_bar;
 use crate::cli::{CliError, print_important, print_info};
 use crate::registry::Registry;
 use netsplit_campaign::SweepError;
 use netsplit_learn::planted_bugs::bugs::Bug;
 use netsplit_learn::planted_bugs::describe;
-use netsplit_report::table::{Row, Table};
+use netsplit_report::table::Table;
 
 /// Returns exit code 1 if any row is out of date.
-pub(super) fn check(arguments: &Arguments, registry: &Registry) -> Result<u8, CliError> {
-    let (path, bugs) = (arguments.out_dir().join(CSV_FILE), select_bugs(&arguments.bugs.names())?);
+pub(super) fn check(arguments: &Arguments, bugs: &[Bug], registry: &Registry) -> Result<u8, CliError> {
+    let path = arguments.out_dir().join(CSV_FILE);
     let table = read_table(&path)?;
-    let rows: Vec<Option<Row<'_>>> =
-        bugs.iter().map(|bug| table.rows().find(|row| describe::is_row_for(*row, bug))).collect();
-    let rows: Vec<(Option<Row<'_>>, Bug)> = rows.into_iter().zip(bugs).collect();
-    let row_differences = with_bar(arguments.jobs.count(), |jobs, _| {
-        jobs.try_map(&rows, |(row, bug)| {
-            row.map_or(Ok(Some("missing from the table".to_owned())), |row| diff_row(row, bug, registry))
-        })
-    })?;
+
+    let row_differences =
+        with_bar(arguments.jobs.count(), |jobs, _| jobs.try_map(bugs, |bug| diff_row(&table, bug, registry)))?;
     let differences: Vec<String> = row_differences
         .into_iter()
-        .zip(&rows)
-        .filter_map(|(difference, (_, Bug { system, workload, nemesis, .. }))| {
+        .zip(bugs)
+        .filter_map(|(difference, Bug { system, workload, nemesis, .. })| {
             Some(format!("{system} ({workload}, {nemesis}): {}", difference?))
         })
         .collect();
@@ -35,7 +30,7 @@ pub(super) fn check(arguments: &Arguments, registry: &Registry) -> Result<u8, Cl
     for message in &differences {
         print_important(message);
     }
-    let (row_count, path) = (rows.len(), path.display());
+    let (row_count, path) = (bugs.len(), path.display());
     match differences.len() {
         0 => print_info(&format!("{path}: up to date")),
         outdated_count => print_important(&format!(
@@ -53,8 +48,11 @@ fn read_table(path: &Path) -> Result<Table, CliError> {
     Table::from_csv(&text).map_err(|error| file_error(&error))
 }
 
-/// Searches for the bug again, and describes how the result differs from the row. Returns `None` if they match.
-fn diff_row(row: Row<'_>, bug: &Bug, registry: &Registry) -> Result<Option<String>, SweepError> {
+/// Searches for the bug again, and describes how the result differs from its row. Returns `None` if they match.
+fn diff_row(table: &Table, bug: &Bug, registry: &Registry) -> Result<Option<String>, SweepError> {
+    let Some(row) = table.rows().find(|row| describe::is_row_for(*row, bug)) else {
+        return Ok(Some("missing from the table".into()));
+    };
     let Ok(first_seed) = row.text("first_seed").parse::<u64>() else {
         return Ok(Some("the table lists this bug as missed".into()));
     };

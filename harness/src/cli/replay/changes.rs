@@ -137,7 +137,7 @@ fn take_programs(recorded: &mut ProgramCluster, current: &ProgramCluster, file: 
         application: mut current_application,
         ..
     } = current.clone();
-    let mut application = recorded.application.clone();
+    let application = &mut recorded.application;
     for (name, service) in &mut current_application.services {
         // Jobs are detected in a run without faults, which a replay does not repeat.
         service.job |= application.services.get(name).is_some_and(|recorded_service| recorded_service.job);
@@ -162,7 +162,6 @@ fn take_programs(recorded: &mut ProgramCluster, current: &ProgramCluster, file: 
         port,
         ready,
         client,
-        application,
         ..recorded.clone()
     };
     Ok(())

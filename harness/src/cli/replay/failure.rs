@@ -31,11 +31,10 @@ impl FailureStatus {
     pub(super) fn new(path: &Path, capsule: &Capsule, trial: &Trial) -> FailureStatus {
         let (recorded, signatures) = (recorded_signature(path, capsule), trial.signatures());
         let has_failed = recorded.is_some() || capsule.verdict >= Overall::Liveness;
-        let is_identical = (&trial.results.digest, trial.results.overall) == (&capsule.digest, capsule.verdict);
         match (recorded, signatures.first().cloned()) {
             (Some(recorded), _) if signatures.contains(&recorded) => FailureStatus::Same(recorded),
             (Some(recorded), Some(current)) => FailureStatus::Different { recorded, current },
-            (None, Some(current)) if is_identical => FailureStatus::Same(current),
+            (None, Some(current)) if super::matches_capsule(trial, capsule) => FailureStatus::Same(current),
             (None, Some(current)) if has_failed => FailureStatus::Unidentified(current),
             (None, Some(current)) => FailureStatus::New(current),
             (_, None) if !has_failed => FailureStatus::NoFailure,

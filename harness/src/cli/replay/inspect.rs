@@ -121,7 +121,7 @@ fn report_stop(
 /// Prints the result of a complete run, and whether the recorded failure still occurs.
 fn report_run(path: &Path, capsule: &Capsule, trial: &Trial) {
     let (results, status) = (&trial.results, FailureStatus::new(path, capsule, trial));
-    let is_identical = (&results.digest, results.overall) == (&capsule.digest, capsule.verdict);
+    let is_identical = super::matches_capsule(trial, capsule);
     super::print_run_and_verdict(path, capsule, trial);
     print_info(&format!("digest   {} (capsule: {})", results.digest, capsule.digest));
     print_info(if is_identical {

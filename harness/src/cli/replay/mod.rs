@@ -225,7 +225,10 @@ pub(super) fn require_runnable(path: &Path, capsule: &Capsule, case: &Case) -> R
             .map_err(|error| CliError::in_file(path, error))?;
         require_installed(cluster)?;
     }
-    warn_if_programs_changed(capsule, case);
+    if let Some(difference) = capsule.describe_file_changes(case.plan.cluster.as_ref()) {
+        warn(&format!("warning: {difference}; the replay may differ from the recorded run"));
+    }
+
     if case.redis == RedisKind::Server {
         require_engine()?;
         let installed_version = redis_server::installed_version().map_err(CliError::usage)?;
@@ -249,16 +252,14 @@ pub(super) fn require_replayable(path: &Path, registry: &Registry) -> Result<(),
     if case.is_nondeterministic() { Err(CliError::in_file(path, NO_REPLAY_REASON)) } else { Ok(()) }
 }
 
-/// Prints a warning if the run's programs or files have changed since the capsule was recorded.
-pub(super) fn warn_if_programs_changed(capsule: &Capsule, case: &Case) {
-    if let Some(difference) = capsule.describe_file_changes(case.plan.cluster.as_ref()) {
-        warn(&format!("warning: {difference}; the replay may differ from the recorded run"));
-    }
+/// Returns whether `trial` has the digest and the verdict that `capsule` recorded.
+pub(super) fn matches_capsule(trial: &Trial, capsule: &Capsule) -> bool {
+    trial.results.digest == capsule.digest && trial.results.overall == capsule.verdict
 }
 
 /// Compares a replay with its capsule at `path`. The error describes the first difference.
 pub(super) fn verify_replay(path: &Path, capsule: &Capsule, trial: &Trial) -> Result<(), CliError> {
-    if trial.results.digest == capsule.digest && trial.results.overall == capsule.verdict {
+    if matches_capsule(trial, capsule) {
         return portability::verify_contents(path, &trial.recording);
     }
     // Versions differ in the evidence that they need for a verdict.

@@ -40,12 +40,7 @@ pub(super) fn run(path: &Path, arguments: &Arguments, registry: &Registry) -> Re
     })
     .map_err(CliError::internal)?;
     let results = &result.own.results;
-    print_result(
-        path,
-        &recorded,
-        &result.own,
-        results.digest == recorded.digest && results.overall == recorded.verdict,
-    );
+    print_result(path, &recorded, &result.own, super::matches_capsule(&result.own, &recorded));
     let line = format!("{:<8} {}", result.kept.label(), result.explain(arguments.keep.as_deref().unwrap_or(path)));
     match result.kept {
         RegressionStatus::Same if arguments.keep.is_some() => {

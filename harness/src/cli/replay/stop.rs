@@ -53,10 +53,10 @@ pub(super) fn find_violation(
         gdb.stop_at_crash(&trial.recording, violation.time);
     }
     print_progress(&status.describe());
-    let describe_node = |violation: &ViolationTime| violation.node.as_ref().map(|node| format!(" on {node}"));
+    let location = violation.node.as_ref().map(|node| format!(" on {node}")).unwrap_or_default();
     let mut lines: Vec<(Duration, String)> =
         violation.earlier_events.iter().map(|(time, event)| (*time, describe_event(event))).collect();
-    lines.push((violation.time, format!("the violation{}", describe_node(&violation).unwrap_or_default())));
+    lines.push((violation.time, format!("the violation{location}")));
     lines.extend(violations.iter().map(|other| (other.time, format!("another finding: {}", other.signature))));
     lines.sort_by_key(|(time, _)| *time);
     for (time, text) in lines {

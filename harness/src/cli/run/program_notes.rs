@@ -5,6 +5,7 @@ use netsplit_diagnosis::checks::describe;
 use netsplit_diagnosis::checks::goals::Goals;
 use netsplit_diagnosis::{guesses, recovery, server_errors};
 
+use super::seed_output::describe_seed_settings;
 use crate::cli::config::PlanSource;
 use crate::cli::{bytecode_hint, crashes};
 use crate::pipeline::Trial;
@@ -16,14 +17,8 @@ pub(in crate::cli) struct ProgramNotes {
     pub(super) activity: Activity,
     /// The guesses on which the verdict depends.
     pub(in crate::cli) guesses: Vec<String>,
-    /// A line about the 5xx responses that are not violations.
-    pub(super) server_errors: Option<String>,
-    /// Lines that describe the client load of this seed.
-    pub(super) load_description: Vec<String>,
-    /// A line that states how long the `eventually` checks took to hold.
-    pub(super) convergence: Option<String>,
-    /// A line that states how long the system needed to recover.
-    pub(super) recovery_time: Option<String>,
+    /// Lines that describe the seed's load and settings, and the activity of real programs.
+    pub(super) details: Vec<String>,
     /// The description and backtrace of the first crash, if the run is not valid.
     pub(super) crash_lines: Vec<String>,
 }
@@ -35,14 +30,20 @@ impl ProgramNotes {
         bytecode_hint::warn_about_missing_bytecode(&recording.files_read);
         let operations = recording.history.operations().unwrap_or_default();
 
+        let activity = Activity::from_run(case, recording);
+
+        let mut details = source.describe_load(case);
+        details.extend(describe_seed_settings(case));
+        details.extend(activity.lines());
+        details.extend(server_errors::describe_tolerated(case, recording, &operations));
+        details.extend(describe::convergence(recording.checks(), !case.schedule.is_empty()));
+        details.extend(recovery::describe_recovery_time(case, recording, &operations, results));
+
         ProgramNotes {
             goals: Goals::from_run(recording),
-            activity: Activity::from_run(case, recording),
+            activity,
             guesses: guesses::describe_all(recording),
-            server_errors: server_errors::describe_tolerated(case, recording, &operations),
-            load_description: source.describe_load(case),
-            convergence: describe::convergence(recording.checks(), !case.schedule.is_empty()),
-            recovery_time: recovery::describe_recovery_time(case, recording, &operations, results),
+            details,
             crash_lines: crashes::summarize(trial),
         }
     }

@@ -71,7 +71,7 @@ fn print_text(run: &FinishedRun, layout: Layout) {
     if layout == Layout::Single {
         let print = if results.overall == Overall::Valid { print_info } else { print_important };
         print(&format!("{}, {:.1} s simulated", format_activity(run), results.simulated.as_secs_f64()));
-        describe_details(run).iter().chain(&describe_failure(run)).for_each(|line| print(&to_line(line)));
+        run.notes.details.iter().chain(&describe_failure(run)).for_each(|line| print(&to_line(line)));
         return;
     }
 
@@ -90,7 +90,7 @@ fn print_text(run: &FinishedRun, layout: Layout) {
     // The runs of real programs differ in more than their seeds, and take long enough to be read one by one.
     if is_verbose() || case.cluster.is_some() {
         lines.extend((layout == Layout::VariedRange).then(|| format_activity(run)));
-        lines.extend(describe_details(run));
+        lines.extend_from_slice(&run.notes.details);
         lines.extend(describe_failure(run));
     } else if results.overall != Overall::Invalid {
         lines.extend(describe_failure(run));
@@ -130,18 +130,6 @@ fn format_activity(run: &FinishedRun) -> String {
     format!("{operation_count} operations ({percent}% succeeded{refusals}), {faults}")
 }
 
-/// Describes the seed's settings, and the activity of real programs.
-fn describe_details(run: &FinishedRun) -> Vec<String> {
-    let mut lines = Vec::new();
-    lines.extend(run.notes.load_description.iter().cloned());
-    lines.extend(describe_seed_settings(&run.case));
-    lines.extend(run.notes.activity.lines());
-    lines.extend(run.notes.server_errors.clone());
-    lines.extend(run.notes.convergence.clone());
-    lines.extend(run.notes.recovery_time.clone());
-    lines
-}
-
 /// Explains why a run is not valid.
 fn describe_failure(run: &FinishedRun) -> Vec<String> {
     let results = &run.results;
@@ -158,9 +146,7 @@ fn describe_failure(run: &FinishedRun) -> Vec<String> {
             format!("the history was not checked: {reason}")
         });
     }
-    for stuck_node in &results.stuck {
-        lines.push(stuck_node.to_string());
-    }
+    lines.extend(results.stuck.iter().map(ToString::to_string));
     if !results.stuck.is_empty() {
         lines.push(format!(
             "the nodes had {} to respond after the last fault ended",
@@ -171,7 +157,7 @@ fn describe_failure(run: &FinishedRun) -> Vec<String> {
 }
 
 /// Describes the settings that were chosen by the seed and are not visible in the command line.
-fn describe_seed_settings(case: &Case) -> Vec<String> {
+pub(super) fn describe_seed_settings(case: &Case) -> Vec<String> {
     let mut lines = Vec::new();
     if !case.swarm.is_empty() {
         let members =
