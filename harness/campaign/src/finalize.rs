@@ -66,16 +66,15 @@ impl Finalizer<'_> {
         let Finalizer { spec, dir, jobs, .. } = self;
         let journal_path = dir.join(JOURNAL_FILE);
         let (should_stop, search_abandoned) = (|| (jobs.stop)() || self.clock.is_expired(), AtomicBool::new(false));
-        let (clock, is_interrupted, parallelism) = (self.clock, jobs.stop, jobs.at_a_time);
-        let pool = Pool::new(spec.limits, &should_stop);
+
         let shrinker = FindingShrinker {
             spec,
             dir,
             shard_dirs: self.shard_dirs,
-            clock,
-            parallelism,
-            pool,
-            is_interrupted,
+            clock: self.clock,
+            parallelism: jobs.at_a_time,
+            pool: Pool::new(spec.limits, &should_stop),
+            is_interrupted: jobs.stop,
             search_abandoned: &search_abandoned,
         };
         for issue in &mut known_bugs.accepted {
@@ -128,19 +127,18 @@ impl Finalizer<'_> {
                 if let Some((system, _)) = crate::capsule::read_system_and_workload(file) {
                     signature.system = system;
                 }
-                pool.replay_for(file, &signature, parallelism)
+                pool.replay_for(file, &signature, jobs.at_a_time)
             })
         });
         let changes = changes.transpose()?;
         if (jobs.stop)() && changes.as_ref().is_some_and(|diff| !diff.unclear.is_empty()) {
             search_abandoned.store(true, Ordering::Relaxed);
         }
-        let shrink_interrupted_message =
-            || "interrupted while shrinking or rechecking findings; all runs are complete".to_owned();
-        let interruption_reason = self
-            .interruption_reason
-            .clone()
-            .or_else(|| search_abandoned.load(Ordering::Relaxed).then(shrink_interrupted_message));
+        let mut interruption_reason = self.interruption_reason;
+        if search_abandoned.load(Ordering::Relaxed) {
+            interruption_reason
+                .get_or_insert("interrupted while shrinking or rechecking findings; all runs are complete".to_owned());
+        }
         gaps.cut_short.extend(interruption_reason.clone());
         let mut outcome = Outcome::from_journal(spec, &journal_path, all_findings, known_bugs, gaps)?;
         if baseline.as_ref().is_some_and(|earlier| earlier.is_repeated_by(spec, &self.code)) {
@@ -213,13 +211,14 @@ impl FindingShrinker<'_> {
     ) -> Result<Finding, CampaignError> {
         let dir_name = format!("{parent}/{}", pending.dir_name());
         let finding_dir = self.dir.join(&dir_name);
-        let candidate_dirs =
-            self.shard_dirs.iter().filter(|_| pending.is_shrunk).map(|shard_dir| shard_dir.join(&dir_name));
-        let existing_dir = candidate_dirs.into_iter().find(|candidate_path| candidate_path.join(FINDING_FILE).exists());
-        if let (Some(source_dir), false) = (existing_dir, finding_dir.join(FINDING_FILE).exists()) {
+        let has_finding = |dir: &PathBuf| dir.join(FINDING_FILE).exists();
+        if pending.is_shrunk
+            && !has_finding(&finding_dir)
+            && let Some(source_dir) = self.shard_dirs.iter().map(|dir| dir.join(&dir_name)).find(has_finding)
+        {
             directory::copy_files(&source_dir, &finding_dir)?;
         }
-        if finding_dir.join(FINDING_FILE).exists() {
+        if has_finding(&finding_dir) {
             return load_saved_finding(&finding_dir.join(FINDING_FILE), pending);
         }
         let finding = self.shrink(pending, &finding_dir, &dir_name, batch_size);

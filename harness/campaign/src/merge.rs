@@ -114,34 +114,33 @@ fn spec_error(dir: &Path) -> Option<String> {
 /// Returns the specification of the whole campaign, and the shard in each directory. Fails if a shard is duplicated or
 /// belongs to a different campaign.
 fn read_shards(dirs: &[PathBuf]) -> Result<(Spec, Vec<ShardDir<'_>>), CampaignError> {
-    let mut spec_and_shard_count: Option<(Spec, u64)> = None;
-    let mut shards: Vec<ShardDir<'_>> = Vec::new();
-    for dir in dirs {
-        let spec = directory::read_spec(dir)?;
-        if shards.iter().any(|(existing, _)| existing.index() == spec.shard.index()) {
-            return Err(CampaignError::at(dir, format!("shard {} was given twice", spec.shard)));
+    let Some((first_dir, other_dirs)) = dirs.split_first() else {
+        return Err(CampaignError::Unusable("none of these directories contains a campaign".into()));
+    };
+    let mut campaign = directory::read_spec(first_dir)?;
+    let first_shard = std::mem::take(&mut campaign.shard);
+
+    let mut shards = vec![(first_shard, first_dir.as_path())];
+    for dir in other_dirs {
+        let mut spec = directory::read_spec(dir)?;
+        let shard = std::mem::take(&mut spec.shard);
+        if shards.iter().any(|(existing, _)| existing.index() == shard.index()) {
+            return Err(CampaignError::at(dir, format!("shard {shard} was given twice")));
         }
-        shards.push((spec.shard, dir));
-        let (shard_count, spec) = (spec.shard.count(), Spec { shard: Shard::default(), ..spec });
-        match &mut spec_and_shard_count {
-            None => spec_and_shard_count = Some((spec, shard_count)),
-            Some((existing, expected_count)) if existing.is_same_as(&spec) && *expected_count == shard_count => {
-                // Shards that started on different days have no common date. Each capsule has its own.
-                if let Some((cluster, other)) = existing.cluster.as_mut().zip(spec.cluster) {
-                    cluster.date.take_if(|date| other.date.as_ref() != Some(date));
-                }
-            }
-            Some(_) => {
-                return Err(CampaignError::at(
-                    dir,
-                    format!("this shard and {} belong to different campaigns", dirs[0].display()),
-                ));
-            }
+
+        if !campaign.is_same_as(&spec) || shard.count() != first_shard.count() {
+            let reason = format!("this shard and {} belong to different campaigns", first_dir.display());
+            return Err(CampaignError::at(dir, reason));
         }
+
+        // Shards that started on different days have no common date. Each capsule has its own.
+        if let Some((cluster, other)) = campaign.cluster.as_mut().zip(spec.cluster) {
+            cluster.date.take_if(|date| other.date.as_ref() != Some(date));
+        }
+        shards.push((shard, dir));
     }
-    let (spec, _) = spec_and_shard_count
-        .ok_or_else(|| CampaignError::Unusable("none of these directories contains a campaign".into()))?;
-    Ok((spec, shards))
+
+    Ok((campaign, shards))
 }
 
 /// Returns the names of the missing shards, such as `2/3`.

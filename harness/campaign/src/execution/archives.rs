@@ -48,10 +48,7 @@ pub(crate) fn archive(dir: &Path) -> Result<(), CampaignError> {
         let path = dir.join(ARCHIVE_DIR);
         return Err(CampaignError::Unusable(format!("{} is not a directory; move it", path.display())));
     }
-    let destination = match incomplete_archive(dir) {
-        Some(destination) => destination,
-        None => next_archive_dir(dir),
-    };
+    let destination = incomplete_archive(dir).unwrap_or_else(|| next_archive_dir(dir));
     let result = fs::create_dir_all(&destination).and_then(|()| {
         let mut names = OTHER_ENTRIES.iter().chain(&[RUNS_FILE, RESULTS_FILE, SPEC_FILE]);
         names.try_for_each(|name| rename_if_exists(&dir.join(name), &destination.join(name)))

@@ -54,19 +54,23 @@ pub(crate) fn claim(dir: &Path) -> Result<Claim, CampaignError> {
 /// Reads the campaign specification in `dir`. Fails if it is missing, invalid or from an incompatible version.
 pub fn read_spec(dir: &Path) -> Result<Spec, CampaignError> {
     let path = dir.join(SPEC_FILE);
-    let file_error = |reason: &dyn std::fmt::Display| CampaignError::at(&path, reason);
     let spec: Spec = untrusted::read_json(&path).map_err(|error| match error.kind() {
-        ErrorKind::NotFound => file_error(&"file not found; pass an output directory of `netsplit campaign`"),
-        _ => file_error(&error),
+        ErrorKind::NotFound => {
+            CampaignError::at(&path, "file not found; pass an output directory of `netsplit campaign`")
+        }
+        _ => CampaignError::at(&path, error),
     })?;
     if spec.what != FILE_TYPE || spec.cells.is_empty() {
-        return Err(file_error(&"not a netsplit campaign"));
+        return Err(CampaignError::at(&path, "not a netsplit campaign"));
     }
     if !spec.is_version_compatible() {
         let (saved_version, current_version) = (spec.netsplit.escape_debug(), env!("CARGO_PKG_VERSION"));
-        return Err(file_error(&format_args!(
-            "netsplit {saved_version} started this campaign, and version {current_version} may generate different runs; use version {saved_version}"
-        )));
+        return Err(CampaignError::at(
+            &path,
+            format_args!(
+                "netsplit {saved_version} started this campaign, and version {current_version} may generate different runs; use version {saved_version}"
+            ),
+        ));
     }
     Ok(spec)
 }

@@ -119,8 +119,7 @@ fn run_and_summarize(case: Case) -> Result<Response, String> {
         && let Some(fault_free_case) = record::without_faults(&trial.case)
     {
         send_heartbeat();
-        let fault_free_signatures =
-            self::run_case(fault_free_case).map(|fault_free_trial| fault_free_trial.signatures()).unwrap_or_default();
+        let fault_free_signatures = run_case(fault_free_case).as_ref().map(Trial::signatures).unwrap_or_default();
         for finding in &mut summary.found {
             finding.without_faults = fault_free_signatures.contains(&finding.signature(trial.case.system.name));
         }
@@ -160,21 +159,17 @@ fn shrink_run(request: &ShrinkRequest, registry: &Registry) -> Result<ShrinkSumm
     let write_result = files.and_then(|files| capsule::write_run_dir(&request.folder, &files));
     write_result.map_err(|error| format!("cannot write {}: {error}", request.folder.display()))?;
     let signature = &request.signature;
-    let mut evidence = shrunk.trial.results.evidence();
-    let matching_evidence =
-        evidence.find(|(checker, candidate)| *checker == signature.checker && candidate.anomaly == signature.anomaly);
+    let evidence = shrunk.trial.results.evidence_of(signature);
     let liveness_summary = || shrunk.trial.results.stuck.first().map(ToString::to_string).unwrap_or_default();
     Ok(ShrinkSummary {
         families: record::fault_families(&shrunk.trial.case),
         culprit: record::culprit_function(&shrunk.trial, signature),
         sizes: (original_size.into(), Size::from_plan(&shrunk.trial.case).into()),
         is_minimal: shrunk.is_minimal,
-        summary: truncate_text(
-            &matching_evidence.map_or_else(liveness_summary, |(_, evidence)| evidence.summary.clone()),
-        ),
-        steps: matching_evidence
+        summary: truncate_text(&evidence.map_or_else(liveness_summary, |evidence| evidence.summary.clone())),
+        steps: evidence
             .iter()
-            .flat_map(|(_, evidence)| &evidence.steps)
+            .flat_map(|evidence| &evidence.steps)
             .take(MAX_STEPS)
             .map(|step| truncate_text(step))
             .collect(),

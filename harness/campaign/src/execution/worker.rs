@@ -5,11 +5,9 @@
 //! run would cost more than a small run. A failure that a thread cannot contain (an infinite loop, an abort, a stack
 //! overflow or memory exhaustion) ends the worker, and the next run gets a new worker.
 
-use std::collections::VecDeque;
 use std::io::{self, BufRead, BufReader, Read, Write};
 use std::process::{Child, ChildStdin, Command, Stdio};
 use std::sync::mpsc::{self, Receiver, RecvTimeoutError};
-use std::sync::{Arc, Mutex};
 use std::thread::JoinHandle;
 use std::time::Duration;
 
@@ -53,8 +51,9 @@ pub struct Worker {
     child: Child,
     stdin: Option<ChildStdin>,
     replies: Receiver<Response>,
-    stderr_tail: Arc<Mutex<VecDeque<u8>>>,
-    stderr_reader: Option<JoinHandle<()>>,
+    /// The result of `stderr_reader`, once the worker has exited.
+    stderr_tail: Vec<u8>,
+    stderr_reader: Option<JoinHandle<Vec<u8>>>,
     limits: Limits,
 }
 
@@ -76,14 +75,13 @@ impl Worker {
                 }
             }
         });
-        let stderr_tail = Arc::new(Mutex::new(VecDeque::new()));
-        let (stderr, shared_tail) = (child.stderr.take().expect("the stream is piped"), stderr_tail.clone());
-        let stderr_reader = std::thread::spawn(move || capture_tail(stderr, &shared_tail));
+        let stderr = child.stderr.take().expect("the stream is piped");
+        let stderr_reader = std::thread::spawn(move || capture_tail(stderr));
         Ok(Worker {
             stdin: child.stdin.take(),
             child,
             replies,
-            stderr_tail,
+            stderr_tail: Vec::new(),
             stderr_reader: Some(stderr_reader),
             limits,
         })
@@ -140,10 +138,9 @@ impl Worker {
         self.stdin = None;
         let status = self.child.wait().map_or_else(|error| error.to_string(), |status| status.to_string());
         if let Some(stderr_reader) = self.stderr_reader.take() {
-            let _join_result = stderr_reader.join();
+            self.stderr_tail = stderr_reader.join().unwrap_or_default();
         }
-        let stderr_tail: Vec<u8> = self.stderr_tail.lock().expect("the lock is not poisoned").iter().copied().collect();
-        let stderr_tail = String::from_utf8_lossy(&stderr_tail);
+        let stderr_tail = String::from_utf8_lossy(&self.stderr_tail);
         let last_lines: Vec<&str> = stderr_tail.lines().map(str::trim).filter(|line| !line.is_empty()).collect();
         WorkerError::Ended(if last_lines.is_empty() { status } else { format!("{status}: {}", last_lines.join(" | ")) })
     }
@@ -169,12 +166,14 @@ fn read_line(output: &mut impl BufRead) -> Option<String> {
     (bytes_read > 0).then(|| String::from_utf8_lossy(&bytes).into_owned())
 }
 
-fn capture_tail(mut stderr: impl Read, tail: &Mutex<VecDeque<u8>>) {
+fn capture_tail(mut stderr: impl Read) -> Vec<u8> {
+    let mut tail = Vec::new();
     let mut chunk = [0; 1024];
     while let Ok(bytes_read @ 1..) = stderr.read(&mut chunk) {
-        let mut tail = tail.lock().expect("the lock is not poisoned");
         tail.extend(&chunk[..bytes_read]);
         let excess_bytes = tail.len().saturating_sub(STDERR_TAIL_BYTES);
         tail.drain(..excess_bytes);
     }
+
+    tail
 }

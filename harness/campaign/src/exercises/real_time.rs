@@ -81,12 +81,10 @@ impl Stage {
             None => "a run was inconclusive".to_owned(),
         };
         Ok(StageResult {
-            stage: self,
-            status: StageStatus::Failed(reason),
             signatures: signatures.iter().map(ToString::to_string).collect(),
             run_dir: Some(PathBuf::from(FAILED_RUN_DIR)),
             scenario,
-            is_start_failure: false,
+            ..StageResult::without_run(self, StageStatus::Failed(reason))
         })
     }
 }

@@ -105,7 +105,7 @@ impl EarlierCampaign {
         let is_same = |first: &Finding, second: &Finding| is_same_finding(first, second, known_issues);
         let mut passed: Vec<&Finding> = Vec::new();
         let mut unclear: Vec<(&Finding, String)> = Vec::new();
-        for earlier in self.findings_and_unresolved() {
+        for earlier in self.outcome.findings_and_unresolved() {
             let source_dir = self.finding_dir(earlier);
             let carry_over = || carry_over_finding(earlier, source_dir.as_deref(), dir);
             let has_same_trigger = |other: &Finding| {
@@ -129,7 +129,7 @@ impl EarlierCampaign {
             }
         }
         for finding in &*findings {
-            match self.findings_and_unresolved().find(|earlier| is_same(earlier, finding)) {
+            match self.outcome.findings_and_unresolved().find(|earlier| is_same(earlier, finding)) {
                 Some(earlier) => diff.still.push(FindingChange::new(finding, Some(self.first_seen_date(earlier)))),
                 None => diff.new.push(FindingChange::new(finding, self.last_fixed_date(finding))),
             }
@@ -174,11 +174,6 @@ impl EarlierCampaign {
         let first = &finding.first.cell;
         let has_system = |cell: &Cell| has_same_config || cell.system_name() == first.system_name();
         spec.cells.iter().any(|cell| has_system(cell) && cell.workload == first.workload)
-    }
-
-    /// Returns this campaign's findings, followed by the unresolved findings that it inherited.
-    fn findings_and_unresolved(&self) -> impl Iterator<Item = &Finding> {
-        self.outcome.findings.iter().chain(self.outcome.since.iter().flat_map(|since| &since.open))
     }
 
     /// Returns the directory of a finding's files, or `None` if it has no capsule or is outside the campaign directory.
@@ -267,10 +262,14 @@ impl Outcome {
         self.nights = history;
     }
 
+    /// Returns this campaign's findings, followed by the unresolved findings that it inherited.
+    fn findings_and_unresolved(&self) -> impl Iterator<Item = &Finding> {
+        self.findings.iter().chain(self.since.iter().flat_map(|since| &since.open))
+    }
+
     /// Returns every string in these results that a later campaign may print.
     fn reported_strings(&self) -> impl Iterator<Item = &str> {
-        let unresolved_findings = self.since.iter().flat_map(|since| &since.open);
-        let finding_strings = self.findings.iter().chain(unresolved_findings).flat_map(|finding| {
+        let finding_strings = self.findings_and_unresolved().flat_map(|finding| {
             let signature = &finding.signature;
             let names = [&signature.system, &signature.checker, &signature.anomaly];
             names.into_iter().chain(&finding.families)

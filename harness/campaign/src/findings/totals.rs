@@ -48,7 +48,10 @@ impl Outcome {
         known_bugs: KnownBugs,
         gaps: MissingParts,
     ) -> Result<Outcome, JournalError> {
-        let totals = Totals::from_journal(spec, journal_path)?;
+        let mut totals = Totals::default();
+        for record in journal::records(journal_path)? {
+            totals.add(spec, record?);
+        }
 
         let cell = |cell: &Cell| {
             let tally = totals.cells.get(cell).copied().unwrap_or_default();
@@ -110,14 +113,6 @@ impl Outcome {
 }
 
 impl Totals {
-    fn from_journal(spec: &Spec, journal_path: &Path) -> Result<Totals, JournalError> {
-        let mut totals = Totals::default();
-        for record in journal::records(journal_path)? {
-            totals.add(spec, record?);
-        }
-        Ok(totals)
-    }
-
     fn add(&mut self, spec: &Spec, record: RunRecord) {
         let RunRecord { number, canary: is_canary, cell, seed, ended: outcome } = record;
         let run_id = FirstRun { number, cell: cell.clone(), seed };

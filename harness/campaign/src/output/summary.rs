@@ -198,7 +198,7 @@ pub(crate) fn render(outcome: &Outcome, triggers: &OtherTriggers, assessments: &
         spec.format_seeds(),
         if spec.shard.is_partial() { format!(" (shard {})", spec.shard) } else { String::new() },
     );
-    text.extend(outcome.reasons.iter().map(|reason| format!("- {}\n", escaped_for_markdown(reason))));
+    text.extend(outcome.reasons.iter().map(|reason| list_item(reason)));
     let warnings = outcome.warnings().map(|remark| ("Warning", remark));
     let remarks: Vec<(&str, String)> =
         warnings.chain(outcome.regression_messages(RegressionStatus::Differs).map(|remark| ("Note", remark))).collect();
@@ -215,17 +215,19 @@ pub(crate) fn render(outcome: &Outcome, triggers: &OtherTriggers, assessments: &
     if outcome.new_findings().next().is_some() {
         writeln!(text, "\n## Findings\n\n{FINDINGS_LEGEND}").expect(WRITE_CANNOT_FAIL);
     }
-    outcome
-        .new_findings()
-        .take(MAX_DETAILED_FINDINGS)
-        .for_each(|finding| write_finding(finding, outcome, triggers, &mut text));
+    for finding in outcome.new_findings().take(MAX_DETAILED_FINDINGS) {
+        write!(text, "\n### {}\n\n", escaped_for_markdown(&finding.title())).expect(WRITE_CANNOT_FAIL);
+        text.push_str(&issue_body(finding, outcome));
+        text.push_str(&list_triggers(finding, outcome, triggers));
+    }
+
     let omitted_count = outcome.new_findings().count().saturating_sub(MAX_DETAILED_FINDINGS);
     if omitted_count > 0 {
         writeln!(text, "\nSee `results.json` for {omitted_count} more.").expect(WRITE_CANNOT_FAIL);
     }
     if !outcome.accepted.is_empty() {
         text.push_str("\n## Known issues\n\n");
-        text.extend(known_issue_lines(outcome).map(|line| format!("- {}\n", escaped_for_markdown(&line))));
+        text.extend(known_issue_lines(outcome).map(|line| list_item(&line)));
     }
     write_assessments(outcome, assessments, &mut text);
     if outcome.nights.len() > 1 {
@@ -246,6 +248,10 @@ fn write_assessments(outcome: &Outcome, assessments: &Assessments, text: &mut St
             writeln!(text, "  - {}", escaped_for_markdown(&line)).expect(WRITE_CANNOT_FAIL);
         }
     }
+}
+
+fn list_item(text: &str) -> String {
+    format!("- {}\n", escaped_for_markdown(text))
 }
 
 /// Formats entries as a Markdown list with bold labels, followed by a blank line. Returns an empty string if there are
@@ -277,20 +283,13 @@ pub fn known_issue_lines(outcome: &Outcome) -> impl Iterator<Item = String> {
     })
 }
 
-fn write_finding(finding: &Finding, outcome: &Outcome, triggers: &OtherTriggers, text: &mut String) {
-    write!(text, "\n### {}\n\n", escaped_for_markdown(&finding.title())).expect(WRITE_CANNOT_FAIL);
-    text.push_str(&issue_body(finding, outcome));
-    text.push_str(&list_triggers(finding, outcome, triggers));
-}
-
 /// Lists the other triggers of a finding in Markdown.
 pub(crate) fn list_triggers(finding: &Finding, outcome: &Outcome, triggers: &OtherTriggers) -> String {
     let mut text = String::new();
     for trigger in triggers.of(finding, outcome).into_iter().take(MAX_DETAILED_FINDINGS) {
         let location =
             trigger.folder.clone().unwrap_or_else(|| format!("{}, seed {}", trigger.first.cell, trigger.first.seed));
-        writeln!(text, "- {}", escaped_for_markdown(&format!("{}: {location}", describe_trigger(trigger))))
-            .expect(WRITE_CANNOT_FAIL);
+        text.push_str(&list_item(&format!("{}: {location}", describe_trigger(trigger))));
     }
     if text.is_empty() { text } else { format!("\nThe same failure also occurred under other faults:\n\n{text}") }
 }
@@ -319,7 +318,7 @@ pub fn issue_body(finding: &Finding, outcome: &Outcome) -> String {
             )
         };
         write!(text, "\n{}\n\n", escaped_for_markdown(&shrunk.summary)).expect(WRITE_CANNOT_FAIL);
-        let mut steps = shrunk.steps.iter().map(|step| format!("- {}\n", escaped_for_markdown(step)));
+        let mut steps = shrunk.steps.iter().map(|step| list_item(step));
         let evidence_start = text.len();
         while let Some(step) = steps.next() {
             if text.len() - evidence_start + step.len() > MAX_EVIDENCE_BYTES {
@@ -344,7 +343,7 @@ pub fn issue_body(finding: &Finding, outcome: &Outcome) -> String {
     }
     if let Some(range) = SuspectRange::find(finding, &outcome.nights) {
         write!(text, "\n{}\n\n", range.describe()).expect(WRITE_CANNOT_FAIL);
-        text.extend(range.commits().iter().map(|commit| format!("- {}\n", escaped_for_markdown(commit))));
+        text.extend(range.commits().iter().map(|commit| list_item(commit)));
     }
 
     let commands = next_steps::commands(finding, outcome);
