@@ -15,7 +15,7 @@ use netsplit_nemesis::NONE;
 use netsplit_systems::system::System;
 
 use super::CliError;
-use super::programs::{self, with_measured_startup, with_observed_timeouts};
+use super::programs::{with_measured_startup, with_observed_timeouts};
 use crate::plan::case::Case;
 use crate::plan::default_mix::{self, choose_workload_and_nemeses};
 use crate::plan::schedule::{self, ScheduleError, ScheduleFile};

@@ -1,6 +1,6 @@
 //! `netsplit maelstrom test`: a command line that is compatible with Maelstrom's flag names and defaults.
 
-use std::path::{Path, PathBuf};
+use std::path::PathBuf;
 use std::time::Duration;
 
 use netsplit_core::plan::to_millis;

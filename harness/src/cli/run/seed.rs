@@ -12,7 +12,7 @@ use super::Batch;
 use super::program_notes::ProgramNotes;
 use crate::capsule::{self, OutputFiles};
 use crate::cli::saved_results::keep_failing_run;
-use crate::cli::{CliError, write_error};
+use crate::cli::write_error;
 use crate::judge::coverage::Coverage;
 use crate::judge::misconfiguration_hint::misconfiguration_hint;
 use crate::judge::{Overall, Results};
