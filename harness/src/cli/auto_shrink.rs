@@ -47,7 +47,7 @@ pub(super) fn shrink_each_finding<'r>(
     }
     findings.sort_by_key(|(trial, _)| std::cmp::Reverse(trial.results.overall));
     let deadline = now() + REAL_PROGRAM_BUDGET;
-    let jobs = batch.parallelism();
+    let jobs = batch.jobs.count();
     let mut shrunk_runs = Vec::new();
     for (trial, signature) in findings {
         let Some(shrink_result) = try_shrink(trial, &signature, jobs, deadline.saturating_duration_since(now())) else {
@@ -104,7 +104,7 @@ impl ShrunkRun {
     }
 }
 
-#[expect(clippy::disallowed_methods, reason = "the budget is measured in real time")]
+#[expect(clippy::disallowed_methods, reason = "budgets and run rates are measured in real time")]
 pub(super) fn now() -> Instant {
     Instant::now()
 }

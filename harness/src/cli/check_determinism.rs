@@ -6,7 +6,6 @@ use std::path::Path;
 use std::process::{Child, Command, Stdio};
 use std::time::Instant;
 
-use netsplit_campaign::jobs::Jobs;
 use netsplit_core::config::{NO_REPLAY_REASON, ProgramCluster};
 use netsplit_core::deployment::random_address_warning;
 use netsplit_core::recording::content_digest::render_contents;
@@ -51,7 +50,7 @@ pub(super) fn check_determinism(arguments: &Arguments, registry: &Registry) -> R
     interrupt::install_handlers("stopping after the current runs finish");
     let seeds = arguments.seeds.for_tests();
     let source = arguments.plan.plan_source(registry)?;
-    let first_case = source.generate_case(seeds.start).map_err(CliError::usage)?;
+    let first_case = source.generate_case(seeds.start)?;
     if first_case.is_nondeterministic() {
         return Err(CliError::usage(NO_REPLAY_REASON));
     }
@@ -60,11 +59,11 @@ pub(super) fn check_determinism(arguments: &Arguments, registry: &Registry) -> R
     let seed_count = seeds.end - seeds.start;
     let bar = progress_bar(seed_count);
     let (mut passed_count, mut failure) = (0, None);
-    let jobs = Jobs { at_a_time: arguments.jobs.count(), stop: &interrupt::stop_requested, progress: &|_, _| () };
+    let jobs = interrupt::jobs(arguments.jobs.count());
     jobs.for_each_ordered(
         seeds.clone(),
         |seed| {
-            let case = source.generate_case(seed).map_err(CliError::usage)?;
+            let case = source.generate_case(seed)?;
             run_twice(&case)
         },
         |seed, result| {
@@ -162,7 +161,7 @@ pub(super) fn record_transcript(registry: &Registry) -> Result<u8, CliError> {
         serde_json::from_slice(&bytes).map_err(|error| CliError::usage(format!("invalid plan: {error}")))?;
     // The plan comes from the parent process, so its programs are trusted.
     plan.cluster.iter().for_each(ProgramCluster::allow);
-    let case = Case::from_plan(plan, registry).map_err(CliError::usage)?;
+    let case = Case::from_plan(plan, registry)?;
     let trial = Trial::run(case).map_err(CliError::internal)?;
     let text = render_transcript(&trial.recording) + "\n" + &render_contents(&trial.recording);
     let write_result = std::io::stdout().write_all(text.as_bytes());

@@ -7,6 +7,7 @@ use std::io;
 use std::ops::Range;
 use std::sync::atomic::{AtomicBool, Ordering};
 
+use netsplit_campaign::jobs::Jobs;
 #[cfg(unix)]
 use tokio::signal::unix::{SignalKind, signal};
 
@@ -98,15 +99,20 @@ pub(super) fn stop_requested() -> bool {
     STOP_REQUESTED.load(Ordering::SeqCst) || is_pipe_closed()
 }
 
+/// Returns a pool of `parallelism` jobs that an interrupt stops, and that reports no progress.
+pub(super) fn jobs(parallelism: usize) -> Jobs<'static> {
+    Jobs { at_a_time: parallelism, stop: &stop_requested, progress: &|_, _| () }
+}
+
 /// Returns the error for an interrupted batch that skipped the seeds in `skipped_seeds`.
 pub(super) fn skipped_seeds_error(skipped_seeds: &Range<u64>) -> CliError {
     let Range { start, end } = skipped_seeds;
-    let message = format!("interrupted: seeds {start}..{end} were skipped; use --seeds {start}..{end} to run them");
-    CliError { exit_code: EXIT_INTERRUPTED, message }
+    CliError::interrupted(format!(
+        "interrupted: seeds {start}..{end} were skipped; use --seeds {start}..{end} to run them"
+    ))
 }
 
 /// Returns the error for an interrupted command that writes its output only after all runs finish.
 pub(super) fn nothing_written_error(completed_runs: u64, total_runs: u64) -> CliError {
-    let message = format!("interrupted after {completed_runs} of {total_runs} runs; nothing was written");
-    CliError { exit_code: EXIT_INTERRUPTED, message }
+    CliError::interrupted(format!("interrupted after {completed_runs} of {total_runs} runs; nothing was written"))
 }

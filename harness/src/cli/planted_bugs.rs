@@ -101,10 +101,6 @@ impl Arguments {
     fn out_dir(&self) -> &Path {
         self.out.as_deref().unwrap_or(Path::new(if self.quick { "results/quick" } else { "results" }))
     }
-
-    fn parallelism(&self) -> usize {
-        self.jobs.count()
-    }
 }
 
 /// Tests the buggy variants one at a time. Each row is saved as soon as it is complete, because a full run takes an
@@ -114,17 +110,23 @@ pub(super) fn planted_bugs(arguments: &Arguments, registry: &Registry) -> Result
     let selected_bugs = select_bugs(&arguments.bugs.names())?;
     interrupt::install_handlers("stopping after the current runs; completed rows are saved");
     if arguments.check {
-        return check::check(arguments, registry);
+        return check::check(arguments, &selected_bugs, registry);
     }
 
     let arguments = &arguments.sparing_saved_rows(&selected_bugs);
     prepare_output_dir(arguments.out_dir(), &[CSV_FILE, PAGE_FILE])?;
-    let (available_bugs, unavailable_bugs): (Vec<Bug>, Vec<Bug>) =
-        selected_bugs.into_iter().partition(|bug| bug.check_registered(registry).is_ok());
-    let skip_reasons: Vec<String> = unavailable_bugs.iter().filter_map(|bug| skip_reason(bug, registry)).collect();
+    let mut available_bugs = Vec::new();
+    let mut skip_reasons = Vec::new();
+    for bug in selected_bugs {
+        match bug.check_registered(registry) {
+            Ok(()) => available_bugs.push(bug),
+            Err(error) => skip_reasons.push(format!("{}: {}", bug.system, error.short_message())),
+        }
+    }
+
     let saved_table = arguments.read_saved_table();
     let (mut signature_cache, mut new_rows) = (SignaturesByCell::new(), describe::empty_table());
-    with_bar(arguments.parallelism(), |jobs, bar| {
+    with_bar(arguments.jobs.count(), |jobs, bar| {
         for bug in &available_bugs {
             let row = test_bug(bug, &mut signature_cache, arguments, registry, jobs, bar);
             new_rows.rows.push(row.map_err(|jobs_error| {
@@ -142,10 +144,9 @@ pub(super) fn planted_bugs(arguments: &Arguments, registry: &Registry) -> Result
 
 /// Returns the bugs with the given names, or all bugs if `names` is empty.
 fn select_bugs(names: &[String]) -> Result<Vec<Bug>, CliError> {
-    let unknown_name = names.iter().find(|name| !BUGS.iter().any(|bug| bug.system == name.as_str()));
-    if let Some(name) = unknown_name {
-        let mut known_names: Vec<&str> = BUGS.iter().map(|bug| bug.system).collect();
-        known_names.dedup();
+    let mut known_names: Vec<&str> = BUGS.iter().map(|bug| bug.system).collect();
+    known_names.dedup();
+    if let Some(name) = names.iter().find(|name| !known_names.contains(&name.as_str())) {
         let name = name.escape_debug();
         return Err(CliError::usage(format!(
             "unknown buggy variant `{name}`; expected one of: {}",
@@ -154,10 +155,6 @@ fn select_bugs(names: &[String]) -> Result<Vec<Bug>, CliError> {
     }
     let is_selected = |bug: &&Bug| names.is_empty() || names.iter().any(|name| name == bug.system);
     Ok(BUGS.iter().filter(is_selected).copied().collect())
-}
-
-fn skip_reason(bug: &Bug, registry: &Registry) -> Option<String> {
-    bug.check_registered(registry).err().map(|error| format!("{}: {}", bug.system, error.short_message()))
 }
 
 /// Searches for one bug, prints the result, and returns the bug's table row.
@@ -186,12 +183,10 @@ fn test_bug(
 
 fn to_cli_error(error: JobsError<SweepError>, completed_bugs: usize, total_bugs: usize, out_dir: &Path) -> CliError {
     let JobsError::Stopped { .. } = error else { return error.into() };
-    let csv_path = out_dir.join(CSV_FILE);
-    let message = format!(
+    CliError::interrupted(format!(
         "interrupted after {completed_bugs} of {total_bugs} bugs; the completed rows are in {}",
-        csv_path.display()
-    );
-    CliError { exit_code: interrupt::EXIT_INTERRUPTED, message }
+        out_dir.join(CSV_FILE).display()
+    ))
 }
 
 /// In JSON mode, prints each table row as a document whose keys are the CSV column names.

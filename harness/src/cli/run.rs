@@ -103,7 +103,7 @@ pub(super) fn run(arguments: &Arguments, registry: &Registry) -> Result<u8, CliE
     let seeds = arguments.seeds.for_tests();
 
     // A configuration error affects every seed, so report it before any run starts.
-    let first_case = source.generate_case(seeds.start).map_err(CliError::usage)?;
+    let first_case = source.generate_case(seeds.start)?;
     require_server_installed(&first_case.registry)?;
 
     let batch = Batch {
@@ -162,7 +162,7 @@ pub(super) struct Batch<'a> {
 impl Batch<'_> {
     /// Runs, checks and saves every seed, prints the results, and returns the exit code.
     pub(super) fn run(&self) -> Result<u8, CliError> {
-        let first_case = self.source.generate_case(self.seeds.start).map_err(CliError::usage)?;
+        let first_case = self.source.generate_case(self.seeds.start)?;
         prepare_indexed_runs_dir(self.out_dir, |name| self.may_write(name))?;
         interrupt::install_handlers("stopping after the current runs finish");
         self.print_header(&first_case);
@@ -227,14 +227,6 @@ impl Batch<'_> {
         self.seeds.end - self.seeds.start
     }
 
-    pub(super) fn parallelism(&self) -> usize {
-        self.jobs.count()
-    }
-
-    fn varies_by_seed(&self) -> bool {
-        self.seed_count() > 1 && self.source.varies_by_seed()
-    }
-
     fn print_header(&self, first_case: &Case) {
         self.source.header(first_case, &self.seeds).iter().for_each(|line| print_info(line));
         if let Some(version) = &self.redis_version {
@@ -296,7 +288,6 @@ impl Batch<'_> {
                 Err(SeedError::Run(message)) => (message, true),
                 Err(SeedError::Fatal(message)) => (message, false),
                 Err(SeedError::Startup(message)) => (message, !finished_runs.is_empty()),
-                Err(SeedError::Write(error)) => (error.message, false),
             };
 
             // Runs that were already in progress repeat the error that stops the batch.
@@ -317,7 +308,7 @@ impl Batch<'_> {
             result
         };
         let should_stop = || interrupt::stop_requested() || self.fail_fast && has_failed.load(Ordering::Relaxed);
-        let jobs = Jobs { at_a_time: self.parallelism(), stop: &should_stop, progress: &|_, _| () };
+        let jobs = Jobs { at_a_time: self.jobs.count(), stop: &should_stop, progress: &|_, _| () };
         jobs.for_each_ordered(self.seeds.clone(), run_seed, handle_result);
 
         bar.finish_and_clear();
@@ -327,7 +318,7 @@ impl Batch<'_> {
     fn print_seed(&self, run: &FinishedRun) {
         let layout = match self.seed_count() {
             1 => Layout::Single,
-            _ if self.varies_by_seed() => Layout::VariedRange,
+            _ if self.source.varies_by_seed() => Layout::VariedRange,
             _ => Layout::Range,
         };
         print_run(run, layout);

@@ -10,7 +10,6 @@ use std::path::PathBuf;
 
 use netsplit_campaign::CampaignError;
 use netsplit_campaign::execution::directory;
-use netsplit_campaign::jobs::Jobs;
 use netsplit_campaign::run::{Campaign, Event};
 use netsplit_campaign::specification::options::CampaignOptions;
 use netsplit_campaign::specification::shard::{Shard, gitlab_matrix_job};
@@ -177,7 +176,7 @@ pub(super) fn campaign(arguments: &Arguments, registry: &Registry) -> Result<u8,
         Campaign { spec, folder: dir, regressions: regressions_dir, accepted: known_issues, resume: arguments.resume };
     let baseline = arguments.telling.resolve_baseline()?;
     interrupt::install_handlers("stopping and saving partial results");
-    let jobs = Jobs { at_a_time: parallelism, stop: &interrupt::stop_requested, progress: &|_, _| () };
+    let jobs = interrupt::jobs(parallelism);
     let mut run_options = netsplit_campaign::run::RunOptions::default();
     run_options.baseline = baseline.as_ref().map(|baseline| baseline.dir.clone());
     run_options.ignore_sometimes = arguments.ignore_sometimes;
@@ -241,10 +240,9 @@ fn campaign_options(arguments: &Arguments, registry: &Registry) -> Result<(Campa
         return Ok((cli_options, arguments.model.level));
     };
 
-    let file_error = |error: &dyn std::fmt::Display| CliError::in_file(path, error);
-    let text = untrusted::read_text(path, MAX_CAMPAIGN_FILE_BYTES).map_err(|error| file_error(&error))?;
+    let text = untrusted::read_text(path, MAX_CAMPAIGN_FILE_BYTES).map_err(|error| CliError::in_file(path, error))?;
     let (mut file_options, file_model) =
-        CampaignOptions::parse_with_model(&text).map_err(|error| file_error(&error))?;
+        CampaignOptions::parse_with_model(&text).map_err(|error| CliError::in_file(path, error))?;
     if cli_options.seeds.is_none() {
         super::spellings::print_campaign_file_note(&text);
     }
@@ -252,7 +250,7 @@ fn campaign_options(arguments: &Arguments, registry: &Registry) -> Result<(Campa
     let stem = path.file_stem().map(|stem| stem.to_string_lossy().into_owned());
     file_options.name = file_options.name.or(stem);
     let options = cli_options.or(file_options);
-    check_names(&options, &text, registry).map_err(|error| file_error(&error))?;
+    check_names(&options, &text, registry).map_err(|error| CliError::in_file(path, error))?;
     Ok((options, arguments.model.level.or(file_model)))
 }
 

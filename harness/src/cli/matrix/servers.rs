@@ -45,10 +45,10 @@ pub(super) fn measure(arguments: &Arguments, registry: &Registry) -> Result<u8, 
         let result = servers::reproduce_finding(server, budget, registry)?;
         if interrupt::stop_requested() {
             let message = format!("interrupted. Completed results are in {}", out_dir.join(TABLE_FILE).display());
-            return Err(CliError { exit_code: interrupt::EXIT_INTERRUPTED, message });
+            return Err(CliError::interrupted(message));
         }
         let row = describe::single_row_table(&result);
-        let table = describe::merge_tables(&read_saved_table(out_dir)?, &row);
+        let table = describe::merge_tables(&check::read_optional_table(out_dir, TABLE_FILE)?, &row);
         write_file(&out_dir.join(TABLE_FILE), &table.csv())?;
         write_file(&out_dir.join(PAGE_FILE), &describe::render_markdown(&table))?;
         write_runs(&result, out_dir)?;
@@ -62,11 +62,6 @@ pub(super) fn measure(arguments: &Arguments, registry: &Registry) -> Result<u8, 
     print_info(describe::display_table(&new_rows).to_plain_text().trim_end());
     print_info(&format!("table   {}", out_dir.join(PAGE_FILE).display()));
     Ok(0)
-}
-
-/// Reads the saved server results. Returns an empty table if there are none.
-pub(super) fn read_saved_table(out_dir: &Path) -> Result<Table, CliError> {
-    if out_dir.join(TABLE_FILE).is_file() { check::read_table(out_dir, TABLE_FILE) } else { Ok(Table::default()) }
 }
 
 /// Writes the failing runs and the shrunk run to the `runs` directory under `out_dir`.
@@ -83,10 +78,8 @@ fn write_runs(result: &ServerResult, out_dir: &Path) -> Result<(), CliError> {
 
 /// Returns the servers with the given names, or all servers with a published finding if `names` is empty.
 fn select_servers(names: &[String]) -> Result<Vec<&'static BuiltInServer>, CliError> {
-    if let Some(unknown_name) =
-        names.iter().find(|name| !servers::servers_with_findings().any(|server| server.name == name.as_str()))
-    {
-        let known_names: Vec<&str> = servers::servers_with_findings().map(|server| server.name).collect();
+    let known_names: Vec<&str> = servers::servers_with_findings().map(|server| server.name).collect();
+    if let Some(unknown_name) = names.iter().find(|name| !known_names.contains(&name.as_str())) {
         let unknown_name = unknown_name.escape_debug();
         return Err(CliError::usage(format!(
             "--only: no server named `{unknown_name}` has a published finding. Choose from: {}",
