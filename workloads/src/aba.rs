@@ -5,15 +5,14 @@
 //! ABA problem. For example, a compare-and-set may succeed although its link was deleted and claimed again, or a late
 //! claim may succeed.
 
-use netsplit_checker::models;
 use netsplit_runtime::system::Offer;
 use rand::Rng;
 use rand_chacha::ChaCha8Rng;
 
 use crate::lasting::with_lasting_writes;
-use crate::op::{KeyRotation, generate_scripts, read_all_keys};
-use crate::register::invoke;
-use crate::{Op, Script, Workload, WorkloadShape, over_http};
+use crate::op::{KeyRotation, generate_scripts};
+use crate::register::REGISTER;
+use crate::{Op, Script, Workload, WorkloadShape};
 
 /// The `aba` workload.
 pub const ABA: Workload = Workload {
@@ -21,11 +20,7 @@ pub const ABA: Workload = Workload {
     about: "claim, update, compare-and-set and delete aliases using only three URLs, so that old values recur (ABA)",
     needs: &[Offer::Links, Offer::Retarget, Offer::Claim, Offer::CompareAndSet, Offer::Delete],
     generate: |rng, shape| with_lasting_writes(generate(rng, shape), "claim", &["write", "delete"]),
-    setup: |_| Vec::new(),
-    finale: read_all_keys,
-    client: |net, deadline| over_http(net, deadline, invoke),
-    checkers: |guarantee| guarantee.register_checkers(models::register::cas_register()),
-    pure: |op| op.f == "read",
+    ..REGISTER
 };
 
 /// Each alias gets only a few operations, because long histories with repeated values are slow to check.

@@ -6,7 +6,6 @@
 use std::sync::Arc;
 
 use futures::FutureExt;
-use netsplit_checker::Checker;
 use netsplit_checker::txn::ListAppend;
 use netsplit_runtime::clients::shortener::LinkClient;
 use netsplit_runtime::net::http::Client;
@@ -31,9 +30,7 @@ pub const APPEND: Workload = Workload {
     setup: |_| Vec::new(),
     finale: final_reads,
     client: |net, deadline| over_http(net, deadline, invoke),
-    checkers: |guarantee| -> Vec<Box<dyn Checker>> {
-        vec![Box::new(ListAppend { expected: guarantee.transaction_model() })]
-    },
+    checkers: |guarantee| vec![Box::new(ListAppend { expected: guarantee.transaction_model() })],
     pure: is_read_only,
 };
 
@@ -92,12 +89,8 @@ fn generate_transactions(
 
 /// Returns the final reads, which cover every list in groups of one transaction each.
 fn final_reads(scripts: &[Script]) -> Vec<Op> {
-    let steps = scripts.iter().flatten().flat_map(|planned_op| &planned_op.op.args);
-    let mut list_keys: Vec<&str> = steps.filter_map(|step| step[1].as_str()).collect();
-    list_keys.sort_unstable();
-    list_keys.dedup();
     let read_transaction = |list_keys: &[&str]| Op::new(TXN, list_keys.iter().map(|list| step("r", list, Json::Null)));
-    list_keys.chunks(DEFAULT_KEY_DISTRIBUTION.in_use).map(read_transaction).collect()
+    transaction::step_keys(scripts).chunks(DEFAULT_KEY_DISTRIBUTION.in_use).map(read_transaction).collect()
 }
 
 /// Returns `true` if the transaction is read-only.

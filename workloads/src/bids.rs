@@ -65,7 +65,7 @@ fn generate(rng: &mut ChaCha8Rng, shape: &WorkloadShape) -> Vec<Script> {
 }
 
 fn item_op(item: &str, op_name: &str, amounts: &[i64]) -> Op {
-    Op { key: Some(item.to_owned()), ..Op::new(op_name, amounts.iter().copied()) }
+    Op::new(op_name, amounts.iter().copied()).with_key(item)
 }
 
 /// Returns one final announcement for each item.

@@ -4,13 +4,12 @@
 use std::sync::Arc;
 
 use futures::FutureExt;
+use netsplit_checker::Value;
 use netsplit_checker::objects::runs_once::RunsOnce;
-use netsplit_checker::objects::set_full::SetFull;
-use netsplit_checker::{Checker, Value};
 use netsplit_runtime::clients::supervisor::{completed_jobs, nodes, start, submit_job};
 use netsplit_runtime::net::call::CallError;
 use netsplit_runtime::net::http::Client;
-use netsplit_runtime::system::{Level, Offer};
+use netsplit_runtime::system::Offer;
 use rand::Rng;
 use rand_chacha::ChaCha8Rng;
 
@@ -29,12 +28,8 @@ pub const CHILDREN: Workload = Workload {
         keys(scripts).iter().flat_map(|child| ["read", "where"].map(|op_name| Op::on(child, op_name, &[]))).collect()
     },
     client: |net, deadline| over_http(net, deadline, invoke),
-    checkers: |guarantee| -> Vec<Box<dyn Checker>> {
-        let (is_linearizable, settled_from) = (guarantee.level == Level::Linearizable, guarantee.settled_from);
-        vec![
-            Box::new(SetFull { linearizable: is_linearizable, settled_from: Some(settled_from) }),
-            Box::new(RunsOnce { settled_from }),
-        ]
+    checkers: |guarantee| {
+        vec![Box::new(guarantee.set_checker()), Box::new(RunsOnce { settled_from: guarantee.settled_from })]
     },
     pure: |op| op.f == "read" || op.f == "where",
 };
@@ -47,12 +42,11 @@ fn generate(rng: &mut ChaCha8Rng, shape: &WorkloadShape) -> Vec<Script> {
     generate_scripts(rng, shape, |rng| {
         let child = format!("c{}", CHILD_ROTATION.next_key(rng, op_count));
         op_count += 1;
-        let op = match rng.random_range(0..100) {
-            0..70 => Op::new("add", [op_count]),
+        match rng.random_range(0..100) {
+            0..70 => Op::new("add", [op_count]).with_key(&child),
             70..95 => Op::on(&child, "read", &[]),
             _ => Op::on(&child, "where", &[]),
-        };
-        Op { key: Some(child), ..op }
+        }
     })
 }
 

@@ -6,9 +6,9 @@ use netsplit_runtime::system::Offer;
 use rand::Rng;
 use rand_chacha::ChaCha8Rng;
 
-use crate::op::{generate_scripts, read_all_keys};
-use crate::register::invoke;
-use crate::{Op, Script, Workload, WorkloadShape, over_http};
+use crate::op::generate_scripts;
+use crate::register::REGISTER;
+use crate::{Op, Script, Workload, WorkloadShape};
 
 /// The `claim` workload.
 pub const CLAIM: Workload = Workload {
@@ -16,11 +16,8 @@ pub const CLAIM: Workload = Workload {
     about: "race to claim the same alias; checks that one client wins and all clients agree on the winner",
     needs: &[Offer::Links, Offer::Claim],
     generate,
-    setup: |_| Vec::new(),
-    finale: read_all_keys,
-    client: |net, deadline| over_http(net, deadline, invoke),
     checkers: |guarantee| guarantee.register_checkers(models::register::claim()),
-    pure: |op| op.f == "read",
+    ..REGISTER
 };
 
 /// The number of claims and reads on each alias before the workload moves to the next alias.

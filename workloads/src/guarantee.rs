@@ -5,6 +5,7 @@
 pub use crate::compat::in_promise::*;
 use netsplit_checker::Checker;
 use netsplit_checker::objects::counter::Counter;
+use netsplit_checker::objects::set_full::SetFull;
 use netsplit_checker::registers::convergence::Convergence;
 use netsplit_checker::registers::eventual::Eventual;
 use netsplit_checker::registers::sequential::Sequential;
@@ -42,6 +43,11 @@ impl ConsistencyGuarantee {
     pub(crate) fn counter_checker(self) -> Counter {
         let may_lag = !matches!(self.level, Level::Linearizable | Level::Serializable);
         Counter { initial: 0, settled_from: Some(self.settled_from), may_lag }
+    }
+
+    /// Returns the checker for grow-only sets. A read may miss recent elements unless the level is linearizable.
+    pub(crate) fn set_checker(self) -> SetFull {
+        SetFull { linearizable: self.level == Level::Linearizable, settled_from: Some(self.settled_from) }
     }
 
     /// Returns the transactional consistency model for this level.

@@ -3,8 +3,8 @@
 use std::sync::Arc;
 
 use futures::FutureExt;
+use netsplit_checker::Value;
 use netsplit_checker::objects::leader::Leader;
-use netsplit_checker::{Checker, Value};
 use netsplit_runtime::clients::leader::run_job;
 use netsplit_runtime::net::http::Client;
 use netsplit_runtime::system::Offer;
@@ -23,7 +23,7 @@ pub const JOB: Workload = Workload {
     // After recovery, there must be a leader, and every node must be able to reach it.
     finale: |_| vec![act_op()],
     client: |net, deadline| over_http(net, deadline, invoke),
-    checkers: |_| -> Vec<Box<dyn Checker>> { vec![Box::new(Leader)] },
+    checkers: |_| vec![Box::new(Leader)],
     // An unacknowledged action only consumes a sequence number, and gaps in the sequence are allowed.
     pure: |_| true,
 };

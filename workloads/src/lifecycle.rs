@@ -9,9 +9,9 @@ use rand::Rng;
 use rand_chacha::ChaCha8Rng;
 
 use crate::lasting::with_lasting_writes;
-use crate::op::{KeyRotation, generate_scripts, read_all_keys};
-use crate::register::invoke;
-use crate::{Op, Script, Workload, WorkloadShape, over_http};
+use crate::op::{KeyRotation, generate_scripts};
+use crate::register::REGISTER;
+use crate::{Op, Script, Workload, WorkloadShape};
 
 /// The `lifecycle` workload, which repeatedly claims and deletes aliases.
 pub const LIFECYCLE: Workload = Workload {
@@ -19,11 +19,8 @@ pub const LIFECYCLE: Workload = Workload {
     about: "claim, follow, update and delete aliases, then claim them again",
     needs: &[Offer::Links, Offer::Retarget, Offer::Claim, Offer::Delete],
     generate: |rng, shape| with_lasting_writes(generate(rng, shape), "claim", &["write", "delete"]),
-    setup: |_| Vec::new(),
-    finale: read_all_keys,
-    client: |net, deadline| over_http(net, deadline, invoke),
     checkers: |guarantee| guarantee.register_checkers(models::register::register()),
-    pure: |op| op.f == "read",
+    ..REGISTER
 };
 
 /// Each alias gets only a few operations, so that the final reads observe the last operations of many aliases.

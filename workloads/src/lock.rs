@@ -13,7 +13,7 @@ use std::sync::Arc;
 use futures::FutureExt;
 use netsplit_checker::models::fenced_mutex::FencedMutexSpec;
 use netsplit_checker::objects::fencing::Fencing;
-use netsplit_checker::{Checker, Linearizable, Value};
+use netsplit_checker::{Linearizable, Value};
 use netsplit_runtime::clients::shortener::LinkClient;
 use netsplit_runtime::clients::shortener::{FencedWriteResult, LockResult, WriteResult, short_code};
 use netsplit_runtime::net::call::CallError;
@@ -36,7 +36,7 @@ pub const LOCK: Workload = Workload {
     setup,
     finale: read_all_keys,
     client: |net, deadline| over_http(net, deadline, invoke),
-    checkers: |_| -> Vec<Box<dyn Checker>> { vec![Box::new(Linearizable::new(FencedMutexSpec)), Box::new(Fencing)] },
+    checkers: |_| vec![Box::new(Linearizable::new(FencedMutexSpec)), Box::new(Fencing)],
     pure: |op| op.f == "read",
 };
 

@@ -4,8 +4,8 @@
 use std::sync::Arc;
 
 use futures::FutureExt;
+use netsplit_checker::Value;
 use netsplit_checker::objects::mailbox::Mailbox;
-use netsplit_checker::{Checker, Value};
 use netsplit_runtime::clients::mailbox::{list_received, send};
 use netsplit_runtime::net::http::Client;
 use netsplit_runtime::system::Offer;
@@ -26,7 +26,7 @@ pub const MAIL: Workload = Workload {
     // Each node returns its own mailbox.
     finale: |_| vec![Op { f: "read".into(), key: None, args: Vec::new() }],
     client: |net, deadline| over_http(net, deadline, invoke),
-    checkers: |_| -> Vec<Box<dyn Checker>> { vec![Box::new(Mailbox)] },
+    checkers: |_| vec![Box::new(Mailbox)],
     pure: |op| op.f == "read",
 };
 

@@ -40,7 +40,7 @@ fn generate(rng: &mut ChaCha8Rng, shape: &WorkloadShape) -> Vec<Script> {
     let acquisitions = generate_scripts(rng, &WorkloadShape { rate: shape.rate.div_ceil(2), ..shape.clone() }, |rng| {
         let key = format!("l{}", DEFAULT_ROTATION.next_key(rng, op_count));
         op_count += 1;
-        Op { key: Some(key), ..Op::new("acquire", [op_count]) }
+        Op::new("acquire", [op_count]).with_key(&key)
     });
     let with_release = |acquire_op: PlannedOp| {
         let mut release_op = acquire_op.clone();

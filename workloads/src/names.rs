@@ -14,7 +14,7 @@ use netsplit_runtime::system::{Level, Offer};
 use rand::Rng;
 use rand_chacha::ChaCha8Rng;
 
-use crate::op::{generate_scripts, read_all_keys};
+use crate::op::{KeyRotation, generate_scripts, read_all_keys};
 use crate::presence::FATAL_EVENTS;
 use crate::{ConsistencyGuarantee, Invocation, Op, Script, Workload, WorkloadShape, over_http, unknown_operation};
 
@@ -31,17 +31,13 @@ pub const NAMES: Workload = Workload {
     pure: |op| op.f == "read",
 };
 
-/// The number of names in use at a time.
-const ACTIVE_NAMES: usize = 5;
-
-/// The number of operations on a name before it is replaced. This is enough to span several faults.
-const OPERATIONS_PER_NAME: usize = 100;
+/// Each name gets enough operations to span several faults.
+const NAME_ROTATION: KeyRotation = KeyRotation { active_keys: 5, ops_per_key: 100 };
 
 fn generate(rng: &mut ChaCha8Rng, shape: &WorkloadShape) -> Vec<Script> {
     let mut op_count = 0;
     generate_scripts(rng, shape, |rng| {
-        let round = op_count / (ACTIVE_NAMES * OPERATIONS_PER_NAME);
-        let name = format!("name{}", round * ACTIVE_NAMES + rng.random_range(0..ACTIVE_NAMES));
+        let name = format!("name{}", NAME_ROTATION.next_key(rng, op_count));
         op_count += 1;
         if rng.random_range(0..100) < 30 {
             Op::on(&name, "claim", &[&format!("p{op_count}")])

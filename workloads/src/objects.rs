@@ -20,7 +20,7 @@ use crate::load::KeyDistribution;
 use crate::op::{generate_scripts, read_all_keys};
 use crate::read_write::read_write;
 use crate::set::SET;
-use crate::transaction::{TXN, step};
+use crate::transaction::{TXN, step, step_keys};
 use crate::{Client, Op, Script, Workload, WorkloadShape};
 
 /// The operations that [`set`] requires. `add` inserts a number, and `read` returns a list of the set's elements. The
@@ -60,7 +60,7 @@ pub const fn set(client: ClientFactory) -> Workload {
                 Op::new("add", [add_count])
             })
         },
-        finale: |scripts| vec![Op::new("read", all_arguments(scripts).cloned())],
+        finale: |scripts| vec![Op::new("read", scripts.iter().flatten().flat_map(|planned| planned.op.args.clone()))],
         client,
         ..SET
     }
@@ -114,7 +114,7 @@ pub fn generate_appends(rng: &mut ChaCha8Rng, shape: &WorkloadShape, key_distrib
 }
 
 /// Generates operations on rotating keys. `make_op` builds each operation from a key and a unique number.
-fn generate_keyed_ops(
+pub(crate) fn generate_keyed_ops(
     rng: &mut ChaCha8Rng,
     shape: &WorkloadShape,
     key_distribution: KeyDistribution,
@@ -133,28 +133,20 @@ fn generate_keyed_ops(
 pub fn generate_cas_ops(rng: &mut ChaCha8Rng, shape: &WorkloadShape, key_distribution: KeyDistribution) -> Vec<Script> {
     let mut last_written_values: BTreeMap<String, usize> = BTreeMap::new();
     generate_keyed_ops(rng, shape, key_distribution, |rng, key, new_value| {
-        let with_key = |op: Op| Op { key: Some(key.to_owned()), ..op };
         let random_percent = rng.random_range(0..100);
         if random_percent < 50 {
-            return with_key(Op::on(key, "read", &[]));
+            return Op::on(key, "read", &[]);
         }
         match last_written_values.insert(key.to_owned(), new_value) {
-            Some(old_value) if random_percent < 70 => with_key(Op::new("cas", [old_value, new_value])),
-            _ => with_key(Op::new("write", [new_value])),
+            Some(old_value) if random_percent < 70 => Op::new("cas", [old_value, new_value]).with_key(key),
+            _ => Op::new("write", [new_value]).with_key(key),
         }
     })
 }
 
-fn all_arguments(scripts: &[Script]) -> impl Iterator<Item = &Json> {
-    scripts.iter().flatten().flat_map(|planned_op| &planned_op.op.args)
-}
-
 /// Returns a single-read transaction for each list.
 fn read_all_lists(scripts: &[Script]) -> Vec<Op> {
-    let mut list_keys: Vec<&str> = all_arguments(scripts).filter_map(|step| step[1].as_str()).collect();
-    list_keys.sort_unstable();
-    list_keys.dedup();
-    list_keys.into_iter().map(|list| Op::new(TXN, [step("r", list, Json::Null)])).collect()
+    step_keys(scripts).into_iter().map(|list| Op::new(TXN, [step("r", list, Json::Null)])).collect()
 }
 
 #[cfg(test)]

@@ -34,12 +34,17 @@ pub struct Op {
 impl Op {
     /// Creates an operation on `key` with string arguments.
     pub fn on(key: &str, op_name: &str, args: &[&str]) -> Op {
-        Op { key: Some(key.into()), ..Op::new(op_name, args.iter().copied()) }
+        Op::new(op_name, args.iter().copied()).with_key(key)
     }
 
     /// Creates an operation without a key. Either the system is a single object, or the arguments identify the object.
     pub fn new<A: Into<Json>>(op_name: &str, args: impl IntoIterator<Item = A>) -> Op {
         Op { f: op_name.into(), key: None, args: args.into_iter().map(Into::into).collect() }
+    }
+
+    /// Returns the same operation on `key`.
+    pub(crate) fn with_key(self, key: &str) -> Op {
+        Op { key: Some(key.into()), ..self }
     }
 
     /// Returns the name of the request, which is the same in the main phase and in the [quiet phase](crate::quiet).

@@ -5,8 +5,8 @@ use std::collections::BTreeMap;
 use std::sync::Arc;
 
 use futures::FutureExt;
+use netsplit_checker::Value;
 use netsplit_checker::objects::presence::Presence;
-use netsplit_checker::{Checker, Value};
 use netsplit_runtime::clients::groups::{join, leave, members};
 use netsplit_runtime::net::http::Client;
 use netsplit_runtime::system::Offer;
@@ -25,9 +25,7 @@ pub const PRESENCE: Workload = Workload {
     setup: |_| Vec::new(),
     finale: read_all_keys,
     client: |net, deadline| over_http(net, deadline, invoke),
-    checkers: |guarantee| -> Vec<Box<dyn Checker>> {
-        vec![Box::new(Presence { settled_from: guarantee.settled_from, deadly: FATAL_EVENTS })]
-    },
+    checkers: |guarantee| vec![Box::new(Presence { settled_from: guarantee.settled_from, deadly: FATAL_EVENTS })],
     pure: |op| op.f == "read",
 };
 

@@ -56,7 +56,7 @@ fn generate(rng: &mut ChaCha8Rng, shape: &WorkloadShape) -> Vec<Script> {
             _ => "q1",
         };
         enqueue_count += 1;
-        Op { key: Some(key.into()), ..Op::new("enqueue", [enqueue_count]) }
+        Op::new("enqueue", [enqueue_count]).with_key(key)
     })
 }
 

@@ -14,7 +14,8 @@ use rand_chacha::ChaCha8Rng;
 #[doc(hidden)]
 pub use crate::compat::in_read_write::*;
 use crate::load::KeyDistribution;
-use crate::op::{generate_scripts, read_all_keys};
+use crate::objects::generate_keyed_ops;
+use crate::op::read_all_keys;
 use crate::{Client, Op, Script, Workload, WorkloadShape};
 
 /// The operations that this workload requires. `read` returns a number or nil. `write` stores its first argument (see
@@ -42,12 +43,8 @@ pub fn generate_with_keys(
     shape: &WorkloadShape,
     key_distribution: KeyDistribution,
 ) -> Vec<Script> {
-    let mut op_count: usize = 0;
-    generate_scripts(rng, shape, |rng| {
-        let key_index = key_distribution.next_key(rng, op_count);
-        op_count += 1;
-        let op = if rng.random() { Op::new("write", [op_count]) } else { Op::on("", "read", &[]) };
-        Op { key: Some(format!("k{key_index}")), ..op }
+    generate_keyed_ops(rng, shape, key_distribution, |rng, key, new_value| {
+        if rng.random() { Op::new("write", [new_value]).with_key(key) } else { Op::on(key, "read", &[]) }
     })
 }
 

@@ -69,17 +69,16 @@ fn target_url(key: &str, write_index: usize) -> String {
 pub(crate) fn invoke<'a>(client: &'a mut Client, node: &'a Arc<str>, op: &'a Op) -> Invocation<'a> {
     async move {
         let mut client = LinkClient::new(client);
-        match op.request() {
-            "read" => read_link(&mut client, node, op).await,
-            "create" => Ok(write_response_to_value(client.create(node, op.arg(0)).await?, op)),
-            "claim" => Ok(write_response_to_value(client.claim(node, op.key(), op.arg(0)).await?, op)),
-            "write" | "put" => Ok(write_response_to_value(client.retarget(node, op.key(), op.arg(0)).await?, op)),
-            "delete" => Ok(write_response_to_value(client.delete(node, op.key()).await?, op)),
-            "cas" => {
-                Ok(write_response_to_value(client.compare_and_set(node, op.key(), op.arg(0), op.arg(1)).await?, op))
-            }
-            unknown_op => Err(unknown_operation(unknown_op)),
-        }
+        let response = match op.request() {
+            "read" => return read_link(&mut client, node, op).await,
+            "create" => client.create(node, op.arg(0)).await?,
+            "claim" => client.claim(node, op.key(), op.arg(0)).await?,
+            "write" | "put" => client.retarget(node, op.key(), op.arg(0)).await?,
+            "delete" => client.delete(node, op.key()).await?,
+            "cas" => client.compare_and_set(node, op.key(), op.arg(0), op.arg(1)).await?,
+            unknown_op => return Err(unknown_operation(unknown_op)),
+        };
+        Ok(write_response_to_value(response, op))
     }
     .boxed_local()
 }

@@ -5,13 +5,12 @@ use std::sync::Arc;
 
 use futures::FutureExt;
 use futures::future::try_join_all;
-use netsplit_checker::objects::set_full;
-use netsplit_checker::{Checker, Value};
+use netsplit_checker::Value;
 use netsplit_runtime::clients::shortener::LinkClient;
 use netsplit_runtime::clients::shortener::short_code;
 use netsplit_runtime::net::call::CallError;
 use netsplit_runtime::net::http::Client;
-use netsplit_runtime::system::{Level, Offer};
+use netsplit_runtime::system::Offer;
 use rand_chacha::ChaCha8Rng;
 
 use crate::op::{generate_scripts, links_with_distinct_codes};
@@ -27,10 +26,7 @@ pub const SET: Workload = Workload {
     setup: |_| Vec::new(),
     finale: final_reads,
     client: |net, deadline| over_http(net, deadline, invoke),
-    checkers: |guarantee| -> Vec<Box<dyn Checker>> {
-        let is_linearizable = guarantee.level == Level::Linearizable;
-        vec![Box::new(set_full::SetFull { linearizable: is_linearizable, settled_from: Some(guarantee.settled_from) })]
-    },
+    checkers: |guarantee| vec![Box::new(guarantee.set_checker())],
     pure: |op| op.f == "read",
 };
 

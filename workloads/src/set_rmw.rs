@@ -10,8 +10,8 @@
 use std::sync::Arc;
 
 use futures::FutureExt;
+use netsplit_checker::Value;
 use netsplit_checker::objects::set_full;
-use netsplit_checker::{Checker, Value};
 use netsplit_runtime::clients::shortener::LinkClient;
 use netsplit_runtime::clients::shortener::short_code;
 use netsplit_runtime::net::call::CallError;
@@ -32,7 +32,7 @@ pub const SET_RMW: Workload = Workload {
     setup,
     finale: read_all_keys,
     client: |net, deadline| over_http(net, deadline, invoke),
-    checkers: |guarantee| -> Vec<Box<dyn Checker>> {
+    checkers: |guarantee| {
         vec![Box::new(set_full::SetFull { linearizable: false, settled_from: Some(guarantee.settled_from) })]
     },
     pure: |op| op.f == "read",

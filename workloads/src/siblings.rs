@@ -8,11 +8,10 @@
 use std::sync::Arc;
 
 use futures::FutureExt;
-use netsplit_checker::objects::set_full;
-use netsplit_checker::{Checker, Value};
+use netsplit_checker::Value;
 use netsplit_runtime::clients::shortener::LinkClient;
 use netsplit_runtime::net::http::Client;
-use netsplit_runtime::system::{Level, Offer};
+use netsplit_runtime::system::Offer;
 use rand::Rng;
 use rand_chacha::ChaCha8Rng;
 
@@ -30,10 +29,7 @@ pub const SIBLINGS: Workload = Workload {
     setup: |_| Vec::new(),
     finale: read_all_keys,
     client: |net, deadline| over_http(net, deadline, invoke),
-    checkers: |guarantee| -> Vec<Box<dyn Checker>> {
-        let is_linearizable = guarantee.level == Level::Linearizable;
-        vec![Box::new(set_full::SetFull { linearizable: is_linearizable, settled_from: Some(guarantee.settled_from) })]
-    },
+    checkers: |guarantee| vec![Box::new(guarantee.set_checker())],
     pure: |op| op.f == "read",
 };
 

@@ -7,8 +7,8 @@
 use std::sync::Arc;
 
 use futures::FutureExt;
+use netsplit_checker::Value;
 use netsplit_checker::txn::swap::Swaps;
-use netsplit_checker::{Checker, Value};
 use netsplit_runtime::clients::shortener::LinkClient;
 use netsplit_runtime::clients::shortener::short_code;
 use netsplit_runtime::net::call::CallError;
@@ -32,7 +32,7 @@ pub const SWAP: Workload = Workload {
     setup,
     finale: |scripts| keys(scripts).iter().map(|group| snapshot_op(group)).collect(),
     client: |net, deadline| over_http(net, deadline, invoke),
-    checkers: |_| -> Vec<Box<dyn Checker>> { vec![Box::new(Swaps)] },
+    checkers: |_| vec![Box::new(Swaps)],
     pure: |op| op.f == "read",
 };
 
@@ -55,7 +55,7 @@ fn generate(rng: &mut ChaCha8Rng, shape: &WorkloadShape) -> Vec<Script> {
 }
 
 fn snapshot_op(group: &str) -> Op {
-    Op { key: Some(group.to_owned()), ..Op::new("read", link_codes(group)) }
+    Op::new("read", link_codes(group)).with_key(group)
 }
 
 /// Returns the initial URLs of a group. Each link is created under its URL's code, and keeps that code when its target

@@ -5,7 +5,7 @@ use netsplit_checker::Value;
 use netsplit_runtime::net::call::CallError;
 use serde_json::{Value as Json, json};
 
-use crate::op;
+use crate::{Script, op};
 
 /// The operation name that is used for transactions.
 pub(crate) const TXN: &str = "txn";
@@ -26,6 +26,15 @@ pub(crate) fn parse_response(body: &str) -> Result<Value, CallError> {
     parsed_json
         .map(|json| op::json_to_value(&json))
         .map_err(|error| CallError::Lost(format!("the answer is no JSON: {error}")))
+}
+
+/// Returns the distinct keys of all micro-operations in the scripts, sorted.
+pub(crate) fn step_keys(scripts: &[Script]) -> Vec<&str> {
+    let steps = scripts.iter().flatten().flat_map(|planned_op| &planned_op.op.args);
+    let mut keys: Vec<&str> = steps.filter_map(|step| step[1].as_str()).collect();
+    keys.sort_unstable();
+    keys.dedup();
+    keys
 }
 
 #[cfg(test)]

@@ -3,8 +3,8 @@
 use std::sync::Arc;
 
 use futures::FutureExt;
+use netsplit_checker::Value;
 use netsplit_checker::objects::word_count::WordCount;
-use netsplit_checker::{Checker, Value};
 use netsplit_runtime::clients::map_reduce::{job_result, submit};
 use netsplit_runtime::net::call::CallError;
 use netsplit_runtime::net::http::Client;
@@ -26,7 +26,7 @@ pub const WORDS: Workload = Workload {
     setup: |_| Vec::new(),
     finale: final_reads,
     client: |net, deadline| over_http(net, deadline, invoke),
-    checkers: |_| -> Vec<Box<dyn Checker>> { vec![Box::new(WordCount)] },
+    checkers: |_| vec![Box::new(WordCount)],
     pure: |op| op.f == "read",
 };
 
