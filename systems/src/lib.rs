@@ -46,6 +46,7 @@ pub mod ping_pong;
 pub mod raft;
 pub mod registry;
 mod routes;
+mod servers;
 pub mod shortener;
 pub mod supervisor;
 pub mod system;

@@ -23,15 +23,12 @@ pub use netsplit_runtime::clients::groups as client;
 use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
 
-use futures::future::try_join;
-
 use netsplit_runtime::annotations::storage::Place;
 
 use crate::membership::roster::{DeadNodePolicy, Roster, RosterRequest, RosterResponse};
-use crate::net::http;
-use crate::net::peers;
 use crate::node::monitor::states::StateLog;
 use crate::node::{Node, NodeFuture};
+use crate::servers::serve;
 use crate::system::bugs::{Flaw, FlawKind, Trigger, source_file};
 use crate::system::description::{FailureMode, SystemDescription};
 use crate::system::{BASELINE_FAULTS, Claim, Level, Offer, System};
@@ -154,11 +151,6 @@ fn start(node: Node, dead_node_policy: DeadNodePolicy) -> NodeFuture {
     Box::pin(async move {
         let state_log = StateLog::new(&node.id, &node.board).in_place(Place::Memory);
         let groups = Groups { roster: Roster::start(&node, dead_node_policy).await?, state_log };
-        let peer_service = groups.clone();
-        let handler = move |from: Arc<str>, message: RosterRequest<LocalMembers>| {
-            let reply = peer_service.handle_request(from, message);
-            async move { reply }
-        };
-        try_join(peers::serve(&node, handler), http::serve(&node.net, api::router(groups))).await.map(|_| ())
+        serve(&node, api::router(groups.clone()), async move |from, request| groups.handle_request(from, request)).await
     })
 }

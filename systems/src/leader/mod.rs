@@ -34,20 +34,18 @@ mod voter;
 pub use netsplit_runtime::clients::leader as client;
 pub use netsplit_runtime::clients::leader::JobRun;
 
-use std::sync::Arc;
 use std::time::Duration;
 
-use futures::future::try_join;
 use serde::{Deserialize, Serialize};
 use tokio::time::Instant;
 
 #[doc(hidden)]
 pub use crate::compat::in_leader::*;
-use crate::net::http;
-use crate::net::peers::{self, Peers};
+use crate::net::peers::Peers;
 use crate::node::clock::Clock;
 use crate::node::monitor::states::StateLog;
 use crate::node::{Node, NodeFuture, spawn};
+use crate::servers::serve;
 use crate::system::description::SystemDescription;
 use crate::system::{BASELINE_FAULTS, Claim, Level, Offer, System};
 use job::JobDispatcher;
@@ -170,16 +168,11 @@ fn start(node: Node, rules: SafetyRules) -> NodeFuture {
         let quorum = QuorumClient::new(&node, Peers::new(&node), voter.clone());
         let (dispatcher, job_channels) = JobDispatcher::new(quorum.clone());
         spawn(Supervisor::new(&node, quorum, lease_clock).supervise(job_channels));
-        let handler_dispatcher = dispatcher.clone();
-        let handler = move |from: Arc<str>, request: Request| {
-            let (voter, dispatcher) = (voter.clone(), handler_dispatcher.clone());
-            async move {
-                match request {
-                    Request::Act => dispatcher.run_locally().await.map_or_else(Reply::NotActed, Reply::Acted),
-                    request => voter.handle_request(&from, &request).await,
-                }
-            }
+        let router = api::router(dispatcher.clone());
+        let handler = async move |from, request| match request {
+            Request::Act => dispatcher.run_locally().await.map_or_else(Reply::NotActed, Reply::Acted),
+            request => voter.handle_request(&from, &request).await,
         };
-        try_join(peers::serve(&node, handler), http::serve(&node.net, api::router(dispatcher))).await.map(|_| ())
+        serve(&node, router, handler).await
     })
 }

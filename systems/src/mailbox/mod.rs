@@ -22,15 +22,14 @@ pub use netsplit_runtime::clients::mailbox as client;
 use std::collections::BTreeMap;
 use std::sync::Arc;
 
-use futures::future::try_join;
 use serde::{Deserialize, Serialize};
 
 #[doc(hidden)]
 pub use crate::compat::in_mailbox::*;
-use crate::net::http;
-use crate::net::peers::{self, Peers};
+use crate::net::peers::Peers;
 use crate::node::monitor::states::StateLog;
 use crate::node::{Node, NodeFuture};
+use crate::servers::serve;
 use crate::system::bugs::{Flaw, FlawKind, Trigger, source_file};
 use crate::system::description::{FailureMode, SystemDescription};
 use crate::system::{Claim, Level, Offer, System, baseline_faults_without};
@@ -137,12 +136,12 @@ fn start(node: Node, delivery_mode: DeliveryMode) -> NodeFuture {
             inbox: Inbox::new(StateLog::new(&node.id, &node.board)),
         };
         let inbox = mailbox.inbox.clone();
-        let handler = move |from: Arc<str>, message: PeerMessage| {
+        let handler = async move |from, message| {
             if let PeerMessage::Mail { link, letter } = message {
                 inbox.deliver(from, link, letter);
             }
-            async { true }
+            true
         };
-        try_join(peers::serve(&node, handler), http::serve(&node.net, api::router(mailbox))).await.map(|_| ())
+        serve(&node, api::router(mailbox), handler).await
     })
 }

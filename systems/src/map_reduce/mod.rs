@@ -28,17 +28,16 @@ use std::collections::BTreeSet;
 use std::sync::Arc;
 use std::time::Duration;
 
-use futures::future::try_join;
 use serde::{Deserialize, Serialize};
 
 #[doc(hidden)]
 pub use crate::compat::in_map_reduce::*;
 use crate::net::call::CallError;
-use crate::net::http;
-use crate::net::peers::{self, Peers};
+use crate::net::peers::Peers;
 use crate::node::monitor::InvariantMonitor;
 use crate::node::monitor::states::StateLog;
 use crate::node::{Node, NodeFuture, spawn};
+use crate::servers::serve;
 use crate::system::bugs::{Flaw, FlawKind, Trigger, source_file};
 use crate::system::description::{FailureMode, SystemDescription};
 use crate::system::{BASELINE_FAULTS, Claim, Level, Offer, System};
@@ -205,6 +204,6 @@ fn start(node: Node, delivery_key: DeliveryKey) -> NodeFuture {
         }
         let handler_node = local_node.clone();
         let handler = move |_, request| handler_node.clone().handle_request(request);
-        try_join(peers::serve(&node, handler), http::serve(&node.net, api::router(local_node))).await.map(|_| ())
+        serve(&node, api::router(local_node), handler).await
     })
 }

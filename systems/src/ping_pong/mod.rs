@@ -30,10 +30,10 @@ use std::sync::Arc;
 use tokio::sync::mpsc;
 
 use crate::membership::{HEARTBEAT_TIMEOUT, Membership, MembershipEvent};
-use crate::net::peers::{self, Peers};
+use crate::net::peers::Peers;
 use crate::node::disk::DiskError;
 use crate::node::monitor::InvariantMonitor;
-use crate::node::{Node, NodeError, spawn};
+use crate::node::spawn;
 pub(crate) use catalog::PING_PONG_VOLATILE_FLAW;
 pub use catalog::{PING_PONG, PING_PONG_DURABLE, PING_PONG_VOLATILE};
 use consumer::Consumer;
@@ -73,26 +73,20 @@ impl PingPongNode {
         Ok(count)
     }
 
-    /// Serves requests from peers.
-    async fn serve(self, node: &Node) -> Result<(), NodeError> {
-        let handler = move |from: Arc<str>, request: Request| {
-            let pinger = self.clone();
-            if let Request::Count(count) = request {
-                pinger.monitor.record_acknowledged(&from, PING_COUNT_LABEL, "", (count, 0));
-            }
-            async move {
-                match request {
-                    Request::Beat(heartbeat) => Reply::Beat(pinger.members.handle_heartbeat(from, heartbeat)),
-                    Request::Count(count) => match pinger.consumer.record_count(&from, count).await {
-                        Ok(()) => Reply::Noted,
-                        Err(_) => Reply::Refused,
-                    },
-                    Request::AskCount => Reply::Number(pinger.producer.count()),
-                    Request::AskTotal => Reply::Number(pinger.consumer.total()),
+    /// Handles a request from a peer.
+    async fn handle_request(&self, from: Arc<str>, request: Request) -> Reply {
+        match request {
+            Request::Beat(heartbeat) => Reply::Beat(self.members.handle_heartbeat(from, heartbeat)),
+            Request::Count(count) => {
+                self.monitor.record_acknowledged(&from, PING_COUNT_LABEL, "", (count, 0));
+                match self.consumer.record_count(&from, count).await {
+                    Ok(()) => Reply::Noted,
+                    Err(_) => Reply::Refused,
                 }
             }
-        };
-        peers::serve(node, handler).await
+            Request::AskCount => Reply::Number(self.producer.count()),
+            Request::AskTotal => Reply::Number(self.consumer.total()),
+        }
     }
 
     /// Exchanges counts with each peer that comes up.

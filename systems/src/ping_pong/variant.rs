@@ -1,6 +1,5 @@
 //! The settings in which the variants of `ping-pong` differ, and the start of a node.
 
-use futures::future::try_join;
 use rand::Rng;
 
 use super::consumer::Consumer;
@@ -8,10 +7,10 @@ use super::message::{Reply, Request};
 use super::producer::Producer;
 use super::{PING_COUNT_LABEL, PingPongNode, api};
 use crate::membership::Membership;
-use crate::net::http;
 use crate::net::peers::Peers;
 use crate::node::monitor::states::StateLog;
 use crate::node::{Node, NodeFuture, spawn};
+use crate::servers::serve;
 
 /// Selects which components persist their counts.
 #[derive(Clone, Copy, Debug)]
@@ -41,6 +40,7 @@ pub(super) fn start(mut node: Node, durability: Durability) -> NodeFuture {
         let to_heartbeat = |reply| if let Reply::Beat(heartbeat) = reply { Some(heartbeat) } else { None };
         spawn(pinger.members.clone().run_heartbeats_over(pinger.peers.clone(), Request::Beat, to_heartbeat));
         spawn(pinger.clone().handle_membership_events(events));
-        try_join(pinger.clone().serve(&node), http::serve(&node.net, api::router(pinger))).await.map(|_| ())
+        serve(&node, api::router(pinger.clone()), async move |from, request| pinger.handle_request(from, request).await)
+            .await
     })
 }

@@ -49,18 +49,17 @@ pub use netsplit_runtime::clients::supervisor as client;
 use std::collections::{BTreeMap, BTreeSet};
 use std::sync::{Arc, Mutex};
 
-use futures::future::try_join;
 use serde::{Deserialize, Serialize};
 
 #[doc(hidden)]
 pub use crate::compat::in_supervisor::*;
 use crate::membership::roster::{DeadNodePolicy, Roster, RosterRequest, RosterResponse};
-use crate::net::http;
-use crate::net::peers::{self, Peers};
+use crate::net::peers::Peers;
 use crate::node::fail_stop::FailStop;
 use crate::node::monitor::InvariantMonitor;
 use crate::node::monitor::states::StateLog;
 use crate::node::{Node, NodeFuture, spawn};
+use crate::servers::serve;
 use crate::system::description::SystemDescription;
 use crate::system::{BASELINE_FAULTS, Claim, Level, Offer, System};
 use buggy::Rule;
@@ -194,21 +193,14 @@ fn start(node: Node, disabled_rule: Option<Rule>) -> NodeFuture {
         };
         supervisor.announce_running_children();
         spawn(supervisor.clone().supervise());
-        let server_supervisor = supervisor.clone();
-        let handler = move |sender: Arc<str>, peer_request: PeerRequest| {
-            let supervisor = server_supervisor.clone();
-            async move {
-                match peer_request {
-                    PeerRequest::Roster(message) => {
-                        PeerReply::Roster(supervisor.roster.handle_request(sender, message))
-                    }
-                    PeerRequest::Supervisor(request) => {
-                        PeerReply::Supervisor(supervisor.handle_request(&sender, request).await)
-                    }
-                }
+        let fail_stop = supervisor.fail_stop.clone();
+        let router = api::router(supervisor.clone());
+        let handler = async move |sender, peer_request| match peer_request {
+            PeerRequest::Roster(message) => PeerReply::Roster(supervisor.roster.handle_request(sender, message)),
+            PeerRequest::Supervisor(request) => {
+                PeerReply::Supervisor(supervisor.handle_request(&sender, request).await)
             }
         };
-        let servers = try_join(peers::serve(&node, handler), http::serve(&node.net, api::router(supervisor.clone())));
-        supervisor.fail_stop.run_until_disk_failure(async { servers.await.map(|_| ()) }).await
+        fail_stop.run_until_disk_failure(serve(&node, router, handler)).await
     })
 }

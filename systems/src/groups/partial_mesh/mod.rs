@@ -16,17 +16,16 @@ use std::collections::BTreeSet;
 use std::sync::{Arc, Mutex, MutexGuard};
 use std::time::Duration;
 
-use futures::future::try_join;
 use rand::Rng;
 use rand_chacha::ChaCha8Rng;
 use serde::{Deserialize, Serialize};
 
 use super::{GROUPS, GroupService, api};
 use crate::membership::HEARTBEAT_TIMEOUT;
-use crate::net::http;
-use crate::net::peers::{self, Peers};
+use crate::net::peers::Peers;
 use crate::node::monitor::states::StateLog;
 use crate::node::{Node, NodeFuture, spawn};
+use crate::servers::serve;
 use crate::system::System;
 use crate::system::description::SystemDescription;
 use overlay::ActiveView;
@@ -102,12 +101,7 @@ fn start(mut node: Node) -> NodeFuture {
         let state = Arc::new(Mutex::new(state));
         let mesh = Mesh { node_id: node.id.clone(), state, peers: Peers::new(&node), state_log };
         spawn(mesh.clone().run_gossip_loop(node.peers.clone()));
-        let handler_mesh = mesh.clone();
-        let handler = move |from: Arc<str>, request: GossipRequest| {
-            let response = handler_mesh.handle_request(&from, request);
-            async move { response }
-        };
-        try_join(peers::serve(&node, handler), http::serve(&node.net, api::router(mesh))).await.map(|_| ())
+        serve(&node, api::router(mesh.clone()), async move |from, request| mesh.handle_request(&from, request)).await
     })
 }
 

@@ -32,16 +32,14 @@ mod tests;
 use std::sync::Arc;
 use std::time::Duration;
 
-use futures::future::try_join;
-
 use super::api;
 #[doc(hidden)]
 pub use crate::compat::in_shortener_atomic_commit::*;
+use crate::servers::serve;
 
 use crate::hash_ring::HashRing;
 use crate::net::call::CallError;
-use crate::net::http;
-use crate::net::peers::{self, Peers};
+use crate::net::peers::Peers;
 use crate::node::fail_stop::FailStop;
 use crate::node::journal::Journal;
 use crate::node::monitor::states::StateLog;
@@ -234,17 +232,10 @@ fn start(node: Node, config: ProtocolConfig) -> NodeFuture {
         );
         let recovery = Recovery { shard_router: shard_router.clone(), shard, coordinator: coordinator.clone(), config };
         spawn(recovery.clone().run());
-        let handler = move |_, request| {
-            let (shard_router, recovery) = (shard_router.clone(), recovery.clone());
-            async move {
-                match request {
-                    Request::Stand(txn) => Reply::Stands(recovery.local_status(&txn)),
-                    request => shard_router.handle_request(request).await,
-                }
-            }
+        let handler = async move |_, request| match request {
+            Request::Stand(txn) => Reply::Stands(recovery.local_status(&txn)),
+            request => shard_router.handle_request(request).await,
         };
-        let peer_server = peers::serve(&node, handler);
-        let http_server = http::serve(&node.net, api::router(coordinator));
-        fail_stop.run_until_disk_failure(async { try_join(peer_server, http_server).await.map(|_| ()) }).await
+        fail_stop.run_until_disk_failure(serve(&node, api::router(coordinator), handler)).await
     })
 }

@@ -11,9 +11,10 @@ use super::redirect_counter::RedirectCounter;
 use super::store::Store;
 use super::{REQUEST_TIMEOUT, Reply, Request, Write, watch_peers};
 use crate::net::http;
-use crate::net::peers::{self, Peers};
+use crate::net::peers::Peers;
 use crate::node::monitor::states::StateLog;
 use crate::node::{Node, NodeFuture, spawn};
+use crate::servers::spawn_peer_server;
 use crate::shortener::redis::REDIS;
 use crate::shortener::{Links, Target, Unavailable, WriteResult, api};
 use crate::system::bugs::{self, Flaw, FlawKind, Trigger, source_file};
@@ -140,16 +141,8 @@ fn start(node: Node, policy: CachePolicy) -> NodeFuture {
         };
         let cache = links.cache.clone();
         watch_peers(&node, &links.peers, &links.redirect_counter, move || cache.mark_all_stale());
-        let (server_node, server_links) = (node.clone(), links.clone());
-        spawn(async move {
-            let handler = move |_, request| {
-                let links = server_links.clone();
-                async move { links.handle_request(request) }
-            };
-            if let Err(error) = peers::serve(&server_node, handler).await {
-                tracing::error!("could not listen for peer connections: {error}");
-            }
-        });
+        let server_links = links.clone();
+        spawn_peer_server(node.clone(), async move |_, request| server_links.handle_request(request));
         http::serve(&node.net, api::router(links)).await
     })
 }

@@ -16,9 +16,10 @@ use super::store::Store;
 use super::{IdempotencyKey, REQUEST_TIMEOUT, Reply, Request, Write, watch_peers};
 use crate::hash_ring::HashRing;
 use crate::net::http;
-use crate::net::peers::{self, Peers};
+use crate::net::peers::Peers;
 use crate::node::monitor::states::StateLog;
-use crate::node::{Node, NodeFuture, spawn};
+use crate::node::{Node, NodeFuture};
+use crate::servers::spawn_peer_server;
 use crate::shortener::{Links, Target, Unavailable, WriteResult, api};
 use crate::system::bugs::{Flaw, FlawKind, Trigger, source_file};
 use crate::system::description::{FailureMode, STALE_READ_ANOMALIES, SystemDescription};
@@ -108,16 +109,8 @@ fn start(node: Node, duplicate_policy: DuplicatePolicy) -> NodeFuture {
         };
         let cache = links.cache.clone();
         watch_peers(&node, &links.peers, &links.redirect_counter, move || cache.mark_all_stale());
-        let (server_node, owner) = (node.clone(), links.clone());
-        spawn(async move {
-            let handler = move |_, request| {
-                let owner = owner.clone();
-                async move { owner.handle_request(request).await }
-            };
-            if let Err(error) = peers::serve(&server_node, handler).await {
-                tracing::error!("could not listen for peer connections: {error}");
-            }
-        });
+        let owner = links.clone();
+        spawn_peer_server(node.clone(), async move |_, request| owner.handle_request(request).await);
         http::serve(&node.net, api::router(links)).await
     })
 }

@@ -45,9 +45,10 @@ use serde::{Deserialize, Serialize};
 
 use super::api;
 use crate::net::http;
-use crate::net::peers::{self, Peers};
-use crate::node::{Node, NodeFuture, spawn};
+use crate::net::peers::Peers;
+use crate::node::{Node, NodeFuture};
 use crate::redis::AppendFsync;
+use crate::servers::spawn_peer_server;
 use crate::system::bugs::{self, Flaw, FlawKind, Trigger, source_file};
 use crate::system::description::{FailureMode, LOST_WRITE_ANOMALIES, SystemDescription};
 use crate::system::{BASELINE_FAULTS, Claim, Level, Offer, System};
@@ -278,17 +279,9 @@ fn start(node: Node, variant: VariantConfig) -> NodeFuture {
         server.start_replication(&peers);
         server.start_background_sync();
         sentinel.start_monitoring();
-        let (server_node, server_and_sentinel) = (node.clone(), (server.clone(), sentinel));
-        spawn(async move {
-            let handler = move |_, request| {
-                let (server, sentinel) = server_and_sentinel.clone();
-                async move { handle_request(&server, &sentinel, request).await }
-            };
-            if let Err(error) = peers::serve(&server_node, handler).await {
-                tracing::error!("could not listen for peer connections: {error}");
-            }
-        });
-        http::serve(&node.net, api::router(Frontend::new(server, peers))).await
+        let frontend = Frontend::new(server.clone(), peers);
+        spawn_peer_server(node.clone(), async move |_, request| handle_request(&server, &sentinel, request).await);
+        http::serve(&node.net, api::router(frontend)).await
     })
 }
 

@@ -1,6 +1,5 @@
 //! Starts a node: recovers its replica, and connects the register to its peers and to the HTTP API.
 
-use futures::future::try_join;
 use netsplit_runtime::system::parameters::Parameters;
 
 use super::coordinator::Coordinator;
@@ -11,11 +10,11 @@ use super::register::Register;
 use super::replica::{self, Replica};
 use super::variant::VariantConfig;
 use super::version::VersionGenerator;
-use crate::net::http;
-use crate::net::peers::{self, Peers};
+use crate::net::peers::Peers;
 use crate::node::fail_stop::FailStop;
 use crate::node::monitor::states::StateLog;
 use crate::node::{Node, NodeFuture};
+use crate::servers::serve;
 use crate::shortener::api;
 
 /// Starts a node with these parameters. The defaults are the ABD algorithm as published.
@@ -50,15 +49,10 @@ pub(super) fn start_altered(node: Node, parameters: Parameters, alter: impl FnOn
             coordinator.start_handoff(policy);
         }
 
-        let peer_server = peers::serve(&node, move |_, request| {
-            let replica = replica.clone();
-            async move { replica.handle_request(request).await }
-        });
-
         let read_quorum = Quorum::new(variant.read_quorum, &node, &region_sizes);
         let write_quorum = Quorum::new(variant.write_quorum, &node, &region_sizes);
         let links = Register { coordinator, version_generator, variant, read_quorum, write_quorum };
-        let http_server = http::serve(&node.net, api::router(links));
-        fail_stop.run_until_disk_failure(async { try_join(peer_server, http_server).await.map(|_| ()) }).await
+        let handler = async move |_, request| replica.handle_request(request).await;
+        fail_stop.run_until_disk_failure(serve(&node, api::router(links), handler)).await
     })
 }
