@@ -1,5 +1,7 @@
 //! Generates the most common kind of schedule: a sequence of faults separated by fault-free periods.
 
+use std::ops::RangeInclusive;
+
 use rand::Rng;
 use rand_chacha::ChaCha8Rng;
 
@@ -90,6 +92,29 @@ pub(crate) fn fault_per_episode_mid_sync(
 pub(crate) fn into_schedule(faults: impl IntoIterator<Item = (u64, u64, Fault)>) -> Schedule {
     let steps = faults.into_iter().zip(0..);
     steps.map(|((at_ms, lasts_ms, fault), id)| Step { id, at_ms, lasts_ms, mid_sync: false, fault }).collect()
+}
+
+/// Generates consecutive faults until the phase ends. Each fault follows a gap, and then waits for its trigger, such as a
+/// disk sync or a message in flight.
+pub(crate) fn triggered_faults(
+    rng: &mut ChaCha8Rng,
+    phase: Phase,
+    gap_ms: RangeInclusive<u64>,
+    duration_range_ms: fn(&mut ChaCha8Rng) -> RangeInclusive<u64>,
+    generate_fault: impl Fn(&mut ChaCha8Rng) -> Fault,
+) -> Schedule {
+    let mut faults = Vec::new();
+    let mut end_ms = 0;
+    loop {
+        let at_ms = end_ms + rng.random_range(gap_ms.clone());
+        let range_ms = duration_range_ms(rng);
+        let lasts_ms = rng.random_range(range_ms);
+        end_ms = at_ms + lasts_ms;
+        if end_ms > phase.length_ms() {
+            return into_schedule(faults).into_iter().map(|step| Step { mid_sync: true, ..step }).collect();
+        }
+        faults.push((at_ms, lasts_ms, generate_fault(rng)));
+    }
 }
 
 #[cfg(test)]

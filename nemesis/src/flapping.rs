@@ -20,7 +20,7 @@ pub const FLAPPING: Nemesis = Nemesis {
             let hosts = cluster.hosts();
             let side_size = rng.random_range(1..=(hosts.len() / 2).max(1));
             let partitioned_hosts = sample_hosts(rng, &hosts, side_size);
-            let remaining_hosts = hosts.into_iter().filter(|host| !partitioned_hosts.contains(host)).collect();
+            let remaining_hosts = cluster.hosts_except(&partitioned_hosts);
             Fault::Flap {
                 kind: random_cut_kind(rng),
                 sides: vec![partitioned_hosts, remaining_hosts],

@@ -138,6 +138,11 @@ impl Cluster {
         hosts.push(CLIENTS.to_owned());
         hosts
     }
+
+    /// Returns the hosts that are not in `excluded`, in order.
+    fn hosts_except(&self, excluded: &[String]) -> Vec<String> {
+        self.hosts().into_iter().filter(|host| !excluded.contains(host)).collect()
+    }
 }
 
 /// The timing parameters of the main phase, during which faults are injected.

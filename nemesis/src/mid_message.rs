@@ -11,7 +11,7 @@ use rand::Rng;
 use rand::seq::IndexedRandom;
 use rand_chacha::ChaCha8Rng;
 
-use crate::episodes::into_schedule;
+use crate::episodes::triggered_faults;
 use crate::partition::random_cut_kind;
 use crate::{Fault, Nemesis, Phase, Schedule, Target};
 
@@ -42,23 +42,9 @@ const DURATION_RANGES_MS: [RangeInclusive<u64>; 3] = [60..=200, 200..=900, 1200.
 
 /// Generates a sequence of faults, each of which waits for a message to be in flight.
 fn mid_message_schedule(rng: &mut ChaCha8Rng, phase: Phase, generate_fault: fn(&mut ChaCha8Rng) -> Fault) -> Schedule {
-    let length_ms = phase.length_ms();
-    let (mut faults, mut end_ms) = (Vec::new(), 0);
-    loop {
-        let at_ms = end_ms + rng.random_range(GAP_MS);
-        let range_ms = DURATION_RANGES_MS.choose(rng).expect("the list is not empty").clone();
-        let lasts_ms = rng.random_range(range_ms);
-        end_ms = at_ms + lasts_ms;
-        if end_ms > length_ms {
-            break;
-        }
-        faults.push((at_ms, lasts_ms, generate_fault(rng)));
-    }
-    let mut schedule = into_schedule(faults);
-    for step in &mut schedule {
-        step.mid_sync = true;
-    }
-    schedule
+    let duration_range_ms =
+        |rng: &mut ChaCha8Rng| DURATION_RANGES_MS.choose(rng).expect("the list is not empty").clone();
+    triggered_faults(rng, phase, GAP_MS, duration_range_ms, generate_fault)
 }
 
 /// Chooses the sender or the receiver at random.

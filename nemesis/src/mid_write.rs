@@ -10,7 +10,7 @@ use std::ops::RangeInclusive;
 
 use rand::Rng;
 
-use crate::episodes::into_schedule;
+use crate::episodes::triggered_faults;
 use crate::partition::random_cut_kind;
 use crate::target::TargetSpec;
 use crate::{Fault, Nemesis};
@@ -22,30 +22,16 @@ pub const MID_WRITE: Nemesis = Nemesis {
     families: &["partition"],
     schedule: |rng, cluster, phase| {
         let target_specs = if cluster.redis.is_some() { REDIS_TARGETS } else { NODE_TARGETS };
-        let length_ms = phase.length_ms();
-        let (mut faults, mut end_ms) = (Vec::new(), 0);
-        loop {
-            let at_ms = end_ms + rng.random_range(GAP_MS);
-            let is_long = rng.random_ratio(1, LONG_PARTITION_ONE_IN);
-            let lasts_ms = rng.random_range(if is_long { LONG_PARTITION_MS } else { SHORT_PARTITION_MS });
-            end_ms = at_ms + lasts_ms;
-            if end_ms > length_ms {
-                break;
-            }
-            faults.push((
-                at_ms,
-                lasts_ms,
-                Fault::Isolate {
-                    kind: random_cut_kind(rng),
-                    hosts: TargetSpec::select_from_any(&target_specs, rng, cluster),
-                },
-            ));
-        }
-        let mut schedule = into_schedule(faults);
-        for step in &mut schedule {
-            step.mid_sync = true;
-        }
-        schedule
+        triggered_faults(
+            rng,
+            phase,
+            GAP_MS,
+            |rng| if rng.random_ratio(1, LONG_PARTITION_ONE_IN) { LONG_PARTITION_MS } else { SHORT_PARTITION_MS },
+            |rng| Fault::Isolate {
+                kind: random_cut_kind(rng),
+                hosts: TargetSpec::select_from_any(&target_specs, rng, cluster),
+            },
+        )
     },
 };
 

@@ -20,7 +20,7 @@ pub const ONE_WAY: Nemesis = Nemesis {
             let hosts = cluster.hosts();
             let side_size = if rng.random() { 1 } else { hosts.len() / 2 };
             let chosen_hosts = sample_hosts(rng, &hosts, side_size);
-            let remaining_hosts = hosts.into_iter().filter(|host| !chosen_hosts.contains(host)).collect();
+            let remaining_hosts = cluster.hosts_except(&chosen_hosts);
             if rng.random() {
                 Fault::OneWay { from: chosen_hosts, to: remaining_hosts }
             } else {
@@ -38,7 +38,7 @@ pub const ONE_WAY_LINK: Nemesis = Nemesis {
     schedule: |rng, cluster, phase| {
         fault_per_episode(rng, phase, |rng| {
             let from = sample_hosts(rng, &cluster.nodes, 1);
-            let other_hosts: Vec<String> = cluster.hosts().into_iter().filter(|host| *host != from[0]).collect();
+            let other_hosts = cluster.hosts_except(&from);
             Fault::OneWay { from, to: sample_hosts(rng, &other_hosts, 1) }
         })
     },

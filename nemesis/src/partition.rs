@@ -103,7 +103,7 @@ pub(crate) fn random_cut_kind(rng: &mut ChaCha8Rng) -> CutKind {
 
 /// Partitions `side` from all other hosts of the system.
 pub(crate) fn partition_from_rest(rng: &mut ChaCha8Rng, cluster: &Cluster, side: Vec<String>) -> Fault {
-    let remaining_hosts = cluster.hosts().into_iter().filter(|host| !side.contains(host)).collect();
+    let remaining_hosts = cluster.hosts_except(&side);
     Fault::Cut { kind: random_cut_kind(rng), sides: vec![side, remaining_hosts] }
 }
 
@@ -133,7 +133,7 @@ fn isolate_redis(rng: &mut ChaCha8Rng, cluster: &Cluster) -> Fault {
 fn split_in_halves_with_clients(rng: &mut ChaCha8Rng, cluster: &Cluster) -> Fault {
     let hosts = cluster.hosts();
     let side = sample_hosts(rng, &hosts, hosts.len() / 2);
-    let mut client_side: Vec<String> = hosts.into_iter().filter(|host| !side.contains(host)).collect();
+    let mut client_side = cluster.hosts_except(&side);
     client_side.push(CLIENTS.to_owned());
     Fault::Cut { kind: random_cut_kind(rng), sides: vec![side, client_side] }
 }
@@ -164,7 +164,7 @@ fn split_into_random_groups(rng: &mut ChaCha8Rng, cluster: &Cluster) -> Fault {
 /// Splits the hosts into halves, except for one bridge node. The bridge is on neither side, so it can reach every host.
 fn split_with_bridge(rng: &mut ChaCha8Rng, cluster: &Cluster) -> Fault {
     let bridge_node = sample_hosts(rng, &cluster.nodes, 1);
-    let mut hosts: Vec<String> = cluster.hosts().into_iter().filter(|host| !bridge_node.contains(host)).collect();
+    let mut hosts = cluster.hosts_except(&bridge_node);
     hosts.shuffle(rng);
     let second_half = hosts.split_off(hosts.len() / 2);
     Fault::Cut { kind: random_cut_kind(rng), sides: vec![hosts, second_half] }

@@ -5,7 +5,7 @@ use std::ops::RangeInclusive;
 use rand::Rng;
 use rand_chacha::ChaCha8Rng;
 
-use crate::episodes::{fault_per_episode_mid_sync, into_schedule};
+use crate::episodes::{fault_per_episode_mid_sync, triggered_faults};
 use crate::target::{TargetSpec, sample_hosts};
 use crate::{Cluster, Fault, Nemesis, Target};
 
@@ -40,25 +40,19 @@ pub const BLACKOUT: Nemesis = Nemesis {
     about: "briefly cuts the power of most or all hosts in the middle of a write, and again soon afterward",
     families: &["power-loss"],
     schedule: |rng, cluster, phase| {
-        let length_ms = phase.length_ms();
-        let (mut faults, mut end_ms) = (Vec::new(), 0);
-        loop {
-            let (at_ms, lasts_ms) = (end_ms + rng.random_range(UPTIME_MS), rng.random_range(OUTAGE_MS));
-            end_ms = at_ms + lasts_ms;
-            if end_ms > length_ms {
-                break;
-            }
-            // With Redis, the nodes store nothing that a power loss could discard.
-            let hits_all = rng.random() || cluster.redis.is_some();
-            let hosts =
-                if hits_all { TargetSpec::AllHosts.select(rng, cluster) } else { random_majority(rng, cluster) };
-            faults.push((at_ms, lasts_ms, random_power_loss(rng, hosts)));
-        }
-        let mut schedule = into_schedule(faults);
-        for step in &mut schedule {
-            step.mid_sync = true;
-        }
-        schedule
+        triggered_faults(
+            rng,
+            phase,
+            UPTIME_MS,
+            |_| OUTAGE_MS,
+            |rng| {
+                // With Redis, the nodes store nothing that a power loss could discard.
+                let hits_all = rng.random() || cluster.redis.is_some();
+                let hosts =
+                    if hits_all { TargetSpec::AllHosts.select(rng, cluster) } else { random_majority(rng, cluster) };
+                random_power_loss(rng, hosts)
+            },
+        )
     },
 };
 

@@ -113,13 +113,13 @@ impl<M: Machines> Injector<M> {
         let hosts = self.impacts.get(step.id).hosts;
         let previously_down_hosts = self.state.down_hosts();
         let fault = ActiveFault::new(step, hosts, sim.elapsed(), self.machines.link_conditions());
-        self.state.faults.insert(step.id, fault);
+        self.state.faults.insert(step.id, fault.clone());
         if step.fault.acts_on_program() {
-            self.machines.begin_program_fault(step, &self.impacts.get(step.id).hosts);
+            self.machines.begin_program_fault(step, &fault.hosts);
             return self.poll_program_faults(sim);
         }
         self.stop_processes(sim, step, &previously_down_hosts);
-        self.apply_step(sim, step.id);
+        self.update_affected_links_and_hosts(sim, &fault);
     }
 
     /// Heals `step`. Effects that another active fault also causes remain in place.
@@ -128,10 +128,8 @@ impl<M: Machines> Injector<M> {
             self.end_program_fault(sim, step);
         }
         let previously_down_hosts = self.state.down_hosts();
-        let active_fault = self.state.faults.get(&step.id).cloned();
-        let Some(active_fault) = active_fault else { return };
+        let Some(active_fault) = self.state.faults.remove(&step.id) else { return };
         self.record_impact(&active_fault);
-        self.state.faults.remove(&step.id);
         self.update_affected_links_and_hosts(sim, &active_fault);
         self.restart_recovered_hosts(sim, &previously_down_hosts);
         if active_fault.fault.class() == FaultClass::PowerOff {
@@ -246,13 +244,6 @@ impl<M: Machines> Injector<M> {
                 kernel.allow_process();
             }
             sim.bounce(host.as_str());
-        }
-    }
-
-    /// Applies the current state to everything that the fault `step_id` touches.
-    fn apply_step(&mut self, sim: &Sim<'_>, step_id: u32) {
-        if let Some(active_fault) = self.state.faults.get(&step_id).cloned() {
-            self.update_affected_links_and_hosts(sim, &active_fault);
         }
     }
 
