@@ -31,7 +31,7 @@ use crate::node::{Node, NodeFuture};
 use crate::servers::serve;
 use crate::system::bugs::{Flaw, FlawKind, Trigger, source_file};
 use crate::system::description::{FailureMode, SystemDescription};
-use crate::system::{BASELINE_FAULTS, Claim, Level, Offer, System};
+use crate::system::{Offer, System, claims};
 
 /// The correct implementation. All nodes eventually agree on the set of live members.
 pub const GROUPS: System = System {
@@ -42,7 +42,7 @@ pub const GROUPS: System = System {
     offers: &[Offer::Groups],
     redis: None,
     leads: false,
-    claims: &[Claim { level: Level::Eventual, under: BASELINE_FAULTS, weakened: false }],
+    claims: claims::EVENTUAL,
     story: SystemDescription {
         mechanism: "Each node broadcasts its local members whenever they change or a peer comes up. The other nodes \
                     list those members only while the same incarnation of that node keeps sending heartbeats.",
@@ -56,7 +56,7 @@ pub const GROUPS_NO_MONITOR: System = System {
     name: "groups-no-monitor",
     about: "`groups` without node monitoring: members of a crashed node are never removed",
     gives_up: "accurate membership after a node crashes",
-    claims: &[Claim { level: Level::Eventual, under: BASELINE_FAULTS, weakened: true }],
+    claims: claims::WEAKENED_EVENTUAL,
     story: SystemDescription {
         mechanism: "Each node broadcasts its local members. The other nodes keep listing those members even after \
                     that node restarts.",

@@ -4,9 +4,7 @@
 use super::{CORRECT_RULES, ClockKind, LEADER, SafetyRules, start};
 use crate::system::bugs::{self, Flaw, FlawKind, Trigger, source_file};
 use crate::system::description::{FailureMode, SystemDescription};
-use crate::system::{BASELINE_FAULTS, Claim, Level, System};
-
-const BUGGY_CLAIMS: &[Claim] = &[Claim { level: Level::Linearizable, under: BASELINE_FAULTS, weakened: true }];
+use crate::system::{System, claims};
 
 const SPLIT_BRAIN_ANOMALIES: &[&str] = &["two-leaders", "duplicated", "went-back"];
 
@@ -30,7 +28,7 @@ pub const LEADER_NO_FENCE: System = System {
     name: "leader-no-fence",
     about: "`leader` without fencing: the storage accepts writes with an outdated token",
     gives_up: "mutual exclusion when the leader is paused for longer than its lease",
-    claims: BUGGY_CLAIMS,
+    claims: claims::WEAKENED_LINEARIZABLE,
     story: SystemDescription {
         mechanism: "A node becomes leader when a majority grants it a lease, and remains leader until it fails to \
                     renew the lease. The storage does not check fencing tokens.",
@@ -54,7 +52,7 @@ pub const LEADER_WALL_CLOCK: System = System {
     name: "leader-wall-clock",
     about: "`leader` without fencing, and with leases timed by each node's wall clock",
     gives_up: "mutual exclusion when clocks jump",
-    claims: BUGGY_CLAIMS,
+    claims: claims::WEAKENED_LINEARIZABLE,
     story: SystemDescription {
         mechanism: "A node becomes leader when a majority grants it a lease. Each node uses its own wall clock to \
                     decide when the lease expires. The storage does not check fencing tokens.",
@@ -89,7 +87,7 @@ pub const LEADER_DOUBLE_VOTE: System = System {
     name: "leader-double-vote",
     about: "`leader`, but a restarted node forgets its votes, so it can vote twice for one token",
     gives_up: "unique fencing tokens after voters restart",
-    claims: BUGGY_CLAIMS,
+    claims: claims::WEAKENED_LINEARIZABLE,
     story: SystemDescription {
         mechanism: "A node becomes leader when a majority grants it a lease with a higher fencing token than the \
                     voters have seen. A voter does not restore its votes when it restarts.",

@@ -47,7 +47,7 @@ use crate::node::monitor::states::StateLog;
 use crate::node::{Node, NodeFuture, spawn};
 use crate::servers::serve;
 use crate::system::description::SystemDescription;
-use crate::system::{BASELINE_FAULTS, Claim, Level, Offer, System};
+use crate::system::{Offer, System, claims};
 use job::JobDispatcher;
 use quorum::QuorumClient;
 use supervisor::Supervisor;
@@ -62,7 +62,7 @@ pub const LEADER: System = System {
     offers: &[Offer::Job],
     redis: None,
     leads: true,
-    claims: &[Claim { level: Level::Linearizable, under: BASELINE_FAULTS, weakened: false }],
+    claims: claims::LINEARIZABLE,
     story: SystemDescription {
         mechanism: "A node becomes leader when a majority grants it a lease. Each lease has a fencing token that is \
                     higher than all earlier tokens. The leader reads the job's last number from a majority and writes \

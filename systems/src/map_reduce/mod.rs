@@ -40,7 +40,7 @@ use crate::node::{Node, NodeFuture, spawn};
 use crate::servers::serve;
 use crate::system::bugs::{Flaw, FlawKind, Trigger, source_file};
 use crate::system::description::{FailureMode, SystemDescription};
-use crate::system::{BASELINE_FAULTS, Claim, Level, Offer, System};
+use crate::system::{Offer, System, claims};
 use coordinator::{Coordinator, JobStatus};
 use reducer::{DeliveryKey, Reducer};
 pub use words::WordCounts;
@@ -54,7 +54,7 @@ pub const MAP_REDUCE: System = System {
     offers: &[Offer::WordCounts],
     redis: None,
     leads: false,
-    claims: &[Claim { level: Level::Linearizable, under: BASELINE_FAULTS, weakened: false }],
+    claims: claims::LINEARIZABLE,
     story: SystemDescription {
         mechanism: "The coordinator stores the job on disk and assigns its chunks to workers. Workers resend their \
                     counts until the reducers acknowledge them, and each reducer keeps one result per chunk ID. When \
@@ -69,7 +69,7 @@ pub const MAP_REDUCE_NO_IDS: System = System {
     name: "map-reduce-no-ids",
     about: "`map-reduce` without deduplication: reducers add up every delivery",
     gives_up: "exact counts: a chunk that is delivered twice is counted twice",
-    claims: &[Claim { level: Level::Linearizable, under: BASELINE_FAULTS, weakened: true }],
+    claims: claims::WEAKENED_LINEARIZABLE,
     story: SystemDescription {
         mechanism: "Workers resend their counts until a reducer acknowledges them. The reducer adds up every delivery \
                     and finishes when it has received as many deliveries as there are chunks.",

@@ -3,7 +3,7 @@
 use super::variant::{Durability, start};
 use crate::system::bugs::{Flaw, FlawKind, Trigger, source_file};
 use crate::system::description::{FailureMode, SystemDescription};
-use crate::system::{BASELINE_FAULTS, Claim, Level, Offer, System};
+use crate::system::{Offer, System, claims};
 
 /// The correct implementation. Producers persist their counts, and a restarted consumer queries the producers again.
 pub const PING_PONG: System = System {
@@ -14,7 +14,7 @@ pub const PING_PONG: System = System {
     offers: &[Offer::Pings],
     redis: None,
     leads: false,
-    claims: &[Claim { level: Level::Eventual, under: BASELINE_FAULTS, weakened: false }],
+    claims: claims::EVENTUAL,
     story: SystemDescription {
         mechanism: "Each node has a producer and a consumer. The producer stores its ping count on disk and \
                     broadcasts the total. The consumer keeps the highest count from each producer, which makes it a \
@@ -43,7 +43,7 @@ pub const PING_PONG_VOLATILE: System = System {
     name: "ping-pong-volatile",
     about: "`ping-pong`, but producers keep their counts only in memory",
     gives_up: "durability: a producer loses its count when it crashes",
-    claims: &[Claim { level: Level::Eventual, under: BASELINE_FAULTS, weakened: true }],
+    claims: claims::WEAKENED_EVENTUAL,
     story: SystemDescription {
         mechanism: "Each producer counts its pings in memory and broadcasts the total. Each consumer keeps the \
                     highest count from each producer.",

@@ -5,16 +5,14 @@ use crate::system::bugs::{self, Flaw, FlawKind, Trigger, source_file};
 use crate::system::description::{
     DUPLICATE_EXECUTION_ANOMALIES, FailureMode, LOST_WRITE_ANOMALIES, STALE_READ_ANOMALIES, SystemDescription,
 };
-use crate::system::{BASELINE_FAULTS, Claim, Level, System};
-
-const BUGGY_CLAIMS: &[Claim] = &[Claim { level: Level::Linearizable, under: BASELINE_FAULTS, weakened: true }];
+use crate::system::{System, claims};
 
 /// A buggy variant in which each node serves reads from its local state.
 pub const RAFT_STALE_READ: System = System {
     name: "raft-stale-read",
     about: "`raft`, but every node serves reads from its local state",
     gives_up: "fresh reads",
-    claims: BUGGY_CLAIMS,
+    claims: claims::WEAKENED_LINEARIZABLE,
     story: SystemDescription {
         mechanism: "This variant is Raft, except that any node serves reads from its local state without contacting \
                     the leader.",
@@ -45,7 +43,7 @@ pub const RAFT_NO_FSYNC: System = System {
     name: "raft-no-fsync",
     about: "`raft`, but the log is synced only once per second, and responses do not wait for it",
     gives_up: "durability: acknowledged writes are lost when several nodes lose power",
-    claims: BUGGY_CLAIMS,
+    claims: claims::WEAKENED_LINEARIZABLE,
     story: SystemDescription {
         mechanism: "This variant is Raft, except that nodes send votes and acknowledgments before syncing them to \
                     disk.",
@@ -79,7 +77,7 @@ pub const RAFT_REPLY_BEFORE_COMMIT: System = System {
     name: "raft-reply-before-commit",
     about: "`raft`, but the leader acknowledges a write before it is committed",
     gives_up: "durability: acknowledged writes can be lost when the leader changes",
-    claims: BUGGY_CLAIMS,
+    claims: claims::WEAKENED_LINEARIZABLE,
     story: SystemDescription {
         mechanism: "This variant is Raft, except that the leader responds as soon as the command is in its own log.",
         failures: &[FailureMode {
@@ -111,7 +109,7 @@ pub const RAFT_MINORITY_COMMIT: System = System {
     name: "raft-minority-commit",
     about: "`raft`, but the commit quorum is one node short of a majority",
     gives_up: "durability: a new leader can be elected without the committed entries",
-    claims: BUGGY_CLAIMS,
+    claims: claims::WEAKENED_LINEARIZABLE,
     story: SystemDescription {
         mechanism: "This variant is Raft, except that the commit quorum is too small. In a cluster of five nodes, the \
                     leader and one follower can commit a command.",
@@ -141,7 +139,7 @@ pub const RAFT_ANY_LEADER: System = System {
     name: "raft-any-leader",
     about: "`raft`, but voters do not check that the candidate's log is up to date",
     gives_up: "durability: a leader with an outdated log overwrites committed entries",
-    claims: BUGGY_CLAIMS,
+    claims: claims::WEAKENED_LINEARIZABLE,
     story: SystemDescription {
         mechanism: "This variant is Raft, except that a node votes for the first candidate in each term, regardless \
                     of the candidate's log.",
@@ -173,7 +171,7 @@ pub const RAFT_REPEATS: System = System {
     about: "`raft` without deduplication, so a retried command is applied twice",
     gives_up: "exactly-once execution: redirects are counted twice, and a successful compare-and-set can be reported \
                as failed",
-    claims: BUGGY_CLAIMS,
+    claims: claims::WEAKENED_LINEARIZABLE,
     story: SystemDescription {
         mechanism: "This variant is Raft, except that the state machine does not detect duplicate commands in the log.",
         failures: &[FailureMode {

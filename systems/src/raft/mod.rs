@@ -42,7 +42,7 @@ use axum::Router;
 
 use crate::node::{Node, NodeFuture};
 use crate::system::description::SystemDescription;
-use crate::system::{BASELINE_FAULTS, Claim, Level, Offer, System};
+use crate::system::{Offer, System, claims};
 
 /// A Raft safety rule that a buggy variant can disable.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -98,7 +98,7 @@ pub const RAFT: System = System {
     offers: Offer::ALL_SHORTENER_FEATURES,
     redis: None,
     leads: true,
-    claims: &[Claim { level: Level::Linearizable, under: BASELINE_FAULTS, weakened: false }],
+    claims: claims::LINEARIZABLE,
     story: SystemDescription {
         mechanism: "The nodes elect one leader per term. The leader appends each command to its log and replicates \
                     the log to the followers. A command is committed once a majority has it on disk. The leader then \

@@ -11,7 +11,7 @@ use super::buggy::RAFT_STALE_READ;
 use super::consensus::ElectionTimeout;
 use crate::node::Node;
 use crate::system::description::{FailureMode, STALE_READ_ANOMALIES, SystemDescription};
-use crate::system::{BASELINE_FAULTS, Claim, Level, Offer, System, baseline_faults_without};
+use crate::system::{Claim, Level, Offer, System, baseline_faults_without, claims};
 
 const ELECTION_TIMEOUT: Parameter = Parameter {
     name: "election-timeout",
@@ -36,7 +36,7 @@ const CATCH_UP_TIME: Duration = Duration::from_secs(1);
 /// A click is counted after the response, and a transaction would not be ordered with the local reads.
 const WITH_LOCAL_READS: System = System {
     offers: &[Offer::Links, Offer::Retarget, Offer::Claim, Offer::CompareAndSet, Offer::Delete],
-    claims: &[Claim { level: Level::Timeline, under: BASELINE_FAULTS, weakened: false }],
+    claims: claims::TIMELINE,
     start: RAFT.start,
     ..RAFT_STALE_READ
 };

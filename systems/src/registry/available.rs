@@ -16,7 +16,7 @@ use crate::node::monitor::states::StateLog;
 use crate::node::{Node, NodeFuture, spawn};
 use crate::system::bugs::{Flaw, FlawKind, Trigger, source_file};
 use crate::system::description::{FailureMode, SystemDescription};
-use crate::system::{BASELINE_FAULTS, Claim, Level, Offer, System};
+use crate::system::{Offer, System, claims};
 
 /// The available registry. Each name has a single holder soon after the network heals.
 pub const REGISTRY: System = System {
@@ -27,7 +27,7 @@ pub const REGISTRY: System = System {
     offers: &[Offer::Names],
     redis: None,
     leads: false,
-    claims: &[Claim { level: Level::Eventual, under: BASELINE_FAULTS, weakened: false }],
+    claims: claims::EVENTUAL,
     story: SystemDescription {
         mechanism: "A node registers a name for a local process if it knows of no other holder, and then broadcasts \
                     the registration. When two holders discover each other, the holder on the node whose name sorts \
@@ -49,7 +49,7 @@ pub const REGISTRY_UNRESOLVED: System = System {
     name: "registry-unresolved",
     about: "`registry` without conflict resolution: two processes with the same name both keep it",
     gives_up: "convergence: a name conflict is never resolved",
-    claims: &[Claim { level: Level::Eventual, under: BASELINE_FAULTS, weakened: true }],
+    claims: claims::WEAKENED_EVENTUAL,
     story: SystemDescription {
         mechanism: "A node registers a name for a local process if it knows of no other holder, and then broadcasts \
                     the registration. Nodes never check for conflicting registrations.",

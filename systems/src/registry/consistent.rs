@@ -14,7 +14,7 @@ use crate::net::call::Unavailable;
 use crate::raft::{self, RaftLinks};
 use crate::shortener::{Links, WriteResult};
 use crate::system::description::SystemDescription;
-use crate::system::{BASELINE_FAULTS, Claim, Level, Offer, System};
+use crate::system::{Offer, System, claims};
 
 /// The consistent registry, in which a name never has two holders.
 pub const REGISTRY_RAFT: System = System {
@@ -25,7 +25,7 @@ pub const REGISTRY_RAFT: System = System {
     offers: &[Offer::Names],
     redis: None,
     leads: true,
-    claims: &[Claim { level: Level::Linearizable, under: BASELINE_FAULTS, weakened: false }],
+    claims: claims::LINEARIZABLE,
     story: SystemDescription {
         mechanism: "The holder of each name is stored in a Raft log. A call looks up the holder in the log and asks \
                     the holder's node whether it has restarted since the registration. The holder is replaced, by \

@@ -3,7 +3,7 @@
 use super::{SUPERVISOR, start};
 use crate::system::bugs::{self, Flaw, FlawKind, Trigger, source_file};
 use crate::system::description::{FailureMode, SystemDescription};
-use crate::system::{BASELINE_FAULTS, Claim, Level, System};
+use crate::system::{System, claims};
 
 /// The rules that a buggy variant can disable.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -20,15 +20,13 @@ pub(super) enum Rule {
     SyncToDisk,
 }
 
-const BUGGY_CLAIMS: &[Claim] = &[Claim { level: Level::Eventual, under: BASELINE_FAULTS, weakened: true }];
-
 /// A buggy variant in which a child loses its state when it moves, like replying `:restart` to Swarm's
 /// `:begin_handoff`.
 pub const SUPERVISOR_NO_HANDOFF: System = System {
     name: "supervisor-no-handoff",
     about: "`supervisor` without handoff: a child loses its state when it moves",
     gives_up: "durability: acknowledged jobs are lost whenever a child moves",
-    claims: BUGGY_CLAIMS,
+    claims: claims::WEAKENED_EVENTUAL,
     story: SystemDescription {
         mechanism: "This variant is `supervisor`, except that a child moves to its new node without its state.",
         failures: &[FailureMode {
@@ -58,7 +56,7 @@ pub const SUPERVISOR_REPLACES: System = System {
     name: "supervisor-replaces",
     about: "`supervisor`, but a handoff overwrites the receiving child's state instead of being merged",
     gives_up: "durability: the jobs completed on one side of a partition are lost",
-    claims: BUGGY_CLAIMS,
+    claims: claims::WEAKENED_EVENTUAL,
     story: SystemDescription {
         mechanism: "This variant is `supervisor`, except that a handoff replaces the state of a child that is already \
                     running.",
@@ -89,7 +87,7 @@ pub const SUPERVISOR_NO_RESUME: System = System {
     name: "supervisor-no-resume",
     about: "`supervisor`, but a restarted node does not resume its children, so their saved state is never used",
     gives_up: "durability: a job is lost if both nodes that store it are down at the same time",
-    claims: BUGGY_CLAIMS,
+    claims: claims::WEAKENED_EVENTUAL,
     story: SystemDescription {
         mechanism: "This variant is `supervisor`, except that a restarted node does not resume its children. Other \
                     nodes have started these children from their own backups, so the state on the restarted node's \
@@ -121,7 +119,7 @@ pub const SUPERVISOR_BOTH_STAY: System = System {
     name: "supervisor-both-stay",
     about: "`supervisor`, but duplicate children keep running after a partition heals",
     gives_up: "convergence: after a partition, a child can run twice forever",
-    claims: BUGGY_CLAIMS,
+    claims: claims::WEAKENED_EVENTUAL,
     story: SystemDescription {
         mechanism: "This variant is `supervisor`, except that a node hands off a child only if the target node is not \
                     already running it.",
@@ -152,7 +150,7 @@ pub const SUPERVISOR_NO_FSYNC: System = System {
     name: "supervisor-no-fsync",
     about: "`supervisor`, but nodes acknowledge a job before syncing it to disk",
     gives_up: "durability: a job is lost if both nodes that store it lose power",
-    claims: BUGGY_CLAIMS,
+    claims: claims::WEAKENED_EVENTUAL,
     story: SystemDescription {
         mechanism: "This variant is `supervisor`, except that nodes acknowledge jobs and handoffs as soon as they are \
                     in memory.",

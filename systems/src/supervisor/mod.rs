@@ -61,7 +61,7 @@ use crate::node::monitor::states::StateLog;
 use crate::node::{Node, NodeFuture, spawn};
 use crate::servers::serve;
 use crate::system::description::SystemDescription;
-use crate::system::{BASELINE_FAULTS, Claim, Level, Offer, System};
+use crate::system::{Offer, System, claims};
 use buggy::Rule;
 use children::{ChildStore, JobIds};
 use placement::{ClusterView, RingCache};
@@ -76,7 +76,7 @@ pub const SUPERVISOR: System = System {
     offers: &[Offer::Children],
     redis: None,
     leads: false,
-    claims: &[Claim { level: Level::Eventual, under: BASELINE_FAULTS, weakened: false }],
+    claims: claims::EVENTUAL,
     story: SystemDescription {
         mechanism: "A hash ring of the live nodes assigns each child process to one node. A job is acknowledged once \
                     it is on disk on that node and on the next node in the ring. The next node restarts the child \

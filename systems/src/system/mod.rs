@@ -2,6 +2,7 @@
 
 #[doc(hidden)]
 pub mod bugs;
+pub(crate) mod claims;
 
 #[doc(hidden)]
 pub use crate::compat::in_system::*;

@@ -16,10 +16,11 @@ use crate::node::monitor::states::StateLog;
 use crate::node::{Node, NodeFuture, spawn};
 use crate::servers::spawn_peer_server;
 use crate::shortener::redis::REDIS;
+use crate::shortener::redis::buggy::STALE_CACHE_FAILURE;
 use crate::shortener::{Links, Target, Unavailable, WriteResult, api};
 use crate::system::bugs::{self, Flaw, FlawKind, Trigger, source_file};
 use crate::system::description::{FailureMode, STALE_READ_ANOMALIES, SystemDescription};
-use crate::system::{BASELINE_FAULTS, Claim, Level, Offer, System};
+use crate::system::{Offer, System, claims};
 
 /// The operations that the cached systems support. Transactions and locks are excluded, because they would have to
 /// track every cached link that they touch.
@@ -33,18 +34,12 @@ pub const REDIS_CACHE: System = System {
     gives_up: "fresh reads: a cached link can be stale for up to 400 ms, or longer while Redis is unreachable",
     source: "\"Distributed systems training in Elixir\", part 2",
     offers: SUPPORTED_FEATURES,
-    claims: &[Claim { level: Level::Timeline, under: BASELINE_FAULTS, weakened: false }],
+    claims: claims::TIMELINE,
     story: SystemDescription {
         mechanism: "Redis stores each link with a version number, and every node caches links. A writer broadcasts \
                     the new version, and an older version never replaces a newer one. A node revalidates a cache \
                     entry that is more than 400 ms old, provided that Redis is reachable.",
-        failures: &[FailureMode {
-            anomalies: STALE_READ_ANOMALIES,
-            steps: &[],
-            remedy: "Read from Redis on every request.",
-            variant: Some("redis"),
-            cost: "One round trip to Redis per read, and no reads while Redis is unreachable.",
-        }],
+        failures: &[STALE_CACHE_FAILURE],
     },
     start: |node| start(node, CachePolicy::Versioned),
     ..REDIS
@@ -55,7 +50,7 @@ pub const CACHE_FILL_RACE: System = System {
     name: "cache-fill-race",
     about: "`redis-cache` with unversioned invalidations, which can race with cache fills",
     gives_up: "convergence: a cached link can stay stale forever, even without faults",
-    claims: &[Claim { level: Level::Timeline, under: BASELINE_FAULTS, weakened: true }],
+    claims: claims::WEAKENED_TIMELINE,
     story: SystemDescription {
         mechanism: "Redis stores the links, and every node caches them. A writer broadcasts an invalidation \
                     with no version. On a cache miss, a node reads from Redis and caches the result shortly \
@@ -86,7 +81,7 @@ pub const REDIS_CACHE_DEAF: System = System {
     name: "redis-cache-deaf",
     about: "`redis-cache`, but cache entries are never revalidated",
     gives_up: "convergence: a node that misses an update serves the old URL forever",
-    claims: &[Claim { level: Level::Timeline, under: BASELINE_FAULTS, weakened: true }],
+    claims: claims::WEAKENED_TIMELINE,
     story: SystemDescription {
         mechanism: "Redis stores each link with a version number, and every node caches links. A writer broadcasts \
                     the new version once. A cache entry is used until a newer version arrives.",

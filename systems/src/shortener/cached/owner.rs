@@ -22,8 +22,8 @@ use crate::node::{Node, NodeFuture};
 use crate::servers::spawn_peer_server;
 use crate::shortener::{Links, Target, Unavailable, WriteResult, api};
 use crate::system::bugs::{Flaw, FlawKind, Trigger, source_file};
-use crate::system::description::{FailureMode, STALE_READ_ANOMALIES, SystemDescription};
-use crate::system::{BASELINE_FAULTS, Claim, Level, System};
+use crate::system::description::{FailureMode, SystemDescription};
+use crate::system::{System, claims};
 
 /// The link shortener on a single Redis server, with each link cached only on its owner.
 pub const REDIS_RING: System = System {
@@ -32,18 +32,12 @@ pub const REDIS_RING: System = System {
     gives_up: "fresh reads, and write availability while a link's owner is unreachable",
     source: "Karger et al. 1997; \"Distributed systems training in Elixir\", part 3",
     offers: SUPPORTED_FEATURES,
-    claims: &[Claim { level: Level::Timeline, under: BASELINE_FAULTS, weakened: false }],
+    claims: claims::TIMELINE,
     story: SystemDescription {
         mechanism: "Redis stores the links, and a consistent-hash ring assigns each link to one owner node. Only the \
                     owner caches the link, and all writes go through the owner. Other nodes forward reads to the \
                     owner, and fall back to Redis if the owner is unreachable.",
-        failures: &[FailureMode {
-            anomalies: STALE_READ_ANOMALIES,
-            steps: &[],
-            remedy: "Read from Redis on every request.",
-            variant: Some("redis"),
-            cost: "One round trip to Redis per read, and no reads while Redis is unreachable.",
-        }],
+        ..REDIS_CACHE.story
     },
     start: |node| start(node, DuplicatePolicy::Deduplicate),
     ..REDIS_CACHE
@@ -56,7 +50,7 @@ pub const REDIS_RING_TWICE: System = System {
     gives_up: "exactly-once execution: a duplicated write can restore an old URL, or take effect after being reported \
                as failed",
     source: "Birrell & Nelson 1984, \"Implementing remote procedure calls\" (at most once)",
-    claims: &[Claim { level: Level::Timeline, under: BASELINE_FAULTS, weakened: true }],
+    claims: claims::WEAKENED_TIMELINE,
     story: SystemDescription {
         mechanism: "This variant is `redis-ring`, except that the owner does not detect duplicate requests.",
         failures: &[FailureMode {

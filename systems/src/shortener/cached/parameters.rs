@@ -55,12 +55,8 @@ pub(crate) const BROADCAST_DESIGN: Design = Design {
     derive: &|parameters, _| Ok(derive(BROADCAST, parameters)),
 };
 
-pub(crate) const RING_DESIGN: Design = Design {
-    system: REDIS_RING.name,
-    has_initial_leader: false,
-    derive: &|parameters, _| Ok(derive(REDIS_RING, parameters)),
-    ..BROADCAST_DESIGN
-};
+pub(crate) const RING_DESIGN: Design =
+    Design { system: REDIS_RING.name, derive: &|parameters, _| Ok(derive(REDIS_RING, parameters)), ..BROADCAST_DESIGN };
 
 /// Returns how long an entry is served without revalidation. This bounds the staleness of a link once the network has
 /// healed.

@@ -4,16 +4,14 @@ use super::CRDT;
 use super::variant::{CORRECT_CONFIG, MergeStrategy, VariantConfig, start};
 use crate::system::bugs::{self, Flaw, FlawKind, Trigger, source_file};
 use crate::system::description::{FailureMode, SystemDescription};
-use crate::system::{BASELINE_FAULTS, Claim, Level, System};
-
-const BUGGY_CLAIMS: &[Claim] = &[Claim { level: Level::Eventual, under: BASELINE_FAULTS, weakened: true }];
+use crate::system::{System, claims};
 
 /// A buggy variant in which a peer's state overwrites the local state.
 pub const CRDT_LOSSY: System = System {
     name: "crdt-lossy",
     about: "`crdt`, but a peer's state overwrites the local state instead of being merged",
     gives_up: "concurrent updates to a link: some are lost, and redirect counts can decrease",
-    claims: BUGGY_CLAIMS,
+    claims: claims::WEAKENED_EVENTUAL,
     story: SystemDescription {
         mechanism: "Every node stores all links, serves requests from its local replica and pulls changes from its \
                     peers. The pulled state overwrites the local state.",
@@ -47,7 +45,7 @@ pub const CRDT_SUM: System = System {
     name: "crdt-sum",
     about: "`crdt`, but merging adds up the redirect counts instead of taking the maximum",
     gives_up: "correct redirect counts: they grow with every merge",
-    claims: BUGGY_CLAIMS,
+    claims: claims::WEAKENED_EVENTUAL,
     story: SystemDescription {
         mechanism: "This variant is `crdt`, except that a merge adds up the two redirect counts for each node instead \
                     of taking the maximum.",
@@ -77,7 +75,7 @@ pub const CRDT_NO_FSYNC: System = System {
     name: "crdt-no-fsync",
     about: "`crdt`, but a node acknowledges a write before syncing it to disk",
     gives_up: "durability: a write is lost if every node that has it loses power before syncing it",
-    claims: BUGGY_CLAIMS,
+    claims: claims::WEAKENED_EVENTUAL,
     story: SystemDescription {
         mechanism: "This variant is `crdt`, except that a node acknowledges a write as soon as the write is in memory.",
         failures: &[FailureMode {
@@ -106,7 +104,7 @@ pub const CRDT_RESURRECTS: System = System {
     name: "crdt-resurrects",
     about: "`crdt`, but merging ignores deletions, so a deleted link comes back",
     gives_up: "deletions",
-    claims: BUGGY_CLAIMS,
+    claims: claims::WEAKENED_EVENTUAL,
     story: SystemDescription {
         mechanism: "This variant is `crdt`, except that a merge keeps every URL that either replica has, including \
                     deleted URLs.",

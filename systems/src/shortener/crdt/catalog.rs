@@ -2,7 +2,7 @@
 
 use super::variant::{CORRECT_CONFIG, start};
 use crate::system::description::{FailureMode, SystemDescription};
-use crate::system::{BASELINE_FAULTS, Claim, Level, LossReason, Offer, System};
+use crate::system::{LossReason, Offer, System, claims};
 
 /// Any other lost write is a bug.
 pub(super) const LOSS_REASONS: &[LossReason] =
@@ -17,7 +17,7 @@ pub const CRDT: System = System {
     offers: &[Offer::Links, Offer::Retarget, Offer::Claim, Offer::Siblings, Offer::Delete, Offer::Count],
     redis: None,
     leads: false,
-    claims: &[Claim { level: Level::Eventual, under: BASELINE_FAULTS, weakened: false }],
+    claims: claims::EVENTUAL,
     story: SystemDescription {
         mechanism: "Every node stores all links and serves requests from its local replica. A node syncs each change \
                     to disk before acknowledging it, and pulls missing changes from its peers (anti-entropy). Merging \

@@ -10,12 +10,10 @@ use super::version::VersionSource;
 use super::{QUORUM, parameters};
 use crate::system::bugs::{self, Flaw, FlawKind, Trigger, source_file};
 use crate::system::description::{FailureMode, LOST_WRITE_ANOMALIES, STALE_READ_ANOMALIES, SystemDescription};
-use crate::system::{BASELINE_FAULTS, Claim, Level, System, baseline_faults_without};
+use crate::system::{BASELINE_FAULTS, Claim, Level, System, baseline_faults_without, claims};
 
 /// The [`BASELINE_FAULTS`] nemeses without clock skew, for systems that rely on accurate clocks.
 const MINIMUM_WITHOUT_SKEW: &[&str] = &baseline_faults_without("skew");
-
-const BUGGY_CLAIMS: &[Claim] = &[Claim { level: Level::Linearizable, under: BASELINE_FAULTS, weakened: true }];
 
 /// A buggy variant in which a read can return an in-progress write that the next read misses.
 pub const QUORUM_NO_WRITE_BACK: System = System {
@@ -23,7 +21,7 @@ pub const QUORUM_NO_WRITE_BACK: System = System {
     about: "`quorum` without read repair",
     gives_up: "linearizability: a read can return the old URL after another read has returned the new URL",
     source: "Lamport 1986, \"On interprocess communication\" (regular registers)",
-    claims: BUGGY_CLAIMS,
+    claims: claims::WEAKENED_LINEARIZABLE,
     story: SystemDescription {
         mechanism: "Every node stores a versioned replica of every link. A write reads the highest version from a \
                     majority, then stores a higher version on a majority. A read returns the highest version from a \
@@ -55,7 +53,7 @@ pub const QUORUM_WEAK: System = System {
     about: "`quorum`, but reads and writes wait for only one replica (R + W ≤ N)",
     gives_up: "fresh reads: a read can miss any number of acknowledged writes",
     source: "DeCandia et al. 2007 (Dynamo), section 4.5",
-    claims: BUGGY_CLAIMS,
+    claims: claims::WEAKENED_LINEARIZABLE,
     story: SystemDescription {
         mechanism: "Every node stores a versioned replica of every link. A read or write completes as soon as one \
                     replica responds.",
@@ -197,7 +195,7 @@ pub const QUORUM_OFF_BY_ONE: System = System {
     about: "`quorum`, but the write quorum is one replica too small (R + W = N)",
     gives_up: "fresh reads: a read quorum can miss an acknowledged write",
     source: "Gifford 1979, \"Weighted voting for replicated data\"",
-    claims: BUGGY_CLAIMS,
+    claims: claims::WEAKENED_LINEARIZABLE,
     story: SystemDescription {
         mechanism: "This variant is `quorum`, except that the write quorum is one replica too small to overlap every \
                     read quorum.",
@@ -231,7 +229,7 @@ pub const QUORUM_NO_FSYNC: System = System {
     name: "quorum-no-fsync",
     about: "`quorum`, but replicas acknowledge a write before syncing it to disk",
     gives_up: "durability: acknowledged writes are lost when several nodes lose power",
-    claims: BUGGY_CLAIMS,
+    claims: claims::WEAKENED_LINEARIZABLE,
     story: SystemDescription {
         mechanism: "This variant is `quorum`, except that a replica acknowledges a write as soon as the write is in \
                     memory.",
@@ -261,7 +259,7 @@ pub const QUORUM_TIED: System = System {
     name: "quorum-tied",
     about: "`quorum` without a tiebreaker, so concurrent writes can get the same version",
     gives_up: "agreement between replicas after concurrent writes",
-    claims: BUGGY_CLAIMS,
+    claims: claims::WEAKENED_LINEARIZABLE,
     story: SystemDescription {
         mechanism: "This variant is `quorum`, except that a version does not include the writer's name. Two writers \
                     that read the same version therefore choose the same next version.",
@@ -294,7 +292,7 @@ pub const QUORUM_SLOPPY_FORGETFUL: System = System {
     name: "quorum-sloppy-forgetful",
     about: "`quorum-sloppy`, but a hint is dropped if the first handoff fails",
     gives_up: "durability: links created on one side of a partition can be lost",
-    claims: &[Claim { level: Level::Eventual, under: BASELINE_FAULTS, weakened: true }],
+    claims: claims::WEAKENED_EVENTUAL,
     story: SystemDescription {
         mechanism: "This variant is `quorum-sloppy`, except that a node tries only once to deliver each hint.",
         failures: &[FailureMode {

@@ -2,7 +2,7 @@
 
 use super::startup::start;
 use crate::system::description::SystemDescription;
-use crate::system::{BASELINE_FAULTS, Claim, Level, Offer, System};
+use crate::system::{Offer, System, claims};
 
 /// The quorum-based link shortener. It is linearizable for reads and unconditional retargets.
 pub const QUORUM: System = System {
@@ -14,7 +14,7 @@ pub const QUORUM: System = System {
     offers: &[Offer::Links, Offer::Retarget],
     redis: None,
     leads: false,
-    claims: &[Claim { level: Level::Linearizable, under: BASELINE_FAULTS, weakened: false }],
+    claims: claims::LINEARIZABLE,
     story: SystemDescription {
         mechanism: "Every node stores a versioned replica of every link. A write reads the highest version from a \
                     majority, then stores a higher version on a majority. A read takes the highest version from a \

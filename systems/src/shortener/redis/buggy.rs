@@ -6,7 +6,7 @@ use crate::system::bugs::{self, Flaw, FlawKind, Trigger, source_file};
 use crate::system::description::{
     DUPLICATE_EXECUTION_ANOMALIES, FailureMode, LOST_WRITE_ANOMALIES, STALE_READ_ANOMALIES, SystemDescription,
 };
-use crate::system::{BASELINE_FAULTS, Claim, FsyncPolicy, Level, System};
+use crate::system::{Claim, FsyncPolicy, Level, System, claims};
 
 /// A buggy variant in which Redis replies up to one second before the data is durable.
 pub const REDIS_EVERYSEC: System = System {
@@ -14,7 +14,7 @@ pub const REDIS_EVERYSEC: System = System {
     about: "`redis` with appendfsync everysec",
     gives_up: "durability: acknowledged writes are lost when the Redis host loses power",
     redis: Some(FsyncPolicy::EverySecond),
-    claims: &[Claim { level: Level::Linearizable, under: BASELINE_FAULTS, weakened: true }],
+    claims: claims::WEAKENED_LINEARIZABLE,
     story: SystemDescription {
         mechanism: "Every node sends all reads and writes to a single Redis server, which executes one command at a \
                     time. Redis responds from memory and syncs its append-only file only once per second.",
@@ -49,7 +49,7 @@ pub const REDIS_TORN_MULTI: System = System {
     gives_up: "durability: writes acknowledged after a torn transaction can be lost at the next restart",
     source: "valkey-io/valkey#4342; seen with redis-server 7.0.15",
     redis: Some(FsyncPolicy::AlwaysLeavingOpen),
-    claims: &[Claim { level: Level::Linearizable, under: BASELINE_FAULTS, weakened: true }],
+    claims: claims::WEAKENED_LINEARIZABLE,
     story: SystemDescription {
         mechanism: "Every node sends all reads and writes to a single Redis server, which syncs its append-only file \
                     before responding. On startup, Redis truncates a torn command but leaves the rest of its \
@@ -76,6 +76,15 @@ pub(crate) const REDIS_TORN_MULTI_FLAW: Flaw = Flaw {
     triggers: &[Trigger { workload: "register", nemesis: "power-loss", anomalies: bugs::STALE_READS }],
 };
 
+/// The failure of every system that serves reads from a cache in front of Redis.
+pub(crate) const STALE_CACHE_FAILURE: FailureMode = FailureMode {
+    anomalies: STALE_READ_ANOMALIES,
+    steps: &[],
+    remedy: "Read from Redis on every request.",
+    variant: Some("redis"),
+    cost: "One round trip to Redis per read, and no reads while Redis is unreachable.",
+};
+
 /// A buggy variant in which a node caches every target that it reads and never invalidates it.
 pub const STALE_CACHE: System = System {
     name: "redis-stale-cache",
@@ -85,13 +94,7 @@ pub const STALE_CACHE: System = System {
     story: SystemDescription {
         mechanism: "All writes go to a single Redis server. A node reads each link from Redis only once, and serves \
                     all later reads of that link from its local cache.",
-        failures: &[FailureMode {
-            anomalies: STALE_READ_ANOMALIES,
-            steps: &[],
-            remedy: "Read from Redis on every request.",
-            variant: Some("redis"),
-            cost: "One round trip to Redis per read, and no reads while Redis is unreachable.",
-        }],
+        failures: &[STALE_CACHE_FAILURE],
     },
     start: |node| start(node, VariantConfig { always_read_redis: false, ..CORRECT_CONFIG }),
     ..REDIS
@@ -111,7 +114,7 @@ pub const REDIS_RESEND: System = System {
     name: "redis-resend",
     about: "`redis`, but a node retries a command when Redis does not respond",
     gives_up: "exactly-once execution: a retry can count a redirect twice or overwrite a newer URL",
-    claims: &[Claim { level: Level::Linearizable, under: BASELINE_FAULTS, weakened: true }],
+    claims: claims::WEAKENED_LINEARIZABLE,
     story: SystemDescription {
         mechanism: "Every node sends all reads and writes to a single Redis server. When a command times out, the \
                     node sends it again.",
@@ -141,7 +144,7 @@ pub const REDIS_CAS_RACE: System = System {
     name: "redis-cas-race",
     about: "`redis`, but compare-and-set is a separate read and write without WATCH",
     gives_up: "atomic compare-and-set: two competing clients can both succeed",
-    claims: &[Claim { level: Level::Linearizable, under: BASELINE_FAULTS, weakened: true }],
+    claims: claims::WEAKENED_LINEARIZABLE,
     story: SystemDescription {
         mechanism: "Every node sends all reads and writes to a single Redis server. For a compare-and-set, the node \
                     reads the URL, compares it locally and then writes. It does not use WATCH to detect a concurrent \

@@ -100,6 +100,14 @@ impl VariantConfig {
 /// The nemeses under which an unresponsive node really is down, as Mnesia assumes.
 const CRASH_ONLY_NEMESES: &[&str] = &["none", "crash", "power-loss", "skew"];
 
+const MINORITY_WRITE_FAILURE: FailureMode = FailureMode {
+    anomalies: LOST_WRITE_ANOMALIES,
+    steps: &[],
+    remedy: "Reject writes unless a majority of the replicas is active (the `majority` table option).",
+    variant: Some("tables-majority"),
+    cost: "No writes on the minority side of a partition, and no writes at all if no side has a majority.",
+};
+
 /// The Mnesia-style system, in which both sides of a partition keep accepting writes.
 pub const TABLES: System = System {
     name: "tables",
@@ -123,20 +131,8 @@ pub const TABLES: System = System {
                 variant: Some("raft"),
                 cost: "One round trip to a majority per read, and no service on the minority side of a partition.",
             },
-            FailureMode {
-                anomalies: &["lost-update"],
-                steps: &[],
-                remedy: "Reject writes unless a majority of the replicas is active (the `majority` table option).",
-                variant: Some("tables-majority"),
-                cost: "No writes on the minority side of a partition, and no writes at all if no side has a majority.",
-            },
-            FailureMode {
-                anomalies: LOST_WRITE_ANOMALIES,
-                steps: &[],
-                remedy: "Reject writes unless a majority of the replicas is active (the `majority` table option).",
-                variant: Some("tables-majority"),
-                cost: "No writes on the minority side of a partition, and no writes at all if no side has a majority.",
-            },
+            FailureMode { anomalies: &["lost-update"], ..MINORITY_WRITE_FAILURE },
+            MINORITY_WRITE_FAILURE,
         ],
     },
     start: |node| start(node, DEFAULT_CONFIG),
