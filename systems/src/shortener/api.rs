@@ -193,11 +193,8 @@ fn redirect_response(target: Target) -> Response {
     response
 }
 
-async fn get_redirect_count(State(links): State<SharedLinks>, PathName(code): PathName) -> Response {
-    match links.redirects(&code).await {
-        Ok(redirect_count) => format!("Redirects: {redirect_count}").into_response(),
-        Err(error) => error.into_response(),
-    }
+async fn get_redirect_count(State(links): State<SharedLinks>, PathName(code): PathName) -> Result<String, Unavailable> {
+    Ok(format!("Redirects: {}", links.redirects(&code).await?))
 }
 
 async fn delete_link(State(links): State<SharedLinks>, PathName(code): PathName) -> Response {

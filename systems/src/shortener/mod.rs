@@ -214,6 +214,16 @@ fn describe_link(url: &str, redirect_count: u64) -> StoredValue {
     value
 }
 
+/// Returns the result of a create, given the link's previous target. Creating the same link again succeeds.
+fn create_result(previous_url: Option<String>, url: &str) -> WriteResult {
+    claim_result(previous_url.filter(|previous_url| previous_url != url))
+}
+
+/// Returns the result of a claim, given the alias's previous target.
+fn claim_result(previous_url: Option<String>) -> WriteResult {
+    if previous_url.is_some() { WriteResult::Refused(previous_url) } else { WriteResult::Done }
+}
+
 #[cfg(test)]
 mod tests {
     use super::short_code;

@@ -15,7 +15,7 @@ use axum::routing::{get, put};
 
 use super::{Reply, Request, Supervisor};
 use crate::membership::HEARTBEAT_TIMEOUT;
-use crate::net::call::{CallError, Unavailable};
+use crate::net::call::Unavailable;
 use crate::net::json;
 use crate::routes::with_service;
 
@@ -69,12 +69,7 @@ impl Supervisor {
         if *node == self.node_id {
             return Ok(self.handle_request(&self.node_id, request).await);
         }
-        self.peers.request(node, request, 3 * HEARTBEAT_TIMEOUT * self.peers.timeout_scale()).await.map_err(|error| {
-            match error {
-                CallError::Lost(reason) => Unavailable::MayTakeEffect(reason),
-                CallError::NotSent(reason) | CallError::Refused(reason) => Unavailable::NoEffect(reason),
-            }
-        })
+        Ok(self.peers.request(node, request, 3 * HEARTBEAT_TIMEOUT * self.peers.timeout_scale()).await?)
     }
 }
 

@@ -39,7 +39,7 @@ impl Supervisor {
                     PlacementAction::Start
                         if start_time.elapsed() >= STARTUP_SYNC_DELAY * self.peers.timeout_scale() =>
                     {
-                        self.restart_child(&child, last_node_by_child.get(&child)).await;
+                        self.start_child(&child, last_node_by_child.get(&child)).await;
                     }
                     PlacementAction::HandOff(assigned_node) if self.should_hand_off(&child, &assigned_node, &view) => {
                         self.spawn_for_child(&child, self.clone().hand_off(child.clone(), assigned_node));
@@ -57,7 +57,7 @@ impl Supervisor {
     }
 
     /// Restarts a child that no longer runs anywhere, using this node's backup.
-    async fn restart_child(&self, child: &str, last_node: Option<&Arc<str>>) {
+    async fn start_child(&self, child: &str, last_node: Option<&Arc<str>>) {
         let reason = last_node.map_or_else(String::new, |node| format!(" because its node {node} is down"));
         tracing::info!("starts {child}{reason}");
         self.report_placement(child, last_node.cloned().map_or(PlacementChange::Started, PlacementChange::Restarted));
@@ -132,10 +132,7 @@ impl Supervisor {
     /// Starts a child on this node, unless it is already running somewhere.
     async fn handle_start(&self, child: &str) -> Reply {
         if self.cluster_view().locate_child(child).is_none() {
-            tracing::info!("starts {child}");
-            self.report_placement(child, PlacementChange::Started);
-            self.ok_or_fail_stop(self.children.start(child)).await;
-            self.announce_running_children();
+            self.start_child(child, None).await;
         }
         self.persist_and_back_up(child).await
     }

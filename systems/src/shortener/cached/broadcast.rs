@@ -134,8 +134,7 @@ fn start(node: Node, policy: CachePolicy) -> NodeFuture {
             node: node.clone(),
             policy,
         };
-        let cache = links.cache.clone();
-        watch_peers(&node, &links.peers, &links.redirect_counter, move || cache.mark_all_stale());
+        watch_peers(&node, &links.peers, &links.redirect_counter, &links.cache);
         let server_links = links.clone();
         spawn_peer_server(node.clone(), async move |_, request| server_links.handle_request(request));
         http::serve(&node.net, api::router(links)).await
@@ -263,17 +262,17 @@ impl Links for CachedLinks {
 
     async fn follow(&self, code: &str) -> Result<Option<Target>, Unavailable> {
         let url = self.look(code).await?.map(|target| target.url);
-        super::count_redirect_and_get_target(&self.redirect_counter, code, url).await
+        self.redirect_counter.follow(code, url).await
     }
 
     async fn follow_cached(&self, code: &str) -> Result<Option<Target>, Unavailable> {
         let entry = self.cache.get_any_age(code).ok_or(Unavailable::NotCached)?;
-        super::count_redirect_and_get_target(&self.redirect_counter, code, entry.url).await
+        self.redirect_counter.follow(code, entry.url).await
     }
 
     async fn follow_fresh(&self, code: &str) -> Result<Option<Target>, Unavailable> {
         let entry = self.cache.insert_unless_older(code, self.store.read(code).await?);
-        super::count_redirect_and_get_target(&self.redirect_counter, code, entry.url).await
+        self.redirect_counter.follow(code, entry.url).await
     }
 
     async fn redirects(&self, code: &str) -> Result<u64, Unavailable> {

@@ -27,7 +27,7 @@ use super::{Target, Unavailable, WriteResult};
 use crate::net::call::CallError;
 use crate::net::peers::Peers;
 use crate::node::{Node, spawn};
-use cache::Entry;
+use cache::{Cache, Entry};
 use redirect_counter::{ListLengths, RedirectCounter, Segment};
 
 #[doc(hidden)]
@@ -123,24 +123,18 @@ impl From<PeerError> for Unavailable {
     }
 }
 
-/// Sends heartbeats to every peer and fetches the peer's redirects. Calls `on_peer_recovered` when an unresponsive peer
+/// Sends heartbeats to every peer and fetches the peer's redirects. Marks the cache as stale when an unresponsive peer
 /// starts responding again.
-fn watch_peers(
-    node: &Node,
-    peers: &Peers<Request, Reply>,
-    redirect_counter: &RedirectCounter,
-    on_peer_recovered: impl Fn() + Clone + 'static,
-) {
+fn watch_peers(node: &Node, peers: &Peers<Request, Reply>, redirect_counter: &RedirectCounter, cache: &Cache) {
     for peer in node.peers.clone() {
-        let (peers, redirect_counter, on_peer_recovered) =
-            (peers.clone(), redirect_counter.clone(), on_peer_recovered.clone());
+        let (peers, redirect_counter, cache) = (peers.clone(), redirect_counter.clone(), cache.clone());
         spawn(async move {
             let mut was_up = true;
             loop {
                 tokio::time::sleep(HEARTBEAT_INTERVAL).await;
                 let is_up = pull_redirects(&peers, &peer, &redirect_counter).await.is_ok();
                 if is_up && !was_up {
-                    on_peer_recovered();
+                    cache.mark_all_stale();
                 }
                 was_up = is_up;
             }
@@ -165,14 +159,12 @@ async fn pull_redirects(
     }
 }
 
-/// Counts a redirect if the link has a target, and then returns the target.
-async fn count_redirect_and_get_target(
-    redirect_counter: &RedirectCounter,
-    code: &str,
-    url: Option<String>,
-) -> Result<Option<Target>, Unavailable> {
-    if url.is_some() {
-        redirect_counter.record_redirect(code).await.map_err(|error| Unavailable::MayTakeEffect(error.to_string()))?;
+impl RedirectCounter {
+    /// Counts a redirect if the link has a target, and then returns the target.
+    async fn follow(&self, code: &str, url: Option<String>) -> Result<Option<Target>, Unavailable> {
+        if url.is_some() {
+            self.record_redirect(code).await.map_err(|error| Unavailable::MayTakeEffect(error.to_string()))?;
+        }
+        Ok(url.map(Target::from))
     }
-    Ok(url.map(Target::from))
 }

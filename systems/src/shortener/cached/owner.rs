@@ -101,8 +101,7 @@ fn start(node: Node, duplicate_policy: DuplicatePolicy) -> NodeFuture {
             recent_writes: Arc::default(),
             duplicate_policy,
         };
-        let cache = links.cache.clone();
-        watch_peers(&node, &links.peers, &links.redirect_counter, move || cache.mark_all_stale());
+        watch_peers(&node, &links.peers, &links.redirect_counter, &links.cache);
         let owner = links.clone();
         spawn_peer_server(node.clone(), async move |_, request| owner.handle_request(request).await);
         http::serve(&node.net, api::router(links)).await
@@ -280,17 +279,17 @@ impl Links for OwnerCachedLinks {
 
     async fn follow(&self, code: &str) -> Result<Option<Target>, Unavailable> {
         let url = self.look(code).await?.map(|target| target.url);
-        super::count_redirect_and_get_target(&self.redirect_counter, code, url).await
+        self.redirect_counter.follow(code, url).await
     }
 
     async fn follow_cached(&self, code: &str) -> Result<Option<Target>, Unavailable> {
         let entry = self.cache.get_any_age(code).ok_or(Unavailable::NotCached)?;
-        super::count_redirect_and_get_target(&self.redirect_counter, code, entry.url).await
+        self.redirect_counter.follow(code, entry.url).await
     }
 
     async fn follow_fresh(&self, code: &str) -> Result<Option<Target>, Unavailable> {
         let url = self.look_up_at_owner(code).await?;
-        super::count_redirect_and_get_target(&self.redirect_counter, code, url).await
+        self.redirect_counter.follow(code, url).await
     }
 
     async fn redirects(&self, code: &str) -> Result<u64, Unavailable> {

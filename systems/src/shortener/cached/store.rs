@@ -12,8 +12,9 @@ use super::{REQUEST_TIMEOUT, Write};
 use crate::node::Node;
 use crate::node::monitor::InvariantMonitor;
 use crate::shortener::api::{CONTENTION, MAX_CAS_ATTEMPTS};
+use crate::shortener::redis::link_key;
 use crate::shortener::redis_pool::{Pool, PooledConnection, map_error_to_no_effect};
-use crate::shortener::{Unavailable, WriteResult};
+use crate::shortener::{Unavailable, WriteResult, claim_result, create_result};
 
 /// Versioned links in Redis. Clones share a connection pool.
 #[derive(Clone)]
@@ -26,10 +27,6 @@ pub(super) struct Store {
 
 /// The time after which a compare-and-set stops retrying, so that the caller gets a response before it times out.
 const CAS_RETRY_TIMEOUT: Duration = Duration::from_millis(200);
-
-fn link_key(code: &str) -> String {
-    format!("link:{code}")
-}
 
 fn version_key(code: &str) -> String {
     format!("version:{code}")
@@ -75,18 +72,11 @@ impl Store {
         match write {
             Write::Create { code, url } => {
                 let (previous_url, entry) = self.set_if_absent(code, url).await?;
-                let conflicting_url = previous_url.filter(|previous_url| previous_url != url);
-                Ok((
-                    conflicting_url.map_or(WriteResult::Done, |previous_url| WriteResult::Refused(Some(previous_url))),
-                    entry,
-                ))
+                Ok((create_result(previous_url, url), entry))
             }
             Write::Claim { alias, url } => {
                 let (previous_url, entry) = self.set_if_absent(alias, url).await?;
-                Ok((
-                    previous_url.map_or(WriteResult::Done, |previous_url| WriteResult::Refused(Some(previous_url))),
-                    entry,
-                ))
+                Ok((claim_result(previous_url), entry))
             }
             Write::Retarget { code, url } => {
                 let mut transaction = pipe();

@@ -4,7 +4,8 @@ use bytes::{Bytes, BytesMut};
 use serde::{Deserialize, Serialize};
 
 use crate::redis::{Engine, Reply, Session};
-use crate::shortener::WriteResult;
+use crate::shortener::redis::{link_key, redirects_key};
+use crate::shortener::{WriteResult, claim_result, create_result};
 
 /// An operation on a link.
 #[derive(Clone, Debug, Serialize, Deserialize)]
@@ -49,14 +50,6 @@ pub(super) enum Outcome {
     Followed(u64),
 }
 
-fn link_key(code: &str) -> String {
-    format!("link:{code}")
-}
-
-fn redirects_key(code: &str) -> String {
-    format!("redirects:{code}")
-}
-
 /// Returns the target of a link without counting a redirect.
 pub(super) fn read_target(engine: &mut Engine, code: &str) -> Option<String> {
     RecordingEngine { engine, log_record: BytesMut::new() }.run_command(&["GET", &link_key(code)])
@@ -93,18 +86,8 @@ impl Operation {
     pub(super) fn execute(&self, engine: &mut Engine) -> (Outcome, Vec<u8>) {
         let mut redis = RecordingEngine { engine, log_record: BytesMut::new() };
         let outcome = match self {
-            Operation::Create { code, url } => {
-                let current_url = redis.set_if_absent(code, url).filter(|current_url| current_url != url);
-                Outcome::Answered(
-                    current_url.map_or(WriteResult::Done, |current_url| WriteResult::Refused(Some(current_url))),
-                )
-            }
-            Operation::Claim { alias, url } => {
-                let current_url = redis.set_if_absent(alias, url);
-                Outcome::Answered(
-                    current_url.map_or(WriteResult::Done, |current_url| WriteResult::Refused(Some(current_url))),
-                )
-            }
+            Operation::Create { code, url } => Outcome::Answered(create_result(redis.set_if_absent(code, url), url)),
+            Operation::Claim { alias, url } => Outcome::Answered(claim_result(redis.set_if_absent(alias, url))),
             Operation::Retarget { code, url } => {
                 let set_reply = redis.run_command(&["SET", &link_key(code), url, "XX"]);
                 Outcome::Answered(set_reply.map_or(WriteResult::Absent, |_| WriteResult::Done))

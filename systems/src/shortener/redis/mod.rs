@@ -17,6 +17,7 @@ use super::redis_pool::{Pool, PooledConnection, as_unknown_outcome, map_error_to
 use super::transaction::{TransactionView, Write, accessed_codes};
 use super::{
     FencedWriteResult, Links, LockResult, MicroOperation, Target, TransactionResult, Unavailable, WriteResult,
+    claim_result, create_result,
 };
 #[doc(hidden)]
 pub use crate::compat::in_shortener_redis::*;
@@ -33,17 +34,11 @@ pub(crate) struct RedisLinks {
 #[async_trait]
 impl Links for RedisLinks {
     async fn create(&self, code: &str, url: &str) -> Result<WriteResult, Unavailable> {
-        Ok(match self.set_if_absent(code, url).await? {
-            Some(current_url) if current_url != url => WriteResult::Refused(Some(current_url)),
-            _ => WriteResult::Done,
-        })
+        Ok(create_result(self.set_if_absent(code, url).await?, url))
     }
 
     async fn claim(&self, alias: &str, url: &str) -> Result<WriteResult, Unavailable> {
-        Ok(self
-            .set_if_absent(alias, url)
-            .await?
-            .map_or(WriteResult::Done, |current_url| WriteResult::Refused(Some(current_url))))
+        Ok(claim_result(self.set_if_absent(alias, url).await?))
     }
 
     async fn retarget(&self, code: &str, url: &str) -> Result<WriteResult, Unavailable> {
@@ -256,11 +251,11 @@ async fn run_optimistic_transaction(
     })
 }
 
-fn link_key(code: &str) -> String {
+pub(super) fn link_key(code: &str) -> String {
     format!("link:{code}")
 }
 
-fn redirects_key(code: &str) -> String {
+pub(super) fn redirects_key(code: &str) -> String {
     format!("redirects:{code}")
 }
 
