@@ -6,44 +6,41 @@ use crate::{CutKind, Delay, DiskFaultKind, Fault, MessageFault, Skew, Target, pr
 
 impl fmt::Display for Fault {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        let targets = self.targets().iter().map(ToString::to_string).collect::<Vec<_>>().join(" ");
         match self {
             Fault::Cut { kind, sides } => write!(f, "cut {} ({kind})", format_sides(sides)),
             Fault::CutLinks { kind, links } => {
                 let links: Vec<String> = links.iter().map(|(a, b)| format!("{a}–{b}")).collect();
                 write!(f, "cut the links {} ({kind})", links.join(" "))
             }
-            Fault::Isolate { kind, hosts } => write!(f, "isolate {} ({kind})", format_targets(hosts)),
+            Fault::Isolate { kind, .. } => write!(f, "isolate {targets} ({kind})"),
             Fault::OneWay { from, to } => write!(f, "cut {} → {} (one way)", from.join(" "), to.join(" ")),
             Fault::Flap { kind, sides, period_ms } => {
                 write!(f, "cut {}, on and off every {period_ms} ms ({kind})", format_sides(sides))
             }
-            Fault::Crash { hosts } => write!(f, "crash {}", format_targets(hosts)),
-            Fault::PowerLoss { hosts, torn_permille: 0 } => write!(f, "power loss at {}", format_targets(hosts)),
-            Fault::PowerLoss { hosts, torn_permille } => {
-                write!(
-                    f,
-                    "power loss at {}, in the middle of a write ({torn_permille} ‰ of it is kept)",
-                    format_targets(hosts)
-                )
+            Fault::Crash { .. } => write!(f, "crash {targets}"),
+            Fault::PowerLoss { torn_permille: 0, .. } => write!(f, "power loss at {targets}"),
+            Fault::PowerLoss { torn_permille, .. } => {
+                write!(f, "power loss at {targets}, in the middle of a write ({torn_permille} ‰ of it is kept)")
             }
-            Fault::Amnesia { hosts } => write!(f, "the disk of {} is lost", format_targets(hosts)),
-            Fault::Pause { hosts } => write!(f, "pause {}", format_targets(hosts)),
-            Fault::Interleave { hosts, order } => {
-                write!(f, "the threads of {} run in another order (number {order})", format_targets(hosts))
+            Fault::Amnesia { .. } => write!(f, "the disk of {targets} is lost"),
+            Fault::Pause { .. } => write!(f, "pause {targets}"),
+            Fault::Interleave { order, .. } => {
+                write!(f, "the threads of {targets} run in another order (number {order})")
             }
-            Fault::Skew { hosts, clock } => write!(f, "the clock of {} {clock}", format_targets(hosts)),
-            Fault::Slow { hosts, delay } => write!(f, "the links of {} are slow: {delay}", format_targets(hosts)),
-            Fault::Weather { hosts, mishap, permille } => {
-                write!(f, "{permille} ‰ of the messages of {} {mishap}", format_targets(hosts))
+            Fault::Skew { clock, .. } => write!(f, "the clock of {targets} {clock}"),
+            Fault::Slow { delay, .. } => write!(f, "the links of {targets} are slow: {delay}"),
+            Fault::Weather { mishap, permille, .. } => {
+                write!(f, "{permille} ‰ of the messages of {targets} {mishap}")
             }
-            Fault::Throttle { hosts, bytes_per_s } => {
-                write!(f, "the links of {} carry {bytes_per_s} bytes a second", format_targets(hosts))
+            Fault::Throttle { bytes_per_s, .. } => {
+                write!(f, "the links of {targets} carry {bytes_per_s} bytes a second")
             }
-            Fault::Disk { hosts, trouble } => write!(f, "the disk of {} {trouble}", format_targets(hosts)),
-            Fault::FlipBit { hosts, at_permille, bit } => {
-                write!(f, "a bit of the disk of {} flips (bit {bit} at {at_permille} ‰)", format_targets(hosts))
+            Fault::Disk { trouble, .. } => write!(f, "the disk of {targets} {trouble}"),
+            Fault::FlipBit { at_permille, bit, .. } => {
+                write!(f, "a bit of the disk of {targets} flips (bit {bit} at {at_permille} ‰)")
             }
-            program_fault!() => f.write_str(&self.describe_program_fault(&format_targets(self.targets()))),
+            program_fault!() => f.write_str(&self.describe_program_fault(&targets)),
         }
     }
 }
@@ -65,10 +62,6 @@ impl Fault {
 
 fn format_sides(sides: &[Vec<String>]) -> String {
     sides.iter().map(|side| side.join(" ")).collect::<Vec<_>>().join(" | ")
-}
-
-fn format_targets(hosts: &[Target]) -> String {
-    hosts.iter().map(ToString::to_string).collect::<Vec<_>>().join(" ")
 }
 
 impl fmt::Display for CutKind {

@@ -5,7 +5,6 @@
 //! last write never completed.
 
 use netsplit_runtime::clients::shortener::short_code;
-use netsplit_runtime::system::Offer;
 use rand::Rng;
 use rand::seq::IndexedRandom;
 use rand_chacha::ChaCha8Rng;
@@ -19,7 +18,6 @@ use crate::{Op, Script, Workload, WorkloadShape};
 pub const CROWD: Workload = Workload {
     name: "crowd",
     about: "update a link while many clients read it through all nodes",
-    needs: &[Offer::Links, Offer::Retarget],
     generate: |rng, shape| with_lasting_writes(generate(rng, shape), "create", &["write"]),
     ..RETARGET
 };

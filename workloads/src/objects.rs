@@ -17,7 +17,7 @@ use crate::append::APPEND;
 pub use crate::compat::in_objects::*;
 use crate::counter::COUNTER;
 use crate::load::KeyDistribution;
-use crate::op::{generate_scripts, read_all_keys};
+use crate::op::generate_scripts;
 use crate::read_write::read_write;
 use crate::set::SET;
 use crate::transaction::{TXN, step, step_keys};
@@ -74,7 +74,6 @@ pub const fn counter(client: ClientFactory) -> Workload {
         needs: &[COUNTERS],
         generate: |rng, shape| generate_increments(rng, shape, KeyDistribution::DEFAULT_FOR_OPERATIONS),
         setup: |_| Vec::new(),
-        finale: read_all_keys,
         client,
         ..COUNTER
     }

@@ -113,11 +113,9 @@ impl MapReduceNode {
             tokio::time::sleep(POLL_INTERVAL).await;
         };
         let record = JournalEntry::Done(job.clone(), counts.clone());
-        let mut write_result = self.coordinator.journal.write(&record).await;
-        while let Err(error) = write_result {
+        while let Err(error) = self.coordinator.journal.write(&record).await {
             tracing::error!("{}: could not save the result of job {job}: {error}", self.node_id);
             tokio::time::sleep(POLL_INTERVAL).await;
-            write_result = self.coordinator.journal.write(&record).await;
         }
         self.coordinator.lock_jobs().insert(job, JobStatus::Done(counts));
     }

@@ -89,7 +89,7 @@ impl Command {
     pub(crate) fn report_reads(&self, state_log: &StateLog) {
         let codes = match self {
             Command::Look { code } => BTreeSet::from([code.as_str()]),
-            Command::Transact(micro_operations) => micro_operations.iter().flat_map(MicroOperation::codes).collect(),
+            Command::Transact(micro_operations) => accessed_codes(micro_operations),
             _ => self.affected_codes(),
         };
         for code in codes {

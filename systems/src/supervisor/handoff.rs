@@ -56,7 +56,7 @@ impl Supervisor {
         }
     }
 
-    /// Restarts a child that no longer runs anywhere, using this node's backup.
+    /// Starts a child that runs nowhere, using this node's backup if there is one.
     async fn start_child(&self, child: &str, last_node: Option<&Arc<str>>) {
         let reason = last_node.map_or_else(String::new, |node| format!(" because its node {node} is down"));
         tracing::info!("starts {child}{reason}");

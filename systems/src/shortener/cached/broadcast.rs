@@ -24,7 +24,7 @@ use crate::system::{Offer, System, claims};
 
 /// The operations that the cached systems support. Transactions and locks are excluded, because they would have to
 /// track every cached link that they touch.
-pub(super) const SUPPORTED_FEATURES: &[Offer] =
+const SUPPORTED_FEATURES: &[Offer] =
     &[Offer::Links, Offer::Retarget, Offer::Claim, Offer::CompareAndSet, Offer::Delete, Offer::Count];
 
 /// The link shortener on a single Redis server, with a cache on every node.

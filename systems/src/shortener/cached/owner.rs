@@ -9,7 +9,7 @@ use std::time::Duration;
 use async_trait::async_trait;
 use tokio::sync::OnceCell;
 
-use super::broadcast::{REDIS_CACHE, SUPPORTED_FEATURES};
+use super::broadcast::REDIS_CACHE;
 use super::cache::Cache;
 use super::redirect_counter::RedirectCounter;
 use super::store::Store;
@@ -31,8 +31,6 @@ pub const REDIS_RING: System = System {
     about: "link shortener on a single Redis server; consistent hashing picks one node to cache each link",
     gives_up: "fresh reads, and write availability while a link's owner is unreachable",
     source: "Karger et al. 1997; \"Distributed systems training in Elixir\", part 3",
-    offers: SUPPORTED_FEATURES,
-    claims: claims::TIMELINE,
     story: SystemDescription {
         mechanism: "Redis stores the links, and a consistent-hash ring assigns each link to one owner node. Only the \
                     owner caches the link, and all writes go through the owner. Other nodes forward reads to the \

@@ -12,7 +12,7 @@ use super::{REQUEST_TIMEOUT, Write};
 use crate::node::Node;
 use crate::node::monitor::InvariantMonitor;
 use crate::shortener::api::{CONTENTION, MAX_CAS_ATTEMPTS};
-use crate::shortener::redis::link_key;
+use crate::shortener::redis::{link_key, watch_and_read};
 use crate::shortener::redis_pool::{Pool, PooledConnection, map_error_to_no_effect};
 use crate::shortener::{Unavailable, WriteResult, claim_result, create_result};
 
@@ -128,13 +128,11 @@ impl Store {
         let mut connection = self.pool.acquire().await?;
         let start_time = Instant::now();
         for _ in (0..MAX_CAS_ATTEMPTS).take_while(|_| start_time.elapsed() < self.cas_retry_timeout) {
-            map_error_to_no_effect(
-                connection.run::<()>(cmd("WATCH").arg(link_key(code)).arg(version_key(code))).await,
-            )?;
+            let keys = [&link_key(code), &version_key(code)];
             // Both keys must be read in one command. A write between two reads would pair the old target with the new
             // version, and caches would then keep the wrong entry.
-            let result = connection.run(cmd("MGET").arg(link_key(code)).arg(version_key(code))).await;
-            let (url, version): (Option<String>, Option<u64>) = map_error_to_no_effect(result)?;
+            let (url, version): (Option<String>, Option<u64>) =
+                watch_and_read(&mut connection, &keys, cmd("MGET").arg(&keys)).await?;
             if url.as_deref() != Some(expected_url) {
                 map_error_to_no_effect(connection.run::<()>(&cmd("UNWATCH")).await)?;
                 connection.release();

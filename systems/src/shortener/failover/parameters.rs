@@ -151,22 +151,18 @@ fn derive(parameters: Parameters, node_count: usize) -> Result<Consequences, &'s
         System { claims: &CLAIMS[..1], start: REDIS_FAILOVER.start, ..texts }
     };
     if config.syncs_in_background() {
-        describe_unsynced_writes(&mut system, config);
+        // Only the description changes, because the claims already exclude a power loss.
+        system.gives_up = if config.reads_from_replicas {
+            "fresh reads, and durability: a failover or a power loss can lose acknowledged writes"
+        } else {
+            "durability: a failover or a power loss can lose acknowledged writes"
+        };
     }
 
     // A failover is complete once a replica has been promoted and the old primary has stopped accepting writes.
     let promotion_time = config.down_after.map_or(Duration::ZERO, |down_after| down_after + MAX_FAILOVER_DELAY);
     let rejection_time = if limits_lag { config.min_replicas_max_lag } else { Duration::ZERO };
     Ok(Consequences { election_time: promotion_time.max(rejection_time), ..Consequences::new(system) })
-}
-
-/// Adds the effect of a power loss to the description. The claims already exclude that fault.
-fn describe_unsynced_writes(system: &mut System, config: VariantConfig) {
-    system.gives_up = if config.reads_from_replicas {
-        "fresh reads, and durability: a failover or a power loss can lose acknowledged writes"
-    } else {
-        "durability: a failover or a power loss can lose acknowledged writes"
-    };
 }
 
 impl VariantConfig {

@@ -46,7 +46,6 @@ const FAILOVER_TIMEOUT: Duration = Duration::from_secs(1);
 pub(super) struct Sentinel {
     server: Server,
     peers: Peers<Request, Reply>,
-    peer_ids: Vec<Arc<str>>,
     rng: ChaCha8Rng,
     /// The time of each node's last reply.
     last_reply_times: Arc<Mutex<BTreeMap<Arc<str>, Instant>>>,
@@ -64,7 +63,6 @@ impl Sentinel {
         Sentinel {
             server,
             peers,
-            peer_ids: node.peers.clone(),
             rng: node.rng.clone(),
             last_reply_times,
             defer_until,
@@ -74,7 +72,7 @@ impl Sentinel {
 
     /// Starts the background tasks that ping peers and monitor the primary.
     pub(super) fn start_monitoring(&self) {
-        for peer in self.peer_ids.clone() {
+        for peer in self.server.peers.clone() {
             let sentinel = self.clone();
             spawn(async move {
                 loop {
@@ -160,7 +158,7 @@ impl Sentinel {
     fn responsive_peers(&self, failed_primary: Option<&Arc<str>>) -> Vec<&Arc<str>> {
         let ping_period = PING_INTERVAL + PEER_TIMEOUT * self.peers.timeout_scale();
         let is_responsive = |peer: &str| self.is_legacy || !self.is_silent_for(peer, ping_period);
-        self.peer_ids.iter().filter(|peer| Some(*peer) != failed_primary && is_responsive(peer)).collect()
+        self.server.peers.iter().filter(|peer| Some(*peer) != failed_primary && is_responsive(peer)).collect()
     }
 
     /// Sends a yes-or-no request to the peers and returns whether a majority agrees. This sentinel counts as a yes.

@@ -53,16 +53,17 @@ pub(super) struct Coordinator {
 }
 
 impl Coordinator {
-    /// Creates a coordinator that reaches remote replicas through `peers` and calls the local `replica` directly.
-    pub(super) fn new(
-        node: &Node,
-        peers: Peers<Request, Reply>,
-        replica: Replica,
-        hints: Option<HintStore>,
-        is_sloppy: bool,
-    ) -> Coordinator {
-        let (node_id, monitor) = (node.id.clone(), node.board.clone());
-        Coordinator { node_id, all_nodes: node.all_nodes(), peers, replica, hints, is_sloppy, monitor }
+    /// Creates a coordinator that reaches remote replicas over the network and calls the local `replica` directly.
+    pub(super) fn new(node: &Node, replica: Replica, hints: Option<HintStore>, is_sloppy: bool) -> Coordinator {
+        Coordinator {
+            node_id: node.id.clone(),
+            all_nodes: node.all_nodes(),
+            peers: Peers::new(node),
+            replica,
+            hints,
+            is_sloppy,
+            monitor: node.board.clone(),
+        }
     }
 
     /// Sends `request` to the replicas, and returns the first replies that form a quorum, each with its sender. The

@@ -16,7 +16,7 @@ use crate::node::majority;
 use crate::shortener::client::UPSERTS;
 use crate::system::Offer;
 use crate::system::description::SystemDescription;
-use crate::system::{BASELINE_FAULTS, Claim, Level, LossReason, System, baseline_faults_without};
+use crate::system::{Claim, Level, LossReason, System, baseline_faults_without, claims};
 
 const R: Parameter = Parameter {
     name: "r",
@@ -258,20 +258,17 @@ fn derive(parameters: Parameters, replica_count: usize) -> Result<Consequences, 
         _ => QUORUM.offers,
     };
     let loss_reasons = Some(loss_reasons(&config, &region_sizes));
-    if config.has_atomic_reads(&region_sizes) && !config.is_sloppy {
-        let claims = if needs_clocks { const { &[claim(Level::Linearizable, WITHOUT_SKEW)] } } else { QUORUM.claims };
-        let gives_up = "availability without its quorums, and operations that need consensus";
-        return Ok(Consequences {
-            loss_reasons,
-            ..Consequences::new(System { offers, claims, gives_up, story, ..QUORUM })
-        });
-    }
+    let is_linearizable = config.has_atomic_reads(&region_sizes) && !config.is_sloppy;
     let claims = match (config.hinted_handoff, needs_clocks) {
+        (_, true) if is_linearizable => const { &[claim(Level::Linearizable, WITHOUT_SKEW)] },
+        (_, false) if is_linearizable => QUORUM.claims,
         (None, _) => const { &[claim(Level::Eventual, &["none"])] },
         (Some(_), true) => const { &[claim(Level::Eventual, WITHOUT_SKEW)] },
-        (Some(_), false) => const { &[claim(Level::Eventual, BASELINE_FAULTS)] },
+        (Some(_), false) => claims::EVENTUAL,
     };
-    let gives_up = if config.is_sloppy || !config.read_quorum.overlaps(config.write_quorum, &region_sizes) {
+    let gives_up = if is_linearizable {
+        "availability without its quorums, and operations that need consensus"
+    } else if config.is_sloppy || !config.read_quorum.overlaps(config.write_quorum, &region_sizes) {
         "fresh reads, and an update can lose to an earlier one that it did not see"
     } else {
         "linearizability: while a write is in progress, a read can return the old URL after another returned the new one"

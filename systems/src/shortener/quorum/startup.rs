@@ -10,7 +10,6 @@ use super::register::Register;
 use super::replica::{self, Replica};
 use super::variant::VariantConfig;
 use super::version::VersionGenerator;
-use crate::net::peers::Peers;
 use crate::node::fail_stop::FailStop;
 use crate::node::monitor::states::StateLog;
 use crate::node::{Node, NodeFuture};
@@ -44,7 +43,7 @@ pub(super) fn start_altered(node: Node, parameters: Parameters, alter: impl FnOn
 
         let uses_hints = variant.hinted_handoff.is_some();
         let hints = if uses_hints { Some(HintStore::open(&node, &replica, fail_stop.clone())?) } else { None };
-        let coordinator = Coordinator::new(&node, Peers::new(&node), replica.clone(), hints, variant.is_sloppy);
+        let coordinator = Coordinator::new(&node, replica.clone(), hints, variant.is_sloppy);
         if let Some(policy) = variant.hinted_handoff {
             coordinator.start_handoff(policy);
         }

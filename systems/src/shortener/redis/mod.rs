@@ -206,7 +206,7 @@ async fn unwatch(mut connection: PooledConnection<'_>) -> Result<(), Unavailable
 }
 
 /// Watches `keys` and then runs `read_command`. Neither command writes, so a failure is reported as having no effect.
-async fn watch_and_read<T: ::redis::FromRedisValue>(
+pub(super) async fn watch_and_read<T: ::redis::FromRedisValue>(
     connection: &mut PooledConnection<'_>,
     keys: &[&String],
     read_command: &Cmd,

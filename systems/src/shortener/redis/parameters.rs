@@ -8,7 +8,7 @@ use super::REDIS;
 use super::buggy::REDIS_EVERYSEC;
 use crate::redis::AppendFsync;
 use crate::system::description::SystemDescription;
-use crate::system::{Claim, FsyncPolicy, Level, System, baseline_faults_without};
+use crate::system::{Claim, Level, System, baseline_faults_without};
 
 pub(crate) const FSYNC: Parameter = AppendFsync::PARAMETER;
 
@@ -45,7 +45,6 @@ pub(crate) const DESIGN: Design = Design {
 
 const EVERY_SECOND: System = System {
     claims: &[Claim { level: Level::Linearizable, under: WITHOUT_POWER_LOSS, weakened: false }],
-    redis: Some(FsyncPolicy::EverySecond),
     ..REDIS_EVERYSEC
 };
 

@@ -88,14 +88,12 @@ impl Replica {
         self.state_log().report_role(Role::starting());
         let mut last_logged_nodes = BTreeSet::new();
         while !self.is_running() {
+            let is_overdue = start_time.elapsed() >= FORCE_LOAD_TIMEOUT * self.peers.timeout_scale();
             match find_load_source(&self.node_statuses(), &self.node_id) {
                 LoadSource::Disk => self.load_from_disk().await,
                 LoadSource::Node(node) => self.load_from(&txn_id, &node).await,
                 // Trade-off in `tables-force-load`.
-                LoadSource::WaitFor(awaited_nodes)
-                    if !self.config.enforces(Rule::AwaitNewestReplica)
-                        && start_time.elapsed() >= FORCE_LOAD_TIMEOUT * self.peers.timeout_scale() =>
-                {
+                LoadSource::WaitFor(awaited_nodes) if !self.config.enforces(Rule::AwaitNewestReplica) && is_overdue => {
                     tracing::warn!("force_load_table: stops waiting for the other replicas");
                     let names: Vec<&str> = awaited_nodes.iter().map(AsRef::as_ref).collect();
                     let decision = format!("stopped waiting for {} and loaded its own tables", names.join(", "));
@@ -103,9 +101,7 @@ impl Replica {
                     self.load_from_disk().await;
                 }
                 LoadSource::WaitFor(awaited_nodes) => {
-                    if last_logged_nodes != awaited_nodes
-                        && start_time.elapsed() >= FORCE_LOAD_TIMEOUT * self.peers.timeout_scale()
-                    {
+                    if last_logged_nodes != awaited_nodes && is_overdue {
                         let names: Vec<&str> = awaited_nodes.iter().map(AsRef::as_ref).collect();
                         tracing::info!("waits for {}, which may have newer tables", names.join(", "));
                         last_logged_nodes = awaited_nodes;
