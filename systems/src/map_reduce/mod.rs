@@ -28,20 +28,19 @@ use std::collections::BTreeSet;
 use std::sync::Arc;
 use std::time::Duration;
 
-use futures::future::try_join;
 use serde::{Deserialize, Serialize};
 
 #[doc(hidden)]
 pub use crate::compat::in_map_reduce::*;
 use crate::net::call::CallError;
-use crate::net::http;
-use crate::net::peers::{self, Peers};
+use crate::net::peers::Peers;
 use crate::node::monitor::InvariantMonitor;
 use crate::node::monitor::states::StateLog;
 use crate::node::{Node, NodeFuture, spawn};
+use crate::servers::serve;
 use crate::system::bugs::{Flaw, FlawKind, Trigger, source_file};
 use crate::system::description::{FailureMode, SystemDescription};
-use crate::system::{BASELINE_FAULTS, Claim, Level, Offer, System};
+use crate::system::{Offer, System, claims};
 use coordinator::{Coordinator, JobStatus};
 use reducer::{DeliveryKey, Reducer};
 pub use words::WordCounts;
@@ -55,7 +54,7 @@ pub const MAP_REDUCE: System = System {
     offers: &[Offer::WordCounts],
     redis: None,
     leads: false,
-    claims: &[Claim { level: Level::Linearizable, under: BASELINE_FAULTS, weakened: false }],
+    claims: claims::LINEARIZABLE,
     story: SystemDescription {
         mechanism: "The coordinator stores the job on disk and assigns its chunks to workers. Workers resend their \
                     counts until the reducers acknowledge them, and each reducer keeps one result per chunk ID. When \
@@ -70,7 +69,7 @@ pub const MAP_REDUCE_NO_IDS: System = System {
     name: "map-reduce-no-ids",
     about: "`map-reduce` without deduplication: reducers add up every delivery",
     gives_up: "exact counts: a chunk that is delivered twice is counted twice",
-    claims: &[Claim { level: Level::Linearizable, under: BASELINE_FAULTS, weakened: true }],
+    claims: claims::WEAKENED_LINEARIZABLE,
     story: SystemDescription {
         mechanism: "Workers resend their counts until a reducer acknowledges them. The reducer adds up every delivery \
                     and finishes when it has received as many deliveries as there are chunks.",
@@ -205,6 +204,6 @@ fn start(node: Node, delivery_key: DeliveryKey) -> NodeFuture {
         }
         let handler_node = local_node.clone();
         let handler = move |_, request| handler_node.clone().handle_request(request);
-        try_join(peers::serve(&node, handler), http::serve(&node.net, api::router(local_node))).await.map(|_| ())
+        serve(&node, api::router(local_node), handler).await
     })
 }

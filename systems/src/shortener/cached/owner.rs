@@ -9,20 +9,21 @@ use std::time::Duration;
 use async_trait::async_trait;
 use tokio::sync::OnceCell;
 
-use super::broadcast::{REDIS_CACHE, SUPPORTED_FEATURES};
+use super::broadcast::REDIS_CACHE;
 use super::cache::Cache;
 use super::redirect_counter::RedirectCounter;
 use super::store::Store;
 use super::{IdempotencyKey, REQUEST_TIMEOUT, Reply, Request, Write, watch_peers};
 use crate::hash_ring::HashRing;
 use crate::net::http;
-use crate::net::peers::{self, Peers};
+use crate::net::peers::Peers;
 use crate::node::monitor::states::StateLog;
-use crate::node::{Node, NodeFuture, spawn};
+use crate::node::{Node, NodeFuture};
+use crate::servers::spawn_peer_server;
 use crate::shortener::{Links, Target, Unavailable, WriteResult, api};
 use crate::system::bugs::{Flaw, FlawKind, Trigger, source_file};
-use crate::system::description::{FailureMode, STALE_READ_ANOMALIES, SystemDescription};
-use crate::system::{BASELINE_FAULTS, Claim, Level, System};
+use crate::system::description::{FailureMode, SystemDescription};
+use crate::system::{System, claims};
 
 /// The link shortener on a single Redis server, with each link cached only on its owner.
 pub const REDIS_RING: System = System {
@@ -30,19 +31,11 @@ pub const REDIS_RING: System = System {
     about: "link shortener on a single Redis server; consistent hashing picks one node to cache each link",
     gives_up: "fresh reads, and write availability while a link's owner is unreachable",
     source: "Karger et al. 1997; \"Distributed systems training in Elixir\", part 3",
-    offers: SUPPORTED_FEATURES,
-    claims: &[Claim { level: Level::Timeline, under: BASELINE_FAULTS, weakened: false }],
     story: SystemDescription {
         mechanism: "Redis stores the links, and a consistent-hash ring assigns each link to one owner node. Only the \
                     owner caches the link, and all writes go through the owner. Other nodes forward reads to the \
                     owner, and fall back to Redis if the owner is unreachable.",
-        failures: &[FailureMode {
-            anomalies: STALE_READ_ANOMALIES,
-            steps: &[],
-            remedy: "Read from Redis on every request.",
-            variant: Some("redis"),
-            cost: "One round trip to Redis per read, and no reads while Redis is unreachable.",
-        }],
+        ..REDIS_CACHE.story
     },
     start: |node| start(node, DuplicatePolicy::Deduplicate),
     ..REDIS_CACHE
@@ -55,7 +48,7 @@ pub const REDIS_RING_TWICE: System = System {
     gives_up: "exactly-once execution: a duplicated write can restore an old URL, or take effect after being reported \
                as failed",
     source: "Birrell & Nelson 1984, \"Implementing remote procedure calls\" (at most once)",
-    claims: &[Claim { level: Level::Timeline, under: BASELINE_FAULTS, weakened: true }],
+    claims: claims::WEAKENED_TIMELINE,
     story: SystemDescription {
         mechanism: "This variant is `redis-ring`, except that the owner does not detect duplicate requests.",
         failures: &[FailureMode {
@@ -106,18 +99,9 @@ fn start(node: Node, duplicate_policy: DuplicatePolicy) -> NodeFuture {
             recent_writes: Arc::default(),
             duplicate_policy,
         };
-        let cache = links.cache.clone();
-        watch_peers(&node, &links.peers, &links.redirect_counter, move || cache.mark_all_stale());
-        let (server_node, owner) = (node.clone(), links.clone());
-        spawn(async move {
-            let handler = move |_, request| {
-                let owner = owner.clone();
-                async move { owner.handle_request(request).await }
-            };
-            if let Err(error) = peers::serve(&server_node, handler).await {
-                tracing::error!("could not listen for peer connections: {error}");
-            }
-        });
+        watch_peers(&node, &links.peers, &links.redirect_counter, &links.cache);
+        let owner = links.clone();
+        spawn_peer_server(node.clone(), async move |_, request| owner.handle_request(request).await);
         http::serve(&node.net, api::router(links)).await
     })
 }
@@ -293,17 +277,17 @@ impl Links for OwnerCachedLinks {
 
     async fn follow(&self, code: &str) -> Result<Option<Target>, Unavailable> {
         let url = self.look(code).await?.map(|target| target.url);
-        super::count_redirect_and_get_target(&self.redirect_counter, code, url).await
+        self.redirect_counter.follow(code, url).await
     }
 
     async fn follow_cached(&self, code: &str) -> Result<Option<Target>, Unavailable> {
         let entry = self.cache.get_any_age(code).ok_or(Unavailable::NotCached)?;
-        super::count_redirect_and_get_target(&self.redirect_counter, code, entry.url).await
+        self.redirect_counter.follow(code, entry.url).await
     }
 
     async fn follow_fresh(&self, code: &str) -> Result<Option<Target>, Unavailable> {
         let url = self.look_up_at_owner(code).await?;
-        super::count_redirect_and_get_target(&self.redirect_counter, code, url).await
+        self.redirect_counter.follow(code, url).await
     }
 
     async fn redirects(&self, code: &str) -> Result<u64, Unavailable> {

@@ -12,8 +12,9 @@ use super::{REQUEST_TIMEOUT, Write};
 use crate::node::Node;
 use crate::node::monitor::InvariantMonitor;
 use crate::shortener::api::{CONTENTION, MAX_CAS_ATTEMPTS};
+use crate::shortener::redis::{link_key, watch_and_read};
 use crate::shortener::redis_pool::{Pool, PooledConnection, map_error_to_no_effect};
-use crate::shortener::{Unavailable, WriteResult};
+use crate::shortener::{Unavailable, WriteResult, claim_result, create_result};
 
 /// Versioned links in Redis. Clones share a connection pool.
 #[derive(Clone)]
@@ -26,10 +27,6 @@ pub(super) struct Store {
 
 /// The time after which a compare-and-set stops retrying, so that the caller gets a response before it times out.
 const CAS_RETRY_TIMEOUT: Duration = Duration::from_millis(200);
-
-fn link_key(code: &str) -> String {
-    format!("link:{code}")
-}
 
 fn version_key(code: &str) -> String {
     format!("version:{code}")
@@ -75,18 +72,11 @@ impl Store {
         match write {
             Write::Create { code, url } => {
                 let (previous_url, entry) = self.set_if_absent(code, url).await?;
-                let conflicting_url = previous_url.filter(|previous_url| previous_url != url);
-                Ok((
-                    conflicting_url.map_or(WriteResult::Done, |previous_url| WriteResult::Refused(Some(previous_url))),
-                    entry,
-                ))
+                Ok((create_result(previous_url, url), entry))
             }
             Write::Claim { alias, url } => {
                 let (previous_url, entry) = self.set_if_absent(alias, url).await?;
-                Ok((
-                    previous_url.map_or(WriteResult::Done, |previous_url| WriteResult::Refused(Some(previous_url))),
-                    entry,
-                ))
+                Ok((claim_result(previous_url), entry))
             }
             Write::Retarget { code, url } => {
                 let mut transaction = pipe();
@@ -138,13 +128,11 @@ impl Store {
         let mut connection = self.pool.acquire().await?;
         let start_time = Instant::now();
         for _ in (0..MAX_CAS_ATTEMPTS).take_while(|_| start_time.elapsed() < self.cas_retry_timeout) {
-            map_error_to_no_effect(
-                connection.run::<()>(cmd("WATCH").arg(link_key(code)).arg(version_key(code))).await,
-            )?;
+            let keys = [&link_key(code), &version_key(code)];
             // Both keys must be read in one command. A write between two reads would pair the old target with the new
             // version, and caches would then keep the wrong entry.
-            let result = connection.run(cmd("MGET").arg(link_key(code)).arg(version_key(code))).await;
-            let (url, version): (Option<String>, Option<u64>) = map_error_to_no_effect(result)?;
+            let (url, version): (Option<String>, Option<u64>) =
+                watch_and_read(&mut connection, &keys, cmd("MGET").arg(&keys)).await?;
             if url.as_deref() != Some(expected_url) {
                 map_error_to_no_effect(connection.run::<()>(&cmd("UNWATCH")).await)?;
                 connection.release();
