@@ -121,7 +121,7 @@ fn in_set(read: &Read<'_>) -> impl Fn(&Write<'_>) -> Fate {
     move |write| if elements.contains(write.value) { Fate::Kept } else { Fate::Missing }
 }
 
-/// Updates all look alike. If the count is too low, the last increments stand for the missing ones, and if it is too high,
+/// Updates all look alike. If the count is too low, the last increments count as missing, and if it is too high,
 /// the last decrements do. A count above the sum of all increments has another source, which hides any loss.
 fn in_counter(object: &Object<'_>, read: &Read<'_>) -> impl Fn(&Write<'_>) -> Fate {
     let lowest_counts = object.lowest_counts();

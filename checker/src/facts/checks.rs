@@ -16,7 +16,7 @@ pub struct HistoryChecks<'h> {
     pub checkers: Vec<Box<dyn Checker>>,
 }
 
-/// What the checkers have found in a history.
+/// The results of a history's checkers.
 #[derive(Default)]
 pub struct Checked {
     /// The verdict of each checker.

@@ -9,7 +9,7 @@ use super::Facts;
 use crate::data::{Data, DataType, Object};
 use crate::{Actor, Event, Operation};
 
-/// What the requests of a history have tested.
+/// The reads and faults that a history has tested.
 #[derive(Debug)]
 #[non_exhaustive]
 pub struct PassEvidence<'h> {
@@ -46,11 +46,11 @@ pub struct FaultEvidence<'h> {
 pub enum FaultProgress {
     /// The fault ended before the first request began.
     BeforeRequests,
-    /// No request was answered after the fault began.
+    /// No response came after the fault began.
     Unanswered,
-    /// A request was answered during the fault, but none afterward.
+    /// A response came during the fault, but none afterward.
     AnsweredDuring,
-    /// A request came before or during the fault, and a request was answered after it.
+    /// A request came before or during the fault, and a response came after it.
     AnsweredAfter,
 }
 

@@ -1,6 +1,6 @@
-//! What a history shows, computed once: its operations, its anomalies, and the [evidence](PassEvidence) for a pass.
+//! The facts of a history, computed once: its operations, its anomalies, and the [evidence](PassEvidence) for a pass.
 //!
-//! Facts do not depend on what a system guarantees. The anomalies and the evidence are computed on first use.
+//! Facts do not depend on a system's guarantees. The anomalies and the evidence are computed on first use.
 
 mod checks;
 pub(crate) mod evidence;
@@ -11,7 +11,7 @@ pub use self::checks::{Checked, CheckerResult, HistoryChecks};
 pub use self::evidence::{FaultEvidence, FaultProgress, PassEvidence, ReadEvidence};
 use crate::data::{Data, DataType};
 use crate::double_claims::{self, DoubleClaims};
-use crate::finding::{Finding, append_findings};
+use crate::finding::Finding;
 use crate::lost_writes::{self, Losses, LostWrite};
 use crate::stale_reads::{self, StaleReads};
 use crate::{Event, History, Kind, Operation, Value, Verdict};
@@ -22,7 +22,7 @@ const MAX_COUNTEREXAMPLES: usize = 100;
 /// How to read the operations of a history.
 #[derive(Clone, Debug)]
 pub struct Schema {
-    /// What the operations mean. Without a data type, a history has no anomalies.
+    /// The meaning of the operations. Without a data type, a history has no anomalies.
     pub data_type: Option<DataType>,
     /// The value of every key before its first write.
     pub initial: Value,
@@ -96,7 +96,7 @@ impl<'h> Facts<'h> {
 
         let forbidden = self.losses().lost.iter().filter(|loss| is_forbidden(loss)).take(MAX_COUNTEREXAMPLES);
         let violations = forbidden.map(|loss| loss.to_finding(data)).collect();
-        Verdict::from_violations(append_findings(violations, findings), None, || Verdict::VALID)
+        Verdict::from_findings(violations, findings, None, Verdict::VALID)
     }
 
     /// Returns the reads that missed a newer write.
@@ -109,7 +109,7 @@ impl<'h> Facts<'h> {
         self.double_claims.get_or_init(|| self.data().map(double_claims::find).unwrap_or_default())
     }
 
-    /// Returns what the reads and the faults have tested. [`Facts::losses`] has the evidence of the final reads.
+    /// Returns the evidence of the reads and the faults. [`Facts::losses`] has the evidence of the final reads.
     pub fn evidence(&self) -> &PassEvidence<'h> {
         self.evidence.get_or_init(|| PassEvidence::new(self))
     }

@@ -13,7 +13,7 @@ use netsplit_checker::linearizable::{Engine, is_disagreement};
 use netsplit_checker::models::{Options, UnknownModel};
 use netsplit_checker::txn::Model;
 use netsplit_checker::{Actor, Cause, Checker, History, Kind, Verdict};
-use netsplit_core::judge::decide::LeftOut;
+use netsplit_core::judge::decide::Untested;
 use netsplit_core::judge::stored::{Label, StoredRun};
 use netsplit_core::model;
 
@@ -194,7 +194,7 @@ fn check_history(
         if guarantee.is_none()
             && let Some((judgement, size)) = fast_path::try_check(path, model, init, format, options, notes)
         {
-            return Ok(report_verdict(path, model, &judgement, LeftOut::default(), size));
+            return Ok(report_verdict(path, model, &judgement, Untested::default(), size));
         }
     }
 
@@ -281,7 +281,7 @@ fn check_inferred_models(
             path,
             checker.name(),
             checker.check(history),
-            LeftOut::default(),
+            Untested::default(),
             history,
         )?);
     }
@@ -297,8 +297,8 @@ fn check_and_report(
     options: Options,
     notes: &mut Notes,
 ) -> Result<u8, CliError> {
-    let (judgement, left_out) = check_imported(path, imported_history, model, init, options, notes)?;
-    Ok(report_verdict(path, model, &judgement, left_out, history_size(&imported_history.history)))
+    let (judgement, untested) = check_imported(path, imported_history, model, init, options, notes)?;
+    Ok(report_verdict(path, model, &judgement, untested, history_size(&imported_history.history)))
 }
 
 /// Prints the verdict and returns the exit code.
@@ -306,14 +306,14 @@ pub(super) fn report_verdict(
     path: &Path,
     model: &str,
     judgement: &Judgement,
-    left_out: LeftOut,
+    untested: Untested,
     size: HistorySize,
 ) -> u8 {
     print_verdict(model, judgement, &format_size(size));
-    warn_of_omissions(&left_out);
+    warn_of_omissions(&untested);
 
     let exit_code = overall_verdict(&judgement.verdict).exit_code();
-    let document = json!({ "file": path, "model": model, "exit_code": exit_code, "verdict": judgement.verdict, "left_out": left_out });
+    let document = json!({ "file": path, "model": model, "exit_code": exit_code, "verdict": judgement.verdict, "untested": untested });
     output::emit_json("verdict", &document);
     exit_code
 }
@@ -371,12 +371,12 @@ fn check_imported(
     init: Option<&str>,
     options: Options,
     notes: &mut Notes,
-) -> Result<(Judgement, LeftOut), CliError> {
+) -> Result<(Judgement, Untested), CliError> {
     let options = Options { final_from: imported_history.final_from, ..options };
     let interpretation = Interpretation::new(model, init, &imported_history.history);
     let mut judgement = interpretation.judge(options).map_err(|error| model_usage_error(&error))?;
     let verdicts = judgement.proven.values_mut().chain([&mut judgement.verdict]);
-    let left_out = require_evidence(&interpretation, verdicts);
+    let untested = require_evidence(&interpretation, verdicts);
     notes.warn_of(interpretation.assumptions(&judgement.verdict, options));
     drop(interpretation);
 
@@ -404,7 +404,7 @@ fn check_imported(
         )));
     }
     let is_pass = judgement.verdict == Verdict::VALID;
-    Ok((judgement, if is_pass { left_out } else { LeftOut::default() }))
+    Ok((judgement, if is_pass { untested } else { Untested::default() }))
 }
 
 /// Reads and lints a history file.

@@ -13,7 +13,7 @@ use netsplit_checker::registers::timeline::Timeline;
 use netsplit_checker::verdict::catch_panic;
 use netsplit_checker::{Cause, Checker, Verdict, divergence, linearizable};
 use netsplit_core::judge::assessment::{Assessment, Counts};
-use netsplit_core::judge::decide::LeftOut;
+use netsplit_core::judge::decide::Untested;
 use netsplit_core::model::{self, Model};
 use netsplit_report::assessment_text::describe_lost_writes;
 use netsplit_runtime::system::Level;
@@ -94,7 +94,7 @@ pub(super) fn check_final_reads(
             path,
             model.word(),
             Verdict::Unknown(Cause::Undecided(reason)),
-            LeftOut::default(),
+            Untested::default(),
             history,
         );
     }
@@ -107,8 +107,8 @@ pub(super) fn check_final_reads(
         None if model == Model::Durable => facts.reject_losses(|_| true, &mut Vec::new()),
         None => divergence::check(&facts),
     });
-    let left_out = decide_imported(&interpretation, &facts, model, &mut verdict);
-    let exit_code = netsplit_run::report(path, model.word(), verdict, left_out, facts.history)?;
+    let untested = decide_imported(&interpretation, &facts, model, &mut verdict);
+    let exit_code = netsplit_run::report(path, model.word(), verdict, untested, facts.history)?;
 
     print_lost_writes(&facts);
     if data_type == "counter" && init.is_none() && facts.losses().hidden > 0 {

@@ -4,33 +4,33 @@ use netsplit_checker::Verdict;
 use netsplit_checker::facts::Facts;
 use netsplit_checker::judge::Interpretation;
 use netsplit_core::judge::contract::Contract;
-use netsplit_core::judge::decide::{LeftOut, Outcome, decide};
+use netsplit_core::judge::decide::{Outcome, Untested, decide};
 use netsplit_core::model::Model;
 
-/// Makes a pass of `model` vacuous if the history could not have failed. Otherwise, returns what the pass leaves out.
+/// Makes a pass of `model` vacuous if the history could not have failed. Otherwise, returns the gaps in its evidence.
 pub(super) fn decide_imported(
     history: &Interpretation<'_>,
     facts: &Facts<'_>,
     model: Model,
     verdict: &mut Verdict,
-) -> LeftOut {
+) -> Untested {
     match decide(&Contract::default(), facts, history.missing_writes(facts), model, verdict).outcome {
-        Outcome::Kept(left_out) => return left_out,
+        Outcome::Kept(untested) => return untested,
         Outcome::WithoutEvidence(reason) => *verdict = Verdict::vacuous(reason),
         Outcome::Violated | Outcome::Undecided => {}
     }
-    LeftOut::default()
+    Untested::default()
 }
 
 /// Like [`decide_imported`], for models that do not depend on final reads. They need the same evidence as linearizability.
 pub(super) fn require_evidence<'v>(
     history: &Interpretation<'_>,
     verdicts: impl Iterator<Item = &'v mut Verdict>,
-) -> LeftOut {
+) -> Untested {
     let mut passes = verdicts.filter(|verdict| **verdict == Verdict::VALID);
-    let Some(first) = passes.next() else { return LeftOut::default() };
+    let Some(first) = passes.next() else { return Untested::default() };
 
-    let left_out = decide_imported(history, &history.facts(None), Model::LINEARIZABLE, first);
+    let untested = decide_imported(history, &history.facts(None), Model::LINEARIZABLE, first);
     passes.for_each(|pass| pass.clone_from(first));
-    left_out
+    untested
 }

@@ -8,7 +8,7 @@ use netsplit_checker::judge::Judgement;
 use netsplit_checker::linearizable::is_disagreement;
 use netsplit_checker::{History, Verdict};
 use netsplit_core::judge::assessment::DISAGREEMENT;
-use netsplit_core::judge::decide::LeftOut;
+use netsplit_core::judge::decide::Untested;
 use netsplit_core::judge::stored::{StoredRun, StoredVerdict};
 use netsplit_report::assessment_text;
 
@@ -53,12 +53,12 @@ pub(super) fn check(
 
     let StoredVerdict { overall, verdicts, vacuous, assessment, .. } =
         run.judge(history, |checkers| flags.apply(checkers, notes));
-    let mut left_out = assessment.left_out;
+    let mut untested = assessment.untested;
     for CheckerResult { checker, mut verdict } in verdicts {
         if overall == Overall::Vacuous && verdict == Verdict::VALID {
             verdict = Verdict::Valid { vacuous: vacuous.clone() };
         }
-        report(path, &checker, verdict, std::mem::take(&mut left_out), history)?;
+        report(path, &checker, verdict, std::mem::take(&mut untested), history)?;
     }
 
     print_rows(&assessment_text::rows(&assessment));
@@ -73,7 +73,7 @@ pub(super) fn report(
     path: &Path,
     checker: &str,
     verdict: Verdict,
-    left_out: LeftOut,
+    untested: Untested,
     history: &History,
 ) -> Result<u8, CliError> {
     if is_disagreement(&verdict) {
@@ -81,5 +81,5 @@ pub(super) fn report(
     }
 
     let judgement = Judgement { verdict, levels: BTreeMap::new(), proven: BTreeMap::new() };
-    Ok(report_verdict(path, checker, &judgement, left_out, history_size(history)))
+    Ok(report_verdict(path, checker, &judgement, untested, history_size(history)))
 }

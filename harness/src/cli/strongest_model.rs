@@ -42,7 +42,7 @@ pub(super) fn check(
         }
     }
     let verdicts = model_results.rungs.iter_mut().map(|model_result| &mut model_result.verdict);
-    let left_out = super::evidence::require_evidence(&interpretation, verdicts);
+    let untested = super::evidence::require_evidence(&interpretation, verdicts);
     notes.warn_of(interpretation.assumptions(&model_results.rungs[0].verdict, Options::default()));
 
     for model_result in &model_results.rungs {
@@ -61,7 +61,7 @@ pub(super) fn check(
         Some(strongest_model) => print_info(&format!("strongest model that holds: {strongest_model}")),
         None => print_info("strongest model that holds: none"),
     }
-    super::summary::warn_of_omissions(&left_out);
+    super::summary::warn_of_omissions(&untested);
 
     Ok(match (model_results.strongest_model(), model_results.undecided_models().is_empty()) {
         (_, false) => 2,

@@ -7,7 +7,7 @@ use std::path::Path;
 use netsplit_checker::Evidence;
 use netsplit_core::config::NO_REPLAY_REASON;
 use netsplit_core::judge::assessment::Assessment;
-use netsplit_core::judge::decide::LeftOut;
+use netsplit_core::judge::decide::Untested;
 use netsplit_core::pipeline::Analysis;
 use netsplit_diagnosis::guesses;
 use netsplit_diagnosis::violation_time::ViolationTime;
@@ -167,7 +167,7 @@ impl Summary<'_> {
             output::print_verdict(overall, &assessment_text::verdict(&assessment, overall));
         }
 
-        warn_of_omissions(&assessment.left_out);
+        warn_of_omissions(&assessment.untested);
         if let Some(sentence) = assessment_text::excluded_faults(&assessment) {
             print_info(&sentence);
         }
@@ -178,9 +178,9 @@ impl Summary<'_> {
     }
 }
 
-/// Says what a pass did not test, even with `--quiet`.
-pub(super) fn warn_of_omissions(left_out: &LeftOut) {
-    if let Some(sentence) = assessment_text::left_out(left_out) {
+/// Warns about the gaps in the evidence of a pass, even with `--quiet`.
+pub(super) fn warn_of_omissions(untested: &Untested) {
+    if let Some(sentence) = assessment_text::untested(untested) {
         print_important(&format!("warning: {sentence}"));
     }
 }

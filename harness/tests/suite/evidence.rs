@@ -1,4 +1,4 @@
-//! Tests that a pass needs evidence, and says what it left out.
+//! Tests that a pass needs evidence, and warns about gaps.
 
 use std::fmt::Write;
 use std::fs;
@@ -72,7 +72,7 @@ fn check_counts_the_hidden_writes_and_the_unread_keys() {
 
     let document: serde_json::Value =
         serde_json::from_str(&check(history, "--model durable --format json").stdout).unwrap();
-    assert_eq!((&document["exit_code"], &document["left_out"]["keys"]), (&0.into(), &1.into()));
+    assert_eq!((&document["exit_code"], &document["untested"]["keys"]), (&0.into(), &1.into()));
 }
 
 #[test]
@@ -99,7 +99,7 @@ fn a_fault_that_ends_before_the_load_is_not_tested() {
     let run = run_in(dir.path(), &format!("{early} --fault crash=n2,at=10s,for=1s"));
     let stored = run_in(dir.path(), "check latest");
     for output in [run, stored] {
-        let warning = "warning: The pass leaves out 1 fault that ended before the first request.";
+        let warning = "warning: The pass does not cover 1 fault that ended before the first request.";
         assert_eq!((output.code, output.stdout.contains(warning)), (0, true), "{}", output.stdout);
     }
 }

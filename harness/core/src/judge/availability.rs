@@ -62,9 +62,8 @@ enum RunConditions {
 impl<'h> MainPhase<'h> {
     /// Selects the operations that began during the main phase.
     pub fn new(case: &Case, operations: &[Operation<'h>]) -> MainPhase<'h> {
-        let main_phase_range = Duration::from_millis(case.start_ms)..Duration::from_millis(case.length_ms);
         let mut operations = operations.to_vec();
-        operations.retain(|operation| main_phase_range.contains(&operation.invocation.time));
+        operations.retain(|operation| case.main_phase().contains(&operation.invocation.time));
         let conditions = if !unanswered::is_fault_free(case) {
             RunConditions::Faults
         } else if unanswered::has_fast_links(case) && !case.is_nondeterministic() {

@@ -1,4 +1,4 @@
-//! What one run must show: the model that decides its verdict, and what the design guarantees under its faults.
+//! The terms of one run: the model that decides its verdict, and the design's guarantee under its faults.
 //!
 //! A design declares its consistency model in its claims, and its reasons for losing a write with its parameters. The
 //! contract applies both to one case. It knows nothing about the history.

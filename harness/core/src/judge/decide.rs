@@ -16,10 +16,10 @@
 //! | 9 | has an untested fault, a key without a final read, or no read that began after a write had completed | kept, with a warning | 0 |
 //! | 10 | is any other history | kept | 0 |
 //!
-//! A fault is *tested* if a request began before it ended, and a request was answered after it ended. Row 8 also accepts a
+//! A fault is *tested* if a request began before it ended, and a response came after it ended. Row 8 also accepts a
 //! fault that kills no node and has responses only while it lasts, because those responses could have been wrong.
 //!
-//! The [contract](super::contract) says whether the design guarantees the model, does not, or excludes a fault of the run.
+//! The [contract](super::contract) records whether the design guarantees the model, does not, or excludes a fault of the run.
 //! That changes the wording of the verdict, but not the exit code. The contract also chooses the model:
 //!
 //! | Command | The run is invalid if |
@@ -35,7 +35,7 @@
 //! ```
 //!
 //! The final read could have missed `x=1`, so rows 1 to 7 do not apply. The crash has a request before it and a response
-//! after it, so it is tested. Row 9 applies: durability is kept, and a warning says that one key was left out. If the read
+//! after it, so it is tested. Row 9 applies: durability is kept, and a warning names the untested key. If the read
 //! of `x` had timed out too, row 3 would apply.
 
 #[cfg(test)]
@@ -50,7 +50,7 @@ use serde::{Deserialize, Serialize};
 use super::contract::{Basis, Contract};
 use crate::model::Model;
 
-/// What a history says about one model.
+/// The result for one model.
 #[derive(Clone, Debug, PartialEq, Eq)]
 #[non_exhaustive]
 pub struct Decision {
@@ -70,19 +70,19 @@ pub enum Outcome {
     /// The history could not have violated the model, for this reason.
     WithoutEvidence(String),
     /// The history could have violated the model, and did not.
-    Kept(LeftOut),
+    Kept(Untested),
 }
 
-/// What a pass did not test.
+/// The gaps in the evidence of a pass.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(default)]
 #[non_exhaustive]
-pub struct LeftOut {
+pub struct Untested {
     /// The written keys that have no final read.
     pub keys: u64,
     /// The faults that ended before the first request.
     pub early_faults: u64,
-    /// The faults after which no request was answered.
+    /// The faults after which no response came.
     pub late_faults: u64,
     /// The histories in which no read began after a write had completed.
     pub concurrent_histories: u64,
@@ -103,7 +103,7 @@ pub fn decide(
             let unconfirmable = contract.unconfirmable.as_deref().filter(|_| model == contract.model);
             match vacuous.as_deref().or(shortfall).or(unconfirmable).or_else(|| find_missing_evidence(facts, model)) {
                 Some(reason) => Outcome::WithoutEvidence(reason.to_owned()),
-                None => Outcome::Kept(LeftOut::new(facts, model)),
+                None => Outcome::Kept(Untested::new(facts, model)),
             }
         }
     };
@@ -132,7 +132,7 @@ fn find_missing_evidence(facts: &Facts<'_>, model: Model) -> Option<&'static str
     }
     evidence.faults.last().map(|fault| match fault.progress {
         FaultProgress::BeforeRequests => "no fault was tested, because each one ended before the first request",
-        _ => "no fault was tested, because no request was answered after the last one",
+        _ => "no fault was tested, because no response came after the last one",
     })
 }
 
@@ -140,13 +140,13 @@ fn needs_final_reads(model: Model) -> bool {
     matches!(model, Model::Durable | Model::Consistency(Level::Eventual | Level::Timeline))
 }
 
-impl LeftOut {
+impl Untested {
     /// Applies row 9.
-    fn new(facts: &Facts<'_>, model: Model) -> LeftOut {
+    fn new(facts: &Facts<'_>, model: Model) -> Untested {
         let evidence = facts.evidence();
         let count = |progress| evidence.faults.iter().filter(|fault| fault.progress == progress).count() as u64;
 
-        LeftOut {
+        Untested {
             keys: if needs_final_reads(model) { facts.losses().unread_keys } else { 0 },
             early_faults: count(FaultProgress::BeforeRequests),
             late_faults: count(FaultProgress::Unanswered) + count(FaultProgress::AnsweredDuring),
@@ -156,11 +156,11 @@ impl LeftOut {
 
     /// Returns whether the pass tested everything.
     pub fn is_empty(&self) -> bool {
-        *self == LeftOut::default()
+        *self == Untested::default()
     }
 
-    /// Adds what another run left out.
-    pub(super) fn add(&mut self, other: &LeftOut) {
+    /// Adds the gaps of another run.
+    pub(super) fn add(&mut self, other: &Untested) {
         add_fields!(self, other: keys, early_faults, late_faults, concurrent_histories);
     }
 }

@@ -9,11 +9,11 @@
 //! | Module | Purpose |
 //! |---|---|
 //! | [`decide`] | Decides whether a model is violated, kept or without evidence. Start reading here. |
-//! | [`contract`] | Says which model decides the verdict, and what the design guarantees. |
+//! | [`contract`] | Selects the model, and states the design's guarantee. |
 //! | `run` | Holds the [facts](netsplit_checker::facts) and the contract of one run, and runs its checkers. |
 //! | [`sources`], [`precedence`] | Add the problems that no model covers, such as a panic, and combine them into [`Results`]. |
 //! | [`assessment`] | Lists the guarantees and the anomalies that screens and files present. |
-//! | [`stored`] | Judges a history file in the same way. |
+//! | [`stored`] | Checks a history file in the same way. |
 
 /// Adds the listed fields of `$other` to those of `$total`. The sums saturate, because a campaign's journal is untrusted.
 macro_rules! add_fields {

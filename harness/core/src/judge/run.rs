@@ -21,7 +21,7 @@ use crate::plan::case::Case;
 use crate::recording::Recording;
 use crate::recording::error_kinds::ErrorKinds;
 
-/// A run that is being judged. Every later step takes its inputs from here.
+/// A run that is being checked. Every later step takes its inputs from here.
 pub struct Run<'r> {
     /// The case that was executed.
     pub case: &'r Case,
@@ -29,7 +29,7 @@ pub struct Run<'r> {
     pub history: &'r History,
     /// The meaning of the errors that the clients saw.
     pub errors: &'r ErrorKinds,
-    /// What the history shows.
+    /// The facts of the history.
     pub facts: Facts<'r>,
     /// The operations of the main phase.
     pub main_phase: MainPhase<'r>,
@@ -39,7 +39,7 @@ pub struct Run<'r> {
 }
 
 impl<'r> Run<'r> {
-    /// Prepares to judge the `recording` of a run of `case`.
+    /// Prepares to check the `recording` of a run of `case`.
     pub fn new(case: &'r Case, recording: &'r Recording) -> Run<'r> {
         Run::as_seen(case, recording, &recording.history)
     }
@@ -61,7 +61,7 @@ impl<'r> Run<'r> {
         run
     }
 
-    /// Returns what the workload's checkers must test for a `chosen` model, or else for the system's claim. Durability
+    /// Returns the guarantee for the workload's checkers: a `chosen` model, or else the system's claim. Durability
     /// needs none of these checkers.
     pub fn guarantee(&self, chosen: Option<Model>) -> Option<ConsistencyGuarantee> {
         let level = chosen.unwrap_or(self.contract.model).level()?;

@@ -23,8 +23,7 @@ pub(super) fn check_unanswered_requests(case: &Case, operations: &[Operation<'_>
         return None;
     }
 
-    let timeout = Duration::from_millis(case.deadline_ms);
-    let evidence = if is_fault_free(case) { find_unanswered(operations, timeout) } else { None };
+    let evidence = if is_fault_free(case) { find_unanswered(operations, case.request_timeout()) } else { None };
     let evidence = evidence.or_else(|| find_failing_quiet_request(case, operations))?;
     Some(CheckerResult { checker: CHECKER_NAME.into(), verdict: Verdict::Invalid(vec![evidence]) })
 }

@@ -3,7 +3,7 @@
 use std::collections::BTreeSet;
 
 use netsplit_core::judge::assessment::{Assessment, Basis, Check, Counts, CrossChecks};
-use netsplit_core::judge::decide::LeftOut;
+use netsplit_core::judge::decide::Untested;
 use netsplit_core::model::{self, Model};
 use netsplit_runtime::system::{Level, LossReason};
 
@@ -93,9 +93,9 @@ pub fn suggestions(assessment: &Assessment) -> Vec<&'static str> {
     sentences
 }
 
-/// Returns the sentences that limit a verdict: what the pass left out, and the faults that the guarantee excludes.
+/// Returns the sentences that limit a verdict: the gaps in its evidence, and the faults that the guarantee excludes.
 pub fn limits(assessment: &Assessment) -> impl Iterator<Item = String> + use<> {
-    left_out(&assessment.left_out).into_iter().chain(excluded_faults(assessment))
+    untested(&assessment.untested).into_iter().chain(excluded_faults(assessment))
 }
 
 /// Returns a sentence that names the faults under which the system guarantees nothing, if there are any.
@@ -104,20 +104,20 @@ pub fn excluded_faults(assessment: &Assessment) -> Option<String> {
     (!families.is_empty()).then(|| format!("The design's own guarantee does not cover {} faults.", list(families)))
 }
 
-/// Returns a sentence that says what a pass did not test, unless it tested everything.
-pub fn left_out(left_out: &LeftOut) -> Option<String> {
+/// Returns a sentence that names the gaps in the evidence of a pass, if there are any.
+pub fn untested(untested: &Untested) -> Option<String> {
     let omissions = [
-        (left_out.keys, "key", "", "without a final read"),
-        (left_out.early_faults, "fault", "", "that ended before the first request"),
-        (left_out.late_faults, "fault", "the recovery from ", "with no later response"),
-        (left_out.concurrent_histories, "test", "stale reads in ", "where no read began after a write had completed"),
+        (untested.keys, "key", "", "without a final read"),
+        (untested.early_faults, "fault", "", "that ended before the first request"),
+        (untested.late_faults, "fault", "the recovery from ", "with no later response"),
+        (untested.concurrent_histories, "test", "stale reads in ", "where no read began after a write had completed"),
     ];
     let phrases: Vec<String> = omissions
         .into_iter()
         .filter(|(count, ..)| *count > 0)
         .map(|(count, noun, before, after)| format!("{before}{} {after}", format_count(count, noun)))
         .collect();
-    (!phrases.is_empty()).then(|| format!("The pass leaves out {}.", format_list(&phrases)))
+    (!phrases.is_empty()).then(|| format!("The pass does not cover {}.", format_list(&phrases)))
 }
 
 /// Returns the verdict and its guarantees, such as `valid: the design kept its guarantee of linearizability`.
@@ -303,7 +303,7 @@ fn describe_linearizability(assessment: &Assessment, counts: &Counts) -> String 
     format!("{result}{details}{}", if assessment.allows_all_violations() { ALLOWED } else { "" })
 }
 
-/// Says how many writes were lost, or among how many writes none was.
+/// Formats the numbers of lost, checked and hidden writes.
 pub fn describe_lost_writes(assessment: &Assessment, counts: &Counts) -> String {
     if counts.runs_with_counted_writes == 0 {
         return format!("unknown: {} cannot count them", workloads(assessment));

@@ -17,7 +17,7 @@ pub use self::anomalies::{Anomaly, AnomalyKind, Counts};
 pub(super) use self::of_run::Assessor;
 pub use super::contract::Basis;
 use super::contract::Contract;
-use super::decide::LeftOut;
+use super::decide::Untested;
 use super::guarantee::Guarantee;
 
 /// The scope of the verdicts of one or more runs of a system.
@@ -52,9 +52,9 @@ pub struct Assessment {
     /// The number of runs that took the place of a wasted run.
     #[serde(skip_serializing_if = "is_zero")]
     pub replacements: u64,
-    /// What the valid runs did not test.
-    #[serde(skip_serializing_if = "LeftOut::is_empty")]
-    pub left_out: LeftOut,
+    /// The gaps in the evidence of the valid runs.
+    #[serde(skip_serializing_if = "Untested::is_empty")]
+    pub untested: Untested,
     /// The contract of a single run. A sum and a stored assessment lack it.
     #[serde(skip)]
     pub(super) contract: Contract,
@@ -126,7 +126,7 @@ impl Assessment {
             add_fields!(sum, anomaly: count);
         }
         self.porcupine.add(other.porcupine);
-        self.left_out.add(&other.left_out);
+        self.untested.add(&other.untested);
     }
 
     /// Returns the guarantee that the result of `checker` is about, in a single run.
@@ -139,7 +139,7 @@ impl Assessment {
         self.by_checker.get(checker).map_or(self.contract.basis, |(_, basis)| *basis)
     }
 
-    /// Returns what a violation on this basis says about the system, in a single run.
+    /// Returns the meaning of a violation on this basis, in a single run.
     pub fn class(&self, basis: Basis) -> AnomalyClass {
         match basis {
             Basis::UncoveredFaults if !self.contract.expects_faults => AnomalyClass::OutsideClaim,

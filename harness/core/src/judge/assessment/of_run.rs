@@ -16,7 +16,7 @@ use crate::judge::{CheckerResult, HistoryChecks, Overall, Results, Run, SETUP_CH
 use crate::model::{self, Model};
 
 impl Run<'_> {
-    /// Says what the `results` of the run mean.
+    /// Interprets the `results` of the run.
     pub fn assess(&self, results: &Results) -> Assessment {
         let is_wasted = results.overall == Overall::Vacuous && !fails_without_faults(self);
         Assessment { is_wasted, ..Assessor::new(self, &results.verdicts, results.overall).assess() }
@@ -147,8 +147,8 @@ impl<'a, 'r> Assessor<'a, 'r> {
             guarantee = Guarantee::from_level(contract.level);
         }
 
-        if let (Overall::Valid, Outcome::Kept(left_out)) = (self.overall, &decision.outcome) {
-            assessment.left_out = *left_out;
+        if let (Overall::Valid, Outcome::Kept(untested)) = (self.overall, &decision.outcome) {
+            assessment.untested = *untested;
         }
         push_check(&mut assessment.checks, self.check(row_name(level, result, &guarantee), &decision));
         assessment.by_checker.entry(result.checker.clone()).or_insert((guarantee, decision.basis));

@@ -9,7 +9,7 @@ use netsplit_runtime::system::Level;
 use netsplit_workloads::ConsistencyGuarantee;
 use rand::Rng;
 
-use super::{Decision, LeftOut, Outcome, decide};
+use super::{Decision, Outcome, Untested, decide};
 use crate::judge::contract::{Basis, Contract};
 use crate::judge::durability;
 use crate::model::Model;
@@ -83,8 +83,8 @@ fn summarize(outcome: &Outcome) -> String {
         Outcome::Violated => "violated".to_owned(),
         Outcome::Undecided => "undecided".to_owned(),
         Outcome::WithoutEvidence(reason) => reason.clone(),
-        Outcome::Kept(left_out) if left_out.is_empty() => "kept".to_owned(),
-        Outcome::Kept(LeftOut { keys, early_faults, late_faults, concurrent_histories }) => {
+        Outcome::Kept(untested) if untested.is_empty() => "kept".to_owned(),
+        Outcome::Kept(Untested { keys, early_faults, late_faults, concurrent_histories }) => {
             format!("kept without {:?}", [keys, early_faults, late_faults, concurrent_histories])
         }
     }
@@ -203,7 +203,7 @@ fn a_failing_history_without_its_evidence_is_never_an_unqualified_pass() {
                 weakened.push(join(&steps, &final_reads.iter().filter(has_value).cloned().collect::<Vec<_>>()));
             }
             for text in weakened {
-                assert_ne!(outcome(&text), Outcome::Kept(LeftOut::default()), "seed {seed}, {model:?}: {text}");
+                assert_ne!(outcome(&text), Outcome::Kept(Untested::default()), "seed {seed}, {model:?}: {text}");
             }
         }
     }
