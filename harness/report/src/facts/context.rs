@@ -8,10 +8,13 @@ use std::time::Duration;
 use netsplit_checker::finding::Finding;
 use netsplit_checker::{Evidence, Operation, Outcome};
 use netsplit_core::judge::assessment::{AnomalyClass, Assessment, Basis};
+use netsplit_core::judge::claims::is_trade_off;
 use netsplit_core::pipeline::Analysis;
 use netsplit_diagnosis::logins::Logins;
+use netsplit_nemesis::Step;
 use netsplit_runtime::annotations::ProtocolEvent;
 use netsplit_runtime::annotations::failures::FailureReason;
+use netsplit_runtime::annotations::storage::StorageLog;
 use netsplit_runtime::catalog::DeliberateBug;
 use netsplit_runtime::causes::Parents;
 use netsplit_runtime::node::monitor::states::{NodeState, StateChange};
@@ -141,6 +144,11 @@ impl<'a> ReportContext<'a> {
         self.attribution()?.code()
     }
 
+    /// Returns whether the marked code is a bug, and not a trade-off.
+    pub(crate) fn is_caused_by_bug(&self) -> bool {
+        self.deliberate_bug().is_some_and(|bug| !is_trade_off(bug.system))
+    }
+
     /// Returns whether the run is small enough for experiments. A larger run has many violations with different causes.
     pub(crate) fn is_small(&self) -> bool {
         self.case.scripts.iter().map(Vec::len).sum::<usize>() <= MAX_SMALL_RUN_OPERATIONS
@@ -154,6 +162,26 @@ impl<'a> ReportContext<'a> {
     /// Returns the operation whose invocation has this history index.
     pub(crate) fn operation(&self, index: u64) -> Option<&Operation<'a>> {
         self.positions_by_index.get(&index).map(|&position| &self.operations[position])
+    }
+
+    /// Returns the operations with these indexes.
+    pub(crate) fn operations_at(&self, indexes: &[u64]) -> impl Iterator<Item = &Operation<'a>> {
+        indexes.iter().filter_map(|&index| self.operation(index))
+    }
+
+    /// Returns the step of the fault schedule that has this ID.
+    pub(crate) fn fault_step(&self, id: u32) -> Option<&'a Step> {
+        self.case.schedule.iter().find(|step| step.id == id)
+    }
+
+    /// Returns what the nodes reported about their stored data.
+    pub(crate) fn storage(&self) -> &'a StorageLog {
+        &self.recording.contents.annotations.storage
+    }
+
+    /// Returns the end of the anomalous operation, or else the end of the run.
+    pub(crate) fn culprit_end_time(&self) -> Duration {
+        self.culprit().and_then(|index| self.operation(index)).map_or(self.end, |culprit| self.end_time(culprit))
     }
 
     /// Returns the latest time at which `operation` can take effect. This is the end of the run if the operation never

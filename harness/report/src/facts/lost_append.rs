@@ -24,7 +24,7 @@ impl<'h> LostAppend<'h> {
         if !CYCLE_NAMES.iter().any(|name| evidence.anomaly.starts_with(name)) {
             return None;
         }
-        let cycle: Vec<_> = evidence.operations.iter().filter_map(|&index| context.operation(index)).collect();
+        let cycle: Vec<_> = context.operations_at(&evidence.operations).collect();
         let mut appends = cycle.iter().flat_map(|writer| {
             let appends = transaction_steps(&writer.invocation.value, "append");
             appends.map(|(key, element)| LostAppend { writer: writer.index(), key, element })
@@ -41,10 +41,10 @@ impl<'h> LostAppend<'h> {
 
     /// Returns the list that `reader` read from the key, unless `reader` is the writer.
     fn list_read_by(&self, reader: &Operation<'h>) -> Option<&'h [Value]> {
-        if reader.index() == self.writer || !reader.is_ok() {
+        if reader.index() == self.writer {
             return None;
         }
-        let (_, list) = transaction_steps(&reader.completion?.value, "r").find(|(key, _)| *key == self.key)?;
+        let (_, list) = transaction_steps(reader.response()?, "r").find(|(key, _)| *key == self.key)?;
         Some(list.as_list().unwrap_or_default())
     }
 

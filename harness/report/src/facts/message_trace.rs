@@ -216,16 +216,27 @@ fn match_deliveries<'a>(messages: &'a [Message], contents: &'a MessageContents) 
     let mut readers = ConnectionDecoders::default();
     for (position, (message, content)) in contents.pair_with_prefixes(messages).enumerate() {
         let connection = (message.from, message.to, message.port, message.dialled);
+        let traced_message = TracedMessage {
+            from: message.from,
+            to: message.to,
+            sent_at: message.time(),
+            outcome: DeliveryOutcome::Unread,
+            stopped_by: None,
+            size_bytes: message.size_bytes,
+            connection: (message.port, message.dialled),
+            log_index: position,
+            content,
+            texts: Vec::new(),
+        };
         match message.what {
-            MessageEvent::Connect => traced_messages.push(new_traced_message(position, message, content)),
-            MessageEvent::Lose => traced_messages.push(TracedMessage {
-                outcome: DeliveryOutcome::Lost,
-                ..new_traced_message(position, message, content)
-            }),
+            MessageEvent::Connect => traced_messages.push(traced_message),
+            MessageEvent::Lose => {
+                traced_messages.push(TracedMessage { outcome: DeliveryOutcome::Lost, ..traced_message });
+            }
             MessageEvent::Send => {
                 in_flight.entry(connection).or_default().push_back((traced_messages.len(), message.size_bytes));
                 let texts = readers.read(message, contents.full_payload(position).unwrap_or(content));
-                traced_messages.push(TracedMessage { texts, ..new_traced_message(position, message, content) });
+                traced_messages.push(TracedMessage { texts, ..traced_message });
             }
             MessageEvent::Deliver => {
                 let Some(queue) = in_flight.get_mut(&connection).filter(|queue| !queue.is_empty()) else {
@@ -233,33 +244,15 @@ fn match_deliveries<'a>(messages: &'a [Message], contents: &'a MessageContents) 
                     readers.stop_decoding(message);
                     continue;
                 };
-                apply_delivery(queue, message, |index, time| {
-                    traced_messages[index].outcome = DeliveryOutcome::Arrived(time);
-                });
+                apply_delivery(queue, message, &mut traced_messages);
             }
         }
     }
     traced_messages
 }
 
-fn new_traced_message<'a>(log_index: usize, message: &Message, content: &'a [u8]) -> TracedMessage<'a> {
-    TracedMessage {
-        from: message.from,
-        to: message.to,
-        sent_at: message.time(),
-        outcome: DeliveryOutcome::Unread,
-        stopped_by: None,
-        size_bytes: message.size_bytes,
-        connection: (message.port, message.dialled),
-        log_index,
-        content,
-        texts: Vec::new(),
-    }
-}
-
-/// Subtracts a delivery's bytes from the queued messages, and calls `on_arrival` for each message that is now fully
-/// delivered.
-fn apply_delivery(queue: &mut InFlightQueue, delivery: &Message, mut on_arrival: impl FnMut(usize, Duration)) {
+/// Subtracts a delivery's bytes from the queued messages, and marks each message that is now fully delivered.
+fn apply_delivery(queue: &mut InFlightQueue, delivery: &Message, messages: &mut [TracedMessage<'_>]) {
     let mut delivered_bytes = delivery.size_bytes;
     while let Some((index, remaining_bytes)) = queue.front_mut() {
         if *remaining_bytes > delivered_bytes {
@@ -267,7 +260,7 @@ fn apply_delivery(queue: &mut InFlightQueue, delivery: &Message, mut on_arrival:
             return;
         }
         delivered_bytes -= *remaining_bytes;
-        on_arrival(*index, delivery.time());
+        messages[*index].outcome = DeliveryOutcome::Arrived(delivery.time());
         queue.pop_front();
     }
 }

@@ -2,7 +2,7 @@
 //! value was on disk. Reports, lessons and the playground all read the recording through this module.
 
 use std::collections::BTreeMap;
-use std::ops::Range;
+use std::ops::{Range, RangeInclusive};
 use std::time::Duration;
 
 use netsplit_runtime::annotations::Role;
@@ -90,7 +90,7 @@ impl<'r> Replica<'r> {
     }
 
     fn new(context: &ReportContext<'r>, name: String, is_wanted: &dyn Fn(&str) -> bool) -> Replica<'r> {
-        let storage = &context.recording.contents.annotations.storage;
+        let storage = context.storage();
         let mut replica = Replica {
             copies: Vec::new(),
             roles: Vec::new(),
@@ -192,7 +192,7 @@ impl<'r> Replica<'r> {
         let entry =
             operation.and_then(|_| earlier_entries.iter().rfind(|(_, entry)| entry.parents.operation == operation));
 
-        let reported_place = context.recording.contents.annotations.storage.places.get(index).copied();
+        let reported_place = context.storage().places.get(index).copied();
         entry.map(|(_, entry)| entry.place).or(reported_place).unwrap_or_default()
     }
 
@@ -271,7 +271,7 @@ fn find_outages(context: &ReportContext<'_>, host: &str) -> Vec<Outage> {
 /// message came first or the process says that it is still starting.
 fn find_load_time(context: &ReportContext<'_>, host: &str, restart: Duration) -> Duration {
     let recording = context.recording;
-    let storage = &recording.contents.annotations.storage;
+    let storage = context.storage();
     let next_stop =
         message_trace::downtimes(context, host).map(|(_, period)| period.start).filter(|at| *at > restart).min();
     let values = recording.states.iter().zip(&storage.places).map(|(state, place)| (state.at, &state.node, *place));
@@ -297,6 +297,11 @@ fn find_load_time(context: &ReportContext<'_>, host: &str, restart: Duration) ->
             && message_trace::host_name(context, message.to) == host
     });
     if follows_message { restart } else { first_report.at }
+}
+
+/// Returns whether a part of `period` is inside `window`.
+pub(crate) fn overlaps(period: &Range<Duration>, window: &RangeInclusive<Duration>) -> bool {
+    period.start <= *window.end() && *window.start() < period.end
 }
 
 /// Returns the elements of a reported list, such as `[1, 2]`. Any other value is its only element.

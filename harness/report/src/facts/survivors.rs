@@ -1,6 +1,6 @@
 //! Decides whether a write that a read missed still exists somewhere, which distinguishes a late write from a lost one.
 
-use netsplit_checker::{Evidence, Value};
+use netsplit_checker::{Evidence, Operation, Value};
 
 use super::account::operations::{MissedWrite, precedes, text, unnamed_stale_read, written_value};
 use super::account::scene::{client_key, keys_of_write};
@@ -14,11 +14,9 @@ pub(crate) fn is_value_held_elsewhere(context: &ReportContext<'_>, evidence: &Ev
     let Some(write) = context.missed_write(evidence) else { return false };
     let (key, value) = (&write.invocation.key, &write.invocation.value);
     let settle_time = context.case.settled_at();
-    let final_reads = context
-        .operations
-        .iter()
-        .filter(|read| read.invocation.time >= settle_time && read.invocation.key == *key && read.is_ok());
-    let mut final_values = final_reads.filter_map(|read| Some(&read.completion?.value));
+    let final_reads =
+        context.operations.iter().filter(|read| read.invocation.time >= settle_time && read.invocation.key == *key);
+    let mut final_values = final_reads.filter_map(Operation::response);
     final_values.any(|result| result == value || result.as_list().is_some_and(|elements| elements.contains(value)))
         || is_stored_at_end(context, &Value::Nil, value)
 }
@@ -37,7 +35,7 @@ pub(crate) fn is_stored_at_end(context: &ReportContext<'_>, key: &Value, value: 
 
 /// Returns whether a replica keeps the missed write, although it returns another value.
 pub(crate) fn is_kept_as_sibling(context: &ReportContext<'_>, evidence: &Evidence) -> bool {
-    let mut values = context.recording.contents.annotations.storage.values.values();
+    let mut values = context.storage().values.values();
     MissedWrite::find(context, evidence)
         .is_some_and(|missed| values.any(|value| value.siblings.contains(&missed.value)))
 }

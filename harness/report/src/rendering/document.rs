@@ -70,8 +70,6 @@ pub(crate) enum Block {
     Table(CaptionedTable),
     /// A figure and its caption. Only the HTML report shows figures, so an adjacent table must contain the same data.
     Figure(Markup, String),
-    /// A figure that is collapsed under a title.
-    OptionalFigure(&'static str, Box<Block>),
     /// A shell command.
     Command(String),
     /// The text and URL of an external link.
@@ -86,6 +84,13 @@ pub(crate) enum Block {
     LongDetails(String, Vec<Block>),
     /// Blocks in which references to the operations of one counterexample are rendered as links.
     Scoped(LinkScope, Vec<Block>),
+}
+
+impl Block {
+    /// Returns a table that is collapsed under a title.
+    pub(crate) fn collapsed_table(title: &str, table: CaptionedTable) -> Block {
+        Block::Details(title.to_owned(), vec![Block::Table(table)])
+    }
 }
 
 /// A highlighted statistic.
@@ -105,6 +110,13 @@ pub(crate) struct LinkScope {
     pub(crate) prefix: String,
     /// The invocation indices of the operations.
     pub(crate) operations: BTreeSet<u64>,
+}
+
+impl LinkScope {
+    /// Returns the HTML ID of an operation's table row.
+    pub(crate) fn row_id(&self, index: u64) -> String {
+        format!("{}-{index}", self.prefix)
+    }
 }
 
 /// A fragment of report text.

@@ -133,11 +133,9 @@ impl MarkdownWriter {
     fn write_block(&mut self, block: &Block) {
         match block {
             Block::Text(text) | Block::Note(text) => self.write_paragraph(&escaped(text)),
-            Block::List(items) => self.write_list(items),
+            Block::List(items) => self.write_lines(items.iter().map(|item| format!("- {}", escaped(item)))),
             Block::Steps(steps) => {
-                let numbered_lines =
-                    steps.iter().enumerate().map(|(index, step)| format!("{}. {}", index + 1, escaped(step)));
-                self.write_paragraph(&numbered_lines.collect::<Vec<_>>().join("\n"));
+                self.write_lines((1..).zip(steps).map(|(number, step)| format!("{number}. {}", escaped(step))))
             }
             Block::Tiles(tiles) => {
                 let tile_texts =
@@ -146,16 +144,15 @@ impl MarkdownWriter {
             }
             Block::Table(table) => self.write_table(table),
             // An adjacent table contains the figure's data.
-            Block::Figure(..) | Block::OptionalFigure(..) => {}
+            Block::Figure(..) => {}
             Block::Command(command) => {
-                let command = untrusted::escape_for_terminal(command);
-                let indented_lines: Vec<String> = command.lines().map(|line| format!("    {line}")).collect();
-                self.write_paragraph(&indented_lines.join("\n"));
+                self.write_lines(untrusted::escape_for_terminal(command).lines().map(|line| format!("    {line}")));
             }
             Block::Link(label, url) => self.write_paragraph(&format!("[{label}]({url})")),
             Block::Terms(terms) => {
-                let lines: Vec<String> = terms.iter().map(|(term, meaning)| format!("{term}: {meaning}")).collect();
-                self.write_list(&lines);
+                self.write_lines(
+                    terms.iter().map(|(term, meaning)| format!("- {}: {}", escaped(term), escaped(meaning))),
+                );
             }
             Block::Subsection(title, blocks) => {
                 self.write_paragraph(&format!("#### {}", escaped(title)));
@@ -170,9 +167,8 @@ impl MarkdownWriter {
         }
     }
 
-    fn write_list<S: AsRef<str>>(&mut self, items: &[S]) {
-        let lines: Vec<String> = items.iter().map(|item| format!("- {}", escaped(item.as_ref()))).collect();
-        self.write_paragraph(&lines.join("\n"));
+    fn write_lines(&mut self, lines: impl Iterator<Item = String>) {
+        self.write_paragraph(&lines.collect::<Vec<_>>().join("\n"));
     }
 
     fn write_table(&mut self, table: &CaptionedTable) {

@@ -18,6 +18,7 @@ use crate::sentences::programs::checks::FailedCheck;
 pub(crate) fn chapters(context: &ReportContext<'_>, timeline_position: TimelinePosition) -> Vec<Chapter> {
     let verdicts_section =
         Section::new("verdicts", "Checker results", vec![Block::List(headline::verdict_reasons(context))]);
+    let rule_sections = rules::rules_section(context).into_iter().chain(rules::actions_section(context));
     let charts_section = Section::new("overview", "Charts of the whole run", chart_blocks(context));
     let mut counterexample_sections = counterexample::sections(context, timeline_position);
     let (mut chapters, mut detail_sections) = (Vec::new(), Vec::new());
@@ -31,17 +32,11 @@ pub(crate) fn chapters(context: &ReportContext<'_>, timeline_position: TimelineP
             .extend(FailedCheck::first(context).and_then(|check| rules::statements_section(context, check)));
         chapters.push(Chapter::expanded("what", "What happened", visible_sections));
         chapters.push(Chapter::collapsed("steps", "Step by step", counterexample_sections));
-        detail_sections.extend(rules::rules_section(context));
-        detail_sections.extend(rules::actions_section(context));
+        detail_sections.extend(rule_sections);
         detail_sections.extend([verdicts_section, charts_section.collapsed()]);
     } else {
-        let sections = [
-            Some(verdicts_section),
-            rules::rules_section(context),
-            rules::actions_section(context),
-            Some(charts_section),
-        ];
-        chapters.push(Chapter::expanded("what", "What happened", sections.into_iter().flatten().collect()));
+        let sections = [verdicts_section].into_iter().chain(rule_sections).chain([charts_section]);
+        chapters.push(Chapter::expanded("what", "What happened", sections.collect()));
     }
     let experiments_section =
         experiments::blocks(context).map(|blocks| Section::new("why", "Which faults matter", blocks));
@@ -91,12 +86,12 @@ pub(super) fn replay_blocks(context: &ReportContext<'_>) -> Vec<Block> {
 }
 
 fn chart_blocks(context: &ReportContext<'_>) -> Vec<Block> {
-    let figures = [
-        rates::blocks(context),
-        latency::blocks(context),
-        availability::blocks(context),
-        clocks::blocks(context),
-        convergence_chart::blocks(context),
+    let charts = [
+        Some(rates::subsection(context)),
+        latency::subsection(context),
+        availability::subsection(context),
+        clocks::subsection(context),
+        convergence_chart::subsection(context),
     ];
-    figures.into_iter().flatten().collect()
+    charts.into_iter().flatten().collect()
 }

@@ -102,11 +102,10 @@ impl SentenceStyle {
     }
 
     fn html(&self, text: &str) -> Markup {
-        let link_prefix_for = |index| self.scope.operations.contains(&index).then(|| self.scope.prefix.clone());
         html! {
             @for part in self.names.split(text) {
                 @match part {
-                    Part::Text(text) => (render_with_code(text, link_prefix_for)),
+                    Part::Text(text) => (render_with_code(text, &self.scope)),
                     Part::Value(named) => (account::render_chip(named)),
                 }
             }
@@ -135,7 +134,7 @@ fn blocks_html(blocks: &[Block], scope: &LinkScope) -> Markup {
 }
 
 fn block_html(block: &Block, scope: &LinkScope) -> Markup {
-    let with_links = |text: &str| link_scoped_operations(text, scope);
+    let with_links = |text: &str| link_operations(text, scope);
     html! {
         @match block {
             Block::Text(text) => p { (with_links(text)) },
@@ -148,7 +147,6 @@ fn block_html(block: &Block, scope: &LinkScope) -> Markup {
                 div.scroll tabindex="0" role="group" aria-label="Scrollable figure" { (markup) }
                 figcaption { (caption) }
             },
-            Block::OptionalFigure(title, figure) => details { summary { (title) } (block_html(figure, scope)) },
             Block::Link(label, url) => p { a href=(url) rel="noreferrer" { (label) } },
             Block::Command(command) => pre.command tabindex="0" { code { (command) } },
             Block::Terms(terms) => dl { @for (term, meaning) in terms { dt { (term) } dd { (meaning) } } },
@@ -164,7 +162,6 @@ fn tile_html(tile: &Tile) -> Markup {
 }
 
 fn table_html(table: &CaptionedTable, scope: &LinkScope) -> Markup {
-    let row_id = |operation: Option<u64>| operation.map(|index| format!("{}-{index}", scope.prefix));
     // On a phone, each operation is shown as a card whose lines are labeled with the column headings.
     let Table { head: headings, rows } = table.cells();
     let uses_cards = table.row_attributes().iter().any(|row| row.operation.is_some());
@@ -175,7 +172,7 @@ fn table_html(table: &CaptionedTable, scope: &LinkScope) -> Markup {
                 thead { tr { @for heading in headings { th scope="col" { (heading) } } } }
                 tbody {
                     @for (cells, row) in rows.iter().zip(table.row_attributes()) {
-                        @let row_id = row_id(row.operation);
+                        @let row_id = row.operation.map(|index| scope.row_id(index));
                         tr id=[row_id.as_deref()] data-op=[row_id.as_deref()] data-x=[row.x_position] class=(row.class) {
                             @for (column, cell) in cells.iter().enumerate() {
                                 @if let (0, Some(row_id)) = (column, &row_id) {
@@ -191,31 +188,27 @@ fn table_html(table: &CaptionedTable, scope: &LinkScope) -> Markup {
     }
 }
 
-/// Renders `text`, linking each reference to an operation in `scope` to its table row. With JavaScript, the link also
-/// leads to the timeline.
-fn link_scoped_operations(text: &str, scope: &LinkScope) -> Markup {
-    link_operations(text, |index| scope.operations.contains(&index).then(|| scope.prefix.clone()))
-}
-
 /// Like [`link_operations`], but renders text between backticks as code.
-fn render_with_code(text: &str, link_prefix_for: impl Fn(u64) -> Option<String>) -> Markup {
+fn render_with_code(text: &str, scope: &LinkScope) -> Markup {
     if text.matches('`').count() % 2 == 1 {
-        return link_operations(text, &link_prefix_for);
+        return link_operations(text, scope);
     }
     html! {
         @for (index, part) in text.split('`').enumerate() {
-            @if index % 2 == 1 { code { (part) } } @else { (link_operations(part, &link_prefix_for)) }
+            @if index % 2 == 1 { code { (part) } } @else { (link_operations(part, scope)) }
         }
     }
 }
 
-fn link_operations(text: &str, link_prefix_for: impl Fn(u64) -> Option<String>) -> Markup {
+/// Renders `text`, linking each reference to an operation in `scope` to its table row. With JavaScript, the link also
+/// leads to the timeline.
+fn link_operations(text: &str, scope: &LinkScope) -> Markup {
     html! {
         @for fragment in split_references(text) {
             @match fragment {
                 TextFragment::Text(text) => (text),
-                TextFragment::Operation(index) => @if let Some(id_prefix) = link_prefix_for(index) {
-                    @let row_id = format!("{id_prefix}-{index}");
+                TextFragment::Operation(index) => @if scope.operations.contains(&index) {
+                    @let row_id = scope.row_id(index);
                     a href=(format!("#{row_id}")) data-op=(row_id) { "#" (index) }
                 } @else { "#" (index) },
             }

@@ -1,6 +1,6 @@
 //! Renders a report as terminal text, wrapped to the terminal's width and optionally in color.
 
-use console::{Style, measure_text_width};
+use console::{Alignment, Style, pad_str};
 use netsplit_checker::escape;
 use textwrap::{Options, WordSeparator, WordSplitter, wrap};
 
@@ -47,8 +47,8 @@ pub(crate) fn render(context: &ReportContext<'_>, options: TerminalOptions) -> S
     }
     let sections =
         outline::chapters(context, TimelinePosition::Section).into_iter().flat_map(|chapter| chapter.sections);
-    for Section { id, title, blocks, is_collapsed: is_folded } in sections {
-        if !is_folded && !OMITTED_SECTIONS.contains(&id) {
+    for Section { id, title, blocks, is_collapsed } in sections {
+        if !is_collapsed && !OMITTED_SECTIONS.contains(&id) {
             writer.write_heading(&title);
             writer.write_blocks(&blocks);
         }
@@ -146,7 +146,7 @@ impl TerminalWriter {
             }
             Block::Table(table) => self.write_table(table),
             // Figures and collapsed blocks do not fit in a terminal. The HTML report includes both.
-            Block::Figure(..) | Block::OptionalFigure(..) | Block::Details(..) => {}
+            Block::Figure(..) | Block::Details(..) => {}
             Block::Command(command) => {
                 let command = self.styled(&Style::new().green(), &to_single_line(command));
                 self.write_line(&format!("    {command}"));
@@ -178,9 +178,7 @@ impl TerminalWriter {
             for row in rows {
                 let cells = row.iter().zip(&widths).take(widths.len() - 1);
                 let padded_cells = cells.map(|(text, width)| {
-                    let text = to_single_line(text);
-                    let padding = " ".repeat(width.saturating_sub(measure_text_width(&text)));
-                    format!("  {text}{padding}")
+                    format!("  {}", pad_str(&to_single_line(text), *width, Alignment::Left, None))
                 });
                 let row_prefix = format!("{}  ", padded_cells.collect::<String>());
                 let text = row.last().map(String::as_str).unwrap_or_default();
@@ -194,11 +192,10 @@ impl TerminalWriter {
         } else {
             for row in rows {
                 let labeled_cells = header.iter().zip(row).skip(1).filter(|(_, cell)| *cell != "–");
-                let has_two_columns = header.len() == 2;
-                let cell_texts = labeled_cells.map(|(header, cell)| match header {
-                    _ if has_two_columns => cell.clone(),
-                    multi_word_header if multi_word_header.contains(' ') => format!("{multi_word_header}: {cell}"),
-                    single_word_header => format!("{single_word_header} {cell}"),
+                let cell_texts = labeled_cells.map(|(label, cell)| match header.len() {
+                    2 => cell.clone(),
+                    _ if label.contains(' ') => format!("{label}: {cell}"),
+                    _ => format!("{label} {cell}"),
                 });
                 let row_heading = row.first().cloned().unwrap_or_default();
                 self.write_paragraph(

@@ -193,7 +193,7 @@ fn name_anomaly(context: &ReportContext<'_>, evidence: &Evidence, system_name: &
 }
 
 fn has_unknown_outcome(context: &ReportContext<'_>, evidence: &Evidence) -> bool {
-    let mut operations = evidence.operations.iter().filter_map(|&index| context.operation(index));
+    let mut operations = context.operations_at(&evidence.operations);
     operations.any(|operation| operation.outcome() == netsplit_checker::Outcome::Info)
 }
 
@@ -253,11 +253,7 @@ pub(crate) fn description(context: &ReportContext<'_>, evidence: &Evidence) -> S
         && evidence.operations.len() <= MAX_LISTED_OPERATIONS
     {
         sentences.extend(
-            evidence
-                .operations
-                .iter()
-                .filter_map(|&index| context.operation(index))
-                .map(|operation| describe_operation(context, operation)),
+            context.operations_at(&evidence.operations).map(|operation| describe_operation(context, operation)),
         );
     }
     sentences.iter().map(|sentence| sentence.trim_end_matches('.')).collect::<Vec<_>>().join(". ")

@@ -18,8 +18,7 @@ const PREDICTABLE_FAMILIES: &[&str] = &["partition", "one-way", "flapping", "slo
 pub(crate) fn describe_placement(context: &ReportContext<'_>) -> Vec<Step> {
     let Some((_, evidence)) = context.counterexample() else { return Vec::new() };
     let child = evidence.key.trim_matches('"');
-    let culprit = evidence.culprit.and_then(|index| context.operation(index));
-    let end = culprit.map_or(context.end, |culprit| context.end_time(culprit));
+    let end = context.culprit_end_time();
     let placements = &context.recording.contents.annotations.placements;
     let events: Vec<_> = placements.iter().filter(|event| event.child == child && event.at <= end).cloned().collect();
     let lost_write = context.missed_write(evidence).filter(|_| evidence.anomaly == "lost");

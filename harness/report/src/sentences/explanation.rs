@@ -26,7 +26,11 @@ pub(crate) fn explanation_steps(
             _ => evidence.steps.clone(),
         },
         Some(culprit) if checker == "linearizable" && operations.len() > 1 => {
-            explain_linearizability_violation(context, evidence, operations, culprit)
+            // List each operation with its real-time ordering constraints, and conclude with why `culprit` is invalid.
+            let steps = operations.iter().map(|operation| {
+                describe_operation(context, operation) + &describe_predecessors(operation, operations)
+            });
+            steps.chain([format_conclusion(context, evidence, culprit)]).collect()
         }
         Some(culprit) if !evidence.legal.is_empty() => {
             let mut steps: Vec<String> = evidence.steps.iter().take(MAX_STEPS).cloned().collect();
@@ -81,7 +85,7 @@ fn explain_missing_element(
                 formatting::format_count(other_count, "other fault")
             ),
         };
-        let (from, to) = (formatting::format_timestamp(fault.start_time), formatting::format_timestamp(fault.end_time));
+        let [from, to] = fault.timestamps();
         steps.push(format!(
             "A fault was active from {from} to {to}: {}{other_faults}.",
             formatting::truncate(&fault.label)
@@ -94,24 +98,6 @@ fn explain_missing_element(
         formatting::format_delay(read_start.saturating_sub(ack_time)),
         add_op.index()
     ));
-    steps
-}
-
-/// Explains a linearizability violation. Lists each operation with its real-time ordering constraints, and concludes
-/// with why `culprit` is invalid.
-fn explain_linearizability_violation(
-    context: &ReportContext<'_>,
-    evidence: &Evidence,
-    operations: &[&Operation<'_>],
-    culprit: &Operation<'_>,
-) -> Vec<String> {
-    let mut steps: Vec<String> = operations
-        .iter()
-        .map(|operation| {
-            format!("{}{}", describe_operation(context, operation), describe_predecessors(operation, operations))
-        })
-        .collect();
-    steps.push(format_conclusion(context, evidence, culprit));
     steps
 }
 
@@ -144,8 +130,9 @@ fn describe_operation(context: &ReportContext<'_>, operation: &Operation<'_>) ->
 /// Returns a sentence that names the operations that `operation` must take effect after, or an empty string if there
 /// are none. Predecessors that are implied by transitivity are omitted.
 fn describe_predecessors(operation: &Operation<'_>, operations: &[&Operation<'_>]) -> String {
+    // The completion is an upper bound on when an operation took effect only if its outcome is known.
     let precedes = |a: &Operation<'_>, b: &Operation<'_>| {
-        a.completed_at.is_some_and(|end| end < b.invoked_at) && has_known_outcome(a)
+        a.completed_at.is_some_and(|end| end < b.invoked_at) && a.outcome() != Outcome::Info
     };
     let predecessors: Vec<&&Operation<'_>> =
         operations.iter().filter(|candidate| precedes(candidate, operation)).collect();
@@ -164,11 +151,6 @@ fn describe_predecessors(operation: &Operation<'_>, operations: &[&Operation<'_>
             format!(" It started after {predecessor_names} completed, so it must take effect after them.")
         }
     }
-}
-
-/// Returns whether the operation's outcome is known. Only then is its completion an upper bound on when it took effect.
-fn has_known_outcome(operation: &Operation<'_>) -> bool {
-    !matches!(operation.outcome(), Outcome::Info)
 }
 
 /// Returns the final step, which states that no valid order explains `culprit`.

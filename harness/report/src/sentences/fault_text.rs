@@ -26,17 +26,23 @@ pub(crate) struct FaultWindow {
     pub(crate) is_effective: bool,
 }
 
+impl FaultWindow {
+    /// Formats the start time and the end time.
+    pub(crate) fn timestamps(&self) -> [String; 2] {
+        [self.start_time, self.end_time].map(formatting::format_timestamp)
+    }
+}
+
 impl ReportContext<'_> {
     /// Returns the faults of the run in the order in which they started.
     pub(crate) fn faults(&self) -> impl Iterator<Item = FaultWindow> {
         let from_millis = Duration::from_millis;
         self.results.effects.iter().map(move |effect| {
-            let step = self.case.schedule.iter().find(|step| step.id == effect.step);
+            let step = self.fault_step(effect.step);
             // Fall back to the recorded description if the fault found no target or the run could not be repeated.
-            let FaultText { label, clause } = step.and_then(|step| describe(self, step)).unwrap_or_else(|| FaultText {
-                label: effect.fault.clone(),
-                clause: format!("this fault was active: {}", effect.fault),
-            });
+            let (label, clause) = step
+                .and_then(|step| describe(self, step))
+                .unwrap_or_else(|| (effect.fault.clone(), format!("this fault was active: {}", effect.fault)));
             let (from, to) = effect.window_ms;
             FaultWindow {
                 step_id: effect.step,
@@ -50,29 +56,18 @@ impl ReportContext<'_> {
     }
 }
 
-/// Two descriptions of one fault.
-struct FaultText {
-    /// A noun phrase for figures and tables, such as `partition of n1 from n3 and n4`.
-    label: String,
-    /// A clause that holds while the fault is active, such as `n1 was partitioned from n3 and n4`.
-    clause: String,
-}
-
-/// Describes a step. Returns `None` if the step selects its hosts at run time and the recording does not name them.
-fn describe(context: &ReportContext<'_>, step: &Step) -> Option<FaultText> {
+/// Returns the label and the clause of a step. Returns `None` if the step selects its hosts at run time and the
+/// recording does not name them.
+fn describe(context: &ReportContext<'_>, step: &Step) -> Option<(String, String)> {
     let targets = step.fault.targets();
     let hosts = crate::facts::message_trace::target_hosts(context, step);
     if hosts.is_empty() && !targets.is_empty() {
         return None;
     }
     let is_leader = context.case.system.leads && matches!(targets, [Target::Leader | Target::NextLeader]);
-    let subject = if is_leader {
-        format!("the leader {}", formatting::format_list(&hosts))
-    } else {
-        formatting::format_list(&hosts)
-    };
-    let (label, clause) = label_and_clause(&step.fault, &subject, hosts.len());
-    Some(FaultText { label, clause })
+    let role = if is_leader { "the leader " } else { "" };
+    let subject = format!("{role}{}", formatting::format_list(&hosts));
+    Some(label_and_clause(&step.fault, &subject, hosts.len()))
 }
 
 /// Returns the label and the clause for a fault. `subject` is the text that names the targeted hosts, and `host_count`
@@ -152,12 +147,8 @@ fn label_and_clause(fault: &Fault, subject: &str, host_count: usize) -> (String,
             };
             let probability = formatting::format_percent(Some(u32::from(*permille)));
             // A client's TCP connection hides duplicated and reordered packets.
-            let messages = match mishap {
-                MessageFault::Loss | MessageFault::Corruption => "packet",
-                MessageFault::Duplication | MessageFault::Reordering | MessageFault::Delay | MessageFault::Echo => {
-                    "internal message"
-                }
-            };
+            let is_any_packet = matches!(mishap, MessageFault::Loss | MessageFault::Corruption);
+            let messages = if is_any_packet { "packet" } else { "internal message" };
             (
                 format!("{noun} at {subject}"),
                 format!("each {messages} to or from {subject} had a {probability} chance of being {effect}"),
@@ -195,11 +186,8 @@ fn program_fault_clause(fault: &Fault, subject: &str, verb: &str) -> String {
 fn describe_partition(sides: &[Vec<String>]) -> (String, String) {
     if let [first, second] = sides {
         let (smaller_side, larger_side) = if second.len() < first.len() { (second, first) } else { (first, second) };
-        let (verb, smaller_side, larger_side) = (
-            was_or_were(smaller_side.len()),
-            formatting::format_list(smaller_side),
-            formatting::format_list(larger_side),
-        );
+        let verb = was_or_were(smaller_side.len());
+        let [smaller_side, larger_side] = [smaller_side, larger_side].map(|side| formatting::format_list(side));
         return (
             format!("partition of {smaller_side} from {larger_side}"),
             format!("{smaller_side} {verb} partitioned from {larger_side}"),
@@ -210,7 +198,7 @@ fn describe_partition(sides: &[Vec<String>]) -> (String, String) {
     (format!("partition into {groups}"), format!("the network was partitioned into the groups {groups}"))
 }
 
-fn was_or_were(count: usize) -> &'static str {
+pub(super) fn was_or_were(count: usize) -> &'static str {
     if count == 1 { "was" } else { "were" }
 }
 

@@ -9,10 +9,16 @@ pub(crate) use netsplit_core::text::truncate as truncate_to;
 use netsplit_runtime::annotations::failures::FailureReason;
 
 use crate::facts::context::ReportContext;
+use crate::facts::message_trace::DeliveryOutcome;
 pub use crate::recording::format_timestamp;
 
 /// The maximum number of characters of a value in a table cell.
 const MAX_CELL_CHARS: usize = 100;
+
+/// Like [`format_timestamp`], for a time in milliseconds.
+pub(crate) fn format_timestamp_ms(ms: u64) -> String {
+    format_timestamp(Duration::from_millis(ms))
+}
 
 /// Formats a duration in milliseconds, with three decimals if it is not a whole number.
 pub(crate) fn format_millis(duration: Duration) -> String {
@@ -68,10 +74,15 @@ pub(crate) fn capitalize(text: &str) -> String {
     letters.next().map_or_else(String::new, |first_letter| first_letter.to_uppercase().chain(letters).collect())
 }
 
-/// Returns a note that a figure omits `omitted_count` items, or an empty string if `omitted_count` is zero. `noun` is
-/// the singular noun for the items.
-pub(crate) fn omission_note(omitted_count: usize, noun: &str) -> String {
-    if omitted_count == 0 { String::new() } else { format!(" Not shown: {}.", format_count(omitted_count, noun)) }
+/// Returns a note with a leading space about a message that did not arrive in time. `unread` describes a message that
+/// its receiver did not wait for.
+pub(crate) fn delivery_note(outcome: DeliveryOutcome, unread: &str) -> String {
+    match outcome {
+        DeliveryOutcome::Arrived(_) => String::new(),
+        DeliveryOutcome::Delayed(at) => format!(" (delayed until {})", format_timestamp(at)),
+        DeliveryOutcome::Lost => " (lost)".to_owned(),
+        DeliveryOutcome::Unread => format!(" ({unread})"),
+    }
 }
 
 /// Joins items into an English list: `a`, `a and b`, or `a, b and c`. An empty list becomes `nothing`.

@@ -1,7 +1,6 @@
 //! Describes the guarantee that a run was checked for, which appears on the report's `Expected` line.
 
 use netsplit_core::judge::assessment::Basis;
-use netsplit_core::judge::claims::is_trade_off;
 use netsplit_core::judge::guarantee::Guarantee;
 use netsplit_core::model;
 
@@ -33,13 +32,12 @@ pub(crate) fn expected_line(context: &ReportContext<'_>) -> String {
     let case = context.case;
     let system = case.system.name;
     let has_known_design = case.settings().has_known_design;
-    let is_bug = context.deliberate_bug().is_some_and(|bug| !is_trade_off(bug.system));
 
     let relation = match context.basis() {
         Basis::RacyClients => {
             " No store guarantees this here, because the clients read and write back without a lock.".to_owned()
         }
-        _ if is_bug => String::new(),
+        _ if context.is_caused_by_bug() => String::new(),
         Basis::UncoveredFaults => {
             let families: Vec<&str> = context.assessment().uncovered_faults.iter().map(String::as_str).collect();
             format!(" {system} does not guarantee this {}.", describe_fault_condition(&families))
@@ -69,13 +67,14 @@ pub(crate) fn expected_line(context: &ReportContext<'_>) -> String {
 }
 
 fn describe_fault_condition(families: &[&str]) -> String {
+    list_families(families).map_or("when there are no faults".to_owned(), |list| format!("under {list} faults"))
+}
+
+/// Joins fault families into an English list. Returns `None` if there are no faults.
+pub(super) fn list_families(families: &[&str]) -> Option<String> {
     let faults: Vec<String> =
         families.iter().copied().filter(|family| *family != "none").map(formatting::truncate).collect();
-    if faults.is_empty() {
-        "when there are no faults".to_owned()
-    } else {
-        format!("under {} faults", formatting::format_list(&faults))
-    }
+    (!faults.is_empty()).then(|| formatting::format_list(&faults))
 }
 
 #[cfg(test)]

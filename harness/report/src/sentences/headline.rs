@@ -1,10 +1,7 @@
 //! The title of a report, its first sentence, its Observed line, and the result of each checker.
 
-use std::time::Duration;
-
-use netsplit_checker::{Evidence, Operation, Verdict};
+use netsplit_checker::{Operation, Verdict};
 use netsplit_core::judge::assessment::AnomalyClass;
-use netsplit_core::judge::claims::is_trade_off;
 
 use super::programs::checks::FailedCheck;
 use super::{anomaly, assessment_text, formatting, guarantee};
@@ -38,15 +35,8 @@ pub(crate) fn heading(context: &ReportContext<'_>) -> String {
         (Overall::Unknown, _) => "inconclusive (checker could not decide)".to_owned(),
     };
     let families = if context.has_violation() { context.case.families_in_plan() } else { context.fault_families() };
-    let families: Vec<String> = families.into_iter().map(formatting::truncate).collect();
-    let fault_condition = if families.iter().all(|family| family == "none") {
-        "without any fault".to_owned()
-    } else {
-        format!(
-            "under {}",
-            formatting::format_list(&families.into_iter().filter(|family| family != "none").collect::<Vec<_>>())
-        )
-    };
+    let fault_condition =
+        guarantee::list_families(&families).map_or("without any fault".to_owned(), |list| format!("under {list}"));
     let heading = format!("{}: {outcome} {fault_condition}", context.case.system.name);
     if results.overall != Overall::Valid {
         return heading;
@@ -122,8 +112,7 @@ pub(crate) fn badge(context: &ReportContext<'_>) -> (&'static str, String) {
         return ("beyond", format!("not {}, allowed by its guarantee", context.case.checked_model().description()));
     }
     // An experiment can show that a deliberate bug caused the violation, whatever else the run had.
-    let has_bug = context.deliberate_bug().is_some_and(|bug| !is_trade_off(bug.system));
-    match context.class().filter(|_| !has_bug) {
+    match context.class().filter(|_| !context.is_caused_by_bug()) {
         Some(AnomalyClass::OutsideClaim) => ("beyond", format!("{}, outside its guarantees", overall.label())),
         Some(AnomalyClass::TradeOff) => ("beyond", format!("{}, a known trade-off", overall.label())),
         Some(AnomalyClass::Bug) | None => (overall.as_str(), overall.label().to_owned()),
@@ -135,7 +124,7 @@ pub(crate) fn observed_line(context: &ReportContext<'_>) -> String {
     let results = context.results;
     match results.overall {
         Overall::Invalid => match context.counterexample() {
-            Some((_, evidence)) => describe_violation(context, evidence),
+            Some((_, evidence)) => anomaly::description(context, evidence),
             None => "A guarantee was violated".to_owned(),
         },
         Overall::Liveness => {
@@ -152,12 +141,9 @@ pub(crate) fn observed_line(context: &ReportContext<'_>) -> String {
             "No violation was found, but the run was vacuous: it could not have revealed a violation".to_owned()
         }
         Overall::Valid => {
-            let effective_fault_count = results.effects.iter().filter(|effect| effect.is_effective()).count();
-            let fault_suffix = match effective_fault_count {
+            let fault_suffix = match results.effects.iter().filter(|effect| effect.is_effective()).count() {
                 0 => String::new(),
-                effective_fault_count => {
-                    format!(" under {}", formatting::format_count(effective_fault_count, "effective fault"))
-                }
+                count => format!(" under {}", formatting::format_count(count, "effective fault")),
             };
             format!(
                 "No violation was found in {}{fault_suffix}",
@@ -165,11 +151,6 @@ pub(crate) fn observed_line(context: &ReportContext<'_>) -> String {
             )
         }
     }
-}
-
-/// Describes a violation in complete sentences, without the final period.
-pub(crate) fn describe_violation(context: &ReportContext<'_>, evidence: &Evidence) -> String {
-    anomaly::description(context, evidence)
 }
 
 /// Returns the reasons for the verdict, with one line for each checker and for each node that failed to recover.
@@ -194,22 +175,19 @@ pub(crate) fn verdict_reasons(context: &ReportContext<'_>) -> Vec<String> {
         reasons.extend(rows.into_iter().map(|(label, result)| format!("{label}: {result}.")));
     }
     reasons.extend(results.stuck.iter().take(50).map(describe_unrecovered_node));
-    reasons.extend(
-        context
-            .case
-            .describe_slow_disks()
-            .filter(|_| !results.stuck.is_empty())
-            .map(|disks| slow_disk_note(&disks, context)),
-    );
+    if !results.stuck.is_empty() {
+        reasons.extend(slow_disk_note(context));
+    }
     reasons
 }
 
 /// Explains that slow disks stay slow until the end of the run. This note is shown when nodes failed to recover.
-fn slow_disk_note(disk_description: &str, context: &ReportContext<'_>) -> String {
+fn slow_disk_note(context: &ReportContext<'_>) -> Option<String> {
+    let disk_description = context.case.describe_slow_disks()?;
     let leader_note =
         ". A leader that waits for its disk sends its heartbeats late, so it can lose its leadership repeatedly";
     let leader_note = if context.case.system.leads { leader_note } else { "" };
-    format!("Slow disks are never healed: {disk_description} until the end of the run{leader_note}.")
+    Some(format!("Slow disks are never healed: {disk_description} until the end of the run{leader_note}."))
 }
 
 /// Formats a checker's verdict as one sentence.
@@ -243,7 +221,7 @@ pub(crate) const MAX_REASON_CHARS: usize = 300;
 fn describe_unrecovered_node(failure: &StuckNode) -> String {
     let last_response = failure.last_answer_ms.map_or_else(
         || "No request to it ever succeeded".to_owned(),
-        |ms| format!("Its last successful response was at {}", formatting::format_timestamp(Duration::from_millis(ms))),
+        |ms| format!("Its last successful response was at {}", formatting::format_timestamp_ms(ms)),
     );
     let reason = formatting::truncate_to(failure.reason.trim_end(), MAX_REASON_CHARS);
     format!(

@@ -100,11 +100,8 @@ fn describe_trigger_faults(context: &ReportContext<'_>, faults: &[FaultWindow]) 
 fn describe_needed_faults(context: &ReportContext<'_>, needed_faults: &[(&FaultWindow, &Experiment)]) -> String {
     let describe_fault = |(fault, _): &(&FaultWindow, &Experiment)| {
         let clause = formatting::truncate_to(&fault.clause, MAX_CLAUSE_CHARS);
-        format!(
-            "From {} to {}, {clause}.",
-            formatting::format_timestamp(fault.start_time),
-            formatting::format_timestamp(fault.end_time)
-        )
+        let [from, to] = fault.timestamps();
+        format!("From {from} to {to}, {clause}.")
     };
     let mut sentences: Vec<String> = needed_faults.iter().take(MAX_FAULTS).map(describe_fault).collect();
     if needed_faults.len() > MAX_FAULTS {
@@ -135,7 +132,7 @@ pub(crate) fn describe_outcome(context: &ReportContext<'_>, experiment: &Experim
         Some((_, evidence)) => &evidence.anomaly,
         None => "stuck",
     };
-    let culprit = context.counterexample().and_then(|(_, evidence)| context.operation(evidence.culprit?));
+    let culprit = context.culprit().and_then(|index| context.operation(index));
     let is_about_read = culprit.is_some_and(is_read) && context.case.checked_level() == Level::Linearizable;
     match (anomaly, experiment.overall) {
         // The run has several anomalies. The experiment checked for only one, which may not be the anomaly in the

@@ -37,7 +37,7 @@ impl ValueNames {
             .iter()
             .flat_map(|(_, evidence)| counterexample_operations(context, evidence))
             .collect();
-        operations.extend(account.operations.iter().filter_map(|index| context.operation(*index)));
+        operations.extend(context.operations_at(&account.operations));
         let own_values =
             operations.iter().flat_map(|operation| [written_value(operation), seen_value(operation).map(text)]);
 

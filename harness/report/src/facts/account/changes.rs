@@ -69,7 +69,7 @@ fn log_changes(scene: &Scene<'_, '_>, replica: &Replica<'_>) -> Vec<Fact> {
 
 /// Returns the refusals of values that a replica has never held. Peers often offer a value that it has replaced.
 fn rejections(scene: &Scene<'_, '_>) -> Vec<Fact> {
-    let all_rejections = &scene.context.recording.contents.annotations.storage.rejections;
+    let all_rejections = &scene.context.storage().rejections;
 
     let mut facts = Vec::new();
     for rejection in all_rejections.iter().filter(|rejection| scene.has_key(&rejection.key) && !scene.is_about_counts) {

@@ -6,7 +6,7 @@ use std::time::Duration;
 use super::lineage::CausedMessage;
 use super::{Fact, FactKind, Scene};
 use crate::facts::message_trace::target_hosts;
-use crate::facts::replicas::Replica;
+use crate::facts::replicas::{Replica, overlaps};
 
 const INSTANT: Duration = Duration::from_nanos(1);
 
@@ -14,7 +14,7 @@ const INSTANT: Duration = Duration::from_nanos(1);
 pub(super) fn outages(scene: &Scene<'_, '_>) -> Vec<Fact> {
     let mut facts = Vec::new();
     for replica in &scene.replicas {
-        for outage in replica.outages.iter().filter(|outage| scene.overlaps(outage.period.start, outage.period.end)) {
+        for outage in replica.outages.iter().filter(|outage| overlaps(&outage.period, &scene.period)) {
             let stop = Fact::new(outage.period.start, &replica.name, FactKind::Stopped(outage.family));
             let last_moment = stop.at.saturating_sub(INSTANT);
             if replica.outage_at(last_moment).is_some() && stop.at > Duration::ZERO {
@@ -57,13 +57,13 @@ fn restart_time(replica: &Replica<'_>, loaded_at: Duration) -> Option<Duration> 
 
 /// Compares the state of a host before it stopped with its state after the restart.
 fn has_lost_state(scene: &Scene<'_, '_>, replica: &Replica<'_>, before: Duration, after: Duration) -> bool {
-    let all_entries = &scene.context.recording.contents.annotations.storage.log_entries;
+    let all_entries = &scene.context.storage().log_entries;
     if all_entries.is_empty() {
         return contents(replica, before) != contents(replica, after);
     }
 
     // A host with a log gets its values back later, which matters only if a read comes first.
-    let mut reads = scene.context.recording.contents.annotations.storage.reads.iter();
+    let mut reads = scene.context.storage().reads.iter();
     let culprit_read =
         reads.find(|read| *read.node == *replica.name && read.parents.operation == scene.context.culprit());
     if scene.context.is_small()

@@ -89,7 +89,7 @@ impl<'r> Account<'r> {
 
     /// Returns the time from the first to the last of the facts, operations and messages.
     pub fn period(&self, context: &ReportContext<'_>) -> RangeInclusive<Duration> {
-        let operations = self.operations.iter().filter_map(|index| context.operation(*index));
+        let operations = context.operations_at(&self.operations);
         let events = operations.flat_map(|operation| [Some(operation.invocation), operation.completion]).flatten();
 
         let mut times: Vec<Duration> = events.map(|event| event.time).collect();

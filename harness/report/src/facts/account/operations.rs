@@ -2,6 +2,7 @@
 
 use std::cmp::Reverse;
 use std::collections::BTreeMap;
+use std::time::Duration;
 
 use netsplit_checker::data::transaction_steps;
 use netsplit_checker::finding::Finding;
@@ -177,6 +178,11 @@ fn find_witness<'r>(operations: &[&Operation<'r>], write: &Operation<'r>, value:
 /// Returns whether `first` succeeded before `second` started.
 pub(crate) fn precedes(first: &Operation<'_>, second: &Operation<'_>) -> bool {
     first.is_ok() && first.completed_at.is_some_and(|end| end < second.invoked_at)
+}
+
+/// Returns the time of an operation's completion, or of its invocation if it never completed.
+pub(crate) fn last_event_time(operation: &Operation<'_>) -> Duration {
+    operation.completion.unwrap_or(operation.invocation).time
 }
 
 /// Returns whether an operation only reads.

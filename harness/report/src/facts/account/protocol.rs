@@ -13,7 +13,7 @@ pub(super) fn collect(scene: &Scene<'_, '_>) -> Vec<Fact> {
         facts.push(Fact { states: scene.all_states(commit.at), ..commit });
     }
 
-    for decision in &scene.context.recording.contents.annotations.storage.decisions {
+    for decision in &scene.context.storage().decisions {
         if decision.key.as_ref().is_none_or(|key| scene.keys.contains(key) && scene.period.contains(&decision.at)) {
             let fact = Fact::new(decision.at, &decision.node, FactKind::Decided(decision.text.clone()));
             facts.push(Fact { operation: None, ..scene.with_parents(fact, decision.parents) });

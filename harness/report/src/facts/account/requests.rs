@@ -25,7 +25,7 @@ pub(super) fn collect(scene: &Scene<'_, '_>, operation: &Operation<'_>) -> Vec<F
 
 /// Returns the first lookup of each key on each host and its repetitions, without those that came too late for a quorum.
 fn reads<'r>(scene: &Scene<'_, 'r>, operation: &Operation<'_>) -> impl Iterator<Item = &'r Read> {
-    let storage = &scene.context.recording.contents.annotations.storage;
+    let storage = scene.context.storage();
     let index = Some(operation.index());
     let is_counted = move |read: &&Read| {
         let quorum =

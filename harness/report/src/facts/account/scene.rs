@@ -13,11 +13,11 @@ use netsplit_runtime::node::monitor::{Invariant, Violation};
 use netsplit_runtime::system::Offer;
 
 use super::lineage::Lineage;
-use super::operations::{MissedWrite, includes, is_read, order_witnesses, precedes};
+use super::operations::{MissedWrite, includes, is_read, last_event_time, order_witnesses, precedes};
 use super::{Entry, Fact, HostState};
 use crate::facts::context::ReportContext;
 use crate::facts::counterexample::{counterexample_operations, find_violation};
-use crate::facts::replicas::{Durability, Replica, ValueCopy};
+use crate::facts::replicas::{Durability, Replica, ValueCopy, overlaps};
 use crate::facts::transactions;
 
 const COUNT_ANOMALIES: [&str; 3] = ["above-upper-bound", "below-lower-bound", "inexact-final-read"];
@@ -92,7 +92,7 @@ impl<'s, 'r> Scene<'s, 'r> {
 
         let commit_time = self.disputed_index().and(self.violation).map(|violation| violation.first.at);
         let start = self.operations.first().map(|first| first.invocation.time).or(commit_time);
-        let ends = self.operations.iter().map(|operation| operation.completion.unwrap_or(operation.invocation).time);
+        let ends = self.operations.iter().map(|operation| last_event_time(operation));
         let end = self.violation.map(|violation| violation.second.at).or(ends.max());
         self.period = start.unwrap_or_default()..=end.unwrap_or(self.context.end);
     }
@@ -146,7 +146,7 @@ impl<'s, 'r> Scene<'s, 'r> {
         for replica in &mut replicas {
             replica
                 .map_values(|value| if self.is_about_counts { count_of(value) } else { Some(value.without_visits()) });
-            for copy in replica.copies.iter().filter(|copy| self.overlaps(copy.period.start, copy.period.end)) {
+            for copy in replica.copies.iter().filter(|copy| overlaps(&copy.period, &self.period)) {
                 if copy.value.is_cached {
                     writers.extend(copy.stored_by.operation);
                 } else if self.period.contains(&copy.period.start) {
@@ -193,10 +193,6 @@ impl<'s, 'r> Scene<'s, 'r> {
     pub(super) fn names_keys(&self) -> bool {
         let is_used = |key: &&String| self.context.operations.iter().any(|operation| concerns_key(operation, key));
         self.keys.iter().filter(is_used).count() > 1 || self.operations.iter().any(|operation| operation.f() == "txn")
-    }
-
-    pub(super) fn overlaps(&self, start: Duration, end: Duration) -> bool {
-        start <= *self.period.end() && *self.period.start() < end
     }
 
     /// Returns an operation if it belongs to the scene.
@@ -291,7 +287,7 @@ fn concerns_key(operation: &Operation<'_>, key: &str) -> bool {
 
 /// Returns the keys under which a node reported a value for which `is_match` returns true.
 fn reported_keys(context: &ReportContext<'_>, is_match: impl Fn(&str, &str) -> bool) -> BTreeSet<String> {
-    let storage = &context.recording.contents.annotations.storage;
+    let storage = context.storage();
     let values = context.recording.states.iter().enumerate().filter_map(|(index, state)| match &state.says {
         StateChange::Holds(key, Some(text)) => {
             Some((key, storage.values.get(&index).map_or(text, |value| &value.text)))

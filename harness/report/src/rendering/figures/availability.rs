@@ -1,14 +1,13 @@
 //! The availability chart, which shows the share of successful requests for each node over time.
 
-use std::collections::BTreeMap;
 use std::fmt::Write;
 use std::time::Duration;
 
 use maud::{Markup, html};
-use netsplit_checker::Operation;
 
-use super::axis::{Axis, LINE_HEIGHT, PLOT_LEFT, PLOT_RIGHT};
+use super::axis::Axis;
 use super::rates::{Buckets, OUTCOME_CLASSES, count_outcomes, render_run_chart};
+use super::shapes::render_host_lane;
 use crate::facts::context::ReportContext;
 use crate::judge::total_operations;
 use crate::rendering::document::Block;
@@ -24,11 +23,11 @@ const LANE_HEIGHT: u64 = 26;
 /// The height of a full bar within a lane, in SVG units.
 const BAR_HEIGHT: u64 = 20;
 
-/// Returns the chart and its data table. Returns no blocks if the history does not name any nodes.
-pub(crate) fn blocks(context: &ReportContext<'_>) -> Vec<Block> {
+/// Returns the chart and its data table. Returns `None` if the history does not name any nodes.
+pub(crate) fn subsection(context: &ReportContext<'_>) -> Option<Block> {
     let stats_by_node = &context.results.stats.per_node;
     if stats_by_node.is_empty() {
-        return Vec::new();
+        return None;
     }
     let mut caption =
         "Each row shows the outcomes of the requests to one node: green is ok, gray is fail and amber is info. \
@@ -40,9 +39,9 @@ pub(crate) fn blocks(context: &ReportContext<'_>) -> Vec<Block> {
     let mut blocks = vec![Block::Figure(render_chart(context), caption)];
     let table = build_table(context);
     if !table.is_empty() {
-        blocks.push(Block::Details("Availability during each fault as a table".to_owned(), vec![Block::Table(table)]));
+        blocks.push(Block::collapsed_table("Availability during each fault as a table", table));
     }
-    vec![Block::Subsection("Availability of each node".to_owned(), blocks)]
+    Some(Block::Subsection("Availability of each node".to_owned(), blocks))
 }
 
 fn build_table(context: &ReportContext<'_>) -> CaptionedTable {
@@ -68,16 +67,14 @@ fn build_table(context: &ReportContext<'_>) -> CaptionedTable {
 
 fn render_chart(context: &ReportContext<'_>) -> Markup {
     let axis = Axis::new(Duration::ZERO, context.end);
-    let top = 8 + axis.label_line_count(context) * LINE_HEIGHT;
+    let top = axis.plot_top(context);
     let nodes: Vec<&str> = context.results.stats.per_node.keys().take(MAX_NODES).map(String::as_str).collect();
     let bottom = top + LANE_HEIGHT * nodes.len() as u64;
-    let buckets = Buckets::new(context);
-    let paths = bar_paths(&axis, &buckets, &nodes, top);
+    let paths = bar_paths(&axis, &Buckets::new(context), &nodes, top);
     let plot = html! {
         @for (index, node) in nodes.iter().enumerate() {
             @let y = top + LANE_HEIGHT * (index as u64 + 1);
-            text.lanelabel x="4" y=(y - 8) { (formatting::truncate_to(node, 12)) }
-            line.lane x1=(PLOT_LEFT) y1=(y) x2=(PLOT_RIGHT) y2=(y) {}
+            (render_host_lane(node, y - 8, y))
         }
         @for (class, path) in OUTCOME_CLASSES.iter().zip(&paths) { path class=(format!("bar {class}")) d=(path) {} }
     };
@@ -89,23 +86,16 @@ fn render_chart(context: &ReportContext<'_>) -> Markup {
 fn bar_paths(axis: &Axis, buckets: &Buckets<'_, '_>, nodes: &[&str], top: u64) -> [String; 3] {
     let mut paths = [const { String::new() }; 3];
     for (bucket_start, operations) in buckets.iter() {
-        let mut operations_by_node: BTreeMap<&str, Vec<&&Operation<'_>>> = BTreeMap::new();
-        for operation in operations {
-            let node = operation.invocation.node.as_deref();
-            operations_by_node.entry(node.unwrap_or_default()).or_default().push(operation);
-        }
         let (x, end_x) = (axis.x(bucket_start), axis.x(bucket_start + buckets.width));
         let width = end_x.saturating_sub(x + 1).max(1);
         for (index, node) in nodes.iter().enumerate() {
-            let Some(requests) = operations_by_node.get(node) else { continue };
+            let counts = count_outcomes(operations.iter().filter(|operation| operation.node() == *node));
+            let total = counts.iter().sum::<u64>().max(1);
             let baseline = top + LANE_HEIGHT * (index as u64 + 1);
-            let counts = count_outcomes(requests.iter().copied());
             let mut count_below = 0;
             for (path, count) in paths.iter_mut().zip(counts) {
-                let (bar_bottom, bar_top) = (
-                    BAR_HEIGHT * count_below / requests.len() as u64,
-                    BAR_HEIGHT * (count_below + count) / requests.len() as u64,
-                );
+                let bar_bottom = BAR_HEIGHT * count_below / total;
+                let bar_top = BAR_HEIGHT * (count_below + count) / total;
                 if bar_top > bar_bottom {
                     let _infallible =
                         write!(path, "M{x} {}h{width}v-{}h-{width}z", baseline - bar_bottom, bar_top - bar_bottom);

@@ -40,14 +40,8 @@ pub(crate) struct Axis {
 impl Axis {
     /// Creates an axis without breaks. The axis spans at least one millisecond.
     pub(crate) fn new(from: Duration, to: Duration) -> Axis {
-        Axis {
-            segments: vec![Segment {
-                start_time: from,
-                end_time: to.max(from + Duration::from_millis(1)),
-                left_x: PLOT_LEFT,
-                right_x: PLOT_RIGHT,
-            }],
-        }
+        let end_time = to.max(from + Duration::from_millis(1));
+        Axis { segments: vec![Segment { start_time: from, end_time, left_x: PLOT_LEFT, right_x: PLOT_RIGHT }] }
     }
 
     /// Creates an axis that covers `spans` with some padding, and has a break between spans that are far apart.
@@ -110,17 +104,9 @@ impl Axis {
 
     /// Describes the axis as text, such as `From 1.000 s to 2.000 s`. An axis with breaks lists each segment.
     pub(crate) fn describe(&self) -> String {
-        let intervals: Vec<String> = self
-            .segments
-            .iter()
-            .map(|segment| {
-                format!(
-                    "{} to {}",
-                    formatting::format_timestamp(segment.start_time),
-                    formatting::format_timestamp(segment.end_time)
-                )
-            })
-            .collect();
+        let describe =
+            |segment: &Segment| [segment.start_time, segment.end_time].map(formatting::format_timestamp).join(" to ");
+        let intervals: Vec<String> = self.segments.iter().map(describe).collect();
         let scale_note = if intervals.len() > 1 { ", each interval on its own scale" } else { "" };
         format!("From {}{scale_note}.", formatting::format_list(&intervals))
     }
@@ -156,21 +142,26 @@ impl Axis {
         labels
     }
 
-    /// Returns the number of text lines that the fault labels need.
-    pub(crate) fn label_line_count(&self, context: &ReportContext<'_>) -> u64 {
-        self.layout_bands(context).iter().map(|band| band.label_line + 1).max().unwrap_or(0).min(MAX_LABEL_LINES)
+    /// Returns the y coordinate of the plot's top edge, which is below the fault labels.
+    pub(crate) fn plot_top(&self, context: &ReportContext<'_>) -> u64 {
+        let line_count = self.layout_bands(context).iter().map(|band| band.label_line + 1).max().unwrap_or(0);
+        8 + line_count.min(MAX_LABEL_LINES) * LINE_HEIGHT
+    }
+
+    /// Renders the line at which all faults have ended.
+    pub(crate) fn render_heal_line(&self, context: &ReportContext<'_>, bottom: u64) -> Markup {
+        let x = self.x(context.heal_time());
+        html! { line.heal x1=(x) y1="4" x2=(x) y2=(bottom) { title { "end of the main phase" } } }
     }
 
     /// Renders each fault as a band from `top` to `bottom`, with its label at the top.
     pub(crate) fn render_bands(&self, context: &ReportContext<'_>, top: u64, bottom: u64) -> Markup {
-        let bands = self.layout_bands(context);
         html! {
             @for (from, to) in self.unlabeled_ranges(context) { rect.band x=(from) y=(top) width=((to - from).max(2)) height=(bottom - top) {} }
-            @for band in &bands {
-                @let class = if band.is_effective { "band" } else { "band missed" };
+            @for band in self.layout_bands(context) {
                 g {
                     title { (band.description) }
-                    rect class=(class) x=(band.x) y=(top) width=(band.width) height=(bottom - top) {}
+                    rect class=(band.class) x=(band.x) y=(top) width=(band.width) height=(bottom - top) {}
                     @if band.label_line < MAX_LABEL_LINES {
                         text.bandlabel x=(band.label_x) y=(top + band.label_line * LINE_HEIGHT + 11) { (band.label) }
                     }
@@ -203,19 +194,15 @@ impl Axis {
         let mut label_layout = LabelLayout::default();
         let visible_faults = context.faults().filter(|fault| self.overlaps(fault.start_time, fault.end_time));
         let bands = visible_faults.take(MAX_LABELED_BANDS).map(|fault| {
-            let suffix = if fault.is_effective { "" } else { " · no effect" };
+            let (class, suffix) = if fault.is_effective { ("band", "") } else { ("band missed", " · no effect") };
             let label = format!("{}{suffix}", formatting::truncate_to(&fault.label, 48));
             let x = self.x(fault.start_time);
             let label_x = (x + 3).min(PLOT_RIGHT.saturating_sub(text_width(&label))).max(PLOT_LEFT);
             let label_line = label_layout.place(label_x, label_x + text_width(&label));
-            let description = format!(
-                "{} – {}: {}{suffix}",
-                formatting::format_timestamp(fault.start_time),
-                formatting::format_timestamp(fault.end_time),
-                formatting::truncate(&fault.label)
-            );
+            let [from, to] = fault.timestamps();
+            let description = format!("{from} – {to}: {}{suffix}", formatting::truncate(&fault.label));
             let width = (self.x(fault.end_time) - x).max(2);
-            Band { x, width, label, label_x, description, label_line, is_effective: fault.is_effective }
+            Band { x, width, label, label_x, description, label_line, class }
         });
         bands.collect()
     }
@@ -246,15 +233,8 @@ impl Segment {
     fn tick_interval_micros(&self) -> u128 {
         let span_micros = self.end_time.saturating_sub(self.start_time).as_micros();
         let max_ticks = u128::from((self.right_x - self.left_x) / 75).max(1);
-        let mut power_of_ten = 1;
-        loop {
-            for step in [power_of_ten, 2 * power_of_ten, 5 * power_of_ten] {
-                if span_micros / step <= max_ticks {
-                    return step;
-                }
-            }
-            power_of_ten *= 10;
-        }
+        let mut steps = (0..).flat_map(|exponent| [1, 2, 5].map(|digit| digit * 10_u128.pow(exponent)));
+        steps.find(|step| span_micros / step <= max_ticks).expect("the steps grow without limit")
     }
 }
 
@@ -285,8 +265,8 @@ struct Band {
     description: String,
     /// The index of the text line that holds the label.
     label_line: u64,
-    /// Whether the fault had an effect on the run.
-    is_effective: bool,
+    /// The CSS class, which shows whether the fault had an effect on the run.
+    class: &'static str,
 }
 
 /// The maximum number of text lines for fault labels.

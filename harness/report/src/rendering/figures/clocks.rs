@@ -10,8 +10,9 @@ use std::time::Duration;
 use maud::{Markup, html};
 use netsplit_nemesis::{Fault, Skew, Step};
 
-use super::axis::{Axis, LINE_HEIGHT, PLOT_LEFT, PLOT_RIGHT};
+use super::axis::Axis;
 use super::rates::render_run_chart;
+use super::shapes::render_host_lane;
 use crate::facts::context::ReportContext;
 use crate::facts::message_trace::target_hosts;
 use crate::rendering::document::Block;
@@ -29,11 +30,11 @@ const SAMPLE_INTERVAL_MS: usize = 250;
 /// The maximum number of strobe pulses that are drawn individually.
 const MAX_PULSES: u64 = 100;
 
-/// Returns the chart and its data table. Returns no blocks if the run has no clock skew.
-pub(crate) fn blocks(context: &ReportContext<'_>) -> Vec<Block> {
+/// Returns the chart and its data table. Returns `None` if the run has no clock skew.
+pub(crate) fn subsection(context: &ReportContext<'_>) -> Option<Block> {
     let skews = skews_by_host(context);
     if skews.is_empty() {
-        return Vec::new();
+        return None;
     }
     let mut caption =
         "Each row shows the clock skew of one host on a logarithmic scale that starts at 1 ms. The clock is \
@@ -43,12 +44,9 @@ pub(crate) fn blocks(context: &ReportContext<'_>) -> Vec<Block> {
     if skews.len() > MAX_HOSTS {
         let _infallible = write!(caption, " The chart shows the first {MAX_HOSTS} of {} hosts.", skews.len());
     }
-    let table_block =
-        Block::Details("Clock skew as a table".to_owned(), vec![Block::Table(build_table(context, &skews))]);
-    vec![Block::Subsection(
-        "Clock skew".to_owned(),
-        vec![Block::Figure(render_chart(context, &skews), caption), table_block],
-    )]
+    let figure = Block::Figure(render_chart(context, &skews), caption);
+    let table = Block::collapsed_table("Clock skew as a table", build_table(context, &skews));
+    Some(Block::Subsection("Clock skew".to_owned(), vec![figure, table]))
 }
 
 /// The clock skew faults of each host.
@@ -74,11 +72,10 @@ fn build_table(context: &ReportContext<'_>, skews: &SkewsByHost<'_>) -> Captione
                 Skew::Jump(ms) | Skew::Strobe(ms, _) => ms,
                 Skew::Drift(ppm) => accumulated_drift_ms(ppm, end_ms.saturating_sub(step.at_ms)),
             };
-            let format_time = |ms| formatting::format_timestamp(Duration::from_millis(ms));
             table.add_row([
                 host.clone(),
-                format_time(step.at_ms),
-                format_time(end_ms),
+                formatting::format_timestamp_ms(step.at_ms),
+                formatting::format_timestamp_ms(end_ms),
                 skew.to_string(),
                 format_skew(max_skew_ms),
             ]);
@@ -111,7 +108,7 @@ fn skew_ms(steps: &[(&Step, Skew)], end_ms: u64, at_ms: u64) -> i64 {
 
 /// Returns the times at which to sample the skew. Each start and end of a fault is also sampled 1 ms earlier, so that a
 /// jump is drawn as a vertical edge.
-fn sample_times(steps: &[(&Step, Skew)], end_ms: u64) -> Vec<u64> {
+fn sample_times(steps: &[(&Step, Skew)], end_ms: u64) -> BTreeSet<u64> {
     let mut times = BTreeSet::from([0, end_ms]);
     for (step, _) in steps {
         for (from, to) in active_intervals(step, end_ms) {
@@ -119,7 +116,7 @@ fn sample_times(steps: &[(&Step, Skew)], end_ms: u64) -> Vec<u64> {
         }
         times.extend((step.at_ms..step.ends_ms().min(end_ms)).step_by(SAMPLE_INTERVAL_MS));
     }
-    times.into_iter().collect()
+    times
 }
 
 /// Returns the intervals during which a fault is active. A fault with too many pulses to draw is treated as
@@ -133,14 +130,13 @@ fn active_intervals(step: &Step, end_ms: u64) -> Vec<(u64, u64)> {
 
 fn render_chart(context: &ReportContext<'_>, skews: &SkewsByHost<'_>) -> Markup {
     let axis = Axis::new(Duration::ZERO, context.end);
-    let top = 8 + axis.label_line_count(context) * LINE_HEIGHT;
+    let top = axis.plot_top(context);
     let visible_hosts: Vec<_> = skews.iter().take(MAX_HOSTS).collect();
     let bottom = top + 2 * HALF_LANE_HEIGHT * visible_hosts.len() as u64;
     let plot = html! {
         @for (index, (host, steps)) in visible_hosts.iter().enumerate() {
             @let center_y = top + HALF_LANE_HEIGHT * (2 * index as u64 + 1);
-            text.lanelabel x="4" y=(center_y + 4) { (formatting::truncate_to(host, 12)) }
-            line.lane x1=(PLOT_LEFT) y1=(center_y) x2=(PLOT_RIGHT) y2=(center_y) {}
+            (render_host_lane(host, center_y + 4, center_y))
             path.clock d=(skew_path(context, &axis, steps, center_y)) {}
         }
     };

@@ -6,7 +6,9 @@ use std::time::Duration;
 
 use maud::{Markup, html};
 
-use super::axis::{Axis, LINE_HEIGHT, PLOT_LEFT, PLOT_RIGHT, WIDTH};
+use super::axis::{Axis, LINE_HEIGHT};
+use super::rates::render_svg;
+use super::shapes::{render_dots, render_host_lane};
 use crate::facts::context::ReportContext;
 use crate::judge::convergence::{self, Agreement, FinalRead};
 use crate::rendering::document::Block;
@@ -23,13 +25,13 @@ const LANE_HEIGHT: u64 = 22;
 const DOT_STYLES: [(Agreement, &str, u64); 3] =
     [(Agreement::Agrees, "ok", 0), (Agreement::Differs, "bad", 6), (Agreement::Unanswered, "info", 3)];
 
-/// Builds the convergence section with its chart and table. Returns no blocks if the run has no final reads.
-pub(crate) fn blocks(context: &ReportContext<'_>) -> Vec<Block> {
+/// Builds the convergence section with its chart and table. Returns `None` if the run has no final reads.
+pub(crate) fn subsection(context: &ReportContext<'_>) -> Option<Block> {
     let reads = convergence::final_reads(context.case, &context.operations);
     if reads.is_empty() {
-        return Vec::new();
+        return None;
     }
-    let sample_interval = reads.len().div_ceil(MAX_CHART_DOTS).max(1);
+    let sample_interval = reads.len().div_ceil(MAX_CHART_DOTS);
     let mut caption =
         "Each row is a node, and each dot is a final read at the time of its response. Green dots match the \
          most common response. Red dots differ from it. Amber reads failed and were retried. The dotted line \
@@ -41,12 +43,9 @@ pub(crate) fn blocks(context: &ReportContext<'_>) -> Vec<Block> {
     let blocks = vec![
         Block::Text(describe_convergence(context, &reads)),
         Block::Figure(render_chart(context, &reads, sample_interval), caption),
-        Block::Details(
-            "Final reads as a table".to_owned(),
-            vec![Block::Table(build_final_reads_table(context, &reads))],
-        ),
+        Block::collapsed_table("Final reads as a table", build_final_reads_table(context, &reads)),
     ];
-    vec![Block::Subsection("Convergence".to_owned(), blocks)]
+    Some(Block::Subsection("Convergence".to_owned(), blocks))
 }
 
 /// Returns a short summary of whether the nodes converged.
@@ -102,37 +101,21 @@ fn render_chart(context: &ReportContext<'_>, reads: &[FinalRead<'_>], sample_int
     let axis = Axis::new(context.heal_time(), context.end);
     let nodes: Vec<&str> = final_read_nodes(context).take(MAX_CHART_NODES).collect();
     let (top, bottom) = (8, 8 + LANE_HEIGHT * nodes.len() as u64);
-    let heal_x = axis.x(context.heal_time());
-    html! {
-        svg viewBox=(format!("0 0 {WIDTH} {}", bottom + 22)) role="img" aria-labelledby="agreement-title agreement-desc" {
-            title #agreement-title { "Final reads at each node" }
-            desc #agreement-desc { (axis.describe()) " The table below has the same data." }
-            (axis.render_ticks(top, bottom))
-            line.heal x1=(heal_x) y1="4" x2=(heal_x) y2=(bottom) { title { "end of the main phase" } }
-            @for (lane_index, node) in nodes.iter().enumerate() {
-                @let y = top + LANE_HEIGHT * (lane_index as u64 + 1);
-                text.lanelabel x="4" y=(y - LINE_HEIGHT / 2) { (formatting::truncate_to(node, 12)) }
-                line.lane x1=(PLOT_LEFT) y1=(y) x2=(PLOT_RIGHT) y2=(y) {}
-            }
-            @for (agreement, class, y_offset) in DOT_STYLES {
-                @let path = dots_path(&axis, reads.iter().step_by(sample_interval).filter(|read| read.agreement == agreement), &nodes, top + LANE_HEIGHT / 2 - 3 + y_offset);
-                path class=(format!("dots {class}")) d=(path) {}
-            }
+    let dot_position = |read: &FinalRead<'_>, y_offset: u64| {
+        let lane = nodes.iter().position(|node| *node == read.node)?;
+        Some((axis.x(read.at), top + LANE_HEIGHT / 2 - 3 + y_offset + LANE_HEIGHT * lane as u64))
+    };
+    let content = html! {
+        (axis.render_ticks(top, bottom))
+        (axis.render_heal_line(context, bottom))
+        @for (lane_index, node) in nodes.iter().enumerate() {
+            @let y = top + LANE_HEIGHT * (lane_index as u64 + 1);
+            (render_host_lane(node, y - LINE_HEIGHT / 2, y))
         }
-    }
-}
-
-/// Returns SVG path data with one dot for each read. `first_lane_y` is the y coordinate of the dots in the first lane.
-fn dots_path<'r>(
-    axis: &Axis,
-    reads: impl Iterator<Item = &'r FinalRead<'r>>,
-    nodes: &[&str],
-    first_lane_y: u64,
-) -> String {
-    let mut path = String::new();
-    for read in reads {
-        let Some(lane) = nodes.iter().position(|node| *node == read.node) else { continue };
-        let _infallible = write!(path, "M{} {}h0", axis.x(read.at), first_lane_y + LANE_HEIGHT * lane as u64);
-    }
-    path
+        @for (agreement, class, y_offset) in DOT_STYLES {
+            @let shown = reads.iter().step_by(sample_interval).filter(|read| read.agreement == agreement);
+            (render_dots(class, shown.filter_map(|read| dot_position(read, y_offset))))
+        }
+    };
+    render_svg(&axis, bottom, "agreement", "Final reads at each node", &content)
 }

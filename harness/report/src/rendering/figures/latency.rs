@@ -6,8 +6,9 @@ use std::time::Duration;
 use maud::{Markup, html};
 use netsplit_checker::Operation;
 
-use super::axis::{Axis, LINE_HEIGHT, PLOT_LEFT, PLOT_RIGHT};
+use super::axis::{Axis, PLOT_LEFT, PLOT_RIGHT};
 use super::rates::{Buckets, OUTCOME_CLASSES, PLOT_HEIGHT, outcome_index, render_run_chart};
+use super::shapes::render_dots;
 use crate::facts::context::ReportContext;
 use crate::rendering::document::Block;
 use crate::rendering::table::captioned::CaptionedTable;
@@ -19,13 +20,17 @@ const MAX_DOTS: usize = 2500;
 /// The percentiles that are plotted.
 const PERCENTILES: [usize; 3] = [50, 95, 99];
 
-/// Returns the chart and its data table. Returns no blocks if no operation completed.
-pub(crate) fn blocks(context: &ReportContext<'_>) -> Vec<Block> {
-    let completed_count = context.operations.iter().filter(|operation| operation.completion.is_some()).count();
-    if completed_count == 0 {
-        return Vec::new();
+/// A completed operation and its latency.
+type Sample<'a> = (&'a Operation<'a>, Duration);
+
+/// Returns the chart and its data table. Returns `None` if no operation completed.
+pub(crate) fn subsection(context: &ReportContext<'_>) -> Option<Block> {
+    let samples: Vec<Sample<'_>> =
+        context.operations.iter().filter_map(|operation| Some((operation, operation_latency(operation)?))).collect();
+    if samples.is_empty() {
+        return None;
     }
-    let sample_stride = completed_count.div_ceil(MAX_DOTS).max(1);
+    let sample_stride = samples.len().div_ceil(MAX_DOTS);
     let mut caption =
         "Each dot is the latency of one operation, on a logarithmic scale. The lines show p50 (thick), p95 and \
          p99 (dashed) of the successful operations. The dot of an operation that timed out shows the timeout."
@@ -34,9 +39,9 @@ pub(crate) fn blocks(context: &ReportContext<'_>) -> Vec<Block> {
         let _infallible = write!(caption, " The chart shows 1 in {sample_stride} operations.");
     }
     let buckets = Buckets::new(context);
-    let figure = Block::Figure(render_chart(context, &buckets, sample_stride), caption);
-    let table_block = Block::Details("Latency as a table".to_owned(), vec![Block::Table(build_table(&buckets))]);
-    vec![Block::Subsection("Latency".to_owned(), vec![figure, table_block])]
+    let figure = Block::Figure(render_chart(context, &buckets, &samples, sample_stride), caption);
+    let table = Block::collapsed_table("Latency as a table", build_table(&buckets));
+    Some(Block::Subsection("Latency".to_owned(), vec![figure, table]))
 }
 
 fn operation_latency(operation: &Operation<'_>) -> Option<Duration> {
@@ -50,12 +55,8 @@ fn percentiles_by_bucket(buckets: &Buckets<'_, '_>) -> Vec<(Duration, [Duration;
         let ok_operations = operations.iter().filter(|operation| operation.is_ok());
         let mut latencies: Vec<Duration> = ok_operations.filter_map(|operation| operation_latency(operation)).collect();
         latencies.sort_unstable();
-        let last_index = latencies.len().checked_sub(1)?;
-        Some((
-            bucket_start,
-            PERCENTILES
-                .map(|percent| latencies[(latencies.len() * percent).div_ceil(100).saturating_sub(1).min(last_index)]),
-        ))
+        let percentile = |percent: usize| latencies[(latencies.len() * percent).div_ceil(100) - 1];
+        (!latencies.is_empty()).then(|| (bucket_start, PERCENTILES.map(percentile)))
     });
     per_bucket.collect()
 }
@@ -71,12 +72,16 @@ fn build_table(buckets: &Buckets<'_, '_>) -> CaptionedTable {
     table
 }
 
-fn render_chart(context: &ReportContext<'_>, buckets: &Buckets<'_, '_>, sample_stride: usize) -> Markup {
-    let max_latency = context.operations.iter().filter_map(operation_latency).max().unwrap_or_default();
+fn render_chart(
+    context: &ReportContext<'_>,
+    buckets: &Buckets<'_, '_>,
+    samples: &[Sample<'_>],
+    sample_stride: usize,
+) -> Markup {
+    let max_latency = samples.iter().map(|(_, latency)| *latency).max().unwrap_or_default();
     let decades = decade_count(max_latency);
     let axis = Axis::new(Duration::ZERO, context.end);
-    let top = 8 + axis.label_line_count(context) * LINE_HEIGHT;
-    let bottom = top + PLOT_HEIGHT;
+    let bottom = axis.plot_top(context) + PLOT_HEIGHT;
     let latency_to_y = |latency: Duration| bottom - log_height(latency, decades);
     let quantiles = percentiles_by_bucket(buckets);
     let plot = html! {
@@ -85,32 +90,15 @@ fn render_chart(context: &ReportContext<'_>, buckets: &Buckets<'_, '_>, sample_s
             line.grid x1=(PLOT_LEFT) y1=(grid_y) x2=(PLOT_RIGHT) y2=(grid_y) {}
             text.lanelabel x="4" y=(grid_y + 4) { (formatting::format_duration(Duration::from_millis(10_u64.pow(u32::try_from(decade).expect("there are few decades"))))) }
         }
-        @for (outcome, class) in OUTCOME_CLASSES.iter().enumerate() { path class=(format!("dots {class}")) d=(dots_path(context, &axis, outcome, sample_stride, latency_to_y)) {} }
+        @for (outcome, class) in OUTCOME_CLASSES.iter().enumerate() {
+            @let shown = samples.iter().step_by(sample_stride).filter(|(operation, _)| outcome_index(operation) == outcome);
+            (render_dots(class, shown.map(|(operation, latency)| (axis.x(operation.invocation.time), latency_to_y(*latency)))))
+        }
         @for (index, percent) in PERCENTILES.iter().enumerate() {
             path class=(format!("quantile p{percent}")) d=(percentile_path(&axis, buckets.width, &quantiles, index, latency_to_y)) {}
         }
     };
     render_run_chart(context, &axis, bottom, "latency", "Latency over time", &plot)
-}
-
-/// Returns all dots of one outcome class as a single SVG path. A path is about a tenth of the size of separate `circle`
-/// elements.
-fn dots_path(
-    context: &ReportContext<'_>,
-    axis: &Axis,
-    outcome: usize,
-    sample_stride: usize,
-    latency_to_y: impl Fn(Duration) -> u64,
-) -> String {
-    let completed_operations =
-        context.operations.iter().filter_map(|operation| Some((operation, operation_latency(operation)?)));
-    let mut path = String::new();
-    for (operation, latency) in
-        completed_operations.step_by(sample_stride).filter(|(operation, _)| outcome_index(operation) == outcome)
-    {
-        let _infallible = write!(path, "M{} {}h0", axis.x(operation.invocation.time), latency_to_y(latency));
-    }
-    path
 }
 
 /// Returns the SVG path for one percentile. The path has one horizontal step per time bucket, and a gap for buckets

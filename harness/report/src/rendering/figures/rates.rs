@@ -6,7 +6,7 @@ use maud::{Markup, html};
 use netsplit_checker::{Operation, Outcome};
 use netsplit_core::plan::to_millis;
 
-use super::axis::{Axis, LINE_HEIGHT, WIDTH};
+use super::axis::{Axis, WIDTH};
 use crate::facts::context::ReportContext;
 use crate::rendering::document::Block;
 use crate::rendering::table::captioned::CaptionedTable;
@@ -72,7 +72,7 @@ pub(crate) fn count_outcomes<'s, 'a: 's>(operations: impl IntoIterator<Item = &'
 }
 
 /// Returns the chart and its data table.
-pub(crate) fn blocks(context: &ReportContext<'_>) -> Vec<Block> {
+pub(crate) fn subsection(context: &ReportContext<'_>) -> Block {
     let buckets = Buckets::new(context);
     let caption = format!(
         "Operations per {}, by start time. Each bar stacks ok, fail (hollow) and info (amber, dashed). Shaded \
@@ -82,8 +82,8 @@ pub(crate) fn blocks(context: &ReportContext<'_>) -> Vec<Block> {
         formatting::format_timestamp(context.heal_time())
     );
     let figure = Block::Figure(render_chart(context, &buckets), caption);
-    let table_block = Block::Details("Outcomes as a table".to_owned(), vec![Block::Table(build_table(&buckets))]);
-    vec![Block::Subsection("Outcomes".to_owned(), vec![figure, table_block])]
+    let table = Block::collapsed_table("Outcomes as a table", build_table(&buckets));
+    Block::Subsection("Outcomes".to_owned(), vec![figure, table])
 }
 
 fn build_table(buckets: &Buckets<'_, '_>) -> CaptionedTable {
@@ -99,8 +99,7 @@ fn build_table(buckets: &Buckets<'_, '_>) -> CaptionedTable {
 
 fn render_chart(context: &ReportContext<'_>, buckets: &Buckets<'_, '_>) -> Markup {
     let axis = Axis::new(Duration::ZERO, context.end);
-    let top = 8 + axis.label_line_count(context) * LINE_HEIGHT;
-    let bottom = top + PLOT_HEIGHT;
+    let bottom = axis.plot_top(context) + PLOT_HEIGHT;
     let max_count = buckets.operations_by_bucket.iter().map(Vec::len).max().unwrap_or(0).max(1) as u64;
     let count_to_height = |count: u64| count * (PLOT_HEIGHT - 8) / max_count;
     let plot = html! {
@@ -134,15 +133,22 @@ pub(crate) fn render_run_chart(
     title: &str,
     plot: &Markup,
 ) -> Markup {
-    let heal_time = context.heal_time();
+    let content = html! {
+        (axis.render_bands(context, 4, bottom))
+        (axis.render_ticks(4, bottom))
+        (axis.render_heal_line(context, bottom))
+        (plot)
+    };
+    render_svg(axis, bottom, id, title, &content)
+}
+
+/// Wraps `content` in an SVG element with a title and a description.
+pub(super) fn render_svg(axis: &Axis, bottom: u64, id: &str, title: &str, content: &Markup) -> Markup {
     html! {
-        svg viewBox=(format!("0 0 {WIDTH} {}", bottom + 22)) role="img" aria-labelledby=(format!("{id}-title {id}-desc")) {
-            title id=(format!("{id}-title")) { (title) }
-            desc id=(format!("{id}-desc")) { (axis.describe()) " The table below has the same data." }
-            (axis.render_bands(context, 4, bottom))
-            (axis.render_ticks(4, bottom))
-            line.heal x1=(axis.x(heal_time)) y1="4" x2=(axis.x(heal_time)) y2=(bottom) { title { "end of the main phase" } }
-            (plot)
+        svg viewBox={ "0 0 " (WIDTH) " " (bottom + 22) } role="img" aria-labelledby={ (id) "-title " (id) "-desc" } {
+            title id={ (id) "-title" } { (title) }
+            desc id={ (id) "-desc" } { (axis.describe()) " The table below has the same data." }
+            (content)
         }
     }
 }

@@ -1,6 +1,11 @@
 //! Small shapes that several figures use.
 
+use std::fmt::Write;
+
 use maud::{Markup, html};
+
+use super::axis::{PLOT_LEFT, PLOT_RIGHT};
+use crate::sentences::formatting;
 
 /// The width and the height of the space for a step's number.
 pub(super) const BADGE_SIZE: u64 = 18;
@@ -8,6 +13,23 @@ pub(super) const BADGE_SIZE: u64 = 18;
 /// Renders the number of a step of the cause, centered at a point.
 pub(super) fn render_badge(number: usize, x: u64, y: u64) -> Markup {
     html! { g.number { circle cx=(x) cy=(y) r="8" {} text x=(x) y=(y + 4) text-anchor="middle" { (number) } } }
+}
+
+/// Renders the name of a host, and the horizontal line of its lane.
+pub(super) fn render_host_lane(host: &str, label_y: u64, line_y: u64) -> Markup {
+    html! {
+        text.lanelabel x="4" y=(label_y) { (formatting::truncate_to(host, 12)) }
+        line.lane x1=(PLOT_LEFT) y1=(line_y) x2=(PLOT_RIGHT) y2=(line_y) {}
+    }
+}
+
+/// Renders dots as a single SVG path. A path is about a tenth of the size of separate `circle` elements.
+pub(super) fn render_dots(class: &str, points: impl Iterator<Item = (u64, u64)>) -> Markup {
+    let mut path = String::new();
+    for (x, y) in points {
+        let _infallible = write!(path, "M{x} {y}h0");
+    }
+    html! { path class={ "dots " (class) } d=(path) {} }
 }
 
 /// Returns the path of a cross.

@@ -2,6 +2,7 @@
 //! with the faults shaded in the background.
 
 use std::collections::{BTreeMap, BTreeSet};
+use std::fmt::Write;
 use std::time::Duration;
 
 use maud::{Markup, html};
@@ -11,7 +12,7 @@ use super::axis::{Axis, LINE_HEIGHT, LabelLayout, PLOT_LEFT, PLOT_RIGHT, WIDTH, 
 use super::shapes::{BADGE_SIZE, cross, render_badge};
 use crate::facts::context::ReportContext;
 use crate::facts::orders::LegalOrder;
-use crate::rendering::document::LinkScope;
+use crate::rendering::document::{Block, LinkScope};
 use crate::sentences::formatting;
 use crate::sentences::step::Step;
 use crate::sentences::value_names::ValueNames;
@@ -57,10 +58,10 @@ pub(crate) fn render_figure(
     scope: &LinkScope,
     max_other_operations: usize,
     marks: &Marks<'_>,
-) -> (Markup, String) {
+) -> Block {
     let axis = Axis::covering(required_spans(context, operations));
     let (visible_operations, omitted_count) = select_operations(context, &axis, operations, max_other_operations);
-    let top = 8 + axis.label_line_count(context) * LINE_HEIGHT;
+    let top = axis.plot_top(context);
     let lanes = layout_lanes(context, &axis, &visible_operations, &scope.operations, marks.names, top + 6);
     let bottom = lanes.last().map_or(top, |lane| lane.top + lane.height) + 4;
     let id = format!("{}-timeline", scope.prefix);
@@ -75,9 +76,7 @@ pub(crate) fn render_figure(
             }
             (axis.render_bands(context, 4, bottom))
             (axis.render_ticks(4, bottom))
-            @if axis.overlaps(heal_time, heal_time) {
-                line.heal x1=(axis.x(heal_time)) y1="4" x2=(axis.x(heal_time)) y2=(bottom) { title { "end of the main phase" } }
-            }
+            @if axis.overlaps(heal_time, heal_time) { (axis.render_heal_line(context, bottom)) }
             @for lane in &lanes { (render_lane(context, &axis, evidence, scope, lane)) }
             @if let Some(order) = marks.legal_order { (render_legal_order(context, &axis, &lanes, order)) }
             (badges)
@@ -89,8 +88,11 @@ pub(crate) fn render_figure(
         caption
             .push_str(" The blue line is a longest legal order, and the red line leads to a step that cannot follow.");
     }
-    caption.push_str(&formatting::omission_note(omitted_count, "other operation"));
-    (svg_markup, caption)
+    if omitted_count > 0 {
+        let _infallible =
+            write!(caption, " Not shown: {}.", formatting::format_count(omitted_count, "other operation"));
+    }
+    Block::Figure(svg_markup, caption)
 }
 
 /// Returns a legend sentence for each symbol that appears in the timeline.
@@ -191,32 +193,30 @@ fn layout_lanes<'s, 'a>(
     visible_operations: &[&'s Operation<'a>],
     counterexample_indices: &BTreeSet<u64>,
     names: &ValueNames,
-    top: u64,
+    mut top: u64,
 ) -> Vec<Lane<'s, 'a>> {
     let mut operations_by_process: BTreeMap<u64, Vec<&'s Operation<'a>>> = BTreeMap::new();
     for operation in visible_operations {
         operations_by_process.entry(operation.process()).or_default().push(operation);
     }
-    let mut top = top;
-    let lane = |(process, operations): (u64, Vec<&'s Operation<'a>>)| {
+    let mut lanes = Vec::new();
+    for (process, operations) in operations_by_process {
         let mut label_layout = LabelLayout::default();
-        let bars: Vec<Bar<'s, 'a>> = operations
-            .into_iter()
-            .map(|operation| {
-                let label = counterexample_indices.contains(&operation.index()).then(|| {
-                    let label = operation_label(context, operation, names);
-                    let x = label_x(axis, operation, &label);
-                    let label_line = label_layout.place(x, x + text_width(&label));
-                    (label, x, label_line)
-                });
-                Bar { operation, label }
-            })
-            .collect();
-        let lane = Lane { process, top, height: label_layout.line_count() * LINE_HEIGHT + BAR_HEIGHT + 10, bars };
-        top += lane.height;
-        lane
-    };
-    operations_by_process.into_iter().map(lane).collect()
+        let mut bars = Vec::new();
+        for operation in operations {
+            let label = counterexample_indices.contains(&operation.index()).then(|| {
+                let label = operation_label(context, operation, names);
+                let x = label_x(axis, operation, &label);
+                let label_line = label_layout.place(x, x + text_width(&label));
+                (label, x, label_line)
+            });
+            bars.push(Bar { operation, label });
+        }
+        let height = label_layout.line_count() * LINE_HEIGHT + BAR_HEIGHT + 10;
+        lanes.push(Lane { process, top, height, bars });
+        top += height;
+    }
+    lanes
 }
 
 fn operation_label(context: &ReportContext<'_>, operation: &Operation<'_>, names: &ValueNames) -> String {
@@ -251,7 +251,7 @@ fn render_lane(
             @let class = formatting::outcome_class(operation);
             @let width = end.saturating_sub(x).max(4);
             @if let Some((label, label_x, label_line)) = &bar.label {
-                @let anchor_id = format!("{}-{}", scope.prefix, operation.index());
+                @let anchor_id = scope.row_id(operation.index());
                 @let culprit_class = if evidence.culprit == Some(operation.index()) { "culprit" } else { "" };
                 a id=(format!("{anchor_id}-bar")) href=(format!("#{anchor_id}")) data-op=(anchor_id) class=(culprit_class) {
                     title { (label) ", " (formatting::outcome(operation)) ", from " (formatting::format_timestamp(operation.invocation.time)) }

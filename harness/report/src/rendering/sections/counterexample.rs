@@ -9,10 +9,10 @@ use crate::facts::counterexample::counterexample_operations;
 use crate::facts::orders::{LegalOrder, OrderChecker};
 use crate::rendering::document::{Block, LinkScope, Section};
 use crate::rendering::figures::{account, timeline};
-use crate::rendering::table::captioned::{AttributedRow, CaptionedTable};
+use crate::rendering::table::captioned::{CaptionedTable, RowAttributes};
 use crate::sentences::step::Step;
 use crate::sentences::value_names::ValueNames;
-use crate::sentences::{explanation, formatting, headline};
+use crate::sentences::{anomaly, explanation, formatting};
 
 /// The maximum number of counterexamples in a report, including the first.
 const MAX_COUNTEREXAMPLES: usize = 5;
@@ -59,27 +59,27 @@ pub(crate) enum TimelinePosition {
 
 /// Returns the timeline of the first counterexample, with the numbers of `steps`.
 pub(crate) fn first_timeline(context: &ReportContext<'_>, steps: &[Step]) -> Option<Block> {
-    let (checker, evidence) = context.counterexample()?;
-    let counterexample = Counterexample::new(context, 1, checker, evidence, FIRST_COUNTEREXAMPLE_LIMITS);
+    let counterexample = Counterexample::first(context)?;
     counterexample.timeline(counterexample.legal_order().as_ref(), &ValueNames::default(), steps)
 }
 
 /// Returns the sections that describe the counterexamples. A run without a counterexample has no such sections.
 pub(crate) fn sections(context: &ReportContext<'_>, timeline_position: TimelinePosition) -> Vec<Section> {
-    let Some((checker, evidence)) = context.counterexample() else { return Vec::new() };
-    let first_counterexample = Counterexample::new(context, 1, checker, evidence, FIRST_COUNTEREXAMPLE_LIMITS);
+    let Some(first_counterexample) = Counterexample::first(context) else { return Vec::new() };
+    let Counterexample { checker, evidence, .. } = first_counterexample;
     let with_scope = |blocks| vec![Block::Scoped(first_counterexample.link_scope.clone(), blocks)];
     let mut counterexample_blocks = first_counterexample.overview_blocks(timeline_position);
     counterexample_blocks
         .push(Block::Note(format!("The {checker} checker found this anomaly: {}.", anomaly_heading(evidence))));
-    let [title, explanation_title] = section_titles(evidence);
+    // A violation can consist of nodes that disagree, without any client operation.
+    let title = if evidence.operations.is_empty() { "Violation" } else { "Counterexample" };
     let mut sections = vec![Section::new("witness", title, with_scope(counterexample_blocks))];
     if let Some(blocks) = order_picker::blocks(context, checker, &first_counterexample.operations) {
         sections.push(Section::new("orders", "Try to find a valid order", with_scope(blocks)));
     }
     let steps = first_counterexample.steps();
     if !steps.is_empty() {
-        sections.push(Section::new("argument", explanation_title, with_scope(vec![Block::Steps(steps)])));
+        sections.push(Section::new("argument", "Explanation", with_scope(vec![Block::Steps(steps)])));
     }
     if let Some(blocks) = events::blocks(context, evidence, &first_counterexample.operations) {
         sections.push(Section::new("events", "Sequence of events", with_scope(blocks)));
@@ -96,19 +96,7 @@ pub(crate) fn sections(context: &ReportContext<'_>, timeline_position: TimelineP
 
 /// Returns the operations that have a row in the table of the first counterexample.
 pub(crate) fn first_link_scope(context: &ReportContext<'_>) -> LinkScope {
-    let first_counterexample = context
-        .counterexample()
-        .map(|(checker, evidence)| Counterexample::new(context, 1, checker, evidence, FIRST_COUNTEREXAMPLE_LIMITS));
-    first_counterexample.map(|first_counterexample| first_counterexample.link_scope).unwrap_or_default()
-}
-
-/// Returns the section titles for the first counterexample and its explanation. A violation can consist of nodes that
-/// disagree, without any client operation.
-fn section_titles(evidence: &Evidence) -> [&'static str; 2] {
-    if evidence.operations.is_empty() {
-        return ["Violation", "Explanation"];
-    }
-    ["Counterexample", "Explanation"]
+    Counterexample::first(context).map(|first| first.link_scope).unwrap_or_default()
 }
 
 /// Returns the section for the counterexamples after the first, or `None` if there is at most one counterexample.
@@ -127,7 +115,7 @@ fn other_violations_section(context: &ReportContext<'_>) -> Option<Section> {
     for (index, (checker, evidence)) in context.results.evidence().enumerate().take(MAX_COUNTEREXAMPLES).skip(1) {
         let counterexample = Counterexample::new(context, index + 1, checker, evidence, OTHER_COUNTEREXAMPLE_LIMITS);
         let mut counterexample_blocks =
-            vec![Block::Text(format!("Checker {checker}: {}.", headline::describe_violation(context, evidence)))];
+            vec![Block::Text(format!("Checker {checker}: {}.", anomaly::description(context, evidence)))];
         counterexample_blocks.extend(counterexample.overview_blocks(TimelinePosition::Section));
         counterexample_blocks.push(Block::Steps(counterexample.steps()));
         blocks.push(Block::Details(
@@ -139,6 +127,11 @@ fn other_violations_section(context: &ReportContext<'_>) -> Option<Section> {
 }
 
 impl<'s, 'a> Counterexample<'s, 'a> {
+    fn first(context: &'s ReportContext<'a>) -> Option<Self> {
+        let (checker, evidence) = context.counterexample()?;
+        Some(Counterexample::new(context, 1, checker, evidence, FIRST_COUNTEREXAMPLE_LIMITS))
+    }
+
     fn new(
         context: &'s ReportContext<'a>,
         ordinal: usize,
@@ -158,8 +151,8 @@ impl<'s, 'a> Counterexample<'s, 'a> {
         operations.extend(culprit);
         let omitted_count = total_count - operations.len();
         let indices = operations.iter().map(|operation| operation.index()).collect();
-        let scope = LinkScope { prefix: format!("e{ordinal}"), operations: indices };
-        Counterexample { context, checker, evidence, limits, operations, omitted_count, link_scope: scope }
+        let link_scope = LinkScope { prefix: format!("e{ordinal}"), operations: indices };
+        Counterexample { context, checker, evidence, limits, operations, omitted_count, link_scope }
     }
 
     /// Returns the timeline and the table of operations, or only the summary if the counterexample has no operations.
@@ -182,7 +175,7 @@ impl<'s, 'a> Counterexample<'s, 'a> {
         match (timeline_position, self.timeline(legal_order.as_ref(), &names, &[])) {
             (TimelinePosition::Section, Some(timeline)) => blocks.insert(0, timeline),
             (TimelinePosition::Collapsed, Some(timeline)) => {
-                blocks.push(Block::OptionalFigure("Timeline of the clients", Box::new(timeline)));
+                blocks.push(Block::Details("Timeline of the clients".to_owned(), vec![timeline]));
             }
             (TimelinePosition::Top, _) | (_, None) => {}
         }
@@ -199,15 +192,15 @@ impl<'s, 'a> Counterexample<'s, 'a> {
             return None;
         }
 
-        let (figure, caption) = timeline::render_figure(
+        let marks = timeline::Marks { legal_order, names, steps };
+        Some(timeline::render_figure(
             self.context,
             self.evidence,
             &self.operations,
             &self.link_scope,
             self.limits.context_operations,
-            &timeline::Marks { legal_order, names, steps },
-        );
-        Some(Block::Figure(figure, caption))
+            &marks,
+        ))
     }
 
     /// Returns the steps of the explanation, truncated to the limits.
@@ -234,11 +227,10 @@ fn operations_table(context: &ReportContext<'_>, evidence: &Evidence, operations
         let is_culprit = evidence.culprit == Some(operation.index());
         let completion_text =
             operation.completion.map_or_else(|| "never".to_owned(), |event| formatting::format_timestamp(event.time));
-        table.push(AttributedRow {
-            operation: Some(operation.index()),
-            class: if is_culprit { "culprit" } else { "" },
-            x_position: None,
-            cells: vec![
+        let class = if is_culprit { "culprit" } else { "" };
+        table.push(
+            RowAttributes { operation: Some(operation.index()), x_position: None, class },
+            [
                 format!("#{}", operation.index()),
                 operation.process().to_string(),
                 operation.invocation.node.as_deref().unwrap_or("–").to_owned(),
@@ -249,7 +241,7 @@ fn operations_table(context: &ReportContext<'_>, evidence: &Evidence, operations
                 formatting::format_response(context, operation)
                     .map_or_else(|| "–".to_owned(), |response| formatting::truncate(&response)),
             ],
-        });
+        );
     }
     table
 }

@@ -13,13 +13,14 @@ use netsplit_checker::{Evidence, Operation, Value};
 use serde::Serialize;
 
 use super::node_states;
+use crate::facts::account::operations::last_event_time;
 use crate::facts::context::ReportContext;
-use crate::facts::message_trace::{self, DeliveryOutcome, SearchTerms, TracedMessage, host_name};
+use crate::facts::message_trace::{self, SearchTerms, TracedMessage, host_name};
 use crate::plan::CLIENTS;
 use crate::rendering::document::Block;
 use crate::rendering::figures::axis::Axis;
 use crate::rendering::figures::timeline;
-use crate::rendering::table::captioned::{AttributedRow, CaptionedTable};
+use crate::rendering::table::captioned::{CaptionedTable, RowAttributes};
 use crate::sentences::formatting;
 use crate::sentences::programs;
 use crate::sentences::programs::log_relevance::{self, RankedLine, Relevance};
@@ -101,7 +102,7 @@ impl NodeRows {
 /// Returns whether the fault with this step ID affects `node`. A partition without targets affects both ends of each
 /// blocked link.
 fn fault_affects_node(context: &ReportContext<'_>, step: u32, node: &str) -> bool {
-    let Some(step) = context.case.schedule.iter().find(|candidate| candidate.id == step) else { return false };
+    let Some(step) = context.fault_step(step) else { return false };
     let targets = message_trace::target_hosts(context, step);
     if !step.fault.targets().is_empty() {
         return targets.iter().any(|host| host == node);
@@ -167,8 +168,7 @@ fn build_table(
     terms: &BTreeSet<String>,
 ) -> Option<(Vec<Event>, CaptionedTable)> {
     let window_start = operations.iter().map(|operation| operation.invocation.time).min()?;
-    let last_completion_time =
-        operations.iter().map(|operation| completion_time(operation).unwrap_or(operation.invocation.time)).max()?;
+    let last_completion_time = operations.iter().map(|operation| last_event_time(operation)).max()?;
     let window_end = if programs::cause::is_lost_until_end(evidence) { context.end } else { last_completion_time };
     let mut events: Vec<Event> = operations.iter().flat_map(|operation| operation_events(context, operation)).collect();
     events.extend(
@@ -181,41 +181,36 @@ fn build_table(
     events.extend(exit_events(context, window_start, window_end));
     events.extend(log_events(context, window_start, window_end));
     events.extend(message_events(context, related_messages(context, operations, terms, window_start..=window_end)));
-    let mut ranked_indices: Vec<usize> = (0..events.len()).collect();
     // If the table is full, events are dropped by priority. Within a priority, the events farthest from any operation
     // or fault start are dropped first.
-    let anchor_times =
-        operations.iter().flat_map(|operation| [Some(operation.invocation.time), completion_time(operation)]).flatten();
+    let anchor_times = operations.iter().flat_map(|operation| [operation.invocation.time, last_event_time(operation)]);
     let faults =
         context.faults().filter(|fault| fault.is_effective && (window_start..=window_end).contains(&fault.start_time));
     let anchor_times: Vec<Duration> = anchor_times.chain(faults.map(|fault| fault.start_time)).collect();
     let anchor_distance = |event: &Event| anchor_times.iter().map(|anchor| anchor.abs_diff(event.time)).min();
-    ranked_indices.sort_by_key(|&index| (events[index].priority, anchor_distance(&events[index]), events[index].time));
-    ranked_indices.retain(|&index| events[index].priority != Priority::Node(Relevance::Routine));
-    let selected_indices: BTreeSet<usize> = ranked_indices.into_iter().take(MAX_EVENTS).collect();
-    let omitted_count = events.len() - selected_indices.len();
-    let mut selected_events: Vec<Event> = events
-        .into_iter()
-        .enumerate()
-        .filter(|(index, _)| selected_indices.contains(index))
-        .map(|(_, event)| event)
-        .collect();
-    selected_events.sort_by_key(|event| event.time);
+    let total_count = events.len();
+    events.retain(|event| event.priority != Priority::Node(Relevance::Routine));
+    let mut ranked_events: Vec<(usize, Event)> = events.into_iter().enumerate().collect();
+    ranked_events.sort_by_key(|(_, event)| (event.priority, anchor_distance(event), event.time));
+    ranked_events.truncate(MAX_EVENTS);
+    ranked_events.sort_by_key(|(position, event)| (event.time, *position));
+    let events: Vec<Event> = ranked_events.into_iter().map(|(_, event)| event).collect();
     let axis = Axis::covering(timeline::required_spans(context, operations));
     let mut table = CaptionedTable::new_text("Events in chronological order", &["time", "source", "event"]);
-    table.omitted_rows = omitted_count;
-    table.extend(selected_events.iter().map(|event| AttributedRow {
-        operation: None,
-        x_position: Some(axis.x(event.time)),
-        class: match event.priority {
+    table.omitted_rows = total_count - events.len();
+    for event in &events {
+        let class = match event.priority {
             Priority::Operation if event.operation_index == evidence.culprit => "culprit",
             Priority::Fault => "fault",
             Priority::Operation | Priority::Node(_) => "",
             Priority::Message => "missed",
-        },
-        cells: vec![formatting::format_timestamp(event.time), event.source.to_string(), event.text.clone()],
-    }));
-    Some((selected_events, table))
+        };
+        table.push(
+            RowAttributes { operation: None, x_position: Some(axis.x(event.time)), class },
+            [formatting::format_timestamp(event.time), event.source.to_string(), event.text.clone()],
+        );
+    }
+    Some((events, table))
 }
 
 /// Returns the main-phase operations of a small (shrunk) run that are not in the counterexample. The evidence does not
@@ -231,10 +226,6 @@ fn supporting_operations<'s>(
             && main_phase.contains(&operation.invocation.time)
             && !evidence.operations.contains(&operation.index())
     })
-}
-
-fn completion_time(operation: &Operation<'_>) -> Option<Duration> {
-    operation.completion.map(|event| event.time)
 }
 
 fn abbreviate(text: &str) -> String {
@@ -258,7 +249,7 @@ fn operation_events(context: &ReportContext<'_>, operation: &Operation<'_>) -> V
         None if operation.is_ok() => "ok".to_owned(),
         None => "outcome unknown".to_owned(),
     };
-    let completion_event = completion_time(operation).map(|at| event(at, format!("#{index}: result: {response}")));
+    let completion_event = operation.completion.map(|end| event(end.time, format!("#{index}: result: {response}")));
     std::iter::once(event(operation.invocation.time, request_text)).chain(completion_event).collect()
 }
 
@@ -382,13 +373,13 @@ fn message_events(context: &ReportContext<'_>, messages: Vec<(TracedMessage<'_>,
         if endpoints.contains(&CLIENTS) {
             continue;
         }
-        let text = format!("{}{}", formatting::truncate_to(&text, MAX_TEXT_CHARS), delivery_suffix(&message));
+        let text =
+            formatting::truncate_to(&text, MAX_TEXT_CHARS) + &formatting::delivery_note(message.outcome, "never read");
         let dedup_key = (message.from, message.sent_at, text.clone());
-        message_count = if previous_key.as_ref() == Some(&dedup_key) { message_count + 1 } else { 1 };
+        let is_repeated = previous_key.as_ref() == Some(&dedup_key);
+        message_count = if is_repeated { message_count + 1 } else { 1 };
         match events.last_mut() {
-            Some(Event { source: Source::Message { to: receivers, .. }, text: row_text, .. })
-                if previous_key.as_ref() == Some(&dedup_key) =>
-            {
+            Some(Event { source: Source::Message { to: receivers, .. }, text: row_text, .. }) if is_repeated => {
                 if !receivers.iter().any(|receiver| receiver == endpoints[1]) {
                     receivers.push(endpoints[1].to_owned());
                 }
@@ -408,15 +399,6 @@ fn message_events(context: &ReportContext<'_>, messages: Vec<(TracedMessage<'_>,
         previous_key = Some(dedup_key);
     }
     events
-}
-
-fn delivery_suffix(message: &TracedMessage<'_>) -> String {
-    match message.outcome {
-        DeliveryOutcome::Arrived(_) => String::new(),
-        DeliveryOutcome::Delayed(at) => format!(" (delayed until {})", formatting::format_timestamp(at)),
-        DeliveryOutcome::Lost => " (lost)".to_owned(),
-        DeliveryOutcome::Unread => " (never read)".to_owned(),
-    }
 }
 
 #[cfg(test)]

@@ -1,7 +1,5 @@
 //! The table of the experiments that repeat the run with one fault removed or weakened.
 
-use std::time::Duration;
-
 use crate::facts::context::ReportContext;
 use crate::judge::experiment::Change;
 use crate::rendering::document::Block;
@@ -23,13 +21,10 @@ pub(crate) fn blocks(context: &ReportContext<'_>) -> Option<Vec<Block>> {
             Change::UsualDisks => "all disks have normal speed".to_owned(),
             Change::Without => format!("fault removed: {fault_name}"),
             Change::Shorter { lasts_ms } => {
-                format!(
-                    "fault shortened to {}: {fault_name}",
-                    formatting::format_timestamp(Duration::from_millis(*lasts_ms))
-                )
+                format!("fault shortened to {}: {fault_name}", formatting::format_timestamp_ms(*lasts_ms))
             }
             Change::LetsPass { from, to, sent_ms } => {
-                let sent_time = formatting::format_timestamp(Duration::from_millis(*sent_ms));
+                let sent_time = formatting::format_timestamp_ms(*sent_ms);
                 format!(
                     "the link between {from} and {to} fails only after the message sent at {sent_time}: {fault_name}"
                 )

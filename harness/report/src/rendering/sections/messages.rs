@@ -8,6 +8,7 @@ use netsplit_checker::Operation;
 use super::events::search_terms;
 use crate::facts::account::Account;
 use crate::facts::account::lineage::{CausedMessage, Lineage};
+use crate::facts::account::operations::last_event_time;
 use crate::facts::context::ReportContext;
 use crate::facts::counterexample::counterexample_operations;
 use crate::facts::message_trace::SearchTerms;
@@ -27,7 +28,7 @@ pub(crate) fn select<'r>(context: &ReportContext<'r>) -> Option<Account<'r>> {
         return None;
     }
 
-    let ends = operations.iter().map(|operation| operation.completion.unwrap_or(operation.invocation).time);
+    let ends = operations.iter().map(|operation| last_event_time(operation));
     let period = operations.first()?.invocation.time..=ends.max()?;
     let trail = FailedCheck::first(context).map(|check| check.trail(context)).unwrap_or_default();
     let terms = search_terms(context, evidence, &operations);

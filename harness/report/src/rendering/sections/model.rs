@@ -17,23 +17,20 @@ const MODEL_HIERARCHY: [Level; 4] = [Level::Linearizable, Level::Sequential, Lev
 /// Returns the section, or `None` if the checked guarantee is not a consistency model.
 pub(crate) fn section(context: &ReportContext<'_>) -> Option<Section> {
     let level = guarantee::for_run(context).level?;
-    let name = name(level);
     let rank = MODEL_HIERARCHY.iter().position(|candidate| *candidate == level);
-    let weaker_models = rank.map_or(&[][..], |rank| &MODEL_HIERARCHY[rank + 1..]);
-    let stronger_models = rank.map_or(&[][..], |rank| &MODEL_HIERARCHY[..rank]);
-    let format_names = |levels: &[Level]| {
-        formatting::format_list(&levels.iter().copied().map(netsplit_core::model::name).collect::<Vec<_>>())
-    };
+    let names = MODEL_HIERARCHY.map(name);
+    let weaker_models = rank.map_or(&[][..], |rank| &names[rank + 1..]);
+    let stronger_models = &names[..rank.unwrap_or(0)];
     let mut lines = vec![format!("{}.", definition(level))];
     if !weaker_models.is_empty() {
-        lines.push(format!("It implies {}.", format_names(weaker_models)));
+        lines.push(format!("It implies {}.", formatting::format_list(weaker_models)));
     }
     if !stronger_models.is_empty() {
-        lines.push(format!("Stronger models: {}.", format_names(stronger_models)));
+        lines.push(format!("Stronger models: {}.", formatting::format_list(stronger_models)));
     }
     lines.extend(comparison_note(level).map(str::to_owned));
     let blocks = vec![Block::List(lines), Block::Link("Consistency models at jepsen.io", url(level))];
-    Some(Section::new("model", format!("Consistency model: {name}"), blocks).collapsed())
+    Some(Section::new("model", format!("Consistency model: {}", name(level)), blocks).collapsed())
 }
 
 /// Compares a model with related models. Returns `None` for the models in [`MODEL_HIERARCHY`].

@@ -80,9 +80,9 @@ fn is_relevant_key(keys: &BTreeSet<String>, key: &str) -> bool {
 }
 
 fn format_values(stored_values: &BTreeMap<&str, &str>) -> String {
-    let format_entry = |(key, value): (&&str, &&str)| match stored_values.len() {
-        1 => formatting::truncate(&formatting::strip_url_hosts(value)),
-        _ => format!("{key}: {}", formatting::truncate(&formatting::strip_url_hosts(value))),
+    let format_entry = |(key, value): (&&str, &&str)| {
+        let text = formatting::truncate(&formatting::strip_url_hosts(value));
+        if stored_values.len() == 1 { text } else { format!("{key}: {text}") }
     };
     stored_values.iter().map(format_entry).collect::<Vec<String>>().join("; ")
 }

@@ -27,15 +27,11 @@ pub(crate) fn blocks(context: &ReportContext<'_>, checker: &str, operations: &[&
         return None;
     }
     let checker = OrderChecker::new(context, checker)?;
-    let orders: Vec<InvalidOrder> = permutations(operations.len())
-        .into_iter()
-        .map(|indices| {
-            Some(InvalidOrder {
-                rejection_reason: explain_rejection(context, &checker, operations, &indices)?,
-                indices,
-            })
-        })
-        .collect::<Option<_>>()?;
+    let mut orders = Vec::new();
+    for indices in permutations(operations.len()) {
+        let rejection_reason = explain_rejection(context, &checker, operations, &indices)?;
+        orders.push(InvalidOrder { indices, rejection_reason });
+    }
     let mut table = CaptionedTable::new_text("Why each order is invalid", &["order", "problem"]);
     for order in &orders {
         let operation_labels = order.indices.iter().map(|&index| format!("#{}", operations[index].index()));
@@ -50,7 +46,7 @@ pub(crate) fn blocks(context: &ReportContext<'_>, checker: &str, operations: &[&
              before it started."
                 .to_owned(),
         ),
-        Block::Details(format!("All {order_count_text}"), vec![Block::Table(table)]),
+        Block::collapsed_table(&format!("All {order_count_text}"), table),
     ])
 }
 

@@ -7,7 +7,6 @@ use netsplit_diagnosis::checks::checker_name;
 use netsplit_diagnosis::records::checks::CheckRecord;
 
 use crate::facts::context::ReportContext;
-use crate::facts::message_trace::DeliveryOutcome;
 use crate::rendering::document::{Block, Section};
 use crate::rendering::table::captioned::CaptionedTable;
 use crate::sentences::formatting;
@@ -30,10 +29,9 @@ pub(crate) fn rules_section(context: &ReportContext<'_>) -> Option<Section> {
     let mut table =
         CaptionedTable::new_text("Rules and assertions", &["name", "kind", "evaluations", "sample", "result"]);
     for record in records {
-        let (name, kind) = (formatting::truncate(&record.name), checker_name(record.kind).to_owned());
         table.add_row([
-            name,
-            kind,
+            formatting::truncate(&record.name),
+            checker_name(record.kind).to_owned(),
             record.evaluation_count.to_string(),
             record.sample.as_deref().map(formatting::truncate).unwrap_or_default(),
             describe_result(context, record),
@@ -73,6 +71,7 @@ pub(crate) fn statements_section(context: &ReportContext<'_>, check: FailedCheck
     }
     let caption = format!("Requests that mention {}", formatting::truncate(&check.evidence.key));
     let mut table = CaptionedTable::new_text(caption, &["time", "from", "to", "request and response"]);
+    let delivery_note = |outcome| formatting::delivery_note(outcome, "not delivered");
     for Statement { sent_at, from, to, text, outcome, response, returned_at } in &statements {
         let delay = returned_at.map(|time| format!(" (at {})", formatting::format_timestamp(time))).unwrap_or_default();
         let response = response.as_ref().map(|(text, outcome)| {
@@ -86,13 +85,4 @@ pub(crate) fn statements_section(context: &ReportContext<'_>, check: FailedCheck
         .then(|| Block::Note(format!("Not shown: {}.", formatting::format_count(omitted_count, "other request"))));
     let blocks = std::iter::once(Block::Table(table)).chain(note).collect();
     (total_count > 0).then(|| Section::new("statements", "Requests between services", blocks))
-}
-
-fn delivery_note(outcome: DeliveryOutcome) -> String {
-    match outcome {
-        DeliveryOutcome::Arrived(_) => String::new(),
-        DeliveryOutcome::Delayed(at) => format!(" (delayed until {})", formatting::format_timestamp(at)),
-        DeliveryOutcome::Lost => " (lost)".to_owned(),
-        DeliveryOutcome::Unread => " (not delivered)".to_owned(),
-    }
 }

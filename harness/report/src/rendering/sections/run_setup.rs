@@ -5,7 +5,7 @@ use netsplit_workloads::retarget::RETARGET;
 use crate::facts::context::ReportContext;
 use crate::judge::total_operations;
 use crate::rendering::document::Block;
-use crate::rendering::table::captioned::{AttributedRow, CaptionedTable};
+use crate::rendering::table::captioned::{CaptionedTable, RowAttributes};
 use crate::sentences::formatting;
 
 const MAX_ROWS: usize = 60;
@@ -40,14 +40,9 @@ const EFFECT_LABELS: &[(&str, &str, &str)] = &[
 
 /// Returns the blocks of the test setup section.
 pub(crate) fn blocks(context: &ReportContext<'_>) -> Vec<Block> {
-    let mut blocks = vec![Block::Table(setup_table(context))];
-    let faults_table = fault_table(context);
-    blocks.push(if faults_table.is_empty() {
-        Block::Text("This run has no faults.".to_owned())
-    } else {
-        Block::Table(faults_table)
-    });
-    blocks
+    let table = fault_table(context);
+    let faults = if table.is_empty() { Block::Text("This run has no faults.".to_owned()) } else { Block::Table(table) };
+    vec![Block::Table(setup_table(context)), faults]
 }
 
 /// Describes the workload, including the claims that a comparison adds to `retarget`.
@@ -105,24 +100,19 @@ fn fault_table(context: &ReportContext<'_>) -> CaptionedTable {
     let headings = ["fault", "from", "to", "description", "effect"];
     let mut table = CaptionedTable::new_text("Faults and their effects", &headings);
     for (effect, fault) in context.results.effects.iter().zip(context.faults()) {
-        let format_time = |ms: u64| formatting::format_timestamp(std::time::Duration::from_millis(ms));
-        let (from, to) = effect.window_ms;
-        let effect_counts = effect.hits.iter().map(|(key, count)| format_effect_count(*count, key));
-        let effect_text = match effect_counts.collect::<Vec<_>>() {
-            effect_counts if effect_counts.is_empty() => "no message or operation affected".to_owned(),
-            effect_counts => effect_counts.join(", "),
-        };
-        table.push(AttributedRow {
-            class: if effect.is_effective() { "" } else { "missed" },
-            cells: vec![
-                effect.step.to_string(),
-                format_time(from),
-                format_time(to),
+        let counts: Vec<String> = effect.hits.iter().map(|(key, count)| format_effect_count(*count, key)).collect();
+        let [from, to] = fault.timestamps();
+        let class = if fault.is_effective { "" } else { "missed" };
+        table.push(
+            RowAttributes { class, ..RowAttributes::default() },
+            [
+                fault.step_id.to_string(),
+                from,
+                to,
                 formatting::truncate_to(&fault.clause, 200),
-                effect_text,
+                if counts.is_empty() { "no message or operation affected".to_owned() } else { counts.join(", ") },
             ],
-            ..AttributedRow::default()
-        });
+        );
     }
     table.truncated(MAX_ROWS)
 }

@@ -9,7 +9,7 @@ use crate::facts::context::ReportContext;
 use crate::judge::availability::MainPhase;
 use crate::judge::total_operations;
 use crate::rendering::document::{Block, Tile};
-use crate::rendering::table::captioned::{AttributedRow, CaptionedTable};
+use crate::rendering::table::captioned::CaptionedTable;
 use crate::sentences::formatting;
 
 /// The maximum number of rows in a summary table.
@@ -40,15 +40,8 @@ pub(crate) fn blocks(context: &ReportContext<'_>) -> Vec<Block> {
     let node_rows = stats.per_node.iter().map(|(node, summary)| (node.clone(), summary));
     let fault_free_row = std::iter::once(("no fault active".to_owned(), &stats.outside));
     let fault_rows = stats.windows.iter().zip(context.faults()).map(|(window, fault)| {
-        (
-            format!(
-                "{} – {} {}",
-                formatting::format_timestamp(window.from),
-                formatting::format_timestamp(window.to),
-                fault.label
-            ),
-            &window.overall,
-        )
+        let [from, to] = [window.from, window.to].map(formatting::format_timestamp);
+        (format!("{from} – {to} {}", fault.label), &window.overall)
     });
     for (name, table) in [
         ("Results by node", summary_table("By node", node_rows)),
@@ -58,7 +51,7 @@ pub(crate) fn blocks(context: &ReportContext<'_>) -> Vec<Block> {
         ),
     ] {
         if !table.is_empty() {
-            blocks.push(Block::Details(name.to_owned(), vec![Block::Table(table)]));
+            blocks.push(Block::collapsed_table(name, table));
         }
     }
     blocks
@@ -118,7 +111,7 @@ fn auction_tiles(winners_per_item: &[usize]) -> Vec<Tile> {
     ]
 }
 
-fn summary_row(name: &str, summary: &Summary) -> AttributedRow {
+fn summary_row(name: &str, summary: &Summary) -> Vec<String> {
     let counts = [total_operations(summary), summary.ok, summary.fail, summary.info];
     let mut cells = vec![formatting::truncate(name)];
     cells.extend(counts.iter().map(u64::to_string));
@@ -127,11 +120,13 @@ fn summary_row(name: &str, summary: &Summary) -> AttributedRow {
         Some(latency) => [latency.p50, latency.p95, latency.p99, latency.max].map(formatting::format_millis),
         None => [const { "–" }; 4].map(str::to_owned),
     });
-    AttributedRow { cells, ..AttributedRow::default() }
+    cells
 }
 
 fn summary_table<'s>(caption: &str, rows: impl Iterator<Item = (String, &'s Summary)>) -> CaptionedTable {
     let mut table = CaptionedTable::new_numeric(caption, &SUMMARY_HEADINGS);
-    table.extend(rows.map(|(name, summary)| summary_row(&name, summary)));
+    for (name, summary) in rows {
+        table.add_row(summary_row(&name, summary));
+    }
     table.truncated(MAX_ROWS)
 }

@@ -2,24 +2,12 @@
 
 use super::Table;
 
-/// A table row with its HTML attributes. The first cell is the row's heading.
+/// The attributes of a row that only the HTML report uses.
 #[derive(Default)]
-pub(crate) struct AttributedRow {
+pub(crate) struct RowAttributes {
     /// The index of the operation that the row describes. Links to the operation point to this row.
     pub(crate) operation: Option<u64>,
     /// The row's position on the time axis of the figures, if the row has a time.
-    pub(crate) x_position: Option<u64>,
-    /// The row's CSS class.
-    pub(crate) class: &'static str,
-    /// The text of the cells.
-    pub cells: Vec<String>,
-}
-
-/// The attributes of a [`AttributedRow`] that only the HTML report uses.
-pub(crate) struct RowAttributes {
-    /// The index of the operation that the row describes.
-    pub(crate) operation: Option<u64>,
-    /// The row's position on the time axis of the figures.
     pub(crate) x_position: Option<u64>,
     /// The row's CSS class.
     pub(crate) class: &'static str,
@@ -29,7 +17,7 @@ pub(crate) struct RowAttributes {
 pub(crate) struct CaptionedTable {
     /// The caption, which describes the table's contents.
     pub(crate) caption: String,
-    /// The headings and the rows that are shown.
+    /// The headings and the rows that are shown. The first cell of a row is its heading.
     table: Table,
     /// One entry for each row of `table`.
     row_attributes: Vec<RowAttributes>,
@@ -58,20 +46,13 @@ impl CaptionedTable {
 
     /// Adds a row without HTML attributes.
     pub(crate) fn add_row(&mut self, cells: impl IntoIterator<Item = String>) {
-        self.push(AttributedRow { cells: cells.into_iter().collect(), ..AttributedRow::default() });
+        self.push(RowAttributes::default(), cells);
     }
 
     /// Adds a row together with its HTML attributes.
-    pub(crate) fn push(&mut self, AttributedRow { operation, x_position: x, class, cells }: AttributedRow) {
-        self.table.rows.push(cells);
-        self.row_attributes.push(RowAttributes { operation, x_position: x, class });
-    }
-
-    /// Adds several rows.
-    pub(crate) fn extend(&mut self, rows: impl Iterator<Item = AttributedRow>) {
-        for row in rows {
-            self.push(row);
-        }
+    pub(crate) fn push(&mut self, attributes: RowAttributes, cells: impl IntoIterator<Item = String>) {
+        self.table.rows.push(cells.into_iter().collect());
+        self.row_attributes.push(attributes);
     }
 
     /// Returns whether the table has no rows.

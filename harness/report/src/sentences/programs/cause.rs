@@ -21,7 +21,7 @@ use super::{Fact, log_format};
 use crate::facts::context::ReportContext;
 use crate::facts::message_trace;
 use crate::recording::{NodeFailure, log};
-use crate::sentences::fault_text::FaultWindow;
+use crate::sentences::fault_text::{FaultWindow, was_or_were};
 use crate::sentences::formatting;
 use crate::sentences::step::{self, Step};
 
@@ -88,8 +88,7 @@ fn crash_facts(context: &ReportContext<'_>) -> Option<Vec<Fact>> {
 /// Describes the nodes that ran the operations of a counterexample, and the events that affected these nodes in the
 /// meantime.
 fn violation_facts(context: &ReportContext<'_>, evidence: &Evidence) -> Option<Vec<Fact>> {
-    let evidence_operations: Vec<&Operation<'_>> =
-        evidence.operations.iter().filter_map(|&index| context.operation(index)).collect();
+    let evidence_operations: Vec<&Operation<'_>> = context.operations_at(&evidence.operations).collect();
     let write_read_pair = find_write_and_read(evidence, &evidence_operations);
     let mut operations = write_read_pair.map_or_else(|| evidence_operations.clone(), Vec::from);
     operations.retain(|operation| operation.is_ok());
@@ -192,7 +191,7 @@ fn find_connection(
     fault: &FaultWindow,
     operations: &[&Operation<'_>],
 ) -> Option<Connection> {
-    let step = context.case.schedule.iter().find(|step| step.id == fault.step_id)?;
+    let step = context.fault_step(fault.step_id)?;
     if discarded_bytes(context, step).is_some() {
         return Some(Connection::DiscardedData);
     }
@@ -232,7 +231,7 @@ fn explain_partitioned_read(context: &ReportContext<'_>, evidence: &Evidence) ->
     if evidence.anomaly != "stale-read" {
         return None;
     }
-    let operations = || evidence.operations.iter().filter_map(|&index| context.operation(index));
+    let operations = || context.operations_at(&evidence.operations);
     // The newer value is known from the acknowledgment of its write, or from a read that returned it.
     let (source, write) = operations()
         .filter(|source| matches!(source.f(), "read" | "write") && source.is_ok())
@@ -254,8 +253,8 @@ fn explain_partitioned_read(context: &ReportContext<'_>, evidence: &Evidence) ->
     };
     let source_node = source.invocation.node.as_deref()?;
     if source_node == reader {
-        let mut peers = peer_senders(context, reader, source.invocation.time, context.end_time(source));
-        let peer = peers.find(|peer| is_partitioned_from(peer))?;
+        let mut hosts = senders(context, reader, source.invocation.time, context.end_time(source));
+        let peer = hosts.find(|host| is_peer(host, reader) && is_partitioned_from(host))?;
         return received_no_peer_data(context, reader, read.invocation.time, response.time).then(|| {
             format!(
                 "{reader} received data from {peer} during #{}. During #{}, {reader} could not reach {peer} and \
@@ -287,8 +286,8 @@ fn explain_partitioned_read(context: &ReportContext<'_>, evidence: &Evidence) ->
     ))
 }
 
-/// Returns the sender of each message that delivered data from another node to `node` between `from` and `to`.
-fn peer_senders<'c>(
+/// Returns the sender of each message that delivered data to `node` between `from` and `to`.
+fn senders<'c>(
     context: &'c ReportContext<'_>,
     node: &'c str,
     from: Duration,
@@ -296,13 +295,14 @@ fn peer_senders<'c>(
 ) -> impl Iterator<Item = &'c str> {
     context.recording.record.messages.iter().filter_map(move |message| {
         let [sender, receiver] = [message.from, message.to].map(|host| message_trace::host_name(context, host));
-        let is_peer_data = message.what == MessageEvent::Deliver
-            && message.size_bytes > 0
-            && (from..=to).contains(&message.time())
-            && receiver == node
-            && ![node, CLIENTS].contains(&sender);
-        is_peer_data.then_some(sender)
+        let is_data = message.what == MessageEvent::Deliver && message.size_bytes > 0;
+        (is_data && receiver == node && (from..=to).contains(&message.time())).then_some(sender)
     })
+}
+
+/// Returns whether `host` is another node than `node`, and not the clients.
+fn is_peer(host: &str, node: &str) -> bool {
+    host != node && host != CLIENTS
 }
 
 /// Returns whether the message log shows that only clients delivered data to `node` between `from` and `to`.
@@ -310,7 +310,7 @@ fn received_no_peer_data(context: &ReportContext<'_>, node: &str, from: Duration
     let is_late = |message: &Message| message.time() >= to;
     // A real-time run does not record the traffic between nodes, and a message log can end early.
     let is_recorded = !context.case.is_nondeterministic() && context.recording.record.messages.iter().any(is_late);
-    is_recorded && peer_senders(context, node, from, to).next().is_none()
+    is_recorded && !senders(context, node, from, to).any(|host| is_peer(host, node))
 }
 
 /// If the operation blamed for the violation is a read, returns the last write acknowledged before that read started,
@@ -344,14 +344,11 @@ fn describe_operation(context: &ReportContext<'_>, operation: &Operation<'_>) ->
 
 /// Describes a fault. A partition is described from the perspective of the most isolated node in `nodes`.
 pub(crate) fn describe_fault(context: &ReportContext<'_>, fault: &FaultWindow, nodes: &[&str]) -> Option<Fact> {
-    let step = context.case.schedule.iter().find(|step| step.id == fault.step_id)?;
+    let step = context.fault_step(fault.step_id)?;
     let targets = message_trace::target_hosts(context, step);
-    let (hosts, from, to) = (
-        formatting::format_list(&targets),
-        formatting::format_timestamp(fault.start_time),
-        formatting::format_timestamp(fault.end_time),
-    );
-    let verb = if targets.len() == 1 { "was" } else { "were" };
+    let hosts = formatting::format_list(&targets);
+    let [from, to] = fault.timestamps();
+    let verb = was_or_were(targets.len());
     let sentence = match (step.fault.family(), most_isolated_node(context, step, &targets, nodes)) {
         ("partition", Some((node, peers))) => format!("{node} was partitioned from {peers} between {from} and {to}."),
         ("one-way", Some((node, peers))) => format!("{node} could not send to {peers} between {from} and {to}."),
@@ -455,7 +452,7 @@ fn describe_data_flow(
     let endpoints = |message: &Message| [message.from, message.to].map(|host| message_trace::host_name(context, host));
     let contacted_hosts = |node: &str| -> BTreeSet<&str> {
         let links = messages.iter().map(endpoints).filter(|link| link.contains(&node));
-        links.flatten().filter(|host| *host != node && *host != CLIENTS).collect()
+        links.flatten().filter(|host| is_peer(host, node)).collect()
     };
     let (source_contacts, reader_contacts) = (contacted_hosts(source), contacted_hosts(reader));
     if !source_contacts.contains(reader) {
@@ -467,13 +464,7 @@ fn describe_data_flow(
             ));
         }
     }
-    let is_delivery = |message: &Message| {
-        message.what == MessageEvent::Deliver
-            && message.size_bytes > 0
-            && (from..=to).contains(&message.time())
-            && endpoints(message) == [source, reader]
-    };
-    (!messages.iter().any(is_delivery)).then(|| {
+    senders(context, reader, from, to).all(|sender| sender != source).then(|| {
         format!(
             "{reader} received no data directly from {source} between the start of the write and the end of the read."
         )

@@ -39,17 +39,9 @@ fn json_message(text: &str) -> Option<String> {
 
 /// Returns the text after a timestamp such as `22:13:29` or `22:13:29.482`, or the whole text if it has no timestamp.
 fn strip_timestamp(text: &str) -> &str {
-    let is_timestamp_at = |offset: usize| {
-        let has_two_digits =
-            |from: usize| text.as_bytes().get(from..from + 2).is_some_and(|pair| pair.iter().all(u8::is_ascii_digit));
-        let has_colon = |offset: usize| text.as_bytes().get(offset) == Some(&b':');
-        has_two_digits(offset)
-            && has_colon(offset + 2)
-            && has_two_digits(offset + 3)
-            && has_colon(offset + 5)
-            && has_two_digits(offset + 6)
-    };
-    let Some(offset) = (0..TIMESTAMP_SEARCH_BYTES.min(text.len())).find(|&offset| is_timestamp_at(offset)) else {
+    let is_timestamp =
+        |bytes: &[u8]| bytes.iter().map(|byte| if byte.is_ascii_digit() { b'0' } else { *byte }).eq(*b"00:00:00");
+    let Some(offset) = text.as_bytes().windows(8).take(TIMESTAMP_SEARCH_BYTES).position(is_timestamp) else {
         return text;
     };
     let rest = text[offset + 8..].trim_start_matches(|c: char| c.is_ascii_digit() || ".,Z".contains(c));

@@ -6,6 +6,7 @@ use std::time::Duration;
 
 use crate::facts::context::ReportContext;
 use crate::facts::message_trace::blockages;
+use crate::facts::replicas::overlaps;
 use crate::plan::CLIENTS;
 
 pub(super) struct Column {
@@ -25,7 +26,7 @@ pub(super) fn arrange(
 ) -> Vec<Column> {
     let is_separated = |a: &str, b: &str| {
         let mut periods = blockages(context, a, b).iter().chain(blockages(context, b, a));
-        periods.any(|period| period.start <= *window.end() && *window.start() < period.end)
+        periods.any(|period| overlaps(period, window))
     };
     let mut sides: BTreeMap<Vec<bool>, Vec<String>> = BTreeMap::new();
     for host in hosts {

@@ -16,7 +16,9 @@ use crate::facts::account::Account;
 use crate::facts::account::lineage::CausedMessage;
 use crate::facts::context::ReportContext;
 use crate::facts::message_trace::{blockages, target_hosts};
+use crate::facts::replicas::overlaps;
 use crate::plan::CLIENTS;
+use crate::rendering::figures::axis::text_width;
 use crate::sentences::formatting::truncate_to;
 use crate::sentences::step::Step;
 use crate::sentences::value_names::ValueNames;
@@ -196,7 +198,7 @@ impl Builder<'_, '_> {
 
     fn add_columns(&mut self, lanes: &[Lane]) {
         let hosts: Vec<String> = lanes.iter().map(|lane| lane.name.clone()).collect();
-        let operations = self.account.operations.iter().filter_map(|index| self.context.operation(*index));
+        let operations = self.context.operations_at(&self.account.operations);
         let entry_nodes: Vec<&str> = operations.filter_map(|operation| operation.invocation.node.as_deref()).collect();
         self.diagram.columns = columns::arrange(self.context, &hosts, &entry_nodes, &self.window);
 
@@ -209,16 +211,12 @@ impl Builder<'_, '_> {
         }
     }
 
-    fn overlaps(&self, start: Duration, end: Duration) -> bool {
-        start <= *self.window.end() && *self.window.start() < end
-    }
-
     /// Labels the faults that do not stop a process, and shades their hosts.
     fn add_faults(&mut self) {
         for fault in self.context.faults() {
-            let step = self.context.case.schedule.iter().find(|step| step.id == fault.step_id);
+            let step = self.context.fault_step(fault.step_id);
             let Some(step) = step.filter(|step| !step.fault.stops_processes()) else { continue };
-            if !self.overlaps(fault.start_time, fault.end_time) {
+            if !overlaps(&(fault.start_time..fault.end_time), &self.window) {
                 continue;
             }
 
@@ -258,7 +256,7 @@ impl Builder<'_, '_> {
                 let is_across = self.ends(message).is_some_and(|(from, to)| (from < x) != (to < x));
                 is_during && is_across && message.stopped_by.is_none()
             });
-            if self.overlaps(period.start, period.end) && !is_crossed {
+            if overlaps(period, &self.window) && !is_crossed {
                 let moments = self.add_moment(period.start, Phase::Fault)..self.add_moment(period.end, Phase::Fault);
                 self.diagram.cuts.push(Cut { x, moments });
             }
@@ -411,7 +409,7 @@ impl Builder<'_, '_> {
     /// Adds a bar for each operation. Its request and its response get a label here if they have no arrow.
     fn add_operations(&mut self) {
         let mut track_ends: Vec<Duration> = Vec::new();
-        for operation in self.account.operations.iter().filter_map(|index| self.context.operation(*index)) {
+        for operation in self.context.operations_at(&self.account.operations) {
             let node = operation.node();
             let Some(center) = self.x_toward(CLIENTS, node) else { continue };
             let start = operation.invocation.time;
@@ -473,5 +471,5 @@ fn find_first_times(lanes: &[Lane]) -> FirstTimes {
 
 /// Returns a slight overestimate of the width of a label with its padding.
 fn label_width(text: &str) -> u64 {
-    text.chars().count() as u64 * 15 / 2 + 8
+    text_width(text) + 8
 }

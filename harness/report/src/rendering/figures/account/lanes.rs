@@ -10,7 +10,7 @@ use netsplit_runtime::causes::Parents;
 use crate::facts::account::scene::client_key;
 use crate::facts::account::{Account, FactKind};
 use crate::facts::context::ReportContext;
-use crate::facts::replicas::{Replica, ValueCopy};
+use crate::facts::replicas::{Replica, ValueCopy, overlaps};
 use crate::facts::transactions;
 use crate::sentences::account::{describe_role, describe_stop, describe_transaction_step, describe_value, shorten};
 use crate::sentences::value_names::ValueNames;
@@ -70,7 +70,6 @@ pub(super) fn build(
     names: &ValueNames,
     window: &RangeInclusive<Duration>,
 ) -> Vec<Lane> {
-    let overlaps_window = |period: &Range<Duration>| period.start <= *window.end() && *window.start() < period.end;
     let to_lane = |replica: &Replica<'_>| {
         let mut tracks = vec![role_track(replica), transaction_track(context, account, replica)];
         tracks.push(log_track(names, replica));
@@ -79,7 +78,7 @@ pub(super) fn build(
         }
 
         for track in &mut tracks {
-            track.retain(|bar| overlaps_window(&bar.period) && !bar.period.is_empty());
+            track.retain(|bar| overlaps(&bar.period, window) && !bar.period.is_empty());
             track.retain(|bar| bar.kind != BarKind::Removal || window.contains(&bar.period.start));
             for bar in track.iter_mut() {
                 hide_brief_volatility(account, bar);
@@ -88,7 +87,7 @@ pub(super) fn build(
         }
         tracks.retain(|track| !track.is_empty());
 
-        let outages = replica.outages.iter().filter(|outage| overlaps_window(&outage.period));
+        let outages = replica.outages.iter().filter(|outage| overlaps(&outage.period, window));
         let outages = outages.map(|outage| (outage.period.clone(), describe_stop(outage.family))).collect();
         Lane { name: replica.name.clone(), tracks, outages }
     };
@@ -99,8 +98,9 @@ fn shown_replicas<'a, 'r>(context: &ReportContext<'_>, account: &'a Account<'r>)
     let mut mentioned: BTreeSet<&str> =
         account.messages.iter().flat_map(|message| [message.sender, message.receiver]).collect();
     mentioned.extend(account.facts.iter().flat_map(|fact| &fact.hosts).map(String::as_str));
-    mentioned
-        .extend(account.operations.iter().filter_map(|index| context.operation(*index)?.invocation.node.as_deref()));
+    mentioned.extend(
+        context.operations_at(&account.operations).filter_map(|operation| operation.invocation.node.as_deref()),
+    );
 
     let needs_lane = |replica: &&Replica<'_>| {
         let has_state = !replica.copies.is_empty() || !replica.log.is_empty() || account.facts.is_empty();

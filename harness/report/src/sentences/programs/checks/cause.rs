@@ -31,9 +31,8 @@ const MAX_CANDIDATES: usize = 100;
 
 /// Returns the steps of the `Cause` line.
 pub(super) fn steps(context: &ReportContext<'_>, check: FailedCheck<'_>) -> Vec<Step> {
-    let operations: Vec<&Operation<'_>> =
-        check.evidence.operations.iter().filter_map(|index| context.operation(*index)).collect();
-    let statements = statements::find(context, check);
+    let operations: Vec<&Operation<'_>> = context.operations_at(&check.evidence.operations).collect();
+    let statements = statements::find(context, check, &[]);
     let mut facts = disagreement::request_facts(context, check, &statements);
     if let Some((write, value)) = disagreement::find_last_write(context, &operations, check) {
         let (time, sentence) = describe_operation(write);
@@ -44,13 +43,11 @@ pub(super) fn steps(context: &ReportContext<'_>, check: FailedCheck<'_>) -> Vec<
         facts.extend(operation_facts(context, &operations, check));
         facts.extend(fault_facts(context, check, &operations));
     }
-    let repetition = matches!(check.mismatch(), Mismatch::Duplicates(_)).then(|| repeated_request(&statements, check));
-    facts.extend(
-        repetition
-            .flatten()
-            .or_else(|| lost_request(&statements))
-            .or_else(|| matches!(check.mismatch(), Mismatch::Ids { .. }).then(|| last_request(&statements, check))?),
-    );
+    facts.extend(match check.mismatch() {
+        Mismatch::Duplicates(_) => repeated_request(&statements, check).or_else(|| lost_request(&statements)),
+        Mismatch::Ids { .. } => lost_request(&statements).or_else(|| last_request(&statements, check)),
+        _ => lost_request(&statements),
+    });
     if matches!(check.mismatch(), Mismatch::Ids { .. }) {
         facts.extend(last_handover(&statements::find_in_both_directions(context, check, &[]), check));
     }
@@ -99,11 +96,9 @@ fn concurrency_fact(
         .count();
     let others = (other_count > 0).then(|| format!(" So did {}.", formatting::format_count(other_count, "more write")));
     let sentence = format!(
-        "#{} ({}) and #{} ({}) both involve {}. They ran concurrently at {} and succeeded.{}",
-        earlier.index(),
-        code(earlier.f()),
-        later.index(),
-        code(later.f()),
+        "{} and {} both involve {}. They ran concurrently at {} and succeeded.{}",
+        name_operation(earlier),
+        name_operation(later),
         code(&check.evidence.key),
         format_timestamp(later.invocation.time),
         others.unwrap_or_default()
@@ -119,24 +114,25 @@ fn writes_before_violation(context: &ReportContext<'_>, check: FailedCheck<'_>) 
         .filter(|operation| {
             context.end_time(operation) > last_held_at && operation.invocation.time <= check.violation.at
         })
-        .map(|operation| format!("#{} ({})", operation.index(), code(operation.f())))
+        .map(name_operation)
         .collect();
     let sentence =
         format!("Between the last evaluation that held and the violation, {} ran.", formatting::format_list(&writes));
     (1..=MAX_RECENT_WRITES).contains(&writes.len()).then_some((check.violation.at, sentence))
 }
 
+fn name_operation(operation: &Operation<'_>) -> String {
+    format!("#{} ({})", operation.index(), code(operation.f()))
+}
+
 fn describe_operation(operation: &Operation<'_>) -> Fact {
-    let (name, start_time) = (format!("#{} ({})", operation.index(), code(operation.f())), operation.invocation.time);
-    match (operation.outcome(), operation.completion) {
-        (Outcome::Ok(_), Some(end)) => {
-            (end.time, format!("{name} was acknowledged at {}.", format_timestamp(end.time)))
-        }
-        (Outcome::Fail, Some(end)) => {
-            (end.time, format!("{name} was refused or failed at {}.", format_timestamp(end.time)))
-        }
-        _ => (start_time, format!("{name} started at {}, and its outcome is unknown.", format_timestamp(start_time))),
-    }
+    let name = name_operation(operation);
+    let (event, verb, ending) = match (operation.outcome(), operation.completion) {
+        (Outcome::Ok(_), Some(end)) => (end, "was acknowledged", ""),
+        (Outcome::Fail, Some(end)) => (end, "was refused or failed", ""),
+        _ => (operation.invocation, "started", ", and its outcome is unknown"),
+    };
+    (event.time, format!("{name} {verb} at {}{ending}.", format_timestamp(event.time)))
 }
 
 /// Describes the effective faults before the violation. With many faults, only those near the operations are described.
@@ -171,11 +167,8 @@ fn repeated_request(statements: &[Statement<'_>], check: FailedCheck<'_>) -> Opt
         Some((delivered[..position].iter().find(|first| is_same_request(first, second))?, second))
     })?;
     let sentence = format!(
-        "{} sent {} to {} at {}, and {} sent the same request again at {}.",
-        first.from,
-        code(&first.text),
-        first.to,
-        format_timestamp(first.sent_at),
+        "{}, and {} sent the same request again at {}.",
+        first.describe(),
         second.from,
         format_timestamp(second.sent_at)
     );
@@ -194,10 +187,8 @@ fn lost_request(statements: &[Statement<'_>]) -> Option<Fact> {
     let is_lost = |position: &usize| statements[*position].outcome == DeliveryOutcome::Lost;
     let position =
         (0..statements.len()).rev().filter(is_lost).take(MAX_CANDIDATES).find(|position| !was_repeated(*position))?;
-    let Statement { sent_at, from, to, text, .. } = &statements[position];
-    let sentence =
-        format!("{from} sent {} to {to} at {}, but a fault blocked it.", code(text), format_timestamp(*sent_at));
-    Some((*sent_at, sentence))
+    let lost = &statements[position];
+    Some((lost.sent_at, format!("{}, but a fault blocked it.", lost.describe())))
 }
 
 /// Describes the last response that gave the offending ID to a service which had not seen it, such as a worker.

@@ -8,7 +8,6 @@ use netsplit_diagnosis::records::checks::Mismatch;
 use super::FailedCheck;
 use super::statements::{self, Statement, has_arrived, may_write};
 use crate::facts::context::ReportContext;
-use crate::sentences::formatting::format_timestamp;
 use crate::sentences::programs::Fact;
 
 /// Returns the last write among `operations` that sent a value on which the queries disagree, and that value. Returns
@@ -38,15 +37,12 @@ pub(super) fn request_facts(
         |statement: &Statement<'_>, node: &str| statement.to == node && has_arrived(statement.outcome);
     let find_last = |(node, values): (Option<&str>, &Vec<String>)| {
         let node = node.filter(|_| nodes[0] != nodes[1] && !values.is_empty())?;
-        let statements = statements::find_with_values(context, check, values);
+        let statements = statements::find(context, check, values);
         statements.into_iter().rfind(|statement| is_delivered_to(statement, node))
     };
     let mut writes: Vec<Statement<'_>> = nodes.into_iter().zip(distinct_values).filter_map(find_last).collect();
     writes.sort_by_key(|statement| statement.sent_at);
-    let describe = |Statement { sent_at, from, to, text, .. }: &Statement<'_>| {
-        (*sent_at, format!("{from} sent {} to {to} at {}.", code(text), format_timestamp(*sent_at)))
-    };
-    let mut facts: Vec<Fact> = writes.iter().map(describe).collect();
+    let mut facts: Vec<Fact> = writes.iter().map(|write| (write.sent_at, write.describe() + ".")).collect();
     if let ([earlier, later], Some((_, sentence))) = (&writes[..], facts.last_mut())
         && !all_statements.iter().any(|other| other.sent_at >= later.sent_at && is_delivered_to(other, earlier.to))
     {

@@ -4,11 +4,13 @@ use std::collections::{BTreeMap, BTreeSet};
 use std::time::Duration;
 
 use netsplit_checker::Operation;
+use netsplit_diagnosis::checks::describe::code;
 use netsplit_nemesis::CLIENTS;
 
 use super::FailedCheck;
 use crate::facts::context::ReportContext;
 use crate::facts::message_trace::{self, DeliveryOutcome, SearchTerms, TracedMessage, host_name};
+use crate::sentences::formatting::format_timestamp;
 
 /// The number of characters that are kept at the start and at the end of a long request. The parameters of a prepared
 /// statement come last.
@@ -35,6 +37,13 @@ pub(crate) struct Statement<'a> {
     pub(crate) returned_at: Option<Duration>,
 }
 
+impl Statement<'_> {
+    /// Returns a clause that says who sent which request to whom, and when.
+    pub(super) fn describe(&self) -> String {
+        format!("{} sent {} to {} at {}", self.from, code(&self.text), self.to, format_timestamp(self.sent_at))
+    }
+}
+
 /// The packets of a request and the first packet of its response.
 struct Exchange<'m, 'a> {
     request: Vec<&'m TracedMessage<'a>>,
@@ -42,22 +51,14 @@ struct Exchange<'m, 'a> {
 }
 
 /// Returns the requests up to the violation that mention the offending row, in the order in which they were sent.
-pub(crate) fn find<'a>(context: &ReportContext<'a>, check: FailedCheck<'_>) -> Vec<Statement<'a>> {
-    find_with_values(context, check, &[])
-}
-
-/// Returns the requests of [`find`] that also mention one of `values`, or all of those requests if `values` is empty.
-pub(crate) fn find_with_values<'a>(
-    context: &ReportContext<'a>,
-    check: FailedCheck<'_>,
-    values: &[String],
-) -> Vec<Statement<'a>> {
+/// Unless `values` is empty, a request must also mention one of them.
+pub(crate) fn find<'a>(context: &ReportContext<'a>, check: FailedCheck<'_>, values: &[String]) -> Vec<Statement<'a>> {
     let mut statements = find_in_both_directions(context, check, values);
     statements.retain(|statement| statement.returned_at.is_none());
     statements
 }
 
-/// Like [`find_with_values`], but also returns the requests whose response mentions the row.
+/// Like [`find`], but also returns the requests whose response mentions the row.
 pub(crate) fn find_in_both_directions<'a>(
     context: &ReportContext<'a>,
     check: FailedCheck<'_>,
