@@ -36,9 +36,7 @@ pub(super) fn operation_for_message<'s, 'a>(
 pub(super) fn message_label(lesson: &Lesson, operation: &Operation<'_>, is_request: bool) -> (Option<usize>, String) {
     let text_label = |text_label: &str| (None, text_label.to_owned());
     match (operation.f(), operation.outcome()) {
-        ("read", _) if is_request => text_label("read"),
-        ("delete", _) if is_request => text_label("delete"),
-        ("swap", _) if is_request => text_label("swap"),
+        (f @ ("read" | "delete" | "swap"), _) if is_request => text_label(f),
         _ if is_request => (lesson.written_value(&operation.invocation.value), String::new()),
         ("read", Outcome::Ok(_)) => match response_values(lesson, operation).as_slice() {
             [] => text_label("nothing"),
@@ -55,8 +53,7 @@ pub(super) fn message_label(lesson: &Lesson, operation: &Operation<'_>, is_reque
 
 /// Returns the values in the response to a read.
 fn response_values(lesson: &Lesson, operation: &Operation<'_>) -> Vec<StoredValue> {
-    let Outcome::Ok(response) = operation.outcome() else { return Vec::new() };
-    lesson.read_values(response)
+    operation.response().map(|response| lesson.read_values(response)).unwrap_or_default()
 }
 
 /// Returns the event for an operation's request and, if the operation completed, the event for its response.
@@ -109,13 +106,13 @@ fn operation_views(lesson: &Lesson, operation: &Operation<'_>) -> Vec<(u64, Host
         |role: &str, held_values| HostView { role: role.to_owned(), holds: held_values, ..HostView::default() };
     let value = lesson.written_value(&operation.invocation.value);
     let value = value.map(|value| StoredValue { value, ..StoredValue::default() }).into_iter().collect();
-    let request_view = match operation.f() {
-        "read" => make_view("reads", value),
-        "delete" => make_view("deletes lunch", value),
-        "swap" => make_view("swaps two days", value),
-        _ => make_view("writes", value),
+    let activity = match operation.f() {
+        "read" => "reads",
+        "delete" => "deletes lunch",
+        "swap" => "swaps two days",
+        _ => "writes",
     };
-    let timed_request_view = (to_millis(operation.invocation.time), request_view);
+    let timed_request_view = (to_millis(operation.invocation.time), make_view(activity, value));
     let Some(completion) = operation.completion else { return vec![timed_request_view] };
     let outcome_view = match (operation.f(), operation.outcome()) {
         ("read", Outcome::Ok(_)) => match response_values(lesson, operation) {

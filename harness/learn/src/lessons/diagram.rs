@@ -1,7 +1,10 @@
 //! Renders the diagram for one point in time: hosts with their stored values, messages in flight, and network
 //! partitions. The player animates the same HTML elements.
 
+use std::collections::BTreeSet;
+
 use maud::{Markup, html};
+use netsplit_compare::statistics::to_f64;
 
 use super::lesson::Lesson;
 use super::messages::Message;
@@ -53,9 +56,7 @@ fn connected_pairs(playback: &Playback) -> Vec<(&str, &str)> {
         let (from, to) = (host_index(&message.from), host_index(&message.to));
         (from.min(to), from.max(to))
     };
-    let mut links: Vec<(usize, usize)> = playback.messages.iter().map(host_index_pair).collect();
-    links.sort_unstable();
-    links.dedup();
+    let links: BTreeSet<(usize, usize)> = playback.messages.iter().map(host_index_pair).collect();
     links.into_iter().map(|(a, b)| (playback.hosts[a].0.as_str(), playback.hosts[b].0.as_str())).collect()
 }
 
@@ -64,7 +65,7 @@ fn connected_pairs(playback: &Playback) -> Vec<(&str, &str)> {
 fn partition_line(lesson: &Lesson, partition: &Partition) -> (Position, Position) {
     let center_of = |side: &Vec<String>| -> Position {
         let positions: Vec<Position> = side.iter().map(|name| host_position(lesson, name)).collect();
-        let host_count = f64::from(u32::try_from(positions.len().max(1)).unwrap_or(1));
+        let host_count = to_f64(positions.len().max(1) as u64);
         (
             positions.iter().map(|(x, _)| x).sum::<f64>() / host_count,
             positions.iter().map(|(_, y)| y).sum::<f64>() / host_count,
@@ -117,10 +118,7 @@ fn render_message(lesson: &Lesson, message: &Message, at_ms: u64) -> Markup {
 /// A lost message stops at the midpoint. A message that a partition delays waits at the midpoint, and then covers the
 /// second half just in time for its arrival.
 fn message_progress(message: &Message, at_ms: u64) -> f64 {
-    let fraction_of_latency = |duration_ms: u64| {
-        f64::from(u32::try_from(duration_ms).unwrap_or(u32::MAX))
-            / f64::from(u32::try_from(message.takes.max(1)).unwrap_or(u32::MAX))
-    };
+    let fraction_of_latency = |duration_ms: u64| to_f64(duration_ms) / to_f64(message.takes.max(1));
     let first_half_progress = fraction_of_latency(at_ms - message.sent).min(0.5);
     if message.lost {
         first_half_progress

@@ -5,12 +5,11 @@
 use std::time::Duration;
 
 use netsplit_nemesis::{Fault, Skew};
-use serde::Serialize;
 
 use super::clients;
 use super::lesson::Lesson;
 use super::messages::Message;
-use super::playback::{HostView, StoredValue, to_millis};
+use super::playback::{HostView, to_millis};
 use crate::recording::log;
 use crate::report::context::ReportContext;
 use crate::report::formatting;
@@ -20,7 +19,7 @@ use crate::report::formatting;
 const MERGE_WINDOW_MS: u64 = 90;
 
 /// A single step of a lesson.
-#[derive(Clone, Debug, PartialEq, Eq, Serialize)]
+#[derive(Clone, Debug, PartialEq, Eq)]
 pub(super) struct Event {
     /// The time of the event, in milliseconds since the start of the run.
     pub(super) at: u64,
@@ -28,7 +27,6 @@ pub(super) struct Event {
     pub(super) says: String,
     /// The values that a read returned, as indices into the lesson's values. `None` unless this event is the response
     /// to a successful read.
-    #[serde(skip)]
     pub(super) read: Option<Vec<usize>>,
 }
 
@@ -126,31 +124,24 @@ fn log_events(lesson: &Lesson, context: &ReportContext<'_>) -> Vec<Event> {
 
 /// Returns an event for the start and for the end of each fault.
 fn fault_events(context: &ReportContext<'_>) -> Vec<Event> {
-    let step_events = |step: &netsplit_nemesis::Step| -> Vec<Event> {
-        let start_and_end_events = |start_text: String, end_text: &str| {
-            vec![Event::new(step.at_ms, start_text), Event::new(step.ends_ms(), end_text.to_owned())]
-        };
-        match &step.fault {
+    let mut events = Vec::new();
+    for step in &context.case.schedule {
+        let (start_text, end_text) = match &step.fault {
             Fault::Cut { sides, .. } => {
                 let sides: Vec<String> = sides.iter().map(|side| formatting::format_list(side)).collect();
-                start_and_end_events(
-                    format!("A partition begins: {}.", sides.join(" cannot reach ")),
-                    "The partition heals.",
-                )
+                (format!("A partition begins: {}.", sides.join(" cannot reach ")), "The partition heals.")
             }
             Fault::Skew { clock: Skew::Jump(offset_ms), .. } => {
                 let nodes = formatting::format_list(&crate::report::message_trace::target_hosts(context, step));
                 let offset = formatting::format_duration(Duration::from_millis(offset_ms.unsigned_abs()));
                 let direction = if *offset_ms < 0 { "behind" } else { "ahead" };
-                start_and_end_events(
-                    format!("The clock of {nodes} is now {offset} {direction}."),
-                    "The clock is accurate again.",
-                )
+                (format!("The clock of {nodes} is now {offset} {direction}."), "The clock is accurate again.")
             }
-            _ => start_and_end_events(format!("A {} fault begins.", step.fault.family()), "The fault ends."),
-        }
-    };
-    context.case.schedule.iter().flat_map(step_events).collect()
+            _ => (format!("A {} fault begins.", step.fault.family()), "The fault ends."),
+        };
+        events.extend([Event::new(step.at_ms, start_text), Event::new(step.ends_ms(), end_text.to_owned())]);
+    }
+    events
 }
 
 /// Returns the state changes of all nodes. Identical changes that happen at about the same time are merged.
@@ -211,14 +202,12 @@ fn describe_value_change(lesson: &Lesson, change: &StateChange<'_>) -> Option<St
         _ => {
             let is_same_link = before.len() == after.len()
                 && before.iter().zip(after).all(|(old_value, new_value)| old_value.of == new_value.of);
-            let omit_repeated_link_name = |stored_value: &StoredValue| {
-                if is_same_link {
-                    StoredValue { of: String::new(), ..stored_value.clone() }
-                } else {
-                    stored_value.clone()
+            let mut before = before.clone();
+            if is_same_link {
+                for stored_value in &mut before {
+                    stored_value.of.clear();
                 }
-            };
-            let before: Vec<StoredValue> = before.iter().map(omit_repeated_link_name).collect();
+            }
             let (after, before) = (lesson.format_values(after), lesson.format_values(&before));
             format!("{nodes} {} {before} with {after}.", verb("replaces", "replace"))
         }

@@ -198,11 +198,10 @@ impl Lesson {
 
     /// Formats values as English, such as `soup` or `pizza for Monday and soup for Tuesday`.
     pub(super) fn format_values(&self, stored_values: &[StoredValue]) -> String {
-        let link_suffix = |stored_value: &StoredValue| {
-            if stored_value.of.is_empty() { String::new() } else { format!(" for {}", stored_value.of) }
+        let format_value = |StoredValue { value, of, .. }: &StoredValue| {
+            let name = self.values[*value];
+            if of.is_empty() { name.to_owned() } else { format!("{name} for {of}") }
         };
-        let format_value =
-            |stored_value: &StoredValue| format!("{}{}", self.values[stored_value.value], link_suffix(stored_value));
         crate::report::formatting::format_list(&stored_values.iter().map(format_value).collect::<Vec<String>>())
     }
 }

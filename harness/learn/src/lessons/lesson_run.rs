@@ -2,7 +2,7 @@
 
 use serde::Serialize;
 
-use super::lesson::{ChoiceSource, Lesson, Question, Scenario, Variation};
+use super::lesson::{ChoiceSource, Lesson, Scenario, Variation};
 use super::playback::Playback;
 use crate::capsule::Capsule;
 use crate::pipeline::Trial;
@@ -67,50 +67,47 @@ impl LessonRun {
         scenario: &'static Scenario,
         registry: &Registry,
     ) -> Result<LessonRun, String> {
-        let error_with_context = |message: String| format!("lesson {}, run {}: {message}", lesson.name, scenario.name);
-        let plan: Plan = serde_json::from_slice(lesson.plan_json.as_bytes())
-            .map_err(|error| error_with_context(error.to_string()))?;
-        let case = Case::from_plan(apply_variation(plan, &scenario.variation), registry)
-            .map_err(|error| error_with_context(error.to_string()))?;
-        let Trial { case, recording, results } =
-            Trial::run(case).map_err(|error| error_with_context(error.to_string()))?;
-        let report = Report { case: &case, recording: &recording, results: &results, replay: "", frequency: None };
+        let plan: Plan = serde_json::from_str(lesson.plan_json).map_err(|error| error.to_string())?;
+        let case =
+            Case::from_plan(apply_variation(plan, &scenario.variation), registry).map_err(|error| error.to_string())?;
+        let trial = Trial::run(case).map_err(|error| error.to_string())?;
+        let report = Report::of_trial(&trial);
         let context = ReportContext::new(&report);
         let playback = Playback::new(lesson, &context);
         let account = report.cause_figure();
+        let sentences: Vec<&str> = playback.events.iter().map(|event| event.says.as_str()).collect();
         let find_event = |search_start: usize, sentence: &str| {
-            (search_start..playback.events.len()).find(|event_index| playback.events[*event_index].says == sentence)
-        };
-        let missing_event_error = |sentence: &str| {
-            let actual_events: Vec<&str> = playback.events.iter().map(|event| event.says.as_str()).collect();
-            error_with_context(format!(
-                "the run has no event `{sentence}`. Its events are:\n  {}",
-                actual_events.join("\n  ")
-            ))
+            let event_index = (search_start..sentences.len()).find(|event_index| sentences[*event_index] == sentence);
+            event_index.ok_or_else(|| {
+                format!("the run has no event `{sentence}`. Its events are:\n  {}", sentences.join("\n  "))
+            })
         };
         let mut notes = vec![None; playback.events.len()];
         let mut search_start = 0;
         for (sentence, note) in scenario.notes {
-            let event_index = find_event(search_start, sentence).ok_or_else(|| missing_event_error(sentence))?;
+            let event_index = find_event(search_start, sentence)?;
             notes[event_index] = Some(*note);
             search_start = event_index + 1;
         }
-        let build_question = |question: &'static Question| {
-            let after_event_index =
-                find_event(0, question.after_event).ok_or_else(|| missing_event_error(question.after_event))?;
-            let choices = build_choices(lesson, &playback, after_event_index, &question.choice_source)
-                .map_err(error_with_context)?;
-            let hides_diagram = matches!(question.choice_source, ChoiceSource::NodeStoring(_));
-            Ok(QuizQuestion {
-                event: after_event_index,
+        let mut questions = Vec::new();
+        for question in scenario.questions {
+            let event = find_event(0, question.after_event)?;
+            questions.push(QuizQuestion {
+                event,
                 asks: question.prompt,
-                choices,
+                choices: build_choices(lesson, &playback, event, &question.choice_source)?,
                 then: question.follow_up,
-                covers: hides_diagram,
-            })
-        };
-        let questions = scenario.questions.iter().map(build_question).collect::<Result<Vec<QuizQuestion>, String>>()?;
-        Ok(LessonRun { scenario, capsule: Capsule::new(&case, &results, None), playback, notes, questions, account })
+                covers: matches!(question.choice_source, ChoiceSource::NodeStoring(_)),
+            });
+        }
+        Ok(LessonRun {
+            scenario,
+            capsule: Capsule::new(&trial.case, &trial.results, None),
+            playback,
+            notes,
+            questions,
+            account,
+        })
     }
 }
 

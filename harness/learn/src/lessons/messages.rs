@@ -1,5 +1,7 @@
 //! Selects the network messages that a lesson shows, and labels them.
 
+use std::collections::BTreeSet;
+
 use serde::Serialize;
 
 use super::clients;
@@ -80,7 +82,6 @@ pub(super) fn visible_messages<'a>(
 ) -> Vec<TracedMessage<'a>> {
     let mut all_traces = message_trace::trace_messages(context, |_, _| true);
     all_traces.retain(|trace| !trace.is_connection_attempt());
-    let relevance_flags: Vec<bool> = all_traces.iter().map(|trace| is_relevant(lesson, context, trace)).collect();
     let find_reply = |request: &TracedMessage<'_>| {
         let arrival_time = request.arrival_time().filter(|_| !request.text().starts_with('→'))?;
         all_traces.iter().position(|trace| {
@@ -88,25 +89,21 @@ pub(super) fn visible_messages<'a>(
             is_reverse_direction && trace.connection.0 == request.connection.0 && trace.sent_at >= arrival_time
         })
     };
-    let reply_indices: Vec<usize> = all_traces
-        .iter()
-        .zip(&relevance_flags)
-        .filter(|(_, flag)| **flag)
-        .filter_map(|(trace, _)| find_reply(trace))
-        .collect();
+    let mut shown_indices = BTreeSet::new();
+    for (index, trace) in all_traces.iter().enumerate().filter(|(_, trace)| is_relevant(lesson, context, trace)) {
+        shown_indices.insert(index);
+        shown_indices.extend(find_reply(trace));
+    }
     // Messages that nodes send after the last response to a client are not part of the lesson.
     let is_to_client = |trace: &TracedMessage<'_>| host_name(context, trace.to) == CLIENTS;
     let client_responses = all_traces.iter().filter(|trace| is_to_client(trace) && to_millis(trace.sent_at) <= end_ms);
     let last_response_time = client_responses.map(|trace| trace.sent_at).max().unwrap_or_default();
-    let is_visible = |index: usize| {
-        let trace = &all_traces[index];
+    let is_visible = |trace: &TracedMessage<'_>| {
         let is_before_end =
             trace.sent_at < last_response_time || (trace.sent_at == last_response_time && is_to_client(trace));
-        (relevance_flags[index] || reply_indices.contains(&index))
-            && is_before_end
-            && to_millis(trace.arrival_time().unwrap_or(trace.sent_at)) >= start_ms
+        is_before_end && to_millis(trace.arrival_time().unwrap_or(trace.sent_at)) >= start_ms
     };
-    (0..all_traces.len()).filter(|index| is_visible(*index)).map(|index| all_traces[index].clone()).collect()
+    shown_indices.into_iter().map(|index| all_traces[index].clone()).filter(is_visible).collect()
 }
 
 /// Returns whether a message involves a client, mentions one of the lesson's links or values, or has a label. Hidden

@@ -71,11 +71,11 @@ pub fn index_entries() -> impl Iterator<Item = IndexEntry> {
 pub fn generate_files(registry: &Registry) -> Result<Vec<(String, String)>, String> {
     let mut files = Vec::new();
     for (lesson_index, lesson) in LESSONS.iter().enumerate() {
-        let runs = lesson
-            .scenarios
-            .iter()
-            .map(|scenario| LessonRun::execute(lesson, scenario, registry))
-            .collect::<Result<Vec<LessonRun>, String>>()?;
+        let mut runs = Vec::new();
+        for scenario in lesson.scenarios {
+            let run = LessonRun::execute(lesson, scenario, registry);
+            runs.push(run.map_err(|message| format!("lesson {}, run {}: {message}", lesson.name, scenario.name))?);
+        }
         files.push((format!("{}.html", lesson.name), page::render_html(&LESSONS, lesson_index, &runs)));
         for run in &runs {
             let capsule = serde_json::to_string_pretty(&run.capsule).expect("a capsule serializes to JSON");

@@ -40,7 +40,7 @@ pub(crate) struct HostView {
 }
 
 /// A network partition: a period in which two groups of nodes cannot reach each other.
-#[derive(Clone, Debug, Serialize)]
+#[derive(Clone, Debug)]
 pub(super) struct Partition {
     /// The time at which the partition starts, in milliseconds.
     pub(super) from: u64,

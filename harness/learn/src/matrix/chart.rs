@@ -156,28 +156,25 @@ enum Row<'a> {
 fn group_by_model<'a>(all_rows: &'a [SystemRow<'a>]) -> Vec<Row<'a>> {
     let mut rows = Vec::new();
     for (rank, name) in MODELS {
-        let system_rows =
-            all_rows.iter().filter(|row| row.result.models.strongest_rank() == Some(rank)).map(Row::System);
-        let group_start = rows.len();
-        rows.extend(system_rows);
-        if rows.len() > group_start {
-            rows.insert(group_start, Row::Model(name));
+        let mut group = all_rows.iter().filter(|row| row.result.models.strongest_rank() == Some(rank)).peekable();
+        if group.peek().is_some() {
+            rows.push(Row::Model(name));
         }
+        rows.extend(group.map(Row::System));
     }
     rows
 }
 
-fn render_system_row(y: u32, line: &SystemRow<'_>) -> Markup {
-    let SystemRow { result, filled_dot: filled_position, hollow_dot: hollow_position, label: label_text } = line;
+fn render_system_row(y: u32, SystemRow { result, filled_dot, hollow_dot, label }: &SystemRow<'_>) -> Markup {
     let x = |fraction: f64| format!("{:.1}", f64::from(PLOT_LEFT) + f64::from(PLOT_WIDTH) * fraction);
     let center_y = y - 4;
     html! {
         g.dot.broken[result.violates_claim()] data-system=(result.system) data-faults=(result.nemesis) {
             text.lanelabel x=(PLOT_LEFT - 10) y=(y) text-anchor="end" { (result.system) }
-            line x1=(x(*hollow_position)) y1=(center_y) x2=(x(*filled_position)) y2=(center_y) {}
-            circle.hollow cx=(x(*hollow_position)) cy=(center_y) r="4.5" {}
-            circle cx=(x(*filled_position)) cy=(center_y) r="4.5" {}
-            text.tick x=(PLOT_RIGHT + 12) y=(y) { (label_text) @if result.violates_claim() { ", violated" } }
+            line x1=(x(*hollow_dot)) y1=(center_y) x2=(x(*filled_dot)) y2=(center_y) {}
+            circle.hollow cx=(x(*hollow_dot)) cy=(center_y) r="4.5" {}
+            circle cx=(x(*filled_dot)) cy=(center_y) r="4.5" {}
+            text.tick x=(PLOT_RIGHT + 12) y=(y) { (label) @if result.violates_claim() { ", violated" } }
         }
     }
 }

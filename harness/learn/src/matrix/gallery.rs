@@ -9,7 +9,6 @@ use super::tour::STOPS;
 use crate::capsule;
 #[doc(hidden)]
 pub use crate::compat::in_comparison_gallery::*;
-use crate::pipeline::Trial;
 use crate::shrink::{Size, with_experiments};
 use netsplit_campaign::SweepError;
 use netsplit_campaign::jobs::{Jobs, JobsError};
@@ -27,9 +26,10 @@ pub fn find_examples(
 ) -> Result<Vec<Counterexample>, JobsError<SweepError>> {
     let mut examples = counterexamples::from_aggregates(aggregates, scope.seeds);
     let bugs = if include_buggy_variants { counterexamples::uncovered_bugs(scope, &examples) } else { Vec::new() };
+    let signatures_by_seed =
+        |cell| jobs.try_map(&scope.runs(first_seed, &[cell]), |params| Ok(params.run(&scope.registry)?.signatures()));
     for bug in bugs {
-        let runs = scope.run_from(first_seed, &bug.cells()[..1], jobs, Trial::signatures)?;
-        let runs: Vec<_> = runs.into_iter().map(|(_, signatures)| signatures).collect();
+        let runs = signatures_by_seed(bug.cells()[0].clone())?;
         let is_new = |candidate: &Counterexample| {
             !examples.iter().any(|existing: &Counterexample| existing.signature.anomaly == candidate.signature.anomaly)
         };
@@ -41,8 +41,7 @@ pub fn find_examples(
     let is_in_scope = |name| include_buggy_variants && scope.systems.iter().any(|system| system.name == name);
     for stop in STOPS.iter().filter(|stop| is_in_scope(stop.system)) {
         let Some(cell) = stop.cell() else { continue };
-        let runs = scope.run_from(first_seed, std::slice::from_ref(&cell), jobs, Trial::signatures)?;
-        let runs: Vec<_> = runs.into_iter().map(|(_, signatures)| signatures).collect();
+        let runs = signatures_by_seed(cell.clone())?;
         let signature = runs.iter().flatten().find(|signature| signature.anomaly == stop.anomaly);
         let example = signature.and_then(|signature| counterexamples::from_runs(&cell, signature.clone(), &runs));
         examples.extend(example.map(|example| Counterexample { seed: first_seed + example.seed, ..example }));

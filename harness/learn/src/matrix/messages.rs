@@ -36,33 +36,25 @@ fn plan_runs(scope: &Scope, node_counts: &[usize]) -> Vec<RunParams> {
         let workload = if is_shortener { RETARGET.name } else { *workloads(system, &scope.registry).first()? };
         Some(Cell::new(system.name, workload, "none"))
     });
-    let runs_for_cell = |cell: Cell| {
-        let run_with_size = move |node_count: &usize| RunParams {
-            cell: cell.clone(),
-            size: RunSize { nodes: *node_count, length_ms: RUN_DURATION_MS, ..scope.size },
-            seed: 0,
-            cluster: None,
-        };
-        node_counts.iter().map(run_with_size).collect::<Vec<_>>()
-    };
-    cells.flat_map(runs_for_cell).collect()
+    let mut runs = Vec::new();
+    for cell in cells {
+        for &nodes in node_counts {
+            let size = RunSize { nodes, length_ms: RUN_DURATION_MS, ..scope.size };
+            runs.push(RunParams { cell: cell.clone(), size, seed: 0, cluster: None });
+        }
+    }
+    runs
 }
 
 /// Measures each system in `scope` at each of the given cluster sizes.
 pub fn measure(scope: &Scope, cluster_sizes: &[usize], jobs: &Jobs<'_>) -> Result<Table, JobsError<SweepError>> {
     let runs = plan_runs(scope, cluster_sizes);
-    let all_service_stats =
-        jobs.try_map(&runs, |params| Ok(Measurement::from_trial(&params.run(&scope.registry)?).service))?;
-    let mut table = Table::new(&COLUMNS);
-    table.rows = runs
-        .iter()
-        .zip(all_service_stats)
-        .map(|(params, service)| {
-            let numbers = [params.size.nodes as u64, service.answered.all, service.messages];
-            std::iter::once(params.cell.system.clone()).chain(numbers.map(|number| number.to_string())).collect()
-        })
-        .collect();
-    Ok(table)
+    let rows = jobs.try_map(&runs, |params| {
+        let service = Measurement::from_trial(&params.run(&scope.registry)?).service;
+        let numbers = [params.size.nodes as u64, service.answered.all, service.messages];
+        Ok(std::iter::once(params.cell.system.clone()).chain(numbers.map(|number| number.to_string())).collect())
+    })?;
+    Ok(Table { rows, ..Table::new(&COLUMNS) })
 }
 
 /// A system's messages per operation at each cluster size.
@@ -74,7 +66,7 @@ struct Series {
 fn parse_series(table: &Table) -> Vec<Series> {
     let mut all_series: Vec<Series> = Vec::new();
     for row in table.rows() {
-        let parse_cell = |column| row.text(column).parse::<f64>().unwrap_or_default();
+        let parse_cell = |column| row.number(column).unwrap_or_default();
         let per_operation = parse_cell("messages") / parse_cell("operations").max(1.0);
         match all_series.last_mut().filter(|series| series.system == row.text("system")) {
             Some(series) => series.messages_per_op.push(per_operation),

@@ -85,15 +85,12 @@ impl ModelResults {
             let names = models.iter().filter(|(_, status)| *status == expected).map(|(name, _)| name.as_str());
             names.collect::<Vec<_>>().join(", ")
         };
-        let strongest_names = match strongest_index {
-            Some(index) => chain[index].0.clone(),
-            None => names_with_status(session_guarantees, ModelStatus::Holds),
+        let (strongest_names, stronger_models) = match strongest_index {
+            Some(index) => (chain[index].0.clone(), &chain[..index]),
+            None => (names_with_status(session_guarantees, ModelStatus::Holds), self.0.as_slice()),
         };
         let strongest_names = if strongest_names.is_empty() { "none".to_owned() } else { strongest_names };
-        let undecided_names = match strongest_index {
-            Some(index) => names_with_status(&chain[..index], ModelStatus::Unknown),
-            None => names_with_status(&self.0, ModelStatus::Unknown),
-        };
+        let undecided_names = names_with_status(stronger_models, ModelStatus::Unknown);
         Some(if undecided_names.is_empty() {
             strongest_names
         } else {

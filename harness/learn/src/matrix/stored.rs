@@ -31,7 +31,7 @@ const CSV_COLUMNS: &[CsvColumn] = &[
     ("system", |row| row.system.clone()),
     ("nemesis", |row| row.nemesis.clone()),
     ("workloads", |row| row.workloads.join("+")),
-    ("claim", |row| row.claim.map(|(level, _)| level.description().to_owned()).unwrap_or_default()),
+    ("claim", |row| format_or_empty(row.claim.map(|(level, _)| level.description()))),
     ("weakened", |row| row.claim.is_some_and(|(_, is_buggy)| is_buggy).to_string()),
     ("strongest", |row| row.models.describe().unwrap_or_default()),
     ("runs", |row| row.failed_runs.all.to_string()),
@@ -52,7 +52,7 @@ const CSV_COLUMNS: &[CsvColumn] = &[
     ("converged", |row| row.converged_runs.hits.to_string()),
     ("converged_ms", |row| format_number((row.converged_runs.hits > 0).then(|| to_ms(row.max_convergence_time)))),
     ("anomaly", |row| row.anomaly().unwrap_or_default().to_owned()),
-    ("seed", |row| row.first_finding.as_ref().map(|finding| finding.seed.to_string()).unwrap_or_default()),
+    ("seed", |row| format_or_empty(row.first_finding.as_ref().map(|finding| finding.seed))),
     ("counterexample", |row| row.counterexample_dir().unwrap_or_default()),
     ("requests", |row| format_sample_size(row.service.availability)),
     ("requests_majority", |row| format_sample_size(row.service.majority)),
@@ -63,13 +63,17 @@ const CSV_COLUMNS: &[CsvColumn] = &[
 /// unknown.
 pub fn to_table(rows: &[MatrixRow]) -> Table {
     let names: Vec<&str> = CSV_COLUMNS.iter().map(|(name, _)| *name).collect();
-    let mut table = Table::new(&names);
-    table.rows = rows.iter().map(|row| CSV_COLUMNS.iter().map(|(_, format_cell)| format_cell(row)).collect()).collect();
-    table
+    let to_cells = |row| CSV_COLUMNS.iter().map(|(_, format_cell)| format_cell(row)).collect();
+    Table { rows: rows.iter().map(to_cells).collect(), ..Table::new(&names) }
 }
 
 fn format_sample_size(rate: Option<SuccessRate>) -> String {
-    rate.and_then(|rate| rate.requests).map(|requests| requests.to_string()).unwrap_or_default()
+    format_or_empty(rate.and_then(|rate| rate.requests))
+}
+
+/// Formats a cell of a machine-readable table, in which an empty cell means unknown.
+pub(crate) fn format_or_empty(value: Option<impl ToString>) -> String {
+    value.map(|value| value.to_string()).unwrap_or_default()
 }
 
 /// Parses a table that [`to_table`] or an earlier release produced.

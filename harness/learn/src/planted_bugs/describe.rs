@@ -9,6 +9,7 @@ use super::bugs::{BUGS, Bug};
 use super::{BugResult, ExampleSize, MAX_MEDIAN_FAULTS, MAX_MEDIAN_OPERATIONS, MedianExampleSize};
 #[doc(hidden)]
 pub use crate::compat::in_planted_bugs_describe::*;
+use crate::matrix::stored::format_or_empty;
 use netsplit_campaign::statistics::wilson_interval;
 use netsplit_report::table::{Row, Table};
 
@@ -45,28 +46,26 @@ pub fn empty_table() -> Table {
 /// An empty cell means that the value is unknown or was not measured, or that detection took longer than one block of
 /// seeds.
 pub fn data_row(bug_result: &BugResult, example: Option<ExampleSize>) -> Vec<String> {
-    let format_or_empty = |value: Option<u64>| value.map(|value| value.to_string()).unwrap_or_default();
-    let bug = bug_result.bug;
-    let (rate_low, rate_high) = wilson_interval(bug_result.found, bug_result.seeds).unwrap_or((0.0, 1.0));
-    let (seeds_needed_low, seeds_needed_high) = bug_result.time_to_detection.interval.unwrap_or_default();
-    let first_detection = bug_result.first.as_ref();
+    let BugResult { bug, seeds, found, first, time_to_detection, alarms } = bug_result;
+    let (rate_low, rate_high) = wilson_interval(*found, *seeds).unwrap_or((0.0, 1.0));
+    let (seeds_needed_low, seeds_needed_high) = time_to_detection.interval.unwrap_or_default();
     let mut cells: Vec<String> = [bug.system, bug.twin, bug.workload, bug.nemesis].map(str::to_owned).to_vec();
     cells.extend([
-        first_detection.map(|(_, signature)| signature.anomaly.clone()).unwrap_or_default(),
-        bug_result.seeds.to_string(),
-        bug_result.found.to_string(),
+        format_or_empty(first.as_ref().map(|(_, signature)| &signature.anomaly)),
+        seeds.to_string(),
+        found.to_string(),
         format!("{rate_low:.4}"),
         format!("{rate_high:.4}"),
-        format_or_empty(first_detection.map(|(seed, _)| *seed)),
-        bug_result.time_to_detection.block.to_string(),
-        bug_result.time_to_detection.blocks.to_string(),
-        format_or_empty(bug_result.time_to_detection.median),
+        format_or_empty(first.as_ref().map(|(seed, _)| seed)),
+        time_to_detection.block.to_string(),
+        time_to_detection.blocks.to_string(),
+        format_or_empty(time_to_detection.median),
         format_or_empty(seeds_needed_low),
         format_or_empty(seeds_needed_high),
-        format_or_empty(example.map(|size| size.faults as u64)),
-        format_or_empty(example.map(|size| size.operations as u64)),
-        example.map(|size| size.is_minimal.to_string()).unwrap_or_default(),
-        bug_result.alarms.0.to_string(),
+        format_or_empty(example.map(|size| size.faults)),
+        format_or_empty(example.map(|size| size.operations)),
+        format_or_empty(example.map(|size| size.is_minimal)),
+        alarms.0.to_string(),
         bug_result.passed().to_string(),
     ]);
     cells

@@ -12,6 +12,7 @@ use super::{SeedResults, ServerResult};
 #[doc(hidden)]
 pub use crate::compat::in_servers_describe::*;
 use crate::costs;
+use crate::matrix::stored::format_or_empty;
 use crate::report::layout::render_inline_code;
 use crate::report::{escaped_for_markdown, format_count};
 use crate::shrink::Size;
@@ -58,10 +59,6 @@ fn run_cells(prefix: &str, runs: Option<&SeedResults>) -> [(String, String); 6] 
         ("not_run", format_or_empty(runs.and_then(|runs| runs.not_run.as_ref()))),
     ]
     .map(|(name, cell)| (format!("{prefix}{name}"), cell))
-}
-
-fn format_or_empty(value: Option<impl ToString>) -> String {
-    value.map(|value| value.to_string()).unwrap_or_default()
 }
 
 /// Merges two tables. A row in `new_table` replaces the row in `old_table` for the same server and version. If the
