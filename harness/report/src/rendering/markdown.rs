@@ -135,7 +135,7 @@ impl MarkdownWriter {
             Block::Text(text) | Block::Note(text) => self.write_paragraph(&escaped(text)),
             Block::List(items) => self.write_lines(items.iter().map(|item| format!("- {}", escaped(item)))),
             Block::Steps(steps) => {
-                self.write_lines((1..).zip(steps).map(|(number, step)| format!("{number}. {}", escaped(step))))
+                self.write_lines((1..).zip(steps).map(|(number, step)| format!("{number}. {}", escaped(step))));
             }
             Block::Tiles(tiles) => {
                 let tile_texts =
