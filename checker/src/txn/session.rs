@@ -238,8 +238,8 @@ fn external_reads(txns: &Txns, writes: &Writes, txn: u32) -> Result<Vec<Read>, B
             reads.push(Read { key: mop.key, writer: None });
         } else {
             match writes.find_source(txns, txn, mop) {
-                Ok(writer) => reads.push(Read { key: mop.key, writer: Some(writer) }),
-                Err(invalid_read) => return reject(invalid_read.describe(txns, txn, mop)),
+                Ok(source) => reads.push(Read { key: mop.key, writer: Some(source) }),
+                Err(error) => return reject(error.describe(txns, txn, mop)),
             }
         }
     }

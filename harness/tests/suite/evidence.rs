@@ -18,17 +18,18 @@ fn check(operations: &str, flags: &str) -> CommandOutput {
         let (request, result) =
             step.split_once(" -> ").map_or((step, None), |(request, result)| (request, Some(result)));
         let Some((f, argument)) = request.split_once(' ') else {
-            writeln!(text, "{{:process :nemesis, :type :info, :f :{request}, :value nil}}").unwrap();
+            writeln!(text, "{{:process :nemesis, :type :info, :f :{request}, :value nil}}").expect("a string grows");
             continue;
         };
         let completion = result.map_or(("info", argument), |result| ("ok", result));
         for (kind, value) in [("invoke", argument), completion] {
-            writeln!(text, "{{:process {process}, :type :{kind}, :f :{f}, :value {value}{mark}}}").unwrap();
+            writeln!(text, "{{:process {process}, :type :{kind}, :f :{f}, :value {value}{mark}}}")
+                .expect("a string grows");
         }
     }
 
-    let dir = tempfile::tempdir().unwrap();
-    fs::write(dir.path().join("h.edn"), text).unwrap();
+    let dir = tempfile::tempdir().expect("a temporary directory");
+    fs::write(dir.path().join("h.edn"), text).expect("the directory is writable");
     run_in(dir.path(), &format!("check h.edn {flags}"))
 }
 

@@ -105,7 +105,7 @@ fn render_chart(context: &ReportContext<'_>, reads: &[FinalRead<'_>], sample_int
         let lane = nodes.iter().position(|node| *node == read.node)?;
         Some((axis.x(read.at), top + LANE_HEIGHT / 2 - 3 + y_offset + LANE_HEIGHT * lane as u64))
     };
-    let content = html! {
+    let body = html! {
         (axis.render_ticks(top, bottom))
         (axis.render_heal_line(context, bottom))
         @for (lane_index, node) in nodes.iter().enumerate() {
@@ -117,5 +117,5 @@ fn render_chart(context: &ReportContext<'_>, reads: &[FinalRead<'_>], sample_int
             (render_dots(class, shown.filter_map(|read| dot_position(read, y_offset))))
         }
     };
-    render_svg(&axis, bottom, "agreement", "Final reads at each node", &content)
+    render_svg(&axis, bottom, "agreement", "Final reads at each node", &body)
 }

@@ -133,13 +133,13 @@ pub(crate) fn render_run_chart(
     title: &str,
     plot: &Markup,
 ) -> Markup {
-    let content = html! {
+    let body = html! {
         (axis.render_bands(context, 4, bottom))
         (axis.render_ticks(4, bottom))
         (axis.render_heal_line(context, bottom))
         (plot)
     };
-    render_svg(axis, bottom, id, title, &content)
+    render_svg(axis, bottom, id, title, &body)
 }
 
 /// Wraps `content` in an SVG element with a title and a description.
