@@ -12,7 +12,7 @@ use crate::matrix::service_stats::{ServiceFigures, SuccessRate};
 use netsplit_compare::statistics::to_ms;
 use netsplit_compare::statistics::{Ratio, fraction, to_u64};
 use netsplit_compare::wording::cell::format_number;
-use netsplit_report::table::{Row, Table};
+use netsplit_report::table::{Row, Table, format_or_empty};
 
 const LEVELS: [Level; 7] = [
     Level::Linearizable,
@@ -69,11 +69,6 @@ pub fn to_table(rows: &[MatrixRow]) -> Table {
 
 fn format_sample_size(rate: Option<SuccessRate>) -> String {
     format_or_empty(rate.and_then(|rate| rate.requests))
-}
-
-/// Formats a cell of a machine-readable table, in which an empty cell means unknown.
-pub(crate) fn format_or_empty(value: Option<impl ToString>) -> String {
-    value.map(|value| value.to_string()).unwrap_or_default()
 }
 
 /// Parses a table that [`to_table`] or an earlier release produced.

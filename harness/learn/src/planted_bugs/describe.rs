@@ -9,9 +9,8 @@ use super::bugs::{BUGS, Bug};
 use super::{BugResult, ExampleSize, MAX_MEDIAN_FAULTS, MAX_MEDIAN_OPERATIONS, MedianExampleSize};
 #[doc(hidden)]
 pub use crate::compat::in_planted_bugs_describe::*;
-use crate::matrix::stored::format_or_empty;
 use netsplit_campaign::statistics::wilson_interval;
-use netsplit_report::table::{Row, Table};
+use netsplit_report::table::{Row, Table, format_or_empty};
 
 const COLUMNS: [&str; 20] = [
     "bug",

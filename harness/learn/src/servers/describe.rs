@@ -6,13 +6,12 @@
 use maud::{Markup, html};
 use netsplit_checker::escape;
 use netsplit_core::config::built_in::{BuiltInServer, Citation};
-use netsplit_report::table::{Row, Table};
+use netsplit_report::table::{Row, Table, format_or_empty};
 
 use super::{SeedResults, ServerResult};
 #[doc(hidden)]
 pub use crate::compat::in_servers_describe::*;
 use crate::costs;
-use crate::matrix::stored::format_or_empty;
 use crate::report::layout::render_inline_code;
 use crate::report::{escaped_for_markdown, format_count};
 use crate::shrink::Size;

@@ -25,6 +25,12 @@ pub struct Table {
     pub rows: Vec<Vec<String>>,
 }
 
+/// Formats a cell of a machine-readable table, in which an empty cell means unknown.
+#[doc(hidden)]
+pub fn format_or_empty(value: Option<impl ToString>) -> String {
+    value.map(|value| value.to_string()).unwrap_or_default()
+}
+
 impl Table {
     /// Creates an empty table with the given column names.
     pub fn new(headings: &[&str]) -> Table {
