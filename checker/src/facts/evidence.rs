@@ -3,11 +3,12 @@
 //!
 //! Every time in this module is a position in the history.
 
-use std::collections::BTreeMap;
+use std::collections::BTreeSet;
 
 use super::Facts;
-use crate::data::{Data, DataType, Object};
-use crate::{Actor, Event, Operation};
+use super::faults::{FaultEvidence, FaultProgress, Load};
+use crate::data::{Data, DataType, NEVER, Object};
+use crate::{Event, Kind, Operation};
 
 /// The reads and faults that a history has tested.
 #[derive(Debug)]
@@ -17,6 +18,8 @@ pub struct PassEvidence<'h> {
     pub reads: Option<ReadEvidence>,
     /// The faults, in the order in which they began. A history without requests has none.
     pub faults: Vec<FaultEvidence<'h>>,
+    /// The number of nodes that failed every request after the last tested fault, while other nodes responded.
+    pub silent_nodes: usize,
 }
 
 /// How a successful read relates to the writes to its key, from the weakest evidence to the strongest. A conditional
@@ -31,59 +34,63 @@ pub enum ReadEvidence {
     AfterWrite,
 }
 
-/// A fault, and the requests around it.
-#[derive(Debug)]
-#[non_exhaustive]
-pub struct FaultEvidence<'h> {
-    /// The name of the event that began the fault, such as `crash`.
-    pub name: &'h str,
-    /// How far the requests followed the fault.
-    pub progress: FaultProgress,
-}
-
-/// How far the requests followed a fault.
-#[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub enum FaultProgress {
-    /// The fault ended before the first request began.
-    BeforeRequests,
-    /// No response came after the fault began.
-    Unanswered,
-    /// A response came during the fault, but none afterward.
-    AnsweredDuring,
-    /// A request came before or during the fault, and a response came after it.
-    AnsweredAfter,
-}
-
 impl<'h> PassEvidence<'h> {
     pub(super) fn new(facts: &Facts<'h>) -> PassEvidence<'h> {
         let events = &facts.history.events;
         let is_response = |event: &Event| event.client_process().is_some() && (facts.schema.is_response)(event);
-        let follow = |first: &Operation<'_>| {
-            follow_faults(events.iter().enumerate(), first.invoked_at, events.iter().rposition(is_response))
+        let reads = facts.data().map(|data| {
+            let evidence = reads(data, &facts.operations).map(|(object, read)| relate(read, object));
+            evidence.max().unwrap_or(ReadEvidence::BeforeWrites)
+        });
+        let Some(first) = facts.operations.first() else {
+            return PassEvidence { reads, faults: Vec::new(), silent_nodes: 0 };
         };
 
-        PassEvidence {
-            reads: facts.data().map(|data| strongest_read(data, &facts.operations)),
-            faults: facts.operations.first().map(follow).unwrap_or_default(),
-        }
+        // Without a data type, every request counts as a write, and every response as a read.
+        let load = match facts.data() {
+            Some(data) => load_on(data, &facts.operations),
+            None => Load {
+                first_write: first.invoked_at,
+                first_acknowledgment: first.invoked_at,
+                last_response: events.iter().rposition(is_response),
+            },
+        };
+        let faults = load.follow_faults(events.iter().enumerate());
+
+        let tested = faults.iter().filter(|fault| fault.progress == FaultProgress::AnsweredAfter);
+        let last_end = tested.filter_map(|fault| fault.ended_at).max();
+        let silent_nodes = last_end.map_or(0, |end| count_silent_nodes(&events[end..], is_response));
+        PassEvidence { reads, faults, silent_nodes }
     }
 }
 
-fn strongest_read(data: &Data<'_>, operations: &[Operation<'_>]) -> ReadEvidence {
-    let reads = data.objects.values().flat_map(|object| object.reads.iter().map(move |read| (object, &read.operation)));
-    let conditional_writes = operations
-        .iter()
-        .filter(|operation| reveals_state(data.kind, operation))
-        .filter_map(|write| Some((data.objects.get(&write.invocation.key)?, write)));
-
-    let mut strongest = ReadEvidence::BeforeWrites;
-    for (object, read) in reads.chain(conditional_writes) {
-        strongest = strongest.max(relate(read, object));
-        if strongest == ReadEvidence::AfterWrite {
-            break;
-        }
+fn load_on(data: &Data<'_>, operations: &[Operation<'_>]) -> Load {
+    let writes = || data.objects.values().flat_map(|object| &object.writes);
+    Load {
+        first_write: writes().map(|write| write.began_at).min().unwrap_or(NEVER),
+        first_acknowledgment: writes().map(|write| write.known_at).min().unwrap_or(NEVER),
+        last_response: reads(data, operations).filter_map(|(_, read)| read.completed_at).max(),
     }
-    strongest
+}
+
+/// Counts the nodes that respond to no request, although they get one after the first response of another node.
+fn count_silent_nodes(events: &[Event], is_response: impl Fn(&Event) -> bool) -> usize {
+    let requests = events.iter().skip_while(|event| !is_response(event)).filter(|event| event.kind == Kind::Invoke);
+    let mut nodes: BTreeSet<&str> = requests.filter_map(|request| request.node.as_deref()).collect();
+    for node in events.iter().filter(|event| is_response(event)).filter_map(|response| response.node.as_deref()) {
+        nodes.remove(node);
+    }
+    nodes.len()
+}
+
+/// Returns the successful reads and conditional writes, each with the operations on its key.
+fn reads<'d, 'h>(
+    data: &'d Data<'h>,
+    operations: &'d [Operation<'h>],
+) -> impl Iterator<Item = (&'d Object<'h>, &'d Operation<'h>)> {
+    let reads = data.objects.values().flat_map(|object| object.reads.iter().map(move |read| (object, &read.operation)));
+    let conditional_writes = operations.iter().filter(|operation| reveals_state(data.kind, operation));
+    reads.chain(conditional_writes.filter_map(|write| Some((data.objects.get(&write.invocation.key)?, write))))
 }
 
 /// Returns whether the response to a write depends on the earlier writes.
@@ -104,66 +111,4 @@ fn relate(read: &Operation<'_>, object: &Object<'_>) -> ReadEvidence {
     } else {
         ReadEvidence::BeforeWrites
     }
-}
-
-/// An event of the nemesis that is not the end of an earlier fault.
-struct Start<'h> {
-    event: &'h Event,
-    position: usize,
-    healed_at: Option<usize>,
-}
-
-/// Compares the faults among `events` with the first invocation and the last response of the clients.
-///
-/// netsplit ends the fault `crash` with the event `heal-crash`. Jepsen has no such rule, so its fault lasts at most until
-/// the next event of the nemesis, and any later response counts. An event named `stop…` or `heal…` begins no fault.
-pub(crate) fn follow_faults<'h>(
-    events: impl Iterator<Item = (usize, &'h Event)>,
-    first_request: usize,
-    last_response: Option<usize>,
-) -> Vec<FaultEvidence<'h>> {
-    let starts = pair_starts_with_ends(events);
-    let mut faults = Vec::new();
-
-    for (number, Start { event, position, healed_at }) in starts.iter().enumerate() {
-        let next = starts.get(number + 1);
-        // Jepsen logs each action twice, when it begins and when it has taken effect.
-        let is_repeated = next.is_some_and(|next| next.event.f == event.f);
-        let is_repair = event.f.starts_with("stop") || event.f.starts_with("heal");
-        if healed_at.is_none() && (is_repeated || is_repair) {
-            continue;
-        }
-
-        let progress = if healed_at.or(next.map(|next| next.position)).is_some_and(|end| end < first_request) {
-            FaultProgress::BeforeRequests
-        } else if last_response < Some(*position) {
-            FaultProgress::Unanswered
-        } else if last_response < *healed_at {
-            FaultProgress::AnsweredDuring
-        } else {
-            FaultProgress::AnsweredAfter
-        };
-        faults.push(FaultEvidence { name: &event.f, progress });
-    }
-    faults
-}
-
-fn pair_starts_with_ends<'h>(events: impl Iterator<Item = (usize, &'h Event)>) -> Vec<Start<'h>> {
-    let mut starts: Vec<Start<'h>> = Vec::new();
-    let mut active = BTreeMap::new();
-
-    for (position, event) in events {
-        if !matches!(&event.process, Actor::Other(actor) if &**actor == "nemesis") {
-            continue;
-        }
-
-        if let Some(number) = event.f.strip_prefix("heal-").and_then(|name| active.remove(&(name, &event.value))) {
-            let start: &mut Start<'h> = &mut starts[number];
-            start.healed_at = Some(position);
-        } else {
-            active.insert((&*event.f, &event.value), starts.len());
-            starts.push(Start { event, position, healed_at: None });
-        }
-    }
-    starts
 }

@@ -3,12 +3,14 @@
 //! Facts do not depend on a system's guarantees. The anomalies and the evidence are computed on first use.
 
 mod checks;
-pub(crate) mod evidence;
+mod evidence;
+pub(crate) mod faults;
 
 use std::cell::OnceCell;
 
 pub use self::checks::{Checked, CheckerResult, HistoryChecks};
-pub use self::evidence::{FaultEvidence, FaultProgress, PassEvidence, ReadEvidence};
+pub use self::evidence::{PassEvidence, ReadEvidence};
+pub use self::faults::{FaultEvidence, FaultProgress};
 use crate::data::{Data, DataType};
 use crate::double_claims::{self, DoubleClaims};
 use crate::finding::Finding;
@@ -18,6 +20,9 @@ use crate::{Event, History, Kind, Operation, Value, Verdict};
 
 /// The most lost writes that get a counterexample.
 const MAX_COUNTEREXAMPLES: usize = 100;
+
+/// The reason why a history in which no read follows a write is no evidence.
+pub const UNREAD_WRITES: &str = "no key was read after it was written";
 
 /// How to read the operations of a history.
 #[derive(Clone, Debug)]

@@ -7,7 +7,7 @@ use hashbrown::HashSet;
 #[doc(hidden)]
 pub use crate::compat::in_judge_compact::*;
 use crate::facts::FaultProgress;
-use crate::facts::evidence::follow_faults;
+use crate::facts::faults::Load;
 use crate::hash::BuildWordHasher;
 use crate::history::Events;
 use crate::history::compact::{Cell, CompactHistory, NIL};
@@ -99,36 +99,39 @@ impl CompactHistory {
 
     /// Returns whether a read began after a write had stored a value under its key, and every fault was tested.
     fn has_full_evidence(&self) -> bool {
-        let positions = 0..self.len();
-        let others = positions.clone().filter(|position| self.kind(*position).is_none());
-        let first_request = positions.clone().find(|position| self.kind(*position).is_some()).unwrap_or(0);
-        let last_response = positions.rev().find(|position| self.kind(*position) == Some(Kind::Ok));
+        let read_id = self.cells.lookup_text("read");
+        let is_read = |position: usize| Some(self.op_name_id(position)) == read_id;
+        let Some(first_write) = self.first_write_if_read(is_read) else { return false };
+        let last_response =
+            (0..self.len()).rfind(|&position| self.kind(position) == Some(Kind::Ok) && is_read(position));
 
-        let faults = follow_faults(
-            others.map(|position| (position, self.overflow_event(position))),
-            first_request,
-            last_response,
-        );
-        faults.iter().all(|fault| fault.progress == FaultProgress::AnsweredAfter) && self.has_read_after_write()
+        let others = (0..self.len()).filter(|position| self.kind(*position).is_none());
+        let load = Load { first_write, first_acknowledgment: first_write, last_response };
+        let faults = load.follow_faults(others.map(|position| (position, self.overflow_event(position))));
+
+        // Only the general path looks for silent nodes.
+        let has_nodes = self.event(first_write).node.is_some();
+        faults.iter().all(|fault| fault.progress == FaultProgress::AnsweredAfter && !has_nodes)
     }
 
-    fn has_read_after_write(&self) -> bool {
-        let read_id = self.cells.lookup_text("read");
-        let mut written_keys = BTreeSet::new();
+    /// Returns the position of the first acknowledged write, if some key was read after a write to it.
+    fn first_write_if_read(&self, is_read: impl Fn(usize) -> bool) -> Option<usize> {
+        let mut written_at = BTreeMap::new();
         let mut late_readers = BTreeSet::new();
 
-        (0..self.len()).any(|position| {
+        (0..self.len()).find(|&position| {
             let Some((process, kind)) = self.process_and_kind(position) else { return false };
-            if Some(self.op_name_id(position)) != read_id {
+            if !is_read(position) {
                 let result = self.cells.decode(self.value(position));
                 if kind == Kind::Ok && result.as_refused().is_none() && has_value(&result) {
-                    written_keys.insert(self.key(position));
+                    written_at.entry(self.key(position)).or_insert(position);
                 }
-            } else if kind == Kind::Invoke && written_keys.contains(&self.key(position)) {
+            } else if kind == Kind::Invoke && written_at.contains_key(&self.key(position)) {
                 late_readers.insert(process);
             }
             kind != Kind::Invoke && late_readers.remove(&process) && kind == Kind::Ok
-        })
+        })?;
+        written_at.into_values().min()
     }
 
     /// Returns whether the clients only used the `supported_ops` operations and invoked every read without an argument.

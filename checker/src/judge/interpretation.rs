@@ -151,11 +151,11 @@ impl<'a> Interpretation<'a> {
         Facts::new(&self.history, operations, Schema { initial, ..Schema::new(data_type, final_from) })
     }
 
-    /// Returns the reason if no write is known to have taken effect, according to the `facts` of this history.
+    /// Returns the reason if too few operations succeeded for a pass, according to the `facts` of this history.
     ///
     /// [`Interpretation::judge`] ignores this, because a shrunk run that no longer writes still passes.
-    pub fn missing_writes(&self, facts: &Facts<'_>) -> Option<&'static str> {
-        vacuity::missing_writes(self, &facts.operations).filter(|_| !facts.operations.is_empty())
+    pub fn find_shortfall(&self, facts: &Facts<'_>) -> Option<&'static str> {
+        vacuity::find_shortfall(self, facts).filter(|_| !facts.operations.is_empty())
     }
 
     /// Returns the assumptions that `verdict` may depend on. `options` are those that produced the verdict.

@@ -1,31 +1,79 @@
 //! Finds histories in which nothing was written or read. Reads of an object that never changed agree with every model, so such
 //! a history shows nothing about the system.
 
+use std::collections::BTreeMap;
+
 use super::inference::{self, is_counter_update, returns_value};
 use super::{Interpretation, parse_initial_value};
+use crate::data::transaction_steps;
+use crate::facts::{Facts, UNREAD_WRITES};
 use crate::{Event, History, Kind, Operation, Outcome, Value};
 
 /// The operations that store their argument.
 const VALUE_WRITES: [&str; 13] =
     ["write", "cas", "claim", "create", "put", "append", "add", "enqueue", "push", "transfer", "swap", "bid", "submit"];
 
+/// The writes whose response says nothing about earlier writes.
+const BLIND_WRITES: [&str; 7] = ["write", "put", "append", "add", "enqueue", "push", "transfer"];
+
+/// The transaction steps that return a value.
+const READ_STEPS: [&str; 3] = ["r", "read", "poll"];
+
 /// The transaction steps that store their last item.
 const WRITE_STEPS: [&str; 5] = ["w", "write", "append", "insert", "send"];
 
-/// Returns the reason if the model has writes, but no write of a value is known to have taken effect.
-pub(super) fn missing_writes(
-    interpretation: &Interpretation<'_>,
-    operations: &[Operation<'_>],
-) -> Option<&'static str> {
+/// Returns the reason if too few operations succeeded for the model to compare them.
+pub(super) fn find_shortfall(interpretation: &Interpretation<'_>, facts: &Facts<'_>) -> Option<&'static str> {
     let model = interpretation.model;
     let workload = model.split(['/', '(']).next().unwrap_or(model);
     let has_steps = matches!(workload, "list-append" | "rw-register" | "multi-register" | "long-fork" | "kafka");
     let names = inference::model_operations(model).unwrap_or_default();
     if !has_steps && !names.iter().any(|name| VALUE_WRITES.contains(name)) {
-        return None;
+        let successes = facts.operations.iter().filter(|operation| operation.is_ok());
+        return (successes.count() == 1).then_some("only one operation succeeded");
     }
 
-    let is_counter = inference::is_counter(model);
+    // With a data type, the facts relate the reads to the writes.
+    let is_unread = || facts.schema.data_type.is_none() && !reads_written_key(&facts.operations, has_steps);
+    missing_writes(interpretation, &facts.operations, has_steps).or_else(|| is_unread().then_some(UNREAD_WRITES))
+}
+
+/// Returns whether a response could have depended on a write, because it came later and is about the same key.
+fn reads_written_key(operations: &[Operation<'_>], has_steps: bool) -> bool {
+    let mut first_writes: BTreeMap<&Value, usize> = BTreeMap::new();
+    for write in operations.iter().filter(|operation| operation.outcome() != Outcome::Fail) {
+        let steps = WRITE_STEPS.into_iter().flat_map(|name| transaction_steps(&write.invocation.value, name));
+        let own_key = (!has_steps && VALUE_WRITES.contains(&write.f())).then_some(&write.invocation.key);
+        for key in steps.map(|(key, _)| key).chain(own_key) {
+            first_writes.entry(key).or_insert(write.invoked_at);
+        }
+    }
+
+    operations.iter().any(|read| {
+        let Some(response) = read.response() else { return false };
+        let is_earlier = |&time: &usize| Some(time) < read.completed_at && time != read.invoked_at;
+        let is_written = |key: &Value| first_writes.get(key).is_some_and(is_earlier);
+        if has_steps {
+            // Some formats have no order between sessions, so a value counts wherever it was read.
+            return step_values(response, &READ_STEPS).any(has_value)
+                || READ_STEPS
+                    .into_iter()
+                    .flat_map(|name| transaction_steps(response, name))
+                    .any(|(key, _)| is_written(key));
+        }
+
+        let key = &read.invocation.key;
+        !BLIND_WRITES.contains(&read.f()) && (is_written(key) || key.is_nil() && first_writes.values().any(is_earlier))
+    })
+}
+
+/// Returns the reason if no write of a value is known to have taken effect.
+fn missing_writes(
+    interpretation: &Interpretation<'_>,
+    operations: &[Operation<'_>],
+    has_steps: bool,
+) -> Option<&'static str> {
+    let is_counter = inference::is_counter(interpretation.model);
     let writes_value = |operation: &Operation<'_>| {
         let argument = &operation.invocation.value;
         if has_steps {
@@ -50,7 +98,7 @@ pub(super) fn missing_writes(
     let initial = if is_counter && initial.is_nil() { Value::Int(0) } else { initial };
     let is_new = |value: &Value| has_value(value) && *value != initial;
     let observes_write = |operation: &Operation<'_>| match operation.outcome() {
-        Outcome::Ok(steps) if has_steps => step_values(steps, &["r", "read", "poll"]).any(is_new),
+        Outcome::Ok(steps) if has_steps => step_values(steps, &READ_STEPS).any(is_new),
         Outcome::Ok(result) if returns_value(operation.f()) || operation.f() == "drain" => is_new(result),
         Outcome::Ok(result) => result.as_refused().is_some_and(is_new),
         Outcome::Fail | Outcome::Info => false,
@@ -110,7 +158,7 @@ mod tests {
                 "1 invoke txn [[w x 1]]\n1 info txn [[w x 1]]\n0 invoke txn [[r x nil]]\n0 ok txn [{step}]"
             ));
             let interpretation = Interpretation::new("rw-register", None, &history);
-            assert_eq!(interpretation.missing_writes(&interpretation.facts(None)), expected, "{step}");
+            assert_eq!(interpretation.find_shortfall(&interpretation.facts(None)), expected, "{step}");
         }
     }
 }

@@ -121,12 +121,11 @@ impl CompactAppendHistory {
     /// list.
     ///
     /// The set is empty if the history is strictly serializable. Returns `None` if this check cannot decide, or if the
-    /// history lacks reads or appends.
+    /// history has no read of an element.
     pub fn anomalous_keys(self) -> Option<BTreeSet<i64>> {
         // Transactions may complete in a different order than they were invoked.
-        let has_reads = self.steps.iter().any(|step| matches!(step.kind, StepKind::Read(_)));
-        let has_appends = self.steps.iter().any(|step| matches!(step.kind, StepKind::Append(_)));
-        let list_accesses = self.index_lists().filter(|_| has_reads && has_appends)?;
+        let has_reads = self.steps.iter().any(|step| matches!(step.kind, StepKind::Read(1..)));
+        let list_accesses = self.index_lists().filter(|_| has_reads)?;
         let mut suspect_txns: Vec<usize> =
             (0..self.txns.len()).filter(|txn| !self.is_consistent(*txn, &list_accesses)).collect();
         let mut graph = GraphBuilder::new(self.txns.len());

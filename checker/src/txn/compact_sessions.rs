@@ -66,6 +66,12 @@ impl CompactSessions {
         self.steps.iter().any(|step| step.is_write && step.value.is_some())
     }
 
+    /// Returns whether any transaction read a value.
+    #[doc(hidden)]
+    pub fn has_read_value(&self) -> bool {
+        self.steps.iter().any(|step| !step.is_write && step.value.is_some())
+    }
+
     /// Returns the same verdicts as [`levels_up_to`](super::levels_up_to) would for this history.
     pub fn levels_up_to(&self, strongest: Model) -> BTreeMap<Model, Verdict> {
         let invalid_txn_steps = match self.resolve_reads() {

@@ -14,7 +14,7 @@ pub(super) fn decide_imported(
     model: Model,
     verdict: &mut Verdict,
 ) -> Untested {
-    match decide(&Contract::default(), facts, history.missing_writes(facts), model, verdict).outcome {
+    match decide(&Contract::default(), facts, history.find_shortfall(facts), model, verdict).outcome {
         Outcome::Kept(untested) => return untested,
         Outcome::WithoutEvidence(reason) => *verdict = Verdict::vacuous(reason),
         Outcome::Violated | Outcome::Undecided => {}

@@ -90,7 +90,7 @@ fn try_check_sessions(
     }
     let (limits, decompression_limits) = configured_read_limits();
     let (sessions, assumption) = formats::read_plain_sessions(open(path)?, format, limits, decompression_limits)?;
-    if !sessions.has_writes() {
+    if !sessions.has_writes() || !sessions.has_read_value() {
         return None;
     }
     let judgement = judge::check_plain_sessions(model, init, &sessions)?;

@@ -77,6 +77,31 @@ fn check_counts_the_hidden_writes_and_the_unread_keys() {
 }
 
 #[test]
+fn every_model_needs_a_response_that_could_depend_on_a_write() {
+    for (model, write, unrelated, related) in [
+        (
+            "list-append",
+            "txn [[:append 1 1]] -> [[:append 1 1]]",
+            "txn [[:r 2 nil]] -> [[:r 2 nil]]",
+            "txn [[:r 1 nil]] -> [[:r 1 [1]]]",
+        ),
+        (
+            "rw-register",
+            "txn [[:w 1 1]] -> [[:w 1 1]]",
+            "txn [[:r 2 nil]] -> [[:r 2 nil]]",
+            "txn [[:r 1 nil]] -> [[:r 1 1]]",
+        ),
+        ("fifo-queue", "enqueue 1 -> 1", "enqueue 2 -> 2", "dequeue nil -> 1"),
+        ("unique-ids", "generate nil -> 1", "generate nil", "generate nil -> 2"),
+    ] {
+        let code = |rest: &str| check(&format!("{write}; {rest}"), &format!("--model {model}")).code;
+        assert_eq!(code(unrelated), 2, "{model}");
+        assert_eq!(code(related), 0, "{model}");
+        assert_eq!(code(&format!("{related}; kill; start")), 2, "{model}");
+    }
+}
+
+#[test]
 fn the_fast_path_needs_the_same_evidence() {
     for (history, code, warns) in [
         ("write 1 -> 1; kill; read nil -> 1", 0, false),
@@ -100,7 +125,7 @@ fn a_fault_that_ends_before_the_load_is_not_tested() {
     let run = run_in(dir.path(), &format!("{early} --fault crash=n2,at=10s,for=1s"));
     let stored = run_in(dir.path(), "check latest");
     for output in [run, stored] {
-        let warning = "warning: The pass does not cover 1 fault that ended before the first request.";
+        let warning = "warning: The pass does not cover 1 fault that ended before the load had an effect.";
         assert_eq!((output.code, output.stdout.contains(warning)), (0, true), "{}", output.stdout);
     }
 }

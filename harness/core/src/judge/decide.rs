@@ -7,17 +7,18 @@
 //! |--:|---|---|--:|
 //! | 1 | has a violation | violated | 1 |
 //! | 2 | exceeds the limits of the checker | undecided | 2 |
-//! | 3 | has nothing for the checker to compare, such as a write whose loss could be seen | without evidence | 2 |
-//! | 4 | has [too few successful requests](super::availability), or no successful write | without evidence | 2 |
+//! | 3 | has nothing for its checker to compare, such as a write whose loss could be seen | without evidence | 2 |
+//! | 4 | has no successful write, or is a run with [too few successes](super::availability) | without evidence | 2 |
 //! | 5 | is from a workload that cannot confirm the chosen model | without evidence | 2 |
 //! | 6 | has no read that ended after a write to its key began | without evidence | 2 |
-//! | 7 | has no final read of a written key, although it is meant to and the model is eventual or timeline | without evidence | 2 |
+//! | 7 | has final reads, but none of a written key, and the model is eventual or timeline | without evidence | 2 |
 //! | 8 | has faults, but tests none of them | without evidence | 2 |
-//! | 9 | has an untested fault, a key without a final read, or no read that began after a write had completed | kept, with a warning | 0 |
+//! | 9 | has one of the gaps in [`Untested`] | kept, with a warning | 0 |
 //! | 10 | is any other history | kept | 0 |
 //!
-//! A fault is *tested* if a request began before it ended, and a response came after it ended. Row 8 also accepts a
-//! fault that kills no node and has responses only while it lasts, because those responses could have been wrong.
+//! A fault is *tested* if a write began before it or was acknowledged during it, and a read succeeded after it. If it kills
+//! no node, row 8 also accepts a read during it. Without a [data type](netsplit_checker::data), any request counts as a
+//! write, and any response as a read. In a run, the load begins at 0 s, or at 3 s if it needs a setup or a real program.
 //!
 //! The [contract](super::contract) records whether the design guarantees the model, does not, or excludes a fault of the run.
 //! That changes the wording of the verdict, but not the exit code. The contract also chooses the model:
@@ -34,7 +35,7 @@
 //! write x=1, write y=2, crash, restart, final read x=1, final read of y times out
 //! ```
 //!
-//! The final read could have missed `x=1`, so rows 1 to 7 do not apply. The crash has a request before it and a response
+//! The final read could have missed `x=1`, so rows 1 to 7 do not apply. The crash has a write before it and a read
 //! after it, so it is tested. Row 9 applies: durability is kept, and a warning names the untested key. If the read
 //! of `x` had timed out too, row 3 would apply.
 
@@ -42,7 +43,7 @@
 mod tests;
 
 use netsplit_checker::Verdict;
-use netsplit_checker::facts::{Facts, FaultEvidence, FaultProgress, ReadEvidence};
+use netsplit_checker::facts::{Facts, FaultEvidence, FaultProgress, ReadEvidence, UNREAD_WRITES};
 use netsplit_nemesis::family::Family;
 use netsplit_runtime::system::Level;
 use serde::{Deserialize, Serialize};
@@ -80,10 +81,12 @@ pub enum Outcome {
 pub struct Untested {
     /// The written keys that have no final read.
     pub keys: u64,
-    /// The faults that ended before the first request.
+    /// The faults that ended before the load had an effect.
     pub early_faults: u64,
-    /// The faults after which no response came.
+    /// The faults that no later read tested.
     pub late_faults: u64,
+    /// The nodes that responded to no request after a fault.
+    pub silent_nodes: u64,
     /// The histories in which no read began after a write had completed.
     pub concurrent_histories: u64,
 }
@@ -114,7 +117,7 @@ pub fn decide(
 fn find_missing_evidence(facts: &Facts<'_>, model: Model) -> Option<&'static str> {
     let evidence = facts.evidence();
     if evidence.reads == Some(ReadEvidence::BeforeWrites) {
-        return Some("no key was read after it was written");
+        return Some(UNREAD_WRITES);
     }
 
     let expects_final_reads = needs_final_reads(model) && facts.schema.final_from.is_some() && evidence.reads.is_some();
@@ -124,15 +127,15 @@ fn find_missing_evidence(facts: &Facts<'_>, model: Model) -> Option<&'static str
 
     let could_show_violation = |fault: &FaultEvidence<'_>| match fault.progress {
         FaultProgress::AnsweredAfter => true,
-        FaultProgress::AnsweredDuring => !Family::kills_nodes(fault.name),
-        FaultProgress::BeforeRequests | FaultProgress::Unanswered => false,
+        FaultProgress::AnsweredDuring => !Family::kills_nodes(fault.name) && fault.name != "kill",
+        FaultProgress::BeforeLoad | FaultProgress::Unanswered => false,
     };
     if evidence.faults.iter().any(could_show_violation) {
         return None;
     }
     evidence.faults.last().map(|fault| match fault.progress {
-        FaultProgress::BeforeRequests => "no fault was tested, because each one ended before the first request",
-        _ => "no fault was tested, because no response came after the last one",
+        FaultProgress::BeforeLoad => "every fault ended before the load had an effect",
+        _ => "no response after a fault could have shown a violation",
     })
 }
 
@@ -148,8 +151,9 @@ impl Untested {
 
         Untested {
             keys: if needs_final_reads(model) { facts.losses().unread_keys } else { 0 },
-            early_faults: count(FaultProgress::BeforeRequests),
+            early_faults: count(FaultProgress::BeforeLoad),
             late_faults: count(FaultProgress::Unanswered) + count(FaultProgress::AnsweredDuring),
+            silent_nodes: evidence.silent_nodes as u64,
             concurrent_histories: u64::from(evidence.reads == Some(ReadEvidence::DuringWrite)),
         }
     }
@@ -161,6 +165,6 @@ impl Untested {
 
     /// Adds the gaps of another run.
     pub(super) fn add(&mut self, other: &Untested) {
-        add_fields!(self, other: keys, early_faults, late_faults, concurrent_histories);
+        add_fields!(self, other: keys, early_faults, late_faults, silent_nodes, concurrent_histories);
     }
 }

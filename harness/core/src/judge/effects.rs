@@ -50,7 +50,6 @@ pub(crate) fn measure_effects(plan: &Plan, recording: &Recording) -> Vec<Effect>
             let impact = recording.impacts.get(&step.id).unwrap_or(&no_impact);
             let step = &recording.resolve_step(step);
             let window_ms = (step.at_ms.min(plan.length_ms), step.ends_ms().min(plan.length_ms));
-            let active_intervals_ms = step.active_intervals(plan.length_ms);
             let context = StepContext {
                 recording,
                 times_by_node: &times_by_node,
@@ -58,8 +57,8 @@ pub(crate) fn measure_effects(plan: &Plan, recording: &Recording) -> Vec<Effect>
                 runs_programs: plan.cluster.is_some(),
                 step,
                 impact,
-                active_intervals_ms,
-                window_ms,
+                active_intervals_ms: step.active_intervals(plan.length_ms),
+                window: (Duration::from_millis(window_ms.0), Duration::from_millis(window_ms.1)),
             };
             let mut effect_counts = context.count_effects();
             effect_counts.retain(|_, count| *count > 0);
@@ -96,7 +95,7 @@ struct StepContext<'r> {
     impact: &'r FaultImpact,
     /// The intervals during which the fault was active, in milliseconds.
     active_intervals_ms: Vec<(u64, u64)>,
-    window_ms: (u64, u64),
+    window: (Duration, Duration),
 }
 
 impl StepContext<'_> {
@@ -162,7 +161,7 @@ impl StepContext<'_> {
 
     /// Counts the operations that clients invoked while the fault was active, on nodes that match `node_filter`.
     fn count_invocations(&self, node_filter: impl Fn(&str) -> bool) -> u64 {
-        let (from, to) = (Duration::from_millis(self.window_ms.0), Duration::from_millis(self.window_ms.1));
+        let (from, to) = self.window;
         let nodes = self.times_by_node.iter().filter(|(node, _)| node.is_some_and(&node_filter));
         let count_before = |times: &OperationTimes, time| times.invocations.partition_point(|&other| other < time);
         nodes.map(|(_, times)| (count_before(times, to) - count_before(times, from)) as u64).sum()
@@ -193,14 +192,12 @@ impl StepContext<'_> {
 
     /// Counts the operations that were in flight on the target hosts when the fault started.
     fn count_in_flight(&self) -> u64 {
-        let fault_start = Duration::from_millis(self.window_ms.0);
-        self.count_invoked_before(fault_start) - self.count_completed_before(fault_start)
+        self.count_invoked_before(self.window.0) - self.count_completed_before(self.window.0)
     }
 
     /// Counts the operations that were in flight on the target hosts at any time during the fault.
     fn count_overlapping(&self) -> u64 {
-        let (from, to) = (Duration::from_millis(self.window_ms.0), Duration::from_millis(self.window_ms.1));
-        self.count_invoked_before(to) - self.count_completed_before(from)
+        self.count_invoked_before(self.window.1) - self.count_completed_before(self.window.0)
     }
 
     fn count_invoked_before(&self, time: Duration) -> u64 {

@@ -108,9 +108,10 @@ pub fn excluded_faults(assessment: &Assessment) -> Option<String> {
 pub fn untested(untested: &Untested) -> Option<String> {
     let omissions = [
         (untested.keys, "key", "", "without a final read"),
-        (untested.early_faults, "fault", "", "that ended before the first request"),
-        (untested.late_faults, "fault", "the recovery from ", "with no later response"),
-        (untested.concurrent_histories, "test", "stale reads in ", "where no read began after a write had completed"),
+        (untested.early_faults, "fault", "", "that ended before the load had an effect"),
+        (untested.late_faults, "fault", "the recovery from ", "that no later response tested"),
+        (untested.silent_nodes, "node", "", "that never responded after a fault"),
+        (untested.concurrent_histories, "run", "stale reads in ", "where no read began after a write had completed"),
     ];
     let phrases: Vec<String> = omissions
         .into_iter()

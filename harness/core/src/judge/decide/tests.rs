@@ -18,8 +18,11 @@ const LINEARIZABLE: Model = Model::LINEARIZABLE;
 const EVENTUAL: Model = Model::Consistency(Level::Eventual);
 const DURABLE: Model = Model::Durable;
 
+const EARLY: &str = "every fault ended before the load had an effect";
+const LATE: &str = "no response after a fault could have shown a violation";
+
 /// Builds a history from steps such as `write x 1`, `read x nil` and `crash`. The final reads follow the `|`. An operation
-/// times out if it ends with `?`, and overlaps the next one if it ends with `&`.
+/// times out if it ends with `?`, and overlaps the next one if it ends with `&`. `read@n1` names a node.
 fn parse(text: &str) -> (History, Option<u64>) {
     let mut history = History::default();
     let mut final_from = None;
@@ -28,8 +31,8 @@ fn parse(text: &str) -> (History, Option<u64>) {
     for (process, step) in (0..).zip(text.replace('|', ",|,").split(',').map(str::trim)) {
         let words: Vec<&str> = step.trim_end_matches(['?', '&']).split_whitespace().collect();
         let event = |process, kind, key, value| {
-            let f = words[0].into();
-            Event { index: 0, time: Duration::ZERO, process, node: None, kind, f, key, value, error: None }
+            let (f, node) = words[0].split_once('@').map_or((words[0], None), |(f, node)| (f, Some(node.into())));
+            Event { index: 0, time: Duration::ZERO, process, node, kind, f: f.into(), key, value, error: None }
         };
 
         match words[..] {
@@ -38,7 +41,7 @@ fn parse(text: &str) -> (History, Option<u64>) {
             [_] => history.events.push(event(Actor::Other("nemesis".into()), Kind::Info, Value::Nil, Value::Nil)),
             [f, key, value] => {
                 let value = value.parse().map_or(Value::Nil, Value::Int);
-                let argument = if f == "read" { Value::Nil } else { value.clone() };
+                let argument = if f.starts_with("read") { Value::Nil } else { value.clone() };
                 let outcome = if step.ends_with('?') { Kind::Info } else { Kind::Ok };
                 history.events.push(event(Actor::Process(process), Kind::Invoke, key.into(), argument));
                 open.push(event(Actor::Process(process), outcome, key.into(), value));
@@ -84,8 +87,8 @@ fn summarize(outcome: &Outcome) -> String {
         Outcome::Undecided => "undecided".to_owned(),
         Outcome::WithoutEvidence(reason) => reason.clone(),
         Outcome::Kept(untested) if untested.is_empty() => "kept".to_owned(),
-        Outcome::Kept(Untested { keys, early_faults, late_faults, concurrent_histories }) => {
-            format!("kept without {:?}", [keys, early_faults, late_faults, concurrent_histories])
+        Outcome::Kept(Untested { keys, early_faults, late_faults, silent_nodes, concurrent_histories }) => {
+            format!("gaps {:?}", [keys, early_faults, late_faults, silent_nodes, concurrent_histories])
         }
     }
 }
@@ -110,29 +113,41 @@ fn each_row_of_the_table_decides() {
         (6, LINEARIZABLE, &plain, "read x nil, write x 1", "no key was read after it was written"),
         (6, LINEARIZABLE, &plain, "write x 1, read y nil", "no key was read after it was written"),
         (7, EVENTUAL, &plain, "write x 1, read x 1 | read y nil", "no written key has a final read"),
-        (8, DURABLE, &plain, "crash, heal-crash, write x 1 | read x 1", "no fault was tested, because each one ended"),
-        (8, LINEARIZABLE, &plain, "write x 1, read x 1, partition, read x 1?, heal-partition", "no fault was tested"),
-        (8, LINEARIZABLE, &plain, "write x 1, crash, read x 1, heal-crash", "no fault was tested"),
-        (8, LINEARIZABLE, &plain, "write x 1, read x 1, kill, kill, start, start", "no fault was tested"),
-        (8, LINEARIZABLE, &plain, "start, start, stop, stop, write x 1, read x 1", "no fault was tested"),
-        (
-            9,
-            DURABLE,
-            &plain,
-            "write x 1, write y 2, crash, heal-crash | read x 1, read y 2?",
-            "kept without [1, 0, 0, 0]",
-        ),
-        (9, DURABLE, &plain, "pause, heal-pause, write x 1, crash, heal-crash | read x 1", "kept without [0, 1, 0, 0]"),
-        (9, LINEARIZABLE, &plain, "write x 1, partition, read x 1, heal-partition", "kept without [0, 0, 1, 0]"),
-        (9, LINEARIZABLE, &plain, "write x 1 &, read x 1", "kept without [0, 0, 0, 1]"),
+        (8, DURABLE, &plain, "crash, heal-crash, write x 1 | read x 1", EARLY),
+        (8, DURABLE, &plain, "read x nil, crash, write x 1?, heal-crash, write x 2 | read x 2", EARLY),
+        (8, LINEARIZABLE, &plain, "write x 1, read x 1, partition, read x 1?, heal-partition", LATE),
+        (8, LINEARIZABLE, &plain, "write x 1, crash, read x 1, heal-crash", LATE),
+        (8, LINEARIZABLE, &plain, "write x 1, read x 1, crash, heal-crash, write x 2", LATE),
+        (9, DURABLE, &plain, "write x 1, write y 2, crash, heal-crash | read x 1, read y 2?", "gaps [1, 0, 0, 0, 0]"),
+        (9, DURABLE, &plain, "pause, heal-pause, write x 1, crash, heal-crash | read x 1", "gaps [0, 1, 0, 0, 0]"),
+        (9, LINEARIZABLE, &plain, "write x 1, partition, read x 1, heal-partition", "gaps [0, 0, 1, 0, 0]"),
+        (9, LINEARIZABLE, &plain, "write x 1, crash, heal-crash, read@a x 1, read@b x 1?", "gaps [0, 0, 0, 1, 0]"),
+        (9, LINEARIZABLE, &plain, "write x 1 &, read x 1", "gaps [0, 0, 0, 0, 1]"),
         (10, LINEARIZABLE, &plain, "write x 1, write y 2, read x 1", "kept"),
-        (10, LINEARIZABLE, &plain, "crash, write x 1?, heal-crash, write x 2, read x 2", "kept"),
-        (10, LINEARIZABLE, &plain, "start, start, write x 1, read x 1, stop, stop", "kept"),
+        (10, LINEARIZABLE, &plain, "crash, write x 1, heal-crash, read x 1", "kept"),
+        (10, LINEARIZABLE, &plain, "write x 1?, crash, heal-crash, write x 2, read x 2", "kept"),
+        (10, LINEARIZABLE, &plain, "write x 1, crash, heal-crash, read@b x 1?, read@a x 1", "kept"),
         (10, EVENTUAL, &plain, "write x 1, crash, heal-crash | read x 1", "kept"),
     ] {
         let actual = summarize(&decide_text(model, history, terms).outcome);
-        let is_match = if expected == "kept" { actual == expected } else { actual.starts_with(expected) };
-        assert!(is_match, "row {row}, {history}: {actual}");
+        assert!(actual.starts_with(expected), "row {row}, {history}: {actual}");
+    }
+}
+
+#[test]
+fn the_repairs_of_a_jepsen_test_end_its_faults() {
+    for (history, expected) in [
+        ("kill, kill, start, start, write x 1, read x 1", EARLY),
+        ("pause, pause, resume, resume, write x 1, read x 1", EARLY),
+        ("start, start, stop, stop, write x 1, read x 1", EARLY),
+        ("write x 1, kill, kill, read x 1, start, start", LATE),
+        ("start, start, write x 1, read x 1, stop, stop", "gaps [0, 0, 1, 0, 0]"),
+        ("write x 1, kill, kill, start, start, read x 1, start, start", "kept"),
+        ("write x 1, read x 1, resume, start, reset-clock, stop-partition", "kept"),
+        ("start-partition, bump-clock, write x 1, reset-clock, stop-partition, read x 1", "kept"),
+        ("start-partition, pause, resume, write x 1, stop-partition, read x 1", "gaps [0, 1, 0, 0, 0]"),
+    ] {
+        assert_eq!(summarize(&decide_text(LINEARIZABLE, history, &Terms::default()).outcome), expected, "{history}");
     }
 }
 
