@@ -15,13 +15,16 @@ pub struct FaultEvidence<'h> {
     pub name: &'h str,
     /// How far the requests followed the fault.
     pub progress: FaultProgress,
+    /// Whether a write began before the fault, or was acknowledged during it.
+    pub has_data_to_lose: bool,
     pub(crate) ended_at: Option<usize>,
 }
 
-/// How far the requests followed a fault. If the history has a data type, only the response to a read counts.
-#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+/// How far the requests followed a fault, from the weakest evidence to the strongest. If the history has a data type,
+/// only the response to a read counts.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
 pub enum FaultProgress {
-    /// The fault had nothing to damage: no write began before it, and none was acknowledged during it.
+    /// The fault ended before the first write began.
     BeforeLoad,
     /// No response came after the fault began.
     Unanswered,
@@ -49,8 +52,10 @@ impl Load {
     /// Returns the evidence for each fault among `events`.
     pub(crate) fn follow_faults<'h>(&self, events: impl Iterator<Item = (usize, &'h Event)>) -> Vec<FaultEvidence<'h>> {
         let follow = |Action { event, began_at, ended_at }: Action<'h>| {
-            let progress = if began_at < self.first_write && ended_at.is_some_and(|end| end < self.first_acknowledgment)
-            {
+            let ends_before = |time| ended_at.is_some_and(|end| end < time);
+            let has_data_to_lose = self.first_write < began_at || !ends_before(self.first_acknowledgment);
+
+            let progress = if ends_before(self.first_write) {
                 FaultProgress::BeforeLoad
             } else if self.last_response.is_none_or(|response| response < began_at) {
                 FaultProgress::Unanswered
@@ -59,7 +64,7 @@ impl Load {
             } else {
                 FaultProgress::AnsweredAfter
             };
-            FaultEvidence { name: &event.f, progress, ended_at }
+            FaultEvidence { name: &event.f, progress, has_data_to_lose, ended_at }
         };
         pair_jepsen_actions(pair_own_actions(events)).into_iter().map(follow).collect()
     }

@@ -16,9 +16,10 @@
 //! | 9 | has one of the gaps in [`Untested`] | kept, with a warning | 0 |
 //! | 10 | is any other history | kept | 0 |
 //!
-//! A fault is *tested* if a write began before it or was acknowledged during it, and a read succeeded after it. If it kills
-//! no node, row 8 also accepts a read during it. Without a [data type](netsplit_checker::data), any request counts as a
-//! write, and any response as a read. In a run, the load begins at 0 s, or at 3 s if it needs a setup or a real program.
+//! A fault is *tested* if a write began before it ended, and a read succeeded after it ended. Row 8 also accepts a read during
+//! the fault. A fault that kills nodes needs more: the read must follow the restart, and the write must begin before the
+//! fault or be acknowledged during it. Without a [data type](netsplit_checker::data), any request counts as a write, and any
+//! response as a read. The load of a run begins at 0 s, or at 3 s if it needs a setup or a real program.
 //!
 //! The [contract](super::contract) records whether the design guarantees the model, does not, or excludes a fault of the run.
 //! That changes the wording of the verdict, but not the exit code. The contract also chooses the model:
@@ -125,18 +126,21 @@ fn find_missing_evidence(facts: &Facts<'_>, model: Model) -> Option<&'static str
         return Some("no written key has a final read");
     }
 
-    let could_show_violation = |fault: &FaultEvidence<'_>| match fault.progress {
-        FaultProgress::AnsweredAfter => true,
-        FaultProgress::AnsweredDuring => !Family::kills_nodes(fault.name) && fault.name != "kill",
-        FaultProgress::BeforeLoad | FaultProgress::Unanswered => false,
-    };
-    if evidence.faults.iter().any(could_show_violation) {
-        return None;
+    match evidence.faults.iter().map(progress).max()? {
+        FaultProgress::BeforeLoad => Some("every fault ended before the load had an effect"),
+        FaultProgress::Unanswered => Some("no response after a fault could have shown a violation"),
+        FaultProgress::AnsweredDuring | FaultProgress::AnsweredAfter => None,
     }
-    evidence.faults.last().map(|fault| match fault.progress {
-        FaultProgress::BeforeLoad => "every fault ended before the load had an effect",
-        _ => "no response after a fault could have shown a violation",
-    })
+}
+
+/// Applies the stricter rules for a fault that kills nodes.
+fn progress(fault: &FaultEvidence<'_>) -> FaultProgress {
+    match fault.progress {
+        progress if !Family::kills_nodes(fault.name) && fault.name != "kill" => progress,
+        _ if !fault.has_data_to_lose => FaultProgress::BeforeLoad,
+        FaultProgress::AnsweredDuring => FaultProgress::Unanswered,
+        progress => progress,
+    }
 }
 
 fn needs_final_reads(model: Model) -> bool {
@@ -147,7 +151,7 @@ impl Untested {
     /// Applies row 9.
     fn new(facts: &Facts<'_>, model: Model) -> Untested {
         let evidence = facts.evidence();
-        let count = |progress| evidence.faults.iter().filter(|fault| fault.progress == progress).count() as u64;
+        let count = |wanted| evidence.faults.iter().filter(|fault| progress(fault) == wanted).count() as u64;
 
         Untested {
             keys: if needs_final_reads(model) { facts.losses().unread_keys } else { 0 },

@@ -124,6 +124,7 @@ fn each_row_of_the_table_decides() {
         (9, LINEARIZABLE, &plain, "write x 1, crash, heal-crash, read@a x 1, read@b x 1?", "gaps [0, 0, 0, 1, 0]"),
         (9, LINEARIZABLE, &plain, "write x 1 &, read x 1", "gaps [0, 0, 0, 0, 1]"),
         (10, LINEARIZABLE, &plain, "write x 1, write y 2, read x 1", "kept"),
+        (10, LINEARIZABLE, &plain, "partition, write x 1?, heal-partition, write x 2, read x 2", "kept"),
         (10, LINEARIZABLE, &plain, "crash, write x 1, heal-crash, read x 1", "kept"),
         (10, LINEARIZABLE, &plain, "write x 1?, crash, heal-crash, write x 2, read x 2", "kept"),
         (10, LINEARIZABLE, &plain, "write x 1, crash, heal-crash, read@b x 1?, read@a x 1", "kept"),
