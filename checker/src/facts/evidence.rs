@@ -8,7 +8,7 @@ use std::collections::BTreeSet;
 use super::Facts;
 use super::faults::{FaultEvidence, FaultProgress, Load};
 use crate::data::{Data, DataType, NEVER, Object};
-use crate::{Event, Kind, Operation};
+use crate::{Event, Operation};
 
 /// The reads and faults that a history has tested.
 #[derive(Debug)]
@@ -73,9 +73,10 @@ fn load_on(data: &Data<'_>, operations: &[Operation<'_>]) -> Load {
     }
 }
 
-/// Counts the nodes that respond to no request, although they get one after the first response of another node.
+/// Counts the nodes that respond to no request, although one is pending after the first response of another node.
 fn count_silent_nodes(events: &[Event], is_response: impl Fn(&Event) -> bool) -> usize {
-    let requests = events.iter().skip_while(|event| !is_response(event)).filter(|event| event.kind == Kind::Invoke);
+    let requests =
+        events.iter().skip_while(|event| !is_response(event)).filter(|event| event.client_process().is_some());
     let mut nodes: BTreeSet<&str> = requests.filter_map(|request| request.node.as_deref()).collect();
     for node in events.iter().filter(|event| is_response(event)).filter_map(|response| response.node.as_deref()) {
         nodes.remove(node);

@@ -27,7 +27,7 @@ pub(super) fn find_shortfall(interpretation: &Interpretation<'_>, facts: &Facts<
     let model = interpretation.model;
     let workload = model.split(['/', '(']).next().unwrap_or(model);
     let has_steps = matches!(workload, "list-append" | "rw-register" | "multi-register" | "long-fork" | "kafka");
-    let names = inference::model_operations(model).unwrap_or_default();
+    let names = inference::model_operations(model).or(inference::model_operations(workload)).unwrap_or_default();
     if !has_steps && !names.iter().any(|name| VALUE_WRITES.contains(name)) {
         let successes = facts.operations.iter().filter(|operation| operation.is_ok());
         return (successes.count() == 1).then_some("only one operation succeeded");

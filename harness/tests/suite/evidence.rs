@@ -92,6 +92,7 @@ fn every_model_needs_a_response_that_could_depend_on_a_write() {
             "txn [[:r 1 nil]] -> [[:r 1 1]]",
         ),
         ("fifo-queue", "enqueue 1 -> 1", "enqueue 2 -> 2", "dequeue nil -> 1"),
+        ("unordered-queue(naive)", "enqueue 1", "dequeue nil", "dequeue nil -> 1"),
         ("unique-ids", "generate nil -> 1", "generate nil", "generate nil -> 2"),
     ] {
         let code = |rest: &str| check(&format!("{write}; {rest}"), &format!("--model {model}")).code;

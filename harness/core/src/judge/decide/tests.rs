@@ -122,6 +122,7 @@ fn each_row_of_the_table_decides() {
         (9, DURABLE, &plain, "pause, heal-pause, write x 1, crash, heal-crash | read x 1", "gaps [0, 1, 0, 0, 0]"),
         (9, LINEARIZABLE, &plain, "write x 1, partition, read x 1, heal-partition", "gaps [0, 0, 1, 0, 0]"),
         (9, LINEARIZABLE, &plain, "write x 1, crash, heal-crash, read@a x 1, read@b x 1?", "gaps [0, 0, 0, 1, 0]"),
+        (9, DURABLE, &plain, "write x 1, crash, heal-crash | read@a x 1 &, read@b x 1?", "gaps [0, 0, 0, 1, 0]"),
         (9, LINEARIZABLE, &plain, "write x 1 &, read x 1", "gaps [0, 0, 0, 0, 1]"),
         (10, LINEARIZABLE, &plain, "write x 1, write y 2, read x 1", "kept"),
         (10, LINEARIZABLE, &plain, "partition, write x 1?, heal-partition, write x 2, read x 2", "kept"),
