@@ -158,7 +158,9 @@ impl<'h> Object<'h> {
                     self.add_write(operation, new, Some(old));
                 }
             }
-            (DataType::Counter, _) if update_amount(&operation).is_some() => self.add_write(operation, argument, None),
+            (DataType::Counter, _) if update_amount(&operation).is_some_and(|amount| amount != 0) => {
+                self.add_write(operation, argument, None)
+            }
             _ => {}
         }
     }

@@ -131,7 +131,7 @@ fn in_counter(object: &Object<'_>, read: &Read<'_>) -> impl Fn(&Write<'_>) -> Fa
     move |write| {
         let is_too_low = lowest_counts.get(&write.known_at).is_some_and(|&lowest| read.count() < lowest);
         let is_too_high = highest_counts.get(&write.known_at).is_some_and(|&highest| read.count() > highest);
-        if has_other_source || write.amount() == 0 {
+        if has_other_source {
             Fate::Hidden
         } else if is_too_low || is_too_high {
             Fate::Missing

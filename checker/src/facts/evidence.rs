@@ -7,7 +7,7 @@ use std::collections::BTreeSet;
 
 use super::Facts;
 use super::faults::{FaultEvidence, FaultProgress, Load};
-use crate::data::{Data, DataType, NEVER, Object};
+use crate::data::{Data, DataType, NEVER, Object, Read};
 use crate::{Event, Operation};
 
 /// The reads and faults that a history has tested.
@@ -20,6 +20,8 @@ pub struct PassEvidence<'h> {
     pub faults: Vec<FaultEvidence<'h>>,
     /// The number of nodes that failed every request after the last tested fault, while other nodes responded.
     pub silent_nodes: usize,
+    /// The number of sets with an element that was acknowledged after their last read.
+    pub unread_sets: usize,
 }
 
 /// How a successful read relates to the writes to its key, from the weakest evidence to the strongest. A conditional
@@ -42,17 +44,19 @@ impl<'h> PassEvidence<'h> {
             let evidence = reads(data, &facts.operations).map(|(object, read)| relate(read, object));
             evidence.max().unwrap_or(ReadEvidence::BeforeWrites)
         });
+        let unread_sets = facts.data().filter(|data| data.kind == DataType::Set).map_or(0, count_unread);
         let Some(first) = facts.operations.first() else {
-            return PassEvidence { reads, faults: Vec::new(), silent_nodes: 0 };
+            return PassEvidence { reads, faults: Vec::new(), silent_nodes: 0, unread_sets };
         };
 
-        // Without a data type, every request counts as a write, and every response as a read.
+        // Without a data type, every request counts as a write, and every response as a read, unless it is a blind write.
+        let is_read = |event: &Event| is_response(event) && !facts.schema.blind_writes.contains(&&*event.f);
         let load = match facts.data() {
             Some(data) => load_on(data, &facts.operations),
             None => Load {
                 first_write: first.invoked_at,
-                first_acknowledgment: first.invoked_at,
-                last_response: events.iter().rposition(is_response),
+                first_acknowledgment: events.iter().position(is_response).unwrap_or(NEVER),
+                last_response: events.iter().rposition(is_read),
             },
         };
         let faults = load.follow_faults(events.iter().enumerate());
@@ -60,16 +64,26 @@ impl<'h> PassEvidence<'h> {
         let tested = faults.iter().filter(|fault| fault.progress == FaultProgress::AnsweredAfter);
         let last_end = tested.filter_map(|fault| fault.ended_at).max();
         let silent_nodes = last_end.map_or(0, |end| count_silent_nodes(&events[end..], is_response));
-        PassEvidence { reads, faults, silent_nodes }
+        PassEvidence { reads, faults, silent_nodes, unread_sets }
     }
+}
+
+fn count_unread(data: &Data<'_>) -> usize {
+    let is_unread = |object: &&Object<'_>| {
+        let last_read = object.reads.iter().map(Read::completed_at).max();
+        object.writes.iter().any(|write| write.acknowledged_at > last_read)
+    };
+    data.objects.values().filter(is_unread).count()
 }
 
 fn load_on(data: &Data<'_>, operations: &[Operation<'_>]) -> Load {
     let writes = || data.objects.values().flat_map(|object| &object.writes);
+    let written_reads =
+        reads(data, operations).filter(|(object, read)| relate(read, object) != ReadEvidence::BeforeWrites);
     Load {
         first_write: writes().map(|write| write.began_at).min().unwrap_or(NEVER),
         first_acknowledgment: writes().map(|write| write.known_at).min().unwrap_or(NEVER),
-        last_response: reads(data, operations).filter_map(|(_, read)| read.completed_at).max(),
+        last_response: written_reads.filter_map(|(_, read)| read.completed_at).max(),
     }
 }
 

@@ -4,8 +4,8 @@ use std::collections::{BTreeMap, BTreeSet};
 
 use crate::{Actor, Event};
 
-/// The verbs with which Jepsen tests end a fault.
-const REPAIRS: [&str; 6] = ["stop", "heal", "resume", "reset", "recover", "restart"];
+/// The verbs with which Jepsen tests end a fault. `check-offsets` only measures the clocks, and its subject has no faults.
+const REPAIRS: [&str; 7] = ["stop", "heal", "resume", "reset", "recover", "restart", "check"];
 
 /// A fault, and the requests around it.
 #[derive(Debug)]
@@ -21,7 +21,7 @@ pub struct FaultEvidence<'h> {
 }
 
 /// How far the requests followed a fault, from the weakest evidence to the strongest. If the history has a data type,
-/// only the response to a read counts.
+/// only a read of a written key counts.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
 pub enum FaultProgress {
     /// The fault ended before the first write began.

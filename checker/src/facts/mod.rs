@@ -37,13 +37,15 @@ pub struct Schema {
     pub has_unread_node: bool,
     /// Returns whether an event shows that the system handled a request.
     pub is_response: fn(&Event) -> bool,
+    /// The operations whose response says nothing about earlier writes, for a history without a data type.
+    pub blind_writes: &'static [&'static str],
 }
 
 impl Schema {
     /// Describes keys that start empty, and whose final reads reach every node.
     pub fn new(data_type: Option<DataType>, final_from: Option<u64>) -> Schema {
         let is_response = |event: &Event| event.kind == Kind::Ok;
-        Schema { data_type, initial: Value::Nil, final_from, has_unread_node: false, is_response }
+        Schema { data_type, initial: Value::Nil, final_from, has_unread_node: false, is_response, blind_writes: &[] }
     }
 }
 

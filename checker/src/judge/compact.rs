@@ -47,7 +47,8 @@ pub fn judge(model: &str, init: Option<&str>, history: &CompactHistory, options:
     }
 
     let verdict = catch_panic(|| checker.check_compact(history));
-    if verdict == Verdict::VALID && !history.has_full_evidence() || needs_interpretation(model, init, history, &verdict)
+    if verdict == Verdict::VALID && !history.has_full_evidence(model.starts_with("set"))
+        || needs_interpretation(model, init, history, &verdict)
     {
         return None;
     }
@@ -97,13 +98,26 @@ impl CompactHistory {
         })
     }
 
-    /// Returns whether a read began after a write had stored a value under its key, and every fault was tested.
-    fn has_full_evidence(&self) -> bool {
+    /// Returns `true` only if the [facts](crate::facts) would show no gap in the evidence.
+    fn has_full_evidence(&self, is_set: bool) -> bool {
         let read_id = self.cells.lookup_text("read");
         let is_read = |position: usize| Some(self.op_name_id(position)) == read_id;
         let Some(first_write) = self.first_write_if_read(is_read) else { return false };
-        let last_response =
-            (0..self.len()).rfind(|&position| self.kind(position) == Some(Kind::Ok) && is_read(position));
+
+        // Each key that has been written, and whether it has been read since.
+        let mut written_keys = BTreeMap::new();
+        let mut last_response = None;
+        for position in (0..self.len()).filter(|position| self.kind(*position) == Some(Kind::Ok)) {
+            if !is_read(position) {
+                written_keys.insert(self.key(position), false);
+            } else if let Some(has_been_read) = written_keys.get_mut(&self.key(position)) {
+                *has_been_read = true;
+                last_response = Some(position);
+            }
+        }
+        if is_set && written_keys.values().any(|has_been_read| !has_been_read) {
+            return false;
+        }
 
         let others = (0..self.len()).filter(|position| self.kind(*position).is_none());
         let load = Load { first_write, first_acknowledgment: first_write, last_response };

@@ -148,7 +148,8 @@ impl<'a> Interpretation<'a> {
         };
         let initial = parse_initial_value(self.init).unwrap_or_default();
         let operations = self.history.operations().unwrap_or_default();
-        Facts::new(&self.history, operations, Schema { initial, ..Schema::new(data_type, final_from) })
+        let schema = Schema { initial, blind_writes: &vacuity::BLIND_WRITES, ..Schema::new(data_type, final_from) };
+        Facts::new(&self.history, operations, schema)
     }
 
     /// Returns the reason if too few operations succeeded for a pass, according to the `facts` of this history.

@@ -14,7 +14,7 @@ const VALUE_WRITES: [&str; 13] =
     ["write", "cas", "claim", "create", "put", "append", "add", "enqueue", "push", "transfer", "swap", "bid", "submit"];
 
 /// The writes whose response says nothing about earlier writes.
-const BLIND_WRITES: [&str; 7] = ["write", "put", "append", "add", "enqueue", "push", "transfer"];
+pub(super) const BLIND_WRITES: [&str; 7] = ["write", "put", "append", "add", "enqueue", "push", "transfer"];
 
 /// The transaction steps that return a value.
 const READ_STEPS: [&str; 3] = ["r", "read", "poll"];

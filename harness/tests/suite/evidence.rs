@@ -103,6 +103,27 @@ fn every_model_needs_a_response_that_could_depend_on_a_write() {
 }
 
 #[test]
+fn a_kill_needs_an_earlier_effect_and_a_later_read_in_every_model() {
+    for (model, history) in [
+        ("unique-ids", "kill; generate nil; start; generate nil -> 1; generate nil -> 2"),
+        ("fifo-queue", "enqueue 1 -> 1; dequeue nil -> 1; kill; start; enqueue 2 -> 2"),
+        ("register", "write [1 1] -> [1 1]; read [1 nil] -> [1 1]; kill; start; read [2 nil] -> [2 nil]"),
+    ] {
+        assert_eq!(check(history, &format!("--model {model}")).code, 2, "{history}");
+    }
+}
+
+#[test]
+fn a_set_must_be_read_after_its_last_element() {
+    for model in ["--model set", "--model set-full"] {
+        let unread = "add 1 -> 1; read nil -> [1]; add 2 -> 2; read nil";
+        let warns = |history: &str| check(history, model).stdout.contains("1 key without a final read");
+        assert_eq!((warns(unread), warns(&format!("{unread} -> [1 2]"))), (true, false), "{model}");
+    }
+    assert_eq!(check("add 0 -> 0; read nil -> 0", "--model counter").code, 2);
+}
+
+#[test]
 fn the_fast_path_needs_the_same_evidence() {
     for (history, code, warns) in [
         ("write 1 -> 1; kill; read nil -> 1", 0, false),

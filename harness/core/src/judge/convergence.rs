@@ -44,10 +44,9 @@ pub fn final_reads<'a>(plan: &Plan, operations: &[Operation<'a>]) -> Vec<FinalRe
     if plan.runs_actions() {
         return Vec::new();
     }
-    let settle_time = Duration::from_millis(plan.settled_ms());
     let final_ops: Vec<&Operation<'a>> = operations
         .iter()
-        .filter(|operation| operation.invocation.time >= settle_time && !is_quiet(operation.f()))
+        .filter(|operation| operation.invocation.time >= plan.settled_at() && !is_quiet(operation.f()))
         .collect();
     let expected_responses = most_common_responses(&final_ops);
     let to_read = |operation: &&Operation<'a>| {
@@ -62,11 +61,6 @@ pub fn final_reads<'a>(plan: &Plan, operations: &[Operation<'a>]) -> Vec<FinalRe
         Some(FinalRead { node, asked: request, at: completion.time, agreement })
     };
     final_ops.iter().filter_map(to_read).collect()
-}
-
-/// Returns the time at which all faults are healed.
-fn heal_time(plan: &Plan) -> Duration {
-    Duration::from_millis(plan.length_ms)
 }
 
 fn request_of<'a>(operation: &Operation<'a>) -> (&'a Value, &'a Value) {
@@ -97,5 +91,5 @@ pub fn convergence_time(plan: &Plan, reads: &[FinalRead<'_>]) -> Option<Duration
     let request_node_pairs: BTreeSet<_> = successful_reads().map(|read| (read.asked, read.node)).collect();
     let last_completion = successful_reads().map(|read| read.at).max()?;
     (request_node_pairs.len() == plan.final_reads().len() * plan.finale_nodes.len())
-        .then(|| last_completion.saturating_sub(heal_time(plan)))
+        .then(|| last_completion.saturating_sub(plan.main_phase().end))
 }

@@ -19,7 +19,10 @@
 //! A fault is *tested* if a write began before it ended, and a read succeeded after it ended. Row 8 also accepts a read during
 //! the fault. A fault that kills nodes needs more: the read must follow the restart, and the write must begin before the
 //! fault or be acknowledged during it. Without a [data type](netsplit_checker::data), any request counts as a write, and any
-//! response as a read. The load of a run begins at 0 s, or at 3 s if it needs a setup or a real program.
+//! response as a read. A run's setup counts too, so a simulated system gets its first write at about 0 s, unless long
+//! timeouts delay its start. A real program gets it at 3 s.
+//!
+//! [`precedence`](super::precedence) adds the findings that are not about a model, such as a failure to recover.
 //!
 //! The [contract](super::contract) records whether the design guarantees the model, does not, or excludes a fault of the run.
 //! That changes the wording of the verdict, but not the exit code. The contract also chooses the model:
@@ -154,7 +157,7 @@ impl Untested {
         let count = |wanted| evidence.faults.iter().filter(|fault| progress(fault) == wanted).count() as u64;
 
         Untested {
-            keys: if needs_final_reads(model) { facts.losses().unread_keys } else { 0 },
+            keys: if needs_final_reads(model) { facts.losses().unread_keys } else { evidence.unread_sets as u64 },
             early_faults: count(FaultProgress::BeforeLoad),
             late_faults: count(FaultProgress::Unanswered) + count(FaultProgress::AnsweredDuring),
             silent_nodes: evidence.silent_nodes as u64,

@@ -1,7 +1,5 @@
 //! Holds the facts and the contract of one run, and runs its checkers.
 
-use std::time::Duration;
-
 use netsplit_checker::facts::{Checked, Facts, HistoryChecks, Schema};
 use netsplit_checker::finding::Finding;
 use netsplit_checker::history::lint;
@@ -125,8 +123,7 @@ impl<'r> Run<'r> {
 
 /// Returns how to read the `history` of a run of `case`.
 fn schema(case: &Case, history: &History) -> Schema {
-    let settled_at = Duration::from_millis(case.settled_ms());
-    let first_final_read = history.events.iter().find(|event| event.time >= settled_at);
+    let first_final_read = history.events.iter().find(|event| event.time >= case.settled_at());
     // Shrinking can remove the final reads, and then a late read must not count as final.
     let final_from = (!case.finale.is_empty()).then(|| first_final_read.map_or(u64::MAX, |event| event.index));
 

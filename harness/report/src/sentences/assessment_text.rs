@@ -111,7 +111,12 @@ pub fn untested(untested: &Untested) -> Option<String> {
         (untested.early_faults, "fault", "", "that ended before the load had an effect"),
         (untested.late_faults, "fault", "the recovery from ", "that no later response tested"),
         (untested.silent_nodes, "node", "", "that never responded after a fault"),
-        (untested.concurrent_histories, "run", "stale reads in ", "where no read began after a write had completed"),
+        (
+            untested.concurrent_histories,
+            "test run",
+            "stale reads in ",
+            "where no read began after a write had completed",
+        ),
     ];
     let phrases: Vec<String> = omissions
         .into_iter()

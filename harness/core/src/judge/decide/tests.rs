@@ -118,6 +118,7 @@ fn each_row_of_the_table_decides() {
         (8, LINEARIZABLE, &plain, "write x 1, read x 1, partition, read x 1?, heal-partition", LATE),
         (8, LINEARIZABLE, &plain, "write x 1, crash, read x 1, heal-crash", LATE),
         (8, LINEARIZABLE, &plain, "write x 1, read x 1, crash, heal-crash, write x 2", LATE),
+        (8, LINEARIZABLE, &plain, "write x 1, read x 1, crash, heal-crash, read y nil", LATE),
         (9, DURABLE, &plain, "write x 1, write y 2, crash, heal-crash | read x 1, read y 2?", "gaps [1, 0, 0, 0, 0]"),
         (9, DURABLE, &plain, "pause, heal-pause, write x 1, crash, heal-crash | read x 1", "gaps [0, 1, 0, 0, 0]"),
         (9, LINEARIZABLE, &plain, "write x 1, partition, read x 1, heal-partition", "gaps [0, 0, 1, 0, 0]"),
@@ -145,7 +146,7 @@ fn the_repairs_of_a_jepsen_test_end_its_faults() {
         ("write x 1, kill, kill, read x 1, start, start", LATE),
         ("start, start, write x 1, read x 1, stop, stop", "gaps [0, 0, 1, 0, 0]"),
         ("write x 1, kill, kill, start, start, read x 1, start, start", "kept"),
-        ("write x 1, read x 1, resume, start, reset-clock, stop-partition", "kept"),
+        ("write x 1, read x 1, resume, start, reset-clock, check-offsets", "kept"),
         ("start-partition, bump-clock, write x 1, reset-clock, stop-partition, read x 1", "kept"),
         ("start-partition, pause, resume, write x 1, stop-partition, read x 1", "gaps [0, 1, 0, 0, 0]"),
     ] {
