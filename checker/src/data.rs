@@ -159,7 +159,7 @@ impl<'h> Object<'h> {
                 }
             }
             (DataType::Counter, _) if update_amount(&operation).is_some_and(|amount| amount != 0) => {
-                self.add_write(operation, argument, None)
+                self.add_write(operation, argument, None);
             }
             _ => {}
         }
