@@ -11,6 +11,9 @@ use tempfile::TempDir;
 
 use crate::program::{netsplit, run_expecting_exit};
 
+/// The exit code of a run whose only fault hits the probe during its startup, before the load begins.
+const INCONCLUSIVE: i32 = 2;
+
 /// A temporary directory that contains the files of `traces/`.
 struct Project(TempDir);
 
@@ -25,15 +28,15 @@ impl Project {
         Project(dir)
     }
 
-    /// Performs a valid run, replays it into `debug/`, and asserts that tracing has not changed the run.
+    /// Performs a run, replays it into `debug/`, and asserts that tracing has not changed the run.
     #[track_caller]
-    fn run_and_replay(&self, run_arguments: &str, replay_flags: &str) {
+    fn run_and_replay(&self, exit_code: i32, run_arguments: &str, replay_flags: &str) {
         let run = format!("run {run_arguments} --rate 10 --clients 2 --seed 0 --jobs 1 --no-shrink --out runs");
         for arguments in [run, format!("replay runs/latest --out debug {replay_flags}")] {
             let mut command = netsplit();
             command.args(arguments.split(' ')).current_dir(&self.0);
             command.env("XDG_CACHE_HOME", self.0.path().join("cache")).env("XDG_STATE_HOME", self.0.path());
-            run_expecting_exit(0, &mut command);
+            run_expecting_exit(exit_code, &mut command);
         }
         let digest = |dir: &str| {
             let results: Json = serde_json::from_str(&self.read(&format!("{dir}/results.json"))).expect("valid JSON");
@@ -79,7 +82,7 @@ impl Project {
 #[test]
 fn tshark_decodes_a_fault_free_run_without_warnings() {
     let project = Project::new("");
-    project.run_and_replay("traffic.toml --nemesis none --duration 4s", "--pcap");
+    project.run_and_replay(0, "traffic.toml --nemesis none --duration 4s", "--pcap");
     project.assert_capture_has_no_warnings();
 
     let hosts_and = |field| ["ip.src_host", "ip.dst_host", field];
@@ -120,7 +123,7 @@ fn the_capture_shows_dropped_retransmitted_and_injected_packets() {
         "[[fault]]\nat = '1s'\nfor = '500ms'\ncut = [['n1'], ['peer1']]\nkind = 'drop'
          [[fault]]\nat = '2500ms'\nfor = '100ms'\nreset = 'n1'",
     );
-    project.run_and_replay("traffic.toml --schedule faults.toml --duration 4s", "--pcap --strace peer1");
+    project.run_and_replay(0, "traffic.toml --schedule faults.toml --duration 4s", "--pcap --strace peer1");
     let comments = |filter| project.packets(filter, &["frame.comment"]);
     assert_eq!(comments("frame.comment && http.request"), ["Dropped by a fault"]);
     assert_eq!(comments("tcp.analysis.retransmission"), ["Dropped by a fault", ""]);
@@ -132,7 +135,7 @@ fn the_capture_shows_dropped_retransmitted_and_injected_packets() {
 #[test]
 fn a_simulated_system_has_a_capture_but_no_system_calls() {
     let project = Project::new("");
-    project.run_and_replay("--system redis --nodes 2 --nemesis none --duration 3s", "--pcap");
+    project.run_and_replay(0, "--system redis --nodes 2 --nemesis none --duration 3s", "--pcap");
     project.assert_capture_has_no_warnings();
     assert!(project.packets("http.request", &["ip.src_host", "ip.dst_host"]).contains(&"clients n1".to_owned()));
     assert!(project.packets("resp", &["ip.src_host", "ip.dst_host"]).contains(&"n1 redis".to_owned()));
@@ -169,7 +172,7 @@ fn probe_calls(log: &str, prefix_words: usize) -> Vec<String> {
 fn the_system_call_log_matches_strace() {
     let project = Project::new("[[fault]]\nat = '300ms'\nfor = '200ms'\ncrash = 'n1'");
     project.run_tool(0, "gcc", &["-O1", "-w", "-pthread", "-o", "probe", "probe.c"]);
-    project.run_and_replay("probe.toml --schedule faults.toml --duration 1s", "--strace n1");
+    project.run_and_replay(INCONCLUSIVE, "probe.toml --schedule faults.toml --duration 1s", "--strace n1");
     project.run_tool(3, "strace", &["-f", "-s", "256", "-o", "native.txt", "./probe"]);
 
     let log = project.read("debug/strace-n1.txt");
@@ -201,7 +204,7 @@ fn the_system_call_log_matches_strace() {
 fn logging_does_not_change_a_run_with_randomized_threads() {
     let project = Project::new("[[fault]]\nat = '1ms'\nfor = '900ms'\ninterleave = ['n1']\norder = 3");
     project.run_tool(0, "gcc", &["-O1", "-w", "-static", "-pthread", "-o", "probe", "probe.c"]);
-    project.run_and_replay("probe.toml --schedule faults.toml --duration 1s", "--strace n1");
+    project.run_and_replay(INCONCLUSIVE, "probe.toml --schedule faults.toml --duration 1s", "--strace n1");
     let calls = probe_calls(&project.read("debug/strace-n1.txt"), 2);
     assert_eq!(calls.iter().filter(|call| call.starts_with("epoll_wait(") && !call.contains('?')).count(), 240);
 }
