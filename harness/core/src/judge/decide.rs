@@ -20,7 +20,7 @@
 //! the fault. A fault that kills nodes needs more: the read must follow the restart, and the write must begin before the
 //! fault or be acknowledged during it. Without a [data type](netsplit_checker::data), any request counts as a write, and any
 //! response as a read. A run's setup counts too, so a simulated system gets its first write at about 0 s, unless long
-//! timeouts delay its start. A real program gets it at 3 s.
+//! timeouts delay its start. The load on a real program begins after its `startup_timeout`, which defaults to 3 s.
 //!
 //! [`precedence`](super::precedence) adds the findings that are not about a model, such as a failure to recover.
 //!
