@@ -138,10 +138,10 @@ fn lookups_fail_only_during_a_dns_failure() {
 
 #[test]
 fn only_a_program_that_caches_an_address_loses_a_moved_node() {
-    // The back end keeps its set in memory, so it moves before the first request.
+    // The back end keeps its set in memory, so it moves before the first request. Such a fault cannot confirm a model.
     let fault = "at = '500ms'\nfor = '50ms'\nstop = 'back1'\nnew_address = true";
     let project = relay_project("plain", "").with_fault(fault);
-    project.run(0);
+    assert_in_order(&project.run(2).output, &["(100% succeeded)", "every fault ended before the load had an effect"]);
     assert_in_order(&project.read("runs/latest/log.txt"), &["the new address is 10.128.0.1", "back started"]);
     let project = relay_project("cache", "recovery.max_wait = '2s'");
     let log = log_of_run(project, "50ms", "stop = 'back1'\nnew_address = true", 3);
