@@ -18,6 +18,8 @@
 //! | [`simulate`] | Executes a plan and records what happens. |
 //! | [`recording`] | Stores the history and the network traffic, and computes the digest. |
 //! | [`judge`] | Runs the checkers, and computes the verdict and its scope. |
+//! | [`pause`] | Measures how long clients got no successful response. |
+//! | [`exhaustive`] | Plans one run for every placement of one fault. |
 //! | [`shrink`] | Reduces a failing plan to a minimal example. |
 //! | [`deployment`] | Lets another crate replace the parts of these stages that depend on how the nodes run. |
 //! | [`capsule`], `output_dir` | Read and write the files of a run, and protect the user's other files. |
@@ -44,6 +46,7 @@ pub mod commits;
 mod compat;
 pub mod deployment;
 pub mod design;
+pub mod exhaustive;
 #[cfg(test)]
 #[expect(dead_code, reason = "the file is shared with the tests of other crates")]
 mod fuzz;
@@ -52,6 +55,7 @@ pub mod model;
 pub mod notice;
 #[doc(hidden)]
 pub mod output_dir;
+pub mod pause;
 pub mod pipeline;
 pub mod plan;
 pub mod real_duration;

@@ -1,22 +1,24 @@
-//! Takes one seed through every stage of a run. `netsplit run` calls [`run`] once for each seed.
+//! Takes one plan through every stage of a run. `netsplit run` calls [`run`] once for each seed.
 //!
 //! A search, such as shrinking, needs no reports. It calls [`Trial::run`], which returns the verdict.
 
 use std::io;
 use std::path::{Path, PathBuf};
+use std::time::Duration;
 
 use crate::capsule::OutputFiles;
 use crate::judge::{Results, Run};
-use crate::plan::BadConfig;
+use crate::pause::longest_pause;
 use crate::plan::case::Case;
 use crate::run_files::{ReportRequest, data_files};
 use crate::simulate::{self, UnfinishedRun};
 pub use crate::trial::{Analysis, Frequency, Trial};
 
-/// Plans, simulates, checks, judges and reports the run of `seed`.
-pub fn run(seed: u64, command: &impl Command) -> Result<SavedTrial, RunError> {
-    // Plan: the seed decides every request and every fault before anything runs.
-    let case = command.plan(seed).map_err(RunError::Plan)?;
+/// Simulates, checks, judges and reports one run.
+///
+/// `case` is its plan, which lists every request and every fault before anything runs. [`Case::generate`] derives a plan from
+/// a seed, and the [exhaustive search](crate::exhaustive) derives one from each placement of a fault.
+pub fn run(case: Case, command: &impl Command) -> Result<SavedTrial, RunError> {
     let dir = command.directory(&case);
 
     // Simulate: the nodes run on turmoil, the nemesis injects the faults, and the clients record the history.
@@ -34,6 +36,7 @@ pub fn run(seed: u64, command: &impl Command) -> Result<SavedTrial, RunError> {
     // porcupine-rs.
     let assessment = run.assess(&results);
     let success_percent = run.main_phase.success_percent();
+    let longest_pause = longest_pause(&run.main_phase.operations, &case.main_phase());
 
     let trial = Trial { case, recording, results };
     let analysis = Analysis { findings: checked.findings, assessment };
@@ -47,14 +50,11 @@ pub fn run(seed: u64, command: &impl Command) -> Result<SavedTrial, RunError> {
     };
     command.save(&trial, &dir, &files.map_err(write_error)?).map_err(write_error)?;
 
-    Ok(SavedTrial { trial, analysis, success_percent, dir })
+    Ok(SavedTrial { trial, analysis, success_percent, longest_pause, dir })
 }
 
 /// The choices that the command line makes for its runs.
 pub trait Command {
-    /// Returns the plan of `seed`, which comes from [`Case::generate`].
-    fn plan(&self, seed: u64) -> Result<Case, BadConfig>;
-
     /// Returns the directory for the files of a run.
     fn directory(&self, case: &Case) -> PathBuf;
 
@@ -76,14 +76,14 @@ pub struct SavedTrial {
     pub analysis: Analysis,
     /// The share of the main phase's operations that succeeded.
     pub success_percent: usize,
+    /// The longest time in which no read, or no other request, succeeded.
+    pub longest_pause: Duration,
     /// The directory that has the run's files.
     pub dir: PathBuf,
 }
 
-/// The stage that failed, with the run's directory if it is known.
+/// The stage that failed, with the run's directory.
 pub enum RunError {
-    /// The seed has no valid plan.
-    Plan(BadConfig),
     /// The run did not finish.
     Simulate(PathBuf, Box<UnfinishedRun>),
     /// The files could not be written.

@@ -8,6 +8,8 @@ pub(super) mod start_date;
 use std::path::{Path, PathBuf};
 use std::time::Duration;
 
+use netsplit_core::exhaustive::placements::choose_families;
+use netsplit_core::exhaustive::{Search, SearchError};
 use netsplit_core::model::{self, Model};
 use netsplit_core::selection::Selection;
 use netsplit_core::system_name::SystemName;
@@ -377,6 +379,22 @@ impl PlanSource {
         let case = Case::generate(seed, &self.config_for_seed(seed), &self.registry)?;
         let Some(ScheduleFile { schedule, syncs_ms }) = self.manual_schedule.clone() else { return Ok(case) };
         case.with_plan(Plan { schedule, syncs_ms, nemesis: MANUAL_NEMESIS.into(), ..case.plan.clone() })
+    }
+
+    /// Gives every seed the same number of nodes.
+    pub(super) fn fix_size(&mut self) {
+        self.nodes = Some(self.config.nodes);
+    }
+
+    /// Prepares the exhaustive search with the seed of `case`.
+    pub(super) fn search(&self, case: &Case) -> Result<Search, SearchError> {
+        let families = choose_families(case, self.nemesis.as_deref())?;
+        let workloads = match self.workload {
+            Some(_) => vec![case.workload],
+            None => default_mix::workloads_for_model(&self.registry, self.system, case.model()),
+        };
+        let generate = |config: &Config| Case::generate(case.seed, config, &self.registry);
+        Search::new(&self.config_for_seed(case.seed), &workloads, &families, &generate)
     }
 
     /// Returns the seeds that run the same workload under the same nemesis as `case`, with other random faults.

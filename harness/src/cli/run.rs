@@ -1,6 +1,7 @@
 //! `netsplit run`: runs a range of seeds, prints the verdicts and writes the output files.
 
 mod coverage;
+mod exhaustive;
 mod program_notes;
 mod seed;
 mod seed_output;
@@ -50,6 +51,9 @@ Examples:
   Test Raft with 20 seeds, each with a different mix of faults:
     netsplit run raft --nemesis swarm --seeds 0..20
 
+  Try every placement of one fault on three nodes:
+    netsplit run raft --nodes 3 --exhaustive
+
   Show why a CRDT is not linearizable:
     netsplit run crdt --model linearizable
 
@@ -81,6 +85,14 @@ pub(super) struct Arguments {
     /// run. If a target is missed, exit with code 2 (inconclusive)
     #[arg(help_heading = "Run options", long = "require-coverage", alias = "require")]
     require: bool,
+    /// Try every placement of one fault instead of random faults: each split of the hosts, and each host's crash, power
+    /// loss, pause and wrong clock. `--nemesis` chooses among these faults
+    #[arg(
+        help_heading = "Run options",
+        long,
+        conflicts_with_all = ["seeds", "schedule", "fault", "time_limit", "clients", "rate", "beyond", "core", "require"]
+    )]
+    exhaustive: bool,
     /// Report failures without shrinking them
     #[arg(help_heading = "Run options", long)]
     no_shrink: bool,
@@ -99,7 +111,10 @@ pub(super) struct Arguments {
 }
 
 pub(super) fn run(arguments: &Arguments, registry: &Registry) -> Result<u8, CliError> {
-    let source = arguments.plan.plan_source(registry)?;
+    let mut source = arguments.plan.plan_source(registry)?;
+    if arguments.exhaustive {
+        source.fix_size();
+    }
     let seeds = arguments.seeds.for_tests();
 
     // A configuration error affects every seed, so report it before any run starts.
@@ -119,7 +134,7 @@ pub(super) fn run(arguments: &Arguments, registry: &Registry) -> Result<u8, CliE
         shrink_failures: !arguments.no_shrink,
     };
     batch.source.warn_about_ignored_flags(&first_case, seeds);
-    batch.run()
+    if arguments.exhaustive { batch.search(&first_case) } else { batch.run() }
 }
 
 /// Returns the version of the installed Redis server, if `--redis server` asks for it.
@@ -245,10 +260,13 @@ impl Batch<'_> {
         run_dir_name_for(self.source.given_name, case)
     }
 
+    fn dir_prefix(&self) -> String {
+        netsplit_core::variant::file_name(self.source.given_name)
+    }
+
     /// Returns whether `name` is the directory of one of the runs, or of its shrunk version.
     fn may_write(&self, name: &str) -> bool {
-        let system_name = netsplit_core::variant::file_name(self.source.given_name);
-        let Some(scenario) = name.strip_prefix(&system_name) else { return false };
+        let Some(scenario) = name.strip_prefix(&self.dir_prefix()) else { return false };
         let seeds = scenario.split('-').filter_map(|part| part.parse().ok()).filter(|seed| self.seeds.contains(seed));
         let mut cases = seeds.filter_map(|seed| self.source.generate_case(seed).ok());
         cases.any(|case| {

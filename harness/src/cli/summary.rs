@@ -8,6 +8,7 @@ use netsplit_checker::Evidence;
 use netsplit_core::config::NO_REPLAY_REASON;
 use netsplit_core::judge::assessment::Assessment;
 use netsplit_core::judge::decide::Untested;
+use netsplit_core::pause::RESOLUTION;
 use netsplit_core::pipeline::Analysis;
 use netsplit_diagnosis::guesses;
 use netsplit_diagnosis::violation_time::ViolationTime;
@@ -55,8 +56,15 @@ impl Summary<'_> {
     /// Prints the summary.
     pub(super) fn print(&self) {
         self.print_counts();
+        if let Some(worst_run) = self.worst_run() {
+            self.print_assessment(worst_run);
+        }
+        self.print_worst_run();
+    }
+
+    /// Prints any failure of the worst run, and where its files are.
+    pub(super) fn print_worst_run(&self) {
         let Some((worst_run, dir)) = self.worst_run().zip(self.shown_dir()) else { return };
-        self.print_assessment(worst_run);
         for CheckerResult { checker, verdict } in &worst_run.results.verdicts {
             if let netsplit_checker::Verdict::Unknown(cause) = verdict {
                 print_info(&format!("the {checker} checker could not decide: {cause}"));
@@ -157,6 +165,9 @@ impl Summary<'_> {
         let is_obvious = nemeses.map(str::to_owned).collect::<BTreeSet<_>>() == assessment.faults;
         if assessment.runs > 1 || !is_obvious || assessment_text::has_only_mild_faults(&assessment) {
             rows.push(("Faults".to_owned(), assessment_text::faults(&assessment)));
+        }
+        if let Some(pause) = self.finished_runs.iter().map(|run| run.longest_pause).max().filter(|pause| *pause >= RESOLUTION) {
+            rows.push(("Longest pause".to_owned(), format!("{:.1} s", pause.as_secs_f64())));
         }
         print_rows(&rows);
 

@@ -2,11 +2,11 @@
 
 use std::io;
 use std::path::{Path, PathBuf};
+use std::time::Duration;
 
 use netsplit_campaign::execution::record::{RunOutcome, RunSummary};
 use netsplit_core::judge::assessment::Assessment;
 use netsplit_core::pipeline::{self, Analysis, RunError, SavedTrial};
-use netsplit_core::plan::BadConfig;
 
 use super::Batch;
 use super::program_notes::ProgramNotes;
@@ -35,6 +35,13 @@ pub(super) enum SeedError {
     Startup(String),
 }
 
+impl SeedError {
+    pub(super) fn into_message(self) -> String {
+        let (SeedError::Run(message) | SeedError::Fatal(message) | SeedError::Startup(message)) = self;
+        message
+    }
+}
+
 /// The data that stays in memory after a run's files are written.
 pub(in crate::cli) struct FinishedRun {
     pub(in crate::cli) case: Case,
@@ -45,6 +52,7 @@ pub(in crate::cli) struct FinishedRun {
     pub(super) coverage: Coverage,
     /// The share of the main phase's operations that succeeded.
     pub(super) success_percent: usize,
+    pub(in crate::cli) longest_pause: Duration,
     /// A troubleshooting hint, if the history suggests that the test is misconfigured.
     pub(in crate::cli) hint: Option<&'static str>,
     pub(in crate::cli) notes: ProgramNotes,
@@ -62,11 +70,14 @@ impl Batch<'_> {
         netsplit_core::plan::seeds::replace_if_wasted(original, replacements, is_wasted)
     }
 
-    /// Runs one seed, and keeps the data for the summary.
     fn run_seed(&self, seed: u64) -> Result<FinishedRun, SeedError> {
-        let SavedTrial { trial, analysis, success_percent, dir } =
-            pipeline::run(seed, self).map_err(|error| match error {
-                RunError::Plan(error) => SeedError::Run(error.to_string()),
+        self.run_case(self.source.generate_case(seed).map_err(|error| SeedError::Run(error.to_string()))?)
+    }
+
+    /// Runs one plan, and keeps the data for the summary.
+    pub(super) fn run_case(&self, case: Case) -> Result<FinishedRun, SeedError> {
+        let SavedTrial { trial, analysis, success_percent, longest_pause, dir } =
+            pipeline::run(case, self).map_err(|error| match error {
                 RunError::Simulate(dir, unfinished_run) => handle_unfinished(&dir, *unfinished_run),
                 RunError::Report(dir, error) => SeedError::Fatal(write_error(&dir, &error).message),
             })?;
@@ -80,6 +91,7 @@ impl Batch<'_> {
             outcome: RunOutcome::Judged(RunSummary::from_trial(&trial)),
             coverage: Coverage::from_run(&trial.case, &trial.recording),
             success_percent,
+            longest_pause,
             hint,
             notes: ProgramNotes::collect(&trial, &self.source),
             failure: if trial.signatures().is_empty() { None } else { Some((trial, analysis)) },
@@ -88,10 +100,6 @@ impl Batch<'_> {
 }
 
 impl pipeline::Command for Batch<'_> {
-    fn plan(&self, seed: u64) -> Result<Case, BadConfig> {
-        self.source.generate_case(seed)
-    }
-
     fn directory(&self, case: &Case) -> PathBuf {
         self.out_dir.join(self.dir_name(case))
     }

@@ -47,7 +47,7 @@ pub(super) fn print_run(run: &FinishedRun, layout: Layout) {
         "operations": total_operations(overall_stats),
         "ok": overall_stats.ok, "fail": overall_stats.fail, "info": overall_stats.info, "messages": results.messages,
         "faults": results.effects.len(), "faults_hit": results.effects.iter().filter(|effect| effect.is_effective()).count(),
-        "simulated_ms": to_millis(results.simulated), "digest": results.digest,
+        "simulated_ms": to_millis(results.simulated), "longest_pause_ms": to_millis(run.longest_pause), "digest": results.digest,
         "folder": run.dir, "actions": run.notes.activity.actions, "rules": run.notes.activity.rules, "guesses": run.notes.guesses,
     });
     output::emit_json("run", &document);
@@ -131,7 +131,7 @@ fn format_activity(run: &FinishedRun) -> String {
 }
 
 /// Explains why a run is not valid.
-fn describe_failure(run: &FinishedRun) -> Vec<String> {
+pub(super) fn describe_failure(run: &FinishedRun) -> Vec<String> {
     let results = &run.results;
     let mut lines = Vec::new();
     if let Some((checker, evidence)) = results.evidence().next() {

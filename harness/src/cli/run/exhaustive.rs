@@ -1,0 +1,171 @@
+//! `netsplit run --exhaustive`: tries every placement of one fault, and reports a run that fails.
+
+use netsplit_campaign::jobs::JobsError;
+use netsplit_core::exhaustive::placements::{FAMILIES, supported_families};
+use netsplit_core::exhaustive::{self, Attempt, Search, SearchError};
+use netsplit_core::judge::assessment::{Assessment, DISAGREEMENT};
+use netsplit_nemesis::Fault;
+use netsplit_report::formatting::{format_duration, format_list};
+use netsplit_report::{assessment_text, format_count};
+use serde_json::json;
+
+use super::seed_output::describe_failure;
+use super::{Batch, format_size};
+use crate::cli::output::{self, print_important, print_info};
+use crate::cli::progress_bar::with_bar;
+use crate::cli::summary::{Summary, print_rows};
+use crate::cli::{CliError, auto_shrink, interrupt, prepare_indexed_runs_dir, update_index};
+use crate::judge::Overall;
+use crate::pipeline::Trial;
+use crate::plan::case::Case;
+
+/// The result of one run, or the worst result among the runs of one placement.
+struct Finding<'s> {
+    attempt: Attempt<'s>,
+    verdict: Overall,
+    stops_service: bool,
+    assessment: Assessment,
+}
+
+impl Batch<'_> {
+    /// Runs the search with the first seed, prints the results, and returns the exit code.
+    pub(super) fn search(&self, first_case: &Case) -> Result<u8, CliError> {
+        let search = self.source.search(first_case).map_err(to_cli_error)?;
+        prepare_indexed_runs_dir(self.out_dir, |name| name.starts_with(&self.dir_prefix()) && name.contains("-schedule-"))?;
+        interrupt::install_handlers("stopping after the current runs finish");
+        print_header(&search, first_case);
+
+        let runs = with_bar(self.jobs.count(), |jobs, _| jobs.try_map(&search.attempts(), |attempt| run(&search, *attempt)));
+        let runs = runs.map_err(|error| match error {
+            JobsError::Stopped { done, all } => interrupt::nothing_written_error(done, all),
+            JobsError::Failed(error) => to_cli_error(error),
+        })?;
+
+        // `max_by_key` returns the last maximum, and the first run is the simplest.
+        let severity = |run: &&Finding<'_>| (run.assessment.porcupine.disagreed, run.verdict);
+        let worst = runs.iter().rev().max_by_key(severity).expect("a search has a run");
+        print_results(&search, first_case, &runs, worst.verdict);
+        if worst.verdict != Overall::Valid || worst.assessment.porcupine.disagreed > 0 {
+            self.report(search.plan(worst.attempt)?)?;
+        }
+        Ok(worst.verdict.exit_code())
+    }
+
+    /// Repeats a run that did not pass, saves it and explains it.
+    fn report(&self, case: Case) -> Result<(), CliError> {
+        let run = self.run_case(case).map_err(|error| CliError::internal(error.into_message()))?;
+        if run.assessment.porcupine.disagreed > 0 {
+            return Err(CliError::internal(format!("{DISAGREEMENT} with the files in {}", run.dir.display())));
+        }
+        if run.failure.is_none() {
+            describe_failure(&run).iter().for_each(|line| print_important(line));
+        }
+
+        let failure = run.failure.iter().filter(|_| self.shrink_failures).map(|(trial, _)| trial);
+        let shrunk_runs = auto_shrink::shrink_each_finding(failure, self)?;
+        let summary = Summary {
+            finished_runs: &[run],
+            error_count: 0,
+            skipped_seeds: &(0..0),
+            requested_runs: 1,
+            shrunk_runs: &shrunk_runs,
+        };
+        summary.print_worst_run();
+        update_index(self.out_dir)?;
+        summary.shown_dir().inspect(|dir| self.open.show_file(&dir.join("report.html")));
+        Ok(())
+    }
+}
+
+fn to_cli_error(error: SearchError) -> CliError {
+    if let SearchError::Plan(error) = error { error.into() } else { CliError::internal(error.to_string()) }
+}
+
+fn run<'s>(search: &Search, attempt: Attempt<'s>) -> Result<Finding<'s>, SearchError> {
+    let trial = Trial::run(search.plan(attempt)?)?;
+    let verdict = exhaustive::verdict(&trial);
+    Ok(Finding { attempt, verdict, stops_service: exhaustive::stops_service(&trial), assessment: trial.assess() })
+}
+
+fn print_header(search: &Search, case: &Case) {
+    print_info(&format!("{}{} · every placement of one fault · seed {}", case.system.name, format_size(case), case.seed));
+
+    let mut writes: Vec<&str> = search.loads.iter().flat_map(|load| &load.writes).map(|write| write.name()).collect();
+    writes.dedup();
+    let (length, step) = search.lead_in();
+    print_info(&if writes.is_empty() {
+        "The requests are the workload's own, so each fault meets them at one moment only.".to_owned()
+    } else {
+        let [length, step] = [length, step].map(format_duration);
+        format!("Each node starts each write ({}) every {step} in the {length} before the fault.", writes.join(", "))
+    });
+}
+
+fn print_results(search: &Search, case: &Case, runs: &[Finding<'_>], verdict: Overall) {
+    let groups = runs.chunk_by(|a, b| a.attempt.fault == b.attempt.fault);
+    let results: Vec<&Finding<'_>> = groups.filter_map(|runs| runs.iter().max_by_key(|run| (run.verdict, run.stops_service))).collect();
+    let (without_fault, placements) = results.split_first().expect("a search has a run");
+
+    let mut assessment = Assessment::default();
+    runs.iter().for_each(|run| assessment.add(&run.assessment));
+
+    let mut rows = vec![("no fault".to_owned(), without_fault.verdict.label().to_owned())];
+    let mut left_out: Vec<String> = search.untried_features().iter().map(|offer| offer.description().to_owned()).collect();
+    for family in FAMILIES {
+        let mut of_family = placements.to_vec();
+        of_family.retain(|run| run.attempt.fault.is_some_and(|fault| fault.family() == family));
+        if !of_family.is_empty() {
+            rows.push((family.to_owned(), describe_family(&of_family)));
+        } else if supported_families(case).any(|other| other == family) && case.system.claim_under(&[family]).is_none() {
+            left_out.push(format!("{family} faults (not claimed)"));
+        }
+    }
+    print_rows(&rows);
+    print_rows(&assessment_text::rows(&assessment));
+    print_info("");
+
+    let count = format!("{} of one fault", format_count(placements.len(), "placement"));
+    let failed_count = placements.iter().filter(|run| run.verdict == verdict).count();
+    let result = match verdict {
+        Overall::Valid => format!("no violation in {count}"),
+        _ if without_fault.verdict == verdict => format!("without a fault, and in {failed_count} of {count}"),
+        _ => format!("in {failed_count} of {count}"),
+    };
+    let sentence = match verdict {
+        Overall::Valid => format!("valid: {result}"),
+        _ => format!("{} ({result})", assessment_text::verdict(&assessment, verdict)),
+    };
+    output::print_verdict(verdict, &sentence);
+
+    if search.placements.left_out > 0 {
+        left_out.insert(0, format!("{} more placements", search.placements.left_out));
+    }
+    if !left_out.is_empty() {
+        print_important(&format!("Not tried: {}.", format_list(&left_out)));
+    }
+    print_info("");
+
+    let to_json = |run: &&Finding<'_>| json!({ "fault": run.attempt.fault, "verdict": run.verdict, "stops_service": run.stops_service });
+    let document = json!({
+        "system": case.system.name, "seed": case.seed, "verdict": verdict, "exit_code": verdict.exit_code(),
+        "placements": placements.iter().map(to_json).collect::<Vec<_>>(), "not_tried": left_out, "assessment": assessment,
+    });
+    output::emit_json("search", &document);
+}
+
+/// Counts the worst verdict among the placements of one family, and names the first that has it.
+fn describe_family(placements: &[&Finding<'_>]) -> String {
+    let total = placements.len();
+    let worst = placements.iter().rev().max_by_key(|run| run.verdict).expect("the family has a placement");
+    let count = placements.iter().filter(|run| run.verdict == worst.verdict).count();
+    let stop_count = placements.iter().filter(|run| run.stops_service).count();
+
+    match worst.verdict {
+        Overall::Valid if stop_count > 0 => format!("{total} valid, but the service stops in {stop_count}"),
+        Overall::Valid => format!("{total} valid"),
+        verdict => {
+            let example = worst.attempt.fault.map(Fault::to_string).unwrap_or_default();
+            format!("{count} of {total} {}, such as: {example}", verdict.label())
+        }
+    }
+}
