@@ -7,9 +7,6 @@ use netsplit_checker::Operation;
 
 use crate::config::application::action_record::is_success;
 
-/// The shortest pause that requests at random times can show. Shorter gaps also occur in normal operation.
-pub const RESOLUTION: Duration = Duration::from_millis(500);
-
 /// Returns the time at which the system served a request. A refusal, such as "this alias is taken", counts.
 pub fn served_at(operation: &Operation<'_>) -> Option<Duration> {
     operation.completion.filter(|completion| is_success(completion)).map(|completion| completion.time)

@@ -6,8 +6,9 @@ use std::time::Duration;
 use netsplit_compare::metrics::served_at;
 use netsplit_compare::metrics::stream::{Downtime, RESOLUTION};
 use netsplit_compare::plans::requests::{DEFAULT_RATE, replace_compare_and_sets};
-use netsplit_compare::plans::situations::{fallible_hosts, power_loss, set_faults};
+use netsplit_compare::plans::situations::{fallible_hosts, set_faults};
 use netsplit_compare::statistics::percentile;
+use netsplit_core::exhaustive::placements::power_loss;
 use netsplit_workloads::set::SET;
 
 use crate::plan::case::Case;

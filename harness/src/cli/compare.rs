@@ -6,7 +6,6 @@ mod progress;
 mod systems;
 mod terminal;
 
-use std::collections::BTreeSet;
 use std::fs;
 use std::path::{Path, PathBuf};
 use std::time::Duration;
@@ -20,11 +19,10 @@ use super::saved_results;
 use super::{CliError, interrupt, output, prepare_output_dir, prepare_runs_dir, print_info, write_error, write_file};
 use crate::pipeline::Trial;
 use crate::registry::Registry;
-use crate::report::format_count;
 use crate::rerun_command::Launcher;
 use crate::untrusted::shell_quote;
 use latency::Latency;
-use netsplit_campaign::jobs::{Jobs, JobsError};
+use netsplit_campaign::jobs::JobsError;
 use netsplit_compare::experiment::example::dir_name;
 use netsplit_compare::experiment::{Experiment, MeasureError};
 use netsplit_compare::inputs::{NamedSituation, Regions, Settings};
@@ -33,6 +31,7 @@ use netsplit_compare::study::{
     self, Baseline, Change, Changes, Decision, Direction, Investigation, MAX_SEEDS, METRICS_FILE, Status, Study,
 };
 use netsplit_compare::table::{Profile, Scorecard};
+use netsplit_core::exhaustive::SearchError;
 use netsplit_core::judge::assessment::DISAGREEMENT;
 use netsplit_report::table::Table;
 use progress::with_progress;
@@ -43,8 +42,8 @@ Examples:
   netsplit compare
       Compare a ping-pong service and four link shorteners (Redis, quorum,
       Raft and CRDT).
-  netsplit compare quorum:r=1:w=1 quorum:r=2:w=2 quorum:r=1:w=3 --nodes 3
-      Compare three choices of R and W.
+  netsplit compare quorum:w=1,2,3 --nodes 3
+      Compare three choices of W.
   netsplit compare --study study.toml
       Find the designs that meet your requirements in your regions.
   netsplit compare raft redis-failover ./netsplit.toml
@@ -60,9 +59,10 @@ misses a requirement of the study or a figure is worse than in the baseline, and
 const RUNS_DIR: &str = "compare-runs";
 
 const PAGE_FILE: &str = "compare.html";
+const MARKDOWN_FILE: &str = "compare.md";
 const RESULTS_FILE: &str = "compare.csv";
 const STALENESS_FILE: &str = "staleness.csv";
-const TABLE_FILES: [&str; 4] = [PAGE_FILE, RESULTS_FILE, METRICS_FILE, STALENESS_FILE];
+const TABLE_FILES: [&str; 5] = [PAGE_FILE, MARKDOWN_FILE, RESULTS_FILE, METRICS_FILE, STALENESS_FILE];
 
 /// The default run duration for real programs, which often need more than ten seconds to detect a failure and elect a
 /// new leader.
@@ -103,7 +103,7 @@ pub(super) struct Arguments {
     latency: Latency,
     #[command(flatten)]
     jobs: JobsArgument,
-    /// Output directory. It gets the page, the CSV files, the reports and the histories
+    /// Output directory. It gets the page, the Markdown table, the CSV files, the reports and the histories
     #[arg(short, long, alias = "output", value_name = "DIR", default_value = "results/compare")]
     out: PathBuf,
     #[command(flatten)]
@@ -183,8 +183,8 @@ pub(super) fn compare(arguments: &Arguments, registry: &Registry) -> Result<u8, 
     let staging_dir = tempfile::tempdir_in(out_dir).map_err(|error| write_error(out_dir, &error))?;
 
     let jobs = arguments.jobs.count();
-    let mut profiles = comparison.measure(jobs, staging_dir.path())?;
-    let decisions = comparison.decide(&mut profiles, jobs, staging_dir.path())?;
+    let profiles = comparison.measure(jobs, staging_dir.path())?;
+    let decisions = comparison.decide(&profiles, jobs)?;
     let shrunk_anomalies = examples::shrink_all(&profiles, jobs)?;
 
     save_runs(&profiles, staging_dir.path(), out_dir)?;
@@ -236,7 +236,7 @@ impl<'a> Comparison<'a> {
     /// Creates the output directory. Fails if the results would replace a file of the user.
     fn prepare_output(&self) -> Result<(), CliError> {
         let out_dir = &self.arguments.out;
-        prepare_output_dir(out_dir, &[RUNS_DIR, PAGE_FILE, RESULTS_FILE, METRICS_FILE, STALENESS_FILE])?;
+        prepare_output_dir(out_dir, &[&[RUNS_DIR][..], &TABLE_FILES].concat())?;
 
         let labels: Vec<&str> = self.experiments.iter().map(Experiment::label).collect();
         prepare_runs_dir(out_dir, |name| examples::may_write(&out_dir.join(name), &labels))
@@ -246,35 +246,25 @@ impl<'a> Comparison<'a> {
     fn measure(&self, jobs: usize, runs_dir: &Path) -> Result<Vec<Profile>, CliError> {
         let mut profiles = Vec::new();
         for (column, experiment) in self.experiments.iter().enumerate() {
-            let run_count = format_count(experiment.runs().len(), "run");
-            let heading =
-                format!("[{}/{}] Running {} ({run_count})", column + 1, self.experiments.len(), experiment.label());
-            profiles.push(self.investigate(column, &heading, jobs, runs_dir, |investigation, jobs| {
-                investigation.measure(self.has_chosen_seeds(), jobs)
-            })?);
+            let label = experiment.label();
+            let save = |run: usize, history: &History| {
+                let mut bytes = Vec::new();
+                formats::write(Format::Jsonl, history, &mut bytes)?;
+                fs::write(runs_dir.join(history_file(column, label, run)), bytes)
+            };
+            let investigation = Investigation { experiment, requirements: &self.study.requirements, save: &save };
+
+            let heading = format!("[{}/{}] Running {label}", column + 1, self.experiments.len());
+            let result = with_progress(&heading, jobs, |jobs| investigation.measure(self.has_chosen_seeds(), jobs));
+            profiles.push(result.map_err(|error| self.describe_failure(error, label))?);
         }
         Ok(profiles)
     }
 
-    /// Attacks the best design until one remains the best after its attack. If all designs miss, looks for a repair.
-    fn decide(&self, profiles: &mut [Profile], jobs: usize, runs_dir: &Path) -> Result<Vec<Decision>, CliError> {
+    /// Decides about each design. If all miss a requirement, looks for a repair.
+    fn decide(&self, profiles: &[Profile], jobs: usize) -> Result<Vec<Decision>, CliError> {
         let requirements = &self.study.requirements;
-        let decide = |profiles: &[Profile]| {
-            study::decide(&profiles.iter().map(Scorecard::new).collect::<Vec<_>>(), requirements)
-        };
-
-        let mut decisions = decide(profiles);
-        let mut attacked_columns = BTreeSet::new();
-        while let Some(column) = decisions.iter().position(|decision| decision.chosen) {
-            if !decisions[column].is_refutable() || !attacked_columns.insert(column) {
-                break;
-            }
-            let heading = format!("Trying to refute {}", profiles[column].label());
-            self.investigate(column, &heading, jobs, runs_dir, |investigation, jobs| {
-                investigation.attack(&mut profiles[column], jobs)
-            })?;
-            decisions = decide(profiles);
-        }
+        let mut decisions = study::decide(&profiles.iter().map(Scorecard::new).collect::<Vec<_>>(), requirements);
 
         let best_status = decisions.iter().map(|decision| decision.status).min();
         if best_status == Some(Status::Missed) && !self.has_chosen_seeds() {
@@ -284,27 +274,6 @@ impl<'a> Comparison<'a> {
             result.map_err(|error| self.describe_failure(error, "other parameters"))?;
         }
         Ok(decisions)
-    }
-
-    /// Calls `work` to run one design, with a progress bar and with `runs_dir` for the histories.
-    fn investigate<T>(
-        &self,
-        column: usize,
-        heading: &str,
-        jobs: usize,
-        runs_dir: &Path,
-        work: impl FnOnce(&Investigation<'_>, &Jobs<'_>) -> Result<T, JobsError<MeasureError>>,
-    ) -> Result<T, CliError> {
-        let experiment = &self.experiments[column];
-        let save = |run: usize, history: &History| {
-            let mut bytes = Vec::new();
-            formats::write(Format::Jsonl, history, &mut bytes)?;
-            fs::write(runs_dir.join(history_file(column, experiment.label(), run)), bytes)
-        };
-
-        let investigation = Investigation { experiment, requirements: &self.study.requirements, save: &save };
-        with_progress(heading, jobs, |jobs| work(&investigation, jobs))
-            .map_err(|error| self.describe_failure(error, experiment.label()))
     }
 
     fn describe_failure(&self, error: JobsError<MeasureError>, subject: &str) -> CliError {
@@ -332,12 +301,15 @@ impl<'a> Comparison<'a> {
     fn write_files(&self, outcome: &Outcome) -> Result<(), CliError> {
         let command = self.arguments.rerun_command();
         let page = side_by_side::render_html(&outcome.profiles, &self.settings, &outcome.conclusions(), &command);
+        let markdown =
+            side_by_side::render_markdown(&outcome.profiles, &self.settings, &outcome.conclusions(), &command);
 
         let out_dir = &self.arguments.out;
         if saved_results::has_other_system(&out_dir.join(RESULTS_FILE), &outcome.results_table) {
             saved_results::keep_tables(out_dir, "comparison", &TABLE_FILES)?;
         }
         write_file(&out_dir.join(PAGE_FILE), &page)?;
+        write_file(&out_dir.join(MARKDOWN_FILE), &markdown)?;
         write_file(&out_dir.join(RESULTS_FILE), &outcome.results_table.csv())?;
         write_file(&out_dir.join(METRICS_FILE), &outcome.metrics_table.csv())?;
         write_file(&out_dir.join(STALENESS_FILE), &side_by_side::staleness_table(&outcome.profiles).csv())
@@ -414,7 +386,9 @@ fn history_file(column: usize, label: &str, run: usize) -> String {
 fn jobs_error(error: JobsError<MeasureError>, subject: &str) -> CliError {
     match error {
         JobsError::Stopped { .. } => CliError::interrupted(format!("{subject}: interrupted; nothing was written")),
-        JobsError::Failed(MeasureError::Plan(error)) => CliError::usage(format!("{subject}: {error}")),
+        JobsError::Failed(MeasureError::Plan(error) | MeasureError::Search(SearchError::Plan(error))) => {
+            CliError::usage(format!("{subject}: {error}"))
+        }
         JobsError::Failed(error) => CliError::internal(format!("{subject}: {error}")),
     }
 }

@@ -248,6 +248,11 @@ impl Batch<'_> {
             print_info(&format!("The data is in a real Redis server (redis-server {version})."));
         }
 
+        let scale = first_case.node_timeout_scale();
+        if scale > 1 {
+            print_info(&format!("The nodes have {scale} times their usual timeouts, which lengthens every pause."));
+        }
+
         let timeouts = first_case.node_kind().server().map(Server::timeouts).unwrap_or_default();
         if is_verbose() && !timeouts.is_empty() {
             let timeouts: Vec<String> = timeouts.iter().map(|timeout| format!("{} s", timeout.as_secs_f64())).collect();

@@ -8,7 +8,6 @@ use netsplit_checker::Evidence;
 use netsplit_core::config::NO_REPLAY_REASON;
 use netsplit_core::judge::assessment::Assessment;
 use netsplit_core::judge::decide::Untested;
-use netsplit_core::pause::RESOLUTION;
 use netsplit_core::pipeline::Analysis;
 use netsplit_diagnosis::guesses;
 use netsplit_diagnosis::violation_time::ViolationTime;
@@ -166,8 +165,9 @@ impl Summary<'_> {
         if assessment.runs > 1 || !is_obvious || assessment_text::has_only_mild_faults(&assessment) {
             rows.push(("Faults".to_owned(), assessment_text::faults(&assessment)));
         }
-        if let Some(pause) = self.finished_runs.iter().map(|run| run.longest_pause).max().filter(|pause| *pause >= RESOLUTION) {
-            rows.push(("Longest pause".to_owned(), format!("{:.1} s", pause.as_secs_f64())));
+        if !assessment.faults.is_empty() {
+            let pause = self.finished_runs.iter().map(|run| run.longest_pause).max().unwrap_or_default();
+            rows.push(("Longest pause".to_owned(), format!("{:.2} s", pause.as_secs_f64())));
         }
         print_rows(&rows);
 

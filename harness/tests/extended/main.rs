@@ -18,6 +18,7 @@ mod design_table;
 mod error_responses;
 #[cfg(all(target_os = "linux", target_arch = "x86_64"))]
 mod exercises;
+mod exhaustive;
 #[path = "../../report/src/tests/failing_run.rs"]
 mod failing_run;
 mod faults;

@@ -32,20 +32,20 @@ impl Checker for RejectsEverything {
 
 static WORKLOAD: Workload = Workload { checkers: |_| vec![Box::new(RejectsEverything)], ..retarget::RETARGET };
 
+fn plan() -> Result<Case, BadConfig> {
+    let config = Config {
+        system: "quorum".into(),
+        workload: WORKLOAD.name.into(),
+        nemesis: "none".into(),
+        time_limit: Duration::from_secs(2),
+        ..Config::default()
+    };
+    Case::generate(0, &config, &Registry::builtin().with_only_workload(&WORKLOAD))
+}
+
 struct InMemory;
 
 impl Command for InMemory {
-    fn plan(&self, seed: u64) -> Result<Case, BadConfig> {
-        let config = Config {
-            system: "quorum".into(),
-            workload: WORKLOAD.name.into(),
-            nemesis: "none".into(),
-            time_limit: Duration::from_secs(2),
-            ..Config::default()
-        };
-        Case::generate(seed, &config, &Registry::builtin().with_only_workload(&WORKLOAD))
-    }
-
     fn directory(&self, _: &Case) -> PathBuf {
         "run".into()
     }
@@ -66,7 +66,7 @@ impl Command for InMemory {
 
 #[test]
 fn a_run_with_its_reports_calls_a_checker_once() {
-    let Ok(run) = pipeline::run(0, &InMemory) else { panic!("the run needs no external program") };
+    let Ok(run) = pipeline::run(plan().unwrap(), &InMemory) else { panic!("the run needs no external program") };
     assert_eq!((run.trial.results.overall, CHECK_COUNT.load(Ordering::Relaxed)), (Overall::Invalid, 1));
 
     // A bare `Trial` has no findings, which shows that the count notices a second check.

@@ -38,7 +38,7 @@ fn includes(source: Source, Run { scenario, seed, .. }: &Run, settings: &Setting
         Source::Convergence => matches!(scenario, Scenario::Probe(Probe::Convergence { .. })),
         Source::Partitions => scenario.belongs_to(&Situation::Partition),
         Source::Faults => {
-            matches!(scenario.situation(), Some(Situation::Partition | Situation::Nemesis(_) | Situation::PowerLoss))
+            matches!(scenario.situation(), Some(Situation::Partition | Situation::Nemesis(_)))
         }
         Source::RegionLosses => scenario.belongs_to(&Situation::RegionLoss),
         Source::HostFailovers | Source::RegionFailovers => false,

@@ -12,7 +12,7 @@ use super::seeds::{Group, HEALTHY_RUNS};
 use crate::inputs::{Situation, has_registers};
 use crate::plans::probes::session_regions;
 use crate::plans::situations::fallible_hosts;
-use crate::plans::{Probe, Run, Scenario, requests, search};
+use crate::plans::{Probe, Run, Scenario};
 
 impl Run {
     /// Returns the run in which an experiment sends its workload under the first of its default nemeses.
@@ -34,7 +34,6 @@ impl Experiment {
         add(Group::Partitions, &Situation::Partition);
         add(Group::Losses, &Situation::NodeLoss);
         add(Group::Losses, &Situation::RegionLoss);
-        add(Group::Blackout, &Situation::PowerLoss);
 
         let nemeses = self.settings.nemeses.iter().filter(|name| *name != NONE.name);
         let mut others: Vec<Situation> = nemeses.cloned().map(Situation::Nemesis).collect();
@@ -47,13 +46,29 @@ impl Experiment {
             add(Group::Nemesis(number), situation);
         }
 
+        if self.settings.situations.iter().any(|named| named.situation == Situation::PowerLoss) {
+            scenarios.extend(self.power_losses().map(|scenario| (Group::PowerLoss, scenario)));
+        }
         if has_registers(self.sample.workload) {
             scenarios.extend(self.probes().into_iter().map(|(group, probe)| (group, Scenario::Probe(probe))));
         }
 
-        let to_run =
-            |(group, scenario): (Group, _)| Run::new(scenario, self.sample.workload.name, seed, group.plan_seed(seed));
-        scenarios.into_iter().map(to_run).chain(search::runs(&self.compared_system, seed)).collect()
+        scenarios.into_iter().map(|(group, scenario)| self.to_run(group, scenario, seed)).collect()
+    }
+
+    pub(super) fn to_run(&self, group: Group, scenario: Scenario, seed: u64) -> Run {
+        Run::new(scenario, self.sample.workload.name, seed, group.plan_seed(seed))
+    }
+
+    /// Returns the runs that measure how much a power loss erases, unless the nemeses include them. The search has only the
+    /// last requests before its fault.
+    pub(super) fn power_losses(&self) -> impl Iterator<Item = Scenario> {
+        let name = Situation::PowerLoss.name().to_owned();
+        let mut placements = self.placements(&Situation::Nemesis(name.clone()));
+        if self.settings.nemeses.contains(&name) || fallible_hosts(&self.sample).is_empty() {
+            placements.clear();
+        }
+        placements.into_iter().map(move |hosts| Scenario::Situation(Situation::Nemesis(name.clone()), hosts))
     }
 
     /// Returns the hosts that the fault of `situation` hits in each of its runs.
@@ -80,7 +95,6 @@ impl Experiment {
                 };
                 hosts.iter().enumerate().flat_map(pairs_from).collect()
             }
-            Situation::PowerLoss if !hosts.is_empty() && self.needs_blackout() => vec![Vec::new()],
             Situation::Nemesis(_) => [vec![Vec::new()], self.kinds_of_hosts(situation)].concat(),
             Situation::Schedule(_) => vec![Vec::new()],
             Situation::Healthy | Situation::RegionLoss | Situation::PowerLoss => Vec::new(),
@@ -110,17 +124,6 @@ impl Experiment {
         let nodes = self.sample.client_facing_nodes();
         let is_job = |host: &str| self.sample.plan.cluster.as_ref().is_some_and(|cluster| cluster.is_job_node(host));
         self.sample.cluster().hosts().into_iter().filter(|host| !nodes.contains(host) && !is_job(host)).collect()
-    }
-
-    /// Returns whether a power loss on all hosts is relevant, and whether the run could show that it loses data.
-    fn needs_blackout(&self) -> bool {
-        let is_named = self.settings.situations.iter().any(|named| named.situation == Situation::PowerLoss);
-        let is_claimed = self.compared_system.system.claim_under(&[Situation::PowerLoss.name()]).is_some();
-        // A parameter that gives up durability must show its cost.
-        let is_relevant = is_named || is_claimed || self.compared_system.has_parameters();
-
-        // The rules of an application decide whether it has lost data.
-        is_relevant && (self.sample.workload.data_type().is_some() || self.sample.runs_actions())
     }
 
     /// Returns the smaller side of each long partition. With several regions, each region in turn is isolated. Actions get
@@ -167,13 +170,6 @@ impl Experiment {
 
     fn probes(&self) -> Vec<(Group, Probe)> {
         let mut probes = Vec::new();
-        if !requests::lacks_updates(&self.sample) {
-            probes.push((Group::Overwrites, Probe::Overwrites { is_skewed: false }));
-            if self.sample.node_kind().unsupported_reason("skew").is_none() {
-                probes.push((Group::Overwrites, Probe::Overwrites { is_skewed: true }));
-            }
-        }
-
         let counts_clicks = self.compared_system.system.offers.contains(&Offer::Count);
         if self.settings.traffic.is_some() && self.compared_system.is_shortener() && counts_clicks {
             probes.extend((0..HEALTHY_RUNS).map(|number| (Group::Healthy(number), Probe::Redirects)));
@@ -181,7 +177,7 @@ impl Experiment {
 
         if self.settings.is_detailed {
             probes.push((Group::Staleness, Probe::Staleness));
-            probes.extend(self.own_writes(false).map(|probe| (Group::OwnWrites, probe)));
+            probes.extend(self.own_writes().into_iter().map(|probe| (Group::OwnWrites, probe)));
             probes.extend(
                 self.minorities().into_iter().map(|minority| (Group::Convergence, Probe::Convergence { minority })),
             );
@@ -189,8 +185,17 @@ impl Experiment {
         probes
     }
 
-    pub(super) fn own_writes(&self, is_attack: bool) -> impl Iterator<Item = Probe> {
+    /// On links without jitter, no read can overtake the replication of a write, so those runs are repeated with jitter.
+    fn own_writes(&self) -> Vec<Probe> {
+        let has_fixed_links =
+            self.settings.regions.as_ref().is_some_and(|regions| regions.latencies_ms(0, 0).len() == 1);
         let groups: BTreeSet<_> = session_regions(&self.placement).map(|(_, distant_region)| distant_region).collect();
-        groups.into_iter().map(move |distant_region| Probe::OwnWrites { distant_region, is_attack })
+
+        let mut probes = Vec::new();
+        for distant_region in groups {
+            probes.push(Probe::OwnWrites { distant_region, adds_jitter: false });
+            probes.extend(has_fixed_links.then_some(Probe::OwnWrites { distant_region, adds_jitter: true }));
+        }
+        probes
     }
 }

@@ -4,15 +4,15 @@
 //! |---|---|
 //! | `listing`, `seeds` | List the runs of one seed. |
 //! | `follow_up` | Chooses further runs for the figures that need more evidence. |
-//! | `attack` | Lists the runs that try to refute the winner of a study. |
+//! | `search` | Looks for each anomaly in every placement of one fault. |
 //! | `example` | Shrinks an example of an anomaly. |
 //!
 //! The results of a design depend neither on the other designs in a comparison nor on the number of jobs.
 
-mod attack;
 pub mod example;
 pub(crate) mod follow_up;
 mod listing;
+mod search;
 mod seeds;
 
 use std::io;
@@ -20,6 +20,8 @@ use std::time::Duration;
 
 use netsplit_campaign::jobs::{Jobs, JobsError};
 use netsplit_checker::History;
+use netsplit_core::exhaustive::SearchError;
+use netsplit_core::exhaustive::placements::Placements;
 use netsplit_core::judge::assessment::DISAGREEMENT;
 
 use crate::inputs::regions::Placement;
@@ -51,6 +53,9 @@ pub enum MeasureError {
     /// A run could not be executed.
     #[error(transparent)]
     Simulation(#[from] SimulationError),
+    /// The search for anomalies could not start.
+    #[error(transparent)]
+    Search(#[from] SearchError),
     /// A history could not be saved.
     #[error("cannot save a history: {0}")]
     Save(#[from] io::Error),
@@ -105,10 +110,10 @@ impl Experiment {
         Ok(experiment)
     }
 
-    /// Keeps only the runs of some scenarios.
+    /// Keeps only some of the runs.
     #[must_use]
-    pub fn filter(mut self, is_wanted: impl Fn(&Scenario) -> bool) -> Experiment {
-        self.runs.retain(|run| is_wanted(&run.scenario));
+    pub fn filter(mut self, is_wanted: impl Fn(&Run) -> bool) -> Experiment {
+        self.runs.retain(is_wanted);
         self
     }
 
@@ -131,6 +136,8 @@ impl Experiment {
             nodes: self.sample.client_facing_nodes().len(),
             hosts: self.sample.cluster().hosts().len(),
             placement: self.placement.clone(),
+            timeout_scale: self.sample.node_timeout_scale(),
+            searched: Placements::default(),
             observations: Vec::new(),
         };
         self.add_runs(&mut profile, &self.runs, jobs, save)?;
@@ -152,10 +159,11 @@ impl Experiment {
     ) -> Result<(), JobsError<MeasureError>> {
         let numbered_runs: Vec<(usize, &Run)> = (profile.observations.len()..).zip(runs).collect();
         let observations = jobs.try_map(&numbered_runs, |&(number, run)| {
-            let mut observation = self.observe(run, number, save)?;
+            let (mut observation, mut history) = self.observe(run)?;
             while let Some(longer_run) = self.lengthen(&observation) {
-                observation = self.observe(&longer_run, number, save)?;
+                (observation, history) = self.observe(&longer_run)?;
             }
+            save(number, &history)?;
             Ok(observation)
         })?;
 
@@ -163,20 +171,20 @@ impl Experiment {
         Ok(())
     }
 
-    fn observe(&self, run: &Run, number: usize, save: Save<'_>) -> Result<Observation, MeasureError> {
+    /// Executes a run, and returns its measurements and its history as the clients saw it.
+    fn observe(&self, run: &Run) -> Result<(Observation, History), MeasureError> {
         let Experiment { compared_system, settings, placement, .. } = self;
         let (case, clients) = run.plan_with_clients(compared_system, settings)?;
         let trial = Trial::run(case)?;
 
         let completed_run = CompletedRun { run, trial: &trial, placement, settings, clients: &clients };
-        let history = completed_run.history();
-        save(number, &history)?;
+        let history = completed_run.history().into_owned();
 
         let observation = Observation::new(&completed_run, &history);
         if observation.cross_checks.disagreed > 0 {
             return Err(MeasureError::Disagreement(Box::new(trial.clone())));
         }
-        Ok(observation)
+        Ok((observation, history))
     }
 
     /// Returns the run with a longer fault, if the failover did not end in the first half and more time could help.
@@ -188,7 +196,10 @@ impl Experiment {
         let needed = match downtime {
             Downtime::Recovered(pause) if pause <= length / 2 => return None,
             Downtime::Recovered(pause) => self.length_for(pause).max(length * 3 / 2).min(2 * scaled_length),
-            _ if length < scaled_length || self.compared_system.is_example() => scaled_length,
+            _ if length < scaled_length => scaled_length,
+            // An election can need several rounds.
+            _ if self.compared_system.is_example() && self.compared_system.system.leads => 2 * scaled_length,
+            _ if self.compared_system.is_example() => return None,
             _ if self.has_substitute(run.scenario.hosts()) => EXTENSION * scaled_length,
             _ => return None,
         };

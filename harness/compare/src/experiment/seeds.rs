@@ -16,16 +16,14 @@ pub(super) enum Group {
     Losses,
     /// The nemesis or the named situation that has this number.
     Nemesis(usize),
-    Blackout,
+    PowerLoss,
     Staleness,
     OwnWrites,
     Convergence,
-    Overwrites,
 }
 
 /// The groups that count down from the end of a repetition, so that the number of nemeses does not move them.
-const LAST_GROUPS: [Group; 5] =
-    [Group::Blackout, Group::Staleness, Group::OwnWrites, Group::Convergence, Group::Overwrites];
+const LAST_GROUPS: [Group; 4] = [Group::PowerLoss, Group::Staleness, Group::OwnWrites, Group::Convergence];
 
 impl Group {
     /// Returns the group's plan seed in repetition `seed`.

@@ -1,11 +1,15 @@
 //! Tests that every design gets the same runs, and that the runs have the faults that the user named.
 
+use std::collections::BTreeSet;
+
 use netsplit_nemesis::Target;
 use netsplit_runtime::node::REDIS_HOST;
 
 use super::*;
 use crate::inputs::{NamedSituation, Situation};
 use crate::registry::Registry;
+use crate::table::Scorecard;
+use crate::table::sightings::Cause;
 
 fn plan(system: &str, settings: &Settings) -> Experiment {
     let registry = Registry::builtin();
@@ -22,9 +26,7 @@ fn all_shorteners_get_the_same_requests_links_and_fault_times() {
     let nemeses = Registry::builtin().comparison_nemeses().iter().map(|nemesis| nemesis.name.into()).collect();
     let settings = Settings { nemeses, seeds: 3, nodes: Some(5), ..Settings::default() };
     let inputs_of = |system| {
-        let is_common =
-            |scenario: &Scenario| !matches!(scenario, Scenario::Search { .. }) && scenario.hosts() != [REDIS_HOST];
-        let experiment = plan(system, &settings).filter(is_common);
+        let experiment = plan(system, &settings).filter(|run| run.scenario.hosts() != [REDIS_HOST]);
         let inputs = cases(&experiment).map(|Case { mut plan, .. }| {
             let mut requests = plan.scripts.concat();
             requests.retain(|request| !request.op.key().starts_with("alias"));
@@ -73,7 +75,7 @@ fn a_named_nemesis_hits_the_nodes_and_redis() {
     for nemesis in ["amnesia", "rolling-restart", "pause"] {
         let settings = Settings { situations: vec![NamedSituation::of_nemesis(nemesis)], ..Settings::default() };
         let experiment =
-            plan("redis", &settings).filter(|scenario| scenario.belongs_to(&Situation::Nemesis(nemesis.into())));
+            plan("redis", &settings).filter(|run| run.scenario.belongs_to(&Situation::Nemesis(nemesis.into())));
 
         let steps: Vec<_> = cases(&experiment).flat_map(|case| case.plan.schedule).collect();
         for host in ["n1", REDIS_HOST] {
@@ -92,22 +94,43 @@ fn naming_a_situation_changes_none_of_its_runs() {
         let experiment = plan("crdt", &Settings { situations, nodes: Some(3), ..Settings::default() });
         cases(&experiment).map(|case| case.plan).collect::<Vec<_>>()
     };
-    assert!(plans(&[]) == plans(&["node-loss", "partition", "power-loss"]));
+    assert!(plans(&[]) == plans(&["node-loss", "partition"]));
 }
 
 #[test]
 fn every_link_of_a_timed_run_has_the_whole_range_of_latencies() {
     let experiment = plan("redis", &Settings::default())
-        .filter(|scenario| *scenario == Scenario::HEALTHY || scenario.has_long_fault());
+        .filter(|run| run.scenario == Scenario::HEALTHY || run.scenario.has_long_fault());
     for case in cases(&experiment) {
         let links = case.varying_links();
         assert!(links.len() == 21 && links.values().all(|latencies_ms| *latencies_ms == [5, 10, 15]), "{links:?}");
     }
 }
 
+fn search(system: &str, nodes: usize) -> Profile {
+    let experiment =
+        plan(system, &Settings { nodes: Some(nodes), ..Settings::default() }).filter(|run| run.plan_seed == 0);
+    let mut profile = experiment.run(&Jobs::quiet(), &|_, _| Ok(())).unwrap();
+    experiment.search(&mut profile, &Jobs::quiet(), &|_, _| Ok(())).unwrap();
+    profile
+}
+
 #[test]
-fn every_seed_has_a_default_run_that_sends_every_request() {
-    let experiment = plan("crdt", &Settings { seeds: 3, ..Settings::default() });
-    let seeds: Vec<u64> = experiment.runs.iter().filter(|run| run.workload == "link-api").map(|run| run.seed).collect();
-    assert_eq!(seeds, [0, 1, 2]);
+fn the_search_skips_what_the_guarantee_of_an_example_decides() {
+    let searched_faults = |system| {
+        let runs = search(system, 3).observations.into_iter().map(|observation| observation.run.scenario);
+        let placements = runs.filter(|scenario| matches!(scenario, Scenario::Placement(_)));
+        placements.map(|scenario| scenario.nemesis().to_owned()).collect::<BTreeSet<_>>()
+    };
+    assert_eq!(searched_faults("raft"), BTreeSet::new());
+    assert_eq!(searched_faults("crdt"), ["skew".to_owned()].into());
+}
+
+#[test]
+fn a_lost_claim_gives_its_alias_twice_after_a_power_loss() {
+    let card = Scorecard::new(&search("redis:fsync=everysec", 1));
+    assert_eq!(
+        [card.lost_writes.causes, card.duplicate_aliases.causes],
+        [[Cause::PowerLoss].into(), [Cause::PowerLoss].into()]
+    );
 }

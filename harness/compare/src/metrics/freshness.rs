@@ -6,6 +6,7 @@ use netsplit_checker::Operation;
 use netsplit_checker::facts::Facts;
 use netsplit_core::judge::{Results, Run};
 
+use super::anomaly::{LOST_WRITE, STALE_READ};
 use crate::pipeline::Trial;
 use crate::statistics::Ratio;
 
@@ -54,6 +55,15 @@ impl Freshness {
             unreplicated_writes: ratio(losses.unreplicated.len(), losses.checked + losses.hidden),
             duplicate_aliases: ratio(claims.aliases.len(), claims.contested),
             offenders: offenders.map(|operation| operation.invoked_at).collect(),
+        }
+    }
+
+    /// Returns the share of the anomaly with this name.
+    pub(crate) fn of(&self, anomaly: &str) -> Ratio {
+        match anomaly {
+            LOST_WRITE => self.lost_writes,
+            STALE_READ => self.stale_reads,
+            _ => self.duplicate_aliases,
         }
     }
 

@@ -26,19 +26,12 @@ pub mod streams;
 pub(crate) mod timeline;
 pub mod totals;
 
-use std::time::Duration;
-
 use netsplit_checker::Operation;
 pub use netsplit_checker::data::is_acknowledged;
-use netsplit_core::config::application::action_record::is_success;
+pub use netsplit_core::pause::served_at;
 use netsplit_workloads::retarget::is_initial_url;
 
 pub(crate) use completed_run::CompletedRun;
-
-/// Returns the time at which the system served a request. A refusal, such as "this alias is taken", counts.
-pub fn served_at(operation: &Operation<'_>) -> Option<Duration> {
-    operation.completion.filter(|completion| is_success(completion)).map(|completion| completion.time)
-}
 
 /// Returns whether a request of a probe is an update, or the new link that replaces it. The setup does not count.
 pub(crate) fn is_write(request: &Operation<'_>) -> bool {

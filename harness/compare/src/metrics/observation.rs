@@ -4,10 +4,11 @@ use std::collections::BTreeSet;
 
 use netsplit_checker::facts::Facts;
 use netsplit_checker::{History, Value};
-use netsplit_core::judge;
 use netsplit_core::judge::assessment::CrossChecks;
+use netsplit_core::{exhaustive, judge};
+use netsplit_nemesis::skew::SKEW;
 
-use super::anomaly::{self, Anomaly, LOST_WRITE};
+use super::anomaly::{self, Anomaly, DUPLICATE_ALIAS, LOST_WRITE, STALE_READ};
 use super::claim::CheckedClaim;
 use super::cost::{self, Cost};
 use super::freshness::Freshness;
@@ -53,11 +54,22 @@ pub(crate) struct Figures {
     pub(crate) aged_reads: Vec<AgedRead>,
     pub(crate) missed_own_writes: Ratio,
     pub(crate) convergence: Option<Estimate>,
-    /// An update that was lost while a clock was ahead.
-    pub(crate) skew_loss: Option<Anomaly>,
 }
 
 impl Figures {
+    /// Returns whether a figure shows the anomaly with this name. A run needs no verdict for that.
+    pub(crate) fn shows(&self, anomaly: &str) -> bool {
+        let is_positive = |time: Option<Estimate>| time.is_some_and(|time| time.value > 0.0);
+        match anomaly {
+            LOST_WRITE => self.loss.is_some_and(|loss| loss.count > 0),
+            STALE_READ => {
+                is_positive(self.stale_age) || is_positive(self.convergence) || self.missed_own_writes.hits > 0
+            }
+            DUPLICATE_ALIAS => self.shares.duplicate_aliases.hits > 0,
+            _ => false,
+        }
+    }
+
     /// Counts the successful requests of the selected streams.
     pub(crate) fn served(&self, is_selected: impl Fn(&StreamId) -> bool) -> Ratio {
         self.streams.iter().filter(|(id, _)| is_selected(id)).map(|(_, stream)| stream.served).sum()
@@ -92,10 +104,12 @@ impl Observation {
         }
 
         let assessment = judged_run.assess_anomalies(results);
-        let anomalies = anomaly::find_all(trial, &assessment);
-        if run.scenario == Scenario::Probe(Probe::Overwrites { is_skewed: true }) {
-            observation.figures.skew_loss =
-                anomalies.into_iter().find(|loss| loss.name == LOST_WRITE && loss.key.is_some());
+        observation.anomalies = anomaly::find_all(trial, &assessment);
+
+        // The guarantee of such a design already says that it needs its clocks.
+        let is_placement = matches!(run.scenario, Scenario::Placement(_));
+        if is_placement && run.scenario.nemesis() == SKEW.name && case.has_unclaimed_faults() {
+            observation.anomalies.retain(|anomaly| anomaly.key.is_some());
             return observation;
         }
 
@@ -106,10 +120,9 @@ impl Observation {
             Overall::Unknown => Some("a checker could not decide".to_owned()),
             _ => None,
         };
-        observation.verdict = Some(results.overall);
+        observation.verdict = Some(if is_placement { exhaustive::verdict(trial) } else { results.overall });
         observation.claim = results.was_checked().then(|| CheckedClaim::new(trial, &assessment));
         observation.cross_checks = judged_run.cross_check(results);
-        observation.anomalies = anomalies;
         observation
     }
 
@@ -120,10 +133,6 @@ impl Observation {
         self.anomalies.clear();
         self.cross_checks = CrossChecks::default();
         self.figures = Figures::default();
-    }
-
-    pub(crate) fn has_anomaly(&self, name: &str) -> bool {
-        self.anomalies.iter().any(|anomaly| anomaly.name == name)
     }
 }
 
@@ -152,7 +161,13 @@ fn measure(completed_run: &CompletedRun<'_>, facts: &Facts<'_>, freshness: &Fres
             figures.aged_reads = staleness::aged_reads(operations, completed_run.main_phase().end);
         }
         Scenario::Probe(Probe::OwnWrites { .. }) => {
-            figures.missed_own_writes = staleness::missed_own_writes(operations);
+            figures.missed_own_writes = staleness::missed_own_writes(operations, |_, read| freshness.is_anomaly(read));
+        }
+        // A client of a study would not have gone to another region.
+        Scenario::Placement(_) => {
+            figures.missed_own_writes = staleness::missed_own_writes(operations, |write, read| {
+                freshness.is_anomaly(read) && placement.region_of(write.node()) == placement.region_of(read.node())
+            });
         }
         Scenario::Probe(Probe::Convergence { .. }) => {
             figures.convergence =

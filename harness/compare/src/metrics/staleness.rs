@@ -48,16 +48,19 @@ pub(crate) fn aged_reads(operations: &[Operation<'_>], final_reads_from: Duratio
     aged_reads
 }
 
-/// Counts the reads that missed the write which their own process had just completed, out of all such reads.
-pub(crate) fn missed_own_writes(operations: &[Operation<'_>]) -> Ratio {
+/// Counts the reads that follow their own process's write of the same key, and those for which `misses(write, read)`.
+pub(crate) fn missed_own_writes(
+    operations: &[Operation<'_>],
+    misses: impl Fn(&Operation<'_>, &Operation<'_>) -> bool,
+) -> Ratio {
     let mut previous_by_process = BTreeMap::new();
     let mut missed = Ratio::default();
     for operation in operations {
         let Some(previous) = previous_by_process.insert(operation.process(), operation) else { continue };
         let follows_own_write =
             is_write(previous) && is_acknowledged(previous) && previous.invocation.key == operation.invocation.key;
-        if let (true, "read", Outcome::Ok(value)) = (follows_own_write, operation.f(), operation.outcome()) {
-            missed.record(*value != previous.invocation.value);
+        if follows_own_write && operation.f() == "read" && operation.is_ok() {
+            missed.record(misses(previous, operation));
         }
     }
     missed

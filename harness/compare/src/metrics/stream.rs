@@ -3,6 +3,8 @@
 use std::ops::Range;
 use std::time::Duration;
 
+use netsplit_core::pause;
+
 use crate::statistics::{Ratio, percentile};
 
 /// The shortest pause that requests at random times can show. Shorter gaps also occur in normal operation.
@@ -152,14 +154,8 @@ fn longest_wait(attempts: &[Attempt], window: &Window) -> Duration {
     // A new connection doubles the latency.
     let normal_wait = window.interval + 2 * percentile(&latencies, 90).unwrap_or_default();
 
-    let mut longest = Duration::ZERO;
-    let mut next_success = None;
-    for attempt in attempts.iter().rev() {
-        next_success = next_success.into_iter().chain(attempt.served_at).min();
-        if window.period.contains(&attempt.sent_at) {
-            longest = longest.max(next_success.unwrap_or(window.period.end).saturating_sub(attempt.sent_at));
-        }
-    }
+    let longest =
+        pause::longest_wait(attempts.iter().map(|attempt| (attempt.sent_at, attempt.served_at)), &window.period);
     if longest > normal_wait { longest } else { Duration::ZERO }
 }
 

@@ -100,7 +100,6 @@ pub(super) fn window(completed_run: &CompletedRun<'_>) -> Option<Window> {
         placement.sites().len() > 1 && case.cluster.as_ref().is_some_and(|cluster| cluster.discover.is_some());
 
     let period = match &run.scenario {
-        Scenario::Situation(Situation::PowerLoss, _) => return None,
         Scenario::Situation(Situation::Partition, _) if escapes_isolation => return None,
         scenario if scenario.has_long_fault() => completed_run.load_period(),
         Scenario::Situation(..) | Scenario::Probe(Probe::Redirects) => {

@@ -17,7 +17,7 @@ use netsplit_workloads::set::SET;
 use super::planner::MAX_CACHE_FILL_MS;
 use super::{Probe, Scenario};
 use crate::inputs::regions::{Jitter, Placement};
-use crate::inputs::{Settings, Situation, has_cache};
+use crate::inputs::{Settings, has_cache};
 use crate::plan::case::Case;
 use crate::plan::{BadConfig, Config, Latency, LinkLatency, Plan};
 
@@ -30,8 +30,8 @@ static REFERENCE: System = System {
 
 static REFERENCE_WITHOUT_REDIS: System = System { redis: None, ..REFERENCE };
 
-/// The jitter of an attack. It lets a read overtake the replication of a write.
-const ATTACK_JITTER: Duration = Duration::from_millis(2);
+/// The jitter that lets a read overtake the replication of a write.
+const ADDED_JITTER: Duration = Duration::from_millis(2);
 
 /// Replaces the link latencies and the faults of `case`, which was generated from `config`.
 pub(super) fn apply(case: &mut Case, config: &Config) -> Result<(), BadConfig> {
@@ -99,15 +99,14 @@ fn copy_timing(plan: &mut Plan, reference: &Plan, variant: &Variant) {
 /// latencies, which are cheaper to simulate.
 pub(super) fn set_links_and_disks(case: &mut Case, scenario: &Scenario, placement: &Placement, settings: &Settings) {
     let reports_times = match scenario {
-        Scenario::Situation(Situation::PowerLoss, _) => false,
         Scenario::Probe(probe) => matches!(probe, Probe::Redirects | Probe::Staleness | Probe::OwnWrites { .. }),
         _ => scenario.is_in_table(settings),
     };
 
     if settings.regions.is_some() {
         let mut placement = placement.clone();
-        if scenario.is_attack() && placement.regions.latencies_ms(0, 0).len() == 1 {
-            placement.regions.jitter = Jitter::Fixed(ATTACK_JITTER);
+        if scenario.adds_jitter() {
+            placement.regions.jitter = Jitter::Fixed(ADDED_JITTER);
         }
         let client_region = match scenario {
             Scenario::Probe(Probe::OwnWrites { distant_region, .. }) => *distant_region,

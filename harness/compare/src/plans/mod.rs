@@ -13,7 +13,6 @@
 //! | `load` | Sends the workload and the steady probes. |
 //! | `situations` | Places the faults of each situation. |
 //! | `probes` | Plans the runs that have only probes. |
-//! | `search` | Plans the default runs of `netsplit run`. |
 
 mod conditions;
 mod load;
@@ -21,11 +20,9 @@ mod planner;
 pub(crate) mod probes;
 pub mod requests;
 mod run;
-pub(crate) mod search;
 pub mod situations;
 
 pub(crate) use planner::Clients;
-pub(crate) use run::ATTACK_NAME;
 pub use run::{Probe, Run, Scenario};
 
 use crate::inputs::regions::Placement;
@@ -46,19 +43,12 @@ impl Run {
         compared_system: &ComparedSystem,
         settings: &Settings,
     ) -> Result<(Case, Clients), BadConfig> {
-        let config = self.config(compared_system, settings);
-        if let Scenario::Search { is_attack, .. } = self.scenario {
-            return Ok((search::plan(compared_system, self.plan_seed, config, is_attack)?, Clients::default()));
+        if let Scenario::Placement(plan) = &self.scenario {
+            return Ok((Case::from_plan(*plan.clone(), &compared_system.registry)?, Clients::default()));
         }
 
-        let mut case = Case::generate(self.plan_seed, &config, &compared_system.registry)?;
-        // A real program keeps the faults that suit its timeouts.
-        if !compared_system.is_real() {
-            conditions::apply(&mut case, &config)?;
-        }
-        let placement = Placement::new(&case, settings.regions.as_ref())?;
-        conditions::set_links_and_disks(&mut case, &self.scenario, &placement, settings);
-
+        let (mut case, placement) =
+            self.generate(&self.config(compared_system, settings), compared_system, settings)?;
         let clients = self.plan_requests(&mut case, &placement, settings)?;
         if requests::lacks_updates(&case) {
             requests::replace_updates(&mut case.plan);
@@ -69,11 +59,30 @@ impl Run {
         Ok((Case::from_plan(case.plan, &case.registry)?, clients))
     }
 
-    fn config(&self, ComparedSystem { system, registry, .. }: &ComparedSystem, settings: &Settings) -> Config {
+    /// Generates the run of `config` on the links and the disks of the comparison.
+    pub(crate) fn generate(
+        &self,
+        config: &Config,
+        compared_system: &ComparedSystem,
+        settings: &Settings,
+    ) -> Result<(Case, Placement), BadConfig> {
+        let mut case = Case::generate(self.plan_seed, config, &compared_system.registry)?;
+        // A real program keeps the faults that suit its timeouts.
+        if !compared_system.is_real() {
+            conditions::apply(&mut case, config)?;
+        }
+        let placement = Placement::new(&case, settings.regions.as_ref())?;
+        conditions::set_links_and_disks(&mut case, &self.scenario, &placement, settings);
+        Ok((case, placement))
+    }
+
+    pub(crate) fn config(
+        &self,
+        ComparedSystem { system, registry, .. }: &ComparedSystem,
+        settings: &Settings,
+    ) -> Config {
         let time_limit = match &self.scenario {
-            Scenario::Situation(Situation::Nemesis(_) | Situation::Schedule(_), _) | Scenario::Search { .. } => {
-                settings.duration
-            }
+            Scenario::Situation(Situation::Nemesis(_) | Situation::Schedule(_), _) => settings.duration,
             _ => settings.warm_up() + self.fault_length(settings),
         };
         Config {

@@ -1,6 +1,5 @@
-//! Plans the runs that probe for one figure: redirects, staleness, missed own writes, convergence and overwritten updates.
+//! Plans the runs that probe for one figure: redirects, staleness, missed own writes and convergence.
 
-use netsplit_nemesis::{Fault, Skew, Target};
 use netsplit_workloads::{Op, PlannedOp, Script};
 use rand::Rng;
 
@@ -22,15 +21,11 @@ const READS_PER_WRITE: u64 = 14;
 const SESSIONS: usize = 20;
 const WRITES_PER_SESSION: usize = 4;
 
-/// How far the clock of the first node is ahead in the probe for clock skew.
-const SKEW_MS: i64 = 5000;
-
 pub(super) fn plan(planner: Planner<'_>, probe: &Probe) -> Clients {
     match probe {
         Probe::Redirects => plan_redirects(planner),
         Probe::Staleness => plan_staleness(planner),
         Probe::OwnWrites { distant_region, .. } => plan_own_writes(planner, *distant_region),
-        Probe::Overwrites { is_skewed } => plan_overwrites(planner, *is_skewed),
         Probe::Convergence { minority } => plan_convergence(planner, minority),
     }
 }
@@ -62,10 +57,17 @@ fn plan_staleness(mut planner: Planner<'_>) -> Clients {
     let spans_ms: Vec<u64> = (0..READS_PER_WRITE).map(|read| horizon_ms >> (read % 2)).chain(early_spans).collect();
     let gap_ms = (READS_PER_WRITE * 1000 / u64::from(rate)).max(horizon_ms / STALENESS_WRITES);
     let key_count = horizon_ms.div_ceil(gap_ms);
+    let lead_ms = if planner.has_cache { 3 * planner.round_trip_ms() } else { 0 };
     for write in 0..STALENESS_WRITES {
         let key = usize::try_from(write % key_count).expect("there are few keys");
         // A fixed interval would always meet the same phase of a periodic timer.
-        let at_ms = write * gap_ms + planner.rng.random_range(0..=gap_ms / 4);
+        let at_ms = lead_ms + write * gap_ms + planner.rng.random_range(0..=gap_ms / 4);
+        // Only a cached link can be stale.
+        for (node, region) in planner.placement.nodes.iter().filter(|_| lead_ms > 0) {
+            let read = PlannedOp { at_ms: at_ms - lead_ms, node: node.clone(), op: planner.read(key) };
+            planner.send_routed(Client::probe(*region), read);
+        }
+
         let (region, op) = (planner.random_region(), planner.write(key));
         planner.send(Client::probe(region), at_ms, op);
         for span_ms in &spans_ms {
@@ -74,7 +76,7 @@ fn plan_staleness(mut planner: Planner<'_>) -> Clients {
             planner.send(Client::probe(region), at_ms + offset_ms, op);
         }
     }
-    planner.finish((STALENESS_WRITES + 1) * gap_ms + horizon_ms)
+    planner.finish(lead_ms + (STALENESS_WRITES + 1) * gap_ms + horizon_ms)
 }
 
 /// Deals the sessions out to the regions in proportion to their clients. A region without nodes is returned a second time,
@@ -135,27 +137,4 @@ fn plan_convergence(mut planner: Planner<'_>, minority: &[String]) -> Clients {
     let partition = cut_off(planner.case, minority);
     set_faults(planner.case, vec![partition], deadline_ms, healed_ms - deadline_ms);
     planner.finish(healed_ms + polling_ms + deadline_ms)
-}
-
-/// Updates a key at one node, and again at another node as soon as that update is acknowledged. The second update is lost
-/// if its version comes from a replica that missed the first, or from a clock that is behind.
-fn plan_overwrites(mut planner: Planner<'_>, is_skewed: bool) -> Clients {
-    let nodes = planner.placement.nodes.clone();
-    let (first_node, region) = &nodes[0];
-    let at_ms = 100;
-    // Either node can win a tie between equal versions.
-    let pairs = nodes.iter().flat_map(|(other_node, _)| [[first_node, other_node], [other_node, first_node]]);
-    for (key, pair) in pairs.enumerate() {
-        let to_write = |node: &String| PlannedOp { at_ms, node: node.clone(), op: planner.write(key) };
-        let script = pair.map(to_write).into();
-        planner.add_session(*region, script);
-    }
-    let length_ms = at_ms + 2 * planner.case.deadline_ms;
-    if is_skewed {
-        let skew = Fault::Skew { hosts: vec![Target::Host(first_node.clone())], clock: Skew::Jump(SKEW_MS) };
-        set_faults(planner.case, vec![skew], 0, length_ms);
-    }
-    planner.finish(length_ms);
-    // A distant client would leave more time between its updates.
-    Clients::default()
 }

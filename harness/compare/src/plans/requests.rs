@@ -92,7 +92,7 @@ fn generate_standard_mix(plan: &Plan, length_ms: u64) -> Vec<Script> {
 }
 
 /// Turns the compare-and-sets of a register workload into plain writes. A history records a mismatch as a failure,
-/// which would count as unavailability. The default runs keep their compare-and-sets.
+/// which would count as unavailability.
 pub fn replace_compare_and_sets(case: &mut Case) {
     if case.workload.data_type() != Some(DataType::Register) {
         return;

@@ -5,9 +5,7 @@ use std::time::Duration;
 use netsplit_nemesis::NONE;
 
 use crate::inputs::{Settings, Situation};
-
-/// The name of every run that tries to refute the winner of a study.
-pub(crate) const ATTACK_NAME: &str = "attack";
+use crate::plan::Plan;
 
 /// The faults and the purpose of a run.
 #[derive(Clone, Debug, PartialEq, Eq)]
@@ -16,13 +14,8 @@ pub enum Scenario {
     Situation(Situation, Vec<String>),
     /// Measures one figure that the workload cannot show.
     Probe(Probe),
-    /// Searches for anomalies with a workload and the faults that `netsplit run` chooses.
-    Search {
-        /// The nemeses, joined by `+`.
-        nemesis: String,
-        /// Whether the run tries to refute the winner of a study.
-        is_attack: bool,
-    },
+    /// Looks for anomalies with this plan of the exhaustive search.
+    Placement(Box<Plan>),
 }
 
 /// A run whose requests are planned to show one figure.
@@ -33,11 +26,9 @@ pub enum Probe {
     Redirects,
     /// Measures how stale reads are at each time after a write.
     Staleness,
-    /// Measures whether clients see their own writes: those of one region without nodes, or else those of all others. An
-    /// attack adds jitter.
-    OwnWrites { distant_region: Option<usize>, is_attack: bool },
-    /// Looks for lost writes when two nodes update a key in quick succession. If one clock is ahead, the run has no verdict.
-    Overwrites { is_skewed: bool },
+    /// Measures whether clients see their own writes: those of one region without nodes, or else those of all others. A run
+    /// that adds jitter to the study's links only looks for an example.
+    OwnWrites { distant_region: Option<usize>, adds_jitter: bool },
     /// Measures how long nodes are outdated after these hosts were partitioned from the rest.
     Convergence { minority: Vec<String> },
 }
@@ -46,28 +37,22 @@ impl Scenario {
     /// The workload without any fault.
     pub const HEALTHY: Scenario = Scenario::Situation(Situation::Healthy, Vec::new());
 
-    /// The shortest run that has a verdict.
-    pub(crate) const OVERWRITES: Scenario = Scenario::Probe(Probe::Overwrites { is_skewed: false });
-
     /// Returns the name of the scenario's kind in `runs.csv`.
     pub(crate) fn name(&self) -> &'static str {
         match self {
-            _ if self.is_attack() => ATTACK_NAME,
+            _ if self.adds_jitter() => "attack",
             Scenario::Situation(Situation::Healthy, _) => "no-faults",
             Scenario::Situation(Situation::Partition, _) => "partition",
             Scenario::Situation(Situation::NodeLoss, _) => "host-failure",
             Scenario::Situation(Situation::TwoNodeLoss, _) => "two-node-loss",
             Scenario::Situation(Situation::RegionLoss, _) => "region-loss",
-            Scenario::Situation(Situation::PowerLoss, _) => "blackout",
-            Scenario::Situation(Situation::Nemesis(_), _) => "random-faults",
+            Scenario::Situation(Situation::PowerLoss | Situation::Nemesis(_), _) => "random-faults",
             Scenario::Situation(Situation::Schedule(_), _) => "schedule",
             Scenario::Probe(Probe::Redirects) => "redirects",
             Scenario::Probe(Probe::Staleness) => "staleness",
             Scenario::Probe(Probe::OwnWrites { .. }) => "own-writes",
-            Scenario::Probe(Probe::Overwrites { is_skewed: false }) => "overwrites",
-            Scenario::Probe(Probe::Overwrites { is_skewed: true }) => "skewed-overwrites",
             Scenario::Probe(Probe::Convergence { .. }) => "convergence",
-            Scenario::Search { .. } => "stress",
+            Scenario::Placement(_) => "placement",
         }
     }
 
@@ -87,6 +72,7 @@ impl Scenario {
     /// Returns whether the table of situations has a row for the run. The default nemeses only search for anomalies.
     pub(crate) fn is_in_table(&self, settings: &Settings) -> bool {
         match self.situation() {
+            _ if self.belongs_to(&Situation::PowerLoss) => true,
             Some(Situation::Nemesis(_)) => settings.situations.iter().any(|named| self.belongs_to(&named.situation)),
             situation => situation.is_some(),
         }
@@ -107,17 +93,15 @@ impl Scenario {
         self.is_loss() || self.belongs_to(&Situation::Partition)
     }
 
-    pub(crate) fn is_attack(&self) -> bool {
-        matches!(
-            self,
-            Scenario::Search { is_attack: true, .. } | Scenario::Probe(Probe::OwnWrites { is_attack: true, .. })
-        )
+    pub(crate) fn adds_jitter(&self) -> bool {
+        matches!(self, Scenario::Probe(Probe::OwnWrites { adds_jitter: true, .. }))
     }
 
-    /// Returns the nemesis that generates the scenario's random faults.
+    /// Returns the nemesis that generates the scenario's random faults, or the family of its placement.
     pub(crate) fn nemesis(&self) -> &str {
         match self {
-            Scenario::Situation(Situation::Nemesis(nemesis), _) | Scenario::Search { nemesis, .. } => nemesis,
+            Scenario::Situation(Situation::Nemesis(nemesis), _) => nemesis,
+            Scenario::Placement(plan) => plan.schedule.first().map_or(NONE.name, |step| step.fault.family()),
             _ => NONE.name,
         }
     }
@@ -134,7 +118,8 @@ impl Scenario {
 /// One run of an experiment.
 #[derive(Clone, Debug)]
 pub struct Run {
-    pub(crate) scenario: Scenario,
+    /// The faults and the purpose of the run.
+    pub scenario: Scenario,
     pub(crate) workload: String,
     /// The repetition of the experiment that the run belongs to.
     pub(crate) seed: u64,

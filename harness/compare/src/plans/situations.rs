@@ -5,6 +5,7 @@
 use std::collections::BTreeSet;
 use std::time::Duration;
 
+use netsplit_core::exhaustive::placements::{self, power_loss};
 use netsplit_nemesis::{CutKind, Fault, Step, Target};
 use netsplit_runtime::system::Offer;
 use netsplit_workloads::{Op, PlannedOp};
@@ -42,9 +43,6 @@ const ISOLATED_MS: u64 = 5;
 /// The time between two claims of an alias in a partition.
 const CLAIM_INTERVAL_MS: usize = 250;
 
-/// The length of a blackout. It ends the run, so no later write hides a loss.
-const BLACKOUT_MS: u64 = 100;
-
 /// The time by which the faults of a schedule file must end, unless the runs are longer anyway.
 const MAX_SCHEDULE_LENGTH: Duration = Duration::from_mins(10);
 
@@ -60,9 +58,7 @@ pub(super) fn plan(
         Situation::Healthy => plan_healthy(planner),
         Situation::NodeLoss | Situation::TwoNodeLoss | Situation::RegionLoss => plan_loss(planner, hosts, length_ms),
         Situation::Partition => plan_partition(planner, hosts, length_ms),
-        // The seeds hit different phases of a periodic fsync.
-        Situation::PowerLoss => plan_blackout(planner, length_ms / 3 + run.seed * 370 % 1000),
-        Situation::Nemesis(_) => {
+        Situation::PowerLoss | Situation::Nemesis(_) => {
             aim_last_fault(planner.case, hosts);
             plan_given_faults(planner)
         }
@@ -216,17 +212,6 @@ fn plan_partition(mut planner: Planner<'_>, minority: &[String], length_ms: u64)
     planner.finish(end_ms)
 }
 
-/// Ends the run with a power loss on all hosts.
-fn plan_blackout(mut planner: Planner<'_>, length_ms: u64) -> Clients {
-    let start_ms = warm_up_ms(&planner);
-    let end_ms = start_ms + length_ms;
-    Load::new(&mut planner).send_with_probes(&(start_ms..end_ms), UpdateKeys::Unique);
-
-    let fault = power_loss(&fallible_hosts(planner.case));
-    set_faults(planner.case, vec![fault], end_ms, BLACKOUT_MS);
-    planner.finish(end_ms + BLACKOUT_MS)
-}
-
 /// Sends the load during the faults that the plan already has, which move behind the warm-up.
 fn plan_given_faults(mut planner: Planner<'_>) -> Clients {
     let warm_up_ms = warm_up_ms(&planner).next_multiple_of(planner.case.tick_ms);
@@ -287,13 +272,7 @@ pub fn fallible_hosts(case: &Case) -> Vec<String> {
     if case.node_kind().unsupported_reason("power-loss").is_some() {
         return Vec::new();
     }
-    let is_job = |host: &str| case.plan.cluster.as_ref().is_some_and(|config| config.is_job_node(host));
-    case.cluster().hosts().into_iter().filter(|host| !is_job(host)).collect()
-}
-
-/// Returns the fault that powers `hosts` off.
-pub fn power_loss(hosts: &[String]) -> Fault {
-    Fault::PowerLoss { hosts: hosts.iter().cloned().map(Target::Host).collect(), torn_permille: 0 }
+    placements::hosts(case)
 }
 
 /// Returns the partition between `hosts` and all other hosts.

@@ -51,7 +51,7 @@ pub(super) fn render_charts(profiles: &[Profile], settings: &Settings) -> Markup
             }
             span { svg viewBox="0 0 10 10" aria-hidden="true" { rect.band width="10" height="10" {} } "fault" }
         }
-        (render_group("One long partition, worst placement", profiles, &Situation::Partition))
+        (render_group("One long partition, worst minority of the nodes", profiles, &Situation::Partition))
         (render_group("One host fails, worst host", profiles, &Situation::NodeLoss))
         (render_group("One region fails, worst region", profiles, &Situation::RegionLoss))
         @for situation in settings.all_situations().iter().filter(|situation| !situation.is_standard()) {
@@ -76,7 +76,15 @@ fn render_group(title: &str, profiles: &[Profile], situation: &Situation) -> Mar
 
         let severity = |run: &Observation| {
             let downtime = run.figures.pause.filter(|_| situation.is_loss_of_hosts()).map(|pause| pause.downtime);
-            (downtime, profile.served_in(run).map(|share| -share), anomaly_count(&run.timeline, false))
+            // A partition that leaves all nodes on one side does not show which side is served.
+            let hosts = run.run.scenario.hosts();
+            let has_sides = *situation == Situation::Partition && profile.placement.count_side(hosts, true) > 0;
+            (
+                has_sides,
+                downtime,
+                profile.served_in(run).map(|share| -share),
+                run.figures.loss.map(|loss| (loss.count, loss.claims)),
+            )
         };
         let worst_run = runs.reduce(|worst, run| if severity(run) > severity(worst) { run } else { worst });
         plots.extend(worst_run.map(|observation| (profile, observation)));
@@ -111,10 +119,6 @@ fn describe_hosts(Profile { placement, .. }: &Profile, hosts: &[String]) -> Stri
     )
 }
 
-fn anomaly_count(timeline: &Timeline, is_read: bool) -> usize {
-    timeline.requests.iter().filter(|request| request.is_anomaly && request.is_read == is_read).count()
-}
-
 /// Renders one run. The latency axis is logarithmic, from 1 ms to 10^`max_exponent` ms.
 fn render_plot(
     profile: &Profile,
@@ -145,9 +149,10 @@ fn render_plot(
     };
     let served = profile.served_in(observation).map(|share| format!("{} served", format_value(&READS_SERVED, share)));
     let mut counts = vec![served.unwrap_or_else(|| format_count(requests.len(), "request"))];
-    for (is_read, _, meaning, _) in ANOMALY_MARKS {
-        let count = anomaly_count(timeline, is_read);
-        counts.extend((count > 0).then(|| format_count(count, meaning)));
+    let (lost_writes, lost_claims) = observation.figures.loss.map_or((0, 0), |loss| (loss.count, loss.claims));
+    let stale_reads = requests.iter().filter(|request| request.is_anomaly && request.is_read).count() as u64;
+    for (count, noun) in [(stale_reads, "stale read"), (lost_writes, "lost write"), (lost_claims, "lost claim")] {
+        counts.extend((count > 0).then(|| format_count(count, noun)));
     }
     let caption = format!("{}.{placement}", counts.join(", "));
     html! {

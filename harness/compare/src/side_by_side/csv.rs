@@ -5,13 +5,11 @@ use std::time::Duration;
 use netsplit_report::table::Table;
 use netsplit_runtime::system::Offer;
 
-use super::rows::is_only_seen;
 use crate::inputs::Situation;
 use crate::judge::Overall;
-use crate::metrics::anomaly::{LOST_WRITE, STALE_READ};
+use crate::metrics::anomaly::{DUPLICATE_ALIAS, LOST_WRITE, STALE_READ};
 use crate::metrics::observation::Observation;
-use crate::metrics::stream::Downtime;
-use crate::metrics::streams::RequestKind;
+use crate::metrics::streams::{Pause, RequestKind};
 use crate::statistics::{Distribution, Share, fraction, to_ms};
 use crate::table::Profile;
 use crate::table::situations::Kinds;
@@ -87,15 +85,8 @@ fn headline_columns(profile: &Profile) -> Record {
     record.put("runs", valid_runs.all);
     record.put("runs_valid", valid_runs.hits);
     record.put("runs_failed", profile.failed_runs());
-    for (total_column, hits_column, share, anomaly_name) in [
-        ("writes_acknowledged", "writes_lost", profile.share(|shares| shares.lost_writes), LOST_WRITE),
-        ("reads", "reads_stale", profile.share(|shares| shares.stale_reads), STALE_READ),
-    ] {
-        record.put_optional(total_column, (share.runs > 0).then_some(share.total.all));
-        // A script would take a count of zero for the absence of the anomaly.
-        let has_count = share.runs > 0 && !is_only_seen(profile, share, anomaly_name);
-        record.put_optional(hits_column, has_count.then_some(share.total.hits));
-    }
+    record.put_counts("writes_acknowledged", "writes_lost", profile.share(LOST_WRITE));
+    record.put_counts("reads", "reads_stale", profile.share(STALE_READ));
     record.put("available_majority", format_number(fraction(profile.side(true, |_| true).ends()[0].total)));
     record.put("available_minority", format_number(fraction(profile.side(false, |_| true).ends()[0].total)));
     record.put_optional("downtime_ms", profile.downtimes().last().map(downtime_ms));
@@ -113,14 +104,14 @@ fn add_details(record: &mut Record, profile: &Profile) {
     record.put("claim_excludes", profile.excluded_faults().join(" "));
     record.put("observed", profile.observed().name());
     record.put("anomalies", profile.anomalies().iter().map(|first| &*first.anomaly.name).collect::<Vec<_>>().join(" "));
-    let unreplicated_writes = profile.share(|shares| shares.unreplicated_writes);
+    let unreplicated_writes = profile.unreplicated_writes();
     record
         .put_optional("writes_unreplicated", (unreplicated_writes.runs > 0).then_some(unreplicated_writes.total.hits));
-    record.put_counts("aliases_contested", "aliases_duplicated", profile.share(|shares| shares.duplicate_aliases));
-    record.put_interval("writes_lost", profile.share(|shares| shares.lost_writes));
+    record.put_counts("aliases_contested", "aliases_duplicated", profile.share(DUPLICATE_ALIAS));
+    record.put_interval("writes_lost", profile.share(LOST_WRITE));
     record.put_interval("writes_unreplicated", unreplicated_writes);
-    record.put_interval("reads_stale", profile.share(|shares| shares.stale_reads));
-    record.put_interval("aliases_duplicated", profile.share(|shares| shares.duplicate_aliases));
+    record.put_interval("reads_stale", profile.share(STALE_READ));
+    record.put_interval("aliases_duplicated", profile.share(DUPLICATE_ALIAS));
     for (name, range) in [
         ("majority", profile.side(true, |_| true)),
         ("minority", profile.side(false, |_| true)),
@@ -137,7 +128,7 @@ fn add_details(record: &mut Record, profile: &Profile) {
     record.put_counts("random_faults_requests", "random_faults_served", served);
     record.put_interval("random_faults", served);
     record.put_latency("under_faults", &latencies);
-    record.put_optional("downtime", profile.downtimes().last().map(|(downtime, _)| downtime.label()));
+    record.put_optional("downtime", profile.downtimes().last().map(|pause| pause.downtime.label()));
     record.put("downtime_runs", profile.runs_in(Situation::NodeLoss).list.len());
     record.put_optional("downtime_best_seed_ms", profile.downtimes().first().map(downtime_ms));
     let kinds: [(&str, Kinds); 4] = [
@@ -154,8 +145,8 @@ fn add_details(record: &mut Record, profile: &Profile) {
     record.put_counts("reads_without_faults", "reads_stale_without_faults", Share::from_runs(healthy_reads));
 }
 
-fn downtime_ms((downtime, fault_length): &(Downtime, Duration)) -> u128 {
-    if let Downtime::Recovered(pause) = downtime { pause } else { fault_length }.as_millis()
+fn downtime_ms(pause: &Pause) -> String {
+    format!("{:.0}", pause.estimate.value)
 }
 
 /// Returns the bins of each system's staleness curve.

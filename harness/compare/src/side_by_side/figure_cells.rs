@@ -132,12 +132,12 @@ fn latency_cell(card: &Scorecard, percentiles: &[Figure; 2], region: usize) -> T
 fn to_cell(card: &Scorecard, figure: &Figure, region: Option<usize>) -> TableCell {
     let Some(estimate) = card.estimate(figure, region) else { return TableCell::not_measured() };
     let is_rpo = figure.key == figures::RPO.key;
-    let is_weakness = match figure.unit {
-        Unit::Availability => estimate.value < AVAILABLE_SHARE,
-        Unit::Share | Unit::Anomalies => estimate.value > 0.0,
-        Unit::Time | Unit::PerRequest => estimate.value.is_infinite() || is_rpo && estimate.value > 0.0,
+    let text = format_estimate(figure, estimate);
+    let mut cell = match figure.unit {
+        Unit::Availability => TableCell::new(text, estimate.value < AVAILABLE_SHARE),
+        Unit::Time | Unit::PerRequest if !is_rpo => TableCell::new(text, estimate.value.is_infinite()),
+        _ => TableCell::about_data(text, estimate.value > 0.0),
     };
-    let mut cell = TableCell::new(format_estimate(figure, estimate), is_weakness);
     if estimate.value > 0.0 && estimate.low < estimate.high && estimate.high.is_finite() {
         cell.evidence.push(format!("CI {}", format_interval(figure, estimate)));
     }

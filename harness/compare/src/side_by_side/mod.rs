@@ -8,30 +8,35 @@
 //! | `summary`, `terminal_table` | Lay out a table. |
 //! | `notes` | Writes the title, the caveats and the descriptions of anomalies. |
 //! | `csv` | Produces the machine-readable tables. |
-//! | `page`, `chart`, `latency_plot`, `staleness_plots` | Render the HTML page. |
+//! | `page`, `markdown` | Render the HTML page and the Markdown file. |
+//! | `chart`, `plot`, `latency_plot`, `staleness_plots`, `sweep_plots` | Draw the plots of the page. |
 
 mod chart;
 mod csv;
 mod figure_cells;
 mod grid;
 mod latency_plot;
+mod markdown;
 mod notes;
 mod overview;
 mod page;
+mod plot;
 mod remarks;
 mod rows;
 mod situations;
 mod staleness_plots;
 mod summary;
+mod sweep_plots;
 mod terminal_table;
 
 pub use csv::{results_table, runs_table, staleness_table};
 pub use figure_cells::region_summaries;
 pub use grid::grid;
+pub use markdown::render_markdown;
 pub use notes::{describe_example, grid_title, notes, title, warnings};
 pub use overview::overview;
 pub use page::{Conclusions, ListedAnomaly, describe_change, render_html};
-pub use remarks::{next_comparison, remarks};
+pub use remarks::{explanations, next_comparison, remarks};
 pub use rows::summary;
 pub use situations::situations;
 pub use summary::Summary;

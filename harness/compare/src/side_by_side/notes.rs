@@ -26,7 +26,7 @@ pub fn title(profiles: &[Profile], cards: &[Scorecard], settings: &Settings) -> 
     let columns: Vec<&Profile> = columns.map(|(profile, _)| profile).collect();
 
     let mut faults: Vec<String> = Vec::new();
-    // The long partition and the blackout run regardless of the nemeses.
+    // The long partitions and the search run regardless of the nemeses.
     for nemesis in ["partition"].into_iter().chain(settings.nemeses.iter().map(String::as_str)).chain(["power-loss"]) {
         faults.extend(describe_coverage(nemesis, &columns).filter(|fault| !faults.contains(fault)));
     }
@@ -40,6 +40,7 @@ fn describe_coverage(nemesis: &str, columns: &[&Profile]) -> Option<String> {
     let has_faced = |column: &Profile| {
         let mut disturbed_runs = column.observations.iter().filter(|run| run.timeline.is_disturbed);
         disturbed_runs.any(|run| run.run.scenario.situation().is_some_and(|situation| situation.name() == nemesis))
+            || column.searched.faults.iter().any(|fault| fault.family() == nemesis)
     };
     let unaffected: Vec<&str> =
         columns.iter().filter(|column| !has_faced(column)).map(|column| column.label()).collect();
@@ -103,7 +104,10 @@ pub fn notes(profiles: &[Profile], settings: &Settings) -> Vec<String> {
     }
     if settings.regions.is_none() && profiles.iter().any(|profile| profile.nodes > 2 && profile.nodes.is_multiple_of(2))
     {
-        notes.push("An even split of the nodes, in which neither side has a majority, is not measured.".to_owned());
+        notes.push(
+            "Availability in an even split of the nodes, in which neither side has a majority, is not measured."
+                .to_owned(),
+        );
     }
 
     notes.extend(profiles.iter().filter_map(|profile| describe_other_requests(profile, profiles)));
@@ -242,11 +246,9 @@ fn describe_anomaly(profile: &Profile, anomaly: &Anomaly, scenario: &Scenario) -
         Scenario::Situation(Situation::Partition, _) | Scenario::Probe(Probe::Convergence { .. }) => {
             "during a partition".to_owned()
         }
-        Scenario::Situation(Situation::PowerLoss, _) => "after all hosts lost power".to_owned(),
         Scenario::Situation(Situation::Schedule(path), _) => format!("under {path}"),
         Scenario::Situation(Situation::Nemesis(nemesis), _) => format!("under {}", describe_nemesis(nemesis)),
-        Scenario::Probe(Probe::Overwrites { is_skewed: true }) => "while a clock is ahead".to_owned(),
-        Scenario::Search { .. } => "in the default search".to_owned(),
+        Scenario::Placement(plan) if !plan.schedule.is_empty() => format!("under “{}”", plan.schedule[0].fault),
         _ => "without faults".to_owned(),
     };
     if let Some(reason) = anomaly.reason {
@@ -264,8 +266,7 @@ fn describe_anomaly(profile: &Profile, anomaly: &Anomaly, scenario: &Scenario) -
 
 /// Describes the shrunk example of an anomaly, without blaming faults that shrinking has removed.
 pub fn describe_example(profile: &Profile, Occurrence { anomaly, run }: Occurrence<'_>, example: &Example) -> String {
-    let needs_no_fault =
-        example.trial.case.families_in_plan().is_empty() && !matches!(run.scenario, Scenario::Search { .. });
+    let needs_no_fault = example.trial.case.families_in_plan().is_empty();
     if needs_no_fault && anomaly.status == AnomalyStatus::UntoleratedFault {
         return describe_anomaly(profile, anomaly, &run.scenario) + "; it also occurs without faults";
     }

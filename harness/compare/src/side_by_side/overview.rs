@@ -1,13 +1,15 @@
 //! The table that fits on one screen, and its title.
 
+use super::ListedAnomaly;
 use super::situations::add_named_rows;
 use super::summary::Summary;
 use crate::inputs::Situation;
+use crate::metrics::anomaly::{DUPLICATE_ALIAS, LOST_WRITE, STALE_READ};
 use crate::report::format_count;
 use crate::table::Scorecard;
 use crate::table::figures::{Figure, MEAN_LATENCY, READ_P50, REDIRECT_P50, WRITE_P50};
 use crate::table::scorecard::{Guarantee, PING_COUNTER, SHORTENER};
-use crate::wording::cell::TableCell;
+use crate::wording::cell::{TableCell, Tone};
 use crate::wording::{costs, models, terms};
 
 /// The name of a row, its definition, the only situation that it describes, and its cell for a design.
@@ -23,15 +25,15 @@ const ROWS: [Row; 7] = [
     ),
     (
         "Lost writes",
-        "The acknowledged writes that no node returned in the end, and the events that lost them. In a race, two users \
-         claim the same alias, or one deletes a link that another updates.",
+        "The events after which no node returned an acknowledged write. In a race, two users claim the same alias, or one \
+         deletes a link that another updates. A placement is one fault on given hosts, which meets requests in every stage.",
         None,
         terms::lost_writes,
     ),
     (
         "Stale reads",
-        "How long after a completed write a read still missed it: without faults, and in the worst situation. “Rare” and \
-         “under faults” mean that only other runs had such a read.",
+        "How long after a completed write a read still missed it: without faults, and in the worst situation. If reads are \
+         fresh without faults, the cell names the faults that make them stale.",
         None,
         terms::stale_reads,
     ),
@@ -79,6 +81,23 @@ fn common<T: PartialEq>(cards: &[&Scorecard], value: fn(&Scorecard) -> T) -> Opt
 
 /// Returns the table with the facts that distinguish the designs.
 pub fn overview(cards: &[Scorecard]) -> Summary {
+    with_examples(cards, &[])
+}
+
+/// Returns the URL of the example behind a cell. A host that stays down leaves no final reads for a report, but a plot.
+fn find_example(card: &Scorecard, row: &str, anomalies: &[ListedAnomaly]) -> String {
+    let shows_row = |ListedAnomaly { anomaly, .. }: &&ListedAnomaly| match row {
+        "Lost writes" => anomaly.name == LOST_WRITE,
+        "Stale reads" => anomaly.name == STALE_READ,
+        "Alias given twice" => anomaly.name == DUPLICATE_ALIAS,
+        _ => anomaly.refutes_claim(),
+    };
+    let example = anomalies.iter().filter(|listed| listed.system == card.label).find(shows_row);
+    example.map_or("#requests", |listed| &listed.report).to_owned()
+}
+
+/// Like [`overview`], with a link from each anomaly to its example.
+pub(super) fn with_examples(cards: &[Scorecard], anomalies: &[ListedAnomaly]) -> Summary {
     let cards = columns(cards);
     let mut summary = Summary::without_rows(cards.iter().map(|card| card.label.clone()));
 
@@ -89,7 +108,7 @@ pub fn overview(cards: &[Scorecard]) -> Summary {
         summary.add_row("Nodes", "", cards.iter().map(|card| TableCell::plain(card.nodes.to_string())));
     }
     summary.add_row(
-        "Models",
+        "Setup",
         "The deployment that the design stands for.",
         cards.iter().map(|card| models::describe(card)),
     );
@@ -98,7 +117,12 @@ pub fn overview(cards: &[Scorecard]) -> Summary {
     let has_shortener = cards.iter().any(|card| card.service == SHORTENER);
     for (name, definition, situation, to_cell) in ROWS {
         let is_expected = has_shortener && situation != Some(Situation::RegionLoss);
-        summary.add_row(name, definition, explained_cells(&cards, situation.as_ref(), is_expected, to_cell));
+        let to_linked_cell = |card: &Scorecard| {
+            let cell = to_cell(card);
+            let has_example = cell.tone == Tone::Anomaly && !anomalies.is_empty();
+            TableCell { link: has_example.then(|| find_example(card, name, anomalies)), ..cell }
+        };
+        summary.add_row(name, definition, explained_cells(&cards, situation.as_ref(), is_expected, to_linked_cell));
     }
 
     add_named_rows(&mut summary, &cards);

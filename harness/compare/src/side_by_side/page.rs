@@ -5,8 +5,9 @@ use maud::{Markup, html};
 use super::figure_cells::region_summaries;
 use super::grid::full_grid;
 use super::summary::Summary;
-use super::{chart, latency_plot, notes, overview, remarks, rows, situations, staleness_plots};
+use super::{chart, latency_plot, notes, overview, remarks, rows, situations, staleness_plots, sweep_plots};
 use crate::inputs::Settings;
+use crate::metrics::anomaly::Anomaly;
 use crate::plans::requests;
 use crate::report::layout::{Page, render_inline_code};
 use crate::statistics;
@@ -17,21 +18,17 @@ use crate::wording::description::{describe_deployment, describe_workload};
 const STYLE: &str = concat!(include_str!("summary.css"), include_str!("page.css"));
 
 /// An anomaly, formatted for display.
-#[non_exhaustive]
 pub struct ListedAnomaly {
+    /// The label of the design.
+    pub system: String,
+    /// What happened.
+    pub anomaly: Anomaly,
     /// The sentence that describes the anomaly.
     pub description: String,
     /// The command that shows the anomaly.
     pub command: String,
     /// The URL of the shrunk run's report, relative to the page.
-    pub report: Option<String>,
-}
-
-impl ListedAnomaly {
-    /// Creates an entry for the list of anomalies.
-    pub fn new(description: String, command: String, report: Option<String>) -> ListedAnomaly {
-        ListedAnomaly { description, command, report }
-    }
+    pub report: String,
 }
 
 /// What a comparison concludes from its measurements.
@@ -63,7 +60,7 @@ pub fn render_html(profiles: &[Profile], settings: &Settings, conclusions: &Conc
         h1 { (title) }
     };
 
-    let overview = overview::overview(cards);
+    let overview = overview::with_examples(cards, anomalies);
     let facts = html! {
         (overview.render_adaptive_html())
         ul #trade-offs { @for sentence in remarks::remarks(cards) { li { (render_inline_code(&sentence)) } } }
@@ -80,8 +77,10 @@ pub fn render_html(profiles: &[Profile], settings: &Settings, conclusions: &Conc
     let choice = decisions.iter().find(|decision| decision.chosen).map(|decision| decision.system.as_str());
     let main = html! {
         @if decisions.is_empty() { (facts) } @else { (render_conditions(settings)) (render_decision(cards, decisions, choice)) }
+        @for sentence in remarks::explanations(conclusions) { p { (render_inline_code(&sentence)) } }
         @for warning in notes::warnings(profiles) { p.weakness { (warning) } }
         @if let Some(changes) = changes { (render_changes(changes)) }
+        (sweep_plots::render(cards))
 
         h2 #situations { "Situations" }
         @if decisions.is_empty() { (render_conditions(settings)) }
@@ -112,7 +111,7 @@ fn render_decision(cards: &[Scorecard], decisions: &[Decision], choice: Option<&
     html! {
         div #decision { @for paragraph in study::recommend(cards, decisions) { p { (render_inline_code(&paragraph)) } } }
         (full_grid(decisions).with_choice(choice).render_adaptive_html())
-        p.note { "✓ meets the requirement, ✗ misses it, and ? is undecided. “Guaranteed” is a claim of the design that no run refuted. “None seen” means only that no run showed the anomaly." }
+        p.note { "✓ meets the requirement, ✗ misses it, and ? is undecided. “Guaranteed” is a claim of the design that no run refuted. A placement is one fault on given hosts, which meets requests in every stage. “None seen” means only that no run showed the anomaly." }
     }
 }
 
@@ -145,8 +144,8 @@ fn render_anomalies(anomalies: &[ListedAnomaly]) -> Markup {
     html! {
         summary { "Anomalies" }
         @if anomalies.is_empty() { p { "The runs showed no anomalies." } }
-        @for ListedAnomaly { description, command, report } in anomalies {
-            p { (description) @if let Some(report) = report { ". " a href=(report) { "Open the report" } } }
+        @for ListedAnomaly { description, command, report, .. } in anomalies {
+            p { (description) ". " a href=(report) { "Open the report" } }
             pre.command tabindex="0" { (command) }
         }
     }

@@ -2,6 +2,7 @@
 
 use netsplit_runtime::system::parameters::Value;
 
+use super::Conclusions;
 use super::overview::is_aside;
 use crate::report::formatting::format_list;
 use crate::table::Scorecard;
@@ -22,6 +23,24 @@ pub fn remarks(cards: &[Scorecard]) -> Vec<String> {
     if cards.iter().any(|card| card.is_real) {
         sentences.push(LATENCY_LIMIT.to_owned());
     }
+    sentences
+}
+
+/// Returns the sentences that explain surprising cells, both in the table and in the grid of requirements.
+pub fn explanations(Conclusions { cards, anomalies, .. }: &Conclusions<'_>) -> Vec<String> {
+    let mut sentences = Vec::new();
+    for card in cards.iter().filter(|card| matches!(card.guarantee, Guarantee::Refuted { .. })) {
+        let mut examples = anomalies.iter().filter(|listed| listed.system == card.label);
+        let example = examples.find(|listed| listed.anomaly.refutes_claim());
+        sentences.extend(example.map(|listed| format!("{}. Run `{}`.", listed.description, listed.command)));
+    }
+
+    let scale = cards.iter().map(|card| card.timeout_scale).max().filter(|scale| *scale > 1);
+    sentences.extend(scale.map(|scale| {
+        format!(
+            "For these links, simulated designs have {scale} times their usual timeouts, which lengthens every pause."
+        )
+    }));
     sentences
 }
 

@@ -5,15 +5,12 @@ use netsplit_runtime::system::Offer;
 use super::figure_cells::add_detailed_rows;
 use super::summary::Summary;
 use crate::judge::Overall;
-use crate::metrics::anomaly::{LOST_WRITE, STALE_READ};
+use crate::metrics::anomaly::{DUPLICATE_ALIAS, LOST_WRITE, STALE_READ};
 use crate::metrics::claim::Observed;
 use crate::metrics::freshness::LOST_DEFINITION;
 use crate::metrics::streams::RequestKind;
-use crate::statistics::Share;
-use crate::table::durability::Durability;
 use crate::table::{Profile, Scorecard};
 use crate::wording::cell::TableCell;
-use crate::wording::terms::SEEN;
 
 /// The name of a row, how it is measured, and its cell for a design.
 type Row = (&'static str, &'static str, fn(&Profile) -> TableCell);
@@ -24,25 +21,24 @@ const ROWS: &[Row] = &[
     ("Claimed guarantee", "The guarantee that the system or its config claims. This row is not a measurement.", claim),
     (
         "Observed",
-        "Whether a checker refuted the claim in any run, including those of the default search of `netsplit run`. “Not \
-         refuted” is evidence, not proof.",
+        "Whether a checker refuted the claim in any run, including those of the search. “Not refuted” \
+         is evidence, not proof.",
         |profile| TableCell::new(profile.observed().name(), profile.observed() != Observed::NotRefuted),
     ),
     ("Valid runs", "The runs that passed their checkers. A run in which hosts stay down has no verdict.", |profile| {
         TableCell::new(TableCell::anomalies(profile.runs_with(&[Overall::Valid])).text, profile.failed_runs() > 0)
     }),
-    ("Lost writes", LOST_DEFINITION, |profile| count(profile, profile.share(|shares| shares.lost_writes), LOST_WRITE)),
+    ("Lost writes", LOST_DEFINITION, |profile| TableCell::anomaly_share(profile.share(LOST_WRITE))),
     ("Unreplicated writes", "The acknowledged writes that the final reads found at only some nodes.", |profile| {
-        TableCell::anomaly_share(profile.share(|shares| shares.unreplicated_writes))
+        TableCell::anomaly_share(profile.unreplicated_writes())
     }),
     (
         "Stale reads, all runs",
-        "The successful reads that missed a write which had been acknowledged or read before they began. “Seen” means that \
-         only a probe or the search found the anomaly.",
-        |profile| count(profile, profile.share(|shares| shares.stale_reads), STALE_READ),
+        "The successful reads that missed a write which had been acknowledged or read before they began.",
+        |profile| TableCell::anomaly_share(profile.share(STALE_READ)),
     ),
     ("Aliases given twice", "The aliases with several acknowledged claims, out of the contested aliases.", |profile| {
-        TableCell::anomaly_share(profile.share(|shares| shares.duplicate_aliases))
+        TableCell::anomaly_share(profile.share(DUPLICATE_ALIAS))
     }),
     (
         "Majority availability",
@@ -97,20 +93,5 @@ fn claim(profile: &Profile) -> TableCell {
             TableCell::new(format!("less than {}", claim.name), true)
         }
         Some(claim) => TableCell::plain(&claim.name),
-    }
-}
-
-/// Returns whether a checker found an anomaly that its count, `share`, misses.
-pub(super) fn is_only_seen(profile: &Profile, share: Share, anomaly_name: &str) -> bool {
-    let loses_with_hosts = anomaly_name == LOST_WRITE && !Durability::new(profile).causes.is_empty();
-    share.total.hits == 0 && (loses_with_hosts || profile.all_anomalies().any(|anomaly| anomaly.name == anomaly_name))
-}
-
-/// Formats a count so that the cell does not contradict the overview.
-fn count(profile: &Profile, share: Share, anomaly_name: &str) -> TableCell {
-    if is_only_seen(profile, share, anomaly_name) {
-        TableCell::new(SEEN, true)
-    } else {
-        TableCell::anomaly_share(share)
     }
 }

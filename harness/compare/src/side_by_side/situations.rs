@@ -45,10 +45,10 @@ pub(super) fn add_named_rows(summary: &mut Summary, cards: &[&Scorecard]) {
         }
 
         let cell = outcome(card, row);
-        let mut parts = vec![cell.text];
+        let mut parts = vec![cell.text.clone()];
         let latency = row.value(&WRITE_P99).filter(|ms| ms.is_finite());
         parts.extend(latency.map(|ms| format!("write p99 {}", format_value(&WRITE_P99, ms))));
-        TableCell::new(parts.join(", "), cell.is_weakness)
+        TableCell { text: parts.join(", "), ..cell }
     });
 }
 
@@ -72,7 +72,7 @@ fn outcome(card: &Scorecard, row: &SituationRow) -> TableCell {
         cell.text = format!("{}, {} pause", cell.text, terms::format_pause(pause));
     }
     if row.lost_writes > 0 && row.situation != Situation::PowerLoss {
-        cell = TableCell::new(format!("{}, loses writes", cell.text), true);
+        cell = TableCell::about_data(format!("{}, loses writes", cell.text), true);
     }
     cell
 }
@@ -98,6 +98,7 @@ fn details(row: &SituationRow) -> Vec<String> {
         _ if span.at_least.is_infinite() => "data unreadable".to_owned(),
         0 if row.lost_claims > 0 => format!("{} lost", format_count(row.lost_claims, "alias claim")),
         0 => "no write lost".to_owned(),
+        count if span.high.is_infinite() && count == 1 => "1 write lost".to_owned(),
         count => format!("{} lost, spanning {}", format_count(count, "write"), format_estimate(&RPO, span)),
     }));
     lines

@@ -4,19 +4,13 @@ use std::time::Duration;
 
 use maud::{Markup, html};
 
+use super::plot::{Axis, Frame, LEFT, LINE, TOP, WIDTH};
 use crate::report::formatting::format_list;
 use crate::statistics::Estimate;
 use crate::statistics::to_ms;
 use crate::table::figures::{FRESH_AFTER, MEAN_LATENCY};
 use crate::table::{Profile, Scorecard};
 use crate::wording::figure_text::{format_estimate, format_value};
-
-const LEFT: f64 = 56.0;
-const WIDTH: f64 = 320.0;
-const TOP: f64 = 22.0;
-
-/// The height of a line of text, which is also the least distance between two labels.
-const LINE: f64 = 12.0;
 
 /// A design in the plot of latency against staleness.
 struct Point<'a> {
@@ -32,64 +26,6 @@ impl Point<'_> {
         // Of two equal figures, the less certain one is not as good.
         axes.iter().all(|(own, other)| (own.value, own.high) <= (other.value, other.high))
             && axes.iter().any(|(own, other)| own.high < other.low)
-    }
-}
-
-/// A linear axis from zero to a round number.
-struct Axis {
-    step: f64,
-    step_count: u32,
-}
-
-impl Axis {
-    fn covering(values: impl Iterator<Item = f64>) -> Axis {
-        let max = values.fold(1.0, f64::max);
-        let mut steps = (0..9).flat_map(|exponent| [1.0, 2.0, 5.0].map(|digit| digit * 10_f64.powi(exponent)));
-        let step = steps.find(|step| 5.0 * step >= max).unwrap_or(max);
-        Axis { step, step_count: (1..5).find(|count| f64::from(*count) * step >= max).unwrap_or(5) }
-    }
-
-    fn share(&self, value: f64) -> f64 {
-        value / (self.step * f64::from(self.step_count))
-    }
-
-    fn ticks(&self) -> impl Iterator<Item = f64> {
-        (0..=self.step_count).map(|index| f64::from(index) * self.step)
-    }
-}
-
-/// The axes of a plot and its height.
-struct Frame {
-    x_axis: Axis,
-    y_axis: Axis,
-    height: f64,
-}
-
-impl Frame {
-    fn x(&self, value: f64) -> f64 {
-        (10.0 * (LEFT + WIDTH * self.x_axis.share(value))).round() / 10.0
-    }
-
-    fn y(&self, value: f64) -> f64 {
-        (10.0 * (TOP + self.height * (1.0 - self.y_axis.share(value)))).round() / 10.0
-    }
-
-    fn render(&self, [x_title, y_title]: [&str; 2], description: &str, marks: &Markup) -> Markup {
-        let bottom = TOP + self.height;
-        html! {
-            svg viewBox={ "0 0 400 " (bottom + 3.0 * LINE) } role="img" aria-label=(description) {
-                text.tick x="0" y=(LINE - 1.0) { (y_title) }
-                @for tick in self.y_axis.ticks() {
-                    line.grid x1=(LEFT) x2=(LEFT + WIDTH) y1=(self.y(tick)) y2=(self.y(tick)) {}
-                    text.tick x=(LEFT - 8.0) y=(self.y(tick) + 4.0) text-anchor="end" { (tick) }
-                }
-                @for tick in self.x_axis.ticks() {
-                    text.tick x=(self.x(tick)) y=(bottom + LINE + 5.0) text-anchor="middle" { (tick) }
-                }
-                text.tick x=(LEFT + WIDTH / 2.0) y=(bottom + 3.0 * LINE - 3.0) text-anchor="middle" { (x_title) }
-                (marks)
-            }
-        }
     }
 }
 

@@ -4,7 +4,7 @@
 use maud::{Markup, html};
 
 use super::terminal_table::{self, Column};
-use crate::wording::cell::TableCell;
+use crate::wording::cell::{TableCell, Tone};
 use netsplit_report::table::Table;
 
 /// Up to this many systems always get a column each.
@@ -90,7 +90,7 @@ impl Summary {
                                 tr {
                                     th scope="row" { (self.render_name(name)) }
                                     @for cell in indexes.iter().map(|index| &entries[*index]) {
-                                        td.weakness[cell.is_weakness] { (render_cell(cell)) }
+                                        td class=[class(cell)] { (render_cell(cell)) }
                                     }
                                 }
                             }
@@ -144,7 +144,7 @@ impl Summary {
                             tr {
                                 th scope="row" { (metric) }
                                 @for (_, entries) in &self.systems {
-                                    td.weakness[entries[index].is_weakness] { (render_cell(&entries[index])) }
+                                    td class=[class(&entries[index])] { (render_cell(&entries[index])) }
                                 }
                             }
                         }
@@ -157,7 +157,7 @@ impl Summary {
                     dl {
                         @for ((metric, _), entry) in self.metrics.iter().zip(entries) {
                             dt { (metric) }
-                            dd.weakness[entry.is_weakness] { (render_cell(entry)) }
+                            dd class=[class(entry)] { (render_cell(entry)) }
                         }
                     }
                 }
@@ -171,8 +171,19 @@ impl Summary {
     }
 }
 
+fn class(cell: &TableCell) -> Option<&'static str> {
+    match cell.tone {
+        Tone::Plain => None,
+        Tone::Weakness => Some("weakness"),
+        Tone::Anomaly => Some("anomaly"),
+    }
+}
+
 fn render_cell(cell: &TableCell) -> Markup {
-    html! { (cell.text) @for line in &cell.evidence { small.evidence { (line) } } }
+    html! {
+        @if let Some(link) = &cell.link { a href=(link) { (cell.text) } } @else { (cell.text) }
+        @for line in &cell.evidence { small.evidence { (line) } }
+    }
 }
 
 #[cfg(test)]

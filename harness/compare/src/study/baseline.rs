@@ -21,7 +21,7 @@ pub const METRICS_FILE: &str = "metrics.csv";
 const COLUMNS: [&str; 9] = ["system", "region", "metric", "unit", "value", "low", "high", "conditions", "method"];
 
 /// The version of the way in which the figures are measured. It must change whenever the same design gets other figures.
-const METHOD: &str = "2";
+const METHOD: &str = "3";
 
 /// The factor by which a new method may move a figure.
 const METHOD_TOLERANCE: f64 = 2.0;

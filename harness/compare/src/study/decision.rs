@@ -12,7 +12,6 @@ use super::requirement::{Condition, Requirement};
 use crate::inputs::Situation;
 use crate::table::Scorecard;
 use crate::table::figures::{DOWNTIME, Figure, RTO, Source};
-use crate::table::scorecard::Property;
 
 /// The result for one design.
 #[derive(Clone, Debug, Serialize)]
@@ -38,9 +37,9 @@ impl Decision {
             requirements.iter().filter(|requirement| !matches!(requirement.condition, Condition::During(..)));
         let required: Vec<Situation> = survivals.filter_map(Requirement::situation).collect();
 
-        let to_finding = |requirement @ Requirement { text, condition }: &Requirement| {
+        let to_finding = |Requirement { text, condition }: &Requirement| {
             let finding = evaluate(card, condition, &required).unwrap_or_else(|| Finding::new(Status::NotMeasured, ""));
-            Finding { requirement: text.clone(), property: requirement.property().or(finding.property), ..finding }
+            Finding { requirement: text.clone(), ..finding }
         };
         let results: Vec<Finding> = requirements.iter().map(to_finding).collect();
         Decision {
@@ -51,15 +50,6 @@ impl Decision {
             chosen: false,
             repair: None,
         }
-    }
-
-    /// Returns whether the decision rests on a property that a single run can refute.
-    pub fn is_refutable(&self) -> bool {
-        !self.properties().is_empty()
-    }
-
-    pub(super) fn properties(&self) -> BTreeSet<Property> {
-        self.results.iter().filter_map(|result| result.property).collect()
     }
 
     pub(super) fn misses(&self) -> impl Iterator<Item = &Finding> {

@@ -4,6 +4,7 @@ use netsplit_runtime::system::{Level, Offer};
 
 use super::finding::{Assumption, Finding, Status};
 use super::requirement::{LEVELS, Limit};
+use crate::inputs::Situation;
 use crate::statistics::Estimate;
 use crate::table::Scorecard;
 use crate::table::figures::Source;
@@ -11,9 +12,9 @@ use crate::table::figures::{
     DOWNTIME, DUPLICATE_ALIASES, FRESH_AFTER, Figure, LOST_WRITES, MAX_SYNCS, MISSED_OWN_WRITES, READ_P50, READ_P99,
     REDIRECT_P50, REDIRECT_P99, RPO, RTO, STALE_AGE, STALE_READS, Scope, Unit, WRITE_P50,
 };
-use crate::table::scorecard::Property;
-use crate::table::scorecard::{Guarantee, Staleness};
+use crate::table::scorecard::{Guarantee, Property};
 use crate::table::service::Side;
+use crate::table::sightings::Cause;
 use crate::wording::figure_text::{format_estimate, format_interval, format_value};
 use crate::wording::terms;
 
@@ -26,20 +27,24 @@ impl Finding {
         Finding { evidence, assumption: Some(Assumption::Condition(condition.to_owned())), ..self }
     }
 
-    /// Reports whether the absence of an anomaly is guaranteed, or was only observed in the runs from `source`.
-    fn with_basis(self, card: &Scorecard, property: Property, source: Source) -> Finding {
+    /// Reports whether the absence of an anomaly is guaranteed, or was only observed in the search and in the runs from
+    /// `source`.
+    fn with_basis(
+        self,
+        card: &Scorecard,
+        property: Property,
+        situation: Option<&Situation>,
+        source: Source,
+    ) -> Finding {
         if self.status != Status::Met {
             return self;
         }
 
+        let evidence = terms::absence(card, property, situation, "guaranteed");
         if !card.guarantees(property) {
-            return Finding::only_observed(terms::NONE_SEEN, source);
+            return Finding::only_observed(&evidence, source);
         }
-        Finding {
-            open_sources: Vec::from_iter(card.is_real.then_some(source)),
-            property: Some(property),
-            ..Finding::new(Status::Met, terms::absence(card, property, "guaranteed"))
-        }
+        Finding { open_sources: Vec::from_iter(card.is_real.then_some(source)), ..Finding::new(Status::Met, evidence) }
     }
 
     /// Returns the result for a requirement that the runs from `source` met, and that no guarantee covers.
@@ -48,14 +53,21 @@ impl Finding {
     }
 
     /// States what the result for a limit rests on, if the runs from `source` alone do not justify it.
-    pub(super) fn with_grounds(self, card: &Scorecard, Limit { figure, value, .. }: Limit, source: Source) -> Finding {
+    pub(super) fn with_grounds(
+        self,
+        card: &Scorecard,
+        Limit { figure, value, .. }: Limit,
+        situation: Option<&Situation>,
+        source: Source,
+    ) -> Finding {
         let is_one_of = |figures: &[Figure]| figures.iter().any(|other| other.key == figure.key);
         if self.status != Status::Met {
             return self;
         }
 
         if is_one_of(&[STALE_READS, STALE_AGE, MISSED_OWN_WRITES, FRESH_AFTER]) {
-            let finding = if value <= 0.0 { self.with_basis(card, Property::FreshReads, source) } else { self };
+            let finding =
+                if value <= 0.0 { self.with_basis(card, Property::FreshReads, situation, source) } else { self };
             return if card.needs_clocks_for_reads() {
                 finding.with_condition(terms::IF_CLOCKS_AGREE)
             } else {
@@ -71,7 +83,9 @@ impl Finding {
         if figure.key == RPO.key && writes_alone && !card.is_linearizable() {
             return Finding::only_observed(terms::NONE_SEEN, source);
         }
-        self.with_basis(card, Property::Durability, source)
+        // The RPO without a situation is that of a lost region.
+        let situation = situation.or((figure.key == RPO.key).then_some(&Situation::RegionLoss));
+        self.with_basis(card, Property::Durability, situation, source)
     }
 }
 
@@ -79,12 +93,10 @@ pub(super) fn evaluate_aliases(card: &Scorecard) -> Option<Finding> {
     if card.missing_features.contains(&Offer::Claim) {
         return Some(Finding::new(Status::Missed, terms::duplicate_aliases(card).text));
     }
-    if !card.has_duplicate_alias && card.value(&DUPLICATE_ALIASES).is_none() {
-        return None;
-    }
+    card.value(&DUPLICATE_ALIASES)?;
 
-    let finding = Finding::met_unless(card.has_duplicate_alias, "given twice");
-    Some(finding.with_basis(card, Property::UniqueAliases, Source::Faults))
+    let finding = Finding::met_unless(!card.duplicate_aliases.causes.is_empty(), "given twice");
+    Some(finding.with_basis(card, Property::UniqueAliases, None, Source::Faults))
 }
 
 fn status_of(figure: &Figure, estimate: Estimate, limit: f64) -> Status {
@@ -109,9 +121,16 @@ pub(super) fn compare_with_limit(figure: &Figure, estimate: Estimate, limit: f64
         let is_open = !is_clear || estimate.is_provisional && status == Status::Met;
         // The sampling of a worst case ends with the first miss, so further samples could be worse.
         let is_lower_limit = estimate.is_provisional && status == Status::Missed;
+        // The samples can be enough to meet a limit, and yet too few for the value itself.
+        let is_vague = status == Status::Met && figure.unit == Unit::Time && estimate.high > 2.0 * estimate.value;
+        let evidence = match (is_lower_limit, is_vague) {
+            (true, _) => format!("≥ {value}"),
+            (_, true) => format!("≤ {}", format_value(figure, estimate.high)),
+            _ => value,
+        };
         return Finding {
             open_sources: Vec::from_iter(is_open.then_some(figure.source)),
-            ..Finding::new(status, if is_lower_limit { format!("≥ {value}") } else { value })
+            ..Finding::new(status, evidence)
         };
     }
     // No number of runs can settle a time that outlasts the measurement.
@@ -139,12 +158,12 @@ pub(super) fn evaluate_limit(card: &Scorecard, limit @ Limit { figure, region, v
 
     let mut finding = compare_with_limit(figure, estimate, value);
     let is_met = finding.status == Status::Met;
-    let is_stale_in_other_runs = estimate.value <= 0.0 && card.staleness != Some(Staleness::Never);
+    let is_stale_in_other_runs = estimate.value <= 0.0 && !card.stale_reads.causes.is_empty();
     if figure.key == STALE_READS.key && is_met && is_stale_in_other_runs {
         return Some(Finding::met_unless(value <= 0.0, terms::stale_reads(card).text));
     }
     if *figure == MISSED_OWN_WRITES && is_met && value <= 0.0 && card.misses_own_writes {
-        return Some(Finding::new(Status::Missed, "seen with jitter"));
+        return Some(Finding::new(Status::Missed, "with jitter or faults"));
     }
     if figure.scope == Scope::Clients {
         finding = with_latency_assumptions(finding, card, figure, estimate.value - value);
@@ -160,7 +179,7 @@ pub(super) fn evaluate_limit(card: &Scorecard, limit @ Limit { figure, region, v
         }
         finding.assumption = (is_met && card.defaults.failover_delay).then_some(Assumption::FailoverDelay);
     }
-    Some(finding.with_grounds(card, limit, figure.source))
+    Some(finding.with_grounds(card, limit, None, figure.source))
 }
 
 /// Adds the latency of a redirect to a limit on plain reads, if only the count of the click exceeds the limit.
@@ -201,17 +220,20 @@ fn with_latency_assumptions(mut finding: Finding, card: &Scorecard, figure: &Fig
 }
 
 fn evaluate_lost_writes(card: &Scorecard, limit: Limit) -> Option<Finding> {
-    if limit.value <= 0.0 && card.durability.has_loss {
+    // The lasting loss of hosts counts only if the study requires a design to survive it.
+    let is_lost = card.lost_writes.causes.iter().any(|cause| ![Cause::HostLoss, Cause::RegionLoss].contains(cause));
+    if limit.value <= 0.0 && is_lost {
         return Some(Finding::new(Status::Missed, terms::lost_writes(card).text));
     }
 
-    let finding = compare_with_limit(&LOST_WRITES, card.estimate(&LOST_WRITES, None)?, limit.value);
-    let finding = finding.with_grounds(card, limit, Source::Faults);
-    Some(match terms::unless(&terms::describe_losses(card)) {
-        Some(condition) if finding.status == Status::Met && card.durability.lost.hits == 0 => {
-            finding.with_condition(&condition)
-        }
-        _ => finding,
+    let estimate = card.estimate(&LOST_WRITES, None)?;
+    if limit.value > 0.0 {
+        return Some(compare_with_limit(&LOST_WRITES, estimate, limit.value));
+    }
+    let finding = Finding::new(Status::Met, "").with_grounds(card, limit, None, Source::Faults);
+    Some(match terms::describe_lasting_loss(card) {
+        Some(failure) => finding.with_condition(&format!("unless {failure}")),
+        None => finding,
     })
 }
 
@@ -237,7 +259,8 @@ pub(super) fn evaluate_consistency(card: &Scorecard, required: Level) -> Option<
         return Some(Finding::met_unless(true, name));
     }
     // No real clocks are close enough to order two updates that follow each other.
-    if needs_clocks && card.durability.needs_clocks() && required != Level::Eventual {
+    let fails_with_skew = card.lost_writes.has(Cause::ClockSkew) || card.stale_reads.has(Cause::ClockSkew);
+    if needs_clocks && fails_with_skew && required != Level::Eventual {
         return Some(Finding::met_unless(true, format!("only {}", terms::IF_CLOCKS_AGREE)));
     }
     let assumption = needs_clocks.then(|| Assumption::Condition(terms::IF_CLOCKS_AGREE.to_owned()));

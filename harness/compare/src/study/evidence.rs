@@ -1,19 +1,15 @@
-//! Gathers the further evidence that a decision needs: more samples of uncertain figures, and an attack on the winner.
+//! Gathers the further evidence that a decision needs: the search for anomalies, and more samples of uncertain figures.
 
 use std::collections::BTreeMap;
 
 use netsplit_campaign::jobs::{Jobs, JobsError};
 
-use super::decision::{Decision, open_sources};
-use super::finding::Status;
+use super::decision::open_sources;
 use super::requirement::Requirement;
 use crate::experiment::follow_up::ROUNDS;
 use crate::experiment::{Experiment, MeasureError, Save};
 use crate::table::figures::Source;
 use crate::table::{Profile, Scorecard};
-
-/// The runs of an attack between two looks at its result. The number is fixed, so the number of jobs changes nothing.
-const ATTACK_BATCH: usize = 4;
 
 /// Adds runs to the profile of one design.
 pub struct Investigation<'a> {
@@ -26,9 +22,10 @@ pub struct Investigation<'a> {
 }
 
 impl Investigation<'_> {
-    /// Executes the planned runs, and then adds samples.
+    /// Executes the planned runs and the search, and then adds samples.
     pub fn measure(&self, has_chosen_seeds: bool, jobs: &Jobs<'_>) -> Result<Profile, JobsError<MeasureError>> {
         let mut profile = self.experiment.run(jobs, self.save)?;
+        self.experiment.search(&mut profile, jobs, self.save)?;
         self.sample(&mut profile, has_chosen_seeds, jobs)?;
         Ok(profile)
     }
@@ -63,28 +60,5 @@ impl Investigation<'_> {
             self.experiment.follow_up(profile, &sources, ROUNDS[round].clone(), jobs, self.save)?;
             finished_rounds.extend(sources.into_iter().map(|source| (source, round + 1)));
         }
-    }
-
-    /// Searches for a violation of each required safety property, until the design misses a requirement.
-    pub fn attack(&self, profile: &mut Profile, jobs: &Jobs<'_>) -> Result<(), JobsError<MeasureError>> {
-        let card = Scorecard::new(profile);
-        let properties = Decision::new(&card, self.requirements).properties();
-        let mut runs: Vec<_> =
-            properties.into_iter().flat_map(|property| self.experiment.attack(&card, property)).collect();
-        runs.sort_by_key(|run| (run.seed, run.workload.clone()));
-        runs.dedup_by(|a, b| a.seed == b.seed && a.workload == b.workload && a.scenario == b.scenario);
-
-        let silent_jobs = Jobs { progress: &|_, _| (), ..*jobs };
-        let mut finished_runs = 0;
-        for batch in runs.chunks(ATTACK_BATCH) {
-            self.experiment.add_runs(profile, batch, &silent_jobs, self.save)?;
-            finished_runs += batch.len() as u64;
-            (jobs.progress)(finished_runs, runs.len() as u64);
-
-            if Decision::new(&Scorecard::new(profile), self.requirements).status == Status::Missed {
-                break;
-            }
-        }
-        Ok(())
     }
 }

@@ -8,9 +8,10 @@ use crate::table::Scorecard;
 use crate::table::figures::Source;
 use crate::table::figures::{
     AVAILABLE_SHARE, DOWNTIME, FRESH_AFTER, LOST_WRITES, READS_ELSEWHERE, READS_SERVED, RPO, RTO, STALE_AGE,
-    WRITES_ELSEWHERE,
+    STALE_READS, WRITES_ELSEWHERE,
 };
 use crate::table::service::Side;
+use crate::table::sightings::Cause;
 use crate::wording::figure_text::{format_estimate, format_value};
 use crate::wording::terms;
 
@@ -19,8 +20,9 @@ pub(super) fn evaluate_named(card: &Scorecard, situation: &Situation, limit: Lim
     let finding = evaluate_during(card, situation, limit)?;
     let promises_no_loss = *limit.figure == LOST_WRITES && limit.value <= 0.0 && finding.status == Status::Met;
 
-    Some(match terms::unless(&terms::losses_in_any_situation(card)) {
-        Some(condition) if promises_no_loss => finding.with_condition(&condition),
+    Some(match promises_no_loss {
+        true if card.lost_writes.has(Cause::Race) => Finding::new(Status::Missed, "if requests race"),
+        true if card.lost_writes.has(Cause::ClockSkew) => finding.with_condition(terms::IF_CLOCKS_AGREE),
         _ => finding,
     })
 }
@@ -37,9 +39,16 @@ fn evaluate_during(card: &Scorecard, situation: &Situation, limit: Limit) -> Opt
         return Some(Finding::new(Status::Missed, "unbounded"));
     }
 
-    // The probes can reveal a loss that the workload's few writes do not.
-    if *figure == LOST_WRITES && value <= 0.0 && row.lost_writes > 0 {
-        return Some(Finding::new(Status::Missed, "loses writes"));
+    // The search can reveal an anomaly that the workload's few requests do not.
+    let sightings = match *figure {
+        LOST_WRITES => Some((&card.lost_writes, "loses writes")),
+        STALE_READS | STALE_AGE => Some((&card.stale_reads, "has stale reads")),
+        _ => None,
+    };
+    if let Some((sightings, text)) = sightings.filter(|_| value <= 0.0)
+        && sightings.occurs_with(Cause::of_situation(situation))
+    {
+        return Some(Finding::new(Status::Missed, text));
     }
 
     let mut finding = compare_with_limit(figure, estimate, value);
@@ -49,8 +58,8 @@ fn evaluate_during(card: &Scorecard, situation: &Situation, limit: Limit) -> Opt
         finding.open_sources = vec![row.source(figure)];
     }
 
-    // The attack has only the default faults, so the runs of a nemesis must search for unproven anomalies.
-    let mut finding = finding.with_grounds(card, limit, row.source(figure));
+    // The search has no random faults, so the runs of a nemesis must search for unproven anomalies.
+    let mut finding = finding.with_grounds(card, limit, Some(situation), row.source(figure));
     if finding.is_unproven && matches!(situation, Situation::Nemesis(_)) && !card.is_real {
         finding.open_sources = vec![Source::WorstOfSituation(row.index)];
     }
@@ -132,12 +141,7 @@ pub(super) fn evaluate_survival(card: &Scorecard, situation: &Situation) -> Opti
             Some(Finding::met_unless(card.partition?.worst() > Side::Majority, terms::partition(card).text))
         }
         Situation::PowerLoss => {
-            let mut finding =
-                evaluate_during(card, situation, Limit { figure: &LOST_WRITES, region: None, value: 0.0 })?;
-            if finding.is_unproven {
-                "no loss seen".clone_into(&mut finding.evidence);
-            }
-            Some(finding)
+            evaluate_during(card, situation, Limit { figure: &LOST_WRITES, region: None, value: 0.0 })
         }
         Situation::Healthy | Situation::Nemesis(_) | Situation::Schedule(_) => {
             let row = card.during(situation)?;

@@ -4,7 +4,6 @@ use serde::Serialize;
 
 use crate::inputs::Situation;
 use crate::table::figures::Source;
-use crate::table::scorecard::Property;
 
 /// How a design relates to a requirement or to all of them, from best to worst.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Serialize)]
@@ -54,9 +53,6 @@ pub struct Finding {
     /// Whether the requirement forbids an anomaly that no run showed, but that no guarantee rules out.
     #[serde(skip)]
     pub(super) is_unproven: bool,
-    /// The property on which the result rests, and which an attack on the design tries to refute.
-    #[serde(skip)]
-    pub(super) property: Option<Property>,
     /// The required failure in which a figure exceeds a limit that applies only without that failure.
     #[serde(skip)]
     pub(super) exceeded_in: Option<Situation>,
@@ -72,7 +68,6 @@ impl Finding {
             assumption: None,
             open_sources: Vec::new(),
             is_unproven: false,
-            property: None,
             exceeded_in: None,
         }
     }

@@ -5,7 +5,7 @@
 //! | `entry` | Reads typed values, and locates mistakes. |
 //! | `systems`, `deployment`, `situations`, `requirement` | Read the tables of the file. |
 //! | `finding`, `evaluation`, `failures`, `decision` | Evaluate each requirement, also under each failure, and decide about each design. |
-//! | `evidence`, `repair` | Add samples, attack the winner, and look for a parameter that repairs a miss. |
+//! | `evidence`, `repair` | Add samples, and look for a parameter that repairs a miss. |
 //! | `ranking`, `recommendation` | Choose a design, and explain the choice. |
 //! | `baseline` | Stores the figures, and finds those that have changed since an earlier comparison. |
 
@@ -43,7 +43,7 @@ pub use finding::{Finding, Status};
 pub use recommendation::recommend;
 pub use repair::find_repair;
 pub use requirement::Requirement;
-pub use systems::ListedSystem;
+pub use systems::{ListedSystem, expand_lists};
 
 /// The size limit of a study file.
 const MAX_FILE_BYTES: u64 = 1 << 20;

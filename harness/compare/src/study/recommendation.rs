@@ -5,7 +5,6 @@ use std::collections::BTreeMap;
 use super::decision::Decision;
 use super::finding::{Assumption, Status};
 use super::ranking::{Candidate, Risk, rank};
-use crate::report::format_count;
 use crate::report::formatting::format_list;
 use crate::table::Scorecard;
 use crate::table::figures::MEAN_LATENCY;
@@ -109,12 +108,6 @@ fn describe_choice(winner: &Candidate<'_>, runner_up: Option<&Candidate<'_>>) ->
     });
     paragraphs
         .extend(runner_up.map(|other| format!("The runner-up, {}, {}.", other.card.label, why_it_lost(other, winner))));
-    if winner.card.attack_runs > 0 {
-        paragraphs.push(format!(
-            "The choice still qualified after {} that tried to refute it.",
-            format_count(winner.card.attack_runs, "run")
-        ));
-    }
     paragraphs
 }
 

@@ -13,7 +13,7 @@ use super::ranking::rank;
 use super::requirement::Requirement;
 use crate::experiment::{Experiment, MeasureError};
 use crate::inputs::{ComparedSystem, Settings};
-use crate::plans::{ATTACK_NAME, Scenario};
+use crate::plans::{Run, Scenario};
 use crate::table::{Profile, Scorecard};
 
 /// The search starts no further variant after this many runs.
@@ -23,7 +23,7 @@ const RUN_BUDGET: usize = 50;
 const DURATION_STEP: u32 = 5;
 
 /// Tries the neighbors of the designs that miss a single requirement. The first neighbor that misses nothing in its samples
-/// and in the attack becomes the `repair` of its design's decision.
+/// and in the search becomes the `repair` of its design's decision.
 pub fn find_repair(
     profiles: &[Profile],
     decisions: &mut [Decision],
@@ -69,9 +69,9 @@ fn misses(profile: &Profile, requirements: &[Requirement]) -> bool {
     Decision::new(&Scorecard::new(profile), requirements).status == Status::Missed
 }
 
-/// Returns whether a scenario is of this kind, or is the short run that gives every part of a profile a verdict.
-fn belongs_to(kind: &str, scenario: &Scenario) -> bool {
-    scenario.name() == kind || *scenario == Scenario::OVERWRITES
+/// Returns whether a run is of this kind, or is the first run without faults, which gives any part of a profile a verdict.
+fn belongs_to(kind: &str, run: &Run) -> bool {
+    run.scenario.name() == kind || run.plan_seed == 0 && run.scenario == Scenario::HEALTHY
 }
 
 /// Returns a kind of run that is enough to show a design's miss. Most of its neighbors fail in the same runs.
@@ -79,7 +79,7 @@ fn refuting_kind(profile: &Profile, requirements: &[Requirement]) -> &'static st
     let kinds: BTreeSet<&str> = profile.observations.iter().map(|run| run.run.scenario.name()).collect();
     let is_enough = |kind: &&str| {
         let mut part = profile.clone();
-        part.observations.retain(|run| belongs_to(kind, &run.run.scenario));
+        part.observations.retain(|run| belongs_to(kind, &run.run));
         misses(&part, requirements)
     };
     kinds.into_iter().find(is_enough).unwrap_or(Scenario::HEALTHY.name())
@@ -92,29 +92,22 @@ fn run_until_miss(
     requirements: &[Requirement],
     jobs: &Jobs<'_>,
 ) -> Result<Profile, JobsError<MeasureError>> {
-    let mut profile =
-        experiment.clone().filter(|scenario| belongs_to(first_kind, scenario)).run(jobs, &|_, _| Ok(()))?;
-    let rest = experiment.clone().filter(|scenario| !belongs_to(first_kind, scenario));
-
-    let investigation = Investigation { experiment, requirements, save: &|_, _| Ok(()) };
-    let starts_with_attack = first_kind == ATTACK_NAME;
-    if starts_with_attack {
-        investigation.attack(&mut profile, jobs)?;
-    }
+    let save = &|_, _: &_| Ok(());
+    let mut profile = experiment.clone().filter(|run| belongs_to(first_kind, run)).run(jobs, save)?;
+    let rest = experiment.clone().filter(|run| !belongs_to(first_kind, run));
 
     for runs in rest.runs().chunk_by(|a, b| a.scenario.name() == b.scenario.name()) {
-        if misses(&profile, requirements) {
-            break;
+        if !misses(&profile, requirements) {
+            experiment.add_runs(&mut profile, runs, jobs, save)?;
         }
-        experiment.add_runs(&mut profile, runs, jobs, &|_, _| Ok(()))?;
+    }
+    if !misses(&profile, requirements) {
+        experiment.search(&mut profile, jobs, save)?;
     }
 
     // The original design may have passed its first seed too.
     if !misses(&profile, requirements) {
-        investigation.sample(&mut profile, false, jobs)?;
-    }
-    if !starts_with_attack && Decision::new(&Scorecard::new(&profile), requirements).is_promising() {
-        investigation.attack(&mut profile, jobs)?;
+        Investigation { experiment, requirements, save }.sample(&mut profile, false, jobs)?;
     }
     Ok(profile)
 }

@@ -11,11 +11,7 @@ use crate::inputs::regions::Region;
 use crate::inputs::situation::REGION_ISOLATION;
 use crate::inputs::{Regions, Situation, Traffic};
 use crate::statistics::to_ms;
-use crate::table::figures::{
-    DUPLICATE_ALIASES, FAILED_RUNS, FIGURES, Figure, LOST_WRITES, MISSED_OWN_WRITES, RPO, RTO, SITUATION_FIGURES,
-    STALE_READS, Scope, Unit,
-};
-use crate::table::scorecard::Property;
+use crate::table::figures::{FIGURES, Figure, RPO, RTO, SITUATION_FIGURES, Scope, Unit};
 
 const CONSISTENCY: &str = "consistency";
 const UNIQUE_ALIASES: &str = "unique_aliases";
@@ -142,23 +138,6 @@ fn check_has_requests(entry: &Entry<'_>, region: Option<&Region>, traffic: Optio
 impl Requirement {
     fn new(prefix: &str, entry: &Entry<'_>, condition: Condition) -> Requirement {
         Requirement { text: format!("{prefix}{} = {}", entry.key, entry.scalar().unwrap_or_default()), condition }
-    }
-
-    /// Returns the property whose violation in any run misses the requirement.
-    pub(super) fn property(&self) -> Option<Property> {
-        match self.condition {
-            Condition::Consistency(level) => Some(Property::Consistency(level)),
-            Condition::UniqueAliases => Some(Property::UniqueAliases),
-            Condition::Limit(Limit { figure, value, .. }) if value <= 0.0 => match *figure {
-                LOST_WRITES => Some(Property::Durability),
-                STALE_READS => Some(Property::FreshReads),
-                MISSED_OWN_WRITES => Some(Property::OwnWrites),
-                DUPLICATE_ALIASES => Some(Property::UniqueAliases),
-                FAILED_RUNS => Some(Property::Consistency(Level::Linearizable)),
-                _ => None,
-            },
-            _ => None,
-        }
     }
 
     pub(super) fn situation(&self) -> Option<Situation> {

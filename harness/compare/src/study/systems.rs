@@ -1,5 +1,6 @@
 //! Reads the systems of a study, and expands each sweep into one name for every combination of its values.
 
+use netsplit_core::system_name::SystemName;
 use netsplit_core::untrusted;
 
 use super::entry::{Entry, Mistake};
@@ -42,6 +43,29 @@ pub(super) fn read(systems: &Entry<'_>) -> Result<Vec<ListedSystem>, Mistake> {
         _ => {}
     }
     Ok(items.iter().zip(&sweeps).flat_map(|(item, sweep)| sweep.expand(item.line())).collect())
+}
+
+/// Returns one name for every combination of the values in a name such as `quorum:r=1,2:w=3`.
+pub fn expand_lists(name: &str) -> Result<Vec<String>, String> {
+    let parts = SystemName::parse(name);
+    let to_list = |assignment: &str| {
+        let (parameter, values) = assignment.split_once('=')?;
+        Some((parameter.to_owned(), values.split(',').map(str::to_owned).collect()))
+    };
+    let Some(parameters) =
+        parts.assignments().into_iter().map(to_list).collect::<Option<_>>().filter(|_| name.contains(','))
+    else {
+        return Ok(vec![name.to_owned()]);
+    };
+
+    let sweep = Sweep { name: parts.base.to_owned(), label: None, parameters };
+    if sweep.size() > MAX_SYSTEMS {
+        return Err(format!(
+            "the lists give {} designs, and the limit is {MAX_SYSTEMS}; list fewer values",
+            sweep.size()
+        ));
+    }
+    Ok(sweep.expand(0).into_iter().map(|system| system.name).collect())
 }
 
 impl Sweep {

@@ -6,15 +6,15 @@
 //! | `figures` | Names the figures that requirements and baselines use. |
 //! | `situations` | Computes the same figures for every situation. |
 //! | `released` | Derives the requirements and the CSV columns that name no situation. |
-//! | `service`, `durability` | Classify what a design serves under faults, and when it loses writes. |
+//! | `service`, `sightings` | Classify what a design serves under faults, and when it has each anomaly. |
 //! | `scorecard` | Collects the facts from which every statement is derived. |
 
-pub(crate) mod durability;
 pub(crate) mod figures;
 mod profile;
 pub(crate) mod released;
 pub(crate) mod scorecard;
 pub(crate) mod service;
+pub(crate) mod sightings;
 pub(crate) mod situations;
 
 pub use profile::{Occurrence, Profile};

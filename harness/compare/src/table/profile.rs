@@ -2,16 +2,16 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
+use netsplit_core::exhaustive::placements::Placements;
 use netsplit_core::judge::assessment::{AnomalyClass, CrossChecks};
 use netsplit_core::judge::claims::is_trade_off;
 use netsplit_runtime::system::Level;
 
 use crate::inputs::regions::Placement;
-use crate::inputs::{ComparedSystem, Settings, Situation};
+use crate::inputs::{ComparedSystem, Settings};
 use crate::judge::Overall;
 use crate::metrics::anomaly::{Anomaly, LOST_WRITE, STALE_READ};
 use crate::metrics::claim::{CheckedClaim, Observed, level_name};
-use crate::metrics::freshness::Freshness;
 use crate::metrics::observation::Observation;
 use crate::metrics::staleness::Curve;
 use crate::plans::{Run, Scenario};
@@ -30,6 +30,10 @@ pub struct Profile {
     /// The number of nodes and supporting hosts.
     pub(crate) hosts: usize,
     pub(crate) placement: Placement,
+    /// The factor by which slow links lengthen the timeouts of a simulated design.
+    pub(crate) timeout_scale: u32,
+    /// The placements that the search has covered.
+    pub(crate) searched: Placements,
     pub(crate) observations: Vec<Observation>,
 }
 
@@ -50,15 +54,15 @@ impl Profile {
     /// Returns the occurrence of each anomaly that makes the best example.
     pub fn anomalies(&self) -> Vec<Occurrence<'_>> {
         let mut occurrences = Vec::new();
-        for Observation { run, anomalies, figures, .. } in &self.observations {
-            occurrences.extend(anomalies.iter().chain(&figures.skew_loss).map(|anomaly| Occurrence { anomaly, run }));
+        for Observation { run, anomalies, .. } in &self.observations {
+            occurrences.extend(anomalies.iter().map(|anomaly| Occurrence { anomaly, run }));
         }
 
-        // The run with overwrites is already small. Without a fault, an allowed anomaly depends on exact timing, which
-        // makes its run hard to shrink. So does the size of a search. A race for an alias has an example of its own.
+        // A key of the search has few requests. Without a fault, an allowed anomaly of the workload depends on exact
+        // timing, which makes its run hard to shrink. A race for an alias has an example of its own.
         occurrences.sort_by_key(|Occurrence { anomaly, run }| {
             let difficulty = match &run.scenario {
-                scenario if *scenario == Scenario::OVERWRITES => 0,
+                Scenario::Placement(_) => 0,
                 scenario if *scenario == Scenario::HEALTHY && anomaly.signature.is_none() => 2,
                 Scenario::Situation(..) => 1,
                 _ => 3,
@@ -87,16 +91,15 @@ impl Profile {
         total
     }
 
+    /// Returns the anomalies of the runs that test the guarantee.
     pub(crate) fn all_anomalies(&self) -> impl Iterator<Item = &Anomaly> {
-        self.observations.iter().flat_map(|observation| &observation.anomalies)
+        self.observations.iter().filter(|run| run.verdict.is_some()).flat_map(|run| &run.anomalies)
     }
 
     /// Returns the weakest guarantee that was refuted, or else the weakest that the workload was checked for under the
-    /// faults of the comparison. A system can claim less under some faults, such as the extra blackout.
+    /// faults of the comparison. A system can claim less under some faults, such as those that only the search injects.
     pub(crate) fn claim(&self) -> Option<&CheckedClaim> {
-        let main_runs = self.observations.iter().filter(|run| {
-            !matches!(run.run.scenario, Scenario::Search { .. } | Scenario::Situation(Situation::PowerLoss, _))
-        });
+        let main_runs = self.observations.iter().filter(|run| !matches!(run.run.scenario, Scenario::Placement(_)));
         let mut main_claims = main_runs.filter_map(|observation| observation.claim.as_ref());
         let refuting_runs = self.observations.iter().filter(|run| run.anomalies.iter().any(Anomaly::refutes_claim));
         match refuting_runs.filter_map(|observation| observation.claim.as_ref()).max_by_key(|claim| claim.level) {
@@ -141,8 +144,7 @@ impl Profile {
     /// Summarizes the claim and the observations in one word, for the `consistency` column of the CSV file.
     pub(crate) fn consistency(&self) -> &str {
         let Some(claim) = self.claim() else { return "unknown" };
-        let has_converged =
-            matches!(self.share(|shares| shares.unreplicated_writes), Share { runs: 1.., total } if total.hits == 0);
+        let has_converged = matches!(self.unreplicated_writes(), Share { runs: 1.., total } if total.hits == 0);
         let is_only_stale = self.all_anomalies().all(|anomaly| anomaly.name == STALE_READ);
         let is_declared = |loss: &Anomaly| loss.reason.is_some() && claim.level == Level::Eventual;
         match self.observed() {
@@ -177,13 +179,24 @@ impl Profile {
         self.runs_with(&[Overall::Invalid, Overall::Liveness]).hits
     }
 
-    /// Sums one share of anomalies over the runs of the workload that have a verdict.
-    pub(crate) fn share(&self, select: fn(&Freshness) -> Ratio) -> Share {
-        Share::from_runs(self.shares(select))
+    /// Sums the share of an anomaly over the runs of the workload that have a verdict.
+    pub(crate) fn share(&self, anomaly: &str) -> Share {
+        Share::from_runs(self.shares(anomaly))
     }
 
-    pub(crate) fn shares(&self, select: fn(&Freshness) -> Ratio) -> impl Iterator<Item = Ratio> {
-        self.observations.iter().filter(|run| run.verdict.is_some()).map(move |run| select(&run.figures.shares))
+    /// Returns the share of an anomaly in each of those runs.
+    pub(crate) fn shares(&self, anomaly: &str) -> impl Iterator<Item = Ratio> + use<> {
+        let runs = self.observations.iter().filter(|run| run.verdict.is_some());
+        let has_example = self
+            .observations
+            .iter()
+            .any(|run| run.figures.shows(anomaly) || run.anomalies.iter().any(|example| example.name == anomaly));
+        with_example(runs.map(|run| run.figures.shares.of(anomaly)), has_example)
+    }
+
+    pub(crate) fn unreplicated_writes(&self) -> Share {
+        let runs = self.observations.iter().filter(|run| run.verdict.is_some());
+        Share::from_runs(runs.map(|run| run.figures.shares.unreplicated_writes))
     }
 
     pub(crate) fn healthy_runs(&self) -> impl Iterator<Item = &Observation> {
@@ -199,6 +212,15 @@ impl Profile {
     pub(crate) fn faulty_region(&self, observation: &Observation) -> Option<usize> {
         self.placement.region_of(observation.run.scenario.hosts().first()?)
     }
+}
+
+/// Adds an example from other requests to counts that have none, so that a zero always means that there is no example.
+pub(super) fn with_example(counts: impl Iterator<Item = Ratio>, has_example: bool) -> std::vec::IntoIter<Ratio> {
+    let mut counts: Vec<Ratio> = counts.collect();
+    if has_example && counts.iter().all(|count| count.hits == 0) {
+        counts.push(Ratio { hits: 1, all: 1 });
+    }
+    counts.into_iter()
 }
 
 /// Returns the measured values of each seed that has any.

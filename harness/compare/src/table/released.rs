@@ -1,8 +1,6 @@
 //! Derives the figures that name no situation from the runs of the situations and from the probes. Studies, baselines and
 //! scripts rely on these keys, so each keeps its meaning.
 
-use std::time::Duration;
-
 use netsplit_runtime::system::Offer;
 
 use super::figures::{
@@ -14,9 +12,9 @@ use super::profile::{Profile, by_seed};
 use super::situations::{Kinds, Runs, latencies, worst_case};
 use crate::inputs::Situation;
 use crate::judge::Overall;
+use crate::metrics::anomaly::{DUPLICATE_ALIAS, LOST_WRITE};
 use crate::metrics::observation::{Figures, Observation};
-use crate::metrics::stream::Downtime;
-use crate::metrics::streams::RequestKind;
+use crate::metrics::streams::{Pause, RequestKind};
 use crate::plans::{Probe, Scenario};
 use crate::statistics::{Distribution, Estimate, Ratio, Share, to_f64, to_ms};
 
@@ -76,7 +74,11 @@ impl Profile {
             let served = |run: &Observation| run.figures.served(|id| kinds(id.kind) && is_counted(id.region));
             PlacementRange::new(&self.runs_in(situation).hitting(region), served).estimate()
         };
-        let probes = || self.observations.iter().filter(|run| !run.run.scenario.is_attack());
+        let probes = || {
+            self.observations
+                .iter()
+                .filter(|run| matches!(&run.run.scenario, Scenario::Probe(_)) && !run.run.scenario.adds_jitter())
+        };
 
         match *figure {
             REDIRECT_P50 => self.redirect_latency(region, 50),
@@ -91,8 +93,8 @@ impl Profile {
             }
             CONVERGENCE => worst_case(probes(), |run| run.figures.convergence),
 
-            LOST_WRITES => Estimate::share(self.shares(|shares| shares.lost_writes)),
-            DUPLICATE_ALIASES => Estimate::share(self.shares(|shares| shares.duplicate_aliases)),
+            LOST_WRITES => Estimate::share(self.shares(LOST_WRITE)),
+            DUPLICATE_ALIASES => Estimate::share(self.shares(DUPLICATE_ALIAS)),
             FAILED_RUNS => Estimate::share(std::iter::once(self.runs_with(&[Overall::Invalid, Overall::Liveness]))),
 
             MAJORITY => self.side_estimate(true),
@@ -166,18 +168,15 @@ impl Profile {
         })
     }
 
-    /// Returns the worst downtime of each seed in ascending order, with the length of its host failure.
-    pub(crate) fn downtimes(&self) -> Vec<(Downtime, Duration)> {
+    /// Returns the worst pause of each seed after a host failure, in ascending order.
+    pub(crate) fn downtimes(&self) -> Vec<Pause> {
         let runs = self.runs_in(Situation::NodeLoss);
-        let of_run = |run: &Observation| {
-            let (period, _) = run.timeline.faults.first()?;
-            Some((run.figures.pause?.downtime, period.end.saturating_sub(period.start)))
-        };
-        let seeds = by_seed(runs.iter(), of_run).filter_map(|runs| runs.into_iter().max());
+        let seeds = by_seed(runs.iter(), |run| run.figures.pause);
+        let worst_pauses = seeds.filter_map(|pauses| pauses.into_iter().max_by_key(|pause| pause.downtime));
 
-        let mut downtimes: Vec<_> = seeds.filter(|_| runs.pause().is_some()).collect();
-        downtimes.sort_unstable();
-        downtimes
+        let mut pauses: Vec<Pause> = worst_pauses.filter(|_| runs.pause().is_some()).collect();
+        pauses.sort_by_key(|pause| pause.downtime);
+        pauses
     }
 
     /// Returns the latencies of the successful requests without faults.

@@ -8,25 +8,22 @@ use netsplit_core::settings::{Setting, Settings};
 use netsplit_runtime::node::REDIS_HOST;
 use netsplit_runtime::system::{BASELINE_FAULTS, Level, Offer};
 
-use super::durability::Durability;
 use super::figures::{FIGURES, Figure};
 use super::profile::Profile;
 use super::service::{Partition, Stop, needed_hosts};
+use super::sightings::{Cause, Sightings, orders_writes};
 use super::situations::SituationRow;
 use crate::inputs::Situation;
-use crate::metrics::anomaly::{DUPLICATE_ALIAS, STALE_READ};
+use crate::metrics::anomaly::{DUPLICATE_ALIAS, LOST_WRITE, STALE_READ};
 use crate::metrics::claim::{Observed, level_name};
 use crate::metrics::observation::Observation;
 use crate::statistics::Estimate;
 
-/// A property that a single run can refute.
-#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
+/// The absence of an anomaly.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(crate) enum Property {
-    Consistency(Level),
     Durability,
     FreshReads,
-    /// A client reads its own writes at any of its nearest nodes.
-    OwnWrites,
     UniqueAliases,
 }
 
@@ -53,14 +50,6 @@ pub(crate) enum Guarantee {
     Refuted { converges: bool },
 }
 
-/// The conditions under which a stale read occurred.
-#[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub(crate) enum Staleness {
-    Never,
-    UnderFaults,
-    WithoutFaults,
-}
-
 /// The conditions of the measurement that the user has not chosen.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
 pub(crate) struct Defaults {
@@ -76,6 +65,8 @@ pub(crate) struct Defaults {
 #[expect(clippy::struct_excessive_bools, reason = "the facts are independent")]
 pub struct Scorecard {
     pub(crate) label: String,
+    /// The name of the system, with its parameters.
+    pub(crate) system: &'static str,
     pub(crate) settings: Vec<Setting>,
     pub(crate) service: &'static str,
     pub(crate) nodes: usize,
@@ -91,18 +82,19 @@ pub struct Scorecard {
     pub(crate) situations: Vec<SituationRow>,
     /// The model that the design claims under partitions and crashes, whichever faults the comparison has.
     pub(crate) fault_tolerant_level: Option<Level>,
-    /// Whether any run gave an alias twice, including the runs that are not counted.
-    pub(crate) has_duplicate_alias: bool,
-    /// Whether a client missed its own write in any run, including the attack.
+    pub(crate) lost_writes: Sightings,
+    pub(crate) stale_reads: Sightings,
+    pub(crate) duplicate_aliases: Sightings,
+    /// Whether any run had reads that could have been stale.
+    pub(crate) has_checked_reads: bool,
+    /// Whether a client missed its own write in any run.
     pub(crate) misses_own_writes: bool,
+    /// Whether the nodes still disagreed about a write at the end of a run.
+    pub(crate) has_diverged: bool,
     /// The names of the findings that are not about the returned values, such as a crash.
     pub(crate) failures: BTreeSet<String>,
     pub(crate) has_inconclusive_run: bool,
-    /// The number of runs that attacked the design as the winner of a study.
-    pub(crate) attack_runs: usize,
     pub(crate) guarantee: Guarantee,
-    pub(crate) durability: Durability,
-    pub(crate) staleness: Option<Staleness>,
     /// The features of a link shortener that the design lacks.
     pub(crate) missing_features: Vec<Offer>,
     pub(crate) partition: Option<Partition>,
@@ -117,6 +109,7 @@ pub struct Scorecard {
     pub(crate) defaults: Defaults,
     /// The most that rounding to whole milliseconds has added to a latency.
     pub(crate) rounding_ms: f64,
+    pub(crate) timeout_scale: u32,
 }
 
 impl Scorecard {
@@ -142,11 +135,12 @@ impl Scorecard {
 
         let failures =
             profile.all_anomalies().filter(|anomaly| anomaly.signature.is_some() && !anomaly.is_safety_finding());
-        let durability = Durability::new(profile);
-        let staleness = staleness(profile);
+        let lost_writes = Sightings::new(profile, LOST_WRITE);
+        let stale_reads = Sightings::new(profile, STALE_READ);
 
         Scorecard {
             label: profile.label().to_owned(),
+            system: compared_system.system.name,
             settings: Settings::new(&compared_system.registry, compared_system.system.name, profile.nodes)
                 .map(|settings| settings.values)
                 .unwrap_or_default(),
@@ -159,15 +153,15 @@ impl Scorecard {
             estimates,
             situations: profile.situation_rows(),
             fault_tolerant_level: compared_system.system.claim_under(&["partition", "crash"]).map(|claim| claim.level),
-            has_duplicate_alias: runs()
-                .any(|run| run.has_anomaly(DUPLICATE_ALIAS) || run.figures.shares.duplicate_aliases.hits > 0),
             misses_own_writes: runs().any(|run| run.figures.missed_own_writes.hits > 0),
             failures: failures.map(|anomaly| anomaly.name.clone()).collect(),
             has_inconclusive_run: runs().any(|run| run.inconclusive_reason.is_some()),
-            attack_runs: runs().filter(|run| run.run.scenario.is_attack()).count(),
-            guarantee: guarantee(profile, &durability, staleness),
-            durability,
-            staleness,
+            guarantee: guarantee(profile, &lost_writes, &stale_reads),
+            lost_writes,
+            stale_reads,
+            duplicate_aliases: Sightings::new(profile, DUPLICATE_ALIAS),
+            has_checked_reads: profile.share(STALE_READ).runs > 0,
+            has_diverged: profile.unreplicated_writes().total.hits > 0,
             missing_features: [Offer::Retarget, Offer::Claim, Offer::Count]
                 .into_iter()
                 .filter(|offer| profile.lacks(*offer))
@@ -178,6 +172,7 @@ impl Scorecard {
             region_stop: stop(Situation::RegionLoss, &region_name),
             pair_stop: stop(Situation::TwoNodeLoss, &|run| format!("the pair {}", run.run.scenario.hosts().join("+"))),
             rounding_ms: profile.rounding_ms(),
+            timeout_scale: profile.timeout_scale,
             defaults: Defaults {
                 disk_sync: settings.disk_sync.is_none(),
                 leader: has_regions && compared_system.can_lead_anywhere() && !compared_system.is_real(),
@@ -201,17 +196,24 @@ impl Scorecard {
         self.situations.iter().find(|row| row.situation == *situation)
     }
 
+    /// Returns the examples that refute a property.
+    pub(crate) fn sightings(&self, property: Property) -> &Sightings {
+        match property {
+            Property::Durability => &self.lost_writes,
+            Property::FreshReads => &self.stale_reads,
+            Property::UniqueAliases => &self.duplicate_aliases,
+        }
+    }
+
     /// Returns whether a property follows from the design's unrefuted guarantee, given any synchronized clocks that it needs.
     pub(crate) fn guarantees(&self, property: Property) -> bool {
-        let orders_writes = matches!(
-            self.fault_tolerant_level,
-            Some(Level::Linearizable | Level::Sequential | Level::Timeline | Level::Serializable)
-        );
+        let orders_writes = self.fault_tolerant_level.is_some_and(orders_writes);
         let follows = match property {
-            Property::Consistency(_) => true,
             // Replicas that converge on the latest timestamp keep the latest write.
-            Property::Durability => !self.durability.has_loss && (orders_writes || self.durability.needs_clocks()),
-            Property::FreshReads | Property::OwnWrites => self.is_linearizable(),
+            Property::Durability => {
+                !self.lost_writes.is_ordinary() && (orders_writes || self.lost_writes.has(Cause::ClockSkew))
+            }
+            Property::FreshReads => self.is_linearizable(),
             Property::UniqueAliases => orders_writes,
         };
         follows && self.has_whole_guarantee()
@@ -260,27 +262,12 @@ pub(crate) const SHORTENER: &str = "shortener";
 pub(crate) const APPLICATION: &str = "application";
 pub(crate) const PING_COUNTER: &str = "ping counter";
 
-fn staleness(profile: &Profile) -> Option<Staleness> {
-    let is_stale = |Observation { figures, .. }: &Observation| {
-        figures.stale_age.is_some_and(|age| age.value > 0.0)
-            || figures.missed_own_writes.hits > 0
-            || figures.convergence.is_some_and(|time| time.value > 0.0)
-    };
-    let stale_runs = profile.observations.iter().filter(|run| run.has_anomaly(STALE_READ) || is_stale(run));
-
-    match stale_runs.map(|run| run.timeline.is_disturbed).min() {
-        Some(true) => Some(Staleness::UnderFaults),
-        Some(false) => Some(Staleness::WithoutFaults),
-        None => (profile.share(|shares| shares.stale_reads).runs > 0).then_some(Staleness::Never),
-    }
-}
-
-fn guarantee(profile: &Profile, durability: &Durability, staleness: Option<Staleness>) -> Guarantee {
+fn guarantee(profile: &Profile, lost_writes: &Sightings, stale_reads: &Sightings) -> Guarantee {
     let Some(claim) = profile.claim() else { return Guarantee::Unchecked };
     let excluded_faults: Vec<String> = profile.excluded_faults().into_iter().map(str::to_owned).collect();
     let is_linearizable = claim.name == level_name(Level::Linearizable);
     // The metrics can find what a checker could not decide.
-    let has_anomalies = durability.has_loss || staleness.is_some_and(|staleness| staleness != Staleness::Never);
+    let has_anomalies = lost_writes.is_ordinary() || stale_reads.is_ordinary();
     let is_contradicted = is_linearizable && has_anomalies && excluded_faults.is_empty();
     let converges = profile.consistency() == level_name(Level::Eventual);
     let refuted = Guarantee::Refuted { converges };
@@ -296,7 +283,7 @@ fn guarantee(profile: &Profile, durability: &Durability, staleness: Option<Stale
             name: claim.name.clone(),
             excluded_faults,
             needs_clocks: profile.compared_system.needs_synchronized_clocks()
-                || is_linearizable && durability.needs_clocks(),
+                || is_linearizable && lost_writes.has(Cause::ClockSkew),
         },
     }
 }

@@ -7,8 +7,10 @@ use super::figures::{
     DOWNTIME, Figure, LOST_WRITES, MAX_SYNCS, READ_P50, READ_P99, READS_SERVED, RPO, SITUATION_FIGURES, STALE_AGE,
     STALE_READS, Scope, Source, WRITE_P50, WRITE_P99, WRITES_SERVED,
 };
-use super::profile::{Profile, by_seed};
+use super::profile::{Profile, by_seed, with_example};
+use super::sightings::{Cause, Sightings};
 use crate::inputs::Situation;
+use crate::metrics::anomaly::LOST_WRITE;
 use crate::metrics::observation::Observation;
 use crate::metrics::stream::Stream;
 use crate::metrics::streams::{RequestKind, StreamId};
@@ -28,7 +30,7 @@ pub(crate) struct SituationRow {
     pub(crate) index: usize,
     /// Each measured figure, by its key and its region.
     pub(crate) estimates: BTreeMap<(&'static str, Option<usize>), Estimate>,
-    /// The most writes that one run lost, apart from claims of an alias.
+    /// The most writes that one run lost, apart from claims of an alias. An example of the search counts as one.
     pub(crate) lost_writes: u64,
     /// The most claims that one run lost.
     pub(crate) lost_claims: u64,
@@ -189,13 +191,33 @@ impl<'a> Runs<'a> {
             STALE_READS => self.stale_share(),
             STALE_AGE => self.worst_case(|run| run.figures.stale_age),
             LOST_WRITES => self.lost_share(),
-            RPO => self.hitting(region).worst_case(|run| Some(run.figures.loss?.span)),
+            RPO => self.recovery_point(region),
             _ => None,
         }
     }
 
-    pub(crate) fn most_lost_writes(&self) -> u64 {
-        self.iter().filter_map(|run| run.figures.loss).map(|loss| loss.count).max().unwrap_or_default()
+    fn most_lost_writes(&self) -> u64 {
+        let losses = Sightings::new(self.profile, LOST_WRITE);
+        let has_example =
+            !self.situation.is_loss_of_hosts() && losses.occurs_with(Cause::of_situation(&self.situation));
+        let counts = self.iter().filter_map(|run| run.figures.loss).map(|loss| loss.count);
+        counts.fold(u64::from(has_example && self.is_searched()), u64::max)
+    }
+
+    fn is_searched(&self) -> bool {
+        let mut faults = self.profile.searched.faults.iter();
+        faults.any(|fault| self.situation == Situation::Healthy || fault.family() == self.situation.name())
+    }
+
+    /// If only the search lost a write, the period from which writes are missing is unknown.
+    fn recovery_point(&self, region: Option<usize>) -> Option<Estimate> {
+        let measured = self.hitting(region).worst_case(|run| Some(run.figures.loss?.span));
+        match measured {
+            _ if region.is_some() || !self.is_searched() => measured,
+            Some(span) if span.value > 0.0 => measured,
+            _ if self.most_lost_writes() > 0 => Some(Estimate::new(1.0, 1.0, f64::INFINITY)),
+            _ => measured.or(Some(Estimate::exact(0.0))),
+        }
     }
 
     fn highest(&self, of_run: impl Fn(&Observation) -> Option<f64>) -> Option<Estimate> {
@@ -227,9 +249,13 @@ impl<'a> Runs<'a> {
     /// One run has too few writes for a share, so the runs are pooled. If no probe lost a write either, the zero is exact.
     fn lost_share(&self) -> Option<Estimate> {
         let runs = || self.iter().filter(|run| run.figures.loss.is_some_and(|loss| !loss.is_unreadable()));
-        runs().next()?;
-        let share = Estimate::share(runs().map(|run| run.figures.shares.lost_writes));
-        Some(share.filter(|_| self.most_lost_writes() > 0).unwrap_or(Estimate::exact(0.0)))
+        if runs().next().is_none() && !self.is_searched() {
+            return None;
+        }
+        if self.most_lost_writes() == 0 {
+            return Some(Estimate::exact(0.0));
+        }
+        Estimate::share(with_example(runs().map(|run| run.figures.shares.lost_writes), true))
     }
 
     /// Returns the mean over the seeds of each seed's worst share.

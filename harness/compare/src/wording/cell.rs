@@ -12,8 +12,19 @@ pub struct TableCell {
     pub text: String,
     /// The sample size and the interval, which only the HTML page shows.
     pub(crate) evidence: Vec<String>,
-    /// Whether the value is a weakness of the system, which the HTML page highlights.
-    pub(crate) is_weakness: bool,
+    pub(crate) tone: Tone,
+    /// The URL of an example, relative to the page.
+    pub(crate) link: Option<String>,
+}
+
+/// How the HTML page highlights a value.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub(crate) enum Tone {
+    Plain,
+    /// The design gives something up.
+    Weakness,
+    /// The design lost data, or returned wrong data.
+    Anomaly,
 }
 
 impl TableCell {
@@ -22,7 +33,13 @@ impl TableCell {
 
     /// Creates a cell without evidence.
     pub fn new(text: impl Into<String>, is_weakness: bool) -> TableCell {
-        TableCell { text: text.into(), evidence: Vec::new(), is_weakness }
+        let tone = if is_weakness { Tone::Weakness } else { Tone::Plain };
+        TableCell { text: text.into(), evidence: Vec::new(), tone, link: None }
+    }
+
+    /// Like [`TableCell::new`], if a weakness is lost or wrong data.
+    pub fn about_data(text: impl Into<String>, is_anomaly: bool) -> TableCell {
+        TableCell { tone: if is_anomaly { Tone::Anomaly } else { Tone::Plain }, ..TableCell::plain(text) }
     }
 
     /// Creates a cell that is not a weakness.
@@ -40,7 +57,7 @@ impl TableCell {
         if all == 0 {
             TableCell::not_measured()
         } else {
-            TableCell::new(format!("{} of {}", format_thousands(hits), format_thousands(all)), hits > 0)
+            TableCell::about_data(format!("{} of {}", format_thousands(hits), format_thousands(all)), hits > 0)
         }
     }
 
@@ -61,11 +78,8 @@ impl TableCell {
         } else {
             (format!("{low}–{high}%"), vec![("worst: ", worst), ("best: ", best)])
         };
-        TableCell {
-            text,
-            evidence: ends.into_iter().map(describe).collect(),
-            is_weakness: low < u64::from(AVAILABLE_PERCENT),
-        }
+        let evidence = ends.into_iter().map(describe).collect();
+        TableCell { evidence, ..TableCell::new(text, low < u64::from(AVAILABLE_PERCENT)) }
     }
 
     /// Formats the median and the 99th percentile.
@@ -114,8 +128,8 @@ mod tests {
         let cell = |worst, best| TableCell::availability([share(worst), share(best)]);
         assert_eq!([0, 1, 999, 1000].map(|hits| cell(hits, hits).text), ["0%", "1%", "99%", "100%"]);
         assert_eq!(cell(0, 1000).text, "0–100%");
-        assert!(cell(0, 1000).is_weakness && !cell(1000, 1000).is_weakness);
+        assert_eq!([cell(0, 1000).tone, cell(1000, 1000).tone], [Tone::Weakness, Tone::Plain]);
         assert_eq!(TableCell::availability([Share::default(); 2]), TableCell::not_measured());
-        assert_eq!(TableCell::anomalies(Ratio { hits: 2, all: 7295 }), TableCell::new("2 of 7,295", true));
+        assert_eq!(TableCell::anomalies(Ratio { hits: 2, all: 7295 }), TableCell::about_data("2 of 7,295", true));
     }
 }

@@ -7,9 +7,10 @@ use crate::metrics::anomaly::{CRASH, FAILED_RECOVERY, SERVER_ERROR};
 use crate::report::formatting::format_list;
 use crate::table::Scorecard;
 use crate::table::figures::{DOWNTIME, FAILED_RUNS, RPO, RTO, STALE_AGE};
-use crate::table::scorecard::{Guarantee, Staleness};
+use crate::table::scorecard::Guarantee;
 use crate::table::service::{Partition, Side, Stop, Stopped};
-use crate::wording::terms::{describe_losses, format_pause};
+use crate::table::sightings::Cause;
+use crate::wording::terms::{describe_lasting_loss, format_pause};
 
 /// Returns a predicate for each cost, such as `needs a majority`.
 pub(crate) fn of_design(card: &Scorecard) -> Vec<String> {
@@ -17,7 +18,7 @@ pub(crate) fn of_design(card: &Scorecard) -> Vec<String> {
 }
 
 fn consistency_costs(card: &Scorecard) -> Vec<String> {
-    let durability = &card.durability;
+    let losses = &card.lost_writes;
     let mut costs: Vec<String> = Vec::new();
     match &card.guarantee {
         Guarantee::Refuted { .. } => costs.push("BREAKS ITS GUARANTEE".into()),
@@ -30,32 +31,34 @@ fn consistency_costs(card: &Scorecard) -> Vec<String> {
             costs.push(format!("guarantees nothing under {}", excluded_faults.join(" or ")));
         }
         _ if has_unnamed_failure(card) => costs.push("failed some runs".into()),
-        Guarantee::Holds { needs_clocks: true, .. } if !durability.needs_clocks() => {
+        Guarantee::Holds { needs_clocks: true, .. } if !losses.has(Cause::ClockSkew) => {
             costs.push("relies on clocks".into());
         }
         Guarantee::Disclaimed(name) => costs.push(format!("does not guarantee {name}")),
         Guarantee::Holds { .. } | Guarantee::Unchecked => {}
     }
-    if durability.has_loss {
+    if losses.is_ordinary() {
         costs.push("loses writes".into());
     } else {
         let is_unreadable = card.value(&RPO).is_some_and(f64::is_infinite);
         let verb = if is_unreadable { "can lose" } else { "loses" };
-        let causes = describe_losses(card);
+        let clauses = [(Cause::Race, "requests race"), (Cause::ClockSkew, "clocks differ")].into_iter();
+        let clauses = clauses.filter(|(cause, _)| losses.has(*cause)).map(|(_, clause)| clause.to_owned());
+        let causes: Vec<String> = describe_lasting_loss(card).into_iter().chain(clauses).collect();
         costs.extend((!causes.is_empty()).then(|| format!("{verb} writes if {}", causes.join(" or "))));
     }
     let is_weak = matches!(&card.guarantee, Guarantee::Holds { name, .. } if is_weak_model(name));
     let stale_age = |situation| card.during(&situation).and_then(|row| row.value(&STALE_AGE));
-    match card.staleness {
-        Some(Staleness::WithoutFaults) if stale_age(Situation::Partition) > stale_age(Situation::Healthy) => {
+    match card.stale_reads.causes.first() {
+        Some(Cause::NoFault) if stale_age(Situation::Partition) > stale_age(Situation::Healthy) => {
             costs.push("returns stale reads (older in a partition)".into());
         }
-        Some(Staleness::WithoutFaults) => costs.push("returns stale reads".into()),
-        Some(Staleness::UnderFaults) => costs.push("returns stale reads under faults".into()),
+        Some(Cause::NoFault) => costs.push("returns stale reads".into()),
+        Some(_) => costs.push("returns stale reads under faults".into()),
         _ if is_weak => costs.push("allows stale reads".into()),
         _ => {}
     }
-    costs.extend(card.has_duplicate_alias.then(|| "gives aliases twice".into()));
+    costs.extend(card.duplicate_aliases.causes.first().map(|_| "gives aliases twice".into()));
     let name = |feature: &Offer| match feature {
         Offer::Retarget => "updates",
         Offer::Claim => "aliases",
@@ -72,7 +75,7 @@ fn has_unnamed_failure(card: &Scorecard) -> bool {
 
 /// Returns the failures that are neither a wrong value nor an outage during a fault.
 pub(crate) fn other_failures(card: &Scorecard) -> Vec<String> {
-    let divergence = card.durability.has_diverged.then(|| "leaves its nodes in disagreement".to_owned());
+    let divergence = card.has_diverged.then(|| "leaves its nodes in disagreement".to_owned());
     card.failures.iter().map(|name| describe_failure(name)).chain(divergence).collect()
 }
 

@@ -1,29 +1,24 @@
 //! Puts each fact of a scorecard into the few words of a cell.
 
-use std::collections::BTreeSet;
-
 use netsplit_runtime::system::Offer;
 
 use crate::inputs::Situation;
+use crate::report::format_count;
 use crate::report::formatting::format_list;
 use crate::statistics::Estimate;
 use crate::table::Scorecard;
-use crate::table::durability::{Durability, LossCause};
 use crate::table::figures::{
     AVAILABLE_SHARE, DOWNTIME, DUPLICATE_ALIASES, Figure, LOST_WRITES, READS_SERVED, REDIRECT_P50, RPO, RTO, STALE_AGE,
-    STALE_READS,
 };
 use crate::table::scorecard::Property;
-use crate::table::scorecard::{APPLICATION, Guarantee, SHORTENER, Staleness};
+use crate::table::scorecard::{APPLICATION, Guarantee, SHORTENER};
 use crate::table::service::{Partition, Side, Stop, Stopped};
+use crate::table::sightings::{Cause, Sightings};
 use crate::table::situations::SituationRow;
 use crate::wording::cell::TableCell;
 use crate::wording::figure_text::{format_estimate, format_value};
 
-/// The text of a cell whose count is zero, although a checker reported the anomaly.
-pub(crate) const SEEN: &str = "seen";
-
-/// The text for an anomaly that no run showed, but that no guarantee rules out.
+/// The text for an anomaly that no run showed, but that neither a guarantee nor the search rules out.
 pub(crate) const NONE_SEEN: &str = "none seen";
 
 pub(crate) const IF_CLOCKS_AGREE: &str = "if clocks agree";
@@ -32,11 +27,15 @@ fn weakness(text: impl Into<String>) -> TableCell {
     TableCell::new(text, true)
 }
 
+fn anomaly(text: impl Into<String>) -> TableCell {
+    TableCell::about_data(text, true)
+}
+
 pub(crate) fn guarantee(card: &Scorecard) -> TableCell {
     match &card.guarantee {
         Guarantee::Unchecked => weakness("not checked"),
-        Guarantee::Refuted { .. } => weakness("** REFUTED **"),
-        Guarantee::KnownBug => weakness("known bug"),
+        Guarantee::Refuted { .. } => anomaly("** REFUTED **"),
+        Guarantee::KnownBug => anomaly("known bug"),
         Guarantee::TradedAway { name, excluded_fault: Some(family), .. } => {
             weakness(format!("{name}, not under {family}"))
         }
@@ -63,28 +62,50 @@ pub(crate) fn regions_with_data_loss(card: &Scorecard) -> Option<String> {
     })
 }
 
-/// Returns a clause for each event that loses writes although the workload lost none, as in `a host fails`.
-pub(crate) fn describe_losses(card: &Scorecard) -> Vec<String> {
-    let causes = &card.durability.causes;
-    let place =
-        if causes.contains(&LossCause::HostLoss) { Some("a host".to_owned()) } else { regions_with_data_loss(card) };
-    place.map(|place| format!("{place} fails")).into_iter().chain(losses_in_any_situation(card)).collect()
+/// Returns the failure that takes acknowledged writes with it for good, as in `a host fails`.
+pub(crate) fn describe_lasting_loss(card: &Scorecard) -> Option<String> {
+    let place = if card.lost_writes.has(Cause::HostLoss) { "a host".to_owned() } else { regions_with_data_loss(card)? };
+    Some(format!("{place} fails"))
 }
 
-/// Returns the clauses for the events that need no failure.
-pub(crate) fn losses_in_any_situation(card: &Scorecard) -> Vec<String> {
-    let clauses = [(LossCause::Race, "requests race"), (LossCause::ClockSkew, "clocks differ")].into_iter();
-    clauses.filter(|(cause, _)| card.durability.causes.contains(cause)).map(|(_, clause)| clause.to_owned()).collect()
+/// Lists the circumstances of an anomaly, as in `by partition, power loss`, or returns `None` if it has no example.
+pub(crate) fn describe_causes(Sightings { causes, .. }: &Sightings) -> Option<String> {
+    let name = |cause: &Cause| match cause {
+        Cause::NoFault => "even without faults",
+        Cause::Partition => "partition",
+        Cause::Crash => "crash",
+        Cause::PowerLoss => "power loss",
+        Cause::Pause => "pause",
+        Cause::OtherFaults => "other faults",
+        Cause::HostLoss => "host loss",
+        Cause::RegionLoss => "region loss",
+        Cause::Race => "races",
+        Cause::ClockSkew => "clock skew",
+    };
+    Some(match causes.first()? {
+        cause @ Cause::NoFault => name(cause).to_owned(),
+        _ => format!("by {}", causes.iter().map(name).collect::<Vec<_>>().join(", ")),
+    })
 }
 
-/// Turns the clauses about losses into the condition under which a design keeps its writes.
-pub(crate) fn unless(losses: &[String]) -> Option<String> {
-    (!losses.is_empty()).then(|| format!("unless {}", losses.join(" or ")))
-}
+/// Says why an anomaly counts as absent, in one situation or in all. Only an example system has been tested enough for a
+/// guarantee.
+pub(crate) fn absence(
+    card: &Scorecard,
+    property: Property,
+    situation: Option<&Situation>,
+    if_guaranteed: &str,
+) -> String {
+    let Sightings { placements, left_out, .. } = card.sightings(property);
+    let is_counted = |cause: &&Cause| situation.is_none_or(|situation| **cause == Cause::of_situation(situation));
 
-/// Returns the word for an anomaly that no run showed. Only an example system has been tested enough for a guarantee.
-pub(crate) fn absence(card: &Scorecard, property: Property, if_guaranteed: &'static str) -> &'static str {
-    if card.is_example && card.guarantees(property) { if_guaranteed } else { NONE_SEEN }
+    match placements.iter().filter(is_counted).count() {
+        _ if card.is_example && card.guarantees(property) => if_guaranteed.to_owned(),
+        0 => NONE_SEEN.to_owned(),
+        count if *left_out == 0 => format!("none in {}", format_count(count, "placement")),
+        count if situation.is_some() => format!("none in {count} of the placements"),
+        count => format!("none in {count} of {} placements", left_out.saturating_add(count as u128)),
+    }
 }
 
 /// Returns whether no data can be read without certain hosts.
@@ -94,34 +115,18 @@ fn has_single_copy(card: &Scorecard) -> bool {
 }
 
 pub(crate) fn lost_writes(card: &Scorecard) -> TableCell {
-    let Durability { lost, causes, counted_causes, has_loss, .. } = &card.durability;
-    let name = |cause: &LossCause| match cause {
-        LossCause::NoFault => "normal operation",
-        LossCause::Partition => "partition",
-        LossCause::PowerLoss => "power loss",
-        LossCause::OtherFaults => "random faults",
-        LossCause::HostLoss => "host loss",
-        LossCause::RegionLoss => "region loss",
-        LossCause::Race => "races",
-        LossCause::ClockSkew => "clock skew",
-    };
-    let list = |causes: &BTreeSet<LossCause>| causes.iter().map(name).collect::<Vec<_>>().join(", ");
-    let mut count = TableCell::anomalies(*lost).text;
-    for (word, causes) in [(" by", counted_causes), ("; also by", &(causes - counted_causes))] {
-        count.extend((!causes.is_empty()).then(|| format!("{word} {}", list(causes))));
+    if let Some(causes) = describe_causes(&card.lost_writes) {
+        return anomaly(causes);
     }
 
-    match unless(&describe_losses(card)) {
-        _ if lost.hits > 0 => weakness(count),
-        _ if *has_loss => weakness(format!("{SEEN}: {}", list(causes))),
-        _ if lost.all == 0 => TableCell::not_measured(),
-        _ if !causes.is_empty() => weakness(format!("by {}", list(causes))),
-        Some(conditions) => weakness(format!("{} {conditions}", absence(card, Property::Durability, "none"))),
+    let none = absence(card, Property::Durability, None, "none");
+    match describe_lasting_loss(card) {
+        _ if card.value(&LOST_WRITES).is_none() => TableCell::not_measured(),
+        Some(failure) => weakness(format!("{none} unless {failure}")),
         None if has_single_copy(card) => {
-            let hosts = card.host_stop.places.join(" or ");
-            weakness(format!("{} unless {hosts} is lost", absence(card, Property::Durability, "none")))
+            weakness(format!("{none} unless {} is lost", card.host_stop.places.join(" or ")))
         }
-        None => TableCell::plain(absence(card, Property::Durability, "none")),
+        None => TableCell::plain(none),
     }
 }
 
@@ -139,46 +144,44 @@ fn format_tenths(ms: f64) -> String {
     format!("{:.1} s", (ms / 100.0).ceil() / 10.0)
 }
 
-/// Returns the age of the oldest stale read in any situation.
-fn oldest_read(card: &Scorecard) -> Option<String> {
+/// Returns the age of the oldest stale read in any situation, with that situation.
+fn oldest_read(card: &Scorecard) -> Option<(&Situation, Estimate)> {
     let ages = card.situations.iter().filter_map(|row| Some((&row.situation, row.estimate(&STALE_AGE, None)?)));
-    let (situation, oldest) =
-        ages.rev().filter(|(_, age)| age.value > 0.0).max_by(|a, b| a.1.value.total_cmp(&b.1.value))?;
-
-    let healthy_ms = card.during(&Situation::Healthy).and_then(|row| row.value(&STALE_AGE)).filter(|ms| *ms > 0.0);
-    let without_faults = healthy_ms.map(|ms| format!("{}; ", format_tenths(ms))).unwrap_or_default();
-    Some(match situation {
-        Situation::Healthy => format_age(oldest),
-        Situation::Partition if oldest.value.is_infinite() => format!("{without_faults}unbounded in a partition"),
-        _ => format!("{without_faults}{} {}", format_age(oldest), during(card, situation)),
-    })
+    let by_age = |a: &Estimate, b: &Estimate| a.value.total_cmp(&b.value).then(a.at_least.total_cmp(&b.at_least));
+    ages.rev().filter(|(_, age)| age.value > 0.0).max_by(|(_, a), (_, b)| by_age(a, b))
 }
 
 pub(crate) fn stale_reads(card: &Scorecard) -> TableCell {
-    if let Some(age) = oldest_read(card) {
-        return weakness(age);
-    }
+    let Some(causes) = describe_causes(&card.stale_reads) else {
+        return match card.has_checked_reads {
+            true if card.needs_clocks_for_reads() => weakness(format!("none {IF_CLOCKS_AGREE}")),
+            true => TableCell::plain(absence(card, Property::FreshReads, None, "none")),
+            false => TableCell::not_measured(),
+        };
+    };
 
-    match (card.staleness, card.value(&STALE_READS).filter(|share| *share > 0.0)) {
-        (_, Some(share)) => weakness(format_value(&STALE_READS, share)),
-        (Some(Staleness::WithoutFaults), _) => weakness("rare"),
-        (Some(Staleness::UnderFaults), _) => weakness("under faults"),
-        (Some(Staleness::Never), _) if card.needs_clocks_for_reads() => weakness(format!("none {IF_CLOCKS_AGREE}")),
-        (Some(Staleness::Never), _) => TableCell::plain(absence(card, Property::FreshReads, "none")),
-        (None, _) => TableCell::not_measured(),
-    }
+    // An age says more than the fact that reads are stale without faults.
+    let usual = match card.during(&Situation::Healthy).and_then(|row| row.estimate(&STALE_AGE, None)) {
+        Some(age) if age.value.is_infinite() => format!("over {}", format_value(&STALE_AGE, age.at_least)),
+        Some(age) if age.value > 0.0 => format_tenths(age.value),
+        _ => causes,
+    };
+    anomaly(match oldest_read(card) {
+        None => usual,
+        Some((Situation::Healthy, age)) => format_age(age),
+        Some((Situation::Partition, age)) if age.value.is_infinite() => format!("{usual}; unbounded in a partition"),
+        Some((situation, age)) => format!("{usual}; {} {}", format_age(age), during(card, situation)),
+    })
 }
 
 pub(crate) fn duplicate_aliases(card: &Scorecard) -> TableCell {
-    match card.value(&DUPLICATE_ALIASES) {
+    match describe_causes(&card.duplicate_aliases) {
         _ if card.missing_features.contains(&Offer::Claim) => weakness("no aliases"),
-        _ if card.has_duplicate_alias
-            && card.durability.causes.first().is_some_and(|cause| *cause < LossCause::HostLoss) =>
-        {
-            weakness("if claims race or are lost")
+        _ if card.duplicate_aliases.has(Cause::NoFault) => anomaly("if claims race"),
+        Some(causes) => anomaly(causes),
+        None if card.value(&DUPLICATE_ALIASES).is_some() => {
+            TableCell::plain(absence(card, Property::UniqueAliases, None, "never"))
         }
-        _ if card.has_duplicate_alias => weakness("if claims race"),
-        Some(_) => TableCell::plain(absence(card, Property::UniqueAliases, "never")),
         None if card.service == SHORTENER && card.guarantee != Guarantee::Unchecked => gap_with("no alias granted"),
         None => TableCell::not_measured(),
     }
@@ -251,7 +254,7 @@ fn pause(estimate: Option<Estimate>, Stop { requests, places, is_partial_elsewhe
 
 pub(crate) fn latency(card: &Scorecard, figure: &Figure) -> TableCell {
     if *figure == REDIRECT_P50 && card.missing_features.contains(&Offer::Count) {
-        return weakness("no counts");
+        return weakness("not offered");
     }
     let Some(estimate) = card.estimate(figure, None) else { return TableCell::not_measured() };
     TableCell::new(format_estimate(figure, estimate), estimate.value.is_infinite())
@@ -308,7 +311,7 @@ pub(crate) fn outcome(card: &Scorecard, row: &SituationRow) -> TableCell {
         (Situation::NodeLoss, _) => host_failure(card),
         (Situation::RegionLoss, _) => region_failure(card),
         (Situation::TwoNodeLoss, _) => pause(row.estimate(&DOWNTIME, None), &card.pair_stop),
-        (Situation::PowerLoss, _) if row.lost_writes > 0 => weakness("loses writes"),
+        (Situation::PowerLoss, _) if row.lost_writes > 0 => anomaly("loses writes"),
         (Situation::PowerLoss, _) if row.value(&LOST_WRITES).is_some() => TableCell::plain("keeps writes"),
         (_, Some(share)) => {
             TableCell::new(format!("{} served", format_value(&READS_SERVED, share)), share < AVAILABLE_SHARE)

@@ -99,7 +99,8 @@ impl Search {
         let sample = generate(&config)?;
 
         // A real program has timeouts of its own, for which the default length leaves room.
-        let min_length = if sample.settings().has_expensive_runs { Config::default().time_limit } else { Duration::ZERO };
+        let min_length =
+            if sample.settings().has_expensive_runs { Config::default().time_limit } else { Duration::ZERO };
         let length = TIMEOUTS_PER_RUN * sample.request_timeout().max(sample.variant().election_time);
         config.time_limit = length.max(min_length);
         config.rate = config.rate.min(RATE);

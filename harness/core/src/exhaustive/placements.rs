@@ -55,7 +55,10 @@ impl Placements {
         // The families take turns, so that the limit drops none of them.
         faults.sort_by_key(|(turn, _)| *turn);
         faults.truncate(limit);
-        Placements { left_out: total - faults.len() as u128, faults: faults.into_iter().map(|(_, fault)| fault).collect() }
+        Placements {
+            left_out: total - faults.len() as u128,
+            faults: faults.into_iter().map(|(_, fault)| fault).collect(),
+        }
     }
 }
 
@@ -100,7 +103,9 @@ fn host_faults(family: &str, hosts: &[String]) -> Vec<Fault> {
             "crash" => faults.push(Fault::Crash { hosts }),
             "power-loss" => faults.push(Fault::PowerLoss { hosts, torn_permille: 0 }),
             "pause" => faults.push(Fault::Pause { hosts }),
-            _ => faults.extend([SKEW_MS, -SKEW_MS].map(|ms| Fault::Skew { hosts: hosts.clone(), clock: Skew::Jump(ms) })),
+            _ => {
+                faults.extend([SKEW_MS, -SKEW_MS].map(|ms| Fault::Skew { hosts: hosts.clone(), clock: Skew::Jump(ms) }))
+            }
         }
     }
     faults

@@ -15,8 +15,8 @@ use netsplit_nemesis::Fault;
 use netsplit_workloads::{Op, PlannedOp, Script};
 
 use super::pace::Pace;
-use super::{Load, with_fault};
 use super::writes::{Requests, Rival};
+use super::{Load, with_fault};
 use crate::plan::Plan;
 use crate::plan::case::Case;
 
@@ -161,7 +161,8 @@ impl Story<'_> {
             script.extend([rival, read(recovered_ms, entry)]);
         }
 
-        let rival_script = rival(Rival::AtSameTime, self.write_ms).map(|rival| vec![read(first_reads_ms, other), rival]);
+        let rival_script =
+            rival(Rival::AtSameTime, self.write_ms).map(|rival| vec![read(first_reads_ms, other), rival]);
         std::iter::once(script).chain(rival_script).collect()
     }
 }

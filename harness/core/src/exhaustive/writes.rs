@@ -50,7 +50,8 @@ pub(super) type Rivals = &'static [&'static [Rival]];
 const IN_TURN: Rivals = &[&[AtSameTime], &[], &[DuringFault], &[AfterFault]];
 
 /// These rivals cannot overwrite a write, so one key can have them all.
-const TOGETHER: Rivals = &[&[AtSameTime, DuringFault, AfterFault], &[DuringFault, AfterFault], &[DuringFault, AfterFault]];
+const TOGETHER: Rivals =
+    &[&[AtSameTime, DuringFault, AfterFault], &[DuringFault, AfterFault], &[DuringFault, AfterFault]];
 
 /// An update hides the loss of an earlier one, so each time of its rival needs a load of its own.
 const ONE_BY_ONE: &[Rivals] = &[&[&[]], &[&[DuringFault]], &[&[AfterFault], &[AtSameTime]]];

@@ -10,7 +10,7 @@ use super::model_results::{ModelResults, ModelStatus};
 use super::*;
 use netsplit_compare::experiment::Experiment;
 use netsplit_compare::inputs::Situation;
-use netsplit_compare::plans::Scenario;
+use netsplit_compare::plans::{Run, Scenario};
 use netsplit_compare::side_by_side::results_table;
 use netsplit_report::table::Table;
 
@@ -53,7 +53,7 @@ fn a_row_has_the_availability_and_the_latency_that_compare_shows() {
     let system = ComparedSystem { label: "redis".into(), system: registry.system("redis").unwrap(), registry };
     let (nemeses, duration) = (vec!["crash".into()], Duration::from_secs(5));
     let settings = Settings { nemeses, seeds: 2, duration, latency: RunSize::default().latency, ..Settings::default() };
-    let has_random_faults = |scenario: &Scenario| matches!(scenario, Scenario::Situation(Situation::Nemesis(_), _));
+    let has_random_faults = |run: &Run| matches!(run.scenario, Scenario::Situation(Situation::Nemesis(_), _));
     let experiment = Experiment::plan(0, system, &settings).unwrap().filter(has_random_faults);
     let profile = experiment.run(&Jobs::quiet(), &|_, _| Ok(())).unwrap();
 

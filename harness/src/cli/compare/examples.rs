@@ -80,11 +80,13 @@ pub(super) fn write_all(
                 "signature": signature, "report": dir.join("report.html").to_string_lossy(),
             }),
         );
-        listed_anomalies.push(ListedAnomaly::new(
-            describe_example(profile, *occurrence, example),
+        listed_anomalies.push(ListedAnomaly {
+            system: profile.label().to_owned(),
+            anomaly: anomaly.clone(),
+            description: describe_example(profile, *occurrence, example),
             command,
-            Some(format!("{name}/report.html")),
-        ));
+            report: format!("{name}/report.html"),
+        });
     }
     Ok(listed_anomalies)
 }

@@ -4,7 +4,7 @@ use std::path::Path;
 
 use netsplit_compare::experiment::Experiment;
 use netsplit_compare::inputs::{ComparedSystem, Settings};
-use netsplit_compare::study::Study;
+use netsplit_compare::study::{Study, expand_lists};
 use netsplit_core::config::built_in::BuiltInServer;
 use netsplit_core::system_name::SystemName;
 use netsplit_core::variant::parse_value;
@@ -83,7 +83,7 @@ pub(super) fn resolve(arguments: &Arguments, study: &Study, registry: &Registry)
     } else {
         registry.systems().iter().map(|system| plain(system.name)).collect()
     };
-    let sources = split_lists(sources);
+    let sources = split_lists(sources, registry)?;
     let mut columns: Vec<Column> = Vec::new();
     for (index, source) in sources.iter().enumerate() {
         let locate = |error: CliError| CliError { message: format!("{}{}", source.location, error.message), ..error };
@@ -134,20 +134,50 @@ pub(super) fn warn_about_ignored_flags(columns: &[Column], study: &Study, settin
     }
 }
 
-/// Splits lists such as `raft,crdt`. A stray parameter stays with the name before it, so that the error shows both.
-fn split_lists(lists: Vec<Source<'_>>) -> Vec<Source<'_>> {
-    let mut sources: Vec<Source<'_>> = Vec::new();
+/// Splits lists such as `raft,crdt`, and expands lists of values such as `quorum:w=1,2`. A stray parameter stays with the name
+/// before it, so that the error shows both.
+fn split_lists<'a>(lists: Vec<Source<'a>>, registry: &Registry) -> Result<Vec<Source<'a>>, CliError> {
+    let mut sources = Vec::new();
     for Source { name: list, label, dir, location } in lists {
-        let names = if is_config_path(&list) { vec![list.as_str()] } else { list.split(',').map(str::trim).collect() };
+        let mut names: Vec<String> = Vec::new();
+        for part in if is_config_path(&list) { vec![list.as_str()] } else { list.split(',').map(str::trim).collect() } {
+            match names.last_mut() {
+                Some(previous) if is_value(part, previous, registry) => *previous = format!("{previous},{part}"),
+                _ => names.push(part.to_owned()),
+            }
+        }
+
         for name in names {
-            let is_parameter = SystemName::parse(name).base.contains('=') && !dir.join(name).exists();
+            let is_parameter = SystemName::parse(&name).base.contains('=') && !dir.join(&name).exists();
             match sources.last_mut().filter(|_| is_parameter) {
-                Some(previous) => previous.name = format!("{} {name}", previous.name),
-                None => sources.push(Source { name: name.to_owned(), label, dir, location: location.clone() }),
+                Some(Source { name: previous, .. }) => *previous = format!("{previous} {name}"),
+                None => {
+                    let names = if is_config_path(&name) { Ok(vec![name]) } else { expand_lists(&name) };
+                    let names = names.map_err(|reason| CliError::usage(format!("{location}{reason}")))?;
+                    sources.extend(names.into_iter().map(|name| Source {
+                        name,
+                        label,
+                        dir,
+                        location: location.clone(),
+                    }));
+                }
             }
         }
     }
-    sources
+    Ok(sources)
+}
+
+/// Returns whether the text after a comma is another value of the last parameter in `previous`. A word such as `leader` can
+/// be both a value and a system.
+fn is_value(text: &str, previous: &str, registry: &Registry) -> bool {
+    let Some((assignment, _)) = previous.rsplit_once('=') else { return false };
+    let word = SystemName::parse(text).base;
+    let parameter = assignment.rsplit(':').next().unwrap_or_default();
+
+    let fits = registry.system(&format!("{}:{parameter}={word}", SystemName::parse(previous).base)).is_ok();
+    let is_system =
+        registry.system(word).is_ok() || registry.builtin_servers().iter().any(|server| server.name == word);
+    !word.contains('=') && (fits || !is_system)
 }
 
 /// Splits off the parameters. A path without an equals sign has none, although it can have a colon.

@@ -38,6 +38,7 @@ pub(super) fn print_results(
         print_paragraphs(&study::recommend(cards, decisions));
     }
 
+    print_paragraphs(&side_by_side::explanations(conclusions));
     for warning in side_by_side::warnings(profiles) {
         print_wrapped("", &format!("Warning: {warning}"));
     }

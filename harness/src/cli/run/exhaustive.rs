@@ -31,11 +31,14 @@ impl Batch<'_> {
     /// Runs the search with the first seed, prints the results, and returns the exit code.
     pub(super) fn search(&self, first_case: &Case) -> Result<u8, CliError> {
         let search = self.source.search(first_case).map_err(to_cli_error)?;
-        prepare_indexed_runs_dir(self.out_dir, |name| name.starts_with(&self.dir_prefix()) && name.contains("-schedule-"))?;
+        prepare_indexed_runs_dir(self.out_dir, |name| {
+            name.starts_with(&self.dir_prefix()) && name.contains("-schedule-")
+        })?;
         interrupt::install_handlers("stopping after the current runs finish");
         print_header(&search, first_case);
 
-        let runs = with_bar(self.jobs.count(), |jobs, _| jobs.try_map(&search.attempts(), |attempt| run(&search, *attempt)));
+        let runs =
+            with_bar(self.jobs.count(), |jobs, _| jobs.try_map(&search.attempts(), |attempt| run(&search, *attempt)));
         let runs = runs.map_err(|error| match error {
             JobsError::Stopped { done, all } => interrupt::nothing_written_error(done, all),
             JobsError::Failed(error) => to_cli_error(error),
@@ -88,7 +91,12 @@ fn run<'s>(search: &Search, attempt: Attempt<'s>) -> Result<Finding<'s>, SearchE
 }
 
 fn print_header(search: &Search, case: &Case) {
-    print_info(&format!("{}{} · every placement of one fault · seed {}", case.system.name, format_size(case), case.seed));
+    print_info(&format!(
+        "{}{} · every placement of one fault · seed {}",
+        case.system.name,
+        format_size(case),
+        case.seed
+    ));
 
     let mut writes: Vec<&str> = search.loads.iter().flat_map(|load| &load.writes).map(|write| write.name()).collect();
     writes.dedup();
@@ -103,20 +111,23 @@ fn print_header(search: &Search, case: &Case) {
 
 fn print_results(search: &Search, case: &Case, runs: &[Finding<'_>], verdict: Overall) {
     let groups = runs.chunk_by(|a, b| a.attempt.fault == b.attempt.fault);
-    let results: Vec<&Finding<'_>> = groups.filter_map(|runs| runs.iter().max_by_key(|run| (run.verdict, run.stops_service))).collect();
+    let results: Vec<&Finding<'_>> =
+        groups.filter_map(|runs| runs.iter().max_by_key(|run| (run.verdict, run.stops_service))).collect();
     let (without_fault, placements) = results.split_first().expect("a search has a run");
 
     let mut assessment = Assessment::default();
     runs.iter().for_each(|run| assessment.add(&run.assessment));
 
     let mut rows = vec![("no fault".to_owned(), without_fault.verdict.label().to_owned())];
-    let mut left_out: Vec<String> = search.untried_features().iter().map(|offer| offer.description().to_owned()).collect();
+    let mut left_out: Vec<String> =
+        search.untried_features().iter().map(|offer| offer.description().to_owned()).collect();
     for family in FAMILIES {
         let mut of_family = placements.to_vec();
         of_family.retain(|run| run.attempt.fault.is_some_and(|fault| fault.family() == family));
         if !of_family.is_empty() {
             rows.push((family.to_owned(), describe_family(&of_family)));
-        } else if supported_families(case).any(|other| other == family) && case.system.claim_under(&[family]).is_none() {
+        } else if supported_families(case).any(|other| other == family) && case.system.claim_under(&[family]).is_none()
+        {
             left_out.push(format!("{family} faults (not claimed)"));
         }
     }
@@ -128,7 +139,7 @@ fn print_results(search: &Search, case: &Case, runs: &[Finding<'_>], verdict: Ov
     let failed_count = placements.iter().filter(|run| run.verdict == verdict).count();
     let result = match verdict {
         Overall::Valid => format!("no violation in {count}"),
-        _ if without_fault.verdict == verdict => format!("without a fault, and in {failed_count} of {count}"),
+        _ if without_fault.verdict == verdict => "even without a fault".to_owned(),
         _ => format!("in {failed_count} of {count}"),
     };
     let sentence = match verdict {

@@ -13,6 +13,7 @@
 
 mod exits;
 mod failure;
+mod search;
 
 use std::fmt;
 use std::ops::Range;
@@ -66,7 +67,10 @@ pub fn test(system: &'static System) -> Exploration {
     let workload = registry.first_supported_workload(system).map(|workload| workload.name.to_owned());
     Exploration {
         config: Config { system: system.name.into(), workload: workload.unwrap_or_default(), ..Config::default() },
+        search_registry: Some(registry.clone()),
         registry,
+        named_faults: None,
+        is_exhaustive: false,
         seeds: 0..10,
         shrink_budget: None,
         out_dir: target_dir().join("netsplit"),
@@ -81,6 +85,10 @@ pub fn test(system: &'static System) -> Exploration {
 pub struct Exploration {
     config: Config,
     registry: Registry,
+    /// The same with all of its workloads, unless the test names one.
+    search_registry: Option<Registry>,
+    named_faults: Option<String>,
+    is_exhaustive: bool,
     seeds: Range<u64>,
     /// The wall-clock time limit for shrinking, or `None` to use the default limit.
     shrink_budget: Option<Duration>,
@@ -93,12 +101,14 @@ impl Exploration {
     pub fn workload(mut self, workload: &'static Workload) -> Exploration {
         self.config.workload = workload.name.into();
         self.registry = self.registry.with_only_workload(workload);
+        self.search_registry = None;
         self
     }
 
     /// Takes the nemeses, and the parameters of the system, from `registry`.
     pub fn registry(mut self, registry: Registry) -> Exploration {
         let mut registry = registry.with_only_system(self.registry.systems()[0]);
+        self.search_registry = self.search_registry.map(|_| registry.clone());
         if let Ok(workload) = self.registry.workload(&self.config.workload) {
             registry = registry.with_only_workload(workload);
         }
@@ -109,6 +119,26 @@ impl Exploration {
     /// Sets the faults to inject, such as `"partition+crash"`. `netsplit list nemeses` prints the names.
     pub fn nemesis(mut self, names: &str) -> Exploration {
         self.config.nemesis = names.into();
+        self.named_faults = Some(names.into());
+        self
+    }
+
+    /// Tries every placement of one fault instead of random faults, like `netsplit run --exhaustive`.
+    ///
+    /// The search sends each write that the system offers, and injects each fault that it claims to tolerate, unless the test
+    /// names a workload or a nemesis. It uses only the first seed, and chooses its own clients and times.
+    ///
+    /// ```
+    /// # mod netsplit { pub use netsplit_systems as systems; pub use netsplit_testing::test; }
+    /// use netsplit::systems::shortener::crdt::CRDT;
+    ///
+    /// let test = netsplit::test(&CRDT).nodes(2).durable().exhaustive();
+    /// # let test = test.out(std::env::temp_dir().join("netsplit-exhaustive"));
+    /// let failure = test.explore().found.expect("a CRDT keeps only one claim of an alias");
+    /// assert_eq!(failure.trial.case.plan.workload, "claim");
+    /// ```
+    pub fn exhaustive(mut self) -> Exploration {
+        self.is_exhaustive = true;
         self
     }
 
@@ -218,7 +248,11 @@ impl Exploration {
     /// The first seeds run twice. If the runs differ, this panics with the Cargo feature `deterministic-deps`, and
     /// prints a warning without it.
     #[track_caller]
-    pub fn explore(self) -> ExplorationResult {
+    pub fn explore(mut self) -> ExplorationResult {
+        if let Some(registry) = self.search_registry.take().filter(|_| self.is_exhaustive) {
+            self.registry = registry;
+        }
+
         let env_var = |name: &str| std::env::var(name).ok();
         if let Some(capsule_path) = env_var("NETSPLIT_REPLAY") {
             return self.replay(&PathBuf::from(capsule_path));
@@ -233,8 +267,13 @@ impl Exploration {
             return result;
         }
 
+        let selected_seeds = selected_seeds.unwrap_or_else(|error| panic!("{error}"));
+        if self.is_exhaustive {
+            return self.search(selected_seeds.start).unwrap_or_else(|error| panic!("{error}"));
+        }
+
         let mut is_deterministic = true;
-        for (index, seed) in selected_seeds.unwrap_or_else(|error| panic!("{error}")).enumerate() {
+        for (index, seed) in selected_seeds.enumerate() {
             let case = Case::generate(seed, &self.config, &self.registry).unwrap_or_else(|error| panic!("{error}"));
             let trial = run_case(case);
             // A run that was aborted ends the test anyway, and may have taken long to give up.
@@ -257,10 +296,12 @@ impl Exploration {
         let files = regressions::list_capsules(&self.regressions_dir);
         let files = files.unwrap_or_else(|error| panic!("cannot read {}: {error}", self.regressions_dir.display()));
         let system = SystemName::parse(&self.config.system).variant;
-        let system_and_workload = (system.to_owned(), self.config.workload.clone());
-        let (own_files, other_files): (Vec<_>, Vec<_>) = files
-            .iter()
-            .partition(|file| capsule::read_system_and_workload(file).as_ref() == Some(&system_and_workload));
+        let is_own = |(name, workload): (String, String)| {
+            name == system
+                && (workload == self.config.workload || self.is_exhaustive && self.registry.workload(&workload).is_ok())
+        };
+        let (own_files, other_files): (Vec<_>, Vec<_>) =
+            files.iter().partition(|file| capsule::read_system_and_workload(file).is_some_and(is_own));
         // Such a file may belong to another test of the crate, so it cannot be an error.
         let unknown_file =
             other_files.iter().find(|file| own_files.is_empty() && Capsule::read(file, &self.registry).is_err());

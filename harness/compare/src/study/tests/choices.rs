@@ -9,11 +9,12 @@ use crate::statistics::Estimate;
 use crate::study::evaluation::compare_with_limit;
 use crate::study::{Decision, Status, Study, decide, recommend};
 use crate::table::Scorecard;
-use crate::table::durability::LossCause;
 use crate::table::figures::{
-    DOWNTIME, Figure, LOST_WRITES, MEAN_LATENCY, READ_P50, REDIRECT_P50, RPO, RTO, STALE_READS, WRITE_P99,
+    DOWNTIME, DUPLICATE_ALIASES, Figure, LOST_WRITES, MEAN_LATENCY, READ_P50, REDIRECT_P50, RPO, RTO, STALE_READS,
+    WRITE_P99,
 };
-use crate::table::scorecard::{Guarantee, SHORTENER, Staleness};
+use crate::table::scorecard::{Guarantee, SHORTENER};
+use crate::table::sightings::{Cause, Sightings};
 use crate::table::situations::SituationRow;
 
 pub(super) fn row(situation: Situation, figure: &Figure, estimate: Estimate) -> SituationRow {
@@ -24,6 +25,10 @@ pub(super) fn row(situation: Situation, figure: &Figure, estimate: Estimate) -> 
         lost_writes: 0,
         lost_claims: 0,
     }
+}
+
+pub(super) fn seen(causes: &[Cause]) -> Sightings {
+    Sightings { causes: causes.iter().copied().collect(), ..Sightings::default() }
 }
 
 /// Returns a linearizable design that has only these figures.
@@ -92,7 +97,7 @@ fn a_guarantee_beats_any_latency_and_the_choice_names_its_cost() {
 fn fresh_reads_state_their_need_for_clocks_even_if_the_study_skews_them() {
     for excluded_faults in [Vec::new(), vec!["skew".to_owned()]] {
         let guarantee = Guarantee::Holds { name: "linearizable".into(), excluded_faults, needs_clocks: true };
-        let cards = [Scorecard { guarantee, staleness: Some(Staleness::Never), ..card("x", &[(STALE_READS, 0.0)]) }];
+        let cards = [Scorecard { guarantee, has_checked_reads: true, ..card("x", &[(STALE_READS, 0.0)]) }];
 
         let result = &require(&cards, "stale_reads = 0")[0].results[0];
         assert!(result.evidence.ends_with("if clocks agree"), "{result:?}");
@@ -120,9 +125,39 @@ fn an_undecided_design_gets_more_seeds_only_if_they_can_help() {
 }
 
 #[test]
-fn a_pass_of_a_users_service_is_only_seen() {
-    let cards = [Scorecard { is_example: false, ..card("mine", &[(LOST_WRITES, 0.0)]) }];
-    assert_eq!(require(&cards, "lost_writes = 0")[0].results[0].evidence, "none seen");
+fn a_pass_of_a_users_service_says_what_was_tried() {
+    let evidence = |placements: &[Cause], left_out, requirement| {
+        let lost_writes = Sightings { placements: placements.to_vec(), left_out, ..Sightings::default() };
+        let situations = vec![row(Situation::Partition, &LOST_WRITES, Estimate::exact(0.0))];
+        let card = Scorecard { is_example: false, lost_writes, situations, ..card("mine", &[(LOST_WRITES, 0.0)]) };
+        require(&[card], requirement)[0].results[0].evidence.clone()
+    };
+    let placements = [Cause::Partition, Cause::Partition, Cause::Pause];
+
+    assert_eq!(evidence(&[], 0, "lost_writes = 0"), "none seen");
+    assert_eq!(evidence(&placements, 0, "lost_writes = 0"), "none in 3 placements");
+    assert_eq!(evidence(&placements, 4, "lost_writes = 0"), "none in 3 of 7 placements");
+    assert_eq!(evidence(&placements, 0, "during.partition.lost_writes = 0"), "none in 2 placements");
+}
+
+#[test]
+fn an_example_misses_the_requirements_that_forbid_its_anomaly_in_its_situation() {
+    for (figure, cause, expected) in [
+        (STALE_READS, Cause::Partition, [Status::Missed, Status::Missed]),
+        (STALE_READS, Cause::NoFault, [Status::Missed, Status::Missed]),
+        (STALE_READS, Cause::Pause, [Status::Missed, Status::Met]),
+        (LOST_WRITES, Cause::Partition, [Status::Missed, Status::Missed]),
+        (LOST_WRITES, Cause::Race, [Status::Missed, Status::Missed]),
+        (LOST_WRITES, Cause::ClockSkew, [Status::Missed, Status::Met]),
+    ] {
+        let key = figure.key;
+        let situations = vec![row(Situation::Partition, &figure, Estimate::exact(0.0))];
+        let mut design = Scorecard { situations, ..card("x", &[(figure, 0.0)]) };
+        *(if key == LOST_WRITES.key { &mut design.lost_writes } else { &mut design.stale_reads }) = seen(&[cause]);
+
+        let results = require(&[design], &format!("{key} = 0\nduring.partition.{key} = 0")).remove(0).results;
+        assert_eq!([results[0].status, results[1].status], expected, "{key} by {cause:?}");
+    }
 }
 
 #[test]
@@ -135,7 +170,7 @@ fn a_limit_on_reads_names_a_redirect_that_exceeds_it() {
 
 #[test]
 fn a_duplicate_alias_outside_the_counted_runs_is_a_miss() {
-    let cards = [Scorecard { has_duplicate_alias: true, ..card("x", &[]) }];
+    let cards = [Scorecard { duplicate_aliases: seen(&[Cause::Pause]), ..card("x", &[(DUPLICATE_ALIASES, 0.0)]) }];
     assert_eq!(require(&cards, "unique_aliases = true")[0].status, Status::Missed);
 }
 
@@ -164,10 +199,10 @@ fn a_design_that_loses_races_is_not_preferred_for_keeping_writes_in_a_situation(
         .map(|(label, ms)| Scorecard { situations: situations.clone(), ..card(label, &[(MEAN_LATENCY, ms)]) });
     let is_first_chosen = |cards: &[Scorecard]| require(cards, "during.partition.lost_writes = 0")[0].chosen;
 
-    cards[0].durability.causes = [LossCause::HostLoss].into();
+    cards[0].lost_writes.causes = [Cause::HostLoss].into();
     assert!(is_first_chosen(&cards));
-    for cause in [LossCause::Race, LossCause::ClockSkew] {
-        cards[0].durability.causes = [cause].into();
+    for cause in [Cause::Race, Cause::ClockSkew] {
+        cards[0].lost_writes.causes = [cause].into();
         assert!(!is_first_chosen(&cards), "{cause:?}");
     }
 }

@@ -6,9 +6,8 @@ use netsplit_runtime::system::System;
 
 use crate::experiment::Experiment;
 use crate::inputs::{ComparedSystem, Settings};
-use crate::plans::Scenario;
 use crate::registry::Registry;
-use crate::study::{Investigation, Study, decide};
+use crate::study::{Study, decide};
 use crate::table::figures::DOWNTIME;
 use crate::table::{Profile, Scorecard};
 
@@ -23,25 +22,21 @@ fn copy_of(example: &str, nodes: usize) -> Experiment {
 }
 
 #[test]
-fn the_attack_refutes_a_false_claim_that_the_measurements_miss() {
-    let experiment = copy_of("quorum-weak", 2).filter(|scenario| *scenario == Scenario::OVERWRITES);
+fn the_search_refutes_a_false_claim_that_the_measurements_miss() {
+    let experiment = copy_of("quorum-no-fsync", 2).filter(|run| run.plan_seed == 0);
     let requirements = &Study::parse("require.consistency = 'linearizable'").unwrap().requirements;
     let is_chosen = |profile: &Profile| decide(&[Scorecard::new(profile)], requirements)[0].chosen;
 
-    // The runs of the correct quorum stand for measurements that were lucky.
-    let lucky_runs = copy_of("quorum", 2).filter(|scenario| *scenario == Scenario::OVERWRITES);
-    let mut profile = lucky_runs.run(&Jobs::quiet(), &|_, _| Ok(())).unwrap();
+    let mut profile = experiment.run(&Jobs::quiet(), &|_, _| Ok(())).unwrap();
     assert!(is_chosen(&profile));
 
-    let investigation = Investigation { experiment: &experiment, requirements, save: &|_, _| Ok(()) };
-    investigation.attack(&mut profile, &Jobs::quiet()).unwrap();
+    experiment.search(&mut profile, &Jobs::quiet(), &|_, _| Ok(())).unwrap();
     assert!(!is_chosen(&profile));
 }
 
 #[test]
 fn a_design_with_unknown_timeouts_gets_a_longer_failure_and_is_never_said_to_be_down_forever() {
-    let experiment =
-        copy_of("redis", 1).filter(|scenario| *scenario == Scenario::OVERWRITES || scenario.hosts() == [REDIS_HOST]);
+    let experiment = copy_of("redis", 1).filter(|run| run.plan_seed == 0 || run.scenario.hosts() == [REDIS_HOST]);
     let profile = experiment.run(&Jobs::quiet(), &|_, _| Ok(())).unwrap();
 
     let downtime = profile.estimate(&DOWNTIME, None).unwrap();

@@ -9,7 +9,7 @@ use rand::seq::IndexedRandom;
 use rand::{Rng, SeedableRng};
 use rand_chacha::ChaCha8Rng;
 
-use super::choices::row;
+use super::choices::{row, seen};
 use crate::experiment::follow_up::{ROUNDS, SEED_BUDGET};
 use crate::inputs::Situation;
 use crate::side_by_side;
@@ -20,12 +20,12 @@ use crate::study::evaluation::compare_with_limit;
 use crate::study::requirement::{Condition, Limit};
 use crate::study::{Decision, Status, Study, decide, recommend};
 use crate::table::Scorecard;
-use crate::table::durability::{Durability, LossCause};
 use crate::table::figures::{
     DOWNTIME, DUPLICATE_ALIASES, FIGURES, Figure, LOST_WRITES, READ_P50, RPO, RTO, STALE_READS, Unit,
 };
-use crate::table::scorecard::{Defaults, Guarantee, SHORTENER, Staleness};
+use crate::table::scorecard::{Defaults, Guarantee, SHORTENER};
 use crate::table::service::{Partition, Side, Stop, Stopped};
+use crate::table::sightings::Cause;
 use crate::wording::{costs, terms};
 
 const STUDY: &str = "regions = { east = {}, west = {} }
@@ -74,20 +74,18 @@ fn random_card(rng: &mut ChaCha8Rng, label: &str) -> Scorecard {
     estimates.insert((LOST_WRITES.key, None), Estimate::exact(fraction(lost).unwrap()));
     let has_aliases = rng.random_bool(0.8);
     estimates.retain(|(key, _), _| has_aliases || *key != DUPLICATE_ALIASES.key);
-    let durability = Durability {
-        lost,
-        has_loss: lost.hits > 0 || rng.random_bool(0.1),
-        causes: [LossCause::HostLoss, LossCause::ClockSkew].into_iter().filter(|_| rng.random_bool(0.15)).collect(),
-        ..Durability::default()
-    };
-    let staleness = match estimates[&(STALE_READS.key, None)].value {
-        0.0 => mostly_first(rng, &[Staleness::Never, Staleness::UnderFaults, Staleness::WithoutFaults]),
-        _ => Staleness::WithoutFaults,
-    };
+    let mut causes = Vec::from_iter((lost.hits > 0 || rng.random_bool(0.1)).then_some(Cause::Partition));
+    causes.extend([Cause::HostLoss, Cause::ClockSkew].into_iter().filter(|_| rng.random_bool(0.15)));
+    let lost_writes = seen(&causes);
+    let stale_reads = seen(match estimates[&(STALE_READS.key, None)].value {
+        0.0 => mostly_first::<&[Cause]>(rng, &[&[], &[Cause::Pause], &[Cause::NoFault]]),
+        _ => &[Cause::NoFault],
+    });
+    let has_duplicates = estimates.get(&(DUPLICATE_ALIASES.key, None)).is_some_and(|share| share.value > 0.0);
     let holds = |name: &str, excluded_faults: &[&str]| Guarantee::Holds {
         name: name.to_owned(),
         excluded_faults: excluded_faults.iter().map(|fault| (*fault).to_owned()).collect(),
-        needs_clocks: durability.needs_clocks(),
+        needs_clocks: lost_writes.has(Cause::ClockSkew),
     };
     let mut guarantees = vec![
         holds("linearizable", &[]),
@@ -97,7 +95,7 @@ fn random_card(rng: &mut ChaCha8Rng, label: &str) -> Scorecard {
         Guarantee::KnownBug,
         Guarantee::Disclaimed("durability".to_owned()),
     ];
-    if durability.has_loss || staleness != Staleness::Never {
+    if lost_writes.is_ordinary() || stale_reads.is_ordinary() {
         guarantees.remove(0);
     }
     let sides = [Side::All, Side::MajorityAndSome, Side::Majority, Side::Redis, Side::Leader, Side::Some, Side::None];
@@ -111,12 +109,13 @@ fn random_card(rng: &mut ChaCha8Rng, label: &str) -> Scorecard {
             .map(|(situation, pause)| row(situation, &DOWNTIME, estimates[&(pause.key, None)]))
             .into(),
         fault_tolerant_level: Some(Level::Linearizable),
-        has_duplicate_alias: estimates.get(&(DUPLICATE_ALIASES.key, None)).is_some_and(|share| share.value > 0.0),
+        duplicate_aliases: seen(if has_duplicates { &[Cause::NoFault] } else { &[] }),
         regions: vec!["east".to_owned(), "west".to_owned()],
         estimates,
         guarantee: mostly_first(rng, &guarantees),
-        durability,
-        staleness: Some(staleness),
+        lost_writes,
+        stale_reads,
+        has_checked_reads: true,
         missing_features: if has_aliases { Vec::new() } else { vec![Offer::Claim] },
         partition: Some(Partition { reads: mostly_first(rng, &sides), writes: mostly_first(rng, &sides) }),
         rounding_ms: mostly_first(rng, &[0.0, 8.0]),
@@ -131,8 +130,8 @@ fn random_card(rng: &mut ChaCha8Rng, label: &str) -> Scorecard {
 fn weaknesses(card: &Scorecard) -> BTreeMap<&'static str, bool> {
     let value = |figure| card.value(figure).unwrap_or(0.0);
     BTreeMap::from([
-        ("loss", card.durability.has_loss || !card.durability.causes.is_empty() || value(&RPO) > 0.0),
-        ("staleness", card.staleness != Some(Staleness::Never)),
+        ("loss", !card.lost_writes.causes.is_empty() || value(&RPO) > 0.0),
+        ("staleness", !card.stale_reads.causes.is_empty()),
         ("duplicates", value(&DUPLICATE_ALIASES) > 0.0),
         ("partition", card.partition.unwrap().worst() != Side::All),
         ("stop", value(&RTO).max(value(&DOWNTIME)).is_infinite()),
@@ -180,13 +179,13 @@ fn assert_decision_agrees(card: &Scorecard, study: &Study, decision: &Decision) 
         let is_contradicted = match (&*requirement.text, &requirement.condition) {
             ("lost_writes = 0", _) => {
                 let is_unconditional = is_met && is_plain_zero(&result.evidence);
-                is_unconditional == has["loss"] || is_met && card.durability.has_loss
+                is_unconditional == has["loss"] || is_met && card.lost_writes.is_ordinary()
             }
             ("stale_reads = 0", _) => {
                 let is_unconditional = is_met && result.evidence == "guaranteed";
                 is_met == has["staleness"] || is_unconditional != (terms::stale_reads(card).text == "none")
             }
-            ("consistency = linearizable", _) => is_met && (has["staleness"] || card.durability.has_loss),
+            ("consistency = linearizable", _) => is_met && (has["staleness"] || card.lost_writes.is_ordinary()),
             ("unique_aliases = true", _) => is_met == (has["duplicates"] || !card.missing_features.is_empty()),
             ("survives = region-loss", _) => is_met == card.value(&RTO).unwrap().is_infinite(),
             ("survives = node-loss", _) => is_met != terms::host_failure(card).text.ends_with("pause"),

@@ -20,8 +20,7 @@ fn a_power_loss_that_erases_the_whole_run_meets_no_longer_limit() {
     let settings = Settings { nodes: Some(1), situations: study.situations, ..Settings::default() };
     let status = |name| {
         let experiment = Experiment::plan(0, compared(name), &settings).unwrap();
-        let experiment = experiment
-            .filter(|scenario| *scenario == Scenario::OVERWRITES || scenario.belongs_to(&Situation::PowerLoss));
+        let experiment = experiment.filter(|run| run.plan_seed == 0 || run.scenario.belongs_to(&Situation::PowerLoss));
         let mut profile = experiment.run(&Jobs::quiet(), &|_, _| Ok(())).unwrap();
 
         // A second sample that equals the first leaves no noise.

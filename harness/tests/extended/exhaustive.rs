@@ -1,0 +1,91 @@
+//! Tests `netsplit run --exhaustive` on the example systems. `netsplit compare` trusts the guarantees that these tests confirm.
+
+use netsplit_systems::catalog::FLAWS;
+use serde_json::Value;
+
+use crate::program::{netsplit, run_expecting_exit, run_to_completion};
+
+/// The variants of the shorteners that need a second fault or another kind: two restarts, a late message, and a voter that has
+/// fallen behind.
+const BEYOND_ONE_FAULT: [&str; 3] = ["redis-torn-multi", "redis-ring-twice", "raft-any-leader"];
+
+/// Runs a search, and returns its JSON document.
+fn search(exit_code: i32, arguments: &str) -> Value {
+    let dir = tempfile::tempdir().expect("there is a temporary directory");
+    let mut command = netsplit();
+    command.arg("run").args(arguments.split(' ')).args(["--exhaustive", "--no-shrink", "--format", "json"]);
+
+    let output = run_expecting_exit(exit_code, command.current_dir(&dir)).stdout;
+    serde_json::from_str(output.lines().next().expect("there is a document")).expect("the line is JSON")
+}
+
+fn count(document: &Value, verdict: &str) -> usize {
+    let placements = document["placements"].as_array().expect("the placements are a list");
+    placements.iter().filter(|placement| placement["verdict"] == verdict).count()
+}
+
+fn assert_correct_designs_pass(nodes: u32) {
+    for system in ["ping-pong", "redis", "quorum", "raft", "crdt"] {
+        let hosts = nodes + u32::from(system == "redis");
+        let expected = 2_usize.pow(hosts - 1) - 1 + 5 * hosts as usize + 1;
+        assert_eq!(count(&search(0, &format!("{system} --nodes {nodes}")), "valid"), expected, "{system}");
+    }
+}
+
+#[test]
+fn the_correct_designs_pass_on_three_nodes() {
+    assert_correct_designs_pass(3);
+}
+
+#[test]
+fn the_correct_designs_pass_on_four_and_five_nodes() {
+    assert_correct_designs_pass(4);
+    assert_correct_designs_pass(5);
+}
+
+#[test]
+fn every_variant_that_needs_at_most_one_fault_is_found() {
+    let is_compared =
+        |name: &&str| ["redis", "quorum", "raft", "crdt", "ping-pong"].iter().any(|base| name.starts_with(base));
+    let mut variants: Vec<&str> = FLAWS.iter().map(|flaw| flaw.variant.name).filter(is_compared).collect();
+    variants.retain(|name| !BEYOND_ONE_FAULT.contains(name));
+
+    assert!(variants.len() >= 28, "{variants:?}");
+    for variant in variants {
+        assert_eq!(search(1, &format!("{variant} --nodes 3"))["verdict"], "invalid", "{variant}");
+    }
+}
+
+#[test]
+fn a_write_to_one_replica_is_lost_in_most_partitions() {
+    let document = search(1, "quorum:w=1 --model durable --nemesis partition --workload retarget");
+    assert!(count(&document, "invalid") >= 10, "{document}");
+}
+
+#[test]
+fn a_pass_names_the_faults_that_the_design_does_not_claim() {
+    let document = search(0, "redis:fsync=everysec --nodes 1 --workload claim");
+    assert!(document["not_tried"].to_string().contains("power-loss"), "{document}");
+    assert_eq!(count(&search(1, "redis:fsync=everysec --nodes 1 --workload claim --nemesis power-loss"), "invalid"), 2);
+}
+
+#[test]
+fn a_failing_placement_is_an_ordinary_capsule() {
+    let dir = tempfile::tempdir().unwrap();
+    let arguments = "run raft-no-fsync --nodes 3 --exhaustive --nemesis power-loss --workload claim".split(' ');
+    let output = run_expecting_exit(1, netsplit().args(arguments).current_dir(&dir)).stdout;
+
+    let replay = output.lines().find_map(|line| line.strip_prefix("replay  netsplit ")).unwrap();
+    assert!(replay.contains("-shrunk"), "{output}");
+    run_expecting_exit(1, netsplit().args(replay.split(' ')).current_dir(&dir));
+}
+
+#[test]
+fn a_flag_that_the_search_cannot_honor_is_refused() {
+    let dir = tempfile::tempdir().unwrap();
+    for flags in [["--nemesis", "loss"], ["--seeds", "0..3"], ["--duration", "5s"], ["--fault", "crash=n1,at=1s"]] {
+        let output = run_to_completion(netsplit().args(["run", "raft", "--exhaustive"]).args(flags).current_dir(&dir));
+        assert_eq!(output.code, 64, "{}", output.combined_output());
+    }
+    assert_eq!(std::fs::read_dir(&dir).unwrap().count(), 0);
+}
