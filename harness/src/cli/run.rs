@@ -85,8 +85,7 @@ pub(super) struct Arguments {
     /// run. If a target is missed, exit with code 2 (inconclusive)
     #[arg(help_heading = "Run options", long = "require-coverage", alias = "require")]
     require: bool,
-    /// Try every placement of one fault instead of random faults: each split of the hosts, and each host's crash, power
-    /// loss, pause and wrong clock. `--nemesis` chooses among these faults
+    /// Try every placement of one partition, crash, power loss, pause or clock step, instead of random faults
     #[arg(
         help_heading = "Run options",
         long,
