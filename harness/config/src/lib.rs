@@ -34,6 +34,7 @@ pub mod maelstrom;
 mod mounts;
 pub mod node_program;
 pub mod nodes;
+mod optional_keys;
 pub mod placeholders;
 pub mod plugin;
 pub mod request;
@@ -57,6 +58,7 @@ pub use format::{Behavior, ClientVersion, LATEST_FORMAT, PROGRAMS_FORMAT};
 pub use identity::{ProgramDigests, describe_program_changes, file_digest, find_installed_program, list_recursively};
 use maelstrom::Maelstrom;
 pub use mounts::Mounts;
+use optional_keys::with_optional_keys;
 use request::Request;
 use template::{NodeContext, PeerContext, Template};
 use words::Words;
@@ -290,22 +292,20 @@ pub struct ProgramsNotAllowedError(#[doc(hidden)] pub String);
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub struct Timeout(#[serde(with = "duration")] pub Duration);
 
-/// Settings that override the cluster's config for a single node.
-#[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
-#[serde(deny_unknown_fields)]
-pub struct NodeOverride {
-    /// Replaces the cluster's `command`.
-    #[serde(default, skip_serializing_if = "Option::is_none")]
-    pub command: Option<Words<NodeContext>>,
-    /// Replaces the cluster's `prepare` command.
-    #[serde(default, skip_serializing_if = "Option::is_none")]
-    pub prepare: Option<Words<NodeContext>>,
-    /// Environment variables to set in addition to the cluster's variables.
-    #[serde(default, skip_serializing_if = "BTreeMap::is_empty")]
-    pub environment: BTreeMap<String, Template<NodeContext>>,
-    /// Files to create in addition to the cluster's files.
-    #[serde(default, skip_serializing_if = "BTreeMap::is_empty")]
-    pub files: BTreeMap<String, Template<NodeContext>>,
+with_optional_keys! {
+    /// Settings that override the cluster's config for a single node.
+    #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
+    #[serde(default, deny_unknown_fields)]
+    pub struct NodeOverride {
+        /// Replaces the cluster's `command`.
+        pub command: Option<Words<NodeContext>>,
+        /// Replaces the cluster's `prepare` command.
+        pub prepare: Option<Words<NodeContext>>,
+        /// Environment variables to set in addition to the cluster's variables.
+        pub environment: BTreeMap<String, Template<NodeContext>>,
+        /// Files to create in addition to the cluster's files.
+        pub files: BTreeMap<String, Template<NodeContext>>,
+    }
 }
 
 /// A deprecated alias for [`NodeOverride`].

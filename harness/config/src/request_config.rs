@@ -9,6 +9,7 @@ use std::collections::BTreeMap;
 use serde::de::Error;
 use serde::{Deserialize, Deserializer, Serialize, Serializer};
 
+use crate::optional_keys::with_optional_keys;
 use crate::request::Request;
 use crate::string_or_list::{self, StringOrList};
 use crate::template::{RequestContext, Template};
@@ -65,65 +66,45 @@ impl Matchers {
     }
 }
 
-/// A request as it is written in a config file. See [`Request`] and [`RequestOptions`] for the meaning of each key.
-#[derive(Default, Serialize, Deserialize)]
-#[serde(default, deny_unknown_fields, expecting = "a request, such as { get = \"/kv/{key}\" }")]
-struct RequestConfig {
-    #[serde(skip_serializing_if = "Option::is_none")]
-    get: Option<Template<RequestContext>>,
-    #[serde(skip_serializing_if = "Option::is_none")]
-    put: Option<Template<RequestContext>>,
-    #[serde(skip_serializing_if = "Option::is_none")]
-    post: Option<Template<RequestContext>>,
-    #[serde(skip_serializing_if = "Option::is_none")]
-    patch: Option<Template<RequestContext>>,
-    #[serde(skip_serializing_if = "Option::is_none")]
-    delete: Option<Template<RequestContext>>,
-    #[serde(skip_serializing_if = "Option::is_none")]
-    redis: Option<Words<RequestContext>>,
-    #[serde(skip_serializing_if = "Option::is_none")]
-    sql: Option<Template<RequestContext>>,
-    #[serde(skip_serializing_if = "Option::is_none")]
-    mysql: Option<Template<RequestContext>>,
-    #[serde(skip_serializing_if = "Option::is_none")]
-    port: Option<u16>,
-    #[serde(skip_serializing_if = "Option::is_none")]
-    body: Option<Template<RequestContext>>,
-    #[serde(skip_serializing_if = "BTreeMap::is_empty")]
-    headers: BTreeMap<String, Template<RequestContext>>,
-    /// The responses that mean that no value exists.
-    #[serde(skip_serializing_if = "Matchers::is_empty", serialize_with = "serialize_none")]
-    none: Matchers,
-    /// The responses that indicate success, in addition to 2xx statuses.
-    #[serde(skip_serializing_if = "Matchers::is_empty")]
-    ok: Matchers,
-    /// Error texts that mean that the request had no effect and that another node may be able to serve it.
-    #[serde(skip_serializing_if = "Vec::is_empty")]
-    unavailable: Vec<String>,
-    /// The location of the redirect target in a rejection.
-    #[serde(skip_serializing_if = "Option::is_none")]
-    redirect: Option<String>,
-    /// The response header to read the value from, instead of the body.
-    #[serde(skip_serializing_if = "Option::is_none")]
-    header: Option<String>,
-    /// The responses that mean that the request had no effect.
-    #[serde(skip_serializing_if = "Matchers::is_empty")]
-    refused: Matchers,
-    /// The responses that leave the outcome unknown.
-    #[serde(skip_serializing_if = "Matchers::is_empty")]
-    unknown: Matchers,
-    /// The location of the value in the response.
-    #[serde(skip_serializing_if = "Option::is_none")]
-    value: Option<String>,
-    /// Whether the value in the response is base64-encoded.
-    #[serde(skip_serializing_if = "std::ops::Not::not")]
-    base64: bool,
-    #[serde(skip_serializing_if = "Option::is_none")]
-    user: Option<String>,
-    #[serde(skip_serializing_if = "Option::is_none")]
-    password: Option<String>,
-    #[serde(skip_serializing_if = "Option::is_none")]
-    database: Option<String>,
+with_optional_keys! {
+    /// A request as it is written in a config file. See [`Request`] and [`RequestOptions`] for the meaning of each key.
+    #[derive(Default, Serialize, Deserialize)]
+    #[serde(default, deny_unknown_fields, expecting = "a request, such as { get = \"/kv/{key}\" }")]
+    struct RequestConfig {
+        get: Option<Template<RequestContext>>,
+        put: Option<Template<RequestContext>>,
+        post: Option<Template<RequestContext>>,
+        patch: Option<Template<RequestContext>>,
+        delete: Option<Template<RequestContext>>,
+        redis: Option<Words<RequestContext>>,
+        sql: Option<Template<RequestContext>>,
+        mysql: Option<Template<RequestContext>>,
+        port: Option<u16>,
+        body: Option<Template<RequestContext>>,
+        headers: BTreeMap<String, Template<RequestContext>>,
+        /// The responses that mean that no value exists.
+        #[serde(serialize_with = "serialize_none")]
+        none: Matchers,
+        /// The responses that indicate success, in addition to 2xx statuses.
+        ok: Matchers,
+        /// Error texts that mean that the request had no effect and that another node may be able to serve it.
+        unavailable: Vec<String>,
+        /// The location of the redirect target in a rejection.
+        redirect: Option<String>,
+        /// The response header to read the value from, instead of the body.
+        header: Option<String>,
+        /// The responses that mean that the request had no effect.
+        refused: Matchers,
+        /// The responses that leave the outcome unknown.
+        unknown: Matchers,
+        /// The location of the value in the response.
+        value: Option<String>,
+        /// Whether the value in the response is base64-encoded.
+        base64: bool,
+        user: Option<String>,
+        password: Option<String>,
+        database: Option<String>,
+    }
 }
 
 impl<'de> Deserialize<'de> for Request {

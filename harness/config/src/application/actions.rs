@@ -22,43 +22,30 @@ with_request_keys! {
     /// An `[actions.NAME]` table, a setup table, or one of their steps.
     pub struct Action {
         /// A command to run instead of a request.
-        #[serde(skip_serializing_if = "Option::is_none")]
         pub run: Option<UserCommand>,
         /// The requests and commands to perform in order, instead of a single request.
-        #[serde(skip_serializing_if = "Vec::is_empty")]
         pub steps: Vec<Action>,
         /// The relative frequency of the action. Defaults to 1.
-        #[serde(skip_serializing_if = "Option::is_none")]
         pub weight: Option<u32>,
         /// The number of times that `[setup]` runs. Defaults to 1.
-        #[serde(skip_serializing_if = "Option::is_none")]
         pub repeat: Option<u32>,
         /// The named values that the steps share. Each is a constant, a string with placeholders or a list of choices.
-        #[serde(skip_serializing_if = "BTreeMap::is_empty")]
         pub values: BTreeMap<String, Json>,
         /// The template of the id that `contains` checks look for. The config parser fills in the default.
-        #[serde(skip_serializing_if = "Option::is_none")]
         pub id: Option<String>,
         /// The locations of the values to take from the response, keyed by the name of the value.
-        #[serde(skip_serializing_if = "BTreeMap::is_empty")]
         pub capture: BTreeMap<String, String>,
         /// The responses that acknowledge the request, in addition to the default responses.
-        #[serde(skip_serializing_if = "Matchers::is_empty")]
         pub ok: Matchers,
         /// The expected responses that mean that the request had no effect.
-        #[serde(skip_serializing_if = "Matchers::is_empty")]
         pub refused: Matchers,
         /// The responses that leave the outcome unknown.
-        #[serde(skip_serializing_if = "Matchers::is_empty")]
         pub unknown: Matchers,
         /// The exit codes with which a command reports that it had no effect.
-        #[serde(skip_serializing_if = "Vec::is_empty")]
         pub refused_exit_codes: Vec<u8>,
         /// The number of times that a step is sent again, with the same values, if it gets no response.
-        #[serde(skip_serializing_if = "Option::is_none")]
         pub retries: Option<u32>,
         /// The time limit of each attempt. Defaults to `request_timeout`.
-        #[serde(skip_serializing_if = "Option::is_none")]
         pub timeout: Option<Period>,
     }
 }

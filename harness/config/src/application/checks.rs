@@ -37,67 +37,46 @@ with_request_keys! {
     /// A query and the condition that its result must meet.
     pub struct Check {
         /// The command to run instead of a request.
-        #[serde(skip_serializing_if = "Option::is_none")]
         pub run: Option<UserCommand>,
         /// The JSON pointer or text pattern that selects values from the result.
-        #[serde(skip_serializing_if = "Option::is_none")]
         pub value: Option<String>,
         /// The location in a response of the next page's URL, or of the value of `{page}`.
-        #[serde(skip_serializing_if = "Option::is_none")]
         pub next_page: Option<String>,
         /// The responses with which the service declines the query, so that there is no result.
-        #[serde(skip_serializing_if = "Matchers::is_empty")]
         pub refused: Matchers,
         /// The other responses that are not a result.
-        #[serde(skip_serializing_if = "Matchers::is_empty")]
         pub unknown: Matchers,
         /// The keys for which the query is repeated.
-        #[serde(skip_serializing_if = "Option::is_none")]
         pub for_each: Option<Keys>,
         /// Requires an empty result. The value is either `true` or the SQL query itself.
-        #[serde(skip_serializing_if = "Option::is_none")]
         pub no_rows: Option<Json>,
         /// Requires a result that is not empty. The value is either `true` or the SQL query itself.
-        #[serde(skip_serializing_if = "Option::is_none")]
         pub some_rows: Option<Json>,
         /// The expected value, or a list of the expected rows.
-        #[serde(skip_serializing_if = "Option::is_none")]
         pub equals: Option<Json>,
         /// The lower limit for every value.
-        #[serde(skip_serializing_if = "Option::is_none")]
         pub at_least: Option<Number>,
         /// The upper limit for every value.
-        #[serde(skip_serializing_if = "Option::is_none")]
         pub at_most: Option<Number>,
         /// Whether no value may occur twice.
-        #[serde(skip_serializing_if = "std::ops::Not::not")]
         pub unique: bool,
         /// A second query that must return the same rows.
-        #[serde(skip_serializing_if = "Option::is_none")]
         pub same_as: Option<Box<Query>>,
         /// Whether a value may be absent. With `same_as`, an empty result then agrees with any result, as a cache miss does.
-        #[serde(skip_serializing_if = "std::ops::Not::not")]
         pub allow_missing: bool,
         /// The action whose acknowledged IDs must be in the result.
-        #[serde(skip_serializing_if = "Option::is_none")]
         pub contains: Option<String>,
         /// The actions that delete the IDs of `contains`. By default, any action that deletes something may do so.
-        #[serde(skip_serializing_if = "Option::is_none")]
         pub deleted_by: Option<Vec<String>>,
         /// The expected HTTP status or exit status.
-        #[serde(skip_serializing_if = "Option::is_none")]
         pub status: Option<u16>,
         /// The HTTP statuses or exit statuses that mean that the check cannot be evaluated at the moment.
-        #[serde(skip_serializing_if = "Option::is_none")]
         pub skip_status: Option<Vec<u16>>,
         /// The time that an `eventually` check has to become true.
-        #[serde(skip_serializing_if = "Option::is_none")]
         pub within: Option<Period>,
         /// The delay between two evaluations of an `always` or `sometimes` check.
-        #[serde(skip_serializing_if = "Option::is_none")]
         pub every: Option<Period>,
         /// The time limit of each request or command.
-        #[serde(skip_serializing_if = "Option::is_none")]
         pub timeout: Option<Period>,
     }
 }
@@ -106,19 +85,14 @@ with_request_keys! {
     /// A request or a command whose result is read as a list of rows.
     pub struct Query {
         /// The command to run instead of a request.
-        #[serde(skip_serializing_if = "Option::is_none")]
         pub run: Option<UserCommand>,
         /// The JSON pointer or text pattern that selects values from the result.
-        #[serde(skip_serializing_if = "Option::is_none")]
         pub value: Option<String>,
         /// The location in a response of the next page's URL, or of the value of `{page}`.
-        #[serde(skip_serializing_if = "Option::is_none")]
         pub next_page: Option<String>,
         /// The responses with which the service declines the query, so that there is no result.
-        #[serde(skip_serializing_if = "Matchers::is_empty")]
         pub refused: Matchers,
         /// The other responses that are not a result.
-        #[serde(skip_serializing_if = "Matchers::is_empty")]
         pub unknown: Matchers,
     }
 }

@@ -5,6 +5,7 @@ use std::time::Duration;
 
 use serde::{Deserialize, Serialize};
 
+use crate::optional_keys::with_optional_keys;
 use crate::{ProgramCluster, some_duration};
 
 /// How long a system may make no progress after the last fault. The default exceeds the longest TCP retransmission
@@ -14,32 +15,30 @@ const DEFAULT_STALL_TIMEOUT: Duration = Duration::from_mins(5);
 /// How long netsplit waits for late work. The default exceeds the one-hour visibility timeout of common job queues.
 const DEFAULT_MAX_WAIT: Duration = Duration::from_mins(65);
 
-/// The settings of the recovery checks. The checks run only if a plan has these settings.
-#[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
-#[serde(default, deny_unknown_fields)]
-#[non_exhaustive]
-pub struct RecoverySettings {
-    /// The time after a fault within which the system must work again.
-    #[serde(skip_serializing_if = "Option::is_none", with = "some_duration")]
-    pub within: Option<Duration>,
-    /// The share of the main phase's requests that must succeed.
-    #[serde(skip_serializing_if = "Option::is_none")]
-    pub min_success_rate: Option<Percentage>,
-    /// The period before a crash or a power loss whose acknowledged writes may be lost.
-    #[serde(skip_serializing_if = "Option::is_none", with = "some_duration")]
-    pub max_data_loss: Option<Duration>,
-    /// The longest simulated time that netsplit waits for the system after the main phase.
-    #[serde(skip_serializing_if = "Option::is_none", with = "some_duration")]
-    pub max_wait: Option<Duration>,
-    /// The services whose crash may lose data within `max_data_loss`. By default, these are the services that store data.
-    #[serde(skip_serializing_if = "Vec::is_empty")]
-    pub data_stores: Vec<String>,
-    /// The services that may exit on their own, whether or not they are restarted.
-    #[serde(skip_serializing_if = "Vec::is_empty")]
-    pub allow_exit: Vec<String>,
-    /// Whether a request may stay open forever.
-    #[serde(skip_serializing_if = "std::ops::Not::not")]
-    pub allow_hung_requests: bool,
+with_optional_keys! {
+    /// The settings of the recovery checks. The checks run only if a plan has these settings.
+    #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
+    #[serde(default, deny_unknown_fields)]
+    #[non_exhaustive]
+    pub struct RecoverySettings {
+        /// The time after a fault within which the system must work again.
+        #[serde(with = "some_duration")]
+        pub within: Option<Duration>,
+        /// The share of the main phase's requests that must succeed.
+        pub min_success_rate: Option<Percentage>,
+        /// The period before a crash or a power loss whose acknowledged writes may be lost.
+        #[serde(with = "some_duration")]
+        pub max_data_loss: Option<Duration>,
+        /// The longest simulated time that netsplit waits for the system after the main phase.
+        #[serde(with = "some_duration")]
+        pub max_wait: Option<Duration>,
+        /// The services whose crash may lose data within `max_data_loss`. By default, these are the services that store data.
+        pub data_stores: Vec<String>,
+        /// The services that may exit on their own, whether or not they are restarted.
+        pub allow_exit: Vec<String>,
+        /// Whether a request may stay open forever.
+        pub allow_hung_requests: bool,
+    }
 }
 
 /// The minimum time during which clients write data that must survive the first fault.

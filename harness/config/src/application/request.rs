@@ -60,16 +60,14 @@ macro_rules! with_request_keys {
         @define $(#[$attribute:meta])* $name:ident { $($own_fields:tt)* }
         $($(#[$key_attribute:meta])* $key:ident: $key_type:ty,)*
     ) => {
-        $(#[$attribute])*
-        #[derive(Clone, Debug, Default, PartialEq, Eq, ::serde::Serialize, ::serde::Deserialize)]
-        #[serde(default, deny_unknown_fields)]
-        pub struct $name {
-            $(
-                $(#[$key_attribute])*
-                #[serde(skip_serializing_if = "Option::is_none")]
-                pub $key: Option<$key_type>,
-            )*
-            $($own_fields)*
+        $crate::optional_keys::with_optional_keys! {
+            $(#[$attribute])*
+            #[derive(Clone, Debug, Default, PartialEq, Eq, ::serde::Serialize, ::serde::Deserialize)]
+            #[serde(default, deny_unknown_fields)]
+            pub struct $name {
+                $($(#[$key_attribute])* pub $key: Option<$key_type>,)*
+                $($own_fields)*
+            }
         }
 
         impl $name {
