@@ -8,84 +8,37 @@ use netsplit_runtime::net::call::CallError;
 
 use crate::recording::error_kinds::{ErrorKind, record_error_kind};
 
-/// The `code` of an error message.
-#[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub(super) enum ErrorCode {
-    Timeout,
-    NodeNotFound,
-    NotSupported,
-    TemporarilyUnavailable,
-    MalformedRequest,
-    /// The catch-all for indefinite errors.
-    Crash,
-    /// The catch-all for definite errors.
-    Abort,
-    KeyDoesNotExist,
-    KeyAlreadyExists,
-    PreconditionFailed,
-    TxnConflict,
-    /// A code that the protocol does not define. Applications may use 1000 and above.
-    Custom,
-}
+const KEY_DOES_NOT_EXIST: i64 = 20;
+const PRECONDITION_FAILED: i64 = 22;
 
-impl ErrorCode {
-    fn from_number(number: i64) -> ErrorCode {
-        match number {
-            0 => ErrorCode::Timeout,
-            1 => ErrorCode::NodeNotFound,
-            10 => ErrorCode::NotSupported,
-            11 => ErrorCode::TemporarilyUnavailable,
-            12 => ErrorCode::MalformedRequest,
-            13 => ErrorCode::Crash,
-            14 => ErrorCode::Abort,
-            20 => ErrorCode::KeyDoesNotExist,
-            21 => ErrorCode::KeyAlreadyExists,
-            22 => ErrorCode::PreconditionFailed,
-            30 => ErrorCode::TxnConflict,
-            _ => ErrorCode::Custom,
-        }
-    }
+/// The definite codes: `node-not-found`, `not-supported`, `temporarily-unavailable`, `malformed-request`, `abort`,
+/// `key-does-not-exist`, `key-already-exists`, `precondition-failed` and `txn-conflict`.
+///
+/// `timeout` (0), `crash` (13) and the codes that the protocol does not define are indefinite.
+const DEFINITE_CODES: [i64; 9] = [1, 10, 11, 12, 14, KEY_DOES_NOT_EXIST, 21, PRECONDITION_FAILED, 30];
 
-    fn is_definite(self) -> bool {
-        match self {
-            ErrorCode::Timeout | ErrorCode::Crash | ErrorCode::Custom => false,
-            ErrorCode::NodeNotFound
-            | ErrorCode::NotSupported
-            | ErrorCode::TemporarilyUnavailable
-            | ErrorCode::MalformedRequest
-            | ErrorCode::Abort
-            | ErrorCode::KeyDoesNotExist
-            | ErrorCode::KeyAlreadyExists
-            | ErrorCode::PreconditionFailed
-            | ErrorCode::TxnConflict => true,
-        }
-    }
-
-    /// Returns whether a working compare-and-set returns this code when the register does not hold the expected value.
-    fn is_mismatch(self) -> bool {
-        matches!(self, ErrorCode::KeyDoesNotExist | ErrorCode::PreconditionFailed)
-    }
-}
+/// The codes that a working compare-and-set returns when the register does not hold the expected value.
+const MISMATCH_CODES: [i64; 2] = [KEY_DOES_NOT_EXIST, PRECONDITION_FAILED];
 
 /// A request that did not succeed.
 #[derive(Debug)]
 pub(super) struct RequestError {
     /// `None` if the node sent no error message, for example after a timeout.
-    pub(super) code: Option<ErrorCode>,
+    pub(super) code: Option<i64>,
     pub(super) error: CallError,
 }
 
 impl RequestError {
     /// Builds the error from the numeric error code and the text of a node's error message.
-    pub(super) fn from_message(error_number: i64, text: &str) -> RequestError {
-        let (code, reason) = (ErrorCode::from_number(error_number), format!("error {error_number}: {text}"));
-        let error = if code.is_definite() { CallError::Refused(reason) } else { CallError::Lost(reason) };
-        let kind = if code.is_mismatch() { ErrorKind::Mismatch } else { ErrorKind::ErrorResponse };
+    pub(super) fn from_message(code: i64, text: &str) -> RequestError {
+        let reason = format!("error {code}: {text}");
+        let error = if DEFINITE_CODES.contains(&code) { CallError::Refused(reason) } else { CallError::Lost(reason) };
+        let kind = if MISMATCH_CODES.contains(&code) { ErrorKind::Mismatch } else { ErrorKind::ErrorResponse };
         RequestError { code: Some(code), error: record_error_kind(kind, error) }
     }
 
     pub(super) fn is_missing_key(&self) -> bool {
-        self.code == Some(ErrorCode::KeyDoesNotExist)
+        self.code == Some(KEY_DOES_NOT_EXIST)
     }
 }
 
