@@ -12,6 +12,22 @@ fn value_name(value: &impl ValueEnum) -> String {
     value.to_possible_value().map(|value| value.get_name().to_owned()).unwrap_or_default()
 }
 
+/// Returns the name and the value of the flag for each option.
+#[expect(clippy::cast_precision_loss, reason = "the interval is at most a few minutes")]
+fn option_flags(options: &Maelstrom) -> [(&'static str, String); 9] {
+    [
+        ("latency", options.latency_ms.to_string()),
+        ("latency-dist", value_name(&options.latency_dist)),
+        ("topology", value_name(&options.topology)),
+        ("availability", options.availability_ppm.map(|ppm| (f64::from(ppm) / 1e6).to_string()).unwrap_or_default()),
+        ("consistency-models", options.consistency_models.join(",")),
+        ("key-count", options.key_count.to_string()),
+        ("max-txn-length", options.max_txn_length.to_string()),
+        ("max-writes-per-key", options.max_writes_per_key.to_string()),
+        ("nemesis-interval", (options.nemesis_interval_ms as f64 / 1000.0).to_string()),
+    ]
+}
+
 /// Returns the command that tests the program `argv` on `node_count` nodes with the given nemesis and seeds. `run_size`
 /// holds the run length, request rate and number of clients, and is `None` for a shrunk plan.
 pub(crate) fn build_command_line(
@@ -23,7 +39,6 @@ pub(crate) fn build_command_line(
 ) -> String {
     let (program, arguments) = argv.split_first().expect("a command starts with a program");
     let mut command_line = format!("netsplit maelstrom test -w {} --bin {program}", value_name(&options.workload));
-    let defaults = Maelstrom::new(options.workload);
     let mut push_flag = |name: &str, value: String, is_default: bool| {
         if !is_default {
             write!(command_line, " --{name} {value}").expect("writing to a String cannot fail");
@@ -35,24 +50,11 @@ pub(crate) fn build_command_line(
         push_flag("rate", rate.to_string(), rate == 5);
         push_flag("concurrency", client_count.to_string(), client_count == 2 * node_count);
     }
-    push_flag("latency", options.latency_ms.to_string(), options.latency_ms == defaults.latency_ms);
-    push_flag("latency-dist", value_name(&options.latency_dist), options.latency_dist == defaults.latency_dist);
-    push_flag("topology", value_name(&options.topology), options.topology == defaults.topology);
-    let availability = options.availability_ppm.map(|ppm| f64::from(ppm) / 1e6).unwrap_or_default();
-    push_flag("availability", availability.to_string(), options.availability_ppm.is_none());
-    let models = options.consistency_models.join(",");
-    push_flag("consistency-models", models, options.consistency_models == defaults.consistency_models);
-    push_flag("key-count", options.key_count.to_string(), options.key_count == defaults.key_count);
-    push_flag("max-txn-length", options.max_txn_length.to_string(), options.max_txn_length == defaults.max_txn_length);
-    let max_writes_per_key = options.max_writes_per_key;
-    push_flag("max-writes-per-key", max_writes_per_key.to_string(), max_writes_per_key == defaults.max_writes_per_key);
-    let interval_ms = options.nemesis_interval_ms;
-    #[expect(clippy::cast_precision_loss, reason = "the interval is at most a few minutes")]
-    push_flag(
-        "nemesis-interval",
-        (interval_ms as f64 / 1000.0).to_string(),
-        interval_ms == defaults.nemesis_interval_ms,
-    );
+    let defaults = option_flags(&Maelstrom::new(options.workload));
+    for ((name, value), (_, default)) in option_flags(options).into_iter().zip(defaults) {
+        let is_default = value == default;
+        push_flag(name, value, is_default);
+    }
     push_flag("nemesis", nemesis.to_owned(), nemesis == "none");
     push_flag(if seeds.contains("..") { "seeds" } else { "seed" }, seeds.to_owned(), false);
     if !arguments.is_empty() {
