@@ -8,7 +8,8 @@ use std::sync::Arc;
 use std::time::Duration;
 
 use netsplit_core::config::request::Request;
-use netsplit_core::config::{ClientVersion, ConsistencyGuarantee};
+use netsplit_core::config::{Behavior, ClientVersion, ConsistencyGuarantee, ProgramCluster};
+use netsplit_core::deployment::ClientRun;
 use netsplit_runtime::net::Net;
 use netsplit_runtime::net::call::CallError;
 use netsplit_workloads::Op;
@@ -78,8 +79,20 @@ impl Requester {
         }
     }
 
-    pub(crate) fn with_routes(self, routes: Routes) -> Requester {
-        Requester { routes: Rc::new(routes), ..self }
+    /// Creates the requester of a workload's client, with the config's routes and the behavior of the run's plan format.
+    pub(crate) fn for_run(cluster: &ProgramCluster, run: &ClientRun<'_>, net: &Net) -> Requester {
+        let version = cluster.client_version(run.plan_format);
+        let routes = Rc::new(Routes::new(cluster, run.nodes, version));
+
+        let mut requester = Requester::new(net, cluster.port, run.request_timeout);
+        let connections = &mut requester.connections;
+        connections.version = version;
+        connections.allows_deferred_writes = cluster.promises == ConsistencyGuarantee::Eventual;
+        connections.follows_pages = Behavior::Evidence.is_in(run.plan_format);
+        connections.cluster_routes = Behavior::AnyStatus.is_in(run.plan_format).then(|| routes.clone());
+
+        // A fresh copy sends its requests with the conventions of the version.
+        Requester { connections: connections.fresh_copy(run.request_timeout), routes, ..requester }
     }
 
     /// Returns a copy with its own connections, for sending concurrent requests.
@@ -117,26 +130,6 @@ impl Requester {
     pub(crate) fn last_contacted_node(&self) -> Option<Arc<str>> {
         let last_contacted_nodes = self.last_contacted_nodes.borrow();
         last_contacted_nodes.first().filter(|_| last_contacted_nodes.len() == 1).cloned()
-    }
-
-    pub(crate) fn with_version(mut self, version: ClientVersion) -> Requester {
-        self.connections.version = version;
-        self.connections = self.connections.fresh_copy(self.connections.timeout);
-        self
-    }
-
-    pub(crate) fn with_guarantee(mut self, guarantee: ConsistencyGuarantee) -> Requester {
-        self.connections.allows_deferred_writes = guarantee == ConsistencyGuarantee::Eventual;
-        self
-    }
-
-    pub(crate) fn follow_pages(&mut self) {
-        self.connections.follows_pages = true;
-    }
-
-    /// Lets a read that selects the `Location` header take its value from a redirect that leaves the cluster.
-    pub(crate) fn accept_outside_redirects(&mut self) {
-        self.connections.cluster_routes = Some(self.routes.clone());
     }
 
     pub(crate) fn version(&self) -> ClientVersion {

@@ -123,6 +123,11 @@ impl Connections {
         redirect.port.or(request.port).unwrap_or(self.port)
     }
 
+    fn interpreter<'q>(&self, (request, purpose, args): RequestStep<'q>) -> ResponseInterpreter<'q> {
+        let Connections { version, allows_deferred_writes, .. } = *self;
+        ResponseInterpreter { request, purpose, key: args.key, version, allows_deferred_writes }
+    }
+
     async fn send_http(&mut self, hop: &Hop) -> Result<HttpResponse, CallError> {
         self.client.cookies = self.credentials.as_ref().map(|credentials| credentials.cookies.clone());
         let response = self.client.send_http(hop, self.timeout).await?;
@@ -180,13 +185,7 @@ impl Connections {
             Payload::Single(step) => step,
             Payload::Transaction(steps) => return self.run_transaction(node, redirect, steps).await,
         };
-        let interpreter = ResponseInterpreter {
-            request,
-            purpose: intent,
-            key: args.key,
-            version: self.version,
-            allows_deferred_writes: self.allows_deferred_writes,
-        };
+        let interpreter = self.interpreter((request, intent, args));
         let port = self.port_for(request, redirect);
         let outcome = match self.render(request, args)? {
             Message::Http(mut request) => {
@@ -233,14 +232,7 @@ impl Connections {
         }
         queries.push("COMMIT".to_owned());
         let port = self.port_for(first_request, redirect);
-        let (version, allows_deferred_writes) = (self.version, self.allows_deferred_writes);
-        let mut interpreters = steps.iter().map(|&(request, intent, args)| ResponseInterpreter {
-            request,
-            purpose: intent,
-            key: args.key,
-            version,
-            allows_deferred_writes,
-        });
+        let interpreters: Vec<_> = steps.iter().map(|step| self.interpreter(*step)).collect();
         match self.client.sql(port, self.timeout, &first_request.options().login).run(node, dialect, &queries).await {
             Ok(results) => {
                 // The transaction has committed, so a step that reports a failure cannot make the whole transaction
@@ -250,18 +242,14 @@ impl Connections {
                         AttemptError::Final(CallError::Lost(reason))
                     }
                 };
-                let outcomes = interpreters.zip(results.into_iter().skip(1));
-                let outcomes = outcomes.map(|(interpreter, result)| sql::interpret_result(&interpreter, result));
+                let outcomes = interpreters.iter().zip(results.into_iter().skip(1));
+                let outcomes = outcomes.map(|(interpreter, result)| sql::interpret_result(interpreter, result));
                 outcomes.map(|outcome| outcome.map(Option::unwrap_or_default).map_err(to_indeterminate)).collect()
             }
             Err(QueryFailure { attempt_error: error, message: None }) => Err(error),
             Err(QueryFailure { attempt_error: error, message: Some(message) }) => {
-                let matching_interpreter = interpreters
-                    .clone()
-                    .find(|step_interpreter| step_interpreter.configured_class(None, &message).is_some());
-                let interpreter = matching_interpreter
-                    .or_else(|| interpreters.next())
-                    .expect("the transaction has at least one step");
+                let is_listed = |step: &&ResponseInterpreter<'_>| step.configured_class(None, &message).is_some();
+                let interpreter = interpreters.iter().find(is_listed).unwrap_or(&interpreters[0]);
                 let outcome = interpreter.with_overrides(&message, || Err(error));
                 Err(outcome.err().unwrap_or(AttemptError::Final(CallError::Lost(message))))
             }

@@ -17,7 +17,6 @@ use super::{Registers, RequestTable};
 use crate::application::actions::Login;
 use crate::requests::outcome::RequestPurpose;
 use crate::requests::requester::{RequestArgs, Requester};
-use crate::requests::route::Routes;
 use crate::view::ClusterView;
 
 /// Creates a client for an in-process service from the requests that read and write its registers. The requests use the
@@ -65,22 +64,13 @@ impl ClusterView<'_> {
     /// Creates a client for the named workload.
     pub(crate) fn create_client(&self, workload: &str, run: &ClientRun<'_>, net: &Net) -> Box<dyn Client> {
         let table = self.request_table(workload).expect("the config of a case defines its workload").clone_boxed();
-        let version = self.client_version(run.plan_format);
-        let mut requester =
-            Requester::new(net, self.port, run.request_timeout).with_routes(Routes::new(self, run.nodes, version));
-        if Behavior::Evidence.is_in(run.plan_format) {
-            requester.follow_pages();
-        }
-        if Behavior::AnyStatus.is_in(run.plan_format) {
-            requester.accept_outside_redirects();
-        }
         let Application { setup, client_setup, values, .. } = &self.application;
         let has_login = Behavior::Evidence.is_in(run.plan_format)
             && (setup.is_some() || client_setup.is_some() || !values.is_empty());
         Box::new(ClusterClient {
             request_table: table,
             login: has_login.then(|| Login::of_setup(self, run, net).into_next_client()),
-            requester: requester.with_version(version).with_guarantee(self.promises),
+            requester: Requester::for_run(self, run, net),
         })
     }
 
