@@ -21,6 +21,7 @@ pub mod crashes;
 mod dead_requests;
 pub mod debug_options;
 mod disturbances;
+pub mod exit_status;
 pub mod exits;
 pub mod guesses;
 mod link_requests;

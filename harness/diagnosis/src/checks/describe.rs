@@ -6,6 +6,7 @@ use netsplit_core::recording::format_timestamp;
 use netsplit_core::text::format_count;
 use netsplit_core::untrusted::sanitize;
 
+use crate::exit_status::describe_status;
 use crate::records::checks::{
     CheckKind, CheckLog, CheckRecord, CheckViolation, Inconclusive, Mismatch, Observation, Sample,
 };
@@ -142,11 +143,7 @@ fn result(kind: CheckKind, observation: &Observation) -> String {
         Mismatch::HttpStatus { status, body } => format!("{source} returned status {status}: {}", code(body)),
         Mismatch::ExitStatus { status, output } => {
             let last_line = output.last().map(|line| format!(". Its last line of output was {}", code(line)));
-            let exit = match status {
-                ..0 => format!("was killed by signal {}", status.unsigned_abs()),
-                _ => format!("exited with status {status}"),
-            };
-            format!("{source} {exit}{}", last_line.unwrap_or_default())
+            format!("{source} {}{}", describe_status(*status), last_line.unwrap_or_default())
         }
         Mismatch::Unavailable(error) => {
             format!("{source} failed with {}, although the same check could be evaluated earlier", code(error))

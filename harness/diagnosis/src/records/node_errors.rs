@@ -5,6 +5,8 @@ use std::cell::RefCell;
 use netsplit_core::recording::NodeFailure;
 use netsplit_runtime::net::message_log::now;
 
+use crate::exit_status::describe_status;
+
 /// The error kind for a node that exited on its own.
 pub const CRASH_ERROR_KIND: &str = "crashed";
 
@@ -28,11 +30,7 @@ pub fn record(node: &str, kind: &'static str, text: impl Into<String>) {
 
 /// Describes the crash of a program that exited with `status`, or was killed by the signal `-status`.
 pub fn describe_crash(status: i32) -> String {
-    if status < 0 {
-        format!("crashed: it was killed by signal {}", -status)
-    } else {
-        format!("crashed: it exited with status {status}")
-    }
+    format!("crashed: it {}", describe_status(status))
 }
 
 /// Removes and returns the errors that this run has recorded.

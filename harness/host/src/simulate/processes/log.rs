@@ -7,6 +7,7 @@ use std::path::PathBuf;
 
 use console::strip_ansi_codes;
 use netsplit_core::recording::log::with_host;
+use netsplit_diagnosis::exit_status::describe_status;
 use netsplit_diagnosis::stack_trace::StackTrace;
 use netsplit_programs::program_output::LineBuffer;
 use netsplit_runtime::annotations::OutputLine;
@@ -188,7 +189,7 @@ impl LogFile {
         self.copy_new_lines(node);
         let partial_line = self.buffer.take_partial_line();
         self.record_line(node, &partial_line);
-        let status_text = if status < 0 { format!("signal {}", -status) } else { format!("status {status}") };
+        let status_text = format_status(status);
         let output = self.last_lines();
         let trace_lines: Vec<&str> = self.trace_lines.iter().map(String::as_str).collect();
         self.error_location = StackTrace::find_last(&trace_lines).and_then(|trace| trace.location);
@@ -217,8 +218,7 @@ impl LogFile {
     /// Describes a program that did not start: whether it exited, and its last output.
     pub(super) fn describe_state(&self) -> String {
         let (state, output) = match &self.last_exit {
-            Some((status @ ..0, output)) => (format!("was killed by signal {}", -status), output.clone()),
-            Some((status, output)) => (format!("exited with status {status}"), output.clone()),
+            Some((status, output)) => (describe_status(*status), output.clone()),
             None => ("is still running".to_owned(), self.last_lines()),
         };
         if output.is_empty() {
@@ -237,6 +237,11 @@ impl LogFile {
         }
         self.recent_lines.iter().map(String::as_str).collect::<Vec<_>>().join(" | ")
     }
+}
+
+/// Formats an exit status as `status 1`, or as `signal 9` if it is negative.
+pub(super) fn format_status(status: i32) -> String {
+    if status < 0 { format!("signal {}", -status) } else { format!("status {status}") }
 }
 
 fn is_error_line(line: &str) -> bool {

@@ -11,6 +11,7 @@ use netsplit_diagnosis::records::node_errors::SUCCESSFUL_EXIT_LABEL;
 use netsplit_processes::Program;
 
 use crate::simulate::processes::engine::{Programs, ProgramsState};
+use crate::simulate::processes::log::format_status;
 
 const SIGTERM: i32 = 15;
 
@@ -159,8 +160,7 @@ impl ProgramsState {
             (None, None) => return false,
         }
         node.log.copy_new_lines(&node.name);
-        let status_text = if status < 0 { format!("signal {}", -status) } else { format!("status {status}") };
-        with_host(&node.name, || tracing::info!("nemesis: the program ended with {status_text}"));
+        with_host(&node.name, || tracing::info!("nemesis: the program ended with {}", format_status(status)));
         true
     }
 }

@@ -8,6 +8,7 @@ use std::time::Duration;
 
 use console::strip_ansi_codes;
 use netsplit_core::untrusted::sanitize_excerpt;
+use netsplit_diagnosis::exit_status::describe_status;
 
 use super::{Phase, ServiceNode};
 use crate::simulate::processes::ProgramError;
@@ -105,8 +106,7 @@ impl ProgramsState {
 }
 
 fn describe_exit(status: i32, failure_count: usize) -> String {
-    let exit =
-        if status < 0 { format!("was killed by signal {}", -status) } else { format!("exited with status {status}") };
+    let exit = describe_status(status);
     if failure_count > 1 { format!("it failed {failure_count} times and last {exit}") } else { format!("it {exit}") }
 }
 
