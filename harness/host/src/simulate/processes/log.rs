@@ -52,8 +52,7 @@ pub(super) struct LogFile {
     logged_bytes: usize,
     logged_lines: usize,
     buffer: LineBuffer,
-    recent_lines: VecDeque<String>,
-    /// The last lines, which may hold a stack trace.
+    /// The last lines, which may hold a stack trace or the reason for an exit.
     trace_lines: VecDeque<String>,
     /// The innermost frame of the stack trace that preceded the most recent exit.
     error_location: Option<String>,
@@ -69,18 +68,16 @@ pub(super) struct LogFile {
 impl LogFile {
     /// Creates a reader for the file at `path`, which may not exist yet.
     pub(super) fn new(path: PathBuf) -> LogFile {
-        let (file, no_recent_lines, reason, no_exit) = Default::default();
         LogFile {
             path,
-            file,
+            file: None,
             logged_bytes: 0,
             logged_lines: 0,
             buffer: LineBuffer::new(MAX_LINE_BYTES),
-            recent_lines: no_recent_lines,
             trace_lines: VecDeque::new(),
             error_location: None,
-            error_context: reason,
-            last_exit: no_exit,
+            error_context: (Vec::new(), 0),
+            last_exit: None,
             lines: Vec::new(),
         }
     }
@@ -173,13 +170,9 @@ impl LogFile {
             error_lines.truncate(EXIT_REASON_LINES - 1);
             error_lines.push(line.clone());
         }
-        self.trace_lines.push_back(line.clone());
+        self.trace_lines.push_back(line);
         if self.trace_lines.len() > MAX_TRACE_LINES {
             self.trace_lines.pop_front();
-        }
-        self.recent_lines.push_back(line);
-        if self.recent_lines.len() > EXIT_REASON_LINES {
-            self.recent_lines.pop_front();
         }
     }
 
@@ -194,7 +187,6 @@ impl LogFile {
         let trace_lines: Vec<&str> = self.trace_lines.iter().map(String::as_str).collect();
         self.error_location = StackTrace::find_last(&trace_lines).and_then(|trace| trace.location);
         self.trace_lines.clear();
-        self.recent_lines.clear();
         self.error_context = Default::default();
         let reason = if output.is_empty() {
             format!("its program ended with {status_text} and logged nothing")
@@ -235,7 +227,8 @@ impl LogFile {
         if !error_lines.is_empty() && *lines_since_error <= MAX_REASON_AGE_LINES {
             return error_lines.join(" | ");
         }
-        self.recent_lines.iter().map(String::as_str).collect::<Vec<_>>().join(" | ")
+        let first_index = self.trace_lines.len().saturating_sub(EXIT_REASON_LINES);
+        self.trace_lines.range(first_index..).map(String::as_str).collect::<Vec<_>>().join(" | ")
     }
 }
 
