@@ -218,17 +218,16 @@ impl ProgramClient {
         if process.lines.is_empty() && process.stdout_rx.is_empty() {
             self.programs.0.borrow_mut().nodes[self.node_index].stdout_meter.bytes_since_request = 0;
         }
-        let ClientProcess { stdout_rx: stdout_receiver, buffer, lines, host_task: host_task_handle, .. } = process;
+        let ClientProcess { stdout_rx, buffer, lines, host_task, .. } = process;
         loop {
             if let Some(line) = lines.pop_front() {
                 return Ok(String::from_utf8_lossy(&line).trim_end().to_owned());
             }
             tokio::select! {
                 biased;
-                bytes = stdout_receiver.recv() => lines.extend(buffer.push(&bytes.unwrap_or_default())),
-                result = &mut *host_task_handle => {
-                    let reason = result.map_err(|error| error.to_string()).and_then(|result| result.map(|()| String::new()));
-                    return Err(reason.unwrap_or_else(|reason| reason));
+                bytes = stdout_rx.recv() => lines.extend(buffer.push(&bytes.unwrap_or_default())),
+                result = &mut *host_task => {
+                    return Err(result.map_or_else(|error| error.to_string(), |exit| exit.err().unwrap_or_default()));
                 }
             }
         }

@@ -106,17 +106,19 @@ impl SimulatedLinks {
     /// cross a link.
     fn to_sim_packet<'a>(&'a self, packet: &'a Packet<'_>) -> Option<(&'a Net, packets::Packet<'a>)> {
         let Packet { from, to, kind, bytes, is_repeated } = *packet;
-        let initiator_port =
-            |dialled: bool, from: SocketAddrV4, to: SocketAddrV4| if dialled { from.port() } else { to.port() };
         let connection = match kind {
             PacketKind::Open => None,
-            PacketKind::Segment { dialled } => Some((initiator_port(dialled, from, to), dialled)),
+            PacketKind::Segment { dialled } => Some((if dialled { from.port() } else { to.port() }, dialled)),
             PacketKind::Datagram => Some((from.port(), true)),
         };
         let is_datagram = kind == PacketKind::Datagram;
-        let (net, from, to) =
-            (self.net.as_ref()?, self.host_by_address.get(from.ip())?, self.host_by_address.get(to.ip())?);
+        let (net, from, to) = self.find_link(*from.ip(), *to.ip())?;
         (from != to).then_some((net, packets::Packet { from, to, connection, bytes, is_datagram, is_repeated }))
+    }
+
+    /// Returns the network and the names of two hosts, if the network is attached and both addresses are known.
+    fn find_link(&self, from: Ipv4Addr, to: Ipv4Addr) -> Option<(&Net, &Arc<str>, &Arc<str>)> {
+        Some((self.net.as_ref()?, self.host_by_address.get(&from)?, self.host_by_address.get(&to)?))
     }
 }
 
@@ -155,11 +157,7 @@ impl Links for SimulatedLinks {
         if self.frozen_nodes.contains(from) {
             return Way::Held;
         }
-        let (Some(net), Some(from), Some(to)) =
-            (&self.net, self.host_by_address.get(&from), self.host_by_address.get(&to))
-        else {
-            return Way::Open;
-        };
+        let Some((net, from, to)) = self.find_link(from, to) else { return Way::Open };
         match net.link_state(from, to) {
             Passage::Free => Way::Open,
             Passage::Held => Way::Held,
@@ -168,12 +166,7 @@ impl Links for SimulatedLinks {
     }
 
     fn is_narrow(&self, from: Ipv4Addr, to: Ipv4Addr) -> bool {
-        let (Some(net), Some(from), Some(to)) =
-            (&self.net, self.host_by_address.get(&from), self.host_by_address.get(&to))
-        else {
-            return false;
-        };
-        net.is_throttled(from, to)
+        self.find_link(from, to).is_some_and(|(net, from, to)| net.is_throttled(from, to))
     }
 
     fn arrived(&mut self, _now: Duration, packet: &Packet<'_>) {

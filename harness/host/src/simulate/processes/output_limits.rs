@@ -68,7 +68,7 @@ impl ProgramsState {
             Event::Printed { node, bytes } => {
                 let printing_node = &mut self.nodes[node.0];
                 let result = printing_node.stdout_meter.record_output(now, bytes, printing_node.name == CLIENTS);
-                result.map_err(|limit_description| self.limit_error(node.0, limit_description))?;
+                result.map_err(|limit_description| limit_error(&printing_node.name, limit_description))?;
                 (node.0, bytes)
             }
             Event::Datagram { node, bytes, .. } => (node.0, bytes),
@@ -82,29 +82,22 @@ impl ProgramsState {
         if self.output_rate_limit.try_consume(now, bytes.len()) {
             return Ok(());
         }
-        Err(self.limit_error(
-            node,
+        Err(limit_error(
+            &self.nodes[node].name,
             format!("exceeded the cluster's output limit of {} MiB in one second", MAX_BYTES_PER_SECOND >> 20),
         ))
     }
+}
 
-    fn limit_error(&self, node_index: usize, limit_description: String) -> Error {
-        Error::Excess {
-            node: self.nodes[node_index].name.clone(),
-            program: "the program".into(),
-            excess: limit_description,
-        }
-    }
+/// Returns the error for a program on `node` that exceeded the limit that `excess` describes.
+fn limit_error(node: &str, excess: String) -> Error {
+    Error::Excess { node: node.to_owned(), program: "the program".into(), excess }
 }
 
 impl Programs {
     /// Ends the run because of a limit that `node` exceeded.
     pub(crate) fn fail_on_limit(&self, node: &str, limit_description: String) {
-        self.0.borrow_mut().fail(Error::Excess {
-            node: node.to_owned(),
-            program: "the program".into(),
-            excess: limit_description,
-        });
+        self.0.borrow_mut().fail(limit_error(node, limit_description));
     }
 }
 

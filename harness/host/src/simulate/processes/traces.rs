@@ -23,18 +23,13 @@ impl Programs {
 
     /// Logs a node's system calls to `file`. Returns `false` unless the node runs a program in simulated time.
     pub(in crate::simulate) fn start_syscall_log(&self, node_name: &str, file: File) -> bool {
-        let node_index = self.find_node_index(node_name);
-        let ProgramsState { engine, nodes, .. } = &mut *self.0.borrow_mut();
-        let (Cluster::Virtual(engine), Some(node_index)) = (engine, node_index) else { return false };
-        engine.start_syscall_log(nodes[node_index].id, file);
-        true
+        let Some(node) = self.engine_node_id(node_name) else { return false };
+        self.with_tracing_engine(|engine| engine.start_syscall_log(node, file)).is_some()
     }
 
     /// Ends a node's system call log, and returns the first error that occurred while writing it.
     pub(in crate::simulate) fn finish_syscall_log(&self, node_name: &str) -> io::Result<()> {
-        let node_index = self.find_node_index(node_name);
-        let ProgramsState { engine, nodes, .. } = &mut *self.0.borrow_mut();
-        let (Cluster::Virtual(engine), Some(node_index)) = (engine, node_index) else { return Ok(()) };
-        engine.finish_syscall_log(nodes[node_index].id)
+        let Some(node) = self.engine_node_id(node_name) else { return Ok(()) };
+        self.with_tracing_engine(|engine| engine.finish_syscall_log(node)).unwrap_or(Ok(()))
     }
 }
