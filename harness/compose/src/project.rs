@@ -30,7 +30,7 @@ pub struct Options {
 }
 
 /// A Compose project.
-#[derive(Clone, Debug)]
+#[derive(Clone, Debug, Default)]
 #[non_exhaustive]
 pub struct Project {
     /// The directory of the first Compose file.
@@ -82,13 +82,9 @@ impl Project {
         other_secrets.extend(secret_files(&document, &mut session)?);
         let mut project = Project {
             directory: directory.to_owned(),
-            services: BTreeMap::new(),
-            inactive_services: BTreeSet::new(),
-            profiles: BTreeSet::new(),
             external_values: secret_values(&document)?,
             other_secrets,
-            input_files: BTreeSet::new(),
-            warnings: Vec::new(),
+            ..Project::default()
         };
         project.read_services(&document, &profiles, &options.skipped_services, &mut session)?;
         project.check_dependencies(&options.skipped_services)?;

@@ -7,7 +7,6 @@ use std::time::Duration;
 use netsplit_core::config::Mounts;
 use netsplit_core::config::node_program::NodeProgram;
 use netsplit_core::plan::case::Case;
-use netsplit_nemesis::inject::Machine;
 use netsplit_processes::{Cluster, Engine, Error, ExecEnd, ExecId, ExecOutcome, Program};
 use netsplit_programs::exec::{self, COMMAND_HOST, ExecError, ExecOutput, ExecRequest, ExecResult};
 use tokio::sync::oneshot;
@@ -152,7 +151,7 @@ impl ProgramsState {
         }
         // The nemesis does not know this host name, so no fault affects the machine or its links.
         let identity = (COMMAND_HOST, COMMAND_HOST, COMMAND_HOST_ADDRESS);
-        let machine = MachineState::new(Machine::default(), Duration::ZERO, Duration::ZERO);
+        let machine = MachineState::default();
         // The main program never starts. It only provides the environment and the mounts.
         let environment = self.commands.search_path.iter().map(|path| ("PATH".to_owned(), path.clone())).collect();
         let program = NodeProgram { command: vec!["/bin/sh".to_owned()], environment, ..NodeProgram::default() };

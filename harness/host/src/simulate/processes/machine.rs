@@ -14,6 +14,7 @@ use netsplit_processes::{Cluster, DiskFault, DiskUse, Error, NodeId};
 use super::engine::Programs;
 
 /// A simulated machine, and the state that was last applied to the engine.
+#[derive(Default)]
 pub(super) struct MachineState {
     machine: Machine,
     /// The fsync latency when no disk fault is active.
@@ -35,18 +36,7 @@ pub(super) struct MachineState {
 impl MachineState {
     /// Creates the state of a machine without any faults.
     pub(super) fn new(machine: Machine, sync_latency: Duration, main_phase_start: Duration) -> MachineState {
-        MachineState {
-            machine,
-            sync_latency,
-            main_phase_start,
-            needs_startup_sync: false,
-            is_preparing: false,
-            is_paused: false,
-            clock_offset_ms: 0,
-            applied_disk_fault: None,
-            thread_order: None,
-            kill_windows: Vec::new(),
-        }
+        MachineState { machine, sync_latency, main_phase_start, ..MachineState::default() }
     }
 
     /// Lets the `mid_sync` crashes of an application's own program happen between two file operations. Such a program

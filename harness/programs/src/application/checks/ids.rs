@@ -48,6 +48,7 @@ impl IdOperation {
 }
 
 /// The operations of one action, collected incrementally from the history.
+#[derive(Default)]
 pub(super) struct IdLedger {
     action: String,
     deleters: Deleters,
@@ -59,13 +60,7 @@ pub(super) struct IdLedger {
 
 impl IdLedger {
     pub(super) fn new(action: &str, deleters: Deleters) -> IdLedger {
-        IdLedger {
-            action: action.to_owned(),
-            deleters,
-            operations: Vec::new(),
-            open_operations: BTreeMap::new(),
-            event_count: 0,
-        }
+        IdLedger { action: action.to_owned(), deleters, ..IdLedger::default() }
     }
 
     /// Reads the events that were appended since the last call.

@@ -47,9 +47,10 @@ pub(super) struct Batch {
 }
 
 /// The protocol of a connection, and the part of a request that comes next.
-#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+#[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
 enum State {
     /// The protocol is not known yet.
+    #[default]
     Start,
     HttpHead,
     HttpChunk,
@@ -72,6 +73,7 @@ enum ReadError {
 type ReadResult = Result<(usize, Option<Request>), ReadError>;
 
 /// Reads the requests of one connection.
+#[derive(Default)]
 pub(super) struct RequestReader {
     port: u16,
     state: State,
@@ -92,16 +94,7 @@ pub(super) struct RequestReader {
 impl RequestReader {
     /// Creates the reader for a new connection to `port`.
     pub(super) fn new(port: u16) -> RequestReader {
-        RequestReader {
-            port,
-            state: State::Start,
-            buffer: Vec::new(),
-            skip_bytes: 0,
-            is_awaiting_server: false,
-            statements: BTreeMap::new(),
-            unnamed_statement: None,
-            tags: Vec::new(),
-        }
+        RequestReader { port, ..RequestReader::default() }
     }
 
     /// Reads bytes that the server has sent.
