@@ -48,7 +48,7 @@ pub(crate) fn generate_faults(mut request: FaultRequest<'_>) -> Result<Generated
     program_faults::add_configured(&mut faults.schedule, seed, &request.nemeses, config.time_limit, registry, nodes)
         .map_err(BadConfig::Inconsistent)?;
 
-    let targeting = Targeting::new(Some(programs), nodes);
+    let targeting = Targeting::new(programs, nodes);
     faults.schedule = number_steps(targeting.restrict(faults.schedule, &mut labeled_rng(seed, "targets")));
     faults.dead_nodes.retain(|node| targeting.may_stop(node));
     faults.fsync_latencies_ms.retain(|node, _| targeting.may_target(node));

@@ -21,17 +21,15 @@ pub(crate) struct Targeting {
 
 impl Targeting {
     /// Resolves the service names in `config` to the members of `nodes`.
-    pub(crate) fn new(config: Option<&ProgramCluster>, nodes: &[String]) -> Targeting {
-        let unrestricted = Targeting { nodes: nodes.to_vec(), ..Targeting::default() };
-        let Some(config) = config else { return unrestricted };
+    pub(crate) fn new(config: &ProgramCluster, nodes: &[String]) -> Targeting {
         let resolve = |names: &[String]| names.iter().flat_map(|name| config.service_nodes(name, nodes)).collect();
         let application = &config.application;
         Targeting {
+            nodes: nodes.to_vec(),
             client_facing: config.client_facing_nodes(nodes),
             never_crash: resolve(&application.never_crash),
             never_fault: resolve(&application.never_fault),
             only: (!application.fault_targets.is_empty()).then(|| resolve(&application.fault_targets)),
-            ..unrestricted
         }
     }
 

@@ -66,9 +66,9 @@ impl ServiceDirectory {
             (Some(authority), _, Some(port)) => self.resolve_authority(key, &format!("{authority}:{port}")),
             (Some(authority), _, None) => self.resolve_authority(key, authority),
             (None, Some(host), port) => self.service_target("service", host, port),
-            (None, None, port) => match self.cluster.client_services().as_slice() {
-                [host] => self.service_target(key, host, port),
-                _ => {
+            (None, None, port) => match self.cluster.client_service() {
+                Some(host) => self.service_target(key, host, port),
+                None => {
                     Err(KeyError::new(key, "the URL names no service; write a URL such as \"http://api:8000/orders\""))
                 }
             },

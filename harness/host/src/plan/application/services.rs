@@ -62,7 +62,7 @@ impl ServiceGraph {
             links,
             programs,
             client_facing,
-            targeting: Targeting::new(Some(config), nodes),
+            targeting: Targeting::new(config, nodes),
             has_fault_commands: !config.application.fault_commands.is_empty(),
             has_versions: !config.application.versions.is_empty(),
         }

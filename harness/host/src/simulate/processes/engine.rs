@@ -139,31 +139,31 @@ impl Programs {
     ) -> Result<Option<Programs>, ProgramError> {
         let Some(installed_programs) = InstalledPrograms::for_case(case)? else { return Ok(None) };
         let InstalledPrograms {
-            node_programs: mut programs,
-            client_commands: clients,
+            mut node_programs,
+            client_commands,
             port,
-            real_time_ports: ports_in_real_time,
-            initial_clock_time: clock_start_time,
+            real_time_ports,
+            initial_clock_time,
             protocol,
             mounts,
             mut command_search_path,
         } = installed_programs;
-        let search_paths = portability::choose_search_paths(case, &mut programs, &mut command_search_path);
-        if ports_in_real_time.is_some() {
+        let search_paths = portability::choose_search_paths(case, &mut node_programs, &mut command_search_path);
+        if real_time_ports.is_some() {
             platform_support::require_real_time()
         } else {
             platform_support::require_engine()
         }?;
         let dir = RunDir::new()?;
-        let mut engine = if let Some(ports) = ports_in_real_time {
+        let mut engine = if let Some(ports) = real_time_ports {
             Cluster::Real(RealTime::new(dir.path(), ports)?.into())
         } else {
-            Cluster::Virtual(new_virtual_engine(case, dir.path(), clock_start_time)?.into())
+            Cluster::Virtual(new_virtual_engine(case, dir.path(), initial_clock_time)?.into())
         };
         let (mut nodes, main_phase_start) = (Vec::new(), case.main_phase().start);
         let config = case.plan.cluster.as_ref();
         for (index, name) in case.cluster().hosts().iter().enumerate() {
-            let Some(program) = programs.remove(name) else { continue };
+            let Some(program) = node_programs.remove(name) else { continue };
             let machine = MachineState::new(machines[name].clone(), case.sync_latency(name), main_phase_start)
                 .with_kills_of(case, name)
                 .with_startup_sync_of(case);
@@ -174,7 +174,7 @@ impl Programs {
             };
             nodes.push(if protocol.is_some() { node.with_stdio() } else { node });
         }
-        for (client_index, command) in clients.into_iter().enumerate() {
+        for (client_index, command) in client_commands.into_iter().enumerate() {
             let identity = (CLIENTS, &*format!("{CLIENTS}{}", client_index + 1), client_address(client_index));
             let (program, machine) = (NodeProgram { command, ..NodeProgram::default() }, Machine::default());
             nodes.push(
@@ -202,7 +202,6 @@ impl Programs {
                 carrier.allow_loopback_access(node.address);
             }
         }
-        let (client_responses, error) = (ResponseTracker::default(), None);
         let mut state = ProgramsState {
             assertions: AssertionCapture::new(case, &mut engine),
             commands: Commands::new(case, &engine, &mounts, command_search_path),
@@ -215,12 +214,12 @@ impl Programs {
             faults: ProgramFaults::new(case, &mounts, purpose),
             protocol,
             port,
-            client_responses,
+            client_responses: ResponseTracker::default(),
             readings: Vec::new(),
             search_paths,
             exit_statuses: BTreeMap::new(),
             copied_files: case.plan.cluster.as_ref().map(CopiedFiles::new).unwrap_or_default(),
-            error,
+            error: None,
             pace_monitor: SlowdownMonitor::new(),
             recovery_watch: super::RecoveryWatch::new(case),
             output_rate_limit: RateLimit::new(MAX_BYTES_PER_SECOND),
