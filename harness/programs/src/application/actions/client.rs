@@ -27,6 +27,7 @@ use super::random_values::select;
 use super::run_state::{RunState, SETUP_CLIENT, Session};
 use super::step::{Step, Task};
 use crate::exec;
+use crate::requests::template::RenderError;
 use crate::requests::values::{excerpt, to_plain_text};
 use crate::requests::{ServiceClient, Values};
 
@@ -88,7 +89,7 @@ impl Client for ActionClient {
     fn prepare<'a>(&'a mut self, op: &'a Op) -> LocalBoxFuture<'a, bool> {
         Box::pin(async move {
             let state = &self.state;
-            let Some((action, planned)) = state.definitions.actions.get(&op.f).zip(PlannedAction::from_op(op)) else {
+            let Some((action, planned)) = state.definitions.find(op) else {
                 return false;
             };
             // The operations of `[setup]` run one at a time, and before all other operations.
@@ -107,7 +108,7 @@ impl Client for ActionClient {
 
     fn can_send(&self, node: &str, op: &Op) -> bool {
         let state = &self.state;
-        state.definitions.actions.get(&op.f).zip(PlannedAction::from_op(op)).is_some_and(|(action, planned)| {
+        state.definitions.find(op).is_some_and(|(action, planned)| {
             let nodes = action.steps.iter().map(Step::nodes).find(|nodes| !nodes.is_empty());
             nodes.is_none_or(|nodes| nodes.iter().any(|replica| **replica == *node))
                 && state.pending_setups.borrow().is_empty()
@@ -117,7 +118,7 @@ impl Client for ActionClient {
 
     fn invocation_value(&mut self, op: &Op) -> Value {
         let state = self.state.clone();
-        if let Some((action, planned)) = state.definitions.actions.get(&op.f).zip(PlannedAction::from_op(op)) {
+        if let Some((action, planned)) = state.definitions.find(op) {
             self.start_record(action, &planned);
         }
         self.record.to_value()
@@ -134,7 +135,7 @@ impl Client for ActionClient {
     fn invoke<'a>(&'a mut self, node: &'a Arc<str>, op: &'a Op) -> Invocation<'a> {
         Box::pin(async move {
             let state = self.state.clone();
-            let definition = state.definitions.actions.get(&op.f).zip(PlannedAction::from_op(op));
+            let definition = state.definitions.find(op);
             let (action, planned) =
                 definition.ok_or_else(|| CallError::NotSent(format!("the config has no action `{}`", op.f)))?;
             let session = state.session(planned.client);
@@ -254,8 +255,7 @@ impl ActionClient {
         };
         let _guard = session.setup_lock.lock().await;
         if !session.is_logged_in.get() {
-            let purpose =
-                if session.has_attempted_setup.replace(true) { Purpose::RepeatedSetup } else { Purpose::Setup };
+            let purpose = begin_setup(session);
             self.start_record(action, op);
             let result = self.perform(action, op, purpose, node).await;
             // A 403 response may have had another cause, and some setups cannot be repeated. The old login may still work.
@@ -283,8 +283,7 @@ impl ActionClient {
         let Some(action) = state.definitions.actions.get(SETUP).filter(|_| has_work) else { return Ok(()) };
         let _guard = session.setup_lock.lock().await;
         while let Some(op) = next_unplanned() {
-            let purpose =
-                if session.has_attempted_setup.replace(true) { Purpose::RepeatedSetup } else { Purpose::Setup };
+            let purpose = begin_setup(&session);
             self.start_record(action, &op);
             state.export(action, &op, self.perform(action, &op, purpose, node).await?);
             state.unplanned_setups.borrow_mut().pop_front();
@@ -462,31 +461,32 @@ impl ActionClient {
         let first_index = planned_index.map_or(u64::from(execution.op.number), |index| index as u64);
         let node = (!nodes.is_empty()).then(|| select(nodes, first_index + u64::from(self.record.attempts)));
         self.last_node = node.cloned().or(self.last_node.take());
-        let result = match (&step.task, node) {
-            (Task::Request(template), Some(node)) => match template.render(&execution.values) {
-                Ok(request) => {
+        let attempt = async {
+            Ok::<_, RenderError>(match (&step.task, node) {
+                (Task::Request(template), Some(node)) => {
+                    let request = template.render(&execution.values)?;
                     let result = self.requests.send(&request, node, timeout).await;
-                    Ok(step.rules.classify_request(result, request.redis_words(), self.state.sender))
+                    step.rules.classify_request(result, request.redis_words(), self.state.sender)
                 }
-                Err(error) => Err(error),
-            },
-            (Task::Command(template), node) if node.is_some() || template.nodes.is_none() => {
-                match template.render(&execution.values, timeout) {
-                    Ok(command) => {
-                        let result = exec::run(command.on_node(node.map(|node| &**node))).await;
-                        Ok(step.rules.classify_command(result, self.state.sender))
-                    }
-                    Err(error) => Err(error),
+                (Task::Command(template), node) if node.is_some() || template.nodes.is_none() => {
+                    let command = template.render(&execution.values, timeout)?;
+                    let result = exec::run(command.on_node(node.map(|node| &**node))).await;
+                    step.rules.classify_command(result, self.state.sender)
                 }
-            }
-            _ => Ok(Attempt::failed(Effect::None, "the service has no node in this run".into())),
+                _ => Attempt::failed(Effect::None, "the service has no node in this run".into()),
+            })
         };
-        result.unwrap_or_else(|error| Attempt::failed(Effect::None, error.to_string()))
+        attempt.await.unwrap_or_else(|error| Attempt::failed(Effect::None, error.to_string()))
     }
 }
 
 fn render_id(action: &Definition, values: &Values) -> Option<String> {
     action.id.as_ref()?.render(values, str::to_owned).ok()
+}
+
+/// Notes that `session` attempts its setup, and returns the purpose of that attempt.
+fn begin_setup(session: &Session) -> Purpose {
+    if session.has_attempted_setup.replace(true) { Purpose::RepeatedSetup } else { Purpose::Setup }
 }
 
 /// Truncates a long value, such as a token, for the history.

@@ -12,8 +12,9 @@ use std::sync::Arc;
 
 use netsplit_core::config::ProgramCluster;
 use netsplit_core::config::application::Application;
-use netsplit_core::config::application::action_record::{CLIENT_SETUP, SETUP};
+use netsplit_core::config::application::action_record::{CLIENT_SETUP, PlannedAction, SETUP};
 use netsplit_core::config::application::actions::Action;
+use netsplit_workloads::Op;
 use serde_json::Value as Json;
 
 use super::login::{find_login_pages, role_of};
@@ -86,6 +87,11 @@ impl Definitions {
         let definitions = Definitions { actions, links, login_pages: find_login_pages(application) };
         definitions.check_imports()?;
         Ok(definitions)
+    }
+
+    /// Returns the definition and the planned values of the action that `op` performs.
+    pub(super) fn find(&self, op: &Op) -> Option<(&Definition, PlannedAction)> {
+        self.actions.get(&op.f).zip(PlannedAction::from_op(op))
     }
 
     /// Rejects an action that can never run, because no action that can run provides a value that it needs.

@@ -77,15 +77,14 @@ pub(super) struct Attempt {
 impl Attempt {
     /// Creates the result of an attempt that got no response.
     pub(super) fn failed(effect: Effect, description: String) -> Attempt {
-        Attempt {
-            effect,
-            handling: Handling::Failed,
-            status: None,
-            description,
-            reply: None,
-            shows_logout: false,
-            is_listed: false,
-        }
+        Attempt::classified(None, (effect, Handling::Failed), description)
+    }
+
+    /// Returns an attempt without a reply. The classification that the config lists overrides `default_meaning`.
+    fn classified(listed: Option<Classification>, default_meaning: Classification, description: String) -> Attempt {
+        let (effect, handling) = listed.unwrap_or(default_meaning);
+        let is_listed = listed.is_some();
+        Attempt { effect, handling, status: None, description, reply: None, shows_logout: false, is_listed }
     }
 
     pub(super) fn http_response(&self) -> Option<&HttpResponse> {
@@ -186,9 +185,7 @@ impl OutcomeRules {
             Err(SendError { error: CallError::Lost(reason), .. }) => return Attempt::failed(Effect::Unknown, reason),
             Err(SendError { error: CallError::Refused(reason), is_rejection }) => {
                 let default_meaning = if is_rejection { REJECTED } else { (Effect::None, Handling::Failed) };
-                let listed = self.find_match(None, &[&reason]);
-                let (effect, handling) = listed.unwrap_or(default_meaning);
-                return Attempt { handling, is_listed: listed.is_some(), ..Attempt::failed(effect, reason) };
+                return Attempt::classified(self.find_match(None, &[&reason]), default_meaning, reason);
             }
         };
         let text = reply.text();
@@ -208,16 +205,7 @@ impl OutcomeRules {
             _ => (ACKNOWLEDGED, summarize(&text)),
         };
         let listed = self.find_match(None, &[&text]);
-        let (effect, handling) = listed.unwrap_or(default_meaning);
-        Attempt {
-            is_listed: listed.is_some(),
-            effect,
-            handling,
-            status: None,
-            description,
-            reply: Some(reply),
-            shows_logout: false,
-        }
+        Attempt { reply: Some(reply), ..Attempt::classified(listed, default_meaning, description) }
     }
 
     fn classify_http(&self, response: HttpResponse, sender: Sender) -> Attempt {
@@ -327,7 +315,6 @@ impl OutcomeRules {
             _ => INDETERMINATE,
         };
         let listed = self.find_match(None, &[&output.stdout, &output.stderr]);
-        let (effect, handling) = listed.unwrap_or(default_meaning);
         let errors = if output.is_success() { "" } else { output.stderr.trim() };
         let description = match errors.lines().next_back() {
             None => summarize(&output.stdout),
@@ -340,13 +327,9 @@ impl OutcomeRules {
             }
         };
         Attempt {
-            effect,
-            handling,
             status: Some(output.status.into()),
-            description,
             reply: Some(Reply::Command(output)),
-            is_listed: listed.is_some(),
-            shows_logout: false,
+            ..Attempt::classified(listed, default_meaning, description)
         }
     }
 }

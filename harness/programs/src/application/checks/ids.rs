@@ -102,12 +102,21 @@ impl IdLedger {
         self.operations.iter().filter(|operation| *operation.action == *self.action)
     }
 
+    /// Returns the deletions that had not failed before `query_start`.
+    fn possible_deletions(&self, query_start: u64) -> impl Iterator<Item = &IdOperation> {
+        let deletions = self.operations.iter().filter(|operation| *operation.action != *self.action);
+        deletions.filter(move |deletion| deletion.outcome_before(query_start) != Some(Kind::Fail))
+    }
+
+    fn aim(&self, deletion: &IdOperation, creation: &IdOperation) -> Aim {
+        self.deleters.aim(&deletion.action, &deletion.record, &creation.record)
+    }
+
     /// Returns the constraints on the result of a query that started at `query_start`. Each constraint has an ID, and the
     /// invocation index of the operation that it follows from.
     fn constraints(&self, query_start: u64) -> Vec<(Constraint, &str, u64)> {
         let is_possible = |operation: &&IdOperation| operation.outcome_before(query_start) != Some(Kind::Fail);
-        let deletions: Vec<&IdOperation> =
-            self.operations.iter().filter(|operation| *operation.action != *self.action).filter(is_possible).collect();
+        let deletions: Vec<&IdOperation> = self.possible_deletions(query_start).collect();
         let mut writers: BTreeMap<Option<&str>, Vec<&IdOperation>> = BTreeMap::new();
         for creation in self.creations().filter(is_possible) {
             writers.entry(creation.record.id.as_deref()).or_default().push(creation);
@@ -116,7 +125,7 @@ impl IdLedger {
             let id = creation.record.id.as_deref()?;
             // An operation whose ID is unknown may have written any ID.
             let writers = || [Some(id), None].into_iter().filter_map(|id| writers.get(&id)).flatten();
-            let aim = |deletion: &IdOperation| self.deleters.aim(&deletion.action, &deletion.record, &creation.record);
+            let aim = |deletion: &IdOperation| self.aim(deletion, creation);
             let may_follow = |deletion: &&IdOperation| {
                 matches!(aim(deletion), Aim::Certain | Aim::Possible) && !deletion.has_ended_before(creation.invoked_at)
             };
@@ -139,16 +148,10 @@ impl IdLedger {
     /// Counts the deletions that may have removed one ID each, although nothing shows which.
     fn count_untraced_deletions(&self, query_start: u64) -> usize {
         let is_untraced = |deletion: &&IdOperation| {
-            let aims = || {
-                self.creations().map(|creation| self.deleters.aim(&deletion.action, &deletion.record, &creation.record))
-            };
+            let aims = || self.creations().map(|creation| self.aim(deletion, creation));
             aims().any(|aim| aim == Aim::Unknown) && aims().all(|aim| aim != Aim::Certain)
         };
-        let deletions = self.operations.iter().filter(|operation| *operation.action != *self.action);
-        deletions
-            .filter(|deletion| deletion.outcome_before(query_start) != Some(Kind::Fail))
-            .filter(is_untraced)
-            .count()
+        self.possible_deletions(query_start).filter(is_untraced).count()
     }
 
     /// Returns whether the result of a query that started at `query_start` must contain any ID.
@@ -203,14 +206,10 @@ impl IdLedger {
     pub(super) fn excusing_actions(&self, query_start: u64, present: &BTreeSet<String>) -> Vec<String> {
         let mut creations = self.absent_creations(query_start, present);
         creations.retain(|creation| creation.outcome_before(query_start) == Some(Kind::Ok));
-        let is_excuse = |deletion: &&IdOperation| {
-            let aim = |creation: &&IdOperation| self.deleters.aim(&deletion.action, &deletion.record, &creation.record);
-            *deletion.action != *self.action
-                && deletion.outcome_before(query_start) != Some(Kind::Fail)
-                && creations.iter().any(|creation| aim(creation) == Aim::Certain)
-        };
+        let is_excuse =
+            |deletion: &&IdOperation| creations.iter().any(|creation| self.aim(deletion, creation) == Aim::Certain);
         let actions: BTreeSet<&str> =
-            self.operations.iter().filter(is_excuse).map(|deletion| &*deletion.action).collect();
+            self.possible_deletions(query_start).filter(is_excuse).map(|deletion| &*deletion.action).collect();
         actions.into_iter().map(str::to_owned).collect()
     }
 
