@@ -9,7 +9,6 @@ use netsplit_core::config::application::Application;
 use netsplit_core::config::application::service::Service;
 use netsplit_core::config::request_config::Login;
 use netsplit_core::config::template::{NodeContext, Template};
-use netsplit_core::config::words::Words;
 use serde::Deserialize;
 use toml::de::{DeTable, DeValue, Deserializer, ValueDeserializer};
 
@@ -81,18 +80,12 @@ pub fn read_with_warnings(path: &Path) -> Result<(ProgramCluster, Vec<Diagnostic
     cluster.file = Some(path.display().to_string());
     crate::application::test_commands::discover(&mut cluster)
         .map_err(|reason| make_error(find_key_line(&text, "test_commands"), sanitize(&reason, MAX_REASON_CHARS)))?;
-    let resolve_paths = |words: Words<NodeContext>| words.map(|word| resolve_relative_path(word, dir));
-    cluster.command = resolve_paths(cluster.command);
-    cluster.prepare = cluster.prepare.map(resolve_paths);
-    if let Some(client) = &mut cluster.client {
-        client.command = resolve_paths(client.command.clone());
-    }
-    for service in cluster.also.values_mut() {
-        service.command = resolve_paths(service.command.clone());
-        service.prepare = service.prepare.take().map(resolve_paths);
-    }
-    for command in cluster.node.values_mut().flat_map(|node| node.command.iter_mut().chain(&mut node.prepare)) {
-        *command = resolve_paths(command.clone());
+    let services = cluster.also.values_mut().map(|service| (Some(&mut service.command), &mut service.prepare));
+    let overrides = cluster.node.values_mut().map(|node| (node.command.as_mut(), &mut node.prepare));
+    let programs = services.chain(overrides).chain([(Some(&mut cluster.command), &mut cluster.prepare)]);
+    let node_commands = programs.flat_map(|(command, prepare)| command.into_iter().chain(prepare));
+    for command in node_commands.chain(cluster.client.as_mut().map(|client| &mut client.command)) {
+        *command = command.clone().map(|word| resolve_relative_path(word, dir));
     }
     cluster.application.tmpfs = project.tmpfs;
     cluster.enable_application_defaults();
@@ -134,9 +127,10 @@ fn parse_with(
     dir: &Path,
 ) -> Result<ProgramCluster, (usize, String)> {
     let line_at = |byte_offset: usize| 1 + text.get(..byte_offset).unwrap_or_default().matches('\n').count();
+    let locate = |(offset, reason): (usize, String)| (line_at(offset), sanitize(&reason, MAX_REASON_CHARS));
     let locate_error = |error: toml::de::Error| {
         let reason = explain_toml_syntax_error(text, &error).unwrap_or_else(|| explain_parse_error(error.message()));
-        (line_at(error.span().unwrap_or_default().start), sanitize(&reason, MAX_REASON_CHARS))
+        locate((error.span().unwrap_or_default().start, reason))
     };
     let mut table = DeTable::parse(text).map_err(locate_error)?;
     let document = table.get_ref().clone();
@@ -148,14 +142,13 @@ fn parse_with(
     let mut application = crate::application::take_keys(&mut table).map_err(locate_error)?;
     application.services.extend(compose_services);
     crate::application::images::config_tables::take_services(table.get_mut(), &mut application.services, dir)
-        .map_err(|(offset, reason)| (line_at(offset), sanitize(&reason, MAX_REASON_CHARS)))?;
+        .map_err(locate)?;
     crate::application::services::insert_defaults(&mut table, &document);
     let mut cluster = ProgramCluster::deserialize(Deserializer::from(table)).map_err(locate_error)?;
     cluster.application = application;
     crate::application::actions::declare_ports(&mut cluster);
     crate::application::actions::choose_link_service(&mut cluster);
-    crate::application::services::complete(&mut cluster, &document)
-        .map_err(|(offset, reason)| (line_at(offset), sanitize(&reason, MAX_REASON_CHARS)))?;
+    crate::application::services::complete(&mut cluster, &document).map_err(locate)?;
     for family in cluster.tolerates.iter_mut().flatten() {
         *family = resolve_fault_alias(family).to_owned();
     }
@@ -174,16 +167,13 @@ fn parse_with(
     {
         let path: Vec<String> = validation_error.search_text.split('.').map(str::to_owned).collect();
         let offset = find_key_offset(&document, &path).or_else(|| text.find(&validation_error.search_text));
-        return Err((line_at(offset.unwrap_or_default()), sanitize(&validation_error.reason, MAX_REASON_CHARS)));
+        return Err(locate((offset.unwrap_or_default(), validation_error.reason)));
     }
     crate::application::checks::apply_defaults(&mut cluster, &document);
     crate::application::actions::apply_defaults(&mut cluster, &document);
-    ClusterView(&cluster).validate_requests().map_err(|error| {
-        (
-            line_at(find_key_offset(&document, &error.path).unwrap_or_default()),
-            sanitize(&error.reason, MAX_REASON_CHARS),
-        )
-    })?;
+    ClusterView(&cluster)
+        .validate_requests()
+        .map_err(|error| locate((find_key_offset(&document, &error.path).unwrap_or_default(), error.reason)))?;
     Ok(cluster)
 }
 

@@ -7,7 +7,7 @@ use std::time::Duration;
 use netsplit_core::config::MAX_NODES;
 use netsplit_core::config::template::{NodeContext, Template};
 
-use crate::view::{ClusterView, ValidationError};
+use crate::view::{ClusterView, ValidationError, new_error};
 
 const MAX_RATE: u64 = 100_000;
 const MAX_TIMEOUTS: u64 = 100;
@@ -43,7 +43,7 @@ impl ClusterView<'_> {
             if total_nodes > MAX_NODES {
                 let reason =
                     format!("`[services.{name}]` brings the cluster to {total_nodes} nodes; the limit is {MAX_NODES}");
-                return Err(ValidationError { search_text: format!("services.{name}"), reason });
+                return Err(new_error(&format!("services.{name}"), reason));
             }
         }
         check_range("rate", "`rate`", self.rate.map_or(1, u64::from), 1..=MAX_RATE)?;
@@ -75,7 +75,7 @@ impl ClusterView<'_> {
             return Ok(());
         };
         let [value, max] = [value, max].map(humantime::format_duration);
-        Err(ValidationError { search_text: key.to_owned(), reason: format!("`{key}` is {value}; the limit is {max}") })
+        Err(new_error(key, format!("`{key}` is {value}; the limit is {max}")))
     }
 
     fn check_maelstrom_options(&self) -> Result<(), ValidationError> {
@@ -117,7 +117,7 @@ impl ClusterView<'_> {
             "the commands, environment variables and files can exceed {} MiB when their placeholders are expanded; use `{{peers}}` and `{{cluster}}` less often",
             MAX_EXPANDED_BYTES >> 20
         );
-        Err(ValidationError { search_text: "command".to_owned(), reason })
+        Err(new_error("command", reason))
     }
 }
 
@@ -127,10 +127,7 @@ fn check_range(key: &str, subject: &str, value: u64, range: RangeInclusive<u64>)
         return Ok(());
     }
     let (min, max) = range.into_inner();
-    Err(ValidationError {
-        search_text: key.to_owned(),
-        reason: format!("{subject} is {value}; it must be from {min} to {max}"),
-    })
+    Err(new_error(key, format!("{subject} is {value}; it must be from {min} to {max}")))
 }
 
 #[cfg(test)]
