@@ -61,3 +61,14 @@ pub(crate) fn did_you_mean(name: &str, candidates: &mut dyn Iterator<Item = &str
         .map(|(_, candidate)| format!(" (did you mean `{candidate}`?)"))
         .unwrap_or_default()
 }
+
+/// Formats names as code and separates them with commas. A long list ends with the number of omitted names.
+pub fn format_names<'n>(names: impl Iterator<Item = &'n str>) -> String {
+    const MAX_LISTED: usize = 8;
+    let mut names: Vec<String> = names.map(|name| format!("`{name}`")).collect();
+    if names.len() > MAX_LISTED {
+        let omitted_count = names.drain(MAX_LISTED..).count();
+        names.push(format!("and {omitted_count} more"));
+    }
+    names.join(", ")
+}

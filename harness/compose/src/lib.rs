@@ -40,7 +40,7 @@ mod volumes;
 mod yaml;
 
 pub use container::Container;
-pub use diagnostic::{Diagnostic, Location};
+pub use diagnostic::{Diagnostic, Location, format_names};
 pub use dockerfile::BuildOutput;
 pub use health_check::HealthCheck;
 pub use keys::UnusedSetting;

@@ -4,7 +4,7 @@ use std::collections::{BTreeMap, BTreeSet};
 use std::path::PathBuf;
 use std::rc::Rc;
 
-use crate::diagnostic::did_you_mean;
+use crate::diagnostic::{did_you_mean, format_names};
 use crate::loader::{FileReference, Loader, parent};
 use crate::node::Node;
 use crate::session::Session;
@@ -221,14 +221,9 @@ fn secret_files(document: &Node, session: &mut Session) -> Result<BTreeSet<(Stri
 }
 
 fn unset_variables_warning(variables: &BTreeMap<String, Location>) -> Option<Diagnostic> {
-    const MAX_LISTED: usize = 8;
     let location = variables.values().next()?;
-    let mut names: Vec<String> = variables.keys().take(MAX_LISTED).map(|name| format!("`{name}`")).collect();
-    if variables.len() > MAX_LISTED {
-        names.push(format!("and {} more", variables.len() - MAX_LISTED));
-    }
     Some(location.diagnostic(format!(
         "variables that are not set default to an empty string: {}; set them in `.env` or in your shell",
-        names.join(", ")
+        format_names(variables.keys().map(String::as_str))
     )))
 }

@@ -17,6 +17,7 @@ pub mod application;
 mod compat;
 pub mod config;
 pub mod exec;
+mod executable;
 #[cfg(test)]
 #[path = "../../core/src/fuzz.rs"]
 mod fuzz;

@@ -12,6 +12,7 @@ use std::fs;
 use std::path::PathBuf;
 use std::sync::{Mutex, PoisonError};
 
+use netsplit_core::config::application::command::UserCommand;
 use netsplit_core::config::request::Request;
 use netsplit_core::config::request_config::{Login, Matchers, RequestOptions};
 use netsplit_core::config::{ExtraNodes, NodeOverride, ProgramCluster, ProgramsNotAllowedError};
@@ -21,7 +22,7 @@ use sha2::{Digest, Sha256};
 use crate::maelstrom::Maelstrom;
 use crate::requests::route::Discover;
 use crate::servers::{BUILT_IN_CLUSTERS, LEGACY_CLUSTERS};
-use crate::untrusted::{sanitize, shell_quote};
+use crate::untrusted::sanitize;
 use crate::view::ClusterView;
 use crate::workloads::line_protocol::ClientProgram;
 use crate::workloads::{Counter, Lists, Registers, Set, Transactions};
@@ -151,15 +152,10 @@ impl ClusterView<'_> {
     /// Returns the cluster's commands, formatted for display.
     fn display_commands(&self) -> Vec<String> {
         let config_dir = self.config_dir().display().to_string();
-        let format_command = |command: &netsplit_core::config::words::Words<_>| {
-            let quoted_words = command.iter().map(|word: &netsplit_core::config::template::Template<_>| {
-                shell_quote(&word.as_str().replace("{here}", &config_dir))
-            });
-            quoted_words.collect::<Vec<_>>().join(" ")
-        };
-        let format_literal =
-            |words: Vec<String>| words.iter().map(|word| shell_quote(word)).collect::<Vec<_>>().join(" ");
-        self.all_commands().map(format_command).chain(self.literal_commands().into_iter().map(format_literal)).collect()
+        let commands = self
+            .all_commands()
+            .map(|command| command.iter().map(|word| word.as_str().replace("{here}", &config_dir)).collect());
+        commands.chain(self.literal_commands()).map(|words| UserCommand::Argv(words).to_string()).collect()
     }
 }
 

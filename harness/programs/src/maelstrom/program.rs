@@ -4,6 +4,8 @@ use std::fs::File;
 use std::io::Read;
 use std::path::Path;
 
+use crate::executable::is_executable;
+
 /// The magic bytes at the start of a Linux executable.
 const ELF_MAGIC: &[u8] = b"\x7fELF";
 
@@ -32,7 +34,7 @@ pub fn validate_executable(path: &Path) -> Result<Executable, String> {
     let mut header = [0; 256];
     let header_len = File::open(&absolute_path).and_then(|mut file| file.read(&mut header)).unwrap_or_default();
     let env_interpreter = check_header(&display_path, &header[..header_len])?;
-    if !is_executable(&metadata) {
+    if !is_executable(&absolute_path) {
         return Err(format!("`{display_path}` is not executable; run `chmod +x {display_path}`"));
     }
     let search_path =
@@ -89,16 +91,6 @@ fn check_header(display_path: &str, header: &[u8]) -> Result<Option<String>, Str
     }
     let uses_env = interpreter.ends_with("/env");
     Ok(words.find(|word| uses_env && !word.starts_with('-') && !word.contains('=')).map(str::to_owned))
-}
-
-#[cfg(unix)]
-fn is_executable(metadata: &std::fs::Metadata) -> bool {
-    std::os::unix::fs::PermissionsExt::mode(&metadata.permissions()) & 0o111 != 0
-}
-
-#[cfg(not(unix))]
-fn is_executable(_: &std::fs::Metadata) -> bool {
-    true
 }
 
 #[cfg(test)]

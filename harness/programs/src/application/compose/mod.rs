@@ -29,7 +29,7 @@ use std::collections::{BTreeMap, BTreeSet};
 use std::path::{Path, PathBuf};
 
 pub use netsplit_compose::{Diagnostic, SECRET_PREFIX};
-use netsplit_compose::{Location, Options, Project, Variables, paths};
+use netsplit_compose::{Location, Options, Project, Variables, format_names, paths};
 use netsplit_core::config::MAX_NODES;
 use netsplit_core::config::application::service::Service;
 
@@ -216,17 +216,6 @@ fn alias_extra_hosts(project: &mut Project) {
 /// Returns the header of the config table that overrides a service, such as `[override.web]`.
 pub fn override_header(service: &str) -> String {
     if service.contains('.') { format!("[override.\"{service}\"]") } else { format!("[override.{service}]") }
-}
-
-/// Formats names as a list, with each name in backticks. A long list is shortened.
-fn format_names<'n>(names: impl Iterator<Item = &'n str>) -> String {
-    const MAX_LISTED: usize = 8;
-    let mut names: Vec<String> = names.map(|name| format!("`{name}`")).collect();
-    if names.len() > MAX_LISTED {
-        let omitted_count = names.drain(MAX_LISTED..).count();
-        names.push(format!("and {omitted_count} more"));
-    }
-    names.join(", ")
 }
 
 /// Escapes the message, and shortens the path if the file is in the current directory.

@@ -11,6 +11,7 @@ use netsplit_compose::{BuildOutput, Container};
 use netsplit_core::config::find_installed_program;
 
 use crate::application::services::PACKAGE_BIN_DIRS;
+use crate::executable::is_executable;
 use crate::untrusted;
 
 /// The directories on the `PATH` of a container if its Dockerfile does not change the variable.
@@ -230,17 +231,6 @@ impl ProgramFinder<'_> {
     fn find_missing_output(&self, program: &str) -> Option<&BuildOutput> {
         self.container_paths(program).iter().find_map(|path| self.container.missing_outputs.get(path))
     }
-}
-
-#[cfg(unix)]
-fn is_executable(path: &Path) -> bool {
-    use std::os::unix::fs::PermissionsExt as _;
-    path.metadata().is_ok_and(|metadata| metadata.permissions().mode() & 0o111 != 0)
-}
-
-#[cfg(not(unix))]
-fn is_executable(_path: &Path) -> bool {
-    true
 }
 
 /// Returns the interpreter in the `#!` line of a script, and its argument if there is one.
