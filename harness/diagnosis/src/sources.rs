@@ -50,22 +50,30 @@ pub struct ProgramSources<'r> {
 
 impl Sources for ProgramSources<'_> {
     fn find(&self, source: Source) -> Vec<Finding> {
+        let ProgramSources { case, recording, ref actions, .. } = *self;
+        let operations = self.common.operations;
         let mut findings = match source {
             Source::FatalProtocolError => fatal_protocol_error(self),
-            Source::ProtocolErrors => protocol_errors(self),
-            Source::RuleMistake => rule_mistake(self),
-            Source::OversizedResponse => oversized_response(self),
+            Source::ProtocolErrors => {
+                results(node_errors::to_checker_result(&Vec::from_iter(&recording.mistakes), &recording.log))
+            }
+            Source::RuleMistake => Vec::from_iter(checks::find_misconfiguration(recording).map(Finding::Misconfigured)),
+            Source::OversizedResponse => {
+                self.report_mistake(|| misconfiguration::find_oversized_response(case, recording, operations))
+            }
             Source::ConfigMistake => config_mistake(self),
             Source::SilentNodes => silent_nodes(self),
             Source::Consistency => consistency(self),
-            Source::Monotonic => monotonic_numbers(self),
+            Source::Monotonic => results(monotonic::check_readings(&recording.readings)),
             Source::Crashes => crashed_programs(self),
-            Source::CrashLoops => looping_programs(self),
-            Source::DeadActions => dead_actions(self),
+            Source::CrashLoops => self.report_exits(&self.crash_loops),
+            Source::DeadActions => {
+                Vec::from_iter(actions.as_ref().and_then(ActionOutcomes::find_dead_action).map(Finding::Doubt))
+            }
             Source::Rules => rules(self),
             Source::Recovery => recovery(self),
             Source::StoppedServices => stopped_services(self),
-            Source::ServerErrors => server_errors(self),
+            Source::ServerErrors => results(crate::server_errors::check(case, recording, operations, actions.as_ref())),
             Source::IdleFaults => idle_faults(self),
             Source::FailingActions => failing_actions(self),
             Source::UnsupportedCommands
@@ -143,18 +151,6 @@ fn fatal_protocol_error(ProgramSources { case, recording, .. }: &ProgramSources<
     }))
 }
 
-fn protocol_errors(run: &ProgramSources<'_>) -> Vec<Finding> {
-    results(node_errors::to_checker_result(&Vec::from_iter(&run.recording.mistakes), &run.recording.log))
-}
-
-fn rule_mistake(run: &ProgramSources<'_>) -> Vec<Finding> {
-    Vec::from_iter(checks::find_misconfiguration(run.recording).map(Finding::Misconfigured))
-}
-
-fn oversized_response(run: &ProgramSources<'_>) -> Vec<Finding> {
-    run.report_mistake(|| misconfiguration::find_oversized_response(run.case, run.recording, run.common.operations))
-}
-
 fn config_mistake(run: &ProgramSources<'_>) -> Vec<Finding> {
     let no_success = || no_success_reason(run.case, run.recording);
     let has_violation = run.common.checker_results.iter().any(|result| result.verdict.is_invalid());
@@ -176,10 +172,6 @@ fn consistency(run: &ProgramSources<'_>) -> Vec<Finding> {
     results(run.common.checker_results.iter().filter(|result| !is_backlog(result)).cloned())
 }
 
-fn monotonic_numbers(run: &ProgramSources<'_>) -> Vec<Finding> {
-    results(monotonic::check_readings(&run.recording.readings))
-}
-
 fn crashed_programs(run: &ProgramSources<'_>) -> Vec<Finding> {
     if !run.must_keep_running() {
         return Vec::new();
@@ -187,10 +179,6 @@ fn crashed_programs(run: &ProgramSources<'_>) -> Vec<Finding> {
     let mut failures = crashes::find_crashes(run.case, run.recording);
     failures.extend(exits::find_successful_exits(run.case, run.recording));
     run.report_exits(&failures)
-}
-
-fn looping_programs(run: &ProgramSources<'_>) -> Vec<Finding> {
-    run.report_exits(&run.crash_loops)
 }
 
 fn stopped_services(run: &ProgramSources<'_>) -> Vec<Finding> {
@@ -203,10 +191,6 @@ fn stopped_services(run: &ProgramSources<'_>) -> Vec<Finding> {
     findings
 }
 
-fn dead_actions(run: &ProgramSources<'_>) -> Vec<Finding> {
-    Vec::from_iter(run.actions.as_ref().and_then(ActionOutcomes::find_dead_action).map(Finding::Doubt))
-}
-
 fn rules(run: &ProgramSources<'_>) -> Vec<Finding> {
     let logins = Logins::from_plan(run.case);
     results(checks::check_records(run.recording, run.common.operations, &logins, !run.case.schedule.is_empty()))
@@ -217,10 +201,6 @@ fn recovery(run: &ProgramSources<'_>) -> Vec<Finding> {
     let mut findings = results(analysis.to_result());
     findings.extend(analysis.inconclusive_reason().map(Finding::Doubt));
     findings
-}
-
-fn server_errors(run: &ProgramSources<'_>) -> Vec<Finding> {
-    results(crate::server_errors::check(run.case, run.recording, run.common.operations, run.actions.as_ref()))
 }
 
 fn idle_faults(run: &ProgramSources<'_>) -> Vec<Finding> {
