@@ -1,6 +1,7 @@
 //! System call dispatch. Each call is passed to the kernel, emulated by the engine, or rejected with an error that ends
 //! the run.
 
+use std::path::PathBuf;
 use std::time::Duration;
 
 use nix::errno::Errno;
@@ -39,6 +40,11 @@ impl Call {
     /// Returns the argument at the given index as a signed 32-bit integer, such as a file descriptor.
     pub(crate) fn int_arg(&self, index: usize) -> i32 {
         self.args[index] as i32
+    }
+
+    /// Returns the link in `/proc` through which the engine reaches the caller's descriptor `fd`.
+    pub(crate) fn fd_path(&self, fd: i32) -> PathBuf {
+        format!("/proc/{}/fd/{fd}", self.tid).into()
     }
 
     /// Returns registers for the same system call with modified arguments.

@@ -10,6 +10,7 @@ use std::fs;
 use std::ops::{Deref, DerefMut};
 use std::os::fd::OwnedFd;
 use std::os::unix::fs::{FileTypeExt, MetadataExt};
+use std::path::PathBuf;
 use std::rc::Rc;
 
 use nix::errno::Errno;
@@ -91,7 +92,7 @@ impl Engine {
         if let Some(cached) = self.process(call).descriptors.get(&fd) {
             return Ok(cached.clone());
         }
-        let metadata = fs::metadata(format!("/proc/{}/fd/{fd}", call.tid)).map_err(|_| Errno::EBADF)?;
+        let metadata = fs::metadata(call.fd_path(fd)).map_err(|_| Errno::EBADF)?;
         let (inode, device) = (metadata.ino(), metadata.rdev());
         let node = self.node(call);
         let is_output_pipe = || node.is_stdout_pipe(inode) || node.execs.is_output_pipe(inode);
@@ -242,4 +243,15 @@ pub(crate) fn read_fdinfo(tid: Pid, fd: i32) -> Result<FdInfo, Errno> {
         position: field("pos:").parse().unwrap_or_default(),
         eventfd_id: field("eventfd-id:").parse().ok(),
     })
+}
+
+/// Lists the open descriptors of a thread, each with the target of its link in `/proc`.
+pub(crate) fn descriptor_targets(tid: Pid) -> impl Iterator<Item = (i32, PathBuf)> {
+    let entries = fs::read_dir(format!("/proc/{tid}/fd")).into_iter().flatten().flatten();
+    entries.filter_map(|entry| Some((entry.file_name().to_str()?.parse().ok()?, fs::read_link(entry.path()).ok()?)))
+}
+
+/// Lists the open descriptors of a thread whose link in `/proc` has this target.
+pub(crate) fn find_descriptors(tid: Pid, target: &str) -> impl Iterator<Item = i32> {
+    descriptor_targets(tid).filter(move |(_, path)| path.as_os_str() == target).map(|(fd, _)| fd)
 }

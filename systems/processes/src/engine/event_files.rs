@@ -4,7 +4,6 @@
 //! Programs can duplicate that descriptor without the engine noticing, so duplicates are recognized by the eventfd's
 //! ID. When the owning descriptor is closed, the state moves to a remaining duplicate.
 
-use std::fs;
 use std::os::fd::OwnedFd;
 use std::rc::Rc;
 
@@ -15,7 +14,7 @@ use syscalls::Sysno as S;
 
 use crate::engine::Engine;
 use crate::engine::calls::{Call, CallError};
-use crate::engine::descriptors::read_fdinfo;
+use crate::engine::descriptors::{find_descriptors, read_fdinfo};
 use crate::engine::poll::is_ready;
 use crate::engine::tasks::{ProcessId, WatchedFd};
 use crate::engine::timers::TIMERFD_ID_BASE;
@@ -98,10 +97,7 @@ impl Engine {
 
 /// Lists the descriptors of a process that refer to the eventfd `eventfd_id`.
 fn find_duplicates(pid: Pid, eventfd_id: u32) -> Vec<i32> {
-    let entries = fs::read_dir(format!("/proc/{pid}/fd")).into_iter().flatten().flatten();
-    entries
-        .filter(|entry| fs::read_link(entry.path()).is_ok_and(|target| target.as_os_str() == "anon_inode:[eventfd]"))
-        .filter_map(|entry| entry.file_name().to_str()?.parse().ok())
+    find_descriptors(pid, "anon_inode:[eventfd]")
         .filter(|&fd| read_fdinfo(pid, fd).is_ok_and(|fd_info| fd_info.eventfd_id == Some(eventfd_id)))
         .collect()
 }

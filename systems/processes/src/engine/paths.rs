@@ -2,7 +2,7 @@
 
 use std::fs;
 use std::os::unix::ffi::OsStrExt;
-use std::path::{Path, PathBuf};
+use std::path::PathBuf;
 
 use nix::errno::Errno;
 use nix::libc::{self, AT_FDCWD};
@@ -189,12 +189,12 @@ impl Engine {
 
     /// Returns the real path of the call's first path argument, for looking at the file after the call has run.
     pub(crate) fn real_path_of(&self, call: &Call) -> Result<PathBuf, Errno> {
-        let [Some(argument), _] = path_arguments(call)? else { return Ok(descriptor_path(call, call.int_arg(0))) };
+        let [Some(argument), _] = path_arguments(call)? else { return Ok(call.fd_path(call.int_arg(0))) };
         let address = call.args[argument.index];
         let path = if address == 0 { Vec::new() } else { call.memory().read_c_string(address)? };
         match (path.is_empty(), argument.dirfd) {
             (true, AT_FDCWD) => Ok(self.resolve(call, AT_FDCWD, b".", FinalLink::Follow)?.path()),
-            (true, fd) => Ok(descriptor_path(call, fd)),
+            (true, fd) => Ok(call.fd_path(fd)),
             (false, dirfd) => Ok(self.resolve(call, dirfd, &path, argument.final_link)?.path()),
         }
     }
@@ -236,10 +236,6 @@ impl Engine {
         }
         Ok(file)
     }
-}
-
-fn descriptor_path(call: &Call, fd: i32) -> PathBuf {
-    Path::new("/proc").join(format!("{}/fd/{fd}", call.tid))
 }
 
 /// Returns whether an empty path, or a null pointer at this address, makes the call act on its directory descriptor.

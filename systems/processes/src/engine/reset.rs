@@ -1,8 +1,6 @@
 //! Breaks connections in a way that the program observes as a reset or a timeout.
 
-use std::fs;
 use std::os::fd::{AsRawFd, OwnedFd};
-use std::path::PathBuf;
 use std::rc::Rc;
 
 use nix::errno::Errno;
@@ -12,6 +10,7 @@ use crate::Error;
 use crate::engine::Engine;
 use crate::engine::calls::{Call, CallError};
 use crate::engine::connections::Connection;
+use crate::engine::descriptors::find_descriptors;
 use crate::engine::tasks::{Thread, ThreadId, Wait};
 use crate::event::{End, Timeouts};
 
@@ -101,13 +100,8 @@ impl Engine {
     /// process does not have the socket open.
     fn duplicate_socket_via(&mut self, call: &Call, end: End) -> Result<Option<Rc<OwnedFd>>, Error> {
         let Some(&Connection { inode, .. }) = self.sockets.connections.get(&end) else { return Ok(None) };
-        let socket_link_target = PathBuf::from(format!("socket:[{inode}]"));
-        // The process may have exited in the meantime.
-        let Ok(fd_entries) = fs::read_dir(format!("/proc/{}/fd", call.tid)) else { return Ok(None) };
-        let fd = fd_entries
-            .flatten()
-            .find(|entry| fs::read_link(entry.path()).is_ok_and(|target| target == socket_link_target));
-        let Some(fd) = fd.and_then(|entry| entry.file_name().to_string_lossy().parse().ok()) else {
+        let Some(fd) = find_descriptors(call.tid, &format!("socket:[{inode}]")).next() else {
+            // The process may have exited in the meantime.
             return Ok(None);
         };
         match self.copy_descriptor(call, fd) {

@@ -273,7 +273,7 @@ fn host_pid_from_pidfd(call: &Call, pidfd: i32) -> Result<Pid, Errno> {
     let pid = fdinfo.lines().find_map(|line| line.strip_prefix("Pid:")).and_then(|pid| pid.trim().parse().ok());
     // `pidfd_send_signal` also accepts the directory `/proc/<pid>`.
     let pid_from_proc_dir = || {
-        let directory = fs::read_link(format!("/proc/{}/fd/{pidfd}", call.tid)).ok()?;
+        let directory = fs::read_link(call.fd_path(pidfd)).ok()?;
         directory.to_str()?.strip_prefix("/proc/")?.parse().ok().filter(|_| call.number == S::pidfd_send_signal)
     };
     pid.or_else(pid_from_proc_dir).map(Pid::from_raw).ok_or(Errno::EBADF)

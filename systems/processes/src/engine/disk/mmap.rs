@@ -5,7 +5,6 @@ use std::collections::BTreeMap;
 use std::fs::{self, File};
 use std::io;
 use std::ops::Range;
-use std::path::PathBuf;
 
 use nix::errno::Errno;
 use nix::libc;
@@ -91,7 +90,7 @@ impl Engine {
     pub(crate) fn handle_mmap(&mut self, call: &Call) -> Result<Action, CallError> {
         let fd = call.int_arg(4);
         let descriptor = self.descriptor(call, fd)?;
-        let path = PathBuf::from(format!("/proc/{}/fd/{fd}", call.tid));
+        let path = call.fd_path(fd);
         if descriptor.kind != DescriptorKind::File || descriptor.inode == self.node(call).log_inode {
             return Ok(Action::PassToKernel);
         }

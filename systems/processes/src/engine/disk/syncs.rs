@@ -72,7 +72,7 @@ impl Engine {
         if ![libc::S_IFREG, libc::S_IFDIR, libc::S_IFBLK].contains(&file_type) {
             return Err(Errno::EINVAL.into());
         }
-        let path = PathBuf::from(format!("/proc/{}/fd/{}", call.tid, call.int_arg(0)));
+        let path = call.fd_path(call.int_arg(0));
         let (seed, node_index) = (self.seed, call.node.0);
         let node = self.node(call);
         let DiskFault { sync_fails, sync_lies, .. } = node.disk.fault;

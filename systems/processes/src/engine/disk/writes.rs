@@ -3,7 +3,7 @@
 
 use std::fs::{self, File};
 use std::ops::Range;
-use std::path::{Path, PathBuf};
+use std::path::Path;
 
 use nix::errno::Errno;
 use nix::libc;
@@ -76,7 +76,7 @@ impl Engine {
             return Ok(None);
         }
         let fd_copy = self.copy_if_written_often(call, fd)?;
-        let path = PathBuf::from(format!("/proc/{}/fd/{fd}", call.tid));
+        let path = call.fd_path(fd);
         let size = match &fd_copy {
             Some(fd_copy) => fstat(fd_copy)?.st_size as u64,
             None => fs::metadata(&path).map_err(|_| Errno::EBADF)?.len(),
@@ -116,7 +116,7 @@ impl Engine {
         let inode = self.descriptor(call, fd as i32)?.inode;
         // Only mode 0 and `FALLOC_FL_KEEP_SIZE` are treated as allocating space. The other modes free it.
         let is_allocation = call.int_arg(1) & !libc::FALLOC_FL_KEEP_SIZE == 0;
-        let path = PathBuf::from(format!("/proc/{}/fd/{fd}", call.tid));
+        let path = call.fd_path(fd as i32);
         let size = fs::metadata(&path).map_err(|_| Errno::EBADF)?.len();
         let (now, is_full) = (self.time.now(), self.is_on_full_disk(call, &path));
         let disk = &mut self.node(call).disk;
@@ -160,7 +160,7 @@ fn finish_sync_write(engine: &mut Engine, call: &Call, result: i64) -> Result<i6
     disk.sync_count += 1;
     let fault = disk.fault;
     let written_range = byte_range.start..byte_range.start + result as u64;
-    let path = format!("/proc/{}/fd/{}", call.tid, call.int_arg(0));
+    let path = call.fd_path(call.int_arg(0));
     let file = File::open(path).map_err(Error::system("syncing a file"))?;
     let size = file.metadata().map_err(Error::system("syncing a file"))?.len();
     let Some(content) = disk.files.get_mut(&inode) else { return Ok(result) };

@@ -102,7 +102,7 @@ fn max_available_bytes(call: &Call, copy_args: &CopyArgs, source: &Descriptor) -
         // This is the largest capacity that a pipe can be given.
         return Ok(1 << 20);
     }
-    let path = format!("/proc/{}/fd/{}", call.tid, copy_args.fd_in);
+    let path = call.fd_path(copy_args.fd_in);
     let length = fs::metadata(path).map_err(|_| Errno::EBADF)?.len();
     let offset = match copy_args.off_in {
         0 => query_fd_info(call, copy_args.fd_in, source.engine_copy.as_deref())?.position,

@@ -63,7 +63,7 @@ impl Engine {
 
     /// Finishes the `open` of a FIFO. If no program has the write end open yet, the engine holds it until one does.
     fn finish_fifo_open(&mut self, call: &Call, fd: i32) {
-        let path = PathBuf::from(format!("/proc/{}/fd/{fd}", call.tid));
+        let path = call.fd_path(fd);
         let Ok(metadata) = fs::metadata(&path) else { return };
         let has_writer = self.has_fifo_writer(call.node, metadata.ino());
         let writer = open_nonblocking(&path, false, true).ok().filter(|_| !has_writer);

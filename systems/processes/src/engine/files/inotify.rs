@@ -55,7 +55,7 @@ impl Watchers {
 
 /// Returns whether a descriptor is an inotify instance.
 pub(crate) fn is_inotify_fd(call: &Call, fd: i32) -> bool {
-    let link = fs::read_link(format!("/proc/{}/fd/{fd}", call.tid));
+    let link = fs::read_link(call.fd_path(fd));
     link.is_ok_and(|link| link.as_os_str() == "anon_inode:inotify")
 }
 

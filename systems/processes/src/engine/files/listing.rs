@@ -5,7 +5,7 @@
 
 use std::fs::{self, FileType};
 use std::os::unix::fs::{FileTypeExt, MetadataExt};
-use std::path::{Path, PathBuf};
+use std::path::Path;
 
 use nix::errno::Errno;
 use nix::libc;
@@ -53,7 +53,7 @@ impl Engine {
     /// Returns the sorted entries that the program sees in the directory that it has open.
     fn directory_entries(&mut self, call: &Call) -> Result<Vec<DirEntry>, Errno> {
         let to_errno = |error: std::io::Error| error.raw_os_error().map_or(Errno::EIO, Errno::from_raw);
-        let fd_path = PathBuf::from(format!("/proc/{}/fd/{}", call.tid, call.int_arg(0)));
+        let fd_path = call.fd_path(call.int_arg(0));
         let device = fd_path.metadata().map_err(to_errno)?.dev();
         let real_path = fs::read_link(&fd_path).map_err(to_errno)?;
         let node = &self.nodes[call.node.0];

@@ -20,7 +20,7 @@ use syscalls::Sysno as S;
 use crate::Error;
 use crate::engine::Engine;
 use crate::engine::calls::{Call, CallError};
-use crate::engine::descriptors::{FdInfo, read_fdinfo};
+use crate::engine::descriptors::{FdInfo, descriptor_targets, read_fdinfo};
 use crate::engine::disk::mmap::parse_shared_mapping;
 use crate::engine::revision::Revision;
 use crate::engine::tasks::{ProcessId, Thread};
@@ -109,15 +109,12 @@ impl Engine {
         replacements: &mut Vec<Replacement>,
     ) -> Result<(), CallError> {
         let process_dir = PathBuf::from(format!("/proc/{}", call.tid));
-        let new_target = |link: PathBuf| rebase(&fs::read_link(link).ok()?);
-        let entries = fs::read_dir(process_dir.join("fd")).into_iter().flatten().flatten();
-        let descriptors: Vec<(i32, PathBuf)> = entries
-            .filter_map(|entry| Some((entry.file_name().to_str()?.parse().ok()?, new_target(entry.path())?)))
-            .collect();
+        let descriptors: Vec<(i32, PathBuf)> =
+            descriptor_targets(call.tid).filter_map(|(fd, target)| Some((fd, rebase(&target)?))).collect();
         for (fd, path) in descriptors {
             self.move_descriptor(call, fd, &path, replacements)?;
         }
-        if let Some(directory) = new_target(process_dir.join("cwd")) {
+        if let Some(directory) = fs::read_link(process_dir.join("cwd")).ok().and_then(|cwd| rebase(&cwd)) {
             let fd = self.open_in_program(call, &directory, OFlag::O_PATH)?;
             let result = self.run_syscall(call, S::fchdir, &[fd]);
             self.run_syscall(call, S::close, &[fd]).and(result)?;
@@ -175,8 +172,7 @@ impl Engine {
 /// Returns whether a descriptor, a mapping or the working directory of a process may be at or below `path`.
 fn may_use(pid: Pid, path: &Path) -> bool {
     let process_dir = PathBuf::from(format!("/proc/{pid}"));
-    let descriptors = fs::read_dir(process_dir.join("fd")).into_iter().flatten().flatten().map(|entry| entry.path());
-    let mut targets = descriptors.chain([process_dir.join("cwd")]).filter_map(|link| fs::read_link(link).ok());
+    let mut targets = descriptor_targets(pid).map(|(_, target)| target).chain(fs::read_link(process_dir.join("cwd")));
     targets.any(|target| target.starts_with(path))
         || fs::read_to_string(process_dir.join("maps")).is_ok_and(|maps| maps.contains(&*path.to_string_lossy()))
 }

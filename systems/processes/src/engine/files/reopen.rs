@@ -32,7 +32,7 @@ impl Engine {
 
     /// Makes a descriptor refer to the private copy of its file.
     pub(crate) fn reopen_as_private_copy(&mut self, call: &Call, fd: i32) -> Result<(), CallError> {
-        let real_path = fs::read_link(format!("/proc/{}/fd/{fd}", call.tid)).map_err(|_| Errno::EBADF)?;
+        let real_path = fs::read_link(call.fd_path(fd)).map_err(|_| Errno::EBADF)?;
         let files = &self.nodes[call.node.0].files;
         let (logical_path, layer) = files.logical_path(&real_path);
         let has_host_path = real_path.is_absolute()
@@ -43,7 +43,7 @@ impl Engine {
         }
         let file = files.resolve_logical(logical_path);
         let private_copy = self.prepare_access(call, file, Access::Modify)?;
-        let has_moved = fs::read_link(format!("/proc/{}/fd/{fd}", call.tid)).is_ok_and(|path| path != real_path);
+        let has_moved = fs::read_link(call.fd_path(fd)).is_ok_and(|path| path != real_path);
         if private_copy.layer() == Layer::Host || has_moved {
             return Ok(());
         }

@@ -147,7 +147,7 @@ impl Engine {
         let file_stat = match cached_fd {
             Some(copy) => fstat(copy)?,
             None if fd == libc::AT_FDCWD => stat(&*PathBuf::from(format!("/proc/{}/cwd", call.tid)))?,
-            None => stat(&*PathBuf::from(format!("/proc/{}/fd/{fd}", call.tid))).map_err(|_| Errno::EBADF)?,
+            None => stat(&call.fd_path(fd)).map_err(|_| Errno::EBADF)?,
         };
         let mut bytes = serialize_stat(&file_stat);
         self.virtualize_stat(call, &STAT_LAYOUT, &mut bytes);

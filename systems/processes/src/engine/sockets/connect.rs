@@ -11,7 +11,7 @@ use syscalls::Sysno as S;
 use crate::engine::Engine;
 use crate::engine::calls::{Action, Call, CallError};
 use crate::engine::connections::ConnectionState;
-use crate::engine::descriptors::query_fd_info;
+use crate::engine::descriptors::{find_descriptors, query_fd_info};
 use crate::engine::sockets::ports::SocketState;
 use crate::engine::tasks::Wait;
 use crate::event::{End, Event};
@@ -150,12 +150,7 @@ impl Engine {
 
 /// Returns the registrations of a descriptor in all epoll instances of the calling process.
 fn epoll_registrations(call: &Call, fd: i32) -> Vec<EpollRegistration> {
-    let fd_entries = fs::read_dir(format!("/proc/{}/fd", call.tid)).into_iter().flatten().flatten();
-    let is_epoll = |entry: &fs::DirEntry| {
-        fs::read_link(entry.path()).is_ok_and(|target| target.as_os_str() == "anon_inode:[eventpoll]")
-    };
-    let epoll_fds = fd_entries.filter(is_epoll).filter_map(|entry| entry.file_name().to_str()?.parse().ok());
-    let mut epoll_fds: Vec<i32> = epoll_fds.collect();
+    let mut epoll_fds: Vec<i32> = find_descriptors(call.tid, "anon_inode:[eventpoll]").collect();
     epoll_fds.sort_unstable();
     let find_registration = |epoll: i32| {
         let fdinfo = fs::read_to_string(format!("/proc/{}/fdinfo/{epoll}", call.tid)).ok()?;
