@@ -13,7 +13,7 @@ use crate::Error;
 use crate::engine::Engine;
 use crate::engine::arch::{self, Registers};
 use crate::engine::memory::Memory;
-use crate::engine::tasks::{ExitAction, ProcessId, ThreadId, Wait};
+use crate::engine::tasks::{ExitAction, ExitCallback, ProcessId, ThreadId, Wait};
 use crate::program::NodeId;
 
 /// A system call that a thread is stopped at the entry of.
@@ -57,6 +57,16 @@ impl Call {
         let mut args = self.args;
         modify_args(&mut args);
         arch::replace_syscall(&self.entry_registers, number.id() as u64, args)
+    }
+
+    /// Lets the kernel execute the call with modified arguments. The program still sees its own arguments afterward.
+    pub(crate) fn pass_with_args(&self, modify_args: impl FnOnce(&mut [u64; 6])) -> Action {
+        Action::PassToKernelThen(self.with_args(modify_args), ExitAction::Restore)
+    }
+
+    /// Lets the kernel execute the call unchanged. `callback` then returns the result that the program sees.
+    pub(crate) fn pass_then(&self, callback: ExitCallback) -> Action {
+        Action::PassToKernelThen(self.entry_registers, ExitAction::Callback(callback))
     }
 }
 

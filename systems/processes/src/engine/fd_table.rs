@@ -79,7 +79,7 @@ impl Engine {
         if first_fd > lower_range_end {
             return Ok(Action::Return(0));
         }
-        Ok(Action::PassToKernelThen(call.with_args(|args| args[1] = u64::from(lower_range_end)), ExitAction::Restore))
+        Ok(call.pass_with_args(|args| args[1] = u64::from(lower_range_end)))
     }
 
     /// Handles a call that sets or clears `O_NONBLOCK`. The flag belongs to the open file, which other descriptors may
@@ -138,15 +138,14 @@ impl Engine {
     fn handle_fcntl_owner(&mut self, call: &Call) -> Result<Action, CallError> {
         let (command, memory) = (call.int_arg(1), call.memory());
         if matches!(command, libc::F_GETOWN | F_GETOWN_EX) {
-            return Ok(Action::PassToKernelThen(call.entry_registers, ExitAction::Callback(translate_owner_pid)));
+            return Ok(call.pass_then(translate_owner_pid));
         }
         let virtual_pid =
             if command == F_SETOWN_EX { memory.read_u32(call.args[2] + 4)? as i32 } else { call.int_arg(2) };
         let owner = if virtual_pid > 0 { self.tasks.find_process(call.node, virtual_pid)? } else { call.process };
         self.signals.add_io_owner(owner);
         let pid = self.tasks.processes[&owner].pid.as_raw() as u64;
-        let registers = call.with_args(|args| (args[1], args[2]) = (libc::F_SETOWN as u64, pid));
-        Ok(Action::PassToKernelThen(registers, ExitAction::Restore))
+        Ok(call.pass_with_args(|args| (args[1], args[2]) = (libc::F_SETOWN as u64, pid)))
     }
 
     fn handle_ioctl(&mut self, call: &Call) -> Result<Action, CallError> {

@@ -88,17 +88,14 @@ impl Engine {
                 let target = self.tasks.find_process(call.node, arg0 as i32);
                 let zombie_pid = self.process(call).zombie_children.get(&(arg0 as i32)).map(|zombie| zombie.pid);
                 let pid = zombie_pid.map_or_else(|| target.map(|id| self.tasks.processes[&id].pid), Ok)?;
-                return Ok(Action::PassToKernelThen(
-                    call.with_args(|args| args[0] = pid.as_raw() as u64),
-                    ExitAction::Restore,
-                ));
+                return Ok(call.pass_with_args(|args| args[0] = pid.as_raw() as u64));
             }
             S::set_tid_address => {
-                return Ok(Action::PassToKernelThen(call.entry_registers, ExitAction::Callback(return_virtual_tid)));
+                return Ok(call.pass_then(return_virtual_tid));
             }
             S::prlimit64 => {
                 let target_pid = self.process_by_pid(call, arg0 as i32)?.pid.as_raw() as u64;
-                return Ok(Action::PassToKernelThen(call.with_args(|args| args[0] = target_pid), ExitAction::Restore));
+                return Ok(call.pass_with_args(|args| args[0] = target_pid));
             }
             S::fork | S::vfork => return Ok(clone_action(call, 0, 0, 0)),
             S::clone => return Ok(clone_action(call, arg0, arg2, arg3)),
@@ -147,10 +144,7 @@ impl Engine {
             }
             _ => 0,
         };
-        Ok(Action::PassToKernelThen(
-            call.with_args(|args| (args[0], args[1]) = (which_process, target_tid)),
-            ExitAction::Restore,
-        ))
+        Ok(call.pass_with_args(|args| (args[0], args[1]) = (which_process, target_tid)))
     }
 
     /// Returns the process with this virtual PID on the caller's node. PID 0 means the caller.

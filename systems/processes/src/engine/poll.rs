@@ -12,7 +12,7 @@ use syscalls::Sysno as S;
 use crate::engine::Engine;
 use crate::engine::calls::{Action, Call, CallError};
 use crate::engine::memory::Memory;
-use crate::engine::tasks::{ExitAction, Thread, ThreadId, Wait, WatchedFd};
+use crate::engine::tasks::{Thread, ThreadId, Wait, WatchedFd};
 
 /// The number of consecutive empty nonblocking polls that take no virtual time. Later polls become short waits, because
 /// time must advance in a busy loop.
@@ -83,7 +83,7 @@ impl Engine {
         let write_timeout = if call.number == S::select { Memory::write_timeval } else { Memory::write_timespec };
         write_timeout(call.memory(), call.args[4], remaining_timeout)?;
         let zero_timeout_address = self.node(call).clock.write_scratch(&[0; 16]);
-        Ok(Action::PassToKernelThen(call.with_args(|args| args[4] = zero_timeout_address), ExitAction::Restore))
+        Ok(call.pass_with_args(|args| args[4] = zero_timeout_address))
     }
 
     fn read_poll_fds(&mut self, call: &Call) -> Result<Vec<WatchedFd>, CallError> {

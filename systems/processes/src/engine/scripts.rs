@@ -18,7 +18,6 @@ use nix::unistd::{AccessFlags, access};
 use crate::engine::Engine;
 use crate::engine::calls::{Action, Call, CallError};
 use crate::engine::node::Node;
-use crate::engine::tasks::ExitAction;
 use crate::engine::vfs::{FinalLink, ResolvedPath, SYSTEM_DIR, to_errno};
 use crate::program::NODE_DIR_PATH;
 
@@ -59,10 +58,7 @@ impl Engine {
         let (bytes, path_address) = encode_exec_arguments(&exec_plan, original_arguments, scratch_address);
         call.memory().write(scratch_address, &bytes)?;
         let argv = if exec_plan.interpreter_arguments.is_empty() { argv } else { scratch_address };
-        Ok(Action::PassToKernelThen(
-            call.with_args(|args| (args[0], args[1]) = (path_address, argv)),
-            ExitAction::Restore,
-        ))
+        Ok(call.pass_with_args(|args| (args[0], args[1]) = (path_address, argv)))
     }
 
     /// Returns the address of unused memory in the program. Only very long argument lists need a new mapping.

@@ -20,7 +20,7 @@ use crate::engine::seccomp_filters::strictest_result;
 use crate::engine::siginfo::Siginfo;
 use crate::engine::start::poke;
 use crate::engine::sys;
-use crate::engine::tasks::{ExitAction, Process};
+use crate::engine::tasks::Process;
 
 /// The BPF opcode that returns a constant.
 const BPF_RETURN_CONSTANT: u16 = (libc::BPF_RET | libc::BPF_K) as u16;
@@ -57,7 +57,7 @@ impl Engine {
         poke(call.tid, address, &patched_filter)?;
         self.thread(call.thread).pending_filter =
             Some(PatchedFilter { address, original_instructions: original_filter });
-        Ok(Action::PassToKernelThen(call.entry_registers, ExitAction::Callback(finish_filter_install)))
+        Ok(call.pass_then(finish_filter_install))
     }
 
     /// Enforces the program's own filter. Returns the action to take if the filter denies the call, or `None`

@@ -45,7 +45,7 @@ impl Engine {
     fn handle_sigtimedwait(&mut self, call: &Call) -> Result<Action, CallError> {
         let wait_mask = call.memory().read_u64(call.args[0])?;
         if SignalStatus::read(call.tid).is_some_and(|signals| signals.pending_mask() & wait_mask != 0) {
-            return Ok(Action::PassToKernelThen(call.entry_registers, ExitAction::Callback(finish_sigtimedwait)));
+            return Ok(call.pass_then(finish_sigtimedwait));
         }
         let deadline = match call.args[2] {
             0 => None,

@@ -16,7 +16,7 @@ use crate::engine::descriptors::{Descriptor, DescriptorKind};
 use crate::engine::files::inotify::{is_inotify_fd, rewrite_inotify_cookies};
 use crate::engine::memory::Memory;
 use crate::engine::poll::is_ready;
-use crate::engine::tasks::{ExitAction, Wait, WatchedFd};
+use crate::engine::tasks::{Wait, WatchedFd};
 
 /// The simulated cost of a write to standard output, in clock reads (20 µs). This makes time advance for a program that
 /// prints in a loop.
@@ -81,17 +81,10 @@ impl Engine {
             }
             DescriptorKind::Random => Err(self.nondeterminism_error(call, "readv of /dev/urandom")),
             // The state of the host's page cache must not be visible to the program.
-            DescriptorKind::File if call.number == S::preadv2 => {
-                let registers = call.with_args(|args| args[5] &= !RWF_NOWAIT);
-                Ok(Action::PassToKernelThen(registers, ExitAction::Restore))
-            }
+            DescriptorKind::File if call.number == S::preadv2 => Ok(call.pass_with_args(|args| args[5] &= !RWF_NOWAIT)),
             DescriptorKind::Other if call.number == S::read && is_inotify_fd(call, call.int_arg(0)) => {
                 let action = if nonblocking { Action::PassToKernel } else { self.wait_for_input(call)? };
-                Ok(if let Action::PassToKernel = action {
-                    Action::PassToKernelThen(call.entry_registers, ExitAction::Callback(rewrite_inotify_cookies))
-                } else {
-                    action
-                })
+                Ok(if let Action::PassToKernel = action { call.pass_then(rewrite_inotify_cookies) } else { action })
             }
             _ if nonblocking => Ok(Action::PassToKernel),
             _ => self.wait_for_input(call),

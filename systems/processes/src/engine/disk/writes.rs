@@ -15,7 +15,6 @@ use crate::engine::Engine;
 use crate::engine::calls::{Action, Call, CallError};
 use crate::engine::descriptors::{FdInfo, query_fd_info};
 use crate::engine::disk::content::{DurableContent, PAGE_BYTES};
-use crate::engine::tasks::ExitAction;
 use crate::engine::transfer::read_iovecs;
 
 /// The flags of `pwritev2`.
@@ -50,11 +49,10 @@ impl Engine {
                 return Ok(wait_action);
             }
             self.node(call).disk.pending_sync_write = Some((inode, bytes));
-            return Ok(Action::PassToKernelThen(call.entry_registers, ExitAction::Callback(finish_sync_write)));
+            return Ok(call.pass_then(finish_sync_write));
         }
         if bytes.end - bytes.start < count {
-            let registers = call.with_args(|args| args[2] = bytes.end - bytes.start);
-            return Ok(Action::PassToKernelThen(registers, ExitAction::Restore));
+            return Ok(call.pass_with_args(|args| args[2] = bytes.end - bytes.start));
         }
         Ok(Action::PassToKernel)
     }

@@ -7,7 +7,6 @@ use syscalls::Sysno as S;
 
 use crate::engine::Engine;
 use crate::engine::calls::{Action, Call, CallError};
-use crate::engine::tasks::ExitAction;
 
 /// The minimum delay before a blocked thread retries a lock. The delay grows up to `MAX_RETRY_DELAY`, so that a standby
 /// server waiting for the lock does not slow down the whole simulation.
@@ -42,9 +41,7 @@ impl Engine {
             self.reopen_for_lock(call)?;
         }
         match command {
-            Some(libc::F_GETLK) => {
-                Ok(Action::PassToKernelThen(call.entry_registers, ExitAction::Callback(translate_lock_owner)))
-            }
+            Some(libc::F_GETLK) => Ok(call.pass_then(translate_lock_owner)),
             _ => self.handle_fd_table_call(call),
         }
     }

@@ -70,7 +70,7 @@ impl Engine {
                     ExitAction::Callback(finish_shmat),
                 ))
             }
-            S::shmdt => Ok(Action::PassToKernelThen(call.entry_registers, ExitAction::Callback(finish_shmdt))),
+            S::shmdt => Ok(call.pass_then(finish_shmdt)),
             _ => self.handle_shmctl(call),
         }
     }

@@ -152,7 +152,7 @@ impl Engine {
                 let on_exit = ExitAction::Callback(Engine::substitute_connection_error);
                 Action::PassToKernelThen(self.without_destination(call)?, on_exit)
             } else {
-                Action::PassToKernelThen(call.entry_registers, ExitAction::Callback(Engine::clear_source_addresses))
+                call.pass_then(Engine::clear_source_addresses)
             });
         }
         // TCP neither reports nor uses an address. The kernel would name the engine as the sender, and refuse a

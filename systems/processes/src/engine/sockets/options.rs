@@ -15,7 +15,6 @@ use crate::engine::connections::ConnectionState;
 use crate::engine::identity::VIRTUAL_UID;
 use crate::engine::sockets::option_validation::{validate_getsockopt, validate_setsockopt};
 use crate::engine::sockets::ports::{Socket, SocketState};
-use crate::engine::tasks::ExitAction;
 use crate::event::Timeouts;
 
 /// The option values that a program has set, keyed by `(level, optname)`. An accepted connection inherits the options
@@ -192,10 +191,7 @@ impl Engine {
             }
             // The kernel tracks and clears the pending error, but reports every error as `ECONNRESET`.
             (libc::SOL_SOCKET, libc::SO_ERROR) => {
-                return Ok(Action::PassToKernelThen(
-                    call.entry_registers,
-                    ExitAction::Callback(Engine::translate_socket_error),
-                ));
+                return Ok(call.pass_then(Engine::translate_socket_error));
             }
             (libc::SOL_SOCKET, libc::SO_ACCEPTCONN) => return Ok(Action::PassToKernel),
             (libc::SOL_SOCKET, libc::SO_DOMAIN) => socket.family.as_raw(),
@@ -253,12 +249,8 @@ impl Engine {
 /// time nor virtual ids.
 pub(super) fn handle_unix_option(call: &Call) -> Action {
     match (call.number, call.int_arg(1), call.int_arg(2)) {
-        (S::setsockopt, libc::SOL_SOCKET, libc::SO_RCVTIMEO | libc::SO_SNDTIMEO) => {
-            Action::PassToKernelThen(call.entry_registers, ExitAction::Callback(record_unix_timeout))
-        }
-        (S::getsockopt, libc::SOL_SOCKET, libc::SO_PEERCRED) => {
-            Action::PassToKernelThen(call.entry_registers, ExitAction::Callback(translate_peer_credentials))
-        }
+        (S::setsockopt, libc::SOL_SOCKET, libc::SO_RCVTIMEO | libc::SO_SNDTIMEO) => call.pass_then(record_unix_timeout),
+        (S::getsockopt, libc::SOL_SOCKET, libc::SO_PEERCRED) => call.pass_then(translate_peer_credentials),
         _ => Action::PassToKernel,
     }
 }

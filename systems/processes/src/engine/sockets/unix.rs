@@ -99,10 +99,7 @@ impl Engine {
         let [_, addr, addrlen, ..] = call.args;
         let Some(kernel_sockaddr) = self.kernel_address(call, addr, addrlen)? else { return Ok(Action::PassToKernel) };
         let scratch_addr = self.node(call).clock.try_write_scratch(&kernel_sockaddr)?;
-        Ok(Action::PassToKernelThen(
-            call.with_args(|args| (args[1], args[2]) = (scratch_addr, kernel_sockaddr.len() as u64)),
-            ExitAction::Restore,
-        ))
+        Ok(call.pass_with_args(|args| (args[1], args[2]) = (scratch_addr, kernel_sockaddr.len() as u64)))
     }
 
     /// Returns the registers for a send on a Unix socket, if its destination must be translated.
