@@ -181,10 +181,16 @@ impl Engine {
 
     /// Makes a thread that is stopped at system call entry execute another system call first, and returns that call's
     /// result. Afterward, the thread is stopped at the entry of its original call again.
-    pub(crate) fn inject_syscall(&mut self, call: &Call, number: u64, arguments: [u64; 6]) -> Result<i64, CallError> {
+    pub(crate) fn inject_syscall(
+        &mut self,
+        call: &Call,
+        number: syscalls::Sysno,
+        arguments: &[u64],
+    ) -> Result<i64, CallError> {
         let map_error = || Error::system("injecting a system call into a program");
         let set_registers = |registers| nix::sys::ptrace::setregs(call.tid, registers).map_err(map_error());
-        set_registers(arch::replace_syscall(&call.entry_registers, number, arguments))?;
+        let arguments = std::array::from_fn(|index| arguments.get(index).copied().unwrap_or(0));
+        set_registers(call.replace_with(number, |args| *args = arguments))?;
         self.run_until_stop(call, ResumeMode::UntilSyscallExit, sys::StopReason::SyscallExit)?;
         let result = nix::sys::ptrace::getregs(call.tid).map_err(map_error())?.rax as i64;
         set_registers(arch::repeat_syscall(&call.entry_registers))?;

@@ -39,10 +39,7 @@ impl Engine {
         flags: u64,
         signal_mask: Option<u64>,
     ) -> Result<i32, CallError> {
-        let fd = self.inject_syscall(call, S::eventfd2.id() as u64, [0, flags, 0, 0, 0, 0])? as i32;
-        if fd < 0 {
-            return Err(Errno::from_raw(-fd).into());
-        }
+        let fd = self.run_syscall(call, S::eventfd2, &[0, flags])? as i32;
         let file = EventFile {
             eventfd_id: self.descriptor(call, fd)?.eventfd_id,
             engine_copy: self.copy_descriptor(call, fd)?,

@@ -66,8 +66,8 @@ impl Engine {
         let (lower_range_end, upper_range_start) =
             (last_fd.min(NODE_DIR_FD as u32 - 1), first_fd.max(CHANNEL_FD as u32 + 1));
         if upper_range_start <= last_fd {
-            let args = [upper_range_start, last_fd, flags, 0, 0, 0].map(u64::from);
-            if let error @ ..0 = self.inject_syscall(call, S::close_range.id() as u64, args)? {
+            let args = [upper_range_start, last_fd, flags].map(u64::from);
+            if let error @ ..0 = self.inject_syscall(call, S::close_range, &args)? {
                 return Ok(Action::Return(error));
             }
         }
@@ -104,8 +104,7 @@ impl Engine {
         // A socket has one open file. Other inodes may have several, such as the two ends of a pipe, and then only the
         // kernel knows which descriptors the call affects.
         let needs_kernel_query = kind != DescriptorKind::Socket && related_fds.len() > 1;
-        let result =
-            needs_kernel_query.then(|| self.inject_syscall(call, call.number.id() as u64, call.args)).transpose()?;
+        let result = needs_kernel_query.then(|| self.inject_syscall(call, call.number, &call.args)).transpose()?;
         for (id, related_fd) in related_fds {
             let process = self.tasks.processes.get_mut(&id).expect("no process has run since it was listed");
             let tid = if id == call.process { call.tid } else { process.pid };

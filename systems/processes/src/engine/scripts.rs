@@ -14,6 +14,7 @@ use std::path::{Path, PathBuf};
 use nix::errno::Errno;
 use nix::libc;
 use nix::unistd::{AccessFlags, access};
+use syscalls::Sysno as S;
 
 use crate::engine::Engine;
 use crate::engine::calls::{Action, Call, CallError};
@@ -68,7 +69,7 @@ impl Engine {
         }
         let (protection, flags) = (libc::PROT_READ | libc::PROT_WRITE, libc::MAP_PRIVATE | libc::MAP_ANONYMOUS);
         let arguments = [0, length as u64, protection as u64, flags as u64, u64::MAX, 0];
-        let address = self.inject_syscall(call, libc::SYS_mmap as u64, arguments)?;
+        let address = self.inject_syscall(call, S::mmap, &arguments)?;
         u64::try_from(address).map_err(|_| Errno::E2BIG.into())
     }
 }

@@ -64,8 +64,8 @@ impl Engine {
         debug_assert!(scratch_address > CLOCK_PAGE_ADDRESS);
         let signal = self.inject_syscall(
             call,
-            S::rt_sigtimedwait.id() as u64,
-            [scratch_address, scratch_address + 24, scratch_address + 8, 8, 0, 0],
+            S::rt_sigtimedwait,
+            &[scratch_address, scratch_address + 24, scratch_address + 8, 8],
         )?;
         if signal <= 0 {
             return Err(Errno::EAGAIN.into());

@@ -114,7 +114,7 @@ impl Engine {
         for id in other_targets {
             if !self.apply_job_control_signal(id, signal) {
                 let pid = self.tasks.processes[&id].pid.as_raw() as u64;
-                self.inject_syscall(call, S::kill.id() as u64, [pid, signal as u64, 0, 0, 0, 0])?;
+                self.inject_syscall(call, S::kill, &[pid, signal as u64])?;
                 self.after_signal_sent(id)?;
             }
         }

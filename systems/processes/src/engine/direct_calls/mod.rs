@@ -290,8 +290,7 @@ impl Engine {
     fn map_zone(&mut self, call: &Call, zone: u64) -> Result<u64, CallError> {
         let prot = (libc::PROT_READ | libc::PROT_EXEC) as u64;
         let flags = (libc::MAP_PRIVATE | libc::MAP_ANONYMOUS | libc::MAP_FIXED_NOREPLACE) as u64;
-        let mapped_address =
-            self.inject_syscall(call, libc::SYS_mmap as u64, [zone, ZONE_BYTES, prot, flags, u64::MAX, 0])?;
+        let mapped_address = self.inject_syscall(call, S::mmap, &[zone, ZONE_BYTES, prot, flags, u64::MAX, 0])?;
         let stub_count = if mapped_address as u64 == zone { 0 } else { MAX_STUBS_PER_ZONE };
         self.process(call).call_sites.stub_counts.insert(zone, stub_count);
         Ok(stub_count)

@@ -71,8 +71,7 @@ impl Engine {
     }
 
     pub(crate) fn run_syscall(&mut self, call: &Call, number: S, arguments: &[u64]) -> Result<u64, CallError> {
-        let arguments = std::array::from_fn(|index| arguments.get(index).copied().unwrap_or(0));
-        let result = self.inject_syscall(call, number.id() as u64, arguments)?;
+        let result = self.inject_syscall(call, number, arguments)?;
         u64::try_from(result).map_err(|_| Errno::from_raw(-result as i32).into())
     }
 }

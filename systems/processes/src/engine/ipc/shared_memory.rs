@@ -9,7 +9,6 @@ use nix::libc;
 use syscalls::Sysno as S;
 
 use crate::engine::Engine;
-use crate::engine::arch;
 use crate::engine::calls::{Action, Call, CallError};
 use crate::engine::sys;
 use crate::engine::tasks::ExitAction;
@@ -60,13 +59,16 @@ impl Engine {
                     return Err(Errno::ENOENT.into());
                 }
                 let private_args = [libc::IPC_PRIVATE as u64, size_bytes, flags, 0, 0, 0];
-                Ok(Action::PassToKernelThen(with_arguments(call, private_args), ExitAction::Callback(finish_shmget)))
+                Ok(Action::PassToKernelThen(
+                    call.with_args(|args| *args = private_args),
+                    ExitAction::Callback(finish_shmget),
+                ))
             }
             S::shmat => {
                 let host_id = segments.find(call.int_arg(0))?.inner.host_id;
                 let [_, address, flags, ..] = call.args;
                 Ok(Action::PassToKernelThen(
-                    with_arguments(call, [host_id as u64, address, flags, 0, 0, 0]),
+                    call.with_args(|args| *args = [host_id as u64, address, flags, 0, 0, 0]),
                     ExitAction::Callback(finish_shmat),
                 ))
             }
@@ -99,10 +101,6 @@ impl Engine {
         }
         Ok(Action::Return(0))
     }
-}
-
-fn with_arguments(call: &Call, arguments: [u64; 6]) -> arch::Registers {
-    arch::replace_syscall(&call.entry_registers, call.number.id() as u64, arguments)
 }
 
 /// Registers a segment that the kernel has created, and returns its node-local ID.

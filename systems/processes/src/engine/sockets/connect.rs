@@ -113,19 +113,15 @@ impl Engine {
         let flags = query_fd_info(call, fd, None)?.flags;
         let registrations = epoll_registrations(call, fd);
         let socket_type = libc::SOCK_STREAM | flags & libc::O_NONBLOCK;
-        let new_fd = self.inject_checked_syscall(call, S::socket, [libc::AF_UNIX as u64, socket_type as u64, 0, 0])?;
-        self.inject_checked_syscall(call, S::dup3, [new_fd, fd as u64, (flags & libc::O_CLOEXEC) as u64, 0])?;
-        self.inject_checked_syscall(call, S::close, [new_fd, 0, 0, 0])?;
+        let new_fd = self.run_syscall(call, S::socket, &[libc::AF_UNIX as u64, socket_type as u64])?;
+        self.run_syscall(call, S::dup3, &[new_fd, fd as u64, (flags & libc::O_CLOEXEC) as u64])?;
+        self.run_syscall(call, S::close, &[new_fd])?;
         self.process(call).descriptors.remove(&fd);
         self.process(call).descriptors.remove(&(new_fd as i32));
         for EpollRegistration { epoll_fd: epoll, events, data } in registrations {
             let event = [&events.to_le_bytes()[..], &data.to_le_bytes()].concat();
             let event = self.node(call).clock.write_scratch(&event);
-            self.inject_checked_syscall(
-                call,
-                S::epoll_ctl,
-                [epoll as u64, libc::EPOLL_CTL_ADD as u64, fd as u64, event],
-            )?;
+            self.run_syscall(call, S::epoll_ctl, &[epoll as u64, libc::EPOLL_CTL_ADD as u64, fd as u64, event])?;
         }
         let inode = self.descriptor(call, fd)?.inode;
         let mut socket = self.sockets.by_inode.remove(&old_inode).ok_or(Errno::EBADF)?;
@@ -134,17 +130,6 @@ impl Engine {
         self.sockets.receive_timeouts.extend(socket.options.receive_timeout().map(|timeout| (inode, timeout)));
         self.sockets.by_inode.insert(inode, socket);
         Ok(inode)
-    }
-
-    /// Runs an extra system call in the calling thread and returns its result. A negative result becomes an error.
-    fn inject_checked_syscall(
-        &mut self,
-        call: &Call,
-        number: S,
-        [arg0, arg1, arg2, arg3]: [u64; 4],
-    ) -> Result<u64, CallError> {
-        let result = self.inject_syscall(call, number.id() as u64, [arg0, arg1, arg2, arg3, 0, 0])?;
-        if result < 0 { Err(Errno::from_raw(-result as i32).into()) } else { Ok(result as u64) }
     }
 }
 

@@ -134,8 +134,8 @@ impl Engine {
             self.report_unsupported_feature(call.node, "a protocol other than TCP and UDP");
             return Err(if socket_type == libc::SOCK_RAW { Errno::EPERM } else { Errno::EPROTONOSUPPORT }.into());
         }
-        let arguments = [libc::AF_UNIX as u64, flags | stream_type as u64, 0, 0, 0, 0];
-        let fd = self.inject_syscall(call, S::socket.id() as u64, arguments)?;
+        let arguments = [libc::AF_UNIX as u64, flags | stream_type as u64];
+        let fd = self.inject_syscall(call, S::socket, &arguments)?;
         if fd < 0 {
             return Ok(Action::Return(fd));
         }
