@@ -9,7 +9,7 @@ use crate::engine::calls::{Action, Call, CallError};
 use crate::engine::identity::VIRTUAL_UID;
 use crate::engine::siginfo::Siginfo;
 use crate::engine::signals::ChildStateChange;
-use crate::engine::tasks::{ExitAction, ProcessId, ResumeAction, Thread, ThreadId, Wait};
+use crate::engine::tasks::{ExitAction, ProcessId, ResumeAction, Thread, Wait};
 use crate::engine::time::encode_rusage;
 
 /// The children and state changes that a wait call selects.
@@ -107,7 +107,7 @@ impl Engine {
         change: ChildStateChange,
         options: i32,
     ) -> Result<Action, CallError> {
-        let child_state = self.tasks.processes.get_mut(&child).expect("the child was looked up above");
+        let child_state = self.tasks.process_mut(child);
         if options & libc::WNOWAIT == 0 {
             child_state.unreported_state_change = None;
         }
@@ -129,16 +129,7 @@ impl Engine {
     /// Wakes the threads of `parent` that are blocked waiting for a child, so that they retry the call.
     pub(crate) fn wake_waiting_parent(&mut self, parent: ProcessId) {
         let is_waiting = |thread: &Thread| thread.process == parent && matches!(thread.wait, Some(Wait::ChildExit));
-        let waiters: Vec<ThreadId> = self
-            .tasks
-            .threads
-            .iter()
-            .filter(|(_, thread)| is_waiting(thread))
-            .map(|(&thread_id, _)| thread_id)
-            .collect();
-        for thread_id in waiters {
-            self.wake(thread_id, ResumeAction::HandleAgain);
-        }
+        self.wake_all(ResumeAction::HandleAgain, is_waiting);
     }
 }
 

@@ -104,13 +104,7 @@ impl Engine {
     }
 
     fn choose_signal_recipients(&mut self, process: ProcessId) {
-        let threads: Vec<ThreadId> = self
-            .tasks
-            .threads
-            .iter()
-            .filter(|(_, thread)| thread.process == process)
-            .map(|(&thread_id, _)| thread_id)
-            .collect();
+        let threads = self.tasks.thread_ids(|thread| thread.process == process);
         let (mut assigned_mask, mut pending_mask) = (0, 0);
         for thread_id in threads {
             let thread = &self.tasks.threads[&thread_id];

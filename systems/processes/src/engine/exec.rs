@@ -84,7 +84,7 @@ impl Engine {
         let root = self
             .spawn(node, &program, [Stdio::null(), stdout_writer.into(), stderr_writer.into()])
             .inspect_err(|_| self.nodes[node.0].remove_memory_directory(&input_directory(number)))?;
-        self.tasks.processes.get_mut(&root).expect("the process has not run yet").exec_number = Some(number);
+        self.tasks.process_mut(root).exec_number = Some(number);
         self.nodes[node.0].execs.by_number.insert(number, Exec { root, end: None, is_finished: false, stdout, stderr });
         Ok(ExecId { node, number })
     }
@@ -113,9 +113,8 @@ impl Engine {
             stderr,
             is_truncated: exec.stdout.is_truncated,
         };
-        let has_processes = |number: u64| {
-            self.tasks.processes.values().any(|process| process.node == node && process.exec_number == Some(number))
-        };
+        let has_processes =
+            |number: u64| self.tasks.node_processes(node).any(|process| process.exec_number == Some(number));
         node_state.execs.by_number.retain(|&number, exec| !exec.is_finished || has_processes(number));
         Ok(outcome)
     }

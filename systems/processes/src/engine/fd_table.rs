@@ -106,7 +106,7 @@ impl Engine {
         let needs_kernel_query = kind != DescriptorKind::Socket && related_fds.len() > 1;
         let result = needs_kernel_query.then(|| self.inject_syscall(call, call.number, &call.args)).transpose()?;
         for (id, related_fd) in related_fds {
-            let process = self.tasks.processes.get_mut(&id).expect("no process has run since it was listed");
+            let process = self.tasks.process_mut(id);
             let tid = if id == call.process { call.tid } else { process.pid };
             let flags =
                 needs_kernel_query.then(|| read_fdinfo(tid, related_fd).ok()).flatten().map(|fdinfo| fdinfo.flags);

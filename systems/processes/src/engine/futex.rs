@@ -146,7 +146,7 @@ impl Engine {
             return false;
         }
         // The main thread may have exited, and then its memory cannot be read.
-        let mut threads = self.tasks.threads.values().filter(|thread| thread.process == location.process);
+        let mut threads = self.tasks.process_threads(location.process);
         let futex_memory =
             threads.find_map(|thread| Some((Memory(thread.tid), Memory(thread.tid).read_u32(location.address).ok()?)));
         let Some((futex_memory, value)) = futex_memory.filter(|&(_, value)| memory.read_u32(address) == Ok(value))
@@ -229,16 +229,9 @@ impl Engine {
     /// Wakes the threads whose futex word has changed. When a thread exits, the kernel clears its thread ID word, which
     /// joining threads wait on.
     pub(crate) fn wake_joiners(&mut self, process: ProcessId) {
-        let mut joiners = Vec::new();
-        for (&id, thread) in self.tasks.threads.iter().filter(|(_, thread)| thread.process == process) {
-            if let Some(Wait::Futex { address, expected_value: value_at_wait, .. }) = thread.wait
-                && Memory(thread.tid).read_u32(address).is_ok_and(|value| value != value_at_wait)
-            {
-                joiners.push(id);
-            }
-        }
-        for id in joiners {
-            self.wake(id, ResumeAction::Return(0));
-        }
+        self.wake_all(ResumeAction::Return(0), |thread| {
+            let Some(Wait::Futex { address, expected_value, .. }) = thread.wait else { return false };
+            thread.process == process && Memory(thread.tid).read_u32(address).is_ok_and(|value| value != expected_value)
+        });
     }
 }

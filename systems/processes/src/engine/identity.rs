@@ -155,7 +155,7 @@ impl Engine {
 
     fn handle_setsid(&mut self, call: &Call) -> Result<i32, Errno> {
         let pid = self.process(call).virtual_pid;
-        if self.tasks.processes.values().any(|process| process.node == call.node && process.pgid == pid) {
+        if self.tasks.node_processes(call.node).any(|process| process.pgid == pid) {
             return Err(Errno::EPERM);
         }
         let process = self.process(call);
@@ -181,7 +181,7 @@ impl Engine {
             return Err(Errno::EPERM);
         }
         let id = self.tasks.find_process(call.node, pid)?;
-        self.tasks.processes.get_mut(&id).expect("the entry was looked up above").pgid = group;
+        self.tasks.process_mut(id).pgid = group;
         Ok(0)
     }
 

@@ -177,8 +177,7 @@ impl Engine {
     /// threads. `None` restores normal scheduling. A correct program is unaffected, because a real kernel may do the
     /// same.
     pub fn interleave(&mut self, node: NodeId, seed: Option<u64>) -> Result<(), Error> {
-        let node_processes: Vec<_> =
-            self.tasks.processes.iter().filter(|(_, process)| process.node == node).map(|(&id, _)| id).collect();
+        let node_processes = self.tasks.process_ids(|process| process.node == node);
         self.remove_breakpoints(|process| node_processes.contains(&process))?;
         self.restore_sites(node)?;
         self.nodes[node.0].interleaving = seed.map(|seed| Interleaving::new(seed, node));

@@ -94,7 +94,7 @@ impl Engine {
     /// Resets the per-program state of a process after `execve`, and prepares the new program to run.
     fn handle_exec_event(&mut self, id: ThreadId) -> Result<(), Error> {
         let Thread { tid, process, .. } = self.tasks.threads[&id];
-        let process_state = self.tasks.processes.get_mut(&process).expect("a live thread has a live process");
+        let process_state = self.tasks.process_mut(process);
         process_state.descriptors.clear();
         process_state.call_sites = CallSites::default();
         process_state.comm_name = OnceCell::new();
@@ -120,14 +120,10 @@ impl Engine {
 
     /// Resumes the threads that are suspended in `vfork` waiting for `process`.
     fn resume_vfork_parents(&mut self, process: ProcessId) {
-        let vfork_parents = self
-            .tasks
-            .threads
-            .iter()
-            .filter(|(_, thread)| matches!(thread.wait, Some(Wait::VforkChild(child)) if child == process));
-        for id in vfork_parents.map(|(&id, _)| id).collect::<Vec<_>>() {
-            self.wake(id, ResumeAction::Resume);
-        }
+        self.wake_all(
+            ResumeAction::Resume,
+            |thread| matches!(thread.wait, Some(Wait::VforkChild(child)) if child == process),
+        );
     }
 
     /// Handles `exit` by a thread group leader while other threads keep running. The kernel reports the leader's exit
@@ -146,30 +142,31 @@ impl Engine {
     /// Handles the exit of a thread, either on its own or together with its whole process.
     pub(crate) fn handle_thread_exit(&mut self, id: ThreadId, exit: Exit) -> Result<(), Error> {
         let Some(thread) = self.remove_exited_thread(id) else { return Ok(()) };
-        let siblings: Vec<(ThreadId, Pid)> = self
-            .tasks
-            .threads
-            .iter()
-            .filter(|(_, sibling)| sibling.process == thread.process)
-            .map(|(&id, sibling)| (id, sibling.tid))
-            .collect();
-        let leader = self.tasks.processes[&thread.process].pid;
+        let siblings = self.tasks.thread_ids(|sibling| sibling.process == thread.process);
         if thread.exited_alone()
-            && siblings.iter().any(|&(id, _)| self.tasks.threads[&id].wait.is_some() || self.run_queue.contains(id))
+            && siblings.iter().any(|&id| self.tasks.threads[&id].wait.is_some() || self.run_queue.contains(id))
         {
             self.wake_joiners(thread.process);
             return Ok(());
         }
-        let mut exit = exit;
-        // The kernel reports the leader's exit only after all other threads have been reaped.
-        for is_leader_pass in [false, true] {
-            for &(id, tid) in siblings.iter().filter(|&&(_, tid)| (tid == leader) == is_leader_pass) {
-                exit = wait_for_exit(tid)?;
-                self.remove_exited_thread(id);
-            }
-        }
+        let exit = self.reap_threads(thread.process)?.unwrap_or(exit);
         self.handle_process_exit(thread.process, exit);
         Ok(())
+    }
+
+    /// Waits for the remaining threads of a dying process, and removes them. Returns the status of the last thread.
+    fn reap_threads(&mut self, process: ProcessId) -> Result<Option<Exit>, Error> {
+        // The kernel reports the leader's exit only after all other threads have been reaped.
+        let leader = self.tasks.processes[&process].pid;
+        let mut threads = self.tasks.thread_ids(|thread| thread.process == process);
+        threads.sort_by_key(|id| self.tasks.threads[id].tid == leader);
+
+        let mut exit = None;
+        for id in threads {
+            exit = Some(wait_for_exit(self.tasks.threads[&id].tid)?);
+            self.remove_exited_thread(id);
+        }
+        Ok(exit)
     }
 
     fn handle_process_exit(&mut self, id: ProcessId, exit: Exit) {
@@ -212,7 +209,7 @@ impl Engine {
             orphan.parent = subreaper;
         }
         if let Some(subreaper) = subreaper {
-            let subreaper_state = self.tasks.processes.get_mut(&subreaper).expect("the entry was looked up above");
+            let subreaper_state = self.tasks.process_mut(subreaper);
             subreaper_state.zombie_children.extend(process.zombie_children.clone());
             self.wake_waiting_parent(subreaper);
         }
@@ -239,30 +236,12 @@ impl Engine {
 
     /// Kills and reaps every process that matches the predicate.
     pub(crate) fn kill_all(&mut self, should_kill: impl Fn(&Process) -> bool) -> Result<(), Error> {
-        let victims: Vec<(ProcessId, Pid)> = self
-            .tasks
-            .processes
-            .iter()
-            .filter(|(_, process)| should_kill(process))
-            .map(|(&id, process)| (id, process.pid))
-            .collect();
-        for &(_, pid) in &victims {
-            sys::kill(pid, libc::SIGKILL);
+        let victims = self.tasks.process_ids(should_kill);
+        for id in &victims {
+            sys::kill(self.tasks.processes[id].pid, libc::SIGKILL);
         }
-        for (id, leader) in victims {
-            let threads: Vec<(ThreadId, Pid)> = self
-                .tasks
-                .threads
-                .iter()
-                .filter(|(_, thread)| thread.process == id)
-                .map(|(&id, thread)| (id, thread.tid))
-                .collect();
-            for is_leader_pass in [false, true] {
-                for &(thread, tid) in threads.iter().filter(|&&(_, tid)| (tid == leader) == is_leader_pass) {
-                    wait_for_exit(tid)?;
-                    self.remove_exited_thread(thread);
-                }
-            }
+        for id in victims {
+            self.reap_threads(id)?;
             self.handle_process_exit(id, Exit::Signal(libc::SIGKILL));
         }
         Ok(())

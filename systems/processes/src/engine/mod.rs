@@ -326,7 +326,7 @@ impl Engine {
     }
 
     pub(crate) fn process(&mut self, call: &Call) -> &mut Process {
-        self.tasks.processes.get_mut(&call.process).expect("a live thread has a live process")
+        self.tasks.process_mut(call.process)
     }
 
     pub(crate) fn node(&mut self, call: &Call) -> &mut Node {

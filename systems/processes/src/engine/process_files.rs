@@ -4,7 +4,6 @@
 use std::fs;
 use std::path::{Path, PathBuf};
 
-use nix::errno::Errno;
 use nix::libc;
 
 use crate::engine::Engine;
@@ -208,7 +207,8 @@ impl Engine {
 
     fn write_process_listing(&mut self, call: &Call, dir: PathBuf) -> std::io::Result<PathBuf> {
         recreate_dir(&dir)?;
-        for virtual_pid in self.virtual_pids_on_node(call.node) {
+        for id in self.tasks.process_ids(|process| process.node == call.node) {
+            let Process { pid, virtual_pid, .. } = self.tasks.processes[&id];
             let process_dir = dir.join(virtual_pid.to_string());
             fs::create_dir(&process_dir)?;
             for file in EMULATED_FILES {
@@ -216,23 +216,12 @@ impl Engine {
                     self.emulate_process_file(call, &format!("/proc/{virtual_pid}/{file}")).unwrap_or_default();
                 fs::write(process_dir.join(file), content)?;
             }
-            let host_pid = self.tasks.find_process(call.node, virtual_pid).map(|id| self.tasks.processes[&id].pid);
-            let pid = host_pid.map_err(|_| Errno::ESRCH)?;
             fs::write(process_dir.join("cmdline"), fs::read(format!("/proc/{pid}/cmdline"))?)?;
         }
         for name in NON_PROCESS_ENTRIES {
             fs::write(dir.join(name), "")?;
         }
         Ok(dir)
-    }
-
-    fn virtual_pids_on_node(&self, node: NodeId) -> Vec<i32> {
-        self.tasks
-            .processes
-            .values()
-            .filter(|process| process.node == node)
-            .map(|process| process.virtual_pid)
-            .collect()
     }
 }
 

@@ -11,7 +11,7 @@ use crate::engine::Engine;
 use crate::engine::calls::{Call, CallError};
 use crate::engine::connections::Connection;
 use crate::engine::descriptors::find_descriptors;
-use crate::engine::tasks::{Thread, ThreadId, Wait};
+use crate::engine::tasks::{Thread, Wait};
 use crate::event::{End, Timeouts};
 
 impl Engine {
@@ -81,13 +81,7 @@ impl Engine {
         {
             return Ok(Some(socket_copy));
         }
-        let blocked_threads: Vec<ThreadId> = self
-            .tasks
-            .node_threads(node)
-            .filter(|(_, thread)| is_blocked_in_syscall(thread))
-            .map(|(id, _)| id)
-            .collect();
-        for id in blocked_threads {
+        for id in self.tasks.thread_ids(|thread| thread.node == node && is_blocked_in_syscall(thread)) {
             let call = self.decode_call(id, self.tasks.threads[&id].entry_registers)?;
             if let Some(socket_copy) = self.duplicate_socket_via(&call, end)? {
                 return Ok(Some(socket_copy));

@@ -84,9 +84,7 @@ impl Engine {
     /// Releases the robust mutexes of every thread in an exiting process, so that other processes learn that the owner
     /// died.
     pub(crate) fn release_all_robust_mutexes(&mut self, process: ProcessId) {
-        let threads: Vec<ThreadId> =
-            self.tasks.threads.iter().filter(|(_, thread)| thread.process == process).map(|(&id, _)| id).collect();
-        for id in threads {
+        for id in self.tasks.thread_ids(|thread| thread.process == process) {
             self.release_robust_mutexes(id);
         }
     }

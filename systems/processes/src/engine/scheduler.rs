@@ -93,6 +93,13 @@ impl Engine {
         self.run_queue.insert(id);
     }
 
+    /// Wakes every matching thread, in creation order.
+    pub(crate) fn wake_all(&mut self, resume_action: ResumeAction, matches: impl Fn(&Thread) -> bool) {
+        for id in self.tasks.thread_ids(matches) {
+            self.wake(id, resume_action);
+        }
+    }
+
     /// Removes a thread from all wait queues and returns the wait that it was blocked on.
     pub(crate) fn clear_wait(&mut self, id: ThreadId) -> Option<Wait> {
         let thread = self.thread(id);

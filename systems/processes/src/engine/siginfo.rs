@@ -116,8 +116,7 @@ impl Engine {
             }
             libc::SI_USER | libc::SI_TKILL if info.read_i32(PID_OFFSET) == std::process::id() as i32 => {
                 // The engine sent this signal on behalf of the kernel.
-                let sent_siginfos =
-                    &mut self.tasks.processes.get_mut(&receiver).expect("the signal's target is alive").sent_siginfos;
+                let sent_siginfos = &mut self.tasks.process_mut(receiver).sent_siginfos;
                 let position = sent_siginfos.iter().position(|sent_info| sent_info.signal() == info.signal());
                 return position.map_or(Siginfo::new(info.signal(), SI_KERNEL), |index| sent_siginfos.remove(index));
             }
@@ -134,11 +133,9 @@ impl Engine {
 
     /// Returns the virtual PID of a live or exited process on a node, or 0 if the host PID is unknown.
     pub(crate) fn virtual_pid_for_host_pid(&self, node: NodeId, host_pid: i32) -> i32 {
-        let live_process =
-            self.tasks.processes.values().find(|process| process.pid.as_raw() == host_pid && process.node == node);
-        let virtual_pid = live_process
-            .map(|process| process.virtual_pid)
-            .or_else(|| self.nodes[node.0].exited_pids.get(&host_pid).copied());
-        virtual_pid.unwrap_or_default()
+        match self.tasks.node_processes(node).find(|process| process.pid.as_raw() == host_pid) {
+            Some(process) => process.virtual_pid,
+            None => self.nodes[node.0].exited_pids.get(&host_pid).copied().unwrap_or_default(),
+        }
     }
 }

@@ -99,13 +99,8 @@ impl Engine {
         let group = if target_id == 0 { self.process(call).pgid } else { -target_id };
         let is_broadcast = target_id == -1;
         let is_target = |process: &Process| process.node == call.node && (is_broadcast || process.pgid == group);
-        let targets: Vec<ProcessId> = self
-            .tasks
-            .processes
-            .iter()
-            .filter(|(id, process)| is_target(process) && !(is_broadcast && **id == call.process))
-            .map(|(&id, _)| id)
-            .collect();
+        let mut targets = self.tasks.process_ids(is_target);
+        targets.retain(|&id| !is_broadcast || id != call.process);
         if targets.is_empty() {
             return Err(Errno::ESRCH.into());
         }
@@ -222,7 +217,7 @@ impl Engine {
     /// Stops or continues a process if the signal has that effect. Returns `true` if the signal needs no further
     /// handling.
     fn apply_job_control_signal(&mut self, id: ProcessId, signal: i32) -> bool {
-        let process = self.tasks.processes.get_mut(&id).expect("signals are only sent to live processes");
+        let process = self.tasks.process_mut(id);
         let (pid, is_stopped) = (process.pid, process.is_stopped);
         if signal == libc::SIGCONT && is_stopped {
             process.is_stopped = false;
@@ -238,18 +233,18 @@ impl Engine {
             return false;
         };
         if !is_stopped && (signal == libc::SIGSTOP || !signal_status.ignores(signal)) {
-            self.tasks.processes.get_mut(&id).expect("the entry was looked up above").is_stopped = true;
+            self.tasks.process_mut(id).is_stopped = true;
             self.notify_parent_of_state_change(id, ChildStateChange { code: libc::CLD_STOPPED, status: signal });
         }
         true
     }
 
     fn notify_parent_of_state_change(&mut self, id: ProcessId, change: ChildStateChange) {
-        let process = self.tasks.processes.get_mut(&id).expect("the process is alive");
+        let process = self.tasks.process_mut(id);
         process.unreported_state_change = Some(change);
         let (parent, virtual_pid) = (process.parent, process.virtual_pid);
         if let Some(parent) = parent.filter(|parent| self.tasks.processes.contains_key(parent)) {
-            let parent_process = self.tasks.processes.get_mut(&parent).expect("the entry was looked up above");
+            let parent_process = self.tasks.process_mut(parent);
             if !parent_process.ignores_child_stops {
                 parent_process.sent_siginfos.push(Siginfo::for_child(change.code, virtual_pid, change.status));
                 sys::kill(parent_process.pid, libc::SIGCHLD);

@@ -147,12 +147,7 @@ impl Engine {
             }
         }
         let spin_loop = SpinLoop { address, loop_length };
-        let known_loops = &mut self
-            .tasks
-            .processes
-            .get_mut(&self.tasks.threads[&id].process)
-            .expect("a live thread has a live process")
-            .spin_loops;
+        let known_loops = &mut self.tasks.process_mut(self.tasks.threads[&id].process).spin_loops;
         if known_loops.iter().all(|known_loop| known_loop.address != address) && known_loops.len() < MAX_BREAKPOINTS {
             known_loops.push(spin_loop);
         }

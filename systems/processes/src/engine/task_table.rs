@@ -84,6 +84,11 @@ impl TaskTable {
         self.threads.get_mut(&id).expect("only exited threads are removed")
     }
 
+    /// Returns a process that has not exited.
+    pub(crate) fn process_mut(&mut self, id: ProcessId) -> &mut Process {
+        self.processes.get_mut(&id).expect("only exited processes are removed")
+    }
+
     /// Returns the ID of the thread that has this tid on the host.
     pub(crate) fn id_by_tid(&self, tid: Pid) -> Option<ThreadId> {
         self.ids_by_tid.get(&tid).copied()
@@ -97,6 +102,26 @@ impl TaskTable {
     /// Returns the threads of a node in the order of their creation.
     pub(crate) fn node_threads(&self, node: NodeId) -> impl Iterator<Item = (ThreadId, &Thread)> {
         self.threads.iter().filter(move |(_, thread)| thread.node == node).map(|(&id, thread)| (id, thread))
+    }
+
+    /// Returns the threads of a process, in creation order.
+    pub(crate) fn process_threads(&self, process: ProcessId) -> impl Iterator<Item = &Thread> {
+        self.threads.values().filter(move |thread| thread.process == process)
+    }
+
+    /// Returns the processes of a node, in creation order.
+    pub(crate) fn node_processes(&self, node: NodeId) -> impl Iterator<Item = &Process> {
+        self.processes.values().filter(move |process| process.node == node)
+    }
+
+    /// Returns the IDs of the matching threads, in creation order.
+    pub(crate) fn thread_ids(&self, matches: impl Fn(&Thread) -> bool) -> Vec<ThreadId> {
+        self.threads.iter().filter(|(_, thread)| matches(thread)).map(|(&id, _)| id).collect()
+    }
+
+    /// Returns the IDs of the matching processes, in creation order.
+    pub(crate) fn process_ids(&self, matches: impl Fn(&Process) -> bool) -> Vec<ProcessId> {
+        self.processes.iter().filter(|(_, process)| matches(process)).map(|(&id, _)| id).collect()
     }
 
     /// Returns the process that has this virtual PID on a node, or `ESRCH`.
@@ -119,14 +144,12 @@ impl TaskTable {
 
     /// Returns whether the process with this virtual PID has exited and its parent has not reaped it yet.
     pub(crate) fn is_zombie(&self, node: NodeId, virtual_pid: i32) -> bool {
-        self.processes
-            .values()
-            .any(|process| process.node == node && process.zombie_children.contains_key(&virtual_pid))
+        self.node_processes(node).any(|process| process.zombie_children.contains_key(&virtual_pid))
     }
 
     /// Returns whether the caller is its process's thread group leader and the process has other threads.
     pub(crate) fn is_leader_with_siblings(&self, call: &Call) -> bool {
-        let has_siblings = self.threads.values().filter(|thread| thread.process == call.process).count() > 1;
+        let has_siblings = self.process_threads(call.process).count() > 1;
         self.processes[&call.process].pid == call.tid && has_siblings
     }
 

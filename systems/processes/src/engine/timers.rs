@@ -264,7 +264,7 @@ impl Engine {
     }
 
     fn fire_timer(&mut self, id: ProcessId, timer_id: i32, now: Duration) {
-        let process = self.tasks.processes.get_mut(&id).expect("no thread has run since the timer was listed");
+        let process = self.tasks.process_mut(id);
         let timer = process.timers.get_mut(&timer_id).expect("no thread has run since the timer was listed");
         // A periodic timer that is handled late has expired several times.
         let (due_time, interval) = (timer.expires_at.unwrap_or(now), timer.interval.max(TIMER_SLACK));
@@ -296,7 +296,7 @@ impl Engine {
     /// Sends a timer's signal. If a POSIX timer's previous signal is still pending, the expirations count as overruns
     /// instead.
     fn send_timer_signal(&mut self, id: ProcessId, timer_id: i32, expirations: i32) {
-        let process = self.tasks.processes.get_mut(&id).expect("no thread has run since the timer was listed");
+        let process = self.tasks.process_mut(id);
         let timer = process.timers.get_mut(&timer_id).expect("no thread has run since the timer was listed");
         if let Some(overruns) = timer.pending_overruns.as_mut().filter(|_| timer_id >= 0) {
             *overruns = overruns.saturating_add(expirations);

@@ -75,7 +75,7 @@ impl Engine {
     pub fn open_console(&mut self, node: NodeId, program: &Program) -> Result<(), Error> {
         let (streams, stdio) = Streams::open().map_err(Error::system("connecting a command to the terminal"))?;
         let root = self.spawn(node, program, stdio)?;
-        let process = self.tasks.processes.get_mut(&root).expect("the process has not run yet");
+        let process = self.tasks.process_mut(root);
         process.exec_number = Some(CONSOLE_EXEC_NUMBER);
         let console = Console { root, exit_status: None, foreground_group: process.pgid, streams };
         self.nodes[node.0].execs.console = Some(console);

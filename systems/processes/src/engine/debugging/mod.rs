@@ -55,7 +55,7 @@ impl Engine {
 
     /// Returns the threads of a process, except for a main thread that has exited before the other threads.
     fn live_threads(&self, process: ProcessId) -> impl Iterator<Item = &Thread> {
-        let threads = self.tasks.threads.values().filter(move |thread| thread.process == process);
+        let threads = self.tasks.process_threads(process);
         threads.filter(|thread| nix::sys::ptrace::getregs(thread.tid).is_ok())
     }
 

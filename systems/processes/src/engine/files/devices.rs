@@ -38,7 +38,7 @@ impl Engine {
     /// Returns whether a process of the caller's node holds the master side of this pseudoterminal.
     fn node_owns_pty(&self, call: &Call, pty_index: &str) -> bool {
         let expected_line = format!("tty-index:\t{pty_index}");
-        let processes = self.tasks.processes.values().filter(|process| process.node == call.node);
+        let processes = self.tasks.node_processes(call.node);
         let fdinfo_dirs = processes.filter_map(|process| fs::read_dir(format!("/proc/{}/fdinfo", process.pid)).ok());
         let mut fdinfo_texts = fdinfo_dirs.flatten().flatten().filter_map(|file| fs::read_to_string(file.path()).ok());
         fdinfo_texts.any(|fdinfo| fdinfo.lines().any(|line| line == expected_line))

@@ -86,7 +86,7 @@ impl Engine {
 
     /// Returns whether a process on the node has this FIFO open for writing.
     fn has_fifo_writer(&self, node: NodeId, inode: u64) -> bool {
-        let processes = self.tasks.processes.values().filter(|process| process.node == node);
+        let processes = self.tasks.node_processes(node);
         processes.into_iter().any(|process| {
             // Ignore errors, because the process may be exiting.
             let open_fds = fs::read_dir(format!("/proc/{}/fd", process.pid)).into_iter().flatten().flatten();

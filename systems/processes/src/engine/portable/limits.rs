@@ -136,7 +136,7 @@ impl Engine {
             if limit.1 > hard_limit {
                 return Err(Errno::EPERM.into());
             }
-            let target = self.tasks.processes.get_mut(&process).expect("the process was looked up above");
+            let target = self.tasks.process_mut(process);
             if let Some(&(enforced, _)) = ENFORCED_LIMITS.iter().find(|(other, _)| *other as usize == resource) {
                 sys::set_soft_limit(target.pid, enforced, limit.0)?;
             }
@@ -170,7 +170,7 @@ impl Engine {
             _ => return Err(Errno::EINVAL.into()),
         };
         let (process, tid) = thread.map(|thread| (thread.process, thread.virtual_tid)).ok_or(Errno::ESRCH)?;
-        let process = self.tasks.processes.get_mut(&process).expect("a live thread has a live process");
+        let process = self.tasks.process_mut(process);
         let VirtualLimits { nice, thread_nice, .. } = &mut process.virtual_limits;
         let nice = if tid == process.virtual_pid { nice } else { thread_nice.entry(tid).or_insert(*nice) };
         if call.number == S::getpriority {
