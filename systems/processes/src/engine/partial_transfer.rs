@@ -16,7 +16,7 @@ use crate::engine::Engine;
 use crate::engine::arch::{self, Registers};
 use crate::engine::calls::{Action, Call, CallError};
 use crate::engine::poll::is_ready;
-use crate::engine::tasks::{ExitAction, Wait, WatchedFd};
+use crate::engine::tasks::{ExitAction, WatchedFd};
 use crate::engine::transfer::{read_iovecs, returns_immediately, set_nonblocking};
 
 /// The progress of a transfer.
@@ -57,7 +57,7 @@ impl Engine {
         let fd_copy = self.copy_descriptor(call, fd)?;
         let watched_fds = vec![WatchedFd { fd_copy: fd_copy.clone(), events: PollFlags::POLLOUT }];
         if !is_ready(&watched_fds) && !returns_immediately(call, &self.descriptor(call, fd)?, &watched_fds[0]) {
-            return Ok(Action::Wait(Wait::FdReady(Rc::new(watched_fds)), self.socket_deadline(call, true)));
+            return Ok(self.wait_until_ready(call, watched_fds, true));
         }
         set_nonblocking(&fd_copy, true)?;
         Ok(Action::PassToKernelThen(registers, ExitAction::BlockingWrite { fd_copy }))

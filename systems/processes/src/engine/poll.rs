@@ -1,7 +1,6 @@
 //! Handles `poll`, `select` and epoll. The engine polls its copies of the descriptors, and lets the kernel run the call
 //! once one is ready.
 
-use std::rc::Rc;
 use std::time::Duration;
 
 use nix::errno::Errno;
@@ -33,7 +32,7 @@ impl Engine {
         let sigmask = read_sigmask(call)?;
         let watched_fds = match call.number {
             S::epoll_wait | S::epoll_pwait | S::epoll_pwait2 => {
-                vec![WatchedFd { fd_copy: self.copy_descriptor(call, call.int_arg(0))?, events: PollFlags::POLLIN }]
+                vec![self.watch_fd(call, call.int_arg(0), PollFlags::POLLIN)?]
             }
             S::poll | S::ppoll => self.read_poll_fds(call)?,
             _ => self.read_select_fds(call)?,
@@ -58,7 +57,17 @@ impl Engine {
             // The mask may unblock the signal, which then ends the wait at once.
             self.signals.mark_maybe_pending(call.process);
         }
-        Ok(Action::Wait(Wait::FdReady(Rc::new(watched_fds)), timeout.map(|timeout| self.deadline_after(call, timeout))))
+        Ok(Action::Wait(Wait::FdReady(watched_fds), timeout.map(|timeout| self.deadline_after(call, timeout))))
+    }
+
+    /// Copies the caller's descriptor `fd`, so that the engine can poll it for `events`.
+    pub(crate) fn watch_fd(&mut self, call: &Call, fd: i32, events: PollFlags) -> Result<WatchedFd, CallError> {
+        Ok(WatchedFd { fd_copy: self.copy_descriptor(call, fd)?, events })
+    }
+
+    /// Blocks a read or a write until a descriptor is ready, or until the timeout of the call's socket expires.
+    pub(crate) fn wait_until_ready(&mut self, call: &Call, watched_fds: Vec<WatchedFd>, is_write: bool) -> Action {
+        Action::Wait(Wait::FdReady(watched_fds), self.socket_deadline(call, is_write))
     }
 
     /// Lets the kernel run a call for which a descriptor is ready. `select` and `pselect6` write back their remaining
@@ -116,14 +125,13 @@ impl Engine {
         let mut events = vec![PollFlags::empty(); nfds];
         for (arg_index, event) in set_arguments.into_iter().filter(|&(arg_index, _)| call.args[arg_index] != 0) {
             let fd_set = call.memory().read_bytes(call.args[arg_index], fd_set_bytes(nfds))?;
-            for (fd, events) in events.iter_mut().enumerate().filter(|(fd, _)| fd_set[fd / 8] >> (fd % 8) & 1 == 1) {
-                let _ = fd;
+            for (_, events) in events.iter_mut().enumerate().filter(|(fd, _)| fd_set[fd / 8] >> (fd % 8) & 1 == 1) {
                 *events |= event;
             }
         }
         let mut watched_fds = Vec::new();
         for (fd, events) in events.into_iter().enumerate().filter(|(_, events)| !events.is_empty()) {
-            watched_fds.push(WatchedFd { fd_copy: self.copy_descriptor(call, fd as i32)?, events });
+            watched_fds.push(self.watch_fd(call, fd as i32, events)?);
         }
         Ok(watched_fds)
     }

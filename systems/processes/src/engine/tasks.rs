@@ -116,14 +116,14 @@ pub(crate) enum ResumeAction {
 }
 
 /// The condition that a blocked thread is waiting for.
-#[derive(Clone, Debug)]
+#[derive(Debug)]
 pub(crate) enum Wait {
     /// Waits for the thread's deadline.
     Sleep,
     /// Waits for another thread to wake the futex at this address.
     Futex { address: u64, is_shared: bool, bitset: u32, expected_value: u32, wait_order: u64 },
     /// Waits for one of these descriptors to become ready. The system call then runs without blocking.
-    FdReady(Rc<Vec<WatchedFd>>),
+    FdReady(Vec<WatchedFd>),
     /// Waits for the network to report the outcome of a connection attempt.
     Connection(End),
     /// Waits for a child process to exit.

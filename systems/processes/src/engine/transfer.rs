@@ -1,7 +1,6 @@
 //! Handles reads and writes. A thread that would block in the kernel is suspended by the engine instead.
 
 use std::os::fd::OwnedFd;
-use std::rc::Rc;
 
 use nix::errno::Errno;
 use nix::fcntl::{FcntlArg, OFlag, fcntl};
@@ -16,7 +15,7 @@ use crate::engine::descriptors::{Descriptor, DescriptorKind};
 use crate::engine::files::inotify::{is_inotify_fd, rewrite_inotify_cookies};
 use crate::engine::memory::Memory;
 use crate::engine::poll::is_ready;
-use crate::engine::tasks::{Wait, WatchedFd};
+use crate::engine::tasks::WatchedFd;
 
 /// The simulated cost of a write to standard output, in clock reads (20 µs). This makes time advance for a program that
 /// prints in a loop.
@@ -92,8 +91,7 @@ impl Engine {
     }
 
     pub(crate) fn wait_for_input(&mut self, call: &Call) -> Result<Action, CallError> {
-        let watched_fds =
-            vec![WatchedFd { fd_copy: self.copy_descriptor(call, call.int_arg(0))?, events: PollFlags::POLLIN }];
+        let watched_fds = vec![self.watch_fd(call, call.int_arg(0), PollFlags::POLLIN)?];
         if is_ready(&watched_fds) {
             return Ok(self.approve_ready(call, watched_fds));
         }
@@ -101,7 +99,7 @@ impl Engine {
         if returns_immediately(call, &descriptor, &watched_fds[0]) {
             return Ok(Action::PassToKernel);
         }
-        Ok(Action::Wait(Wait::FdReady(Rc::new(watched_fds)), self.socket_deadline(call, false)))
+        Ok(self.wait_until_ready(call, watched_fds, false))
     }
 
     fn handle_write(&mut self, call: &Call) -> Result<Action, CallError> {

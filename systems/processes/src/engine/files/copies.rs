@@ -1,7 +1,6 @@
 //! Handles `sendfile`, `splice` and `copy_file_range`, which copy data between descriptors inside the kernel.
 
 use std::fs;
-use std::rc::Rc;
 
 use nix::errno::Errno;
 use nix::libc;
@@ -12,7 +11,7 @@ use crate::engine::Engine;
 use crate::engine::calls::{Action, Call, CallError};
 use crate::engine::descriptors::{Descriptor, DescriptorKind, query_fd_info};
 use crate::engine::poll::is_ready;
-use crate::engine::tasks::{ExitAction, Wait, WatchedFd};
+use crate::engine::tasks::{ExitAction, Wait};
 
 /// The arguments of a copy call. Each offset is passed as an address, and 0 means that the descriptor's own file offset
 /// is used.
@@ -47,12 +46,9 @@ impl Engine {
             let flags_index = if call.number == S::splice { 5 } else { 3 };
             let is_blocking = call.args[flags_index] & u64::from(libc::SPLICE_F_NONBLOCK) == 0;
             if is_blocking && source.kind != DescriptorKind::File && !source.nonblocking {
-                let watched_fds = vec![WatchedFd {
-                    fd_copy: self.copy_descriptor(&call, copy_args.fd_in)?,
-                    events: PollFlags::POLLIN,
-                }];
+                let watched_fds = vec![self.watch_fd(&call, copy_args.fd_in, PollFlags::POLLIN)?];
                 if !is_ready(&watched_fds) {
-                    return Ok(Action::Wait(Wait::FdReady(Rc::new(watched_fds)), None));
+                    return Ok(Action::Wait(Wait::FdReady(watched_fds), None));
                 }
             }
             call.entry_registers = call.with_args(|args| args[flags_index] |= u64::from(libc::SPLICE_F_NONBLOCK));
@@ -84,7 +80,7 @@ impl Engine {
         let is_write = query_fd_info(call, call.int_arg(0), None)?.flags & libc::O_ACCMODE == libc::O_WRONLY;
         let (number, events) = if is_write { (S::writev, PollFlags::POLLOUT) } else { (S::readv, PollFlags::POLLIN) };
         if call.args[3] & u64::from(libc::SPLICE_F_NONBLOCK) != 0
-            && !is_ready(&[WatchedFd { fd_copy: self.copy_descriptor(call, call.int_arg(0))?, events }])
+            && !is_ready(&[self.watch_fd(call, call.int_arg(0), events)?])
         {
             return Err(Errno::EAGAIN.into());
         }

@@ -18,7 +18,7 @@ use crate::engine::poll::is_ready;
 use crate::engine::sockets::buffers::{MessageBuffers, MsgHdrLayout};
 use crate::engine::sockets::ports::{Socket, SocketState};
 use crate::engine::sockets::unix;
-use crate::engine::tasks::{ExitAction, Wait, WatchedFd};
+use crate::engine::tasks::{ExitAction, WatchedFd};
 
 /// The largest write that is assumed to fit in a socket that the kernel reports as writable.
 const MAX_DIRECT_WRITE_BYTES: usize = 32 << 10;
@@ -294,8 +294,7 @@ impl Engine {
             let resume = if is_write { Engine::send_all } else { Engine::receive_all };
             self.thread(call.thread).partial_transfer = Some(PartialTransfer { bytes_transferred: bytes_done, resume });
         }
-        let deadline = self.socket_deadline(call, is_write);
-        Action::Wait(Wait::FdReady(Rc::new(watched_fds)), deadline)
+        self.wait_until_ready(call, watched_fds, is_write)
     }
 
     /// Returns the deadline for a call on a socket, if the program has set a send or receive timeout.
@@ -332,10 +331,8 @@ impl Engine {
         if !is_blocking {
             return Err(Errno::EAGAIN.into());
         }
-        let watched_fds =
-            vec![WatchedFd { fd_copy: self.copy_descriptor(call, call.int_arg(0))?, events: PollFlags::POLLIN }];
-        let deadline = self.socket_deadline(call, false);
-        Ok(Action::Wait(Wait::FdReady(Rc::new(watched_fds)), deadline))
+        let watched_fds = vec![self.watch_fd(call, call.int_arg(0), PollFlags::POLLIN)?];
+        Ok(self.wait_until_ready(call, watched_fds, false))
     }
 
     /// Handles `sendmmsg` and `recvmmsg`. Transfers as many messages as possible without blocking, and waits only for

@@ -4,7 +4,6 @@
 //! refuse a destination, and name the engine as the source.
 
 use std::os::fd::AsRawFd;
-use std::rc::Rc;
 
 use nix::errno::Errno;
 use nix::libc;
@@ -17,7 +16,7 @@ use crate::engine::arch::Registers;
 use crate::engine::calls::{Action, Call, CallError};
 use crate::engine::revision::Revision;
 use crate::engine::sockets::buffers::{MessageBuffers, MsgHdrLayout};
-use crate::engine::tasks::{Wait, WatchedFd};
+use crate::engine::tasks::WatchedFd;
 
 /// The maximum number of bytes that one message of `sendmmsg` sends. The socket's buffer is smaller.
 const MAX_MESSAGE_BYTES: usize = 1 << 20;
@@ -80,7 +79,7 @@ impl Engine {
                 Err(_) if message_count > 0 => break,
                 Err(Errno::EAGAIN) if is_blocking => {
                     let watched_fds = vec![WatchedFd { fd_copy, events: PollFlags::POLLOUT }];
-                    return Ok(Action::Wait(Wait::FdReady(Rc::new(watched_fds)), self.socket_deadline(call, true)));
+                    return Ok(self.wait_until_ready(call, watched_fds, true));
                 }
                 Err(error) => return Err(self.sockets.take_error(inode).unwrap_or(error).into()),
             };
