@@ -100,9 +100,7 @@ impl Engine {
             S::fork | S::vfork => return Ok(clone_action(call, 0, 0, 0)),
             S::clone => return Ok(clone_action(call, arg0, arg2, arg3)),
             S::clone3 => {
-                let memory = call.memory();
-                let (flags, child_tid_ptr, parent_tid_ptr) =
-                    (memory.read_u64(arg0)?, memory.read_u64(arg0 + 16)?, memory.read_u64(arg0 + 24)?);
+                let [flags, _, child_tid_ptr, parent_tid_ptr] = call.memory().read_words(arg0)?;
                 if arg1 < 64 {
                     return Err(Errno::EINVAL.into());
                 }

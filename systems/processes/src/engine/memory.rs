@@ -37,10 +37,11 @@ impl Memory {
         self.read(address).map(u64::from_le_bytes)
     }
 
-    /// Reads two consecutive 64-bit words with a single system call.
-    fn read_u64_pair(self, address: u64) -> Result<(u64, u64), Errno> {
-        let pair = u128::from_le_bytes(self.read(address)?);
-        Ok((pair as u64, (pair >> 64) as u64))
+    /// Reads consecutive 64-bit words with a single system call.
+    pub(crate) fn read_words<const N: usize>(self, address: u64) -> Result<[u64; N], Errno> {
+        let mut words = [[0; 8]; N];
+        self.read_exact(address, words.as_flattened_mut())?;
+        Ok(words.map(u64::from_le_bytes))
     }
 
     pub(crate) fn read_u32(self, address: u64) -> Result<u32, Errno> {
@@ -77,21 +78,22 @@ impl Memory {
 
     /// Reads a `struct timespec`. A negative time has already passed, so it is returned as zero.
     pub(crate) fn read_timespec(self, address: u64) -> Result<Duration, Errno> {
-        let (seconds, nanoseconds) = self.read_u64_pair(address)?;
-        if nanoseconds >= 1_000_000_000 {
-            return Err(Errno::EINVAL);
-        }
-        Ok(u64::try_from(seconds as i64).map_or(Duration::ZERO, |seconds| Duration::new(seconds, nanoseconds as u32)))
+        self.read_time(address, 1)
     }
 
     /// Reads a `struct timeval`. A negative time is returned as zero.
     pub(crate) fn read_timeval(self, address: u64) -> Result<Duration, Errno> {
-        let (seconds, microseconds) = self.read_u64_pair(address)?;
-        if microseconds >= 1_000_000 {
+        self.read_time(address, 1000)
+    }
+
+    /// Reads seconds and a fraction of a second in units of `unit_ns`. A negative time is read as zero.
+    fn read_time(self, address: u64, unit_ns: u64) -> Result<Duration, Errno> {
+        let [seconds, fraction] = self.read_words(address)?;
+        if fraction >= 1_000_000_000 / unit_ns {
             return Err(Errno::EINVAL);
         }
         Ok(u64::try_from(seconds as i64)
-            .map_or(Duration::ZERO, |seconds| Duration::new(seconds, microseconds as u32 * 1000)))
+            .map_or(Duration::ZERO, |seconds| Duration::new(seconds, (fraction * unit_ns) as u32)))
     }
 
     pub(crate) fn write_timespec(self, address: u64, time: Duration) -> Result<(), Errno> {

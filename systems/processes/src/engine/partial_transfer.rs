@@ -106,8 +106,8 @@ fn continuation_call(call: &Call, bytes_transferred: u64) -> Result<Option<Regis
         S::writev | S::pwritev2 => (S::write, read_iovecs(call.memory(), address, count)?, 0),
         S::sendto => (S::sendto, vec![(address, count)], arg3),
         S::sendmsg => {
-            let [iov, iovlen] = [16, 24].map(|field_offset| call.memory().read_u64(address + field_offset));
-            (S::sendto, read_iovecs(call.memory(), iov?, iovlen?)?, count)
+            let [iov, iovlen] = call.memory().read_words(address + 16)?;
+            (S::sendto, read_iovecs(call.memory(), iov, iovlen)?, count)
         }
         // The kernel advances the file offset itself.
         S::sendfile => {

@@ -98,8 +98,7 @@ impl Engine {
 
     fn walk_robust_list(&mut self, id: ThreadId, head: u64) -> Result<(), Errno> {
         let memory = Memory(self.tasks.threads[&id].tid);
-        let [mut entry, futex_offset, pending_entry] =
-            [memory.read_u64(head)?, memory.read_u64(head + 8)?, memory.read_u64(head + 16)?];
+        let [mut entry, futex_offset, pending_entry] = memory.read_words(head)?;
         for _ in 0..ROBUST_LIST_LIMIT {
             if entry & !1 == head {
                 break;

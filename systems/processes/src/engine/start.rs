@@ -293,7 +293,7 @@ fn read_auxv(memory: Memory, stack_pointer: u64) -> Result<Vec<(u64, u64)>, Errn
     address += 8;
     let mut entries = Vec::new();
     loop {
-        let (aux_type, value) = (memory.read_u64(address)?, memory.read_u64(address + 8)?);
+        let [aux_type, value] = memory.read_words(address)?;
         if aux_type == libc::AT_NULL {
             return Ok(entries);
         }

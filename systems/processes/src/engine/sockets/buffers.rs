@@ -85,11 +85,8 @@ impl MessageBuffers {
 
     /// Reads the buffer locations from the `msghdr` at address `msghdr_ptr`.
     pub(crate) fn from_msghdr(memory: Memory, msghdr_ptr: u64) -> Result<MessageBuffers, Errno> {
-        let iovecs = read_iovecs(
-            memory,
-            memory.read_u64(msghdr_ptr + MsgHdrLayout::IOV_OFFSET)?,
-            memory.read_u64(msghdr_ptr + MsgHdrLayout::IOV_OFFSET + 8)?,
-        )?;
+        let [iov, iovlen] = memory.read_words(msghdr_ptr + MsgHdrLayout::IOV_OFFSET)?;
+        let iovecs = read_iovecs(memory, iov, iovlen)?;
         let has_control = memory.read_u64(msghdr_ptr + MsgHdrLayout::CONTROL_LENGTH_OFFSET)? > 0;
         let (name, name_length) = (memory.read_u64(msghdr_ptr)?, memory.read_u32(msghdr_ptr + 8)?);
         Ok(MessageBuffers {
@@ -177,10 +174,7 @@ impl MessageBuffers {
             &message.source_sockaddr,
         )?;
         let Some(header) = self.msghdr_address else { return Ok(()) };
-        let (address, capacity) = (
-            memory.read_u64(header + MsgHdrLayout::CONTROL_OFFSET)?,
-            memory.read_u64(header + MsgHdrLayout::CONTROL_LENGTH_OFFSET)?,
-        );
+        let [address, capacity] = memory.read_words(header + MsgHdrLayout::CONTROL_OFFSET)?;
         let (control_messages, is_truncated) =
             encode_control_messages(options, message, if address == 0 { 0 } else { capacity as usize });
         let flags = if message.bytes.len() > self.total_length() { libc::MSG_TRUNC } else { 0 };

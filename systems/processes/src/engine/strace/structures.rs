@@ -25,17 +25,10 @@ pub(super) fn list(length: u64, mut element: impl FnMut(u64) -> Result<String, E
     Ok(format!("[{}]", elements.join(", ")))
 }
 
-/// Reads consecutive 64-bit words.
-fn read_words<const N: usize>(memory: Memory, address: u64) -> Result<[u64; N], Errno> {
-    let mut words = [[0; 8]; N];
-    memory.read_exact(address, words.as_flattened_mut())?;
-    Ok(words.map(u64::from_le_bytes))
-}
-
 /// Formats an `iovec` array of which the first `filled_bytes` bytes hold data.
 pub(super) fn iovecs(memory: Memory, address: u64, length: u64, mut filled_bytes: u64) -> Result<String, Errno> {
     list(length, |index| {
-        let [base, size_bytes] = read_words(memory, address.wrapping_add(16 * index))?;
+        let [base, size_bytes] = memory.read_words(address.wrapping_add(16 * index))?;
         let data = buffer(memory, base, size_bytes.min(filled_bytes)).unwrap_or_else(|_| pointer(base));
         filled_bytes = filled_bytes.saturating_sub(size_bytes);
         Ok(format!("{{iov_base={data}, iov_len={size_bytes}}}"))
@@ -44,7 +37,7 @@ pub(super) fn iovecs(memory: Memory, address: u64, length: u64, mut filled_bytes
 
 /// Formats a `msghdr` whose buffers hold `filled_bytes` bytes of data.
 pub(super) fn message(memory: Memory, address: u64, filled_bytes: u64) -> Result<String, Errno> {
-    let [name, name_bytes, iov, iov_count, _, control_bytes, message_flags] = read_words(memory, address)?;
+    let [name, name_bytes, iov, iov_count, _, control_bytes, message_flags] = memory.read_words(address)?;
     Ok(format!(
         "{{msg_name={}, msg_namelen={}, msg_iov={}, msg_iovlen={iov_count}, msg_controllen={control_bytes}, \
          msg_flags={}}}",
@@ -79,7 +72,7 @@ pub(super) fn socket_address(memory: Memory, address: u64, size_bytes: u32) -> R
 
 /// Formats a `timespec` or a `timeval`, whose second field is called `fraction_name`.
 pub(super) fn time(memory: Memory, address: u64, fraction_name: &str) -> Result<String, Errno> {
-    let [seconds, fraction] = read_words(memory, address)?;
+    let [seconds, fraction] = memory.read_words(address)?;
     Ok(format!("{{tv_sec={}, {fraction_name}={}}}", seconds as i64, fraction as i64))
 }
 
@@ -92,7 +85,7 @@ pub(super) fn signal_set(mask: u64) -> String {
 }
 
 pub(super) fn signal_action(memory: Memory, address: u64) -> Result<String, Errno> {
-    let [handler, action_flags, _, mask] = read_words(memory, address)?;
+    let [handler, action_flags, _, mask] = memory.read_words(address)?;
     let handler = match handler as usize {
         libc::SIG_DFL => "SIG_DFL".to_owned(),
         libc::SIG_IGN => "SIG_IGN".to_owned(),
@@ -134,7 +127,7 @@ pub(super) fn file_status(memory: Memory, prefix: &str, mode_address: u64, size_
 
 pub(super) fn resource_limit(memory: Memory, address: u64) -> Result<String, Errno> {
     let format = |limit: u64| if limit == u64::MAX { "RLIM64_INFINITY".to_owned() } else { limit.to_string() };
-    let [soft_limit, hard_limit] = read_words(memory, address)?.map(format);
+    let [soft_limit, hard_limit] = memory.read_words(address)?.map(format);
     Ok(format!("{{rlim_cur={soft_limit}, rlim_max={hard_limit}}}"))
 }
 
