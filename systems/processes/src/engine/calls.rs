@@ -134,7 +134,7 @@ impl Engine {
     /// Handles miscellaneous calls that depend only on the state of the simulated machine.
     pub(crate) fn handle_misc_syscall(&mut self, call: &Call) -> Result<Action, CallError> {
         match call.number {
-            S::getrandom => self.handle_getrandom(call),
+            S::getrandom => self.read_random(call, call.args[0], call.args[1]),
             S::sysinfo => self.handle_sysinfo(call),
             // Exiting threads abandon the mutexes that they hold.
             S::exit => {
@@ -156,10 +156,11 @@ impl Engine {
         }
     }
 
-    fn handle_getrandom(&mut self, call: &Call) -> Result<Action, CallError> {
-        let count = call.args[1].min(1 << 20) as usize;
+    /// Writes `count` bytes from the node's random number generator to `address`, up to 1 MiB.
+    pub(crate) fn read_random(&mut self, call: &Call, address: u64, count: u64) -> Result<Action, CallError> {
+        let count = count.min(1 << 20) as usize;
         let bytes = crate::engine::random::random_bytes(&mut self.node(call).rng, count);
-        call.memory().write(call.args[0], &bytes)?;
+        call.memory().write(address, &bytes)?;
         Ok(Action::Return(count as i64))
     }
 

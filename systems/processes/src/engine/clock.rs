@@ -303,8 +303,10 @@ impl Clock {
 
 /// Returns whether the given clock is a wall clock, which can be skewed.
 pub(crate) fn is_wall_clock(clock_id: i32) -> bool {
-    const CLOCK_REALTIME_ALARM: i32 = 8;
-    matches!(clock_id, libc::CLOCK_REALTIME | libc::CLOCK_REALTIME_COARSE | CLOCK_REALTIME_ALARM | libc::CLOCK_TAI)
+    matches!(
+        clock_id,
+        libc::CLOCK_REALTIME | libc::CLOCK_REALTIME_COARSE | libc::CLOCK_REALTIME_ALARM | libc::CLOCK_TAI
+    )
 }
 
 pub(crate) fn to_nanos(time: Duration) -> u64 {

@@ -217,7 +217,7 @@ impl Engine {
                     sys::resume(call.tid, resume_mode, 0)
                         .map_err(Error::system("injecting a system call into a program"))?;
                 }
-                _ => return Err(self.died_in_call_error(call)),
+                _ => return Err(self.died_in_call_error()),
             }
         }
     }

@@ -123,8 +123,8 @@ impl Engine {
     fn handle_fcntl(&mut self, call: &Call) -> Result<Action, CallError> {
         match call.int_arg(1) {
             libc::F_SETFL => self.set_nonblocking(call, call.int_arg(2) & libc::O_NONBLOCK != 0),
-            libc::F_SETLKW | F_OFD_SETLKW => {
-                let nonblocking_cmd = if call.int_arg(1) == libc::F_SETLKW { libc::F_SETLK } else { F_OFD_SETLKW - 1 };
+            libc::F_SETLKW | libc::F_OFD_SETLKW => {
+                let nonblocking_cmd = if call.int_arg(1) == libc::F_SETLKW { libc::F_SETLK } else { libc::F_OFD_SETLK };
                 Ok(Action::PassToKernelThen(call.with_args(|args| args[1] = nonblocking_cmd as u64), ExitAction::Lock))
             }
             libc::F_SETOWN | F_SETOWN_EX | libc::F_GETOWN | F_GETOWN_EX => self.handle_fcntl_owner(call),
@@ -161,7 +161,7 @@ impl Engine {
             | libc::TCGETS
             | libc::TIOCGWINSZ
             | libc::TIOCGPGRP
-            | TCGETS2 => Ok(Action::PassToKernel),
+            | libc::TCGETS2 => Ok(Action::PassToKernel),
             request => {
                 if let Some(action) = self.handle_terminal_ioctl(call, request)? {
                     return Ok(action);
@@ -241,5 +241,3 @@ fn translate_owner_pid(engine: &mut Engine, call: &Call, result: i64) -> Result<
 
 const F_SETOWN_EX: i32 = 15;
 const F_GETOWN_EX: i32 = 16;
-const F_OFD_SETLKW: i32 = 38;
-const TCGETS2: u64 = 0x802c_542a;

@@ -14,8 +14,6 @@ use crate::engine::calls::{Action, Call, CallError};
 use crate::engine::memory::Memory;
 use crate::engine::tasks::{ProcessId, ResumeAction, ThreadId, Wait};
 
-const FUTEX_LOCK_PI2: i32 = 13;
-
 /// The location of a futex word.
 #[derive(Clone, Copy, Debug)]
 pub(crate) struct FutexLocation {
@@ -55,7 +53,7 @@ impl Engine {
                 Ok(Action::Return(woken_count + self.requeue_waiters(call, uaddr, is_shared, val2 as i32, uaddr2)))
             }
             libc::FUTEX_WAKE_OP => self.futex_wake_op(call, is_shared),
-            command @ (libc::FUTEX_LOCK_PI | FUTEX_LOCK_PI2) => {
+            command @ (libc::FUTEX_LOCK_PI | libc::FUTEX_LOCK_PI2) => {
                 // `FUTEX_LOCK_PI` has no clock flag and always uses the wall clock.
                 let is_realtime = command == libc::FUTEX_LOCK_PI || op as i32 & libc::FUTEX_CLOCK_REALTIME != 0;
                 let deadline = self.futex_deadline(call, Some(is_realtime))?;

@@ -47,13 +47,13 @@ pub(crate) fn handle_credentials(_: &mut Engine, call: &Call) -> Result<Action, 
 impl Engine {
     pub(crate) fn handle_identity(&mut self, call: &Call) -> Result<Action, CallError> {
         let caller = self.process(call);
-        let (caller_pid, parent_process, group) = (caller.virtual_pid, caller.parent, caller.pgid);
+        let (caller_pid, group) = (caller.virtual_pid, caller.pgid);
         let [arg0, arg1, arg2, arg3, ..] = call.args;
         self.check_scheduling_target(call)?;
         let result = match call.number {
             S::getpid => caller_pid,
             S::gettid => self.tasks.threads[&call.thread].virtual_tid,
-            S::getppid => parent_process.map_or(1, |parent_id| self.tasks.processes[&parent_id].virtual_pid),
+            S::getppid => self.virtual_parent_pid(&self.tasks.processes[&call.process]),
             S::getpgrp => group,
             S::getpgid => self.process_by_pid(call, arg0 as i32)?.pgid,
             S::getsid => self.process_by_pid(call, arg0 as i32)?.session_id,

@@ -360,8 +360,7 @@ impl Engine {
     }
 
     /// Returns the error for a program that died during an injected system call.
-    pub(crate) fn died_in_call_error(&self, call: &Call) -> CallError {
-        let _ = call;
+    pub(crate) fn died_in_call_error(&self) -> CallError {
         match self.check_watchdog() {
             Err(error) => error.into(),
             Ok(()) => nix::errno::Errno::ESRCH.into(),

@@ -115,7 +115,7 @@ impl Engine {
         }
     }
 
-    fn virtual_parent_pid(&self, process: &Process) -> i32 {
+    pub(crate) fn virtual_parent_pid(&self, process: &Process) -> i32 {
         process.parent.map_or(1, |parent| self.tasks.processes[&parent].virtual_pid)
     }
 

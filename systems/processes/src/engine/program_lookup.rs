@@ -5,7 +5,7 @@ use std::os::unix::ffi::OsStrExt;
 use std::path::{Path, PathBuf};
 
 use nix::errno::Errno;
-use nix::unistd::{AccessFlags, Pid, access};
+use nix::unistd::{AccessFlags, access};
 
 use crate::engine::Engine;
 use crate::engine::node::Node;
@@ -24,9 +24,7 @@ impl Engine {
 impl Node {
     /// Resolves a path for a process that does not exist yet. `start_dir` is the real path of its working directory.
     pub(crate) fn resolve_before_start(&self, start_dir: &Path, path: &[u8]) -> Result<ResolvedPath, Errno> {
-        // `/proc/0` never exists.
-        let caller = Caller { pid: Pid::from_raw(0), tid: Pid::from_raw(0), main_pid: None, to_host_tid: &|_| None };
-        self.files.resolve(caller, start_dir, path, FinalLink::Follow)
+        self.files.resolve(Caller::ENGINE, start_dir, path, FinalLink::Follow)
     }
 
     /// Returns the real path of the directory in which a program starts.

@@ -4,7 +4,7 @@
 //! would not recognize, so the engine emulates them.
 
 use nix::errno::Errno;
-use nix::libc;
+use nix::libc::{self, FUTEX_OWNER_DIED, FUTEX_TID_MASK, FUTEX_WAITERS};
 
 use crate::engine::Engine;
 use crate::engine::calls::{Action, Call, CallError};
@@ -12,10 +12,6 @@ use crate::engine::futex::FutexLocation;
 use crate::engine::memory::Memory;
 use crate::engine::sys;
 use crate::engine::tasks::{ProcessId, ResumeAction, ThreadId, Wait};
-
-const FUTEX_TID_MASK: u32 = 0x3fff_ffff;
-const FUTEX_OWNER_DIED: u32 = 0x4000_0000;
-const FUTEX_WAITERS: u32 = 0x8000_0000;
 
 /// The maximum number of robust list entries to visit. The kernel has the same limit.
 const ROBUST_LIST_LIMIT: usize = 2048;

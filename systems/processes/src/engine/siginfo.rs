@@ -18,9 +18,6 @@ const TIMER_ID_OFFSET: usize = PID_OFFSET;
 const OVERRUN_OFFSET: usize = UID_OFFSET;
 const VALUE_OFFSET: usize = 24;
 
-const SI_KERNEL: i32 = 0x80;
-const SI_TIMER: i32 = -2;
-
 /// The raw bytes of a `siginfo_t`.
 #[derive(Clone, Copy, Debug)]
 pub(crate) struct Siginfo(pub(crate) [u8; 128]);
@@ -44,7 +41,7 @@ impl Siginfo {
 
     /// Creates the information for a timer signal. `value` is the value that the timer was created with.
     pub(crate) fn for_timer(signal: i32, timer_id: i32, value: u64) -> Siginfo {
-        let mut info = Siginfo::new(signal, SI_TIMER);
+        let mut info = Siginfo::new(signal, libc::SI_TIMER);
         info.write_i32(TIMER_ID_OFFSET, timer_id);
         info.0[VALUE_OFFSET..VALUE_OFFSET + 8].copy_from_slice(&value.to_le_bytes());
         info
@@ -81,7 +78,7 @@ impl Siginfo {
         };
         copy_field(SIGNO_OFFSET, 0, 4);
         copy_field(CODE_OFFSET, 8, 4);
-        if self.read_i32(CODE_OFFSET) == SI_TIMER {
+        if self.read_i32(CODE_OFFSET) == libc::SI_TIMER {
             copy_field(TIMER_ID_OFFSET, 24, 4);
             copy_field(OVERRUN_OFFSET, 32, 4);
         } else {
@@ -100,16 +97,14 @@ impl Siginfo {
 
 impl Engine {
     /// Converts the kernel's `siginfo_t` to the version that the receiving process should see.
-    pub(crate) fn translate_siginfo(&mut self, receiver: ProcessId, info: Siginfo) -> Siginfo {
-        const CLD_EXITED: i32 = libc::CLD_EXITED;
-        let mut info = info;
+    pub(crate) fn translate_siginfo(&mut self, receiver: ProcessId, mut info: Siginfo) -> Siginfo {
         let node = self.tasks.processes[&receiver].node;
         match info.read_i32(CODE_OFFSET) {
-            SI_TIMER => {
+            libc::SI_TIMER => {
                 let overruns = self.record_timer_signal_delivery(receiver, info.read_i32(TIMER_ID_OFFSET));
                 info.write_i32(OVERRUN_OFFSET, overruns);
             }
-            CLD_EXITED..=libc::CLD_CONTINUED if info.signal() == libc::SIGCHLD => {
+            libc::CLD_EXITED..=libc::CLD_CONTINUED if info.signal() == libc::SIGCHLD => {
                 info.write_i32(PID_OFFSET, self.virtual_pid_for_host_pid(node, info.read_i32(PID_OFFSET)));
                 info.write_i32(UID_OFFSET, VIRTUAL_UID as i32);
                 info.0[CPU_TIMES_OFFSET..CPU_TIMES_OFFSET + 16].fill(0);
@@ -118,7 +113,8 @@ impl Engine {
                 // The engine sent this signal on behalf of the kernel.
                 let sent_siginfos = &mut self.tasks.process_mut(receiver).sent_siginfos;
                 let position = sent_siginfos.iter().position(|sent_info| sent_info.signal() == info.signal());
-                return position.map_or(Siginfo::new(info.signal(), SI_KERNEL), |index| sent_siginfos.remove(index));
+                return position
+                    .map_or(Siginfo::new(info.signal(), libc::SI_KERNEL), |index| sent_siginfos.remove(index));
             }
             // The kernel fills in the sender's host IDs only for these two codes. For all other codes, the sender
             // provides its own virtual IDs.

@@ -25,13 +25,12 @@ const ACCOUNTS: &str = "user adm apache app backup bin daemon mail memcache mong
                         postgres proxy rabbitmq redis staff sys users valkey www-data";
 
 /// The paths and contents of the files that are identical on every node.
-const STATIC_FILES: [(&str, &str); 33] = [
+const STATIC_FILES: [(&str, &str); 32] = [
     ("/etc/resolv.conf", ""),
     ("/proc/meminfo", MEMINFO),
     ("/proc/loadavg", "0.00 0.00 0.00 1/100 100\n"),
     ("/proc/cpuinfo", "processor\t: 0\nmodel name\t: virtual\ncpu MHz\t\t: 1000.000\n\n"),
     ("/proc/cgroups", "#subsys_name\thierarchy\tnum_cgroups\tenabled\n"),
-    ("/proc/mounts", "/dev/root / ext4 rw 0 0\nproc /proc proc rw 0 0\n"),
     ("/proc/swaps", "Filename\t\t\t\tType\t\tSize\t\tUsed\t\tPriority\n"),
     ("/proc/diskstats", ""),
     ("/proc/vmstat", "pgpgin 0\npgpgout 0\npswpin 0\npswpout 0\n"),

@@ -72,12 +72,7 @@ impl Engine {
             }
         }
         match kind {
-            DescriptorKind::Random if call.number == S::read => {
-                let count = call.args[2].min(1 << 20) as usize;
-                let bytes = crate::engine::random::random_bytes(&mut self.node(call).rng, count);
-                call.memory().write(call.args[1], &bytes)?;
-                Ok(Action::Return(count as i64))
-            }
+            DescriptorKind::Random if call.number == S::read => self.read_random(call, call.args[1], call.args[2]),
             DescriptorKind::Random => Err(self.nondeterminism_error(call, "readv of /dev/urandom")),
             // The state of the host's page cache must not be visible to the program.
             DescriptorKind::File if call.number == S::preadv2 => Ok(call.pass_with_args(|args| args[5] &= !RWF_NOWAIT)),

@@ -103,11 +103,7 @@ impl Watchdog {
         let (shutdown, shutdown_receiver) = mpsc::channel();
         let shared_state = state.clone();
         let thread = std::thread::spawn(move || {
-            let mut progress = ProgressTracker {
-                stop_count_and_elapsed: (0, Duration::ZERO),
-                idle_count_and_elapsed: (0, Duration::ZERO),
-                current_burst: None,
-            };
+            let mut progress = ProgressTracker::default();
             let mut cpu_usage = CpuUsage { last_check: Instant::now(), cpu_ns: BTreeMap::new() };
             while shutdown_receiver.recv_timeout(POLL_INTERVAL) == Err(RecvTimeoutError::Timeout) {
                 shared_state.check_limits(&bounds, &mut progress, &mut cpu_usage);
@@ -194,6 +190,7 @@ impl Drop for Watchdog {
 }
 
 /// Tracks how long programs have run without making progress.
+#[derive(Default)]
 struct ProgressTracker {
     /// The last observed stop count, and the CPU time used since it changed.
     stop_count_and_elapsed: (u64, Duration),

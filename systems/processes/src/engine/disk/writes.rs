@@ -17,11 +17,6 @@ use crate::engine::descriptors::{FdInfo, query_fd_info};
 use crate::engine::disk::content::{DurableContent, PAGE_BYTES};
 use crate::engine::transfer::read_iovecs;
 
-/// The flags of `pwritev2`.
-const RWF_DSYNC: i32 = 2;
-const RWF_SYNC: i32 = 4;
-const RWF_APPEND: i32 = 16;
-
 impl Engine {
     /// Handles a write to a regular file.
     pub(crate) fn handle_file_write(&mut self, call: &Call, inode: u64) -> Result<Action, CallError> {
@@ -80,7 +75,7 @@ impl Engine {
             None => fs::metadata(&path).map_err(|_| Errno::EBADF)?.len(),
         };
         let FdInfo { flags, position, .. } = query_fd_info(call, fd, fd_copy.as_deref())?;
-        let is_append = flags & libc::O_APPEND != 0 || rwf_flags & RWF_APPEND != 0;
+        let is_append = flags & libc::O_APPEND != 0 || rwf_flags & libc::RWF_APPEND != 0;
         let start = if is_append { size } else { offset.unwrap_or(position) };
         let mut byte_range = start..start.saturating_add(count);
         let (now, wall_time) = (self.time.now(), self.wall_time(call));
@@ -98,7 +93,7 @@ impl Engine {
             .before_write(&path, size, &byte_range, now)
             .map_err(Error::system("reading a file before an overwrite"))?;
         disk.inodes.record_modified(inode, wall_time);
-        let is_synchronous = flags & libc::O_DSYNC != 0 || rwf_flags & (RWF_DSYNC | RWF_SYNC) != 0;
+        let is_synchronous = flags & libc::O_DSYNC != 0 || rwf_flags & (libc::RWF_DSYNC | libc::RWF_SYNC) != 0;
         Ok(Some(PreparedWrite { byte_range, is_synchronous }))
     }
 

@@ -3,7 +3,7 @@
 use std::time::Duration;
 
 use nix::errno::Errno;
-use nix::libc;
+use nix::libc::{self, GETALL, GETNCNT, GETPID, GETVAL, GETZCNT, SETALL, SETVAL};
 use syscalls::Sysno as S;
 
 use crate::engine::Engine;
@@ -14,14 +14,6 @@ use crate::engine::tasks::{ProcessId, ThreadId, Wait};
 const MAX_SEMAPHORE_VALUE: i32 = 32767;
 const MAX_SEMAPHORES_PER_SET: u64 = 32000;
 const MAX_OPS_PER_CALL: u64 = 500;
-
-const GETPID: i32 = 11;
-const GETVAL: i32 = 12;
-const GETALL: i32 = 13;
-const GETNCNT: i32 = 14;
-const GETZCNT: i32 = 15;
-const SETVAL: i32 = 16;
-const SETALL: i32 = 17;
 
 #[derive(Debug)]
 pub(super) struct SemaphoreSet {

@@ -11,7 +11,6 @@ use crate::engine::sockets::addresses::IpFamily;
 use crate::engine::sockets::ports::{Socket, SocketState};
 
 const SO_ZEROCOPY: i32 = 60;
-const TCP_ULP: i32 = 31;
 
 /// Returns whether the socket has this level of options.
 fn supports_option_level(socket: &Socket, level: i32) -> bool {
@@ -61,7 +60,7 @@ pub(super) fn validate_setsockopt(socket: &Socket, level: i32, name: i32, value:
     let check_range =
         |min, max| int_value.filter(|int_value| (min..=max).contains(int_value)).map(drop).ok_or(Errno::EINVAL);
     match (level, name) {
-        (IPPROTO_TCP, TCP_ULP) => Err(Errno::ENOENT),
+        (IPPROTO_TCP, libc::TCP_ULP) => Err(Errno::ENOENT),
         (IPPROTO_TCP, libc::TCP_CONGESTION) => match value.split(|&byte| byte == 0).next() {
             Some(b"cubic" | b"reno") => Ok(()),
             _ => Err(Errno::ENOENT),

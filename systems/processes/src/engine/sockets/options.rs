@@ -38,11 +38,10 @@ const BOOLEAN_OPTIONS: [(i32, i32); 6] = [
 /// The options that join a multicast group.
 const MULTICAST_JOIN_OPTIONS: [(i32, i32); 4] = [
     (libc::IPPROTO_IP, libc::IP_ADD_MEMBERSHIP),
-    (libc::IPPROTO_IP, MCAST_JOIN_GROUP),
+    (libc::IPPROTO_IP, libc::MCAST_JOIN_GROUP),
     (libc::IPPROTO_IPV6, libc::IPV6_ADD_MEMBERSHIP),
-    (libc::IPPROTO_IPV6, MCAST_JOIN_GROUP),
+    (libc::IPPROTO_IPV6, libc::MCAST_JOIN_GROUP),
 ];
-const MCAST_JOIN_GROUP: i32 = 42;
 
 /// The Linux default values. See `tcp(7)`, `ip(7)` and `socket(7)`.
 const DEFAULT_OPTION_VALUES: [((i32, i32), i32); 9] = [

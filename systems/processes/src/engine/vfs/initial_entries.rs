@@ -9,7 +9,6 @@ use std::os::unix::fs::{PermissionsExt, symlink};
 use std::path::{Path, PathBuf};
 
 use nix::errno::Errno;
-use nix::unistd::Pid;
 
 use super::shared_volumes::VOLUMES_MOUNT_POINT;
 use super::{Access, Caller, CopiedFiles, FileSystem, FinalLink, Layer, MountKind, ResolvedPath, path_contains};
@@ -82,9 +81,7 @@ impl FileSystem {
 
     /// Resolves an absolute path as a program would.
     pub(crate) fn resolve_absolute(&self, path: &Path, final_link: FinalLink) -> Result<ResolvedPath, Errno> {
-        // No process exists yet, and `/proc/0` never does.
-        let caller = Caller { pid: Pid::from_raw(0), tid: Pid::from_raw(0), main_pid: None, to_host_tid: &|_| None };
-        self.resolve(caller, Path::new("/"), path.as_os_str().as_bytes(), final_link)
+        self.resolve(Caller::ENGINE, Path::new("/"), path.as_os_str().as_bytes(), final_link)
     }
 
     fn create_directories(&mut self, path: &Path, copies: &mut CopiedFiles) -> io::Result<()> {

@@ -30,6 +30,12 @@ pub(crate) struct Caller<'a> {
     pub(crate) to_host_tid: &'a dyn Fn(i32) -> Option<Pid>,
 }
 
+impl Caller<'_> {
+    /// The caller of a lookup that no program has made. Its process ID is 0, because `/proc/0` never exists.
+    pub(crate) const ENGINE: Self =
+        Caller { pid: Pid::from_raw(0), tid: Pid::from_raw(0), main_pid: None, to_host_tid: &|_| None };
+}
+
 /// Whether a symbolic link in the last component of a path is followed.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(crate) enum FinalLink {

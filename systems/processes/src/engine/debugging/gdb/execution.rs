@@ -20,9 +20,6 @@ use crate::engine::debugging::image::{self, AddressSpace};
 use crate::engine::sys::{self, ResumeMode, StopReason};
 use crate::engine::tasks::ThreadId;
 
-/// The `si_code` of a trap from a debug register.
-const TRAP_HWBKPT: i32 = 4;
-
 /// A running thread for which breakpoints are inserted.
 #[derive(Debug)]
 pub(super) struct ArmedThread {
@@ -122,13 +119,13 @@ impl Engine {
         }
         let is_shared = armed.is_stepped_by_engine;
         if armed.has_watchpoints
-            && matches!(code, libc::TRAP_TRACE | TRAP_HWBKPT)
+            && matches!(code, libc::TRAP_TRACE | libc::TRAP_HWBKPT)
             && let Some(reason) = watchpoints::stop_reason(tid, &target.watchpoints)
         {
             return Some(Trap { stop: stop(reason), is_shared });
         }
         // The remaining hardware breakpoints belong to spin detection.
-        if !armed.is_stepped_by_gdb || code <= 0 || code == TRAP_HWBKPT {
+        if !armed.is_stepped_by_gdb || code <= 0 || code == libc::TRAP_HWBKPT {
             return None;
         }
         let is_visible = !self.is_in_engine_code(thread.process, registers.rip);
