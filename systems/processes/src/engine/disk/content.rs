@@ -24,7 +24,7 @@ pub(super) const WRITEBACK_DELAY: Duration = Duration::from_mins(1);
 const MAX_SAVED_TRUNCATION_BYTES: u64 = 16 << 20;
 
 /// The durable state of a file.
-#[derive(Debug)]
+#[derive(Debug, Default)]
 pub(super) struct DurableContent {
     /// The file's length on disk. `u64::MAX` means that the current length is durable.
     durable_length: u64,
@@ -46,16 +46,7 @@ pub(super) struct DurableContent {
 impl DurableContent {
     /// Creates the state of a file whose first `length` bytes are durable.
     pub(super) fn with_durable_length(length: u64) -> DurableContent {
-        let (old_pages, dropped_pages) = Default::default();
-        DurableContent {
-            durable_length: length,
-            old_pages,
-            dropped_pages,
-            is_truncated: false,
-            dirty_since: None,
-            allocated_length: 0,
-            snapshot: None,
-        }
+        DurableContent { durable_length: length, ..DurableContent::default() }
     }
 
     /// Saves the pages that a write to `byte_range` is about to overwrite. `file_size` is the file's current length.
@@ -139,6 +130,14 @@ impl DurableContent {
         Ok(durable_bytes)
     }
 
+    /// Saves the durable bytes of a page, unless they are saved already.
+    fn save_page(&mut self, file: &File, page: u64) -> io::Result<()> {
+        if !self.old_pages.contains_key(&page) && !self.dropped_pages.contains_key(&page) {
+            self.old_pages.insert(page, self.read_durable_page(file, page)?);
+        }
+        Ok(())
+    }
+
     /// Marks all changes made through system calls as durable, except for pages that a failed sync dropped.
     pub(super) fn mark_writes_synced(&mut self) {
         self.durable_length = u64::MAX;
@@ -170,9 +169,7 @@ impl DurableContent {
         let pages = page_range(byte_range);
         if self.durable_length < byte_range.end {
             for page in self.durable_length / PAGE_BYTES..pages.start {
-                if !self.old_pages.contains_key(&page) && !self.dropped_pages.contains_key(&page) {
-                    self.old_pages.insert(page, self.read_durable_page(file, page)?);
-                }
+                self.save_page(file, page)?;
             }
             self.durable_length = byte_range.end;
         }
@@ -189,11 +186,8 @@ impl DurableContent {
         self.is_truncated = false;
         self.durable_length = self.durable_length.min(size);
         for page in self.durable_length / PAGE_BYTES..size.div_ceil(PAGE_BYTES) {
-            if !self.old_pages.contains_key(&page)
-                && !self.dropped_pages.contains_key(&page)
-                && self.durable_length < size
-            {
-                self.old_pages.insert(page, self.read_durable_page(file, page)?);
+            if self.durable_length < size {
+                self.save_page(file, page)?;
             }
         }
         self.dropped_pages.append(&mut self.old_pages);
@@ -206,9 +200,7 @@ impl DurableContent {
         let Some(snapshot) = &self.snapshot else { return Ok(()) };
         let changed_pages = snapshot.changed_pages(file, size.min(self.durable_length))?;
         for page in changed_pages {
-            if !self.old_pages.contains_key(&page) && !self.dropped_pages.contains_key(&page) {
-                self.old_pages.insert(page, self.read_durable_page(file, page)?);
-            }
+            self.save_page(file, page)?;
         }
         Ok(())
     }

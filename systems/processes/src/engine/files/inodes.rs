@@ -48,6 +48,13 @@ pub(crate) struct Times {
     pub(crate) status_changed: Duration,
 }
 
+impl Times {
+    /// Returns the times of a file that was created at `time`.
+    fn new(time: Duration) -> Times {
+        Times { created: time, modified: time, accessed: time, status_changed: time }
+    }
+}
+
 impl Inodes {
     /// Returns the virtual inode number of a file. Numbers are assigned in the order in which programs first see the
     /// files.
@@ -67,14 +74,14 @@ impl Inodes {
         self.forget_shared(inode);
         self.virtual_numbers.remove(&(device, inode));
         self.original_numbers.remove(&(device, inode));
-        self.times.insert(inode, Times { created: now, modified: now, accessed: now, status_changed: now });
+        self.times.insert(inode, Times::new(now));
     }
 
     /// Records a new file in a shared volume.
     pub(crate) fn record_created_in_volume(&mut self, device: u64, inode: u64, now: Duration) {
         let Some(shared) = &self.shared else { return };
         let SharedInodes { files, created_count, device: volume_device } = &mut *shared.borrow_mut();
-        let times = Times { created: now, modified: now, accessed: now, status_changed: now };
+        let times = Times::new(now);
         files.insert(inode, (FIRST_SHARED_NUMBER + *created_count, times));
         (*created_count, *volume_device) = (*created_count + 1, device);
     }
@@ -128,9 +135,7 @@ impl Inodes {
     /// Sets a file's status change time to `now`, and applies `update`. For an untracked file, the other timestamps
     /// default to the start of the run.
     fn update_times(&mut self, inode: u64, now: Duration, update: impl FnOnce(&mut Times)) {
-        let start_date = self.start_date;
-        let default_times =
-            Times { created: start_date, modified: start_date, accessed: start_date, status_changed: now };
+        let default_times = Times::new(self.start_date);
         let mut shared = self.shared.as_ref().map(|shared| shared.borrow_mut());
         let times = match shared.as_mut().and_then(|shared| shared.files.get_mut(&inode)) {
             Some((_, times)) => times,

@@ -191,6 +191,7 @@ impl Engine {
             layout.write_device(bytes, virtual_device);
             return layout.write_times(bytes, (Duration::ZERO, self.time.start_date()), None);
         }
+        let start_times = (self.time.host_start_time(), self.time.start_date());
         let times = self.node(call).disk.inodes.times(inode);
         let file_type = read_field(bytes, (layout.mode, 2)) as u32 & libc::S_IFMT;
         layout.write_size(bytes, file_type);
@@ -209,14 +210,14 @@ impl Engine {
             write_field(bytes, layout.link_count, link_count);
             write_field(bytes, (layout.inode, 8), identity.map_or(original_inode, |identity| identity.inode));
             layout.write_device(bytes, SYSTEM_DISK_DEVICE);
-            return layout.write_times(bytes, (self.time.host_start_time(), self.time.start_date()), times);
+            return layout.write_times(bytes, start_times, times);
         }
         // A file that existed before the run has the same inode in every run.
         if predates_run(read_timestamp(bytes, layout.ctime), self.time.host_start_time())
             && (times.is_none() || !self.is_cluster_device(device))
         {
             layout.write_device(bytes, SYSTEM_DISK_DEVICE);
-            return layout.write_times(bytes, (self.time.host_start_time(), self.time.start_date()), None);
+            return layout.write_times(bytes, start_times, None);
         }
         let disk = &mut self.node(call).disk;
         let link_count = read_field(bytes, layout.link_count).saturating_sub(disk.journal.hidden_link_count(inode));
@@ -233,7 +234,7 @@ impl Engine {
             _ => SYSTEM_DISK_DEVICE,
         };
         layout.write_device(bytes, virtual_device);
-        layout.write_times(bytes, (self.time.host_start_time(), self.time.start_date()), times);
+        layout.write_times(bytes, start_times, times);
     }
 
     /// Returns whether the cluster's directory is on this device. The same inode number on another device is a
