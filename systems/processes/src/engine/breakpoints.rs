@@ -13,7 +13,7 @@ use crate::engine::arch::{BREAKPOINT_INSTRUCTION, Registers};
 use crate::engine::instructions::{LOOKBEHIND_BYTES, ends_with_call_or_function_end};
 use crate::engine::memory::Memory;
 use crate::engine::start::poke;
-use crate::engine::tasks::{ProcessId, ThreadId};
+use crate::engine::tasks::{ProcessId, Thread, ThreadId};
 use crate::engine::turn::ignore_esrch;
 
 /// Maps each breakpoint's process and address to the original code byte.
@@ -53,14 +53,14 @@ impl Engine {
     /// Returns whether the thread was trapped by a breakpoint. The address alone is not enough, because single-stepping
     /// a jump can also stop just after a breakpoint.
     pub(crate) fn is_after_breakpoint(&self, thread_id: ThreadId, registers: &Registers) -> bool {
-        let (process, tid) = (self.tasks.threads[&thread_id].process, self.tasks.threads[&thread_id].tid);
+        let Thread { process, tid, .. } = self.tasks.threads[&thread_id];
         self.breakpoints.contains_key(&(self.tasks.memory_owner(process), registers.rip.wrapping_sub(1)))
             && ptrace::getsiginfo(tid).is_ok_and(|signal| signal.si_code == libc::SI_KERNEL)
     }
 
     /// If the thread has hit a breakpoint, removes the breakpoint, rewinds `rip` to its address and returns `true`.
     pub(crate) fn handle_breakpoint_hit(&mut self, thread_id: ThreadId, registers: &Registers) -> Result<bool, Error> {
-        let (process, tid) = (self.tasks.threads[&thread_id].process, self.tasks.threads[&thread_id].tid);
+        let Thread { process, tid, .. } = self.tasks.threads[&thread_id];
         if !self.is_after_breakpoint(thread_id, registers) {
             return Ok(false);
         }

@@ -22,7 +22,7 @@ use crate::engine::Engine;
 use crate::engine::arch::Registers;
 use crate::engine::calls::Call;
 use crate::engine::program_code::ProgramCode;
-use crate::engine::tasks::{ResumeAction, ThreadId, Wait};
+use crate::engine::tasks::{ResumeAction, Thread, ThreadId, Wait};
 use crate::program::NodeId;
 
 /// The range of the average number of system calls between two scheduling changes, as powers of two.
@@ -218,7 +218,7 @@ impl Engine {
     /// Sets a breakpoint at a new thread's start function, because many threads do all their work without a system
     /// call.
     fn step_from_thread_start(&mut self, id: ThreadId) -> Result<(), Error> {
-        let (tid, process) = (self.tasks.threads[&id].tid, self.tasks.threads[&id].process);
+        let Thread { tid, process, .. } = self.tasks.threads[&id];
         let Ok(registers) = ptrace::getregs(tid) else { return Ok(()) };
         match ProgramCode::from_tid(tid).thread_entry_point(tid, &registers) {
             Some(start_address) => self.try_set_breakpoint(process, tid, start_address),
@@ -276,7 +276,7 @@ impl Engine {
     /// Handles a `SIGTRAP`. Returns whether the thread can keep running, or `None` if the program caused the trap
     /// itself.
     pub(crate) fn handle_interleaving_trap(&mut self, id: ThreadId) -> Result<Option<bool>, Error> {
-        let (node, tid) = (self.tasks.threads[&id].node, self.tasks.threads[&id].tid);
+        let Thread { node, tid, .. } = self.tasks.threads[&id];
         if self.nodes[node.0].interleaving.is_none() {
             return Ok(None);
         }
@@ -310,8 +310,7 @@ impl Engine {
         registers: &Registers,
         code: &ProgramCode,
     ) -> Result<bool, Error> {
-        let (node, tid, process) =
-            (self.tasks.threads[&id].node, self.tasks.threads[&id].tid, self.tasks.threads[&id].process);
+        let Thread { node, tid, process, .. } = self.tasks.threads[&id];
         if let Some(&address) = code.return_addresses(tid, registers.rsp).first() {
             self.try_set_breakpoint(process, tid, address)?;
         }

@@ -45,21 +45,17 @@ impl Engine {
         let new_thread_id = self.tasks.allocate_id();
         self.nodes[node.0].last_tid += 1;
         let virtual_tid = self.nodes[node.0].last_tid;
-        let Some(ExitAction::Clone {
-            is_thread: creates_thread,
-            parent_tid_ptr: parent_tid_address,
-            child_tid_ptr: child_tid_address,
-            child_virtual_tid: child_tid_slot,
-        }) = &mut self.thread(id).exit_action
+        let Some(ExitAction::Clone { is_thread, parent_tid_ptr, child_tid_ptr, child_virtual_tid }) =
+            &mut self.thread(id).exit_action
         else {
             return Err(Error::System {
                 what: "tracing a new thread that has no matching clone call",
                 error: std::io::ErrorKind::Other.into(),
             });
         };
-        *child_tid_slot = Some(virtual_tid);
-        let (creates_thread, tid_addresses) =
-            (*creates_thread, [(tid, *parent_tid_address), (child_tid, *child_tid_address)]);
+        *child_virtual_tid = Some(virtual_tid);
+        let creates_thread = *is_thread;
+        let tid_addresses = [(tid, *parent_tid_ptr), (child_tid, *child_tid_ptr)];
         for (target_tid, address) in tid_addresses.into_iter().filter(|&(_, address)| address != 0) {
             // Ignore a bad address, because the kernel's own write to it failed too.
             let _ = Memory(target_tid).write(address, &virtual_tid.to_le_bytes());

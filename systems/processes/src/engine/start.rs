@@ -1,5 +1,6 @@
 //! Starts a program under `ptrace`, with the cluster's simulated clock in place of the host's clock.
 
+use std::collections::VecDeque;
 use std::fs::File;
 use std::io;
 use std::os::fd::OwnedFd;
@@ -84,19 +85,16 @@ impl Engine {
         let landlock = node_state.files.landlock_ruleset();
         let mut command = Command::new(&program.path);
         command.current_dir(start_dir).stdin(stdin).stdout(stdout).stderr(stderr);
-        let (page_fd, channel_sender, file_size_bytes) =
-            (node_state.clock.page_fd(), self.descriptor_channel.sender(), self.limits.written_bytes);
         let image = ExecImage::new(program, exec_plan).map_err(start_error)?;
         let filter = build_seccomp_filter(&image, self.hides_host_details).map_err(start_error)?;
-        let dir = File::open(&self.nodes[node.0].dir).map_err(start_error)?.into();
         sys::configure_tracing(
             &mut command,
             SpawnConfig {
-                node_dir: dir,
-                clock_page_fd: page_fd,
-                channel_fd: channel_sender,
+                node_dir: File::open(&node_state.dir).map_err(start_error)?.into(),
+                clock_page_fd: node_state.clock.page_fd(),
+                channel_fd: self.descriptor_channel.sender(),
                 seccomp_filter: filter,
-                max_file_size_bytes: file_size_bytes,
+                max_file_size_bytes: self.limits.written_bytes,
                 landlock_ruleset: landlock,
                 image,
                 resets_inherited_state: self.hides_host_details,
@@ -187,25 +185,20 @@ pub(crate) fn start_error(program: &Program) -> impl Fn(io::Error) -> Error + Co
 fn create_stdio_pipes() -> io::Result<(OwnedFd, OwnedFd, StdioPipes)> {
     let (stdin_reader, stdin_writer) = io::pipe()?;
     let (stdout_reader, stdout_writer) = io::pipe()?;
-    let (stdin_writer, stdout_reader) =
-        (File::from(OwnedFd::from(stdin_writer)), File::from(OwnedFd::from(stdout_reader)));
-    for file in [&stdin_writer, &stdout_reader] {
+    let input = File::from(OwnedFd::from(stdin_writer));
+    let output = File::from(OwnedFd::from(stdout_reader));
+    for file in [&input, &output] {
         fcntl(file, FcntlArg::F_SETFL(OFlag::O_NONBLOCK))?;
     }
-    let output_inode = stdout_reader.metadata()?.ino();
-    let (input_buffer, output_buffer) = Default::default();
-    Ok((
-        stdin_reader.into(),
-        stdout_writer.into(),
-        StdioPipes {
-            input: Some(stdin_writer),
-            pending_input: input_buffer,
-            close_input_when_drained: false,
-            output: stdout_reader,
-            output_inode,
-            pending_output: output_buffer,
-        },
-    ))
+    let pipes = StdioPipes {
+        input: Some(input),
+        pending_input: VecDeque::new(),
+        close_input_when_drained: false,
+        output_inode: output.metadata()?.ino(),
+        output,
+        pending_output: Vec::new(),
+    };
+    Ok((stdin_reader.into(), stdout_writer.into(), pipes))
 }
 
 /// Builds the seccomp filter. The filter traces every system call except the following:
