@@ -237,10 +237,7 @@ impl Carrier {
         links: &mut impl Links,
     ) -> Result<(), Error> {
         while let Some(flow) = self.flows.get_mut(&side).filter(|flow| flow.has_due_segment(now)) {
-            let user_timeout = match side {
-                Side::Program(end) => hosts.timeouts(end).unacknowledged,
-                _ => None,
-            };
+            let user_timeout = side.user_timeout(hosts);
             match flow.way(now, links) {
                 Way::Open => {}
                 Way::Held => {

@@ -4,7 +4,7 @@ use std::collections::VecDeque;
 use std::net::SocketAddrV4;
 use std::time::Duration;
 
-use super::{Client, Links, Packet, PacketKind, Way};
+use super::{Client, Hosts, Links, Packet, PacketKind, Way};
 use crate::{End, Refusal};
 
 /// The owner of one end of a connection.
@@ -14,6 +14,14 @@ pub(super) enum Side {
     Client(Client),
     /// A machine's kernel, which responds to segments that match none of its sockets.
     Kernel(u64),
+}
+
+impl Side {
+    /// Returns the `TCP_USER_TIMEOUT` that the program on this side has set.
+    pub(super) fn user_timeout(self, hosts: &impl Hosts) -> Option<Duration> {
+        let Side::Program(end) = self else { return None };
+        hosts.timeouts(end).unacknowledged
+    }
 }
 
 /// A simplified TCP segment.

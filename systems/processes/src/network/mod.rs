@@ -31,7 +31,6 @@ pub struct Network {
     /// The mean one-way latency of a segment.
     pub latency: Duration,
     rng_state: u64,
-    hosts: Vec<(Ipv4Addr, NodeId)>,
     partitions: Vec<Partition>,
     carrier: Carrier,
     client_count: u64,
@@ -73,7 +72,6 @@ impl Network {
             engine,
             latency: Duration::from_millis(1),
             rng_state: seed,
-            hosts: Vec::new(),
             partitions: Vec::new(),
             carrier: Carrier::default(),
             client_count: 0,
@@ -85,7 +83,6 @@ impl Network {
     pub fn add_node(&mut self, name: &str, address: impl Into<Ipv4Addr>) -> Result<NodeId, Error> {
         let address = address.into();
         let node = self.engine.add_node(Machine { name: name.to_owned(), address })?;
-        self.hosts.push((address, node));
         self.carrier.add_host(address, node);
         Ok(node)
     }
@@ -152,7 +149,7 @@ impl Network {
 
     fn route_event(&mut self, event: Event) {
         if let Event::Dials { end, node, to, .. } = event
-            && !self.hosts.iter().any(|(address, _)| address == to.ip())
+            && self.carrier.node_at(*to.ip()).is_none()
         {
             self.engine.refuse(end, Refusal::Unreachable);
             return self.pending_events.push(NetworkEvent::Unreachable(node, to));

@@ -47,10 +47,7 @@ impl Carrier {
         else {
             return Ok(());
         };
-        let user_timeout = match side {
-            Side::Program(end) => hosts.timeouts(end).unacknowledged,
-            _ => None,
-        };
+        let user_timeout = side.user_timeout(hosts);
         let deadline = unacknowledged_since + user_timeout.unwrap_or(ACK_TIMEOUT);
         if now >= deadline {
             return self.time_out_connection(side, hosts);
