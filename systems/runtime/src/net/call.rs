@@ -34,6 +34,11 @@ impl CallError {
         let text = format!("{node} did not answer within {timeout:?}");
         CallError::Lost(FailureReason::NoReply(node.into()).sent_as(text))
     }
+
+    /// Returns the error for a request that was not sent because `node` could not be reached.
+    pub(crate) fn unreachable(node: &str, text: String) -> CallError {
+        CallError::NotSent(FailureReason::Unreachable(node.into()).sent_as(text))
+    }
 }
 
 /// The reason why a node could not serve a request, and whether the request may still take effect.

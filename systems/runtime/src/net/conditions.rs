@@ -210,7 +210,7 @@ impl LinkConditions {
     /// Sets the conditions for messages from one host to another.
     pub fn set(&self, from: &str, to: &str, conditions: Conditions) {
         self.has_conditions.store(true, Ordering::Relaxed);
-        let mut links = self.links.lock().expect("the mutex is not poisoned");
+        let mut links = self.lock_links();
         let link = links.entry(from.to_owned()).or_default().entry(to.to_owned()).or_insert_with(|| Link {
             conditions: Conditions::default(),
             rng: labeled_rng(self.seed, &format!("weather {from} to {to}")),
@@ -226,13 +226,13 @@ impl LinkConditions {
 
     /// Returns the `(from, to)` pair of every link on which conditions were ever set.
     pub fn links(&self) -> Vec<(String, String)> {
-        let links = self.links.lock().expect("the mutex is not poisoned");
+        let links = self.lock_links();
         links.iter().flat_map(|(from, links)| links.keys().map(|to| (from.clone(), to.clone()))).collect()
     }
 
     /// Returns the number of messages from `from` to `to` that each fault has affected so far.
     pub fn fault_counts(&self, from: &str, to: &str) -> MessageFaultCounts {
-        let links = self.links.lock().expect("the mutex is not poisoned");
+        let links = self.lock_links();
         links.get(from).and_then(|links| links.get(to)).map(|link| link.counts).unwrap_or_default()
     }
 
@@ -257,7 +257,11 @@ impl LinkConditions {
 
     /// Locks the link table. Returns `None` without locking if conditions were never set on any link.
     fn lock_links_if_configured(&self) -> Option<MutexGuard<'_, Links>> {
-        self.has_conditions().then(|| self.links.lock().expect("the mutex is not poisoned"))
+        self.has_conditions().then(|| self.lock_links())
+    }
+
+    fn lock_links(&self) -> MutexGuard<'_, Links> {
+        self.links.lock().expect("the mutex is not poisoned")
     }
 
     /// Randomly chooses the outcome for a datagram.

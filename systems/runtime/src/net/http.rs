@@ -18,7 +18,6 @@ use hyper::{Request, Response};
 use hyper_util::rt::TokioIo;
 use hyper_util::service::TowerToHyperService;
 
-use crate::annotations::failures::FailureReason;
 use crate::causes::StreamCauses;
 use crate::net::call::CallError;
 use crate::net::{Net, Stream};
@@ -174,11 +173,7 @@ impl Client {
             return Ok(connection);
         }
         let stream = self.net.connect(node, self.port, self.timeout).await?;
-        handshake(stream).await.map_err(|error| {
-            CallError::NotSent(
-                FailureReason::Unreachable(node.to_string()).sent_as(format!("no HTTP with {node}: {error}")),
-            )
-        })
+        handshake(stream).await.map_err(|error| CallError::unreachable(node, format!("no HTTP with {node}: {error}")))
     }
 }
 

@@ -63,7 +63,6 @@ use tokio::io::{AsyncRead, AsyncWrite, ReadBuf};
 use tokio::time::Sleep;
 
 use crate::annotations::checks::CHECKS_HOST;
-use crate::annotations::failures::FailureReason;
 use crate::causes::{CauseRecorder, ItemOperations, Outgoing, StreamCauses};
 use crate::net::call::CallError;
 use crate::net::conditions::{DeliveryOutcome, LinkConditions};
@@ -232,14 +231,8 @@ impl Net {
     pub async fn connect(&self, host: &Arc<str>, port: u16, timeout: Duration) -> Result<Stream, CallError> {
         match tokio::time::timeout(timeout, self.open_stream(host, port)).await {
             Ok(Ok(stream)) => Ok(stream),
-            Ok(Err(error)) => Err(CallError::NotSent(
-                FailureReason::Unreachable(host.to_string())
-                    .sent_as(format!("no connection to {host}: {}", error.kind())),
-            )),
-            Err(_) => Err(CallError::NotSent(
-                FailureReason::Unreachable(host.to_string())
-                    .sent_as(format!("no connection to {host} within {timeout:?}")),
-            )),
+            Ok(Err(error)) => Err(CallError::unreachable(host, format!("no connection to {host}: {}", error.kind()))),
+            Err(_) => Err(CallError::unreachable(host, format!("no connection to {host} within {timeout:?}"))),
         }
     }
 

@@ -4,7 +4,7 @@
 
 use std::future::Future;
 use std::pin::Pin;
-use std::sync::{Arc, Mutex};
+use std::sync::{Arc, Mutex, MutexGuard};
 use std::task::{Context, Poll, Waker, ready};
 
 use futures::future::LocalBoxFuture;
@@ -39,18 +39,18 @@ impl PauseGate {
 
     /// Returns the host of the process that owns the current task, if known.
     pub fn current_host() -> Option<Arc<str>> {
-        PauseGate::current().0.lock().expect("the mutex is not poisoned").host.clone()
+        PauseGate::current().lock_state().host.clone()
     }
 
     /// Pauses the process.
     pub fn pause(&self) {
-        self.0.lock().expect("the mutex is not poisoned").is_paused = true;
+        self.lock_state().is_paused = true;
     }
 
     /// Resumes the process.
     pub fn resume(&self) {
         let wakers = {
-            let mut state = self.0.lock().expect("the mutex is not poisoned");
+            let mut state = self.lock_state();
             state.is_paused = false;
             std::mem::take(&mut state.wakers)
         };
@@ -61,7 +61,7 @@ impl PauseGate {
 
     /// Returns `true` if the process is paused.
     pub fn is_paused(&self) -> bool {
-        self.0.lock().expect("the mutex is not poisoned").is_paused
+        self.lock_state().is_paused
     }
 
     /// Runs `process`, and every task that it spawns, under the control of this gate. It inherits the caller's parents.
@@ -83,12 +83,16 @@ impl PauseGate {
 
     /// Returns `Ready` if the process is running. Otherwise, registers the task to be woken when the process resumes.
     fn poll_open(&self, cx: &Context<'_>) -> Poll<()> {
-        let mut state = self.0.lock().expect("the mutex is not poisoned");
+        let mut state = self.lock_state();
         if state.is_paused {
             state.wakers.push(cx.waker().clone());
             return Poll::Pending;
         }
         Poll::Ready(())
+    }
+
+    fn lock_state(&self) -> MutexGuard<'_, State> {
+        self.0.lock().expect("the mutex is not poisoned")
     }
 }
 

@@ -4,7 +4,7 @@ use bytes::Bytes;
 
 use super::handshake;
 use super::keyspace::Keyspace;
-use super::reply::{CommandError, CommandResult, Reply, parse_integer};
+use super::reply::{CommandError, CommandResult, Reply, parse_integer, require_integer};
 use super::session::{Session, Transaction};
 
 type Handler = fn(&Keyspace, &mut Session, &[Bytes]) -> CommandResult;
@@ -113,7 +113,7 @@ fn select(_: &Keyspace, _: &mut Session, args: &[Bytes]) -> CommandResult {
 
 /// Implements `WAIT`. There are no replicas, so it returns 0 without waiting for the timeout.
 fn wait(_: &Keyspace, _: &mut Session, args: &[Bytes]) -> CommandResult {
-    parse_integer(&args[0]).ok_or(CommandError::NOT_AN_INTEGER)?;
+    require_integer(&args[0])?;
     let timeout = parse_integer(&args[1]).ok_or(CommandError::new("ERR timeout is not an integer or out of range"))?;
     if timeout < 0 {
         return Err(CommandError::new("ERR timeout is negative"));

@@ -144,6 +144,11 @@ pub(super) fn parse_integer(bytes: &[u8]) -> Option<i64> {
     (value.to_string() == text).then_some(value)
 }
 
+/// Parses an integer like [`parse_integer`], and fails with the usual error of Redis.
+pub(super) fn require_integer(bytes: &[u8]) -> Result<i64, CommandError> {
+    parse_integer(bytes).ok_or(CommandError::NOT_AN_INTEGER)
+}
+
 #[cfg(test)]
 mod tests {
     use super::*;

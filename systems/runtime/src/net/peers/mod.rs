@@ -168,11 +168,8 @@ impl Links {
     async fn connection_for(&self, peer: &Arc<str>, body: &Body, timeout: Duration) -> Result<Connection, CallError> {
         let start_time = tokio::time::Instant::now();
         let result = tokio::time::timeout(timeout, self.get_or_connect(peer, timeout)).await;
-        let result = result.unwrap_or_else(|_| {
-            Err(CallError::NotSent(
-                FailureReason::Unreachable(peer.to_string()).sent_as(format!("no link to {peer} within {timeout:?}")),
-            ))
-        });
+        let result = result
+            .unwrap_or_else(|_| Err(CallError::unreachable(peer, format!("no link to {peer} within {timeout:?}"))));
 
         if let (Err(_), Some(recorder)) = (&result, self.net.cause_recorder()) {
             recorder.record_unsent(UnsentRequest {

@@ -3,7 +3,7 @@
 use bytes::Bytes;
 
 use crate::redis::keyspace::{Keyspace, Text, Value};
-use crate::redis::reply::{CommandError, CommandResult, Reply, parse_integer};
+use crate::redis::reply::{CommandError, CommandResult, Reply, require_integer};
 
 pub(super) fn incr(keyspace: &mut Keyspace, args: &[Bytes]) -> CommandResult {
     increment(keyspace, &args[0], 1)
@@ -14,11 +14,11 @@ pub(super) fn decr(keyspace: &mut Keyspace, args: &[Bytes]) -> CommandResult {
 }
 
 pub(super) fn incrby(keyspace: &mut Keyspace, args: &[Bytes]) -> CommandResult {
-    increment(keyspace, &args[0], parse_integer(&args[1]).ok_or(CommandError::NOT_AN_INTEGER)?)
+    increment(keyspace, &args[0], require_integer(&args[1])?)
 }
 
 pub(super) fn decrby(keyspace: &mut Keyspace, args: &[Bytes]) -> CommandResult {
-    let delta = parse_integer(&args[1]).ok_or(CommandError::NOT_AN_INTEGER)?;
+    let delta = require_integer(&args[1])?;
     increment(keyspace, &args[0], delta.checked_neg().ok_or(CommandError::DECREMENT_OVERFLOW)?)
 }
 
@@ -26,7 +26,7 @@ pub(super) fn decrby(keyspace: &mut Keyspace, args: &[Bytes]) -> CommandResult {
 /// create an empty string.
 fn increment(keyspace: &mut Keyspace, key: &Bytes, delta: i64) -> CommandResult {
     let old_value = match keyspace.read::<Text>(key)? {
-        Some(text) => parse_integer(text).ok_or(CommandError::NOT_AN_INTEGER)?,
+        Some(text) => require_integer(text)?,
         None => 0,
     };
     let new_value = old_value.checked_add(delta).ok_or(CommandError::OVERFLOW)?;

@@ -5,7 +5,7 @@
 use bytes::Bytes;
 
 use crate::redis::keyspace::Keyspace;
-use crate::redis::reply::{CommandError, CommandResult, Reply, parse_integer};
+use crate::redis::reply::{CommandError, CommandResult, Reply, require_integer};
 
 /// How a command expresses a deadline. The variants have the names of the options of `SET`.
 #[derive(Clone, Copy, PartialEq, Eq)]
@@ -41,7 +41,7 @@ impl TimeFormat {
 
     /// Converts an argument of the command `name` to a deadline in milliseconds.
     fn parse(self, keyspace: &Keyspace, time: &[u8], name: &str) -> Result<i64, CommandError> {
-        let time = parse_integer(time).ok_or(CommandError::NOT_AN_INTEGER)?;
+        let time = require_integer(time)?;
         let time_ms = time.checked_mul(self.unit_ms()).ok_or_else(|| invalid_time(name))?;
         time_ms.checked_add(self.origin_ms(keyspace)).ok_or_else(|| invalid_time(name))
     }

@@ -3,7 +3,7 @@
 use bytes::Bytes;
 
 use crate::redis::keyspace::{Hash, Keyspace};
-use crate::redis::reply::{CommandError, CommandResult, Reply, parse_integer};
+use crate::redis::reply::{CommandError, CommandResult, Reply, parse_integer, require_integer};
 
 pub(super) fn hset(keyspace: &mut Keyspace, args: &[Bytes]) -> CommandResult {
     set_fields(keyspace, args, "hset").map(Reply::from_count)
@@ -78,7 +78,7 @@ pub(super) fn hlen(keyspace: &mut Keyspace, args: &[Bytes]) -> CommandResult {
 }
 
 pub(super) fn hincrby(keyspace: &mut Keyspace, args: &[Bytes]) -> CommandResult {
-    let delta = parse_integer(&args[2]).ok_or(CommandError::NOT_AN_INTEGER)?;
+    let delta = require_integer(&args[2])?;
     keyspace.edit(&args[0], |hash: &mut Hash| {
         let old_value = match hash.get(&args[1]) {
             Some(value) => parse_integer(value).ok_or(CommandError::HASH_NOT_AN_INTEGER)?,

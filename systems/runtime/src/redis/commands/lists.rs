@@ -3,7 +3,7 @@
 use bytes::Bytes;
 
 use crate::redis::keyspace::{Keyspace, List};
-use crate::redis::reply::{CommandError, CommandResult, Reply, parse_integer};
+use crate::redis::reply::{CommandError, CommandResult, Reply, parse_integer, require_integer};
 
 pub(super) fn lpush(keyspace: &mut Keyspace, args: &[Bytes]) -> CommandResult {
     push(keyspace, args, List::push_front)
@@ -56,8 +56,8 @@ fn pop(keyspace: &mut Keyspace, args: &[Bytes], command_name: &str, pop: PopFn) 
 
 /// Returns the elements from the first index to the last index, inclusive. A negative index counts from the end.
 pub(super) fn lrange(keyspace: &mut Keyspace, args: &[Bytes]) -> CommandResult {
-    let first_index = parse_integer(&args[1]).ok_or(CommandError::NOT_AN_INTEGER)?;
-    let last_index = parse_integer(&args[2]).ok_or(CommandError::NOT_AN_INTEGER)?;
+    let first_index = require_integer(&args[1])?;
+    let last_index = require_integer(&args[2])?;
     let Some(members) = keyspace.read::<List>(&args[0])? else {
         return Ok(Reply::Array(Vec::new()));
     };
