@@ -2,7 +2,7 @@
 //! events happened.
 
 use std::collections::BTreeMap;
-use std::sync::{Arc, Mutex};
+use std::sync::{Arc, Mutex, MutexGuard};
 use std::time::Duration;
 
 use netsplit_checker::{Actor, Event, History, Kind, Value};
@@ -62,22 +62,28 @@ impl SharedHistory {
 
     /// Returns the index that the next event will get.
     pub(crate) fn next_index(&self) -> usize {
-        self.history.lock().expect("the mutex is not poisoned").events.len()
+        self.lock().events.len()
     }
 
     /// Changes the node of a recorded invocation to the node that completed the operation, after other nodes had
     /// refused it.
     pub(crate) fn set_invocation_node(&self, invocation_index: usize, node: &Arc<str>) {
-        self.history.lock().expect("the mutex is not poisoned").events[invocation_index].node = Some(node.clone());
+        self.lock().events[invocation_index].node = Some(node.clone());
     }
 
     /// Records the start or the end of a fault, with its target hosts.
     pub(crate) fn record_fault(&self, time: Duration, step: &Step, hosts: &[String], is_start: bool) {
         let family = step.fault.family();
         let event_name = if is_start { family.into() } else { format!("heal-{family}").into() };
-        self.record_info("nemesis", time, None, event_name, format!("{}: {}", step.id, step.fault.describe(hosts)));
+        self.record_info(
+            "nemesis",
+            time,
+            None,
+            event_name,
+            Value::text(format!("{}: {}", step.id, step.fault.describe(hosts))),
+        );
         if self.lists_fault_hosts
-            && let Some(event) = self.history.lock().expect("the mutex is not poisoned").events.last_mut()
+            && let Some(event) = self.lock().events.last_mut()
         {
             event.key = Value::list(hosts.iter().map(|host| Value::from(host.as_str())));
         }
@@ -96,7 +102,13 @@ impl SharedHistory {
 
     /// Records that a node is permanently down.
     pub(crate) fn record_permanent_crash(&self, time: Duration, node: &str) {
-        self.record_info("nemesis", time, Some(node), "dead".into(), format!("{node} is dead and does not come back"));
+        self.record_info(
+            "nemesis",
+            time,
+            Some(node),
+            "dead".into(),
+            Value::text(format!("{node} is dead and does not come back")),
+        );
     }
 
     /// Records that a process exited on its own.
@@ -106,7 +118,7 @@ impl SharedHistory {
             time,
             Some(&exit.host),
             EXIT_EVENT.into(),
-            format!("{}: {}", exit.host, exit.reason),
+            Value::text(format!("{}: {}", exit.host, exit.reason)),
         );
     }
 
@@ -118,20 +130,10 @@ impl SharedHistory {
 
     /// Records an event at the current time that belongs to no client, so that consistency checkers ignore it.
     pub fn record_observation(&self, actor: &str, name: &str, value: Value) {
-        self.append(Event {
-            index: 0,
-            time: message_log::now(),
-            process: Actor::Other(actor.into()),
-            node: None,
-            kind: Kind::Info,
-            f: name.into(),
-            key: Value::Nil,
-            value,
-            error: None,
-        });
+        self.record_info(actor, message_log::now(), None, name.into(), value);
     }
 
-    fn record_info(&self, actor: &str, time: Duration, node: Option<&str>, event_name: Arc<str>, description: String) {
+    fn record_info(&self, actor: &str, time: Duration, node: Option<&str>, event_name: Arc<str>, value: Value) {
         self.append(Event {
             index: 0,
             time,
@@ -140,24 +142,28 @@ impl SharedHistory {
             kind: Kind::Info,
             f: event_name,
             key: Value::Nil,
-            value: Value::text(description),
+            value,
             error: None,
         });
     }
 
     /// Calls `inspect` with the events so far.
     pub fn with_events<T>(&self, inspect: impl FnOnce(&[Event]) -> T) -> T {
-        inspect(&self.history.lock().expect("the mutex is not poisoned").events)
+        inspect(&self.lock().events)
     }
 
     /// Removes and returns the history.
     pub(crate) fn take(&self) -> History {
-        std::mem::take(&mut self.history.lock().expect("the mutex is not poisoned"))
+        std::mem::take(&mut self.lock())
     }
 
     fn append(&self, mut event: Event) {
-        let mut history = self.history.lock().expect("the mutex is not poisoned");
+        let mut history = self.lock();
         event.index = history.events.len() as u64;
         history.events.push(event);
+    }
+
+    fn lock(&self) -> MutexGuard<'_, History> {
+        self.history.lock().expect("the mutex is not poisoned")
     }
 }
