@@ -19,10 +19,7 @@
 //! | [`wording`] | Puts the figures into words. |
 //! | [`study`] | Reads a study file, decides which designs meet its requirements, and compares with a baseline. |
 //! | [`side_by_side`] | Renders the screen, the page and the CSV files. |
-//!
-//! [`bugs`] lists the buggy variants, with the workload and the faults that expose each bug.
 
-pub mod bugs;
 mod compat;
 pub mod experiment;
 pub mod inputs;

@@ -3,6 +3,7 @@
 use std::collections::BTreeSet;
 
 use netsplit_core::config::ProgramCluster;
+use netsplit_core::exhaustive::placements;
 use netsplit_nemesis::NONE;
 use netsplit_runtime::node::REDIS_HOST;
 use netsplit_runtime::system::Offer;
@@ -119,11 +120,10 @@ impl Experiment {
         first_node.chain(supporting_hosts).map(|host| vec![host]).filter(can_hit).collect()
     }
 
-    /// Returns the hosts that serve no clients, such as a database. A job is not a host.
+    /// Returns the hosts that serve no clients, such as a database.
     fn supporting_hosts(&self) -> Vec<String> {
         let nodes = self.sample.client_facing_nodes();
-        let is_job = |host: &str| self.sample.plan.cluster.as_ref().is_some_and(|cluster| cluster.is_job_node(host));
-        self.sample.cluster().hosts().into_iter().filter(|host| !nodes.contains(host) && !is_job(host)).collect()
+        placements::hosts(&self.sample).into_iter().filter(|host| !nodes.contains(host)).collect()
     }
 
     /// Returns the smaller side of each long partition. With several regions, each region in turn is isolated. Actions get

@@ -136,7 +136,6 @@ impl Experiment {
             nodes: self.sample.client_facing_nodes().len(),
             hosts: self.sample.cluster().hosts().len(),
             placement: self.placement.clone(),
-            timeout_scale: self.sample.node_timeout_scale(),
             searched: Placements::default(),
             observations: Vec::new(),
         };

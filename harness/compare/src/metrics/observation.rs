@@ -173,7 +173,7 @@ fn measure(completed_run: &CompletedRun<'_>, facts: &Facts<'_>, freshness: &Fres
             figures.convergence =
                 convergence::measure(operations, completed_run.fault_period().end, placement.nodes.len());
         }
-        _ => {}
+        Scenario::Probe(Probe::Redirects) => {}
     }
     figures
 }

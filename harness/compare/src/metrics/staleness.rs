@@ -48,10 +48,10 @@ pub(crate) fn aged_reads(operations: &[Operation<'_>], final_reads_from: Duratio
     aged_reads
 }
 
-/// Counts the reads that follow their own process's write of the same key, and those for which `misses(write, read)`.
+/// Counts the reads that follow their own process's write of the same key, and those for which `is_stale(write, read)`.
 pub(crate) fn missed_own_writes(
     operations: &[Operation<'_>],
-    misses: impl Fn(&Operation<'_>, &Operation<'_>) -> bool,
+    is_stale: impl Fn(&Operation<'_>, &Operation<'_>) -> bool,
 ) -> Ratio {
     let mut previous_by_process = BTreeMap::new();
     let mut missed = Ratio::default();
@@ -60,7 +60,7 @@ pub(crate) fn missed_own_writes(
         let follows_own_write =
             is_write(previous) && is_acknowledged(previous) && previous.invocation.key == operation.invocation.key;
         if follows_own_write && operation.f() == "read" && operation.is_ok() {
-            missed.record(misses(previous, operation));
+            missed.record(is_stale(previous, operation));
         }
     }
     missed

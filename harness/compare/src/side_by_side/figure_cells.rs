@@ -98,7 +98,8 @@ pub fn region_summaries(cards: &[Scorecard]) -> Vec<(String, Summary)> {
             ("Read latency", [figures::READ_P50, figures::READ_P99]),
             ("Write latency", [figures::WRITE_P50, figures::WRITE_P99]),
         ] {
-            summary.add_row(name, "", cards.iter().map(|card| latency_cell(card, &percentiles, index)));
+            let estimates = |card: &Scorecard| percentiles.each_ref().map(|figure| card.estimate(figure, Some(index)));
+            summary.add_row(name, "", cards.iter().map(estimates).map(TableCell::latency));
         }
         for row in &ROWS_OF_A_REGION {
             add_row(&mut summary, row, cards, Some(index));
@@ -110,22 +111,6 @@ pub fn region_summaries(cards: &[Scorecard]) -> Vec<(String, Summary)> {
 
 fn add_row(summary: &mut Summary, (name, figure, method): &Row, cards: &[Scorecard], region: Option<usize>) {
     summary.add_row(name, method, cards.iter().map(|card| to_cell(card, figure, region)));
-}
-
-fn latency_cell(card: &Scorecard, percentiles: &[Figure; 2], region: usize) -> TableCell {
-    let [Some(p50), Some(p99)] = percentiles.each_ref().map(|figure| card.estimate(figure, Some(region))) else {
-        return TableCell::not_measured();
-    };
-    let describe = |ms: f64| if ms.is_finite() { format!("{ms:.0}") } else { "failed".to_owned() };
-    let noisy_percentiles =
-        [("p50", p50), ("p99", p99)].into_iter().filter(|(_, time)| time.low < time.high && time.high.is_finite());
-    let evidence =
-        noisy_percentiles.map(|(name, time)| format!("{name} CI {}", format_interval(&percentiles[0], time))).collect();
-    let unit = if p99.value.is_finite() { " ms" } else { "" };
-    TableCell {
-        evidence,
-        ..TableCell::new(format!("{} / {}{unit}", describe(p50.value), describe(p99.value)), p99.value.is_infinite())
-    }
 }
 
 /// Formats a figure for the clients of one region, or for all clients.

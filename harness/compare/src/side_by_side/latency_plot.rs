@@ -4,6 +4,7 @@ use maud::{Markup, html};
 
 use crate::table::Scorecard;
 use crate::table::figures::{Figure, READ_P50, READ_P99, WRITE_P50, WRITE_P99};
+use crate::wording::figure_text::format_percentiles;
 
 /// The name, the median and the 99th percentile of each kind of request.
 const KINDS: [(&str, Figure, Figure); 2] = [("read", READ_P50, READ_P99), ("write", WRITE_P50, WRITE_P99)];
@@ -34,7 +35,7 @@ pub(super) fn render(cards: &[Scorecard]) -> Markup {
                                 span class={ "track " (name) } {
                                     i style=(width(p99)) {} b style=(width(p50)) {}
                                 }
-                                span { (format_ms(p50)) " / " (format_ms(p99)) }
+                                span { (format_percentiles(p50, p99)) }
                             }
                         }
                     }
@@ -42,10 +43,6 @@ pub(super) fn render(cards: &[Scorecard]) -> Markup {
             }
         }
     }
-}
-
-fn format_ms(ms: f64) -> String {
-    if ms.is_finite() { format!("{ms:.0}") } else { "failed".to_owned() }
 }
 
 struct Bar {

@@ -6,7 +6,6 @@ use netsplit_runtime::node::REDIS_HOST;
 use netsplit_runtime::system::parameters::REGION;
 
 use super::overview;
-use crate::bugs::BUGS;
 use crate::experiment::example::Example;
 use crate::inputs::{ComparedSystem, Settings, Situation};
 use crate::metrics::anomaly::{
@@ -96,12 +95,6 @@ pub fn notes(profiles: &[Profile], settings: &Settings) -> Vec<String> {
     if settings.is_detailed {
         notes.extend([describe_conditions(settings).join(" "), LIMITS.to_owned()]);
     }
-    if profiles.iter().any(|profile| profile.runs_in(Situation::Partition).list.is_empty()) {
-        notes.push(
-            "Availability in a partition is not measured for actions, or for fewer than three nodes without other services."
-                .to_owned(),
-        );
-    }
     if settings.regions.is_none() && profiles.iter().any(|profile| profile.nodes > 2 && profile.nodes.is_multiple_of(2))
     {
         notes.push(
@@ -137,14 +130,10 @@ fn describe_bug(profile: &Profile) -> Option<String> {
     let sign_of_flaw = if profile.is_trade_off() { Observed::FailsBeyondClaim } else { Observed::Refuted };
     let flaw = if profile.is_trade_off() { "makes a trade-off" } else { "has a deliberate bug" };
     let description = format!("{} {flaw}: {}.", profile.label(), bug.description);
-    Some(match BUGS.iter().find(|bug| bug.system == name) {
-        Some(bug) if profile.observed() != sign_of_flaw => format!(
-            "{description} These runs did not show its effect. Try `netsplit run {name} --workload {} --nemesis {} --seeds 0..50`.",
-            bug.workload,
-            bug.nemesis.replace(',', "+")
-        ),
-        _ => description,
-    })
+    if profile.observed() == sign_of_flaw {
+        return Some(description);
+    }
+    Some(format!("{description} These runs did not show its effect. Try `netsplit run {name} --seeds 0..50`."))
 }
 
 /// Says where the host is that decides the latency of a design in each region.

@@ -77,7 +77,7 @@ pub fn render_html(profiles: &[Profile], settings: &Settings, conclusions: &Conc
     let choice = decisions.iter().find(|decision| decision.chosen).map(|decision| decision.system.as_str());
     let main = html! {
         @if decisions.is_empty() { (facts) } @else { (render_conditions(settings)) (render_decision(cards, decisions, choice)) }
-        @for sentence in remarks::explanations(conclusions) { p { (render_inline_code(&sentence)) } }
+        @for sentence in remarks::explanations(conclusions, settings) { p { (render_inline_code(&sentence)) } }
         @for warning in notes::warnings(profiles) { p.weakness { (warning) } }
         @if let Some(changes) = changes { (render_changes(changes)) }
         (sweep_plots::render(cards))
@@ -157,7 +157,7 @@ fn render_details(profiles: &[Profile], cards: &[Scorecard], settings: &Settings
     let regions = region_summaries(cards);
     html! {
         details #figures {
-            summary { "All figures, with sample sizes and intervals" }
+            summary { "All figures, with counts and intervals" }
             (summary.render_adaptive_html())
             p.note { "CI is a 95% confidence interval, and a dash means that the figure was not measured." }
             @for note in notes::notes(profiles, settings) { p.note { (render_inline_code(&note)) } }

@@ -4,6 +4,7 @@ use netsplit_runtime::system::parameters::Value;
 
 use super::Conclusions;
 use super::overview::is_aside;
+use crate::inputs::Settings;
 use crate::report::formatting::format_list;
 use crate::table::Scorecard;
 use crate::table::scorecard::Guarantee;
@@ -27,7 +28,7 @@ pub fn remarks(cards: &[Scorecard]) -> Vec<String> {
 }
 
 /// Returns the sentences that explain surprising cells, both in the table and in the grid of requirements.
-pub fn explanations(Conclusions { cards, anomalies, .. }: &Conclusions<'_>) -> Vec<String> {
+pub fn explanations(Conclusions { cards, anomalies, .. }: &Conclusions<'_>, settings: &Settings) -> Vec<String> {
     let mut sentences = Vec::new();
     for card in cards.iter().filter(|card| matches!(card.guarantee, Guarantee::Refuted { .. })) {
         let mut examples = anomalies.iter().filter(|listed| listed.system == card.label);
@@ -35,12 +36,12 @@ pub fn explanations(Conclusions { cards, anomalies, .. }: &Conclusions<'_>) -> V
         sentences.extend(example.map(|listed| format!("{}. Run `{}`.", listed.description, listed.command)));
     }
 
-    let scale = cards.iter().map(|card| card.timeout_scale).max().filter(|scale| *scale > 1);
-    sentences.extend(scale.map(|scale| {
-        format!(
-            "For these links, simulated designs have {scale} times their usual timeouts, which lengthens every pause."
-        )
-    }));
+    let scale = settings.timeout_scale();
+    if scale > 1 && cards.iter().any(|card| !card.is_real) {
+        sentences.push(format!(
+            "For these links, simulated designs have {scale} times their default timeouts, which lengthens every pause."
+        ));
+    }
     sentences
 }
 

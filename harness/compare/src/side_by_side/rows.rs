@@ -4,11 +4,13 @@ use netsplit_runtime::system::Offer;
 
 use super::figure_cells::add_detailed_rows;
 use super::summary::Summary;
+use crate::inputs::Situation;
 use crate::judge::Overall;
 use crate::metrics::anomaly::{DUPLICATE_ALIAS, LOST_WRITE, STALE_READ};
 use crate::metrics::claim::Observed;
 use crate::metrics::freshness::LOST_DEFINITION;
 use crate::metrics::streams::RequestKind;
+use crate::table::situations::Kinds;
 use crate::table::{Profile, Scorecard};
 use crate::wording::cell::TableCell;
 
@@ -49,20 +51,18 @@ const ROWS: &[Row] = &[
     ("Minority availability", "The same at the other nodes.", |profile| {
         TableCell::availability(profile.side(false, |_| true).ends())
     }),
-    ("Read latency", "The p50 and the p99 of the successful plain reads without faults.", |profile| {
-        TableCell::latency(&profile.latencies(|kind| kind == RequestKind::Read))
+    ("Read latency", "The p50 and the p99 of the plain reads without faults.", |profile| {
+        latency(profile, |kind| kind == RequestKind::Read)
     }),
     ("Read + click latency", "The same for a read that also counts a click.", |profile| {
         if profile.lacks(Offer::Count) {
             return TableCell::not_measured();
         }
-        TableCell::latency(&profile.latencies(|kind| kind == RequestKind::Click))
+        latency(profile, |kind| kind == RequestKind::Click)
     }),
-    ("Write latency", "The same for an update.", |profile| {
-        TableCell::latency(&profile.latencies(|kind| kind == RequestKind::Write))
-    }),
+    ("Write latency", "The same for an update.", |profile| latency(profile, |kind| kind == RequestKind::Write)),
     ("Other request latency", "The same for other requests, such as transactions and actions.", |profile| {
-        TableCell::latency(&profile.latencies(|kind| kind == RequestKind::Other))
+        latency(profile, |kind| kind == RequestKind::Other)
     }),
 ];
 
@@ -76,6 +76,10 @@ pub fn summary(profiles: &[Profile], cards: &[Scorecard]) -> Summary {
         add_detailed_rows(&mut summary, cards);
     }
     summary
+}
+
+fn latency(profile: &Profile, kinds: Kinds) -> TableCell {
+    TableCell::latency([50, 99].map(|percent| profile.runs_in(Situation::Healthy).latency(kinds, None, percent)))
 }
 
 fn nodes(profile: &Profile) -> TableCell {

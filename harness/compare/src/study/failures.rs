@@ -31,13 +31,6 @@ pub(super) fn evaluate_named(card: &Scorecard, situation: &Situation, limit: Lim
 fn evaluate_during(card: &Scorecard, situation: &Situation, limit: Limit) -> Option<Finding> {
     let Limit { figure, region, value } = limit;
     let row = card.during(situation)?;
-    let estimate = row.estimate(figure, region)?;
-
-    // Such a figure grows for as long as the partition lasts, so it exceeds any limit in the end.
-    let is_unbounded = estimate.value.is_infinite() && estimate.at_least.is_finite();
-    if is_unbounded && *situation == Situation::Partition && [RPO.key, STALE_AGE.key].contains(&figure.key) {
-        return Some(Finding::new(Status::Missed, "unbounded"));
-    }
 
     // The search can reveal an anomaly that the workload's few requests do not.
     let sightings = match *figure {
@@ -49,6 +42,13 @@ fn evaluate_during(card: &Scorecard, situation: &Situation, limit: Limit) -> Opt
         && sightings.occurs_with(Cause::of_situation(situation))
     {
         return Some(Finding::new(Status::Missed, text));
+    }
+
+    let estimate = row.estimate(figure, region)?;
+    // Such a figure grows for as long as the partition lasts, so it exceeds any limit in the end.
+    let is_unbounded = estimate.value.is_infinite() && estimate.at_least.is_finite();
+    if is_unbounded && *situation == Situation::Partition && [RPO.key, STALE_AGE.key].contains(&figure.key) {
+        return Some(Finding::new(Status::Missed, "unbounded"));
     }
 
     let mut finding = compare_with_limit(figure, estimate, value);

@@ -30,8 +30,6 @@ pub struct Profile {
     /// The number of nodes and supporting hosts.
     pub(crate) hosts: usize,
     pub(crate) placement: Placement,
-    /// The factor by which slow links lengthen the timeouts of a simulated design.
-    pub(crate) timeout_scale: u32,
     /// The placements that the search has covered.
     pub(crate) searched: Placements,
     pub(crate) observations: Vec<Observation>,
@@ -65,7 +63,7 @@ impl Profile {
                 Scenario::Placement(_) => 0,
                 scenario if *scenario == Scenario::HEALTHY && anomaly.signature.is_none() => 2,
                 Scenario::Situation(..) => 1,
-                _ => 3,
+                Scenario::Probe(_) => 3,
             };
             (anomaly.is_race(), difficulty)
         });

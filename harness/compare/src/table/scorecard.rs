@@ -109,7 +109,6 @@ pub struct Scorecard {
     pub(crate) defaults: Defaults,
     /// The most that rounding to whole milliseconds has added to a latency.
     pub(crate) rounding_ms: f64,
-    pub(crate) timeout_scale: u32,
 }
 
 impl Scorecard {
@@ -172,7 +171,6 @@ impl Scorecard {
             region_stop: stop(Situation::RegionLoss, &region_name),
             pair_stop: stop(Situation::TwoNodeLoss, &|run| format!("the pair {}", run.run.scenario.hosts().join("+"))),
             rounding_ms: profile.rounding_ms(),
-            timeout_scale: profile.timeout_scale,
             defaults: Defaults {
                 disk_sync: settings.disk_sync.is_none(),
                 leader: has_regions && compared_system.can_lead_anywhere() && !compared_system.is_real(),

@@ -2,7 +2,7 @@
 
 use std::collections::BTreeSet;
 
-use netsplit_nemesis::NONE;
+use netsplit_nemesis::{Fault, NONE};
 use netsplit_runtime::system::{Level, LossReason, Offer};
 
 use super::profile::Profile;
@@ -93,7 +93,7 @@ impl Sightings {
             causes.remove(&Cause::RegionLoss);
         }
 
-        let families = profile.searched.faults.iter().map(|fault| fault.family());
+        let families = profile.searched.faults.iter().map(Fault::family);
         let open_families = families.filter(|family| !profile.compared_system.rules_out(name, family));
         Sightings {
             causes,

@@ -10,7 +10,7 @@ use super::figures::{
 use super::profile::{Profile, by_seed, with_example};
 use super::sightings::{Cause, Sightings};
 use crate::inputs::Situation;
-use crate::metrics::anomaly::LOST_WRITE;
+use crate::metrics::anomaly::{LOST_WRITE, STALE_READ};
 use crate::metrics::observation::Observation;
 use crate::metrics::stream::Stream;
 use crate::metrics::streams::{RequestKind, StreamId};
@@ -189,7 +189,7 @@ impl<'a> Runs<'a> {
             WRITE_P99 => self.latency(|kind| kind == RequestKind::Write, region, 99),
             DOWNTIME => self.pause(),
             STALE_READS => self.stale_share(),
-            STALE_AGE => self.worst_case(|run| run.figures.stale_age),
+            STALE_AGE => self.stale_age(),
             LOST_WRITES => self.lost_share(),
             RPO => self.recovery_point(region),
             _ => None,
@@ -197,11 +197,17 @@ impl<'a> Runs<'a> {
     }
 
     fn most_lost_writes(&self) -> u64 {
-        let losses = Sightings::new(self.profile, LOST_WRITE);
-        let has_example =
-            !self.situation.is_loss_of_hosts() && losses.occurs_with(Cause::of_situation(&self.situation));
         let counts = self.iter().filter_map(|run| run.figures.loss).map(|loss| loss.count);
-        counts.fold(u64::from(has_example && self.is_searched()), u64::max)
+        counts.fold(u64::from(self.has_example(LOST_WRITE)), u64::max)
+    }
+
+    /// If only the search had stale reads, their age is unknown.
+    fn stale_age(&self) -> Option<Estimate> {
+        self.worst_case(|run| run.figures.stale_age).filter(|age| age.value > 0.0 || !self.has_example(STALE_READ))
+    }
+
+    fn has_example(&self, anomaly: &str) -> bool {
+        self.is_searched() && Sightings::new(self.profile, anomaly).occurs_with(Cause::of_situation(&self.situation))
     }
 
     fn is_searched(&self) -> bool {
@@ -267,7 +273,7 @@ impl<'a> Runs<'a> {
     }
 
     /// Estimates a percentile for the clients that are not cut off.
-    pub(super) fn latency(&self, kinds: Kinds, region: Option<usize>, percent: u8) -> Option<Estimate> {
+    pub(crate) fn latency(&self, kinds: Kinds, region: Option<usize>, percent: u8) -> Option<Estimate> {
         let estimate = if self.situation == Situation::Healthy {
             let runs = self.iter().map(|run| latencies(run, kinds, region, true));
             Estimate::percentile(&Distribution::from_runs(runs), percent.into())

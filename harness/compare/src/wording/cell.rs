@@ -1,8 +1,8 @@
 //! Formats measurements as the cells of a table.
 
-use super::figure_text::format_thousands;
+use super::figure_text::{format_percentiles, format_thousands};
 use crate::report::format_count;
-use crate::statistics::{Distribution, Ratio, Share, to_ms};
+use crate::statistics::{Estimate, Ratio, Share};
 use crate::table::figures::AVAILABLE_PERCENT;
 
 /// One cell of the table.
@@ -83,23 +83,15 @@ impl TableCell {
     }
 
     /// Formats the median and the 99th percentile.
-    pub(crate) fn latency(latencies: &Distribution) -> TableCell {
-        let Some((p50, p99)) = latencies.percentile(50).zip(latencies.percentile(99)) else {
-            return TableCell::not_measured();
-        };
-        let describe = |percent| match latencies.interval(percent).map(|bound| bound.map(to_ms)) {
-            [Some(low), Some(high)] if low < high => Some(format!("p{percent} CI {low:.0}–{high:.0}")),
-            _ => None,
-        };
-        let sample_size = format!(
-            "{} in {}",
-            format_count(latencies.request_count(), "request"),
-            format_count(latencies.run_count(), "run")
-        );
-        TableCell {
-            evidence: std::iter::once(sample_size).chain([50, 99].into_iter().filter_map(describe)).collect(),
-            ..TableCell::plain(format!("{:.0} / {:.0} ms", to_ms(p50), to_ms(p99)))
-        }
+    pub(crate) fn latency(percentiles: [Option<Estimate>; 2]) -> TableCell {
+        let [Some(p50), Some(p99)] = percentiles else { return TableCell::not_measured() };
+        let intervals =
+            [("p50", p50), ("p99", p99)].into_iter().filter(|(_, ms)| ms.low < ms.high && ms.high.is_finite());
+        let evidence = intervals.map(|(name, ms)| format!("{name} CI {:.0}–{:.0}", ms.low, ms.high)).collect();
+
+        let unit = if p99.value.is_finite() { " ms" } else { "" };
+        let text = format_percentiles(p50.value, p99.value) + unit;
+        TableCell { evidence, ..TableCell::new(text, p99.value.is_infinite()) }
     }
 }
 

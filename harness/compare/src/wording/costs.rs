@@ -44,8 +44,8 @@ fn consistency_costs(card: &Scorecard) -> Vec<String> {
         let verb = if is_unreadable { "can lose" } else { "loses" };
         let clauses = [(Cause::Race, "requests race"), (Cause::ClockSkew, "clocks differ")].into_iter();
         let clauses = clauses.filter(|(cause, _)| losses.has(*cause)).map(|(_, clause)| clause.to_owned());
-        let causes: Vec<String> = describe_lasting_loss(card).into_iter().chain(clauses).collect();
-        costs.extend((!causes.is_empty()).then(|| format!("{verb} writes if {}", causes.join(" or "))));
+        let events: Vec<String> = describe_lasting_loss(card).into_iter().chain(clauses).collect();
+        costs.extend((!events.is_empty()).then(|| format!("{verb} writes if {}", events.join(" or "))));
     }
     let is_weak = matches!(&card.guarantee, Guarantee::Holds { name, .. } if is_weak_model(name));
     let stale_age = |situation| card.during(&situation).and_then(|row| row.value(&STALE_AGE));

@@ -35,6 +35,11 @@ pub(crate) fn format_interval(figure: &Figure, Estimate { low, high, .. }: Estim
     if high.is_finite() { format!("{low} to {}", format_value(figure, high)) } else { format!("{low} or more") }
 }
 
+/// Formats a median and a 99th percentile in milliseconds, as in `20 / 45`.
+pub(crate) fn format_percentiles(p50: f64, p99: f64) -> String {
+    [p50, p99].map(|ms| if ms.is_finite() { format!("{ms:.0}") } else { "failed".to_owned() }).join(" / ")
+}
+
 /// Formats a number with commas between thousands.
 pub fn format_thousands(number: u64) -> String {
     let digits = number.to_string();

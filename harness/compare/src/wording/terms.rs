@@ -160,17 +160,21 @@ pub(crate) fn stale_reads(card: &Scorecard) -> TableCell {
         };
     };
 
+    let Some((situation, age)) = oldest_read(card) else { return anomaly(causes) };
+    let is_unbounded = *situation == Situation::Partition && age.value.is_infinite();
+    let worst = if is_unbounded { "unbounded in a partition".to_owned() } else { format_age(age) };
+
     // An age says more than the fact that reads are stale without faults.
     let usual = match card.during(&Situation::Healthy).and_then(|row| row.estimate(&STALE_AGE, None)) {
+        _ if *situation == Situation::Healthy => return anomaly(worst),
         Some(age) if age.value.is_infinite() => format!("over {}", format_value(&STALE_AGE, age.at_least)),
         Some(age) if age.value > 0.0 => format_tenths(age.value),
-        _ => causes,
+        _ => return anomaly(format!("{causes}; {worst}")),
     };
-    anomaly(match oldest_read(card) {
-        None => usual,
-        Some((Situation::Healthy, age)) => format_age(age),
-        Some((Situation::Partition, age)) if age.value.is_infinite() => format!("{usual}; unbounded in a partition"),
-        Some((situation, age)) => format!("{usual}; {} {}", format_age(age), during(card, situation)),
+    anomaly(if is_unbounded {
+        format!("{usual}; {worst}")
+    } else {
+        format!("{usual}; {worst} {}", during(card, situation))
     })
 }
 

@@ -19,6 +19,7 @@ const MAX_REAL_PROGRAM_MOMENTS: u64 = 4;
 
 /// The times of one design, in milliseconds.
 #[derive(Clone, Copy, Debug, Default)]
+#[expect(clippy::struct_field_names, reason = "the suffix is the unit")]
 pub(super) struct Pace {
     /// The time at which the first write succeeded.
     pub(super) ready_ms: u64,

@@ -104,7 +104,8 @@ fn host_faults(family: &str, hosts: &[String]) -> Vec<Fault> {
             "power-loss" => faults.push(Fault::PowerLoss { hosts, torn_permille: 0 }),
             "pause" => faults.push(Fault::Pause { hosts }),
             _ => {
-                faults.extend([SKEW_MS, -SKEW_MS].map(|ms| Fault::Skew { hosts: hosts.clone(), clock: Skew::Jump(ms) }))
+                faults
+                    .extend([SKEW_MS, -SKEW_MS].map(|ms| Fault::Skew { hosts: hosts.clone(), clock: Skew::Jump(ms) }));
             }
         }
     }

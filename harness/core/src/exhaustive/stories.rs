@@ -31,6 +31,7 @@ const REAL_PROGRAM_MOMENTS: u64 = 2;
 const REAL_PROGRAM_GAP_MS: u64 = 50;
 
 /// The times at which the phases begin.
+#[expect(clippy::struct_field_names, reason = "the suffix is the unit")]
 struct Phases {
     preparation_ms: u64,
     first_reads_ms: u64,

@@ -167,6 +167,25 @@ impl crate::matrix::model_results::ModelResults {
 }
 
 #[doc(hidden)]
+impl crate::planted_bugs::bugs::Bug {
+    pub fn known(&self, registry: &crate::registry::Registry) -> Result<(), crate::registry::UnknownNameError> {
+        self.check_registered(registry)
+    }
+
+    pub fn shows(&self, signature: &crate::judge::signature::Signature) -> bool {
+        self.is_detected_by(signature)
+    }
+
+    pub fn first(
+        &self,
+        last_seed: u64,
+        registry: &crate::registry::Registry,
+    ) -> Result<Option<(u64, crate::judge::signature::Signature)>, netsplit_campaign::SweepError> {
+        self.first_detection(last_seed, registry)
+    }
+}
+
+#[doc(hidden)]
 impl crate::planted_bugs::BugResult {
     pub fn of(
         bug: crate::planted_bugs::bugs::Bug,

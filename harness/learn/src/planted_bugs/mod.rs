@@ -9,6 +9,7 @@
 //! and similar faults. A bug is *detected* if a run violates the variant's claim with one of the bug's expected
 //! anomalies. Any finding in a run of the correct implementation is a *false positive*.
 
+pub mod bugs;
 pub mod describe;
 
 use std::collections::BTreeMap;
@@ -25,7 +26,6 @@ use netsplit_campaign::jobs::{Jobs, JobsError};
 use netsplit_campaign::specification::cell::{Cell, RunParams};
 use netsplit_campaign::statistics::{TimeToDetection, time_to_detection};
 use netsplit_campaign::{SweepError, counterexamples};
-pub use netsplit_compare::bugs;
 
 /// The signatures found in each cell's runs, in the order of their seeds. Several bugs may share the cell of one correct
 /// implementation.

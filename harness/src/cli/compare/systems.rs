@@ -149,19 +149,14 @@ fn split_lists<'a>(lists: Vec<Source<'a>>, registry: &Registry) -> Result<Vec<So
 
         for name in names {
             let is_parameter = SystemName::parse(&name).base.contains('=') && !dir.join(&name).exists();
-            match sources.last_mut().filter(|_| is_parameter) {
-                Some(Source { name: previous, .. }) => *previous = format!("{previous} {name}"),
-                None => {
-                    let names = if is_config_path(&name) { Ok(vec![name]) } else { expand_lists(&name) };
-                    let names = names.map_err(|reason| CliError::usage(format!("{location}{reason}")))?;
-                    sources.extend(names.into_iter().map(|name| Source {
-                        name,
-                        label,
-                        dir,
-                        location: location.clone(),
-                    }));
-                }
+            if let Some(Source { name: previous, .. }) = sources.last_mut().filter(|_| is_parameter) {
+                *previous = format!("{previous} {name}");
+                continue;
             }
+
+            let names = if is_config_path(&name) { Ok(vec![name]) } else { expand_lists(&name) };
+            let names = names.map_err(|reason| CliError::usage(format!("{location}{reason}")))?;
+            sources.extend(names.into_iter().map(|name| Source { name, label, dir, location: location.clone() }));
         }
     }
     Ok(sources)

@@ -38,7 +38,7 @@ pub(super) fn print_results(
         print_paragraphs(&study::recommend(cards, decisions));
     }
 
-    print_paragraphs(&side_by_side::explanations(conclusions));
+    print_paragraphs(&side_by_side::explanations(conclusions, settings));
     for warning in side_by_side::warnings(profiles) {
         print_wrapped("", &format!("Warning: {warning}"));
     }

@@ -61,13 +61,15 @@ impl Batch<'_> {
             return Err(CliError::internal(format!("{DISAGREEMENT} with the files in {}", run.dir.display())));
         }
         if run.failure.is_none() {
-            describe_failure(&run).iter().for_each(|line| print_important(line));
+            for line in describe_failure(&run) {
+                print_important(&line);
+            }
         }
 
         let failure = run.failure.iter().filter(|_| self.shrink_failures).map(|(trial, _)| trial);
         let shrunk_runs = auto_shrink::shrink_each_finding(failure, self)?;
         let summary = Summary {
-            finished_runs: &[run],
+            finished_runs: std::slice::from_ref(&run),
             error_count: 0,
             skipped_seeds: &(0..0),
             requested_runs: 1,
@@ -116,7 +118,9 @@ fn print_results(search: &Search, case: &Case, runs: &[Finding<'_>], verdict: Ov
     let (without_fault, placements) = results.split_first().expect("a search has a run");
 
     let mut assessment = Assessment::default();
-    runs.iter().for_each(|run| assessment.add(&run.assessment));
+    for run in runs {
+        assessment.add(&run.assessment);
+    }
 
     let mut rows = vec![("no fault".to_owned(), without_fault.verdict.label().to_owned())];
     let mut left_out: Vec<String> =
