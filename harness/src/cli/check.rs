@@ -25,6 +25,7 @@ use super::summary::warn_of_omissions;
 use super::{CliError, consistency_model, fast_path, history_source, limits, netsplit_run};
 use crate::judge::{overall_verdict, worst_exit_code};
 use crate::registry::Registry;
+use crate::report::format_count;
 use crate::suggestions::{closest_names, did_you_mean};
 use serde_json::json;
 
@@ -523,9 +524,7 @@ pub(super) fn history_size(history: &History) -> HistorySize {
 }
 
 fn format_size(size: HistorySize) -> String {
-    let format_count =
-        |count: u64, singular: &str, plural: &str| format!("{count} {}", if count == 1 { singular } else { plural });
-    let processes = format_count(size.processes as u64, "process", "processes");
+    let processes = if size.processes == 1 { "1 process".to_owned() } else { format!("{} processes", size.processes) };
     let keys_suffix = if size.keys > 1 { format!(" on {} keys", size.keys) } else { String::new() };
-    format!("{} by {processes}{keys_suffix}", format_count(size.operations, "operation", "operations"))
+    format!("{} by {processes}{keys_suffix}", format_count(size.operations, "operation"))
 }

@@ -142,19 +142,17 @@ fn load_run_dir(
 
 /// Reads a run from its saved files, which contain everything except network messages and node logs.
 fn read_saved_run(dir: &Path) -> Result<(Recording, Results), CliError> {
-    let file_error = |name: &str| {
-        let path = dir.join(name);
-        move |error: &dyn std::fmt::Display| CliError::usage(format!("{}: {error}", path.display()))
-    };
+    let results_path = dir.join("results.json");
     let results: Results =
-        untrusted::read_json(&dir.join("results.json")).map_err(|error| file_error("results.json")(&error))?;
-    let history_file =
-        untrusted::open(&dir.join("history.jsonl")).map_err(|error| file_error("history.jsonl")(&error))?;
+        untrusted::read_json(&results_path).map_err(|error| CliError::in_file(&results_path, error))?;
+
+    let history_path = dir.join("history.jsonl");
+    let history_file = untrusted::open(&history_path).map_err(|error| CliError::in_file(&history_path, error))?;
     let imported = formats::read(BufReader::new(history_file), Some(Format::Jsonl))
-        .map_err(|error| file_error("history.jsonl")(&error))?;
+        .map_err(|error| CliError::in_file(&history_path, error))?;
     let times = imported.history.events.iter().map(|event| event.time);
     if times.chain([results.simulated]).any(|time| time > MAX_RUN_DURATION) {
-        return Err(file_error("history.jsonl")(&"the recorded times exceed the maximum length of a run"));
+        return Err(CliError::in_file(&history_path, "the recorded times exceed the maximum length of a run"));
     }
     Ok((Recording { history: imported.history, ..Recording::default() }, results))
 }

@@ -149,7 +149,7 @@ fn check_row(dir: &Path, row: &ManifestRow, options: Options) -> Result<(RowOutc
     let format = non_empty(&row.format).map(|format| format.parse()).transpose().map_err(CliError::usage)?;
     // Reading a named pipe could block forever.
     if file.exists() && !file.is_file() {
-        return Err(CliError::usage(format!("{}: not a regular file", file.display())));
+        return Err(CliError::in_file(&file, "not a regular file"));
     }
     let check_model = |model: &str| check_file(&file, model, init.as_deref(), format, options);
     let judgement = match check_model(&row.model) {

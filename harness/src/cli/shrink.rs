@@ -135,19 +135,18 @@ fn print_result(ShrunkRun { original_size, shrunk, analysis, dir }: &ShrunkRun, 
 
 /// Formats a table that compares the run's size before and after shrinking.
 fn size_table(size_before: &Size, size_after: &Size) -> Vec<String> {
-    let format_seconds = |length: Duration| format!("{} s", length.as_secs_f64());
-    let rows = [
-        ("", "before".to_owned(), "after".to_owned()),
-        ("faults", size_before.faults.to_string(), size_after.faults.to_string()),
-        ("operations", size_before.operations.to_string(), size_after.operations.to_string()),
-        ("setup", size_before.setup.to_string(), size_after.setup.to_string()),
-        ("final reads", size_before.final_reads.to_string(), size_after.final_reads.to_string()),
-        ("clients", size_before.clients.to_string(), size_after.clients.to_string()),
-        ("keys", size_before.keys.to_string(), size_after.keys.to_string()),
-        ("nodes", size_before.nodes.to_string(), size_after.nodes.to_string()),
-        ("duration", format_seconds(size_before.length), format_seconds(size_after.length)),
-    ];
-    rows.iter()
-        .map(|(label, before_text, after_text)| format!("  {label:<12}{before_text:>9}{after_text:>9}"))
-        .collect()
+    let row = |label: &str, cell: fn(&Size) -> String| {
+        format!("  {label:<12}{:>9}{:>9}", cell(size_before), cell(size_after))
+    };
+    vec![
+        format!("  {:<12}{:>9}{:>9}", "", "before", "after"),
+        row("faults", |size| size.faults.to_string()),
+        row("operations", |size| size.operations.to_string()),
+        row("setup", |size| size.setup.to_string()),
+        row("final reads", |size| size.final_reads.to_string()),
+        row("clients", |size| size.clients.to_string()),
+        row("keys", |size| size.keys.to_string()),
+        row("nodes", |size| size.nodes.to_string()),
+        row("duration", |size| format!("{} s", size.length.as_secs_f64())),
+    ]
 }

@@ -218,21 +218,16 @@ fn print_failure(ShrunkRun { original_size: size_before, shrunk, analysis, .. }:
 }
 
 /// Prints the top of the report. The checker's raw evidence follows only with `--verbose`.
-pub(super) fn print_summary(
-    Trial { case, recording, results }: &Trial,
-    analysis: &Analysis,
-    evidence: Option<&Evidence>,
-) {
-    let report = Report { case, recording, results, replay: "", frequency: None };
-    let (heading, summary) = report.heading_and_summary(analysis);
-    output::print_title(results.overall, &heading);
+pub(super) fn print_summary(trial: &Trial, analysis: &Analysis, evidence: Option<&Evidence>) {
+    let (heading, summary) = Report::of_trial(trial).heading_and_summary(analysis);
+    output::print_title(trial.results.overall, &heading);
     for (label, line) in &summary {
         output::print_labeled(label, line);
     }
     match evidence {
         Some(evidence) if output::is_verbose() => print_evidence(evidence),
         // The steps of a crash or a protocol error quote the program's output, which the summary does not include.
-        Some(evidence) if evidence.operations.is_empty() && case.settings().has_unstructured_logs => {
+        Some(evidence) if evidence.operations.is_empty() && trial.case.settings().has_unstructured_logs => {
             print_steps(evidence);
         }
         _ => {}
