@@ -2,7 +2,7 @@
 
 use std::time::Duration;
 
-use netsplit_report::table::Table;
+use netsplit_report::table::{Table, format_or_empty};
 use netsplit_runtime::system::Offer;
 
 use crate::inputs::Situation;
@@ -28,7 +28,7 @@ impl Record {
     }
 
     fn put_optional(&mut self, column: &str, cell: Option<impl std::fmt::Display>) {
-        self.put(column, cell.map(|cell| cell.to_string()).unwrap_or_default());
+        self.put(column, format_or_empty(cell));
     }
 
     fn put_counts(&mut self, total_column: &str, hits_column: &str, share: Share) {
@@ -84,7 +84,7 @@ fn headline_columns(profile: &Profile) -> Record {
     record.put("consistency", profile.consistency());
     record.put("runs", valid_runs.all);
     record.put("runs_valid", valid_runs.hits);
-    record.put("runs_failed", profile.failed_runs());
+    record.put("runs_failed", profile.failed_runs().hits);
     record.put_counts("writes_acknowledged", "writes_lost", profile.share(LOST_WRITE));
     record.put_counts("reads", "reads_stale", profile.share(STALE_READ));
     record.put("available_majority", format_number(fraction(profile.side(true, |_| true).ends()[0].total)));
@@ -155,14 +155,9 @@ pub fn staleness_table(profiles: &[Profile]) -> Table {
     for profile in profiles {
         let (width, bins) = profile.staleness().bins(BIN_COUNT);
         for (index, reads) in (0..).zip(bins).filter(|(_, reads)| reads.all > 0) {
-            let [from_ms, to_ms] = [index, index + 1].map(|index: u32| (width * index).as_millis().to_string());
-            table.rows.push(vec![
-                profile.label().to_owned(),
-                from_ms,
-                to_ms,
-                reads.all.to_string(),
-                reads.hits.to_string(),
-            ]);
+            let bounds_ms = [index, index + 1].map(|index: u32| (width * index).as_millis().to_string());
+            let counts = [reads.all, reads.hits].map(|count| count.to_string());
+            table.rows.push([&[profile.label().to_owned()], &bounds_ms[..], &counts].concat());
         }
     }
     table

@@ -9,7 +9,7 @@ use crate::wording::figure_text::{format_estimate, format_interval};
 /// The name of a row, its figure, and how the figure is measured.
 type Row = (&'static str, Figure, &'static str);
 
-const DETAILED_ROWS: [Row; 6] = [
+const DETAILED_ROWS: [Row; 9] = [
     (
         "Mean latency",
         figures::MEAN_LATENCY,
@@ -42,24 +42,25 @@ const DETAILED_ROWS: [Row; 6] = [
         "The messages between the hosts without faults, divided by the requests. Heartbeats and gossip count, so the figure \
          falls as the request rate rises.",
     ),
-];
-
-const RTO_METHOD: &str = "The recovery time: the pause after the loss of the region. The clients of \
-    the lost region survive, and move to the next nearest nodes.";
-
-const RPO_METHOD: &str = "The recovery point: how long before the loss of a region the oldest update was acknowledged that no surviving region \
-    returns. Messages on their way out of the region are lost with it. “Unreadable” means that the Redis server is gone or \
-    that the other regions cannot serve reads.";
-
-const REGIONAL_ROWS: [Row; 3] = [
     (
         "Cross-region bytes",
         figures::CROSS_REGION_BYTES,
         "The payload of the messages between the hosts of different regions, divided by the requests. The example systems \
          send uncompressed JSON and short values.",
     ),
-    ("Region lost: RTO", figures::RTO, RTO_METHOD),
-    ("Region lost: RPO", figures::RPO, RPO_METHOD),
+    (
+        "Region lost: RTO",
+        figures::RTO,
+        "The recovery time: the pause after the loss of the region. The clients of \
+         the lost region survive, and move to the next nearest nodes.",
+    ),
+    (
+        "Region lost: RPO",
+        figures::RPO,
+        "The recovery point: how long before the loss of a region the oldest update was acknowledged that no surviving region \
+         returns. Messages on their way out of the region are lost with it. “Unreadable” means that the Redis server is gone or \
+         that the other regions cannot serve reads.",
+    ),
 ];
 
 const ROWS_OF_A_REGION: [Row; 8] = [
@@ -85,7 +86,7 @@ const ROWS_OF_A_REGION: [Row; 8] = [
 
 /// Adds the rows of a detailed comparison. With several regions, they show the worst region.
 pub(super) fn add_detailed_rows(summary: &mut Summary, cards: &[Scorecard]) {
-    for row in DETAILED_ROWS.iter().chain(&REGIONAL_ROWS) {
+    for row in &DETAILED_ROWS {
         add_row(summary, row, cards, None);
     }
 }
@@ -93,7 +94,7 @@ pub(super) fn add_detailed_rows(summary: &mut Summary, cards: &[Scorecard]) {
 /// Returns the heading and the table of each region, if there are several.
 pub fn region_summaries(cards: &[Scorecard]) -> Vec<(String, Summary)> {
     let summarize = |(index, region): (usize, &String)| {
-        let mut summary = Summary::without_rows(cards.iter().map(|card| card.label.clone()));
+        let mut summary = Summary::of(cards);
         for (name, percentiles) in [
             ("Read latency", [figures::READ_P50, figures::READ_P99]),
             ("Write latency", [figures::WRITE_P50, figures::WRITE_P99]),
@@ -116,7 +117,7 @@ fn add_row(summary: &mut Summary, (name, figure, method): &Row, cards: &[Scoreca
 /// Formats a figure for the clients of one region, or for all clients.
 fn to_cell(card: &Scorecard, figure: &Figure, region: Option<usize>) -> TableCell {
     let Some(estimate) = card.estimate(figure, region) else { return TableCell::not_measured() };
-    let is_rpo = figure.key == figures::RPO.key;
+    let is_rpo = *figure == figures::RPO;
     let text = format_estimate(figure, estimate);
     let mut cell = match figure.unit {
         Unit::Availability => TableCell::new(text, estimate.value < AVAILABLE_SHARE),
@@ -126,7 +127,7 @@ fn to_cell(card: &Scorecard, figure: &Figure, region: Option<usize>) -> TableCel
     if estimate.value > 0.0 && estimate.low < estimate.high && estimate.high.is_finite() {
         cell.evidence.push(format!("CI {}", format_interval(figure, estimate)));
     }
-    let is_worst_case = [figures::RPO.key, figures::RTO.key, figures::CONVERGENCE.key].contains(&figure.key);
+    let is_worst_case = [figures::RPO, figures::RTO, figures::CONVERGENCE].contains(figure);
     // One seed meets only one phase of the timers.
     if is_worst_case && estimate.value.is_finite() && estimate.high.is_infinite() {
         cell.text = format!("≥ {}", cell.text);

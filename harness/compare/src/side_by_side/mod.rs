@@ -5,7 +5,7 @@
 //! | `overview`, `remarks`, `grid` | Build the default screen: the table, the remarks below it, and the requirements. |
 //! | `situations` | Presents the table of situations. |
 //! | `rows`, `figure_cells` | Define the rows of the detailed table, and those that a study adds. |
-//! | `summary`, `terminal_table` | Lay out a table. |
+//! | `summary` | Lays out a table. |
 //! | `notes` | Writes the title, the caveats and the descriptions of anomalies. |
 //! | `csv` | Produces the machine-readable tables. |
 //! | `page`, `markdown` | Render the HTML page and the Markdown file. |
@@ -27,7 +27,6 @@ mod situations;
 mod staleness_plots;
 mod summary;
 mod sweep_plots;
-mod terminal_table;
 
 pub use csv::{results_table, runs_table, staleness_table};
 pub use figure_cells::region_summaries;

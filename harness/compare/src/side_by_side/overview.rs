@@ -99,7 +99,7 @@ fn find_example(card: &Scorecard, row: &str, anomalies: &[ListedAnomaly]) -> Str
 /// Like [`overview`], with a link from each anomaly to its example.
 pub(super) fn with_examples(cards: &[Scorecard], anomalies: &[ListedAnomaly]) -> Summary {
     let cards = columns(cards);
-    let mut summary = Summary::without_rows(cards.iter().map(|card| card.label.clone()));
+    let mut summary = Summary::of(cards.iter().copied());
 
     if common(&cards, |card| card.service).is_none() {
         summary.add_row("Service", "", cards.iter().map(|card| TableCell::plain(card.service)));

@@ -1,4 +1,4 @@
-//! Draws the axes of a plot.
+//! Draws the axes of a plot, and styles its curves.
 
 use maud::{Markup, html};
 
@@ -8,6 +8,19 @@ pub(super) const TOP: f64 = 22.0;
 
 /// The height of a line of text, which is also the least distance between two labels.
 pub(super) const LINE: f64 = 12.0;
+
+/// The number of colors and dash patterns in the style sheet. Their combinations tell the curves apart.
+const COLOR_COUNT: usize = 6;
+const DASH_COUNT: usize = 3;
+
+pub(super) fn curve_class(index: usize) -> String {
+    format!("curve color-{} dash-{}", index % COLOR_COUNT, (index + index / COLOR_COUNT) % DASH_COUNT)
+}
+
+/// Renders a piece of a curve for a legend.
+pub(super) fn render_key(index: usize) -> Markup {
+    html! { svg.key viewBox="0 0 30 10" aria-hidden="true" { path class=(curve_class(index)) d="M0 5h30" {} } }
+}
 
 /// A linear axis that starts at zero.
 pub(super) struct Axis {

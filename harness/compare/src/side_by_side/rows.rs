@@ -28,7 +28,7 @@ const ROWS: &[Row] = &[
         |profile| TableCell::new(profile.observed().name(), profile.observed() != Observed::NotRefuted),
     ),
     ("Valid runs", "The runs that passed their checkers. A run in which hosts stay down has no verdict.", |profile| {
-        TableCell::new(TableCell::anomalies(profile.runs_with(&[Overall::Valid])).text, profile.failed_runs() > 0)
+        TableCell::new(TableCell::anomalies(profile.runs_with(&[Overall::Valid])).text, profile.failed_runs().hits > 0)
     }),
     ("Lost writes", LOST_DEFINITION, |profile| TableCell::anomaly_share(profile.share(LOST_WRITE))),
     ("Unreplicated writes", "The acknowledged writes that the final reads found at only some nodes.", |profile| {
@@ -68,7 +68,7 @@ const ROWS: &[Row] = &[
 
 /// Returns the detailed table, without the rows that were measured for none of the systems.
 pub fn summary(profiles: &[Profile], cards: &[Scorecard]) -> Summary {
-    let mut summary = Summary::without_rows(cards.iter().map(|card| card.label.clone()));
+    let mut summary = Summary::of(cards);
     for (name, method, to_cell) in ROWS {
         summary.add_row(name, method, profiles.iter().map(to_cell));
     }

@@ -20,20 +20,17 @@ pub(super) const CAPTION: &str = "Each cell shows the worst placement of a host 
 
 /// Returns the whole table, with the figures below each outcome.
 pub(super) fn full_table(cards: &[Scorecard]) -> Summary {
-    let mut summary = Summary::without_rows(cards.iter().map(|card| card.label.clone()));
-    add_rows(&mut summary, &Vec::from_iter(cards), |card, row| TableCell {
-        evidence: details(row),
-        ..outcome(card, row)
-    });
-    summary
+    to_table(cards, |card, row| TableCell { evidence: details(row), ..outcome(card, row) })
 }
 
 /// Returns the whole table for a terminal.
 pub fn situations(cards: &[Scorecard]) -> Summary {
-    let mut summary = Summary::without_rows(cards.iter().map(|card| card.label.clone()));
-    add_rows(&mut summary, &Vec::from_iter(cards), |card, row| {
-        TableCell::plain([vec![outcome(card, row).text], details(row)].concat().join("; "))
-    });
+    to_table(cards, |card, row| TableCell::plain([vec![outcome(card, row).text], details(row)].concat().join("; ")))
+}
+
+fn to_table(cards: &[Scorecard], to_cell: fn(&Scorecard, &SituationRow) -> TableCell) -> Summary {
+    let mut summary = Summary::of(cards);
+    add_rows(&mut summary, &Vec::from_iter(cards), to_cell);
     summary
 }
 

@@ -4,10 +4,9 @@ use std::time::Duration;
 
 use maud::{Markup, html};
 
-use super::plot::{Axis, Frame, LEFT, LINE, TOP, WIDTH};
+use super::plot::{Axis, Frame, LEFT, LINE, TOP, WIDTH, curve_class, render_key};
 use crate::report::formatting::format_list;
-use crate::statistics::Estimate;
-use crate::statistics::to_ms;
+use crate::statistics::{Estimate, to_ms};
 use crate::table::figures::{FRESH_AFTER, MEAN_LATENCY};
 use crate::table::{Profile, Scorecard};
 use crate::wording::figure_text::{format_estimate, format_value};
@@ -92,10 +91,6 @@ pub(super) fn render_frontier(cards: &[Scorecard]) -> Markup {
     }
 }
 
-/// The number of colors and dash patterns in the style sheet. Their combinations tell the curves apart.
-const COLOR_COUNT: usize = 6;
-const DASH_COUNT: usize = 3;
-
 /// Renders the probability of a fresh read against the time since the update, for all designs on one pair of axes.
 ///
 /// Source: Bailis et al., "Probabilistically Bounded Staleness for Practical Partial Quorums" (2012).
@@ -111,12 +106,9 @@ pub(super) fn render_curves(profiles: &[Profile]) -> Markup {
         y_axis: Axis::covering(std::iter::once(100.0)),
         height: 200.0,
     };
-    let class = |index: usize| {
-        format!("curve color-{} dash-{}", index % COLOR_COUNT, (index + index / COLOR_COUNT) % DASH_COUNT)
-    };
     let marks = html! {
         @for (index, (steps, (profile, _))) in steps.iter().zip(&stale).enumerate() {
-            path class=(class(index)) d=(curve_path(&frame, steps)) { title { (profile.label()) } }
+            path class=(curve_class(index)) d=(curve_path(&frame, steps)) { title { (profile.label()) } }
         }
     };
     html! {
@@ -127,7 +119,7 @@ pub(super) fn render_curves(profiles: &[Profile]) -> Markup {
                 ul.curves {
                     @for (index, (profile, _)) in stale.iter().enumerate() {
                         li {
-                            svg viewBox="0 0 30 10" aria-hidden="true" { path class=(class(index)) d="M0 5h30" {} }
+                            (render_key(index))
                             (profile.label())
                             @if let Some(time) = profile.estimate(&FRESH_AFTER, None) { ": 99% after " (format_estimate(&FRESH_AFTER, time)) }
                         }

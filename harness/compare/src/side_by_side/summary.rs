@@ -2,10 +2,10 @@
 //! row per metric, or the reverse if a comparison has many systems.
 
 use maud::{Markup, html};
+use netsplit_report::table::{Table, wrapped};
 
-use super::terminal_table::{self, Column};
+use crate::table::Scorecard;
 use crate::wording::cell::{TableCell, Tone};
-use netsplit_report::table::Table;
 
 /// Up to this many systems always get a column each.
 const MAX_SYSTEM_COLUMNS: usize = 4;
@@ -31,6 +31,11 @@ impl Summary {
         Summary { metrics: Vec::new(), systems: systems.map(|name| (name, Vec::new())).collect(), chosen: None }
     }
 
+    /// Returns a table without rows that has a column for each design.
+    pub(crate) fn of<'a>(cards: impl IntoIterator<Item = &'a Scorecard>) -> Summary {
+        Summary::without_rows(cards.into_iter().map(|card| card.label.clone()))
+    }
+
     pub(crate) fn with_choice(self, name: Option<&str>) -> Summary {
         Summary { chosen: name.map(str::to_owned), ..self }
     }
@@ -53,22 +58,19 @@ impl Summary {
         self.systems.len() > MAX_SYSTEM_COLUMNS.max(self.metrics.len())
     }
 
-    /// Returns the columns of the text table, which has a row for each system if there are many.
-    fn terminal_columns(&self) -> Vec<Column> {
-        let Table { head, rows } =
-            if self.has_many_systems() { self.table_by_system("") } else { self.table_by_metric() };
-        let to_column = |index: usize| std::iter::once(&head).chain(&rows).map(|row| row[index].clone()).collect();
-        (0..head.len()).map(to_column).collect()
+    /// Returns the text table, which has a row for each system if there are many.
+    fn terminal_table(&self) -> Table {
+        if self.has_many_systems() { self.table_by_system("") } else { self.table_by_metric() }
     }
 
     /// Returns whether no cell of the text table has to wrap.
     pub(crate) fn fits_terminal(&self) -> bool {
-        terminal_table::fits(&self.terminal_columns())
+        wrapped::fits(&self.terminal_table())
     }
 
     /// Formats the table for 80 columns.
     pub fn to_terminal_text(&self) -> String {
-        terminal_table::format(&self.terminal_columns())
+        wrapped::format(&self.terminal_table())
     }
 
     /// Renders the table, with a row for each system if there are many.

@@ -5,7 +5,7 @@ use std::collections::BTreeMap;
 use maud::{Markup, html};
 use netsplit_core::system_name::SystemName;
 
-use super::plot::{Axis, Frame};
+use super::plot::{Axis, Frame, curve_class, render_key};
 use crate::inputs::Situation;
 use crate::statistics::to_f64;
 use crate::table::Scorecard;
@@ -43,14 +43,6 @@ pub(super) fn render(cards: &[Scorecard]) -> Markup {
     }
 }
 
-fn render_key(line: usize) -> Markup {
-    html! { svg viewBox="0 0 10 10" aria-hidden="true" { path class=(class(line)) d="M0 5h10" {} } }
-}
-
-fn class(line: usize) -> String {
-    format!("curve color-{line} dash-{line}")
-}
-
 fn render_plot(
     parameter: &str,
     designs: &[(&str, &Scorecard)],
@@ -72,8 +64,8 @@ fn render_plot(
 
     let marks = html! {
         @for (line, points) in lines.iter().enumerate() {
-            polyline class=(class(line)) points={ @for (x, y) in points { (frame.x(*x)) "," (frame.y(*y)) " " } } {}
-            @for (x, y) in points { circle class=(class(line)) cx=(frame.x(*x)) cy=(frame.y(*y)) r="2" { title { (format!("{y:.1}")) } } }
+            polyline class=(curve_class(line)) points={ @for (x, y) in points { (frame.x(*x)) "," (frame.y(*y)) " " } } {}
+            @for (x, y) in points { circle class=(curve_class(line)) cx=(frame.x(*x)) cy=(frame.y(*y)) r="2" { title { (format!("{y:.1}")) } } }
         }
     };
     html! { @if lines.iter().any(|points| !points.is_empty()) { figure { (frame.render([parameter, title], title, &marks)) } } }

@@ -7,10 +7,9 @@ use super::requirement::{LEVELS, Limit};
 use crate::inputs::Situation;
 use crate::statistics::Estimate;
 use crate::table::Scorecard;
-use crate::table::figures::Source;
 use crate::table::figures::{
     DOWNTIME, DUPLICATE_ALIASES, FRESH_AFTER, Figure, LOST_WRITES, MAX_SYNCS, MISSED_OWN_WRITES, READ_P50, READ_P99,
-    REDIRECT_P50, REDIRECT_P99, RPO, RTO, STALE_AGE, STALE_READS, Scope, Unit, WRITE_P50,
+    REDIRECT_P50, REDIRECT_P99, RPO, RTO, STALE_AGE, STALE_READS, Scope, Source, Unit, WRITE_P50,
 };
 use crate::table::scorecard::{Guarantee, Property};
 use crate::table::service::Side;
@@ -60,12 +59,11 @@ impl Finding {
         situation: Option<&Situation>,
         source: Source,
     ) -> Finding {
-        let is_one_of = |figures: &[Figure]| figures.iter().any(|other| other.key == figure.key);
         if self.status != Status::Met {
             return self;
         }
 
-        if is_one_of(&[STALE_READS, STALE_AGE, MISSED_OWN_WRITES, FRESH_AFTER]) {
+        if [STALE_READS, STALE_AGE, MISSED_OWN_WRITES, FRESH_AFTER].contains(figure) {
             let finding =
                 if value <= 0.0 { self.with_basis(card, Property::FreshReads, situation, source) } else { self };
             return if card.needs_clocks_for_reads() {
@@ -74,17 +72,17 @@ impl Finding {
                 finding
             };
         }
-        if !is_one_of(&[LOST_WRITES, RPO]) || value > 0.0 {
+        if ![LOST_WRITES, RPO].contains(figure) || value > 0.0 {
             return self;
         }
 
         // If every side of a partition acknowledges writes, a write can be in only one region when that region fails.
         let writes_alone = card.partition.is_some_and(|partition| partition.writes == Side::All);
-        if figure.key == RPO.key && writes_alone && !card.is_linearizable() {
+        if *figure == RPO && writes_alone && !card.is_linearizable() {
             return Finding::only_observed(terms::NONE_SEEN, source);
         }
         // The RPO without a situation is that of a lost region.
-        let situation = situation.or((figure.key == RPO.key).then_some(&Situation::RegionLoss));
+        let situation = situation.or((*figure == RPO).then_some(&Situation::RegionLoss));
         self.with_basis(card, Property::Durability, situation, source)
     }
 }
@@ -147,19 +145,19 @@ pub(super) fn compare_with_limit(figure: &Figure, estimate: Estimate, limit: f64
 
 /// Returns `None` if the figure was not measured.
 pub(super) fn evaluate_limit(card: &Scorecard, limit @ Limit { figure, region, value }: Limit) -> Option<Finding> {
-    if figure.key == LOST_WRITES.key {
+    if *figure == LOST_WRITES {
         return evaluate_lost_writes(card, limit);
     }
 
     let estimate = card.estimate(figure, region)?;
-    if figure.key == DUPLICATE_ALIASES.key && value <= 0.0 {
+    if *figure == DUPLICATE_ALIASES && value <= 0.0 {
         return evaluate_aliases(card);
     }
 
     let mut finding = compare_with_limit(figure, estimate, value);
     let is_met = finding.status == Status::Met;
     let is_stale_in_other_runs = estimate.value <= 0.0 && !card.stale_reads.causes.is_empty();
-    if figure.key == STALE_READS.key && is_met && is_stale_in_other_runs {
+    if *figure == STALE_READS && is_met && is_stale_in_other_runs {
         return Some(Finding::met_unless(value <= 0.0, terms::stale_reads(card).text));
     }
     if *figure == MISSED_OWN_WRITES && is_met && value <= 0.0 && card.misses_own_writes {
@@ -172,9 +170,9 @@ pub(super) fn evaluate_limit(card: &Scorecard, limit @ Limit { figure, region, v
     if figure.unit == Unit::Anomalies && value <= 0.0 && is_met && (card.is_real || !card.is_linearizable()) {
         finding.open_sources.push(Source::Faults);
     }
-    if [DOWNTIME.key, RTO.key].contains(&figure.key) {
+    if [DOWNTIME, RTO].contains(figure) {
         if region.is_none() && (estimate.value <= 0.0 || estimate.value.is_infinite()) {
-            let to_cell = if figure.key == RTO.key { terms::region_failure } else { terms::host_failure };
+            let to_cell = if *figure == RTO { terms::region_failure } else { terms::host_failure };
             finding.evidence = to_cell(card).text;
         }
         finding.assumption = (is_met && card.defaults.failover_delay).then_some(Assumption::FailoverDelay);
@@ -200,7 +198,7 @@ fn with_latency_assumptions(mut finding: Finding, card: &Scorecard, figure: &Fig
     // A read that is faster than a write waits for no sync.
     let medians = card.value(&READ_P50).zip(card.value(&WRITE_P50));
     let are_reads_faster = medians.is_some_and(|(read_ms, write_ms)| read_ms < write_ms - DEFAULT_SYNC_MS / 2.0);
-    let may_sync = !are_reads_faster || ![READ_P50.key, READ_P99.key].contains(&figure.key);
+    let may_sync = !are_reads_faster || ![READ_P50, READ_P99].contains(figure);
     let is_within = |error_ms| finding.status != Status::Met && excess_ms > 0.0 && excess_ms <= error_ms;
     if card.defaults.disk_sync && may_sync && is_within(MAX_SYNCS * DEFAULT_SYNC_MS) {
         finding.evidence = format!("{} with {DEFAULT_SYNC_MS} ms syncs", finding.evidence);

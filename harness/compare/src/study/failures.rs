@@ -5,10 +5,9 @@ use super::finding::{Assumption, Finding, Status};
 use super::requirement::Limit;
 use crate::inputs::Situation;
 use crate::table::Scorecard;
-use crate::table::figures::Source;
 use crate::table::figures::{
     AVAILABLE_SHARE, DOWNTIME, FRESH_AFTER, LOST_WRITES, READS_ELSEWHERE, READS_SERVED, RPO, RTO, STALE_AGE,
-    STALE_READS, WRITES_ELSEWHERE,
+    STALE_READS, Source, WRITES_ELSEWHERE,
 };
 use crate::table::service::Side;
 use crate::table::sightings::Cause;
@@ -47,7 +46,7 @@ fn evaluate_during(card: &Scorecard, situation: &Situation, limit: Limit) -> Opt
     let estimate = row.estimate(figure, region)?;
     // Such a figure grows for as long as the partition lasts, so it exceeds any limit in the end.
     let is_unbounded = estimate.value.is_infinite() && estimate.at_least.is_finite();
-    if is_unbounded && *situation == Situation::Partition && [RPO.key, STALE_AGE.key].contains(&figure.key) {
+    if is_unbounded && *situation == Situation::Partition && [RPO, STALE_AGE].contains(figure) {
         return Some(Finding::new(Status::Missed, "unbounded"));
     }
 
@@ -70,13 +69,12 @@ fn evaluate_during(card: &Scorecard, situation: &Situation, limit: Limit) -> Opt
 /// limits need not, but the result shows where they do not.
 pub(super) fn evaluate_everywhere(card: &Scorecard, limit: Limit, required: &[Situation]) -> Option<Finding> {
     let mut finding = evaluate_limit(card, limit)?;
-    if ![RPO.key, LOST_WRITES.key].contains(&limit.figure.key) {
+    if ![RPO, LOST_WRITES].contains(limit.figure) {
         return Some(with_exceeded_limit(finding, card, limit, required));
     }
 
     // This includes data that no other region can read.
-    let forbids_loss =
-        limit.figure.key == LOST_WRITES.key && limit.value <= 0.0 && required.contains(&Situation::RegionLoss);
+    let forbids_loss = *limit.figure == LOST_WRITES && limit.value <= 0.0 && required.contains(&Situation::RegionLoss);
     if let Some(region) = terms::regions_with_data_loss(card).filter(|_| forbids_loss && finding.status == Status::Met)
     {
         return Some(Finding::new(Status::Missed, format!("if {region} fails")));
@@ -98,7 +96,7 @@ pub(super) fn evaluate_everywhere(card: &Scorecard, limit: Limit, required: &[Si
         }
     }
 
-    if limit.figure.key == RPO.key {
+    if *limit.figure == RPO {
         let all_situations: Vec<Situation> = card.situations.iter().map(|row| row.situation.clone()).collect();
         finding = with_exceeded_limit(finding, card, limit, &all_situations);
     }
@@ -107,9 +105,9 @@ pub(super) fn evaluate_everywhere(card: &Scorecard, limit: Limit, required: &[Si
 
 /// Adds the worst of `situations` to a limit that is met, if the figure exceeds the limit there.
 fn with_exceeded_limit(mut finding: Finding, card: &Scorecard, limit: Limit, situations: &[Situation]) -> Finding {
-    let figure = match limit.figure.key {
-        key if key == RTO.key => &DOWNTIME,
-        key if key == FRESH_AFTER.key => &STALE_AGE,
+    let figure = match *limit.figure {
+        RTO => &DOWNTIME,
+        FRESH_AFTER => &STALE_AGE,
         _ => limit.figure,
     };
     let estimates = situations
@@ -121,7 +119,7 @@ fn with_exceeded_limit(mut finding: Finding, card: &Scorecard, limit: Limit, sit
     };
 
     let during = terms::during(card, situation);
-    if figure.key == RPO.key {
+    if *figure == RPO {
         finding.assumption = Some(Assumption::Condition(format!("except for the RPO {during}")));
     } else {
         finding.exceeded_in = Some(situation.clone());

@@ -33,8 +33,7 @@ use netsplit_core::config::MAX_NODES;
 use netsplit_core::untrusted;
 use toml::de::DeTable;
 
-use crate::inputs::{NamedSituation, Situation};
-use crate::inputs::{Regions, Traffic};
+use crate::inputs::{NamedSituation, Regions, Situation, Traffic};
 pub use baseline::{Baseline, BaselineError, Change, Changes, Direction, METRICS_FILE, metrics_table};
 pub use decision::{Decision, decide, exit_code};
 use entry::{Entry, Mistake};

@@ -192,9 +192,9 @@ fn check_has_regions(entry: &Entry<'_>, limit: Limit, region_count: usize) -> Re
         return Ok(());
     }
 
-    let alternative = match limit.figure.key {
-        key if key == RPO.key => ", or name a situation, as in `during.power-loss.rpo`",
-        key if key == RTO.key => ", or limit the pause after a host failure with `downtime`",
+    let alternative = match *limit.figure {
+        RPO => ", or name a situation, as in `during.power-loss.rpo`",
+        RTO => ", or limit the pause after a host failure with `downtime`",
         _ => "",
     };
     Err(entry

@@ -34,14 +34,10 @@ struct Sweep {
 pub(super) fn read(systems: &Entry<'_>) -> Result<Vec<ListedSystem>, Mistake> {
     let items = systems.items();
     let sweeps: Vec<Sweep> = items.iter().map(Sweep::read).collect::<Result<_, _>>()?;
-    match sweeps.iter().map(Sweep::size).fold(0, usize::saturating_add) {
-        0 => return Err(systems.mistake("`systems` is empty; list a design, or remove the key")),
-        size if size > MAX_SYSTEMS => {
-            let message = format!("the study has {size} designs, and the limit is {MAX_SYSTEMS}; list fewer values");
-            return Err(systems.mistake(message));
-        }
-        _ => {}
+    if sweeps.is_empty() {
+        return Err(systems.mistake("`systems` is empty; list a design, or remove the key"));
     }
+    check_size(&sweeps).map_err(|message| systems.mistake(message))?;
     Ok(items.iter().zip(&sweeps).flat_map(|(item, sweep)| sweep.expand(item.line())).collect())
 }
 
@@ -58,14 +54,16 @@ pub fn expand_lists(name: &str) -> Result<Vec<String>, String> {
         return Ok(vec![name.to_owned()]);
     };
 
-    let sweep = Sweep { name: parts.base.to_owned(), label: None, parameters };
-    if sweep.size() > MAX_SYSTEMS {
-        return Err(format!(
-            "the lists give {} designs, and the limit is {MAX_SYSTEMS}; list fewer values",
-            sweep.size()
-        ));
+    let sweeps = [Sweep { name: parts.base.to_owned(), label: None, parameters }];
+    check_size(&sweeps)?;
+    Ok(sweeps[0].expand(0).into_iter().map(|system| system.name).collect())
+}
+
+fn check_size(sweeps: &[Sweep]) -> Result<(), String> {
+    match sweeps.iter().map(Sweep::size).fold(0, usize::saturating_add) {
+        ..=MAX_SYSTEMS => Ok(()),
+        size => Err(format!("there are {size} designs, and the limit is {MAX_SYSTEMS}; list fewer values")),
     }
-    Ok(sweep.expand(0).into_iter().map(|system| system.name).collect())
 }
 
 impl Sweep {

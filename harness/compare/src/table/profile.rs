@@ -7,6 +7,7 @@ use netsplit_core::judge::assessment::{AnomalyClass, CrossChecks};
 use netsplit_core::judge::claims::is_trade_off;
 use netsplit_runtime::system::Level;
 
+use super::sightings::Sightings;
 use crate::inputs::regions::Placement;
 use crate::inputs::{ComparedSystem, Settings};
 use crate::judge::Overall;
@@ -173,8 +174,8 @@ impl Profile {
     }
 
     /// Counts the runs that were invalid or failed to recover.
-    pub(crate) fn failed_runs(&self) -> u64 {
-        self.runs_with(&[Overall::Invalid, Overall::Liveness]).hits
+    pub(crate) fn failed_runs(&self) -> Ratio {
+        self.runs_with(&[Overall::Invalid, Overall::Liveness])
     }
 
     /// Sums the share of an anomaly over the runs of the workload that have a verdict.
@@ -185,10 +186,7 @@ impl Profile {
     /// Returns the share of an anomaly in each of those runs.
     pub(crate) fn shares(&self, anomaly: &str) -> impl Iterator<Item = Ratio> + use<> {
         let runs = self.observations.iter().filter(|run| run.verdict.is_some());
-        let has_example = self
-            .observations
-            .iter()
-            .any(|run| run.figures.shows(anomaly) || run.anomalies.iter().any(|example| example.name == anomaly));
+        let has_example = !Sightings::new(self, anomaly).causes.is_empty();
         with_example(runs.map(|run| run.figures.shares.of(anomaly)), has_example)
     }
 

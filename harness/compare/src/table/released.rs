@@ -11,7 +11,6 @@ use super::figures::{
 use super::profile::{Profile, by_seed};
 use super::situations::{Kinds, Runs, latencies, worst_case};
 use crate::inputs::Situation;
-use crate::judge::Overall;
 use crate::metrics::anomaly::{DUPLICATE_ALIAS, LOST_WRITE};
 use crate::metrics::observation::{Figures, Observation};
 use crate::metrics::streams::{Pause, RequestKind};
@@ -95,7 +94,7 @@ impl Profile {
 
             LOST_WRITES => Estimate::share(self.shares(LOST_WRITE)),
             DUPLICATE_ALIASES => Estimate::share(self.shares(DUPLICATE_ALIAS)),
-            FAILED_RUNS => Estimate::share(std::iter::once(self.runs_with(&[Overall::Invalid, Overall::Liveness]))),
+            FAILED_RUNS => Estimate::share(std::iter::once(self.failed_runs())),
 
             MAJORITY => self.side_estimate(true),
             MINORITY => self.side_estimate(false),

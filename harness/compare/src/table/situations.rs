@@ -52,11 +52,11 @@ impl SituationRow {
 
     /// Returns the runs that add evidence about `figure`.
     pub(crate) fn source(&self, figure: &Figure) -> Source {
-        let is_failover = [DOWNTIME.key, RPO.key].contains(&figure.key);
+        let is_failover = [DOWNTIME, RPO].contains(figure);
         match self.situation {
             Situation::NodeLoss if is_failover => Source::HostFailovers,
             Situation::RegionLoss if is_failover => Source::RegionFailovers,
-            _ if (is_failover || figure.key == STALE_AGE.key) && self.value(figure) > Some(0.0) => {
+            _ if (is_failover || *figure == STALE_AGE) && self.value(figure) > Some(0.0) => {
                 Source::WorstOfSituation(self.index)
             }
             _ => Source::Situation(self.index),

@@ -70,15 +70,8 @@ impl TableCell {
     /// Formats a success rate from the worst to the best placement, as in `0–100%`.
     pub(crate) fn availability([worst, best]: [Share; 2]) -> TableCell {
         let Some((low, high)) = percent(worst.total).zip(percent(best.total)) else { return TableCell::not_measured() };
-        let describe = |(prefix, share): (&str, Share)| {
-            format!("{prefix}{} in {}", TableCell::anomalies(share.total).text, format_count(share.runs, "run"))
-        };
-        let (text, ends) = if low == high {
-            (format!("{low}%"), vec![("", worst)])
-        } else {
-            (format!("{low}–{high}%"), vec![("worst: ", worst), ("best: ", best)])
-        };
-        let evidence = ends.into_iter().map(describe).collect();
+        let text = if low == high { format!("{low}%") } else { format!("{low}–{high}%") };
+        let evidence = vec![format!("{} at worst", TableCell::anomalies(worst.total).text)];
         TableCell { evidence, ..TableCell::new(text, low < u64::from(AVAILABLE_PERCENT)) }
     }
 

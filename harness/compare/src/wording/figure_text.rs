@@ -6,7 +6,7 @@ use crate::table::figures::{self, Figure, Scope, Unit};
 /// Formats a value of `figure` with its unit. Rounding never turns a share into 0% or 100%.
 pub(crate) fn format_value(figure: &Figure, value: f64) -> String {
     match figure.unit {
-        _ if value.is_infinite() && figure.key == figures::RPO.key => "unreadable".to_owned(),
+        _ if value.is_infinite() && *figure == figures::RPO => "unreadable".to_owned(),
         _ if value.is_infinite() && figure.scope == Scope::Clients => "requests failed".to_owned(),
         _ if value.is_infinite() => "never".to_owned(),
         Unit::Time if value >= 10_000.0 => format!("{:.1} s", value / 1000.0),

@@ -10,8 +10,7 @@ use crate::table::Scorecard;
 use crate::table::figures::{
     AVAILABLE_SHARE, DOWNTIME, DUPLICATE_ALIASES, Figure, LOST_WRITES, READS_SERVED, REDIRECT_P50, RPO, RTO, STALE_AGE,
 };
-use crate::table::scorecard::Property;
-use crate::table::scorecard::{APPLICATION, Guarantee, SHORTENER};
+use crate::table::scorecard::{APPLICATION, Guarantee, Property, SHORTENER};
 use crate::table::service::{Partition, Side, Stop, Stopped};
 use crate::table::sightings::{Cause, Sightings};
 use crate::table::situations::SituationRow;

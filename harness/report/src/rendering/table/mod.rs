@@ -5,12 +5,17 @@
 
 pub(crate) mod captioned;
 pub mod sortable;
+#[doc(hidden)]
+pub mod wrapped;
 
 use console::{Alignment, measure_text_width, pad_str};
 use netsplit_checker::escape;
 
 use crate::escaped_for_markdown;
 use sortable::Column;
+
+/// The spaces between two columns in a terminal.
+const COLUMN_GAP: usize = 2;
 
 /// The name of [`Table`] in version 0.1.0.
 #[deprecated(since = "0.2.0", note = "renamed to `Table`")]
@@ -82,7 +87,7 @@ impl Table {
                 let alignment = if is_numeric && index > 0 { Alignment::Right } else { Alignment::Left };
                 pad_str(cells.get(index).map_or("", String::as_str), *width, alignment, None)
             });
-            padded_cells.collect::<Vec<_>>().join("  ")
+            padded_cells.collect::<Vec<_>>().join(&" ".repeat(COLUMN_GAP))
         };
         std::iter::once(&self.head).chain(&self.rows).map(format_line).collect()
     }

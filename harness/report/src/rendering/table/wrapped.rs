@@ -1,12 +1,10 @@
 //! Fits a table into 80 columns. A long cell continues on the next line, and further columns in another block.
 
 use console::{measure_text_width, truncate_str};
-use netsplit_report::table::Table;
+
+use super::{COLUMN_GAP, Table};
 
 const TERMINAL_COLUMNS: usize = 80;
-
-/// The space that [`Table::to_plain_text`] leaves between columns.
-const COLUMN_GAP: usize = 2;
 
 /// A column that is narrower than this is not wrapped.
 const MIN_WRAPPED_WIDTH: usize = 12;
@@ -15,7 +13,7 @@ const MIN_WRAPPED_WIDTH: usize = 12;
 const MAX_WORD_WIDTH: usize = 36;
 
 /// A heading, followed by the cells below it.
-pub(super) type Column = Vec<String>;
+type Column = Vec<String>;
 
 /// Splits a text after each space, and before each parameter of a system's name.
 fn words(text: &str) -> Vec<&str> {
@@ -56,13 +54,16 @@ fn total_width(widths: &[usize]) -> usize {
     widths.iter().map(|width| width + COLUMN_GAP).sum::<usize>() - COLUMN_GAP
 }
 
-/// Returns whether the columns fit side by side without any wrapping.
-pub(super) fn fits(columns: &[Column]) -> bool {
-    total_width(&columns.iter().map(|column| full_width(column)).collect::<Vec<_>>()) <= TERMINAL_COLUMNS
+/// Returns whether a table fits without any wrapping.
+pub fn fits(table: &Table) -> bool {
+    total_width(&table.column_widths()) <= TERMINAL_COLUMNS
 }
 
 /// Formats a table. The first column has the names of the rows, and every block repeats it.
-pub(super) fn format(columns: &[Column]) -> String {
+pub fn format(Table { head, rows }: &Table) -> String {
+    let to_column = |index: usize| std::iter::once(head).chain(rows).map(|row| row[index].clone()).collect();
+    let columns: Vec<Column> = (0..head.len()).map(to_column).collect();
+
     let (names, columns) = columns.split_first().expect("a table has the names of its rows");
     let names_width = full_width(names).min(MAX_WORD_WIDTH);
     let mut blocks: Vec<Vec<(&Column, usize)>> = Vec::new();
