@@ -7,7 +7,7 @@ use crate::ProgramCluster;
 
 /// The plan format of new runs.
 #[doc(hidden)]
-pub const LATEST_FORMAT: u32 = 11;
+pub const LATEST_FORMAT: u32 = 12;
 
 /// The plan format of new runs of real programs.
 pub const PROGRAMS_FORMAT: u32 = LATEST_FORMAT;
@@ -96,6 +96,10 @@ behaviors! {
         HistoryLabel,
         /// The setup must create every link, and the refusals of `[links]` are checked.
         CheckedLinks,
+    }
+    12 => {
+        /// A node of `quorum` with hints tells its peers that it has restarted, and they resend their records.
+        AnnouncedRestarts,
     }
 }
 

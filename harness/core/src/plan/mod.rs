@@ -34,7 +34,7 @@ use crate::registry::{Registry, UnknownNameError, UnsupportedWorkloadError};
 use crate::system_name::SystemName;
 pub use latency::LinkLatency;
 
-/// The oldest plan format. New plans have format 11.
+/// The oldest plan format. New plans have format 12.
 pub const FORMAT: u32 = 4;
 
 /// The nemesis name of a plan with a hand-written schedule. The fault families of such a plan are derived from its

@@ -1,8 +1,7 @@
-//! Sets up the hosts of plans that lack [`Behavior::PromptReplication`], [`Behavior::FixedShorteners`] or
-//! [`Behavior::LossyKernels`].
+//! Sets up the hosts of plans that lack a [`Behavior`] of the example systems, or [`Behavior::LossyKernels`].
 
 use netsplit_runtime::net::conditions::LinkConditions;
-use netsplit_runtime::system::parameters::{BATCHED_REPLICATION, FORMAT_10_BUGS, Parameters, Value};
+use netsplit_runtime::system::parameters::{BATCHED_REPLICATION, FORMAT_10_BUGS, Parameters, SILENT_RESTARTS, Value};
 
 use crate::config::Behavior;
 use crate::plan::case::Case;
@@ -10,14 +9,18 @@ use crate::system_name::SystemName;
 use crate::variant::Variant;
 
 /// Adds the switches that make the nodes behave as they do in the plan's format. A new plan needs none.
-pub(super) fn with_older_switches(mut parameters: Parameters, case: &Case) -> Parameters {
+pub(super) fn with_older_switches(parameters: Parameters, case: &Case) -> Parameters {
+    let mut switches = Vec::new();
     if !case.has(Behavior::PromptReplication) && replicates_at_once(&case.variant()) {
-        parameters = Parameters([parameters.0, &[BATCHED_REPLICATION]].concat().leak());
+        switches.push(BATCHED_REPLICATION);
     }
     if !case.has(Behavior::FixedShorteners) {
-        parameters = Parameters([parameters.0, &[FORMAT_10_BUGS]].concat().leak());
+        switches.push(FORMAT_10_BUGS);
     }
-    parameters
+    if !case.has(Behavior::AnnouncedRestarts) {
+        switches.push(SILENT_RESTARTS);
+    }
+    if switches.is_empty() { parameters } else { Parameters([parameters.0, &switches].concat().leak()) }
 }
 
 /// Returns whether the variant replicates in batches in format 4, and at once in later formats.

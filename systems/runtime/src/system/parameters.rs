@@ -136,6 +136,10 @@ pub const BATCHED_REPLICATION: (&str, Value) = ("replication", Value::Word("batc
 #[doc(hidden)]
 pub const FORMAT_10_BUGS: (&str, Value) = ("format 10 bugs", Value::Switch(true));
 
+/// Keeps a node from telling its peers that it has restarted. Stored plans up to format 11 need this.
+#[doc(hidden)]
+pub const SILENT_RESTARTS: (&str, Value) = ("silent restarts", Value::Switch(true));
+
 /// The values that were given for some parameters, by name.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
 pub struct Parameters(pub &'static [(&'static str, Value)]);

@@ -133,6 +133,18 @@ impl Coordinator {
         }
     }
 
+    /// Starts background tasks that tell every peer of this node's restart.
+    pub(super) fn announce_restart(&self) {
+        for peer in self.all_nodes.iter().filter(|peer| **peer != self.node_id) {
+            let (peers, peer) = (self.peers.clone(), peer.clone());
+            spawn(async move {
+                while peers.request(&peer, Request::Restarted, REPLICA_TIMEOUT * peers.timeout_scale()).await.is_err() {
+                    tokio::time::sleep(HANDOFF_INTERVAL).await;
+                }
+            });
+        }
+    }
+
     /// Starts background tasks that deliver this node's hints to their owners.
     pub(super) fn start_handoff(&self, policy: HandoffPolicy) {
         let Some(hints) = &self.hints else { return };

@@ -42,9 +42,7 @@ pub(super) struct HintStore {
 type HintMap = BTreeMap<(Arc<str>, String), Versioned>;
 
 impl HintStore {
-    /// Loads the hints from earlier incarnations. Also creates a hint for every peer from each record in the local
-    /// replica. A crash may have interrupted the replication of any record, and the peers might otherwise never receive
-    /// it.
+    /// Loads the hints from earlier incarnations, and [resends](HintStore::resend_all) the records of the local replica.
     pub(super) fn open(node: &Node, replica: &Replica, fail_stop: FailStop) -> Result<HintStore, JournalError> {
         let (journal, events) = Journal::open(&node.disk, "hints")?;
         let mut pending_hints = HintMap::new();
@@ -58,12 +56,21 @@ impl HintStore {
         let events: Vec<HintEvent> =
             pending_hints.iter().map(|((owner, code), value)| HintEvent::hint_stored(owner, code, value)).collect();
         journal.rewrite(&events)?;
-        for peer in &node.peers {
+
+        let hints = HintStore { journal, pending_hints: Arc::new(Mutex::new(pending_hints)), fail_stop };
+        hints.resend_all(&node.peers, replica);
+        Ok(hints)
+    }
+
+    /// Creates a hint for every peer from each record of `replica`. A crash of any node may have interrupted the replication
+    /// of a record, and some replicas might otherwise never receive it.
+    pub(super) fn resend_all(&self, peers: &[Arc<str>], replica: &Replica) {
+        let mut pending_hints = self.pending_hints();
+        for peer in peers {
             for record in replica.records() {
                 insert_hint(&mut pending_hints, peer.clone(), record);
             }
         }
-        Ok(HintStore { journal, pending_hints: Arc::new(Mutex::new(pending_hints)), fail_stop })
     }
 
     /// Handles a request on behalf of the unreachable replica `owner`. Returns `None` if the journal append fails.
@@ -81,6 +88,7 @@ impl HintStore {
                 }
                 Some(Reply::Stored)
             }
+            Request::Restarted => None,
         }
     }
 

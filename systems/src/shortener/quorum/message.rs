@@ -12,6 +12,8 @@ pub(super) enum Request {
     Query(String),
     /// Stores these records, unless the replica has newer versions.
     Store(Vec<Record>),
+    /// Says that the sender has restarted. After a power loss, it may not know of a write that it sent to only some replicas.
+    Restarted,
 }
 
 /// A replica's reply.
@@ -21,6 +23,8 @@ pub(super) enum Reply {
     Held(Option<Versioned>),
     /// The replica has durably stored each link at the requested version or a newer version.
     Stored,
+    /// The replica knows of the restart.
+    Noted,
     /// The replica's disk write failed.
     Failed,
 }

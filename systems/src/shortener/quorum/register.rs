@@ -95,7 +95,7 @@ impl Reply {
     fn into_value(self) -> Option<Versioned> {
         match self {
             Reply::Held(value) => value,
-            Reply::Stored | Reply::Failed => None,
+            Reply::Stored | Reply::Noted | Reply::Failed => None,
         }
     }
 }

@@ -85,6 +85,7 @@ impl Replica {
                     Reply::Failed
                 }
             },
+            Request::Restarted => Reply::Noted,
         }
     }
 

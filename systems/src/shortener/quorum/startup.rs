@@ -1,9 +1,10 @@
 //! Starts a node: recovers its replica, and connects the register to its peers and to the HTTP API.
 
-use netsplit_runtime::system::parameters::Parameters;
+use netsplit_runtime::system::parameters::{Parameters, SILENT_RESTARTS};
 
 use super::coordinator::Coordinator;
 use super::hints::HintStore;
+use super::message::Request;
 use super::parameters;
 use super::quorums::{Quorum, QuorumRule};
 use super::register::Register;
@@ -43,15 +44,24 @@ pub(super) fn start_altered(node: Node, parameters: Parameters, alter: impl FnOn
 
         let uses_hints = variant.hinted_handoff.is_some();
         let hints = if uses_hints { Some(HintStore::open(&node, &replica, fail_stop.clone())?) } else { None };
-        let coordinator = Coordinator::new(&node, replica.clone(), hints, variant.is_sloppy);
+        let coordinator = Coordinator::new(&node, replica.clone(), hints.clone(), variant.is_sloppy);
         if let Some(policy) = variant.hinted_handoff {
             coordinator.start_handoff(policy);
+        }
+        if uses_hints && version_generator.has_restarted() && !node.parameters().0.contains(&SILENT_RESTARTS) {
+            coordinator.announce_restart();
         }
 
         let read_quorum = Quorum::new(variant.read_quorum, &node, &region_sizes);
         let write_quorum = Quorum::new(variant.write_quorum, &node, &region_sizes);
         let links = Register { coordinator, version_generator, variant, read_quorum, write_quorum };
-        let handler = async move |_, request| replica.handle_request(request).await;
+        let peers = node.peers.clone();
+        let handler = async move |_, request| {
+            if let (Request::Restarted, Some(hints)) = (&request, &hints) {
+                hints.resend_all(&peers, &replica);
+            }
+            replica.handle_request(request).await
+        };
         fail_stop.run_until_disk_failure(serve(&node, api::router(links), handler)).await
     })
 }

@@ -98,6 +98,10 @@ impl VersionGenerator {
         })
     }
 
+    pub(super) fn has_restarted(&self) -> bool {
+        self.incarnation > 1
+    }
+
     /// Returns the version for a create. It is lower than that of any update, because the create may have missed the link.
     pub(super) fn first_version(&self) -> Version {
         let version = self.next_version(None);
