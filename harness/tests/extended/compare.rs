@@ -56,7 +56,7 @@ fn the_default_comparison_equals_a_brute_force_count_and_shows_the_textbook_trad
     for row in ["crdt,,during.power-loss.rpo,ms,0.000000", "redis,,during.partition.reads_served,share,0.000000"] {
         assert!(metrics.contains(row), "{row}");
     }
-    assert_eq!(screen[&("redis".into(), "Models".into())], "appendfsync always");
+    assert_eq!(screen[&("redis".into(), "Setup".into())], "appendfsync always");
     assert!(output.stdout.ends_with("Try next: netsplit compare redis redis:fsync=everysec\n"), "{}", output.stdout);
     assert_eq!(sides, ["Redis's side", "majority", "majority", "all nodes"]);
     let runs = oracle::read_rows(&out_dir.join("compare-runs/runs.csv"));
@@ -69,7 +69,7 @@ fn the_default_comparison_equals_a_brute_force_count_and_shows_the_textbook_trad
         |column: &str| ["ping-pong", "redis", "quorum", "crdt"].map(|system| &*cells[&(system.into(), column.into())]);
     assert_eq!(column_values("consistency"), ["eventual", "linearizable", "linearizable", "eventual"]);
     assert_eq!(column_values("runs_valid"), column_values("runs"));
-    assert_eq!(column_values("writes_lost"), ["0", "0", "0", ""]);
+    assert_eq!(column_values("writes_lost"), ["0", "0", "0", "1"]);
     assert_eq!(column_values("reads_stale").map(|count| count != "0"), [true, false, false, true]);
     assert_eq!(column_values("available_majority"), ["1.0000", "0.0000", "1.0000", "1.0000"]);
     assert_eq!(column_values("majority_best_served"), column_values("majority_best_requests"));
@@ -78,7 +78,7 @@ fn the_default_comparison_equals_a_brute_force_count_and_shows_the_textbook_trad
         [None, Some(false), None, Some(true)]
     );
     assert_eq!(column_values("available_minority"), ["1.0000", "0.0000", "0.0000", "1.0000"]);
-    assert_eq!(column_values("downtime_ms").map(|ms| ms.parse::<u64>().unwrap() > 4500), [false, true, false, false]);
+    assert_eq!(column_values("downtime_ms").map(|ms| ms == "inf"), [false, true, false, false]);
 
     let page = std::fs::read_to_string(out_dir.join("compare.html")).unwrap();
     let commands: Vec<&str> = page.split(['<', '>']).filter(|text| text.starts_with("netsplit explain ")).collect();
@@ -164,7 +164,7 @@ fn assert_screen_matches_oracle(out_dir: &Path, screen: &Cells) {
             assert_eq!(cell(label), format!("{} ms", expected.numbers[column]), "{system}");
         }
         let click = format!("{} ms", expected.numbers["click_p50_ms"]);
-        assert_eq!(cell("Read + click"), if system == "quorum" { "no counts" } else { &click }, "{system}");
+        assert_eq!(cell("Read + click"), if system == "quorum" { "not offered" } else { &click }, "{system}");
     }
 }
 
@@ -183,7 +183,6 @@ fn assert_matches_oracle(out_dir: &Path, cells: &Cells) {
         assert!(column.len() >= 9, "{system}: {cells:?}");
         for ((_, label), cell) in column {
             match expected.cells.get(&**label) {
-                Some(text) if cell == "seen" => assert!(text.starts_with("0 of"), "{system}: {label}: {text}"),
                 Some(text) => assert_eq!(cell.replace(',', ""), *text, "{system}: {label}"),
                 None => assert_eq!(cell, "–", "{system}: {label}"),
             }
@@ -191,15 +190,8 @@ fn assert_matches_oracle(out_dir: &Path, cells: &Cells) {
         assert_eq!(row["downtime"], expected.downtime_label, "{system}");
         for (column, number) in expected.numbers {
             let cell = &row[&column];
-            let label = [("writes_lost", "Lost writes"), ("reads_stale", "Stale reads, all runs")]
-                .into_iter()
-                .find_map(|(name, label)| (name == column).then_some(label));
-            if label.is_some_and(|label| cells[&(system.clone(), label.into())] == "seen") {
-                assert_eq!(cell, "", "{system}: {column} contradicts a checker");
-                continue;
-            }
             assert!(
-                cell.parse().is_ok_and(|cell: f64| (cell - number).abs() < 1e-4),
+                cell.parse().is_ok_and(|cell: f64| (number - 1e-4..=number + 1e-4).contains(&cell)),
                 "{system}: {column} is {cell}, not {number}"
             );
         }
@@ -254,9 +246,9 @@ fn six_seeds_refute_only_the_buggy_quorums() {
 }
 
 #[test]
-fn an_anomaly_that_only_a_stress_run_shows_is_not_counted_as_zero() {
+fn an_anomaly_that_only_the_search_shows_is_not_counted_as_zero() {
     let cells = assert_only_the_variant_fails("quorum-no-write-back", "--nemeses loss --seeds 4");
-    assert_eq!(cells[&("quorum-no-write-back".into(), "Stale reads, all runs".into())], "seen");
+    assert!(cells[&("quorum-no-write-back".into(), "Stale reads, all runs".into())].starts_with("1 of "));
 }
 
 #[test]
@@ -367,6 +359,13 @@ fn the_example_of_a_duplicate_alias_has_its_claims() {
 }
 
 #[test]
+fn the_example_of_a_stale_read_of_an_alias_is_no_double_claim() {
+    let (dir, _) = compare("redis-failover --nodes 3 --nemeses none --seeds 1");
+    let report = std::fs::read_to_string(dir.path().join("redis-failover-stale-read/report.md")).unwrap();
+    assert!(report.starts_with("# Stale read"), "{report}");
+}
+
+#[test]
 fn a_deposed_primary_that_waits_for_replicas_serves_stale_reads_but_no_writes() {
     let (dir, cells) = compare("redis-wait --nemeses none --seeds 2");
     let cell = |label: &str| &*cells[&("redis-wait".into(), label.into())];
@@ -437,8 +436,8 @@ fn every_printed_command_shows_its_violation() {
         assert_ne!(row[column], "0", "{row}");
     }
     let violations: Vec<&Value> =
-        documents_of_kind("anomaly").into_iter().filter(|entry| entry["status"] == "violation").collect();
-    assert!(violations.len() >= 4, "{output}");
+        documents_of_kind("anomaly").into_iter().filter(|entry| entry["status"] != "allowed").collect();
+    assert!(violations.len() >= 6, "{output}");
     for violation in violations {
         let [command, signature] = ["command", "signature"].map(|key| violation[key].as_str().unwrap());
         assert!(
@@ -476,7 +475,7 @@ fn a_single_node_has_no_partition_sides() {
     let cell_value = |column: &str| &*cells[&("ping-pong".into(), column.into())];
     assert_eq!(
         [cell_value("available_majority"), cell_value("available_minority"), cell_value("downtime_ms")],
-        ["", "", "5000"]
+        ["", "", "inf"]
     );
 }
 

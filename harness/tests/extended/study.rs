@@ -183,7 +183,7 @@ fn latencies_losses_and_decisions_equal_the_figures_on_paper() {
 
     let findings = results.findings();
     assert_eq!(findings["crdt"], ["lost_writes = 0"]);
-    assert_eq!(findings["quorum:r=1:w=3"], ["survives = region-loss"]);
+    assert_eq!(findings["quorum:r=1:w=3"], ["lost_writes = 0", "survives = region-loss"], "R + W is only N");
     assert_eq!(findings["redis:region=far"], ["lost_writes = 0", "survives = region-loss", "c.read_p50 = 10ms"]);
 }
 

@@ -78,19 +78,29 @@ fn run_on_one_key(case: &Case, anomaly: &Anomaly) -> Result<Option<Trial>, Measu
     let tick_ms = if focused.plan.cluster.is_none() { TICK_MS } else { focused.tick_ms };
     let simpler = Plan { tick_ms, latencies, ..focused.plan.clone() };
 
-    let mut cases = Vec::new();
-    if simpler != focused.plan {
-        cases.push(focused.with_plan(simpler)?);
-    }
-    cases.push(focused);
+    // A report would start with the double claim, if there is one.
+    let mut plans = vec![without_rival_claims(simpler.clone()), simpler, focused.plan.clone()];
+    plans.dedup();
 
-    for case in cases {
-        let trial = Trial::run(case)?;
+    for plan in plans {
+        let trial = Trial::run(focused.with_plan(plan)?)?;
         if shows(&trial, anomaly) {
             return Ok(Some(trial));
         }
     }
     Ok(None)
+}
+
+/// Keeps only the first claim of a plan.
+fn without_rival_claims(mut plan: Plan) -> Plan {
+    let mut claim_count = 0;
+    for script in &mut plan.scripts {
+        script.retain(|request| {
+            claim_count += usize::from(request.op.f == "claim");
+            claim_count < 2 || request.op.f != "claim"
+        });
+    }
+    plan
 }
 
 /// Returns whether a checker rejects `trial`, and a counted `anomaly` is still counted.

@@ -21,6 +21,7 @@ pub(super) fn read_rows(path: &Path) -> Vec<Row> {
         .collect()
 }
 
+#[derive(Clone)]
 struct Request {
     f: String,
     key: String,
@@ -62,6 +63,7 @@ impl Request {
     }
 }
 
+#[derive(Clone)]
 struct Run {
     row: Row,
     requests: Vec<Request>,
@@ -118,6 +120,11 @@ impl Run {
         };
         run.workload_keys = run.requests.iter().filter(is_in_workload).map(|request| request.key.clone()).collect();
         run
+    }
+
+    /// Returns the run as if its probes were part of the workload.
+    fn with_all_keys(&self) -> Run {
+        Run { workload_keys: self.positions.keys().cloned().collect(), ..self.clone() }
     }
 
     fn time(&self, column: &str) -> u64 {
@@ -316,9 +323,20 @@ impl Expected {
         (hits(&items), items.len())
     }
 
-    fn add_count(&mut self, label: &'static str, columns: [&str; 2], runs: &[&Run], measure: fn(&Run) -> Vec<bool>) {
-        let (count, total) =
-            self.add_share(columns[0], columns, &runs.iter().map(|run| measure(run)).collect::<Vec<_>>());
+    /// Counts an anomaly in `runs`. If it has no example there but one in `other_runs`, that example counts as one more run.
+    fn add_count(
+        &mut self,
+        label: &'static str,
+        columns: [&str; 2],
+        [runs, other_runs]: [&[&Run]; 2],
+        measure: fn(&Run) -> Vec<bool>,
+    ) {
+        let mut runs: Vec<Vec<bool>> = runs.iter().map(|run| measure(run)).collect();
+        if hits(&runs.concat()) == 0 && other_runs.iter().any(|run| measure(&run.with_all_keys()).contains(&true)) {
+            runs.push(vec![true]);
+        }
+
+        let (count, total) = self.add_share(columns[0], columns, &runs);
         self.cells.extend((total > 0).then(|| (label, format!("{count} of {total}"))));
     }
 
@@ -343,13 +361,12 @@ impl Expected {
     }
 
     fn add_downtime(&mut self, failures: &[&Run]) {
-        let pauses = failures.iter().flat_map(|run| [false, true].map(|is_read| (run.pause(is_read), run)));
-        let (pause, run) = pauses.max_by(|(a, _), (b, _)| a.cmp(b)).expect("a host failed");
-        let pause_ms = match pause {
-            Pause::Ms(ms) => ms,
-            _ => (run.time("fault_end_ms") - run.time("fault_start_ms")) / MS,
+        let pauses = failures.iter().flat_map(|run| [false, true].map(|is_read| run.pause(is_read)));
+        let pause = pauses.max().expect("a host failed");
+        let (pause_ms, number) = match pause {
+            Pause::Ms(ms) => (ms, f64::from(u32::try_from(ms).expect("the failure is short"))),
+            _ => (0, f64::INFINITY),
         };
-        let number = f64::from(u32::try_from(pause_ms).expect("the failure is short"));
 
         let is_one_sample = failures.iter().all(|run| run.row["seed"] == "0");
         let (prefix, tenths) =
@@ -407,18 +424,19 @@ pub(super) fn recompute(dir: &Path, system: &str, counts_clicks: bool) -> Expect
     let has_redis = failures.iter().any(|run| run.row["faulty_hosts"] == "redis");
     expected.cells.insert("Nodes", format!("{}{}", nodes.len(), if has_redis { " + Redis" } else { "" }));
 
-    let counted = select(&["no-faults", "partition", "blackout", "random-faults"]);
-    expected.add_count("Lost writes", ["writes_lost", "writes_acknowledged"], &counted, |run| {
+    let counted = select(&["no-faults", "partition", "random-faults", "nemesis"]);
+    let with_examples = [&counted[..], &select(&["no-faults", "partition", "random-faults", "nemesis", "placement"])];
+    expected.add_count("Lost writes", ["writes_lost", "writes_acknowledged"], with_examples, |run| {
         run.final_misses().iter().map(|misses| !misses.contains(&false)).collect()
     });
-    expected.add_count("Unreplicated writes", ["writes_unreplicated", "writes_acknowledged"], &counted, |run| {
+    expected.add_count("Unreplicated writes", ["writes_unreplicated", "writes_acknowledged"], [&counted, &[]], |run| {
         run.final_misses().iter().map(|misses| misses.contains(&false) && misses.contains(&true)).collect()
     });
-    expected.add_count("Stale reads, all runs", ["reads_stale", "reads"], &counted, Run::stale_reads);
+    expected.add_count("Stale reads, all runs", ["reads_stale", "reads"], with_examples, Run::stale_reads);
     expected.add_count(
         "Aliases given twice",
         ["aliases_duplicated", "aliases_contested"],
-        &counted,
+        with_examples,
         Run::duplicate_aliases,
     );
 

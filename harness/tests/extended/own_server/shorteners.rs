@@ -227,9 +227,9 @@ fn a_shortener_without_updates_gets_a_column_that_explains_its_gaps() {
     let output = run_expecting_exit(0, &mut compare).stdout;
 
     let column = first_column(&output);
-    assert!(column["Lost writes"].contains(" of ") && column["Write (median)"].ends_with(" ms"), "{output}");
-    // Only the final reads miss the lost links, and final reads do not count as stale.
-    assert_eq!([column["Stale reads"], column["Up in a partition"]], ["none seen", "– (one host)"], "{output}");
+    assert!(column["Lost writes"] == "by power loss" && column["Write (median)"].ends_with(" ms"), "{output}");
+    assert!(column["Stale reads"].starts_with("by power loss; "), "{output}");
+    assert_eq!(column["Up in a partition"], "– (one host)", "{output}");
     assert!(output.contains("(power loss)") && output.matches("computation").count() == 1, "{output}");
 }
 
@@ -272,9 +272,9 @@ fn each_setting_of_the_example_changes_exactly_its_own_cells() {
         facts.map(|row| correct[row]),
         [
             "linearizable (no violation seen)",
-            "none seen unless db is lost",
-            "none seen",
-            "none seen",
+            "none in 20 of 28 placements unless db is lost",
+            "none in 20 of 28 placements",
+            "none in 20 of 28 placements",
             "db's side",
             "down if db fails"
         ]

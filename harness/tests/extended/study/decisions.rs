@@ -30,7 +30,7 @@ fn a_design_without_reads_does_not_survive_and_timestamps_need_clocks() {
 
     let study = "systems = ['crdt', 'quorum']\nnodes = 3\nseeds = 2\nrequire.lost_writes = 0";
     let results = Results::of_study(&format!("{HEADER}\n{study}"), 0);
-    assert_eq!(cells(&results, "crdt"), ["met: guaranteed unless a host fails or requests race or clocks differ"]);
+    assert_eq!(cells(&results, "crdt"), ["missed: by host loss, races, clock skew"]);
     assert_eq!(cells(&results, "quorum"), ["met: guaranteed"]);
 }
 
@@ -98,7 +98,7 @@ fn fresh_reads_state_what_they_rest_on() {
     );
     let results = Results::of_study(&format!("{HEADER}\nround_trip.local = '2ms'\n{study}"), 0);
     let own_writes = systems.map(|system| cells(&results, system).remove(0));
-    assert_eq!(own_writes, ["met: none seen", "met: guaranteed if clocks agree", "met: guaranteed"]);
+    assert_eq!(own_writes, ["met: none in 19 placements", "met: guaranteed if clocks agree", "met: guaranteed"]);
     assert!(cells(&results, "raft")[1].ends_with("with 6 ms syncs"), "a read through the log syncs");
 }
 
