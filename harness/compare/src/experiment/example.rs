@@ -2,6 +2,7 @@
 //!
 //! Shrinking needs a failing run. An anomaly that the system allows is therefore checked against a stricter model.
 
+use std::collections::BTreeSet;
 use std::time::Duration;
 
 use netsplit_checker::{Evidence, Value, Verdict};
@@ -52,7 +53,7 @@ impl Example {
 
         let (mut trial, work_limit) = match run_on_one_key(&case, anomaly)? {
             Some(trial) => (trial, if is_allowed { ALLOWED_WORK_LIMIT } else { WORK_LIMIT }),
-            None => (Trial::run(case)?, WORK_LIMIT),
+            None => (run_first_to_show(&case, vec![case.plan.clone()], anomaly)?, WORK_LIMIT),
         };
         put_evidence_first(&mut trial, anomaly);
         let Some(signature) = find_signature(&trial, anomaly).filter(|_| !trial.case.is_nondeterministic()) else {
@@ -78,29 +79,26 @@ fn run_on_one_key(case: &Case, anomaly: &Anomaly) -> Result<Option<Trial>, Measu
     let tick_ms = if focused.plan.cluster.is_none() { TICK_MS } else { focused.tick_ms };
     let simpler = Plan { tick_ms, latencies, ..focused.plan.clone() };
 
-    // A report would start with the double claim, if there is one.
-    let mut plans = vec![without_rival_claims(simpler.clone()), simpler, focused.plan.clone()];
-    plans.dedup();
-
-    for plan in plans {
-        let trial = Trial::run(focused.with_plan(plan)?)?;
-        if shows(&trial, anomaly) {
-            return Ok(Some(trial));
-        }
-    }
-    Ok(None)
+    let trial = run_first_to_show(case, vec![simpler, focused.plan], anomaly)?;
+    Ok(shows(&trial, anomaly).then_some(trial))
 }
 
-/// Keeps only the first claim of a plan.
-fn without_rival_claims(mut plan: Plan) -> Plan {
-    let mut claim_count = 0;
-    for script in &mut plan.scripts {
-        script.retain(|request| {
-            claim_count += usize::from(request.op.f == "claim");
-            claim_count < 2 || request.op.f != "claim"
-        });
+/// Returns the run of the first plan that shows `anomaly`, or else of the last plan.
+fn run_first_to_show(case: &Case, mut plans: Vec<Plan>, anomaly: &Anomaly) -> Result<Trial, MeasureError> {
+    // A report would start with the double claim, so the first attempt has only one claim of each alias.
+    plans.insert(0, plans[0].clone());
+    let mut aliases = BTreeSet::new();
+    for script in &mut plans[0].scripts {
+        script.retain(|request| request.op.f != "claim" || aliases.insert(request.op.key.clone()));
     }
-    plan
+    plans.dedup();
+
+    loop {
+        let trial = Trial::run(case.with_plan(plans.remove(0))?)?;
+        if plans.is_empty() || shows(&trial, anomaly) {
+            return Ok(trial);
+        }
+    }
 }
 
 /// Returns whether a checker rejects `trial`, and a counted `anomaly` is still counted.

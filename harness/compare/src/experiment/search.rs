@@ -16,6 +16,7 @@ use super::{Experiment, MeasureError, Save};
 use crate::inputs::Situation;
 use crate::judge::Overall;
 use crate::metrics::anomaly::{DUPLICATE_ALIAS, LOST_WRITE, STALE_READ};
+use crate::metrics::claim::Observed;
 use crate::metrics::observation::Observation;
 use crate::plans::{Run, Scenario};
 use crate::table::Profile;
@@ -113,15 +114,22 @@ impl Experiment {
     }
 }
 
-/// Returns the anomalies that still need a search under a fault family.
+/// Returns the anomalies that still need a search under a fault family. Any violation of an untested claim counts as one.
 fn open_anomalies(profile: &Profile, family: &str) -> Vec<&'static str> {
+    let system = &profile.compared_system;
     let is_open = |anomaly: &&str| {
         let sightings = Sightings::new(profile, anomaly);
         let has_example =
             sightings.occurs_with(Cause::of_fault(family)) || family == NONE.name && sightings.has(Cause::Race);
-        !has_example && !profile.compared_system.rules_out(anomaly, family)
+        !has_example && !system.rules_out(anomaly, family)
     };
-    [LOST_WRITE, STALE_READ, DUPLICATE_ALIAS].into_iter().filter(is_open).collect()
+    let mut anomalies: Vec<&str> = [LOST_WRITE, STALE_READ, DUPLICATE_ALIAS].into_iter().filter(is_open).collect();
+
+    let has_own_claim = !system.is_example() && system.system.claim_under(&[family]).is_some();
+    if has_own_claim && profile.observed() != Observed::Refuted {
+        anomalies.push("violation");
+    }
+    anomalies
 }
 
 /// Takes the next useful runs of each family. Those without a fault come first, because their examples end other searches.

@@ -78,6 +78,11 @@ impl Scenario {
         }
     }
 
+    /// Returns whether one of the comparison's nemeses generates the faults. A situation can name another nemesis.
+    pub(crate) fn is_random(&self, settings: &Settings) -> bool {
+        matches!(self.situation(), Some(Situation::Nemesis(name)) if settings.nemeses.contains(name))
+    }
+
     /// Returns whether the run ends with the final reads that the checkers need.
     pub(crate) fn has_verdict(&self) -> bool {
         !self.is_loss() && *self != Scenario::Probe(Probe::Redirects)

@@ -182,7 +182,7 @@ fn run_record(
     record.put("seed", run.seed);
     let scenario = match run.scenario.situation() {
         _ if run.is_failover => "failover",
-        Some(Situation::Nemesis(name)) if !profile.settings.nemeses.contains(name) => "nemesis",
+        Some(Situation::Nemesis(_)) if !run.scenario.is_random(&profile.settings) => "nemesis",
         _ => run.scenario.name(),
     };
     record.put("scenario", scenario);

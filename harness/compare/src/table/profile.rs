@@ -57,13 +57,13 @@ impl Profile {
             occurrences.extend(anomalies.iter().map(|anomaly| Occurrence { anomaly, run }));
         }
 
-        // A key of the search has few requests. Without a fault, an allowed anomaly of the workload depends on exact
-        // timing, which makes its run hard to shrink. A race for an alias has an example of its own.
+        // Without a fault, an allowed anomaly of the workload depends on exact timing, which makes its run hard to shrink. So
+        // does the burst of requests before a fault of the search. A race for an alias has an example of its own.
         occurrences.sort_by_key(|Occurrence { anomaly, run }| {
             let difficulty = match &run.scenario {
-                Scenario::Placement(_) => 0,
                 scenario if *scenario == Scenario::HEALTHY && anomaly.signature.is_none() => 2,
-                Scenario::Situation(..) => 1,
+                Scenario::Situation(..) => 0,
+                Scenario::Placement(_) => 1,
                 Scenario::Probe(_) => 3,
             };
             (anomaly.is_race(), difficulty)

@@ -185,7 +185,7 @@ impl Profile {
 
     /// Returns the successful requests under the nemeses, and their latencies.
     pub(crate) fn under_random_faults(&self) -> (Share, Distribution) {
-        let has_nemesis = |run: &&Observation| matches!(run.run.scenario.situation(), Some(Situation::Nemesis(_)));
+        let has_nemesis = |run: &&Observation| run.run.scenario.is_random(&self.settings);
         let runs = || self.observations.iter().filter(has_nemesis).map(|run| &run.figures.totals);
         (
             Share::from_runs(runs().map(|run| run.served)),

@@ -72,6 +72,7 @@ struct Run {
     has_faults: bool,
     /// The keys to which the clients of the workload sent requests.
     workload_keys: BTreeSet<String>,
+    is_example: bool,
 }
 
 impl Run {
@@ -101,7 +102,14 @@ impl Run {
         }
 
         let has_faults = events.iter().any(|event| event["process"] == "nemesis");
-        let mut run = Run { row, requests, positions: BTreeMap::new(), has_faults, workload_keys: BTreeSet::new() };
+        let mut run = Run {
+            row,
+            requests,
+            positions: BTreeMap::new(),
+            has_faults,
+            workload_keys: BTreeSet::new(),
+            is_example: false,
+        };
         if ["host-failure", "failover"].contains(&&*run.row["scenario"]) {
             // A load balancer sends nothing to a node that is down.
             let (host, failed_at) = (run.row["faulty_hosts"].clone(), run.time("fault_start_ms"));
@@ -123,8 +131,8 @@ impl Run {
     }
 
     /// Returns the run as if its probes were part of the workload.
-    fn with_all_keys(&self) -> Run {
-        Run { workload_keys: self.positions.keys().cloned().collect(), ..self.clone() }
+    fn as_example(&self) -> Run {
+        Run { workload_keys: self.positions.keys().cloned().collect(), is_example: true, ..self.clone() }
     }
 
     fn time(&self, column: &str) -> u64 {
@@ -156,6 +164,7 @@ impl Run {
         }
     }
 
+    /// A final read counts only as an example.
     fn stale_reads(&self) -> Vec<bool> {
         let is_stale = |read: &Request| {
             let earlier = || self.same_key(read).filter(|other| other.precedes(read));
@@ -166,7 +175,7 @@ impl Run {
             writes.any(|write| earlier().any(|other| other.reveals(&write.argument)) && self.misses(read, write))
         };
         let reads = self.workload().filter(|read| read.f == "read" && read.is_ok() && self.row["workload"] != "set");
-        reads.filter(|read| read.sent < self.time("final_reads_ms")).map(is_stale).collect()
+        reads.filter(|read| self.is_example || read.sent < self.time("final_reads_ms")).map(is_stale).collect()
     }
 
     /// Returns the longest time from the acknowledgment of a write to a read that missed it.
@@ -332,7 +341,7 @@ impl Expected {
         measure: fn(&Run) -> Vec<bool>,
     ) {
         let mut runs: Vec<Vec<bool>> = runs.iter().map(|run| measure(run)).collect();
-        if hits(&runs.concat()) == 0 && other_runs.iter().any(|run| measure(&run.with_all_keys()).contains(&true)) {
+        if hits(&runs.concat()) == 0 && other_runs.iter().any(|run| measure(&run.as_example()).contains(&true)) {
             runs.push(vec![true]);
         }
 
@@ -426,11 +435,11 @@ pub(super) fn recompute(dir: &Path, system: &str, counts_clicks: bool) -> Expect
 
     let counted = select(&["no-faults", "partition", "random-faults", "nemesis"]);
     let with_examples = [&counted[..], &select(&["no-faults", "partition", "random-faults", "nemesis", "placement"])];
-    expected.add_count("Lost writes", ["writes_lost", "writes_acknowledged"], with_examples, |run| {
-        run.final_misses().iter().map(|misses| !misses.contains(&false)).collect()
-    });
     expected.add_count("Unreplicated writes", ["writes_unreplicated", "writes_acknowledged"], [&counted, &[]], |run| {
         run.final_misses().iter().map(|misses| misses.contains(&false) && misses.contains(&true)).collect()
+    });
+    expected.add_count("Lost writes", ["writes_lost", "writes_acknowledged"], with_examples, |run| {
+        run.final_misses().iter().map(|misses| !misses.contains(&false)).collect()
     });
     expected.add_count("Stale reads, all runs", ["reads_stale", "reads"], with_examples, Run::stale_reads);
     expected.add_count(
