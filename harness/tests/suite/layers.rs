@@ -84,7 +84,7 @@ fn each_crate_depends_only_on_the_layers_below_it() {
         ("testing", &["core", "host", "programs", "report"]),
         ("campaign", &["core", "diagnosis", "report"]),
         ("compare", &["core", "report", "campaign", "systems"]),
-        ("learn", &["core", "report", "campaign", "compare"]),
+        ("learn", &["core", "report", "campaign", "systems", "compare"]),
     ];
     for (directory, allowed_dependencies) in layers {
         let dependencies = netsplit_dependencies(directory);

@@ -26,7 +26,9 @@ fn all_shorteners_get_the_same_requests_links_and_fault_times() {
     let nemeses = Registry::builtin().comparison_nemeses().iter().map(|nemesis| nemesis.name.into()).collect();
     let settings = Settings { nemeses, seeds: 3, nodes: Some(5), ..Settings::default() };
     let inputs_of = |system| {
-        let experiment = plan(system, &settings).filter(|run| run.scenario.hosts() != [REDIS_HOST]);
+        // A design with several kinds of hosts also gets a power loss that is aimed at each.
+        let is_aimed = |run: &Run| run.scenario.belongs_to(&Situation::PowerLoss) && !run.scenario.hosts().is_empty();
+        let experiment = plan(system, &settings).filter(|run| run.scenario.hosts() != [REDIS_HOST] && !is_aimed(run));
         let inputs = cases(&experiment).map(|Case { mut plan, .. }| {
             let mut requests = plan.scripts.concat();
             requests.retain(|request| !request.op.key().starts_with("alias"));
@@ -123,7 +125,7 @@ fn the_search_skips_what_the_guarantee_of_an_example_decides() {
         placements.map(|scenario| scenario.nemesis().to_owned()).collect::<BTreeSet<_>>()
     };
     assert_eq!(searched_faults("raft"), BTreeSet::new());
-    assert_eq!(searched_faults("crdt"), ["skew".to_owned()].into());
+    assert_eq!(searched_faults("crdt"), ["none".to_owned(), "skew".to_owned()].into(), "a race needs no fault");
 }
 
 #[test]

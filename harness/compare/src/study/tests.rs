@@ -67,7 +67,7 @@ fn a_mistake_has_its_line_and_its_fix() {
     };
     assert!(Study::parse(&sweep(&[10, 20])).is_ok());
     for (text, line, expected) in [
-        (sweep(&[3, 67]), 1, "has 201 designs, and the limit is 200"),
+        (sweep(&[3, 67]), 1, "there are 201 designs, and the limit is 200"),
         (sweep(&[100; 12]), 1, "the limit is 200"),
         ("systems = [{ r = 1 }]".into(), 1, "has no `name`"),
         ("systems = [{ name = 'quorum', r = [] }]".into(), 1, "a value or a list of values"),
@@ -123,7 +123,7 @@ fn a_limit_inside_the_interval_is_too_close_to_call() {
 #[test]
 fn a_baseline_reports_only_what_differs_beyond_the_noise() {
     let table = |rows: &str| {
-        let rows: String = rows.lines().map(|row| row.to_owned() + ",2\n").collect();
+        let rows: String = rows.lines().map(|row| row.to_owned() + ",3\n").collect();
         Table::from_csv(&format!("system,region,metric,value,low,high,conditions,method\n{rows}")).unwrap()
     };
     let before = "a,,read_p50,10,9,11,\na,,write_p50,10,9,11,\na,x,rto,900,0,inf,\na,,lost_writes,0,0,0.01,\n\

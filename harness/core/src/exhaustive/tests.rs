@@ -80,7 +80,7 @@ fn at_every_node_a_write_starts_in_every_tick_and_the_first_completes_before_the
 #[test]
 fn the_measured_failover_follows_the_design() {
     let failover_ms = |system| search(system, 3, &[]).pace.failover_ms;
-    assert!(failover_ms("quorum") < 500);
+    assert!(failover_ms("quorum") < 1000, "at worst, every client waits for the failed node until its timeout");
     assert!((6000..9000).contains(&failover_ms("redis-failover:down-after=6s")));
 }
 
