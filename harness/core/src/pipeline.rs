@@ -8,7 +8,7 @@ use std::time::Duration;
 
 use crate::capsule::OutputFiles;
 use crate::judge::{Results, Run};
-use crate::pause::longest_pause;
+use crate::pause;
 use crate::plan::case::Case;
 use crate::run_files::{ReportRequest, data_files};
 use crate::simulate::{self, UnfinishedRun};
@@ -36,7 +36,7 @@ pub fn run(case: Case, command: &impl Command) -> Result<SavedTrial, RunError> {
     // porcupine-rs.
     let assessment = run.assess(&results);
     let success_percent = run.main_phase.success_percent();
-    let longest_pause = longest_pause(&run.main_phase.operations, &case.main_phase());
+    let longest_pause = pause::of_run(&case, &recording, &run.main_phase.operations);
 
     let trial = Trial { case, recording, results };
     let analysis = Analysis { findings: checked.findings, assessment };

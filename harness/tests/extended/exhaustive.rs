@@ -88,10 +88,29 @@ fn a_write_to_one_replica_is_lost_in_most_partitions() {
 }
 
 #[test]
+fn a_host_that_resumes_gets_reads_before_it_has_caught_up() {
+    for system in ["quorum:r=1:w=1", "redis-failover:wait=1"] {
+        search(1, &format!("{system} --nodes 3 --model linearizable --nemesis pause --workload retarget"));
+    }
+}
+
+#[test]
 fn a_pass_names_the_faults_that_the_design_does_not_claim() {
     let document = search(0, "redis:fsync=everysec --nodes 1 --workload claim");
     assert!(document["not_tried"].to_string().contains("power-loss"), "{document}");
     assert_eq!(count(&search(1, "redis:fsync=everysec --nodes 1 --workload claim --nemesis power-loss"), "invalid"), 2);
+}
+
+#[test]
+fn the_longest_pause_is_that_of_the_service_and_not_of_clients_at_a_failed_node() {
+    let dir = tempfile::tempdir().unwrap();
+    let [majority_ms, all_ms] = ["quorum:w=2", "quorum:w=3"].map(|system| {
+        let flags = "--nodes 3 --workload retarget --fault power-loss=n1,at=4s,for=4s --duration 9s --format json";
+        let output = run_expecting_exit(0, netsplit().args(["run", system]).args(flags.split(' ')).current_dir(&dir));
+        let document: Value = serde_json::from_str(output.stdout.lines().next().unwrap()).unwrap();
+        document["longest_pause_ms"].as_u64().unwrap()
+    });
+    assert!(majority_ms < 200 && (3900..4500).contains(&all_ms), "{majority_ms} and {all_ms}");
 }
 
 #[test]

@@ -108,7 +108,7 @@ impl Experiment {
     }
 
     /// Under a fault, an example system gets only the writes that compete. Its own tests send the others.
-    fn needs(&self, Attempt { fault, load }: &Attempt<'_>) -> bool {
+    fn needs(&self, Attempt { fault, load, .. }: &Attempt<'_>) -> bool {
         let is_minor = matches!(load.writes[..], [Write::CompareAndSet | Write::Delete | Write::Click]);
         !(is_minor && fault.is_some() && self.compared_system.is_example())
     }

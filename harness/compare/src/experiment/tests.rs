@@ -26,9 +26,10 @@ fn all_shorteners_get_the_same_requests_links_and_fault_times() {
     let nemeses = Registry::builtin().comparison_nemeses().iter().map(|nemesis| nemesis.name.into()).collect();
     let settings = Settings { nemeses, seeds: 3, nodes: Some(5), ..Settings::default() };
     let inputs_of = |system| {
-        // A design with several kinds of hosts also gets a power loss that is aimed at each.
-        let is_aimed = |run: &Run| run.scenario.belongs_to(&Situation::PowerLoss) && !run.scenario.hosts().is_empty();
-        let experiment = plan(system, &settings).filter(|run| run.scenario.hosts() != [REDIS_HOST] && !is_aimed(run));
+        // Clients avoid a node that has lost power, and that node can stand in for Redis.
+        let is_common =
+            |scenario: &Scenario| scenario.hosts() != [REDIS_HOST] && !scenario.belongs_to(&Situation::PowerLoss);
+        let experiment = plan(system, &settings).filter(|run| is_common(&run.scenario));
         let inputs = cases(&experiment).map(|Case { mut plan, .. }| {
             let mut requests = plan.scripts.concat();
             requests.retain(|request| !request.op.key().starts_with("alias"));

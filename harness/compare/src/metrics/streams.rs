@@ -5,6 +5,7 @@ use std::ops::Range;
 use std::time::Duration;
 
 use netsplit_checker::Operation;
+use netsplit_core::pause::Outages;
 use netsplit_workloads::retarget::RETARGET;
 
 use super::loss::missed_existing_link;
@@ -12,7 +13,6 @@ use super::stream::{Attempt, Downtime, RESOLUTION, Stream, Window};
 use super::{CompletedRun, served_at};
 use crate::inputs::{Situation, has_registers};
 use crate::pipeline::Trial;
-use crate::plan::CLIENTS;
 use crate::plan::case::Case;
 use crate::plans::requests::{has_plain_requests, lacks_updates};
 use crate::plans::{Probe, Scenario};
@@ -121,7 +121,7 @@ pub(super) fn window(completed_run: &CompletedRun<'_>) -> Option<Window> {
 
 pub(super) fn measure(completed_run: &CompletedRun<'_>, operations: &[Operation<'_>], window: &Window) -> Streams {
     let CompletedRun { trial, placement, clients, .. } = *completed_run;
-    let outages = node_outages(completed_run);
+    let outages = Outages::new(&trial.case, &trial.recording, placement.regions.failover_delay);
     let main_phase = completed_run.main_phase();
     let healed_at = if window.is_long_fault { completed_run.fault_period().end } else { Duration::MAX };
 
@@ -132,9 +132,7 @@ pub(super) fn measure(completed_run: &CompletedRun<'_>, operations: &[Operation<
         let node = request.node();
         let opens_connection = connections.insert((request.process(), node));
 
-        // A load balancer would have chosen another node.
-        let is_down = |node: &str| outages.iter().any(|(host, period)| host == node && period.contains(&sent_at));
-        if !main_phase.contains(&sent_at) || is_down(node) && !placement.nodes.iter().all(|(node, _)| is_down(node)) {
+        if !main_phase.contains(&sent_at) || outages.divert(request) {
             continue;
         }
 
@@ -156,26 +154,6 @@ fn is_cut_off(CompletedRun { run, placement, .. }: &CompletedRun<'_>, client_reg
     } else {
         minority.iter().any(|host| host == node)
     }
-}
-
-/// Returns the periods in which a health check knows that a node is stopped or unreachable.
-fn node_outages(CompletedRun { trial, placement, .. }: &CompletedRun<'_>) -> Vec<(String, Range<Duration>)> {
-    let Trial { case, recording, .. } = trial;
-    let mut outages = Vec::new();
-    for step in &case.schedule {
-        let hosts = recording.impacts.get(&step.id).map_or(&[][..], |impact| &impact.hosts);
-        let is_affected = |node: &&String| {
-            let is_stopped = step.fault.stops_processes() && hosts.contains(node);
-            is_stopped || step.fault.blocks(hosts, CLIENTS, node) || step.fault.blocks(hosts, node, CLIENTS)
-        };
-
-        for (start_ms, end_ms) in recording.resolve_step(step).active_intervals(case.length_ms) {
-            let noticed_at = Duration::from_millis(start_ms) + placement.regions.failover_delay;
-            let nodes = placement.nodes.iter().map(|(node, _)| node).filter(is_affected);
-            outages.extend(nodes.map(|node| (node.clone(), noticed_at..Duration::from_millis(end_ms))));
-        }
-    }
-    outages
 }
 
 impl Pause {

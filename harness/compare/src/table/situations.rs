@@ -189,7 +189,7 @@ impl<'a> Runs<'a> {
             WRITE_P99 => self.latency(|kind| kind == RequestKind::Write, region, 99),
             DOWNTIME => self.pause(),
             STALE_READS => self.stale_share(),
-            STALE_AGE => self.stale_age(),
+            STALE_AGE => self.unless_only_searched(self.worst_case(|run| run.figures.stale_age)),
             LOST_WRITES => self.lost_share(),
             RPO => self.recovery_point(region),
             _ => None,
@@ -201,9 +201,9 @@ impl<'a> Runs<'a> {
         counts.fold(u64::from(self.has_example(LOST_WRITE)), u64::max)
     }
 
-    /// If only the search had stale reads, their age is unknown.
-    fn stale_age(&self) -> Option<Estimate> {
-        self.worst_case(|run| run.figures.stale_age).filter(|age| age.value > 0.0 || !self.has_example(STALE_READ))
+    /// If only the search had stale reads, their share and their age are unknown.
+    fn unless_only_searched(&self, staleness: Option<Estimate>) -> Option<Estimate> {
+        staleness.filter(|staleness| staleness.value > 0.0 || !self.has_example(STALE_READ))
     }
 
     fn has_example(&self, anomaly: &str) -> bool {
@@ -249,7 +249,7 @@ impl<'a> Runs<'a> {
             let share = Estimate::share(self.iter().map(|run| run.figures.shares.stale_reads))?;
             return Some(self.profile.unless_ruled_out(share));
         }
-        self.highest(|run| fraction(run.figures.shares.stale_reads))
+        self.unless_only_searched(self.highest(|run| fraction(run.figures.shares.stale_reads)))
     }
 
     /// One run has too few writes for a share, so the runs are pooled. If no probe lost a write either, the zero is exact.

@@ -71,6 +71,8 @@ pub struct Attempt<'s> {
     pub fault: Option<&'s Fault>,
     /// The requests.
     pub load: &'s Load,
+    /// The index of the node that gets the writes, unless all do.
+    only_node: Option<usize>,
 }
 
 /// The runs that try every placement on one design.
@@ -124,17 +126,29 @@ impl Search {
 
     /// Returns all runs, starting with those without a fault.
     pub fn attempts(&self) -> Vec<Attempt<'_>> {
-        let without_fault = self.loads.iter().chain(&self.whole_api).map(|load| Attempt { fault: None, load });
-        let attempts_of = |fault| self.loads.iter().map(move |load| Attempt { fault: Some(fault), load });
-        without_fault.chain(self.placements.faults.iter().flat_map(attempts_of)).collect()
+        let without_fault = self.loads.iter().chain(&self.whole_api);
+        let mut attempts: Vec<_> = without_fault.map(|load| Attempt { fault: None, load, only_node: None }).collect();
+
+        for fault in &self.placements.faults {
+            for load @ Load { base, writes, .. } in &self.loads {
+                let attempt = |only_node| Attempt { fault: Some(fault), load, only_node };
+                // The sync for one node's write can also save the unsynced write of another.
+                if fault.family() == "power-loss" && !writes.is_empty() && !base.settings().has_expensive_runs {
+                    attempts.extend((0..base.client_facing_nodes().len()).map(Some).map(attempt));
+                } else {
+                    attempts.push(attempt(None));
+                }
+            }
+        }
+        attempts
     }
 
     /// Returns the plan of one run.
-    pub fn plan(&self, Attempt { fault, load }: Attempt<'_>) -> Result<Case, BadConfig> {
+    pub fn plan(&self, attempt @ Attempt { fault, load, .. }: Attempt<'_>) -> Result<Case, BadConfig> {
         let plan = if load.writes.is_empty() {
             pace::with_fault_in_middle(&load.base, fault)
         } else {
-            stories::plan(load, &self.pace, fault)
+            stories::plan(attempt, &self.pace)
         };
         load.base.with_plan(plan)
     }

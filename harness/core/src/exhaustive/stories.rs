@@ -1,22 +1,23 @@
 //! Plans the requests around one fault. A *story* is the requests for one key, which one client sends in turn:
 //!
 //! ```text
-//!                    fault            failover                  repair
-//! ─────────────────────┬─────────────────┬────────────────────────┬────────────────────────────▶
-//! read, read     write ┊ read, read      ┊ rival, read, read      ┊ rival, read     final reads
-//!                rival ┊
+//!                            fault        failover                  repair
+//! ─────────────────────────────┬─────────────┬────────────────────────┬──────────────────────────────▶
+//! create, read, read     write ┊ read, read  ┊ rival, read, read      ┊ rival, read     final reads
+//!                        rival ┊
 //! ```
 //!
 //! The load chooses which rivals a story has. The first reads fill caches and open connections. Writes start at every
-//! node, in every tick of the last request's length before the fault, and at some moments during the failover. The nodes
-//! that get the rivals and the reads rotate from one moment to the next.
+//! node, in every tick of the last request's length before the fault, and at some moments during the failover. The keys
+//! of those later writes are also read while the repaired hosts catch up. The nodes that get the rivals and the reads
+//! rotate from one moment to the next.
 
 use netsplit_nemesis::Fault;
 use netsplit_workloads::{Op, PlannedOp, Script};
 
 use super::pace::Pace;
 use super::writes::{Requests, Rival};
-use super::{Load, with_fault};
+use super::{Attempt, Load, with_fault};
 use crate::plan::Plan;
 use crate::plan::case::Case;
 
@@ -37,6 +38,8 @@ struct Phases {
     first_reads_ms: u64,
     fault_ms: u64,
     failed_over_ms: u64,
+    /// A request from this time is still under way at the repair.
+    last_call_ms: u64,
     repair_ms: u64,
     recovered_ms: u64,
     end_ms: u64,
@@ -53,9 +56,19 @@ impl Phases {
         // Each of a story's three requests after the failover can time out.
         let failed_over_ms = fault_ms + failover_ms(base, pace);
         let repair_ms = failed_over_ms + spread_ms + 3 * timeout_ms;
+        let last_call_ms = repair_ms - timeout_ms / 4;
         let recovered_ms = repair_ms + pace.failover_ms + timeout_ms;
         let end_ms = recovered_ms + spread_ms + timeout_ms;
-        Phases { preparation_ms, first_reads_ms, fault_ms, failed_over_ms, repair_ms, recovered_ms, end_ms }
+        Phases {
+            preparation_ms,
+            first_reads_ms,
+            fault_ms,
+            failed_over_ms,
+            last_call_ms,
+            repair_ms,
+            recovered_ms,
+            end_ms,
+        }
     }
 }
 
@@ -82,16 +95,18 @@ fn moments_ms(base: &Case, pace: &Pace, fault: Option<&Fault>) -> Vec<i64> {
 }
 
 /// Returns the plan in which `fault` meets each write of the load in every stage.
-pub(super) fn plan(Load { base, writes, rivals }: &Load, pace: &Pace, fault: Option<&Fault>) -> Plan {
+pub(super) fn plan(Attempt { fault, load, only_node }: Attempt<'_>, pace: &Pace) -> Plan {
+    let Load { base, writes, rivals } = load;
     let nodes = base.client_facing_nodes();
+    let entries = only_node.map_or(0..nodes.len(), |entry| entry..entry + 1);
     let moments_ms = moments_ms(base, pace, fault);
     let gap_ms = if base.settings().has_expensive_runs { REAL_PROGRAM_GAP_MS } else { GAP_MS };
-    let phases = Phases::new(base, pace, gap_ms * (moments_ms.len() * nodes.len() * writes.len()) as u64);
+    let phases = Phases::new(base, pace, gap_ms * (moments_ms.len() * entries.len() * writes.len()) as u64);
 
     let mut scripts = Vec::new();
     let mut number = 0;
     for (moment, offset_ms) in moments_ms.into_iter().enumerate() {
-        for (entry, write) in (0..nodes.len()).flat_map(|entry| writes.iter().map(move |write| (entry, *write))) {
+        for (entry, write) in entries.clone().flat_map(|entry| writes.iter().map(move |write| (entry, *write))) {
             // The extra step keeps the nodes from rotating in step with the rivals.
             let turn = moment + moment / 4;
             let other_node = |turn: usize| &*nodes[(entry + 1 + turn % (nodes.len() - 1).max(1)) % nodes.len()];
@@ -101,6 +116,7 @@ pub(super) fn plan(Load { base, writes, rivals }: &Load, pace: &Pace, fault: Opt
                 nodes: [&nodes[entry], other_node(turn), other_node(turn + 1)],
                 write_ms: phases.fault_ms.saturating_add_signed(offset_ms),
                 delay_ms: number as u64 * gap_ms,
+                catch_up_ms: (turn as u64 % MOMENTS_DURING_FAULT + 1) * pace.request_ms / 4,
                 rivals: rivals[(moment + entry + write as usize) % rivals.len()],
             };
             scripts.extend(story.scripts(&phases));
@@ -109,7 +125,7 @@ pub(super) fn plan(Load { base, writes, rivals }: &Load, pace: &Pace, fault: Opt
     }
 
     let plan = Plan {
-        setup: (base.workload.setup)(&scripts),
+        setup: Vec::new(),
         finale: (base.workload.finale)(&scripts),
         length_ms: phases.end_ms,
         scripts,
@@ -125,6 +141,8 @@ struct Story<'a> {
     write_ms: u64,
     /// How far the story lags behind the start of each phase.
     delay_ms: u64,
+    /// The time from the repair to a read of a write that a host may have missed.
+    catch_up_ms: u64,
     rivals: &'a [Rival],
 }
 
@@ -143,6 +161,7 @@ impl Story<'_> {
             op.map(|op| request(at_ms, other, op))
         };
 
+        // A setup would create all links at once, which can overload a correct design.
         let mut script = Vec::from_iter(self.requests.preparation().map(|op| request(preparation_ms, entry, op)));
         script.extend([read(first_reads_ms, other), read(first_reads_ms, entry)]);
         script.push(request(self.write_ms, entry, self.requests.write()));
@@ -158,7 +177,14 @@ impl Story<'_> {
         }
         script.extend([read(failed_over_ms, entry), read(failed_over_ms, other)]);
 
-        if let Some(rival) = rival(Rival::AfterFault, recovered_ms) {
+        let mut after_ms = recovered_ms;
+        if self.write_ms > phases.fault_ms {
+            // A paused host finds the first read waiting, and a restarted host needs a moment for the others.
+            after_ms = phases.repair_ms + self.catch_up_ms;
+            script.extend([read(phases.last_call_ms, other), read(after_ms, other)]);
+            script.push(read(phases.repair_ms + 5 * self.catch_up_ms, third));
+        }
+        if let Some(rival) = rival(Rival::AfterFault, after_ms) {
             script.extend([rival, read(recovered_ms, entry)]);
         }
 

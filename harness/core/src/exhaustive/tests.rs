@@ -78,6 +78,34 @@ fn at_every_node_a_write_starts_in_every_tick_and_the_first_completes_before_the
 }
 
 #[test]
+fn no_two_links_are_created_at_once() {
+    let search = search("raft", 5, &["crash"]);
+    for load in &search.loads {
+        let case = search.plan(Attempt { fault: None, load, only_node: None }).unwrap();
+        let first_requests = case.scripts.iter().map(|script| &script[0]);
+        let times: Vec<u64> = first_requests.filter(|first| first.op.f == "create").map(|first| first.at_ms).collect();
+        assert!(case.setup.is_empty() && times.is_sorted_by(|a, b| a < b), "{:?}", load.writes);
+    }
+}
+
+#[test]
+fn each_node_writes_alone_before_some_power_loss() {
+    let search = search("raft", 3, &["power-loss"]);
+    let writers = |attempt: Attempt<'_>| {
+        let case = search.plan(attempt).unwrap();
+        let first_claims =
+            case.scripts.iter().flatten().filter(|request| request.op.args.iter().any(|url| url.ends_with("/1")));
+        first_claims.map(|request| request.node.clone()).collect::<BTreeSet<_>>()
+    };
+    let attempts = search.attempts().into_iter().filter(|attempt| attempt.fault.is_some());
+    let claims = attempts.filter(|attempt| attempt.load.writes == [Write::Claim]);
+    assert_eq!(
+        claims.map(writers).collect::<BTreeSet<_>>(),
+        ["n1", "n2", "n3"].map(|node| [node.to_owned()].into()).into()
+    );
+}
+
+#[test]
 fn the_measured_failover_follows_the_design() {
     let failover_ms = |system| search(system, 3, &[]).pace.failover_ms;
     assert!(failover_ms("quorum") < 1000, "at worst, every client waits for the failed node until its timeout");

@@ -115,10 +115,10 @@ impl<'a> Requests<'a> {
         Requests { base, kind, number, key }
     }
 
-    /// Returns the request that creates the link, unless the setup does or the write needs none.
+    /// Returns the request that creates the link, unless the write needs none.
     pub(super) fn preparation(&self) -> Option<Op> {
-        let needs_link = matches!(self.kind, Write::Update | Write::CompareAndSet | Write::Delete);
-        (needs_link && self.base.setup.is_empty()).then(|| self.write_of(Write::Create, 0))
+        let needs_link = matches!(self.kind, Write::Update | Write::CompareAndSet | Write::Delete | Write::Click);
+        needs_link.then(|| self.write_of(Write::Create, 0))
     }
 
     pub(super) fn write(&self) -> Op {
