@@ -51,7 +51,7 @@ impl Experiment {
             queues.entry(attempt.fault.map_or(NONE.name, Fault::family)).or_default().push_back(attempt);
         }
 
-        let total = queues.values().map(VecDeque::len).sum::<usize>() as u64;
+        let total = queues.values().flatten().count() as u64;
         let silent_jobs = Jobs { progress: &|_, _| (), ..*jobs };
         let mut batch_size = 1;
         while let Some(batch) = next_batch(profile, &mut queues, batch_size) {
@@ -74,10 +74,10 @@ impl Experiment {
             }
 
             batch_size = MAX_BATCH.min(2 * batch_size);
-            (jobs.progress)(total - queues.values().map(VecDeque::len).sum::<usize>() as u64, total);
+            (jobs.progress)(total - queues.values().flatten().count() as u64, total);
         }
 
-        let is_measured = profile.runs_in(Situation::PowerLoss).iter().next().is_some();
+        let is_measured = !profile.runs_in(Situation::PowerLoss).list.is_empty();
         if Sightings::new(profile, LOST_WRITE).occurs_with(Cause::PowerLoss) && !is_measured {
             let runs: Vec<Run> =
                 self.power_losses().map(|scenario| self.to_run(Group::PowerLoss, scenario, seed)).collect();

@@ -8,7 +8,7 @@ pub(super) const HEALTHY_RUNS: usize = 4;
 const STRIDE: usize = 1000;
 
 /// Runs that share a plan seed.
-#[derive(Clone, Copy, PartialEq, Eq)]
+#[derive(Clone, Copy)]
 pub(super) enum Group {
     /// The run without faults that has this number.
     Healthy(usize),
@@ -22,9 +22,6 @@ pub(super) enum Group {
     Convergence,
 }
 
-/// The groups that count down from the end of a repetition, so that the number of nemeses does not move them.
-const LAST_GROUPS: [Group; 4] = [Group::PowerLoss, Group::Staleness, Group::OwnWrites, Group::Convergence];
-
 impl Group {
     /// Returns the group's plan seed in repetition `seed`.
     pub(super) fn plan_seed(self, seed: u64) -> u64 {
@@ -37,7 +34,11 @@ impl Group {
             Group::Partitions => HEALTHY_RUNS,
             Group::Losses => Group::Partitions.position() + 1,
             Group::Nemesis(number) => Group::Losses.position() + 1 + number,
-            _ => STRIDE - 1 - LAST_GROUPS.iter().take_while(|group| **group != self).count(),
+            // These count down from the end, so that the number of nemeses does not move them.
+            Group::PowerLoss => STRIDE - 1,
+            Group::Staleness => STRIDE - 2,
+            Group::OwnWrites => STRIDE - 3,
+            Group::Convergence => STRIDE - 4,
         }
     }
 }

@@ -11,7 +11,6 @@ use crate::inputs::{ComparedSystem, Settings, Situation};
 use crate::metrics::anomaly::{
     Anomaly, AnomalyStatus, CRASH, DUPLICATE_ALIAS, FAILED_RECOVERY, LOST_WRITE, SERVER_ERROR, STALE_READ,
 };
-use crate::metrics::claim::Observed;
 use crate::metrics::streams::RequestKind;
 use crate::plans::{Probe, Scenario};
 use crate::report::format_count;
@@ -125,15 +124,10 @@ fn describe_other_requests(profile: &Profile, profiles: &[Profile]) -> Option<St
 }
 
 fn describe_bug(profile: &Profile) -> Option<String> {
-    let name = profile.compared_system.system.name;
-    let bug = DeliberateBug::for_system(name).filter(|_| profile.has_deliberate_bug())?;
-    let sign_of_flaw = if profile.is_trade_off() { Observed::FailsBeyondClaim } else { Observed::Refuted };
+    let bug =
+        DeliberateBug::for_system(profile.compared_system.system.name).filter(|_| profile.has_deliberate_bug())?;
     let flaw = if profile.is_trade_off() { "makes a trade-off" } else { "has a deliberate bug" };
-    let description = format!("{} {flaw}: {}.", profile.label(), bug.description);
-    if profile.observed() == sign_of_flaw {
-        return Some(description);
-    }
-    Some(format!("{description} These runs did not show its effect. Try `netsplit run {name} --seeds 0..50`."))
+    Some(format!("{} {flaw}: {}.", profile.label(), bug.description))
 }
 
 /// Says where the host is that decides the latency of a design in each region.

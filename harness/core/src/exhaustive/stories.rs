@@ -116,7 +116,7 @@ pub(super) fn plan(Attempt { fault, load, only_node }: Attempt<'_>, pace: &Pace)
                 nodes: [&nodes[entry], other_node(turn), other_node(turn + 1)],
                 write_ms: phases.fault_ms.saturating_add_signed(offset_ms),
                 delay_ms: number as u64 * gap_ms,
-                catch_up_ms: (turn as u64 % MOMENTS_DURING_FAULT + 1) * pace.request_ms / 4,
+                catch_up_ms: turn as u64 % MOMENTS_DURING_FAULT * pace.request_ms / 4,
                 rivals: rivals[(moment + entry + write as usize) % rivals.len()],
             };
             scripts.extend(story.scripts(&phases));
@@ -177,15 +177,17 @@ impl Story<'_> {
         }
         script.extend([read(failed_over_ms, entry), read(failed_over_ms, other)]);
 
-        let mut after_ms = recovered_ms;
-        if self.write_ms > phases.fault_ms {
-            // A paused host finds the first read waiting, and a restarted host needs a moment for the others.
-            after_ms = phases.repair_ms + self.catch_up_ms;
+        // A paused host finds the first read waiting, and a restarted host gets the other requests while it catches up.
+        let meets_repair = self.write_ms > phases.fault_ms;
+        let after_ms = if meets_repair { phases.repair_ms + self.catch_up_ms } else { recovered_ms };
+        if meets_repair {
             script.extend([read(phases.last_call_ms, other), read(after_ms, other)]);
-            script.push(read(phases.repair_ms + 5 * self.catch_up_ms, third));
         }
         if let Some(rival) = rival(Rival::AfterFault, after_ms) {
-            script.extend([rival, read(recovered_ms, entry)]);
+            script.extend([rival, read(after_ms, entry)]);
+        }
+        if meets_repair {
+            script.push(read(phases.repair_ms + 5 * self.catch_up_ms, third));
         }
 
         let rival_script =
