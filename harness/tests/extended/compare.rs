@@ -308,6 +308,12 @@ fn the_table_shows_an_outage_of_one_shard() {
 }
 
 #[test]
+fn a_write_that_loses_to_a_failed_write_just_after_a_partition_is_found() {
+    let screen = screen_of("quorum:r=1:w=all --nodes 3 --nemeses none --seeds 1");
+    assert!(screen[&("quorum:r=1:w=all".into(), "Lost writes".into())].starts_with("by partition"), "{screen:?}");
+}
+
+#[test]
 fn a_named_fault_hits_the_only_host_that_has_data() {
     let screen = screen_of("redis --nodes 3 --nemeses amnesia --seeds 1");
     assert!(screen[&("redis".into(), "amnesia".into())].contains("loses writes"), "{screen:?}");

@@ -14,7 +14,7 @@ use crate::table::figures::{Figure, READ_P50, READS_SERVED, STALE_READS, Unit, W
 /// The figures of the reads and of the writes in each plot, with its title and its situation.
 const PLOTS: [(&str, Situation, &[Figure]); 5] = [
     ("Median latency (ms)", Situation::Healthy, &[READ_P50, WRITE_P50]),
-    ("Stale reads without faults (%)", Situation::Healthy, &[STALE_READS]),
+    ("Stale reads of the healthy workload (%)", Situation::Healthy, &[STALE_READS]),
     ("Stale reads in the worst partition (%)", Situation::Partition, &[STALE_READS]),
     ("Served in the worst partition (%)", Situation::Partition, &[READS_SERVED, WRITES_SERVED]),
     ("Served while one host is down (%)", Situation::NodeLoss, &[READS_SERVED, WRITES_SERVED]),

@@ -8,8 +8,8 @@
 //! ```
 //!
 //! The load chooses which rivals a story has. The first reads fill caches and open connections. Writes start at every
-//! node, in every tick of the last request's length before the fault, and at some moments during the failover. The keys
-//! of those later writes are also read while the repaired hosts catch up. The nodes that get the rivals and the reads
+//! node, in every tick of the last request's length before the fault, and at some moments during the failover. The last
+//! rival, or else some reads, arrive while the repaired hosts catch up. The nodes that get the rivals and the reads
 //! rotate from one moment to the next.
 
 use netsplit_nemesis::Fault;
@@ -117,6 +117,7 @@ pub(super) fn plan(Attempt { fault, load, only_node }: Attempt<'_>, pace: &Pace)
                 write_ms: phases.fault_ms.saturating_add_signed(offset_ms),
                 delay_ms: number as u64 * gap_ms,
                 catch_up_ms: turn as u64 % MOMENTS_DURING_FAULT * pace.request_ms / 4,
+                has_prompt_rival: !moment.is_multiple_of(3),
                 rivals: rivals[(moment + entry + write as usize) % rivals.len()],
             };
             scripts.extend(story.scripts(&phases));
@@ -141,8 +142,10 @@ struct Story<'a> {
     write_ms: u64,
     /// How far the story lags behind the start of each phase.
     delay_ms: u64,
-    /// The time from the repair to a read of a write that a host may have missed.
+    /// The time from the repair to the next request.
     catch_up_ms: u64,
+    /// Whether the last rival meets the repair, instead of waiting for the recovery.
+    has_prompt_rival: bool,
     rivals: &'a [Rival],
 }
 
@@ -177,18 +180,17 @@ impl Story<'_> {
         }
         script.extend([read(failed_over_ms, entry), read(failed_over_ms, other)]);
 
-        // A paused host finds the first read waiting, and a restarted host gets the other requests while it catches up.
-        let meets_repair = self.write_ms > phases.fault_ms;
-        let after_ms = if meets_repair { phases.repair_ms + self.catch_up_ms } else { recovered_ms };
-        if meets_repair {
-            script.extend([read(phases.last_call_ms, other), read(after_ms, other)]);
-        }
-        if let Some(rival) = rival(Rival::AfterFault, after_ms) {
-            script.extend([rival, read(after_ms, entry)]);
-        }
-        if meets_repair {
+        // A paused host finds the first request waiting, and a restarted host gets the others while it catches up.
+        let catching_up_ms = phases.repair_ms + self.catch_up_ms;
+        let is_late = self.write_ms > phases.fault_ms;
+        let rival_ms = if self.has_prompt_rival { catching_up_ms } else { recovered_ms };
+        let last_rival = rival(Rival::AfterFault, rival_ms);
+        if is_late && !(self.has_prompt_rival && last_rival.is_some()) {
+            script.extend([read(phases.last_call_ms, other), read(catching_up_ms, other)]);
             script.push(read(phases.repair_ms + 5 * self.catch_up_ms, third));
         }
+        script.extend(last_rival);
+        script.push(read(rival_ms, entry));
 
         let rival_script =
             rival(Rival::AtSameTime, self.write_ms).map(|rival| vec![read(first_reads_ms, other), rival]);

@@ -54,7 +54,7 @@ const TOGETHER: Rivals =
     &[&[AtSameTime, DuringFault, AfterFault], &[DuringFault, AfterFault], &[DuringFault, AfterFault]];
 
 /// An update hides the loss of an earlier one, so each time of its rival needs a load of its own.
-const ONE_BY_ONE: &[Rivals] = &[&[&[]], &[&[DuringFault]], &[&[AfterFault], &[AtSameTime]]];
+const ONE_BY_ONE: &[Rivals] = &[&[&[]], &[&[DuringFault]], &[&[AfterFault], &[AtSameTime, AfterFault]]];
 
 /// Returns the workload, the writes and the rivals of each load.
 ///
