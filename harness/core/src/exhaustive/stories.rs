@@ -38,7 +38,7 @@ struct Phases {
     first_reads_ms: u64,
     fault_ms: u64,
     failed_over_ms: u64,
-    /// A request from this time is still under way at the repair.
+    /// A request from this time is still in flight at the repair.
     last_call_ms: u64,
     repair_ms: u64,
     recovered_ms: u64,

@@ -93,8 +93,11 @@ fn each_node_writes_alone_before_some_power_loss() {
     let search = search("raft", 3, &["power-loss"]);
     let writers = |attempt: Attempt<'_>| {
         let case = search.plan(attempt).unwrap();
-        let first_claims =
-            case.scripts.iter().flatten().filter(|request| request.op.args.iter().any(|url| url.ends_with("/1")));
+        let first_claims = case
+            .scripts
+            .iter()
+            .flatten()
+            .filter(|request| request.op.f == "claim" && request.op.arg(0).ends_with("/1"));
         first_claims.map(|request| request.node.clone()).collect::<BTreeSet<_>>()
     };
     let attempts = search.attempts().into_iter().filter(|attempt| attempt.fault.is_some());

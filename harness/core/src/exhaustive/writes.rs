@@ -58,7 +58,7 @@ const ONE_BY_ONE: &[Rivals] = &[&[&[]], &[&[DuringFault]], &[&[AfterFault], &[At
 
 /// Returns the workload, the writes and the rivals of each load.
 ///
-/// Each write has its own loads, because a design that syncs one write at a time would answer few requests of a larger
+/// Each write has its own loads, because a design that syncs one write at a time would serve few requests of a larger
 /// burst before the fault. A real program gets few requests in slow runs, so its writes share a load if they can.
 pub(super) fn group(sample: &Case, workloads: &[&'static Workload]) -> Vec<(&'static str, Vec<Write>, Rivals)> {
     let offers = sample.system.offers;
