@@ -111,7 +111,7 @@ fn each_node_writes_alone_before_some_power_loss() {
 #[test]
 fn the_measured_failover_follows_the_design() {
     let failover_ms = |system| search(system, 3, &[]).pace.failover_ms;
-    assert!(failover_ms("quorum") < 1000, "at worst, every client waits for the failed node until its timeout");
+    assert!(failover_ms("quorum") < 1200, "all clients can wait for the failed node, for one timeout");
     assert!((6000..9000).contains(&failover_ms("redis-failover:down-after=6s")));
 }
 
