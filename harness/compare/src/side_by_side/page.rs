@@ -111,7 +111,7 @@ fn render_decision(cards: &[Scorecard], decisions: &[Decision], choice: Option<&
     html! {
         div #decision { @for paragraph in study::recommend(cards, decisions) { p { (render_inline_code(&paragraph)) } } }
         (full_grid(decisions).with_choice(choice).render_adaptive_html())
-        p.note { "✓ meets the requirement, ✗ misses it, and ? is undecided. “Guaranteed” is a claim of the design that no run refuted. A placement is one fault on given hosts, which meets requests in every stage. “None seen” means only that no run showed the anomaly." }
+        p.note { "✓ meets the requirement, ✗ misses it, and ? is undecided. “Guaranteed” is a claim of the design that no run refuted. A placement is one fault on given hosts. “None seen” means only that no run showed the anomaly." }
     }
 }
 

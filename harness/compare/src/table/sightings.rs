@@ -68,7 +68,7 @@ impl Cause {
 pub(crate) struct Sightings {
     /// The circumstances of the examples.
     pub(crate) causes: BTreeSet<Cause>,
-    /// The placements in which the search looked for the anomaly.
+    /// The placements in which the search looked for the anomaly. An example ends the search of its family.
     pub(crate) placements: Vec<Cause>,
     /// The placements that exceeded the limit of the search, or were inconclusive.
     pub(crate) left_out: u128,
@@ -94,12 +94,10 @@ impl Sightings {
         }
 
         let families = profile.searched.faults.iter().map(Fault::family);
-        let open_families = families.filter(|family| !profile.compared_system.rules_out(name, family));
-        Sightings {
-            causes,
-            placements: open_families.map(Cause::of_fault).collect(),
-            left_out: profile.searched.left_out,
-        }
+        let mut placements: Vec<Cause> =
+            families.filter(|family| !profile.compared_system.rules_out(name, family)).map(Cause::of_fault).collect();
+        placements.retain(|cause| causes.is_disjoint(&[*cause, Cause::NoFault].into()));
+        Sightings { causes, placements, left_out: profile.searched.left_out }
     }
 
     pub(crate) fn has(&self, cause: Cause) -> bool {

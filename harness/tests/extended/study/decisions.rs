@@ -92,7 +92,7 @@ fn asynchronous_replication_misses_an_rpo_of_zero_even_between_close_zones() {
 
 #[test]
 fn fresh_reads_state_what_they_rest_on() {
-    let systems = ["quorum:r=1:w=3", "raft:reads=lease", "raft"];
+    let systems = ["quorum:read-repair=off", "raft:reads=lease", "raft"];
     let study = format!(
         "systems = {systems:?}\nnodes = 3\nseeds = 1\nrequire = {{ missed_own_writes = 0, read_p50 = '10ms' }}"
     );
