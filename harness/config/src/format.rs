@@ -100,6 +100,8 @@ behaviors! {
     12 => {
         /// A node of `quorum` with hints tells its peers that it has restarted, and they resend their records.
         AnnouncedRestarts,
+        /// A node with an erased disk does not reuse its incarnation numbers.
+        UniqueIncarnations,
     }
 }
 

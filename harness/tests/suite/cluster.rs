@@ -31,6 +31,7 @@ pub(crate) const NODES: [&str; 3] = ["n1", "n2", "n3"];
 enum HostAction {
     Crash(String),
     LosePower(String),
+    EraseDisk(String),
     Restart(String),
 }
 
@@ -90,6 +91,10 @@ pub(crate) fn run_scenario_with_cookies<T: 'static>(
                 HostAction::LosePower(host) => {
                     sim.crash(host.as_str());
                     disks[&host].lose_unsynced();
+                }
+                HostAction::EraseDisk(host) => {
+                    sim.crash(host.as_str());
+                    disks[&host].wipe();
                 }
                 HostAction::Restart(host) => sim.bounce(host),
             }
@@ -216,6 +221,11 @@ impl TestCluster {
     /// Simulates a power loss on `host`, which kills its process and discards unsynced data.
     pub(crate) fn lose_power(&self, host: &str) {
         self.pending_actions.borrow_mut().push(HostAction::LosePower(host.to_owned()));
+    }
+
+    /// Kills the process on `host`, and gives the host an empty disk.
+    pub(crate) fn erase_disk(&self, host: &str) {
+        self.pending_actions.borrow_mut().push(HostAction::EraseDisk(host.to_owned()));
     }
 
     /// Restarts the process on `host`.

@@ -18,6 +18,7 @@ mod course;
 mod determinism;
 mod digests;
 mod direct;
+mod erased_disks;
 mod evidence;
 mod explain;
 mod explain_history;

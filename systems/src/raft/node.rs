@@ -73,7 +73,7 @@ pub(super) enum Reply {
     Outcome(Outcome),
     /// The node is not the leader, or has lost its leadership. The command may still be in a log and commit later.
     NotLeader,
-    /// The node's incarnation number, starting at 1.
+    /// The node's incarnation number.
     #[serde(rename = "Life")]
     Incarnation(u64),
 }
@@ -101,7 +101,8 @@ pub(super) fn start_serving(node: Node, rules: SafetyRules, build_router: fn(Raf
         let (journal, records) = Journal::<Record<Proposal>>::open(&node.disk, "raft")?;
         let mut recovered_state = PersistentState::default();
         recovered_state.extend(records);
-        let incarnation = recovered_state.last_incarnation + 1;
+        let is_first_start = recovered_state.last_incarnation == 0;
+        let incarnation = node.next_incarnation(recovered_state.last_incarnation);
         journal.write(&Record::Incarnation(incarnation)).await?;
         node.board.begin_incarnation(&node.id, "raft", incarnation);
 
@@ -132,7 +133,7 @@ pub(super) fn start_serving(node: Node, rules: SafetyRules, build_router: fn(Raf
             parameters::election_timeout(&node),
         )
         .with_reads(if parameters::delays_commit_index(&node) { ReadKind::Log } else { read_kind });
-        if incarnation == 1 && parameters::yields_first_election(&node) {
+        if is_first_start && parameters::yields_first_election(&node) {
             raft.election_deadline += 2 * raft.election_timeout.minimum();
         }
         node.board.check_log(&node.id, raft.term(), raft.log.last_position().index, |index| raft.log.term_at(index));

@@ -1,7 +1,9 @@
 //! Sets up the hosts of plans that lack a [`Behavior`] of the example systems, or [`Behavior::LossyKernels`].
 
 use netsplit_runtime::net::conditions::LinkConditions;
-use netsplit_runtime::system::parameters::{BATCHED_REPLICATION, FORMAT_10_BUGS, Parameters, SILENT_RESTARTS, Value};
+use netsplit_runtime::system::parameters::{
+    BATCHED_REPLICATION, FORMAT_10_BUGS, Parameters, REUSED_INCARNATIONS, SILENT_RESTARTS, Value,
+};
 
 use crate::config::Behavior;
 use crate::plan::case::Case;
@@ -19,6 +21,9 @@ pub(super) fn with_older_switches(parameters: Parameters, case: &Case) -> Parame
     }
     if !case.has(Behavior::AnnouncedRestarts) {
         switches.push(SILENT_RESTARTS);
+    }
+    if !case.has(Behavior::UniqueIncarnations) {
+        switches.push(REUSED_INCARNATIONS);
     }
     if switches.is_empty() { parameters } else { Parameters([parameters.0, &switches].concat().leak()) }
 }

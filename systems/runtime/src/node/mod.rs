@@ -33,12 +33,12 @@ use rand_chacha::ChaCha8Rng;
 #[doc(hidden)]
 pub use crate::compat::in_node::*;
 use crate::net::Net;
-use crate::node::clock::Clock;
+use crate::node::clock::{Clock, START_TIME};
 use crate::node::disk::Disk;
 use crate::node::journal::{Journal, JournalError};
 use crate::node::monitor::InvariantMonitor;
 use crate::node::pause::PauseGate;
-use crate::system::parameters::Parameters;
+use crate::system::parameters::{Parameters, REUSED_INCARNATIONS};
 
 /// The port on which every node serves HTTP to its clients.
 pub const HTTP_PORT: u16 = 80;
@@ -108,14 +108,28 @@ impl Node {
         nodes
     }
 
-    /// Starts a new incarnation of the node and returns its number, starting at 1. The number is synced to the file
-    /// `journal_name` first, so no two incarnations share a number.
+    /// Starts a new incarnation of the node and returns its number, which is 1 at the start of a simulation. The number is
+    /// synced to the file `journal_name` first, so no two incarnations share a number. With an empty disk, the number comes
+    /// from the wall clock. It then exceeds the earlier numbers unless the clock has gone back.
     pub async fn begin_incarnation(&self, journal_name: &'static str) -> Result<u64, JournalError> {
         let (incarnation_journal, incarnations) = Journal::<u64>::open(&self.disk, journal_name)?;
-        let incarnation = incarnations.last().copied().unwrap_or_default() + 1;
+        let incarnation = self.next_incarnation(incarnations.last().copied().unwrap_or_default());
         incarnation_journal.write(&incarnation).await?;
         self.board.begin_incarnation(&self.id, journal_name, incarnation);
         Ok(incarnation)
+    }
+
+    /// Returns the incarnation number that follows the `stored` number, which is 0 on an empty disk.
+    #[doc(hidden)]
+    pub fn next_incarnation(&self, stored: u64) -> u64 {
+        if stored > 0 || self.parameters().0.contains(&REUSED_INCARNATIONS) {
+            return stored + 1;
+        }
+
+        // The disk may have been erased, and the peers remember the numbers that it had. No node restarts once per
+        // microsecond, so the clock is ahead of those numbers.
+        let elapsed = self.clock.now().abs_diff(START_TIME);
+        u64::try_from(elapsed.as_micros()).expect("a clock has 64 bits of nanoseconds") + 1
     }
 
     /// Returns the values that follow the system's name, as in `quorum:r=1`.

@@ -140,6 +140,10 @@ pub const FORMAT_10_BUGS: (&str, Value) = ("format 10 bugs", Value::Switch(true)
 #[doc(hidden)]
 pub const SILENT_RESTARTS: (&str, Value) = ("silent restarts", Value::Switch(true));
 
+/// Makes a node with an erased disk start again at incarnation 1. Stored plans up to format 11 need this.
+#[doc(hidden)]
+pub const REUSED_INCARNATIONS: (&str, Value) = ("reused incarnations", Value::Switch(true));
+
 /// The values that were given for some parameters, by name.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
 pub struct Parameters(pub &'static [(&'static str, Value)]);

@@ -15,7 +15,7 @@ const HEARTBEAT_TIMEOUT: Duration = Duration::from_millis(700);
 /// The versioned list of local members that a node publishes.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
 pub(super) struct MembershipRecord {
-    /// The node's incarnation (starting at 1) and the number of membership changes in that incarnation.
+    /// The node's incarnation and the number of membership changes in that incarnation.
     version: (u64, u64),
     /// The node's members, keyed by group name.
     members: BTreeMap<String, BTreeSet<String>>,

@@ -205,7 +205,7 @@ fn start(node: Node, config: ProtocolConfig) -> NodeFuture {
         }
         let mut recovered_state = RecoveredState::default();
         recovered_state.extend(records);
-        let incarnation = recovered_state.incarnation_count + 1;
+        let incarnation = node.next_incarnation(recovered_state.incarnation_count);
         journal.write(&Record::Incarnation(incarnation)).await?;
         node.board.begin_incarnation(&node.id, "commit", incarnation);
 

@@ -69,9 +69,10 @@ impl RedirectCounter {
         }
         let previous_incarnation_number: u64 =
             incarnation.rsplit('/').next().and_then(|number_text| number_text.parse().ok()).unwrap_or(0);
-        let incarnation: Arc<str> = format!("{}/{}", node.id, previous_incarnation_number + 1).into();
+        let incarnation_number = node.next_incarnation(previous_incarnation_number);
+        let incarnation: Arc<str> = format!("{}/{incarnation_number}", node.id).into();
         journal.write(&Record::Incarnation(incarnation.clone())).await?;
-        node.board.begin_incarnation(&node.id, "redirects", previous_incarnation_number + 1);
+        node.board.begin_incarnation(&node.id, "redirects", incarnation_number);
         Ok(RedirectCounter { incarnation, journal, lists: Arc::new(Mutex::new(lists)) })
     }
 

@@ -41,7 +41,7 @@ struct Pull {
     seen: VersionVector,
     /// Whether `seen` is the entire version vector.
     full: bool,
-    /// A random ID of the requester's process. Unlike an incarnation number, it is not reused after the loss of a disk.
+    /// A random ID of the requester's process.
     session: u32,
     /// The last link code of the previous chunk, or `None` to request the first chunk.
     after: Option<String>,

@@ -156,7 +156,7 @@ impl Replica {
     fn scan_missing_codes(&self, seen: &VersionVector, after_code: Option<&str>) -> impl Iterator<Item = &str> {
         let is_missing = move |code: &SmolStr, link: &Link| {
             let mut unseen = link.version_vector().iter().filter(|(actor, at)| *at > seen.latest_timestamp(actor));
-            // A node that has lost its disk can reuse a timestamp, and the index then has only one of the links.
+            // If an actor was reused, two links can have the same dot, and the index has only one of them.
             unseen.any(|(actor, at)| self.latest_changes.get(actor).and_then(|changes| changes.get(&at)) == Some(code))
         };
 

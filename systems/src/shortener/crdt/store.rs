@@ -88,7 +88,7 @@ impl Store {
     /// Starts a new incarnation of the node and loads the state that earlier incarnations saved to disk.
     pub(super) fn open(node: &Node, config: VariantConfig) -> Result<Store, JournalError> {
         let (incarnation_journal, past_incarnations) = Journal::<u64>::open(&node.disk, "lives")?;
-        let incarnation = past_incarnations.last().unwrap_or(&0) + 1;
+        let incarnation = node.next_incarnation(past_incarnations.last().copied().unwrap_or_default());
         // Persist the incarnation number before any change uses it. Otherwise a crash could cause the number to be
         // reused.
         incarnation_journal.rewrite([&incarnation])?;

@@ -213,7 +213,7 @@ struct Reign {
     primary: Arc<str>,
     /// Whether this primary won a conflict between two primaries. Such a primary cannot be contested again.
     settled: bool,
-    /// The number of times that the primary has started in this epoch, if a restart can shorten its log. Like a new
+    /// The primary's incarnation number in this epoch, if a restart can shorten its log. Like a new
     /// replication ID in Redis, a new incarnation makes the replicas compare their logs with the primary's log again.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     incarnation: Option<u64>,

@@ -78,7 +78,8 @@ impl Server {
 
         let mut persistent_state = saved_states.into_iter().next_back().unwrap_or(initial_state);
         if variant.syncs_in_background() && persistent_state.reign.primary == node.id {
-            *persistent_state.reign.incarnation.get_or_insert(0) += 1;
+            let incarnation = persistent_state.reign.incarnation.get_or_insert(0);
+            *incarnation = node.next_incarnation(*incarnation);
             persistent_journal.rewrite([&persistent_state])?;
         }
 

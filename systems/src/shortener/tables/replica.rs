@@ -75,7 +75,7 @@ impl Replica {
         let (log, entries) = Journal::open(&node.disk, LATEST_LOG)?;
         let mut recovered_state = RecoveredState::default();
         recovered_state.extend(entries);
-        let incarnation = recovered_state.incarnation_count + 1;
+        let incarnation = node.next_incarnation(recovered_state.incarnation_count);
         log.write(&Entry::Started(incarnation)).await?;
         node.board.begin_incarnation(&node.id, LATEST_LOG, incarnation);
         let recovered_tables = &recovered_state.tables;

@@ -1,0 +1,81 @@
+//! Tests of nodes that restart with an empty disk.
+
+use netsplit::pipeline::Trial;
+use netsplit::registry::Registry;
+use netsplit_runtime::node::monitor::Invariant;
+use netsplit_systems::system::System;
+
+use super::cluster::{NODES, run_scenario};
+use crate::saved_runs::{latest_trial, run_in};
+
+fn system(name: &str) -> &'static System {
+    Registry::builtin().system(name).expect("it is registered")
+}
+
+#[test]
+fn an_erased_crdt_node_cannot_undo_an_update_that_every_node_had() {
+    let targets = run_scenario(system("crdt"), async |cluster| {
+        let code = cluster.create_link("n1", "https://old.example").await.body;
+        cluster.request("n1", "PUT", &format!("/{code}"), &[], "url=https://new.example").await;
+        cluster.sleep_ms(1000).await;
+
+        cluster.erase_disk("n1");
+        cluster.sleep_ms(100).await;
+        cluster.partition(&["n1"], &["n2", "n3"]);
+        cluster.restart("n1");
+        cluster.sleep_ms(100).await;
+        // The first request finds that the old connection is closed.
+        cluster.lookup_link("n1", &code).await;
+        assert_eq!(cluster.create_link("n1", "https://old.example").await.status, 201);
+        cluster.heal(&["n1"], &["n2", "n3"]);
+        cluster.sleep_ms(2000).await;
+
+        let mut targets = Vec::new();
+        for node in NODES {
+            targets.push(cluster.lookup_link(node, &code).await.body);
+        }
+        targets
+    });
+    assert_eq!(targets, ["https://new.example"; 3]);
+}
+
+#[test]
+fn the_requests_of_an_erased_node_are_not_taken_for_duplicates() {
+    for name in ["raft", "redis-ring"] {
+        run_scenario(system(name), async move |cluster| {
+            for life in ["first", "second"] {
+                for number in 0..4 {
+                    let url = format!("https://{life}.example/{number}");
+                    let created = cluster.create_link("n3", &url).await;
+                    assert_eq!(created.status, 201, "{name} in its {life} life: {created:?}");
+                    assert_eq!(cluster.lookup_link("n2", &created.body).await.body, url, "{name} in its {life} life");
+                }
+
+                cluster.erase_disk("n3");
+                cluster.restart("n3");
+                cluster.sleep_ms(2000).await;
+                // This request finds that the old connection is closed.
+                cluster.request("n3", "GET", "/a/b", &[], "").await;
+            }
+        });
+    }
+}
+
+#[test]
+fn an_erased_node_reuses_its_incarnation_number_only_in_older_plans() {
+    let dir = tempfile::tempdir().unwrap();
+    let scenario = "--nodes 3 --fault amnesia=n3,at=3200ms,for=200ms --duration 4s --rate 5 --no-shrink --out .";
+    for name in ["crdt", "quorum", "raft", "redis-cache", "tables", "two-phase-commit", "mailbox"] {
+        let run = run_in(dir.path(), &format!("run {name} {scenario}"));
+        assert!(run.code <= 3, "{}", run.combined_output());
+
+        let mut case = latest_trial(dir.path()).case;
+        for (format, is_reused) in [(case.format, false), (11, true)] {
+            case.plan.format = format;
+            let violations = Trial::run(case.clone()).unwrap().recording.contradictions;
+            let has_reuse =
+                violations.iter().any(|violation| matches!(violation.invariant, Invariant::Incarnation(..)));
+            assert_eq!(has_reuse, is_reused, "{name} in format {format}");
+        }
+    }
+}
