@@ -182,6 +182,10 @@ const API_CASES: &[ApiCase] = &[
         Equals(r#"[["append","list",1],["append","list",2],["r","list",[1,2]]]"#),
     ),
     api_case(Offer::Transactions, "POST", "/txn", r#"[["x","a",1]]"#, 422, Contains("micro-operation")),
+    api_case(Offer::Transactions, "POST", "/txn", r#"[["w","c","javascript:alert(1)"]]"#, 422, Contains("http://")),
+    api_case(Offer::Transactions, "POST", "/txn", r#"[["w","c","http://a"],["w","d",""]]"#, 422, Contains("http://")),
+    api_case(Offer::Transactions, "POST", "/txn", r#"[["w","c","http://a\r\nb"]]"#, 422, Contains("percent-encoded")),
+    api_case(Offer::Transactions, "GET", "/c", "", 404, Equals("Not Found")),
     api_case(Offer::Transactions, "POST", "/txn", "{", 422, Contains("micro-operation")),
     // Locks.
     api_case(Offer::Locks, "POST", "/locks/door", "", 200, Contains("")),

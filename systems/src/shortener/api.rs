@@ -202,8 +202,7 @@ async fn delete_link(State(links): State<SharedLinks>, PathName(code): PathName)
 }
 
 async fn run_transaction(State(links): State<SharedLinks>, body: Result<String, StringRejection>) -> Response {
-    let micro_operations = body.map_err(|error| error.body_text()).and_then(|body| MicroOperation::parse(&body));
-    let micro_operations = match micro_operations {
+    let micro_operations = match parse_transaction(body) {
         Ok(micro_operations) => micro_operations,
         Err(reason) => return invalid_request_response(&reason),
     };
@@ -276,26 +275,43 @@ fn parse_u64_header(header: &HeaderValue) -> Option<u64> {
 fn parse_link_form(form: Result<Form<LinkForm>, FormRejection>) -> Result<(String, Option<String>), String> {
     let Form(fields) = form.map_err(|error| error.body_text())?;
     let url = fields.url.ok_or("the form field `url` is missing")?;
-    let (scheme, after_scheme) = url.split_once("://").unwrap_or_default();
-    if !["http", "https"].iter().any(|allowed_scheme| scheme.eq_ignore_ascii_case(allowed_scheme)) {
-        return Err("the url must begin with http:// or https://".into());
-    }
-    if after_scheme.is_empty() || after_scheme.starts_with(['/', '?', '#']) {
-        return Err("the url has no host".into());
-    }
-    if url.len() > MAX_URL_BYTES {
-        return Err("the url is longer than 2048 bytes".into());
-    }
-    // URLs cannot contain these characters (RFC 3986, appendix C). They would also terminate the URL in a `Link` or
-    // `If-Match` header.
-    if !url.bytes().all(|byte| byte.is_ascii_graphic() && !b"<>\"".contains(&byte)) {
-        return Err("the url holds a character that must be percent-encoded".into());
-    }
+    validate_url(&url)?;
     let alias = fields.alias.filter(|alias| !alias.is_empty());
     if alias.as_deref().is_some_and(|alias| !is_valid_alias(alias)) {
         return Err(format!("an alias is 1 to {MAX_ALIAS_BYTES} letters, digits, `-`, `_`, `.` or `~`, and no route"));
     }
     Ok((url, alias))
+}
+
+/// Parses a transaction, and validates the URLs that it writes.
+fn parse_transaction(body: Result<String, StringRejection>) -> Result<Vec<MicroOperation>, String> {
+    let micro_operations = MicroOperation::parse(&body.map_err(|error| error.body_text())?)?;
+    for micro_operation in &micro_operations {
+        if let MicroOperation::Write(_, url) = micro_operation {
+            validate_url(url)?;
+        }
+    }
+    Ok(micro_operations)
+}
+
+/// Checks that a link may redirect to `url`.
+fn validate_url(url: &str) -> Result<(), &'static str> {
+    let (scheme, after_scheme) = url.split_once("://").unwrap_or_default();
+    if !["http", "https"].iter().any(|allowed_scheme| scheme.eq_ignore_ascii_case(allowed_scheme)) {
+        return Err("the url must begin with http:// or https://");
+    }
+    if after_scheme.is_empty() || after_scheme.starts_with(['/', '?', '#']) {
+        return Err("the url has no host");
+    }
+    if url.len() > MAX_URL_BYTES {
+        return Err("the url is longer than 2048 bytes");
+    }
+    // URLs cannot contain these characters (RFC 3986, appendix C). They would also terminate the URL in a `Link` or
+    // `If-Match` header.
+    if !url.bytes().all(|byte| byte.is_ascii_graphic() && !b"<>\"".contains(&byte)) {
+        return Err("the url holds a character that must be percent-encoded");
+    }
+    Ok(())
 }
 
 /// Returns whether `GET /alias` would reach the link. The alias must be a single path segment with no special meaning.
