@@ -45,6 +45,7 @@ mod panics;
 mod ping_pong;
 mod pipeline;
 mod platforms;
+mod preconditions;
 #[path = "../support/program.rs"]
 mod program;
 mod redis;

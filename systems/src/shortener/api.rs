@@ -6,12 +6,13 @@ use axum::extract::rejection::{FormRejection, StringRejection};
 use axum::extract::{FromRequestParts, Path, State};
 use axum::http::request::Parts;
 use axum::http::{HeaderMap, HeaderValue, Method, StatusCode, header};
-use axum::response::{IntoResponse, Response};
+use axum::response::{IntoResponse, Response, Result};
 use axum::routing::{get, post};
 use axum::{Form, Router};
 use serde::Deserialize;
 
-use super::headers::{IfMatchCondition, has_cache_directive, parse_if_match};
+use super::headers::has_cache_directive;
+use super::preconditions::{MALFORMED, Preconditions};
 use super::{
     FencedWriteResult, Links, LockResult, MicroOperation, Target, TransactionResult, Unavailable, WriteResult,
     short_code,
@@ -69,24 +70,24 @@ struct LinkForm {
 
 async fn create_link(
     State(links): State<SharedLinks>,
+    preconditions: Preconditions,
     headers: HeaderMap,
     form: Result<Form<LinkForm>, FormRejection>,
-) -> Response {
-    let (url, alias) = match parse_link_form(form) {
-        Ok(url_and_alias) => url_and_alias,
-        Err(reason) => return invalid_request_response(&reason),
-    };
+) -> Result<Response> {
+    let (url, alias) = parse_link_form(form).map_err(invalid_request)?;
+    // The resource `/` has no representation.
+    preconditions.check(None)?;
+
     let (code, result) = if let Some(alias) = alias {
-        let result = links.claim(&alias, &url).await;
+        let result = links.claim(&alias, &url).await?;
         (alias, result)
     } else {
         let code = short_code(&url);
-        let result = links.create(&code, &url).await;
+        let result = links.create(&code, &url).await?;
         (code, result)
     };
-    write_result_response(result, StatusCode::CONFLICT, || {
-        (StatusCode::CREATED, [(header::LOCATION, short_link(&headers, &code))], code).into_response()
-    })
+    let created = (StatusCode::CREATED, [(header::LOCATION, short_link(&headers, &code))], code);
+    Ok(write_response(result, StatusCode::CONFLICT, created))
 }
 
 /// Returns the short link's URL, using the host from the request's `Host` header. Returns a relative URL if there is no
@@ -99,26 +100,33 @@ fn short_link(headers: &HeaderMap, code: &str) -> String {
 async fn update_link(
     State(links): State<SharedLinks>,
     PathName(code): PathName,
+    preconditions: Preconditions,
     headers: HeaderMap,
     form: Result<Form<LinkForm>, FormRejection>,
-) -> Response {
-    let (url, _) = match parse_link_form(form) {
-        Ok(url_and_alias) => url_and_alias,
-        Err(reason) => return invalid_request_response(&reason),
-    };
-    if let Some(token) = headers.get(&FENCING_TOKEN) {
-        let Some(token) = parse_u64_header(token) else {
-            return invalid_request_response("Fencing-Token must be a whole number");
+) -> Result<Response> {
+    let (url, _) = parse_link_form(form).map_err(invalid_request)?;
+    let token = headers.get(&FENCING_TOKEN).map(parse_token).transpose().map_err(invalid_request)?;
+
+    let attempt = |expected_url: Option<String>| async {
+        let fenced_result = match (token, expected_url) {
+            // An update never creates a link, so this request only reads, and needs no compare-and-set.
+            _ if preconditions.require_absence() => Err(links.look(&code).await?.map(|target| target.url)),
+            (None, None) => return Ok(links.retarget(&code, &url).await?),
+            (None, Some(expected_url)) => return Ok(links.compare_and_set(&code, &expected_url, &url).await?),
+            (Some(token), None) => Ok(links.retarget_fenced(&code, token, &url).await?),
+            (Some(token), Some(expected_url)) => {
+                links.compare_and_set_fenced(&code, token, &expected_url, &url).await?
+            }
         };
-        return fenced_write_response(links.retarget_fenced(&code, token, &url).await, url);
-    }
-    let result = match parse_if_match(&headers) {
-        Ok(None) => links.retarget(&code, &url).await,
-        Ok(Some(IfMatchCondition::Any)) => links.retarget(&code, &url).await.map(refused_if_absent),
-        Ok(Some(IfMatchCondition::OneOf(allowed_urls))) => retarget_if_one_of(&links, &code, &allowed_urls, &url).await,
-        Err(()) => return invalid_request_response("If-Match must be `*` or urls in double quotes"),
+        match fenced_result {
+            Ok(FencedWriteResult::Done) => Ok(WriteResult::Done),
+            Ok(FencedWriteResult::Absent) => Ok(WriteResult::Absent),
+            Ok(FencedWriteResult::Stale(newest)) => Err((StatusCode::PRECONDITION_FAILED, newest.to_string()).into()),
+            Err(current_url) => Ok(WriteResult::Refused(current_url)),
+        }
     };
-    write_result_response(result, StatusCode::PRECONDITION_FAILED, || url.into_response())
+    let result = preconditions.write(&code, attempt).await?;
+    Ok(write_response(result, StatusCode::PRECONDITION_FAILED, url))
 }
 
 /// The maximum number of compare-and-set attempts for one write. Concurrent writes can force a retry.
@@ -132,35 +140,9 @@ pub(super) fn contention_error(code: &str) -> Unavailable {
     Unavailable::NoEffect(CONTENTION.sent_as(format!("others wrote {code} {MAX_CAS_ATTEMPTS} times in between")))
 }
 
-/// Retargets a link if its current target is in `allowed_urls`. Each attempt is one compare-and-set. A rejected attempt
-/// returns the current target, which the next attempt expects. The rejection is final only if that target is not in
-/// `allowed_urls`.
-async fn retarget_if_one_of(
-    links: &SharedLinks,
-    code: &str,
-    allowed_urls: &[String],
-    url: &str,
-) -> Result<WriteResult, Unavailable> {
-    // A target is never empty, so the empty string never matches.
-    let mut expected_url = allowed_urls.first().map_or("", String::as_str);
-    for _ in 0..MAX_CAS_ATTEMPTS {
-        let result = links.compare_and_set(code, expected_url, url).await?;
-        let WriteResult::Refused(Some(current_url)) = &result else { return Ok(result) };
-        match allowed_urls.iter().find(|allowed_url| *allowed_url == current_url) {
-            Some(matching_url) if matching_url != expected_url => expected_url = matching_url,
-            _ => return Ok(result),
-        }
-    }
-    Err(contention_error(code))
-}
-
-/// Turns `Absent` into `Refused`, because `If-Match: *` fails if the resource does not exist.
-fn refused_if_absent(result: WriteResult) -> WriteResult {
-    if result == WriteResult::Absent { WriteResult::Refused(None) } else { result }
-}
-
 /// Follows a link. A client can use `Cache-Control` to request only this node's cached copy or to bypass the cache (RFC
-/// 9111, section 5.2.1). A HEAD request does not count as following the link.
+/// 9111, section 5.2.1). A HEAD request does not count as following the link. A redirect takes precedence over
+/// preconditions (RFC 9110, section 13.2.1).
 async fn follow_link(
     method: Method,
     State(links): State<SharedLinks>,
@@ -193,82 +175,84 @@ fn redirect_response(target: Target) -> Response {
     response
 }
 
-async fn get_redirect_count(State(links): State<SharedLinks>, PathName(code): PathName) -> Result<String, Unavailable> {
-    Ok(format!("Redirects: {}", links.redirects(&code).await?))
+async fn get_redirect_count(
+    State(links): State<SharedLinks>,
+    PathName(code): PathName,
+    preconditions: Preconditions,
+) -> Result<Response> {
+    let count = links.redirects(&code).await?.to_string();
+    Ok(match preconditions.check(Some(&count)) {
+        Ok(()) => format!("Redirects: {count}").into_response(),
+        Err(status) => status.into_response(),
+    })
 }
 
-async fn delete_link(State(links): State<SharedLinks>, PathName(code): PathName) -> Response {
-    write_result_response(links.delete(&code).await, StatusCode::CONFLICT, || StatusCode::NO_CONTENT.into_response())
-}
-
-async fn run_transaction(State(links): State<SharedLinks>, body: Result<String, StringRejection>) -> Response {
-    let micro_operations = match parse_transaction(body) {
-        Ok(micro_operations) => micro_operations,
-        Err(reason) => return invalid_request_response(&reason),
+async fn delete_link(
+    State(links): State<SharedLinks>,
+    PathName(code): PathName,
+    preconditions: Preconditions,
+) -> Result<Response> {
+    let attempt = |expected_url: Option<String>| async {
+        Ok(match expected_url {
+            None => links.delete(&code).await?,
+            Some(expected_url) => links.compare_and_delete(&code, &expected_url).await?,
+        })
     };
-    match links.transact(micro_operations).await {
-        Ok(TransactionResult::Yes(results)) => {
+    let result = preconditions.write(&code, attempt).await?;
+
+    let refusal_status = if preconditions.is_empty() { StatusCode::CONFLICT } else { StatusCode::PRECONDITION_FAILED };
+    Ok(write_response(result, refusal_status, StatusCode::NO_CONTENT))
+}
+
+async fn run_transaction(
+    State(links): State<SharedLinks>,
+    preconditions: Preconditions,
+    body: Result<String, StringRejection>,
+) -> Result<Response> {
+    let micro_operations = parse_transaction(body).map_err(invalid_request)?;
+    // The resource `/txn` has no representation.
+    preconditions.check(None)?;
+
+    Ok(match links.transact(micro_operations).await? {
+        TransactionResult::Yes(results) => {
             ([(header::CONTENT_TYPE, "application/json")], results.to_string()).into_response()
         }
-        Ok(TransactionResult::Aborted(reason)) => (StatusCode::CONFLICT, reason).into_response(),
-        Err(error) => error.into_response(),
-    }
+        TransactionResult::Aborted(reason) => (StatusCode::CONFLICT, reason).into_response(),
+    })
 }
 
-async fn acquire_lock(State(links): State<SharedLinks>, PathName(name): PathName) -> Response {
-    match links.lock(&name).await {
-        Ok(LockResult::Granted(token)) => token.to_string().into_response(),
-        Ok(LockResult::Held) => (StatusCode::CONFLICT, "held").into_response(),
-        Err(error) => error.into_response(),
-    }
+async fn acquire_lock(
+    State(links): State<SharedLinks>,
+    PathName(name): PathName,
+    preconditions: Preconditions,
+) -> Result<Response> {
+    // Only a free lock can be acquired, and a free lock has no representation.
+    preconditions.check(None)?;
+
+    Ok(match links.lock(&name).await? {
+        LockResult::Granted(token) => token.to_string().into_response(),
+        LockResult::Held => (StatusCode::CONFLICT, "held").into_response(),
+    })
 }
 
 /// Releases a lock. With `If-Match: "<token>"`, the lock is released only if the token belongs to the current holder.
-async fn release_lock(State(links): State<SharedLinks>, PathName(name): PathName, headers: HeaderMap) -> Response {
-    let result = match parse_if_match(&headers) {
-        Ok(None) => links.unlock(&name, None).await,
-        Ok(Some(IfMatchCondition::Any)) => links.unlock(&name, None).await.map(refused_if_absent),
-        Ok(Some(IfMatchCondition::OneOf(entity_tags))) => {
-            match entity_tags.iter().map(|tag| tag.parse().ok()).collect::<Option<Vec<u64>>>() {
-                Some(tokens) => unlock_with_any_token(&links, &name, &tokens).await,
-                None => return invalid_request_response(INVALID_TOKEN_MESSAGE),
-            }
-        }
-        Err(()) => return invalid_request_response(INVALID_TOKEN_MESSAGE),
+async fn release_lock(
+    State(links): State<SharedLinks>,
+    PathName(name): PathName,
+    preconditions: Preconditions,
+) -> Result<Response> {
+    let attempt = |expected_tag: Option<String>| async {
+        // Like the empty tag, the token 0 never matches.
+        let token = expected_tag.map(|tag| if tag.is_empty() { Ok(0) } else { tag.parse() });
+        Ok(links.unlock(&name, token.transpose().map_err(|_| MALFORMED)?).await?)
     };
-    write_result_response(result, StatusCode::PRECONDITION_FAILED, || StatusCode::NO_CONTENT.into_response())
+    let result = preconditions.write(&name, attempt).await?;
+    Ok(write_response(result, StatusCode::PRECONDITION_FAILED, StatusCode::NO_CONTENT))
 }
 
-const INVALID_TOKEN_MESSAGE: &str = "If-Match must be `*` or fencing tokens in double quotes";
-
-/// Releases a lock if the holder's token is in `tokens`. One pass is enough, because a rejected token never becomes the
-/// holder's token again.
-async fn unlock_with_any_token(links: &SharedLinks, name: &str, tokens: &[u64]) -> Result<WriteResult, Unavailable> {
-    // A token is never 0, so this unlock is rejected, and the rejection identifies the current holder.
-    let mut result = if tokens.is_empty() { links.unlock(name, Some(0)).await? } else { WriteResult::Refused(None) };
-    for token in tokens {
-        result = links.unlock(name, Some(*token)).await?;
-        if result == WriteResult::Done {
-            break;
-        }
-    }
-    Ok(result)
-}
-
-/// Builds the response to a write with a fencing token. If the token is stale, the body contains the newest token.
-fn fenced_write_response(result: Result<FencedWriteResult, Unavailable>, url: String) -> Response {
-    match result {
-        Ok(FencedWriteResult::Done) => url.into_response(),
-        Ok(FencedWriteResult::Absent) => not_found_response(),
-        Ok(FencedWriteResult::Stale(newest_token)) => {
-            (StatusCode::PRECONDITION_FAILED, newest_token.to_string()).into_response()
-        }
-        Err(error) => error.into_response(),
-    }
-}
-
-fn parse_u64_header(header: &HeaderValue) -> Option<u64> {
-    header.to_str().ok()?.parse().ok()
+fn parse_token(header: &HeaderValue) -> Result<u64, String> {
+    let token = header.to_str().ok().and_then(|text| text.parse().ok());
+    token.ok_or_else(|| "Fencing-Token must be a whole number".to_owned())
 }
 
 /// Validates a form and returns its URL and optional alias, or an error message.
@@ -321,16 +305,11 @@ fn is_valid_alias(alias: &str) -> bool {
 }
 
 /// Builds the response to a write. A rejected write gets the status `refusal_status`, with the current URL as the body.
-fn write_result_response(
-    result: Result<WriteResult, Unavailable>,
-    refusal_status: StatusCode,
-    on_success: impl FnOnce() -> Response,
-) -> Response {
+fn write_response(result: WriteResult, refusal_status: StatusCode, success: impl IntoResponse) -> Response {
     match result {
-        Ok(WriteResult::Done) => on_success(),
-        Ok(WriteResult::Absent) => not_found_response(),
-        Ok(WriteResult::Refused(current_url)) => (refusal_status, current_url.unwrap_or_default()).into_response(),
-        Err(error) => error.into_response(),
+        WriteResult::Done => success.into_response(),
+        WriteResult::Absent => not_found_response(),
+        WriteResult::Refused(current_url) => (refusal_status, current_url.unwrap_or_default()).into_response(),
     }
 }
 
@@ -342,6 +321,6 @@ fn not_found_response() -> Response {
     (StatusCode::NOT_FOUND, "Not Found").into_response()
 }
 
-fn invalid_request_response(reason: &str) -> Response {
-    (StatusCode::UNPROCESSABLE_ENTITY, reason.to_owned()).into_response()
+fn invalid_request(reason: String) -> (StatusCode, String) {
+    (StatusCode::UNPROCESSABLE_ENTITY, reason)
 }

@@ -76,6 +76,11 @@ impl<E: CommandExecutor> Links for E {
         execute_write(self, Command::Delete { code: code.into() }).await
     }
 
+    async fn compare_and_delete(&self, code: &str, expected_url: &str) -> Result<WriteResult, Unavailable> {
+        let then = Box::new(Command::Delete { code: code.into() });
+        execute_write(self, Command::IfTarget { code: code.into(), expected: expected_url.into(), then }).await
+    }
+
     async fn transact(&self, micro_operations: Vec<MicroOperation>) -> Result<TransactionResult, Unavailable> {
         match self.execute(Command::Transact(micro_operations)).await? {
             Outcome::Transaction(txn_result) => Ok(txn_result),
@@ -97,6 +102,21 @@ impl<E: CommandExecutor> Links for E {
     async fn retarget_fenced(&self, code: &str, token: u64, url: &str) -> Result<FencedWriteResult, Unavailable> {
         match self.execute(Command::RetargetFenced { code: code.into(), token, url: url.into() }).await? {
             Outcome::Fenced(write_result) => Ok(write_result),
+            outcome => Err(unexpected_outcome(&outcome)),
+        }
+    }
+
+    async fn compare_and_set_fenced(
+        &self,
+        code: &str,
+        token: u64,
+        expected_url: &str,
+        new_url: &str,
+    ) -> Result<Result<FencedWriteResult, Option<String>>, Unavailable> {
+        let then = Box::new(Command::RetargetFenced { code: code.into(), token, url: new_url.into() });
+        match self.execute(Command::IfTarget { code: code.into(), expected: expected_url.into(), then }).await? {
+            Outcome::Fenced(write_result) => Ok(Ok(write_result)),
+            Outcome::Written(WriteResult::Refused(current_url)) => Ok(Err(current_url)),
             outcome => Err(unexpected_outcome(&outcome)),
         }
     }

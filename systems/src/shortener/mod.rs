@@ -18,7 +18,7 @@
 //!
 //! | Module | Purpose |
 //! |---|---|
-//! | `api`, `headers` | The HTTP API, and the parsing of its headers |
+//! | `api`, `headers`, `preconditions` | The HTTP API, the parsing of its headers, and conditional requests |
 //! | `commands`, `state_machine` | Turn each request into a command, and apply commands in order |
 //! | `session` | Detects duplicate commands |
 //! | `transaction` | Evaluates transactions over links |
@@ -31,6 +31,7 @@ pub(crate) mod commands;
 pub mod crdt;
 pub mod failover;
 mod headers;
+mod preconditions;
 pub mod quorum;
 pub mod redis;
 mod redis_pool;
@@ -167,6 +168,11 @@ pub trait Links: Send + Sync + 'static {
         unsupported("deleting a link")
     }
 
+    /// Deletes a link if its current target is `old`. The results are those of [`Links::compare_and_set`].
+    async fn compare_and_delete(&self, code: &str, old: &str) -> Result<WriteResult, Unavailable> {
+        unsupported("a conditional delete")
+    }
+
     /// Runs micro-operations as one transaction.
     async fn transact(&self, micro_operations: Vec<MicroOperation>) -> Result<TransactionResult, Unavailable> {
         unsupported("a transaction")
@@ -185,6 +191,17 @@ pub trait Links: Send + Sync + 'static {
     /// Changes the target of an existing link, unless an earlier write used a newer fencing token.
     async fn retarget_fenced(&self, code: &str, token: u64, url: &str) -> Result<FencedWriteResult, Unavailable> {
         unsupported("a fencing token")
+    }
+
+    /// Like [`Links::retarget_fenced`], if the current target is `old`. Otherwise the inner error is the current target.
+    async fn compare_and_set_fenced(
+        &self,
+        code: &str,
+        token: u64,
+        old: &str,
+        new: &str,
+    ) -> Result<Result<FencedWriteResult, Option<String>>, Unavailable> {
+        unsupported("a fencing token with a precondition")
     }
 }
 

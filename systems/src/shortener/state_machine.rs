@@ -60,6 +60,12 @@ pub(crate) enum Command {
     Look {
         code: String,
     },
+    /// Executes `then`, which writes the same link, if the current target is `expected`.
+    IfTarget {
+        code: String,
+        expected: String,
+        then: Box<Command>,
+    },
 }
 
 impl Command {
@@ -71,6 +77,7 @@ impl Command {
             | Command::Retarget { code, url }
             | Command::CompareAndSet { code, new: url, .. }
             | Command::RetargetFenced { code, url, .. } => Some((code, url)),
+            Command::IfTarget { then, .. } => then.written_link(),
             _ => None,
         }
     }
@@ -104,6 +111,7 @@ impl Command {
             | Command::Claim { alias: code, .. }
             | Command::Retarget { code, .. }
             | Command::CompareAndSet { code, .. }
+            | Command::IfTarget { code, .. }
             | Command::Follow { code }
             | Command::RetargetFenced { code, .. }
             | Command::Delete { code } => BTreeSet::from([code.as_str()]),
@@ -285,6 +293,10 @@ impl StateMachine {
             Command::RetargetFenced { code, token, url } => Outcome::Fenced(self.retarget_fenced(code, *token, url)),
             Command::Lock { name } => Outcome::Lock(self.lock(name)),
             Command::Unlock { name, token } => Outcome::Written(self.unlock(name, *token)),
+            Command::IfTarget { code, expected, then } => match self.target(code) {
+                Some(current_url) if current_url == *expected => self.execute(then),
+                current_url => Outcome::Written(WriteResult::Refused(current_url)),
+            },
         }
     }
 

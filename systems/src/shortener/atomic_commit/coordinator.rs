@@ -290,6 +290,7 @@ fn shard_key(command: &Command) -> &str {
         Command::Create { code, .. }
         | Command::Retarget { code, .. }
         | Command::CompareAndSet { code, .. }
+        | Command::IfTarget { code, .. }
         | Command::Follow { code }
         | Command::Look { code }
         | Command::RetargetFenced { code, .. }

@@ -246,6 +246,10 @@ impl Links for CachedLinks {
         self.write(code, Write::Delete { code: code.to_owned() }).await
     }
 
+    async fn compare_and_delete(&self, code: &str, expected_url: &str) -> Result<WriteResult, Unavailable> {
+        self.write(code, Write::CompareAndDelete { code: code.to_owned(), old: expected_url.to_owned() }).await
+    }
+
     async fn look(&self, code: &str) -> Result<Option<Target>, Unavailable> {
         let entry = match self.usable_entry(code) {
             Some(entry) => entry,

@@ -84,6 +84,11 @@ enum Write {
     Delete {
         code: String,
     },
+    /// Deletes the link if the current target is `old`.
+    CompareAndDelete {
+        code: String,
+        old: String,
+    },
 }
 
 /// The reply to a [`Request`].

@@ -214,7 +214,7 @@ impl OwnerCachedLinks {
     async fn write(&self, write: Write) -> Result<WriteResult, Unavailable> {
         let Some(owner) = self.remote_owner(write.code()) else { return self.write_as_owner(&write).await };
         let timeout = match write {
-            Write::CompareAndSet { .. } => self.cas_timeout,
+            Write::CompareAndSet { .. } | Write::CompareAndDelete { .. } => self.cas_timeout,
             _ => REQUEST_TIMEOUT * self.peers.timeout_scale(),
         };
 
@@ -234,6 +234,7 @@ impl Write {
             Write::Create { code, .. }
             | Write::Retarget { code, .. }
             | Write::CompareAndSet { code, .. }
+            | Write::CompareAndDelete { code, .. }
             | Write::Delete { code } => code,
             Write::Claim { alias, .. } => alias,
         }
@@ -265,6 +266,10 @@ impl Links for OwnerCachedLinks {
 
     async fn delete(&self, code: &str) -> Result<WriteResult, Unavailable> {
         self.write(Write::Delete { code: code.to_owned() }).await
+    }
+
+    async fn compare_and_delete(&self, code: &str, expected_url: &str) -> Result<WriteResult, Unavailable> {
+        self.write(Write::CompareAndDelete { code: code.to_owned(), old: expected_url.to_owned() }).await
     }
 
     async fn look(&self, code: &str) -> Result<Option<Target>, Unavailable> {

@@ -85,8 +85,9 @@ impl Store {
                 Ok((set_reply.map_or(WriteResult::Absent, |_| WriteResult::Done), entry))
             }
             Write::CompareAndSet { code, old: expected_url, new: new_url } => {
-                self.compare_and_set(code, expected_url, new_url).await
+                self.compare_and_set(code, expected_url, Some(new_url)).await
             }
+            Write::CompareAndDelete { code, old: expected_url } => self.compare_and_set(code, expected_url, None).await,
             Write::Delete { code } => {
                 let mut transaction = pipe();
                 transaction.atomic().cmd("GETDEL").arg(link_key(code));
@@ -119,11 +120,12 @@ impl Store {
         Ok((previous_url, self.report_version(code, entry)))
     }
 
+    /// Deletes the link if `new_url` is `None`.
     async fn compare_and_set(
         &self,
         code: &str,
         expected_url: &str,
-        new_url: &str,
+        new_url: Option<&str>,
     ) -> Result<(WriteResult, Entry), Unavailable> {
         let mut connection = self.pool.acquire().await?;
         let start_time = Instant::now();
@@ -140,7 +142,10 @@ impl Store {
                 return Ok((WriteResult::Refused(url), self.report_version(code, entry)));
             }
             let mut transaction = pipe();
-            transaction.atomic().cmd("SET").arg(link_key(code)).arg(new_url);
+            match new_url {
+                Some(new_url) => transaction.atomic().cmd("SET").arg(link_key(code)).arg(new_url),
+                None => transaction.atomic().cmd("GETDEL").arg(link_key(code)),
+            };
             if let Some((_, entry)) = run_and_bump_version_on(&mut connection, code, transaction).await? {
                 connection.release();
                 return Ok((WriteResult::Done, self.report_version(code, entry)));

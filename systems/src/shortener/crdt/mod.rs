@@ -110,6 +110,18 @@ impl Links for CrdtLinks {
         });
         pending_update.await
     }
+
+    /// The comparison is local. That is safe, because a delete leaves every target that its node has not seen.
+    async fn compare_and_delete(&self, code: &str, expected_url: &str) -> Result<WriteResult, Unavailable> {
+        let pending_update = self.store.update(code, |link, dot| {
+            if link.winning_url() != Some(expected_url) {
+                return Err(WriteResult::Refused(link.winning_url().map(str::to_owned)));
+            }
+            link.clear_targets(dot);
+            Ok(WriteResult::Done)
+        });
+        pending_update.await
+    }
 }
 
 fn refused(current_url: &str) -> WriteResult {

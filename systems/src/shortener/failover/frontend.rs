@@ -85,6 +85,10 @@ impl Links for Frontend {
         self.write(Operation::Delete { code: code.into() }).await
     }
 
+    async fn compare_and_delete(&self, code: &str, expected_url: &str) -> Result<WriteResult, Unavailable> {
+        self.write(Operation::CompareAndDelete { code: code.into(), old: expected_url.into() }).await
+    }
+
     async fn follow(&self, code: &str) -> Result<Option<Target>, Unavailable> {
         if self.server.variant.reads_from_replicas {
             return self.look(code).await;

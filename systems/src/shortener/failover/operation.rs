@@ -31,6 +31,11 @@ pub(super) enum Operation {
     Delete {
         code: String,
     },
+    /// Deletes the link if the current target is `old`.
+    CompareAndDelete {
+        code: String,
+        old: String,
+    },
     Follow {
         code: String,
     },
@@ -63,6 +68,7 @@ impl Operation {
             | Operation::Retarget { code, .. }
             | Operation::CompareAndSet { code, .. }
             | Operation::Delete { code }
+            | Operation::CompareAndDelete { code, .. }
             | Operation::Follow { code }
             | Operation::Redirects { code } => code,
         }
@@ -75,7 +81,9 @@ impl Operation {
             | Operation::Claim { .. }
             | Operation::Retarget { .. }
             | Operation::Delete { .. } => true,
-            Operation::CompareAndSet { code, old, .. } => read_target(engine, code).as_ref() == Some(old),
+            Operation::CompareAndSet { code, old, .. } | Operation::CompareAndDelete { code, old } => {
+                read_target(engine, code).as_ref() == Some(old)
+            }
             Operation::Follow { code } => read_target(engine, code).is_some(),
             Operation::Redirects { .. } => false,
         }
@@ -95,11 +103,11 @@ impl Operation {
             Operation::CompareAndSet { code, old: expected_url, new: new_url } => {
                 redis.compare_and_set(code, expected_url, new_url)
             }
-            Operation::Delete { code } => {
-                let deleted_url = redis.run_command(&["GETDEL", &link_key(code)]);
-                redis.run_command(&["DEL", &redirects_key(code)]);
-                Outcome::Answered(deleted_url.map_or(WriteResult::Absent, |_| WriteResult::Done))
-            }
+            Operation::Delete { code } => redis.delete(code),
+            Operation::CompareAndDelete { code, old } => match redis.run_command(&["GET", &link_key(code)]) {
+                Some(current_url) if current_url == *old => redis.delete(code),
+                current_url => Outcome::Answered(WriteResult::Refused(current_url)),
+            },
             Operation::Follow { code } => {
                 let url = redis.run_command(&["GET", &link_key(code)]);
                 if url.is_some() {
@@ -140,6 +148,12 @@ impl RecordingEngine<'_> {
     /// Creates the link if it does not exist. Otherwise returns its current target.
     fn set_if_absent(&mut self, code: &str, url: &str) -> Option<String> {
         self.run_command(&["SET", &link_key(code), url, "NX", "GET"])
+    }
+
+    fn delete(&mut self, code: &str) -> Outcome {
+        let deleted_url = self.run_command(&["GETDEL", &link_key(code)]);
+        self.run_command(&["DEL", &redirects_key(code)]);
+        Outcome::Answered(deleted_url.map_or(WriteResult::Absent, |_| WriteResult::Done))
     }
 
     fn compare_and_set(&mut self, code: &str, expected_url: &str, new_url: &str) -> Outcome {

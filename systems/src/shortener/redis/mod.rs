@@ -9,7 +9,7 @@ mod catalog;
 pub(crate) mod parameters;
 mod variant;
 
-use ::redis::{Cmd, cmd, pipe};
+use ::redis::{Cmd, Pipeline, cmd, pipe};
 use async_trait::async_trait;
 
 use super::api::{MAX_CAS_ATTEMPTS, contention_error};
@@ -47,29 +47,12 @@ impl Links for RedisLinks {
     }
 
     async fn compare_and_set(&self, code: &str, expected_url: &str, new_url: &str) -> Result<WriteResult, Unavailable> {
-        let key = link_key(code);
-        let mut connection = self.pool.acquire().await?;
-        for _ in 0..MAX_CAS_ATTEMPTS {
-            let mut read_command = cmd("GET");
-            read_command.arg(&key);
-            // Deliberate bug in `redis-cas-race`.
-            let current_url: Option<String> = if self.config.use_watch {
-                watch_and_read(&mut connection, &[&key], &read_command).await?
-            } else {
-                map_error_to_no_effect(connection.run(&read_command).await)?
-            };
-            if current_url.as_deref() != Some(expected_url) {
-                unwatch(connection).await?;
-                return Ok(WriteResult::Refused(current_url));
-            }
-            let set_reply: Option<()> = connection.run_pipeline(pipe().atomic().set(&key, new_url).ignore()).await?;
-            if set_reply.is_some() {
-                connection.release();
-                return Ok(WriteResult::Done);
-            }
-        }
-        connection.release();
-        Err(contention_error(code))
+        self.write_if_target(code, expected_url, pipe().atomic().set(link_key(code), new_url).ignore()).await
+    }
+
+    async fn compare_and_delete(&self, code: &str, expected_url: &str) -> Result<WriteResult, Unavailable> {
+        self.write_if_target(code, expected_url, pipe().atomic().del(&[link_key(code), redirects_key(code)]).ignore())
+            .await
     }
 
     async fn follow(&self, code: &str) -> Result<Option<Target>, Unavailable> {
@@ -149,14 +132,70 @@ impl Links for RedisLinks {
     }
 
     async fn retarget_fenced(&self, code: &str, token: u64, url: &str) -> Result<FencedWriteResult, Unavailable> {
+        Ok(self.write_fenced(code, token, None, url).await?.expect("a write that expects no target cannot mismatch"))
+    }
+
+    async fn compare_and_set_fenced(
+        &self,
+        code: &str,
+        token: u64,
+        expected_url: &str,
+        new_url: &str,
+    ) -> Result<Result<FencedWriteResult, Option<String>>, Unavailable> {
+        self.write_fenced(code, token, Some(expected_url), new_url).await
+    }
+}
+
+impl RedisLinks {
+    /// Runs `transaction` if the link's current target is `expected_url`.
+    async fn write_if_target(
+        &self,
+        code: &str,
+        expected_url: &str,
+        transaction: &Pipeline,
+    ) -> Result<WriteResult, Unavailable> {
+        let key = link_key(code);
+        let mut connection = self.pool.acquire().await?;
+        for _ in 0..MAX_CAS_ATTEMPTS {
+            let mut read_command = cmd("GET");
+            read_command.arg(&key);
+            // Deliberate bug in `redis-cas-race`.
+            let current_url: Option<String> = if self.config.use_watch {
+                watch_and_read(&mut connection, &[&key], &read_command).await?
+            } else {
+                map_error_to_no_effect(connection.run(&read_command).await)?
+            };
+            if current_url.as_deref() != Some(expected_url) {
+                unwatch(connection).await?;
+                return Ok(WriteResult::Refused(current_url));
+            }
+            let exec_reply: Option<()> = connection.run_pipeline(transaction).await?;
+            if exec_reply.is_some() {
+                connection.release();
+                return Ok(WriteResult::Done);
+            }
+        }
+        connection.release();
+        Err(contention_error(code))
+    }
+
+    /// Like [`Links::compare_and_set_fenced`], but the comparison is optional.
+    async fn write_fenced(
+        &self,
+        code: &str,
+        token: u64,
+        expected_url: Option<&str>,
+        url: &str,
+    ) -> Result<Result<FencedWriteResult, Option<String>>, Unavailable> {
         let keys = [&link_key(code), &token_key(code)];
         let mut connection = self.pool.acquire().await?;
         for _ in 0..MAX_CAS_ATTEMPTS {
             let (target, newest_token): (Option<String>, Option<u64>) =
                 watch_and_read(&mut connection, &keys, cmd("MGET").arg(&keys)).await?;
             let rejection = match (target, newest_token) {
-                (None, _) => Some(FencedWriteResult::Absent),
-                (_, Some(newest_token)) if newest_token > token => Some(FencedWriteResult::Stale(newest_token)),
+                (target, _) if expected_url.is_some() && target.as_deref() != expected_url => Some(Err(target)),
+                (None, _) => Some(Ok(FencedWriteResult::Absent)),
+                (_, Some(newest_token)) if newest_token > token => Some(Ok(FencedWriteResult::Stale(newest_token))),
                 _ => None,
             };
             if let Some(rejection) = rejection {
@@ -168,15 +207,13 @@ impl Links for RedisLinks {
                 .await?;
             if set_reply.is_some() {
                 connection.release();
-                return Ok(FencedWriteResult::Done);
+                return Ok(Ok(FencedWriteResult::Done));
             }
         }
         connection.release();
         Err(contention_error(code))
     }
-}
 
-impl RedisLinks {
     async fn run_command<T: ::redis::FromRedisValue>(&self, command: &Cmd) -> Result<T, Unavailable> {
         match self.run_once(command).await {
             // Deliberate bug in `redis-resend`.

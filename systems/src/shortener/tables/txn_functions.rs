@@ -87,6 +87,10 @@ pub(super) async fn evaluate(command: &Command, txn_context: &mut TxnContext) ->
             txn_context.write(Write::Lock(name.clone(), ClientLock { is_held: false, ..lock }));
             Outcome::Written(WriteResult::Done)
         }
+        Command::IfTarget { code, expected, then } => match txn_context.read_for_update(code).await?.url {
+            Some(current_url) if current_url == *expected => Box::pin(evaluate(then, txn_context)).await?,
+            current_url => Outcome::Written(WriteResult::Refused(current_url)),
+        },
         Command::Transact(micro_operations) => Outcome::Transaction(transact(micro_operations, txn_context).await?),
     })
 }
