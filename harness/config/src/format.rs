@@ -102,6 +102,8 @@ behaviors! {
         AnnouncedRestarts,
         /// A node with an erased disk does not reuse its incarnation numbers.
         UniqueIncarnations,
+        /// The link shortener sends entity tags.
+        ShortenerResponses,
     }
 }
 

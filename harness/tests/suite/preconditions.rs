@@ -116,3 +116,39 @@ fn every_variant_evaluates_preconditions() {
     }
     assert!(mismatches.is_empty(), "{}", mismatches.join("\n"));
 }
+
+#[test]
+fn a_link_and_a_count_have_an_entity_tag() {
+    let redis = shortener_systems().find(|system| system.name == "redis").unwrap();
+    run_scenario(redis, async |cluster| {
+        let created = cluster.create_link("n1", "https://a.example/").await;
+        assert_eq!(created.header("etag"), "\"https://a.example/\"");
+
+        for (method, suffix, tag) in
+            [("GET", "", created.header("etag")), ("HEAD", "", created.header("etag")), ("GET", "/aggregates", "\"1\"")]
+        {
+            let response = cluster.request("n1", method, &format!("/{}{suffix}", created.body), &[], "").await;
+            assert_eq!(response.header("etag"), tag, "{method} {suffix}");
+        }
+    });
+}
+
+#[test]
+fn a_matching_tag_does_not_excuse_a_stale_token_or_a_failed_condition_of_a_lock() {
+    for system in shortener_systems().filter(|system| system.offers.contains(&Locks)) {
+        run_scenario(system, async |cluster| {
+            let path = format!("/{}", cluster.create_link("n1", NEW_URL).await.body);
+            for (token, tag, status) in [("9", "other", 412), ("5", NEW_URL, 200), ("4", NEW_URL, 412)] {
+                let headers = [("fencing-token", token), ("if-match", &format!("\"{tag}\""))];
+                let response = cluster.request("n1", "PUT", &path, &headers, &format!("url={NEW_URL}")).await;
+                assert_eq!(response.status, status, "{} with token {token}", system.name);
+            }
+
+            let lock = cluster.request("n1", "POST", "/locks/door", &[], "").await;
+            for (tag, status) in [("*", 412), (lock.header("etag"), 412), ("\"999\"", 204)] {
+                let response = cluster.request("n1", "DELETE", "/locks/door", &[("if-none-match", tag)], "").await;
+                assert_eq!(response.status, status, "{} with {tag}", system.name);
+            }
+        });
+    }
+}

@@ -12,7 +12,7 @@ use axum::{Form, Router};
 use serde::Deserialize;
 
 use super::headers::has_cache_directive;
-use super::preconditions::{MALFORMED, Preconditions};
+use super::preconditions::{MALFORMED, Preconditions, with_tag};
 use super::{
     FencedWriteResult, Links, LockResult, MicroOperation, Target, TransactionResult, Unavailable, WriteResult,
     short_code,
@@ -87,7 +87,7 @@ async fn create_link(
         (code, result)
     };
     let created = (StatusCode::CREATED, [(header::LOCATION, short_link(&headers, &code))], code);
-    Ok(write_response(result, StatusCode::CONFLICT, created))
+    Ok(write_response(result, StatusCode::CONFLICT, with_tag(created, &url)))
 }
 
 /// Returns the short link's URL, using the host from the request's `Host` header. Returns a relative URL if there is no
@@ -167,12 +167,13 @@ async fn follow_link(
 
 /// Builds a redirect to the winning URL. Each retained sibling is listed in a separate `Link` header (RFC 8288).
 fn redirect_response(target: Target) -> Response {
-    let mut response = (StatusCode::FOUND, [(header::LOCATION, target.url.clone())], target.url).into_response();
+    let mut response =
+        (StatusCode::FOUND, [(header::LOCATION, target.url.clone())], target.url.clone()).into_response();
     for sibling in target.siblings {
         let link = HeaderValue::from_str(&format!("<{sibling}>; rel=\"alternate\""));
         response.headers_mut().extend(link.ok().map(|link| (header::LINK, link)));
     }
-    response
+    with_tag(response, &target.url)
 }
 
 async fn get_redirect_count(
@@ -182,8 +183,8 @@ async fn get_redirect_count(
 ) -> Result<Response> {
     let count = links.redirects(&code).await?.to_string();
     Ok(match preconditions.check(Some(&count)) {
-        Ok(()) => format!("Redirects: {count}").into_response(),
-        Err(status) => status.into_response(),
+        Ok(()) => with_tag(format!("Redirects: {count}"), &count),
+        Err(status) => with_tag(status, &count),
     })
 }
 
@@ -230,7 +231,7 @@ async fn acquire_lock(
     preconditions.check(None)?;
 
     Ok(match links.lock(&name).await? {
-        LockResult::Granted(token) => token.to_string().into_response(),
+        LockResult::Granted(token) => with_tag(token.to_string(), &token.to_string()),
         LockResult::Held => (StatusCode::CONFLICT, "held").into_response(),
     })
 }

@@ -7,8 +7,9 @@ use std::future::Future;
 
 use axum::extract::FromRequestParts;
 use axum::http::request::Parts;
-use axum::http::{HeaderMap, HeaderName, StatusCode, header};
-use axum::response::Result;
+use axum::http::{HeaderMap, HeaderName, HeaderValue, StatusCode, header};
+use axum::response::{IntoResponse, Response, Result};
+use netsplit_runtime::net::http::legacy::WasUntagged;
 
 use super::WriteResult;
 use super::api::{MAX_CAS_ATTEMPTS, contention_error};
@@ -31,6 +32,16 @@ enum Tags {
 /// The response to a malformed header.
 pub(super) const MALFORMED: (StatusCode, &str) =
     (StatusCode::UNPROCESSABLE_ENTITY, "a precondition must be `*`, or urls or fencing tokens in double quotes");
+
+/// Adds the header `ETag` to a response.
+pub(super) fn with_tag(response: impl IntoResponse, tag: &str) -> Response {
+    let mut response = response.into_response();
+    if let Ok(quoted_tag) = HeaderValue::try_from(format!("\"{tag}\"")) {
+        response.headers_mut().insert(header::ETAG, quoted_tag);
+        response.extensions_mut().insert(WasUntagged);
+    }
+    response
+}
 
 impl<S: Send + Sync> FromRequestParts<S> for Preconditions {
     type Rejection = (StatusCode, &'static str);

@@ -2,7 +2,7 @@
 
 use netsplit_runtime::net::conditions::LinkConditions;
 use netsplit_runtime::system::parameters::{
-    BATCHED_REPLICATION, FORMAT_10_BUGS, Parameters, REUSED_INCARNATIONS, SILENT_RESTARTS, Value,
+    BATCHED_REPLICATION, FORMAT_10_BUGS, FORMAT_11_RESPONSES, Parameters, REUSED_INCARNATIONS, SILENT_RESTARTS, Value,
 };
 
 use crate::config::Behavior;
@@ -24,6 +24,9 @@ pub(super) fn with_older_switches(parameters: Parameters, case: &Case) -> Parame
     }
     if !case.has(Behavior::UniqueIncarnations) {
         switches.push(REUSED_INCARNATIONS);
+    }
+    if !case.has(Behavior::ShortenerResponses) {
+        switches.push(FORMAT_11_RESPONSES);
     }
     if switches.is_empty() { parameters } else { Parameters([parameters.0, &switches].concat().leak()) }
 }

@@ -144,6 +144,10 @@ pub const SILENT_RESTARTS: (&str, Value) = ("silent restarts", Value::Switch(tru
 #[doc(hidden)]
 pub const REUSED_INCARNATIONS: (&str, Value) = ("reused incarnations", Value::Switch(true));
 
+/// Restores the earlier responses of the link shortener. Stored plans up to format 11 need this.
+#[doc(hidden)]
+pub const FORMAT_11_RESPONSES: (&str, Value) = ("format 11 responses", Value::Switch(true));
+
 /// The values that were given for some parameters, by name.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
 pub struct Parameters(pub &'static [(&'static str, Value)]);

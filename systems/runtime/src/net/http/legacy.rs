@@ -1,0 +1,27 @@
+//! The responses of the link shortener in plans that lack `Behavior::ShortenerResponses`.
+//!
+//! The router of a design does not know the plan, so it marks the new behavior with an extension of the response.
+
+use axum::Router;
+use axum::http::header::ETAG;
+use axum::middleware::map_response;
+use axum::response::Response;
+
+use crate::net::Net;
+use crate::system::parameters::FORMAT_11_RESPONSES;
+
+/// Marks a response that had no `ETag`.
+#[derive(Clone, Copy, Debug)]
+pub struct WasUntagged;
+
+/// Returns a router that responds as it does in the format of the plan.
+pub(super) fn with_older_responses(router: Router, net: &Net) -> Router {
+    if net.parameters.0.contains(&FORMAT_11_RESPONSES) { router.layer(map_response(restore)) } else { router }
+}
+
+async fn restore(mut response: Response) -> Response {
+    if response.extensions().get::<WasUntagged>().is_some() {
+        response.headers_mut().remove(ETAG);
+    }
+    response
+}
