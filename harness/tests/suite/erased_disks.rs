@@ -1,9 +1,12 @@
 //! Tests of nodes that restart with an empty disk.
 
+use netsplit::judge::Overall;
 use netsplit::pipeline::Trial;
 use netsplit::registry::Registry;
+use netsplit_core::judge::stored::{Label, StoredRun};
 use netsplit_runtime::node::monitor::Invariant;
-use netsplit_systems::system::System;
+use netsplit_runtime::system::{LossReason, System};
+use netsplit_workloads::{Op, PlannedOp};
 
 use super::cluster::{NODES, run_scenario};
 use crate::saved_runs::{latest_trial, run_in};
@@ -77,5 +80,39 @@ fn an_erased_node_reuses_its_incarnation_number_only_in_older_plans() {
                 violations.iter().any(|violation| matches!(violation.invariant, Invariant::Incarnation(..)));
             assert_eq!(has_reuse, is_reused, "{name} in format {format}");
         }
+    }
+}
+
+#[test]
+fn a_lost_disk_excuses_only_a_write_that_no_other_disk_had() {
+    let dir = tempfile::tempdir().unwrap();
+    let faults = "--fault isolate=n2,at=4s,for=2s --fault amnesia=n2,at=4500ms,for=100ms";
+    run_in(
+        dir.path(),
+        &format!("run crdt --workload retarget --nodes 3 {faults} --duration 4s --rate 5 --no-shrink --out ."),
+    );
+    let mut case = latest_trial(dir.path()).case;
+    let create = case.setup[0].clone();
+    let update = Op::on(create.key(), "write", &["https://new.example"]);
+    case.plan.finale = vec![Op::on(create.key(), "read", &[])];
+
+    // In format 11, the repeated create undoes an update that every node had. Only n2 gets the update at 4200 ms.
+    for (format, update_ms, expected_reasons, expected) in [
+        (11, 3200, vec![None], Overall::Invalid),
+        (case.format, 4200, vec![Some(LossReason::LostDisk)], Overall::Valid),
+    ] {
+        // The first create finds that the old connection is closed.
+        let ops = [(update_ms, &update), (5000, &create), (5200, &create)];
+        case.plan.format = format;
+        case.plan.scripts = vec![ops.map(|(at_ms, op)| PlannedOp { at_ms, node: "n2".into(), op: op.clone() }).into()];
+
+        let trial = Trial::run(case.clone()).unwrap();
+        let assessment = trial.assess();
+        let reasons: Vec<_> = assessment.losses().map(|loss| loss.reason).collect();
+        assert_eq!((reasons, trial.results.overall), (expected_reasons, expected), "format {format} at {update_ms} ms");
+
+        let history = Label::attach(&trial.recording.history, &case, &trial.results, &assessment);
+        let stored_run = StoredRun::new(None, Label::read(&history), None, &case.registry).unwrap();
+        assert_eq!(stored_run.judge(&history, |_| ()).overall, expected);
     }
 }

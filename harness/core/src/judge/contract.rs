@@ -1,7 +1,7 @@
 //! The terms of one run: the model that decides its verdict, and the design's guarantee under its faults.
 //!
 //! A design declares its consistency model in its claims, and its reasons for losing a write with its parameters. The
-//! contract applies both to one case. It knows nothing about the history.
+//! contract applies both to one case.
 
 use std::collections::BTreeSet;
 
@@ -31,6 +31,9 @@ pub struct Contract {
     pub(super) uncovered_faults: BTreeSet<String>,
     /// The only reasons for which the design may lose a write. Without a declaration, `level` alone decides.
     pub(super) loss_reasons: Option<Vec<LossReason>>,
+    /// The indexes of the lost writes that a lost disk does not excuse. Only a recording [shows](super::surviving_copies) them.
+    #[serde(skip_serializing_if = "BTreeSet::is_empty")]
+    pub(super) surviving_writes: BTreeSet<u64>,
     /// The model that decides the verdict. Unless `--model` or a preset chose it, the system claims it.
     #[serde(skip)]
     pub(super) model: Model,
@@ -113,6 +116,7 @@ impl Contract {
             basis,
             uncovered_faults,
             loss_reasons: declared_loss_reasons(case).map(<[_]>::to_vec),
+            surviving_writes: BTreeSet::new(),
             model,
             unconfirmable: is_unconfirmable.then(|| describe_untestable_model(registry, system, workload, model)),
             counts_anomalies: is_ping_pong_or_shortener(system) || model == Model::Durable,

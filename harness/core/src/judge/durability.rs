@@ -1,6 +1,6 @@
 //! Decides which [lost writes](netsplit_checker::lost_writes) a design's declared reasons explain.
 
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
 
 use netsplit_checker::data::is_acknowledged;
 use netsplit_checker::facts::Facts;
@@ -13,10 +13,21 @@ use netsplit_runtime::system::LossReason;
 /// The name under which the results list this check.
 pub const CHECKER_NAME: &str = "durable";
 
-/// Rejects the lost writes that none of the `excuses` explains, and appends their findings.
-pub fn check(facts: &Facts<'_>, excuses: &[LossReason], findings: &mut Vec<Finding>) -> Verdict {
-    let circumstances = Circumstances::new(facts);
+/// Rejects the lost writes that none of the `excuses` explains, and appends their findings. `surviving_writes` has the
+/// indexes of the lost writes that an intact disk still had.
+pub fn check(
+    facts: &Facts<'_>,
+    excuses: &[LossReason],
+    surviving_writes: &BTreeSet<u64>,
+    findings: &mut Vec<Finding>,
+) -> Verdict {
+    let circumstances = Circumstances::new(facts, surviving_writes);
     facts.reject_losses(|loss| circumstances.find_reason(excuses, loss).is_none(), findings)
+}
+
+/// Returns whether the fault with this name can destroy synced data.
+pub(super) fn loses_data(name: &str) -> bool {
+    name == "dead" || matches!(Family::from_name(name), Some(Family::Amnesia | Family::LyingSync | Family::BitFlip))
 }
 
 /// The events of a run that can be the reason for a lost write.
@@ -24,17 +35,17 @@ pub(super) struct Circumstances<'h> {
     first_skew: Option<u64>,
     first_fault: Option<u64>,
     has_lost_disk: bool,
+    surviving_writes: BTreeSet<u64>,
     /// The claims and deletes that may have taken effect, by key.
     rivals: BTreeMap<&'h Value, Vec<Operation<'h>>>,
 }
 
 impl<'h> Circumstances<'h> {
-    pub(super) fn new(Facts { history, operations, .. }: &Facts<'h>) -> Circumstances<'h> {
+    pub(super) fn new(
+        Facts { history, operations, .. }: &Facts<'h>,
+        surviving_writes: &BTreeSet<u64>,
+    ) -> Circumstances<'h> {
         let faults = || history.events.iter().filter(|event| matches!(event.process, Actor::Other(_)));
-        let loses_data = |name: &str| {
-            let family = Family::from_name(name);
-            name == "dead" || matches!(family, Some(Family::Amnesia | Family::LyingSync | Family::BitFlip))
-        };
 
         let mut rivals: BTreeMap<_, Vec<_>> = BTreeMap::new();
         for operation in operations.iter().filter(|operation| matches!(operation.f(), "claim" | "delete")) {
@@ -47,6 +58,7 @@ impl<'h> Circumstances<'h> {
             first_skew: faults().find(|fault| *fault.f == *Family::Skew.name()).map(|fault| fault.index),
             first_fault: faults().next().map(|fault| fault.index),
             has_lost_disk: faults().any(|fault| loses_data(&fault.f)),
+            surviving_writes: surviving_writes.clone(),
             rivals,
         }
     }
@@ -74,8 +86,7 @@ impl<'h> Circumstances<'h> {
             LossReason::ClockSkew => lost_to_update && follows(self.first_skew),
             LossReason::DisjointQuorums => lost_to_update,
             LossReason::SloppyQuorum => lost_to_update && follows(self.first_fault),
-            // A node without its disk also reuses its old version numbers, so later writes are at risk too.
-            LossReason::LostDisk => self.has_lost_disk,
+            LossReason::LostDisk => self.has_lost_disk && !self.surviving_writes.contains(&write.index()),
             _ => false,
         })
     }

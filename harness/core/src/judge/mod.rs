@@ -43,6 +43,7 @@ pub mod scenario_coverage;
 pub mod signature;
 pub mod sources;
 pub mod stored;
+mod surviving_copies;
 pub mod unanswered;
 
 use std::time::Duration;

@@ -5,14 +5,14 @@ use netsplit_checker::finding::Finding;
 use netsplit_checker::history::lint;
 use netsplit_checker::specification::{QuietPhase, is_quiet};
 use netsplit_checker::{Cause, History, Verdict};
-use netsplit_runtime::system::Offer;
+use netsplit_runtime::system::{LossReason, Offer};
 use netsplit_workloads::ConsistencyGuarantee;
 use netsplit_workloads::quiet::covers_whole_api;
 
 use super::availability::{MainPhase, find_shortfall};
 use super::contract::Contract;
 use super::decide::{Decision, decide};
-use super::{CheckerResult, Results, durability};
+use super::{CheckerResult, Results, durability, surviving_copies};
 use crate::config::application::action_record::is_response;
 use crate::model::Model;
 use crate::plan::case::Case;
@@ -44,7 +44,11 @@ impl<'r> Run<'r> {
 
     /// Like [`Run::new`], but the facts are those of the history as distant clients saw it.
     pub fn as_seen(case: &'r Case, recording: &'r Recording, seen: &'r History) -> Run<'r> {
-        Run { history: &recording.history, ..Run::of_history(case, seen, &recording.contents.annotations.errors) }
+        let mut run = Run::of_history(case, seen, &recording.contents.annotations.errors);
+        if run.contract.loss_reasons.as_ref().is_some_and(|reasons| reasons.contains(&LossReason::LostDisk)) {
+            run.contract.surviving_writes = surviving_copies::find(case, recording, &run.facts);
+        }
+        Run { history: &recording.history, ..run }
     }
 
     /// Like [`Run::new`], for a history without the rest of its recording.
@@ -92,7 +96,8 @@ impl<'r> Run<'r> {
         // A loss that already violates the design's consistency model must not count as a second bug.
         let is_required = self.contract.model == Model::Durable;
         if is_required || !checked.verdicts.iter().any(|result| result.verdict.is_invalid()) {
-            let verdict = durability::check(&self.facts, excuses, &mut checked.findings);
+            let verdict =
+                durability::check(&self.facts, excuses, &self.contract.surviving_writes, &mut checked.findings);
             if is_required || verdict.is_invalid() {
                 checked.verdicts.push(CheckerResult { checker: durability::CHECKER_NAME.into(), verdict });
             }

@@ -162,8 +162,8 @@ impl StoredRun {
         let errors = ErrorKinds::new();
         let mut run = Run::of_history(&self.case, history, &errors);
         if let Some(Label { contract, inconclusive, .. }) = &self.label {
-            let Contract { level, basis, uncovered_faults, loss_reasons, .. } = contract.clone();
-            run.contract = Contract { level, basis, uncovered_faults, loss_reasons, ..run.contract };
+            let Contract { level, basis, uncovered_faults, loss_reasons, surviving_writes, .. } = contract.clone();
+            run.contract = Contract { level, basis, uncovered_faults, loss_reasons, surviving_writes, ..run.contract };
             run.shortfall = inconclusive.clone().or_else(|| find_missing_writes(&run));
         }
 

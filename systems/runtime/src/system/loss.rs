@@ -17,7 +17,7 @@ pub enum LossReason {
     DisjointQuorums,
     /// During a fault, an update asked substitutes instead of the replicas that had the previous version.
     SloppyQuorum,
-    /// A disk lost synced data, or its node never recovered.
+    /// Every disk that had the write lost synced data, or its node never recovered.
     LostDisk,
 }
 

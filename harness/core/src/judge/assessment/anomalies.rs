@@ -127,7 +127,7 @@ pub(super) fn find(Run { contract, facts, .. }: &Run<'_>, own_verdict: Overall) 
     let fails_own_checks =
         own_verdict == Overall::Invalid && (contract.basis.is_binding() || contract.model == contract.level.into());
     let declared = if fails_own_checks { &[] } else { contract.loss_reasons.as_deref().unwrap_or_default() };
-    let circumstances = Circumstances::new(facts);
+    let circumstances = Circumstances::new(facts, &contract.surviving_writes);
     for loss in &facts.losses().lost {
         add(AnomalyKind::LostWrite, circumstances.find_reason(declared, loss), &[loss.write]);
     }
