@@ -77,7 +77,7 @@ fn invoke<'a>(client: &'a mut Client, node: &'a Arc<str>, op: &'a Op) -> Invocat
     async move {
         let mut client = LinkClient::new(client);
         match op.f.as_str() {
-            "increment" => match client.follow(node, op.key()).await? {
+            "increment" => match client.click(node, op.key()).await? {
                 Some(_) => Ok(Value::Nil),
                 // A request for a missing link is not counted.
                 None => Err(CallError::Refused("the link does not exist".into())),

@@ -2,6 +2,9 @@
 //!
 //! Links are independent, so the model describes one link, and each short code is checked separately. porcupine-rs looks
 //! for an order of the concurrent requests that [`Shortener::step`] accepts. Source: "HTTP API" in the manual.
+//!
+//! A link and its click count are two objects, and a redirect may change the count later than it reads the link. That is
+//! one step only for requests that arrive one at a time, so the checks of concurrent requests treat the objects separately.
 
 use super::Model;
 use crate::Value;

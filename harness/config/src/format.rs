@@ -102,7 +102,7 @@ behaviors! {
         AnnouncedRestarts,
         /// A node with an erased disk does not reuse its incarnation numbers.
         UniqueIncarnations,
-        /// The link shortener sends entity tags.
+        /// The link shortener sends entity tags, and the Redis designs redirect even if they cannot count the click.
         ShortenerResponses,
     }
 }

@@ -112,6 +112,39 @@ fn no_request_uses_a_connection_that_redis_has_closed() {
 }
 
 #[test]
+fn a_redirect_succeeds_while_redis_cannot_count_its_click() {
+    let dir = tempfile::tempdir().unwrap();
+    run_in(
+        dir.path(),
+        &format!("run redis --workload retarget --fault disk=redis,trouble=full,at=3500ms,for=1s {SMALL}"),
+    );
+
+    // Redis exits at its first write, which must be a click.
+    let mut case = latest_trial(dir.path()).case;
+    case.plan.scripts.iter_mut().for_each(|script| script.retain(|planned| planned.op.f == "read"));
+    let [failures, older_failures] = [case.format, 11].map(|format| {
+        case.plan.format = format;
+        let events = Trial::run(case.clone()).unwrap().recording.history.events;
+        events.iter().filter(|event| event.error.is_some()).count()
+    });
+    assert!(failures < older_failures, "{failures} failures, and {older_failures} in format 11");
+}
+
+#[test]
+fn only_a_redirect_that_was_counted_is_an_acknowledged_click() {
+    let dir = tempfile::tempdir().unwrap();
+    for (system, host) in [("redis", "redis"), ("redis-cache", "n1"), ("redis-ring", "n1")] {
+        let fault = format!("disk={host},trouble=full,at=3500ms,for=1s");
+        let run = run_in(dir.path(), &format!("run {system} --workload counter --fault {fault} {SMALL}"));
+        assert_eq!(run.code, 0, "{}", run.combined_output());
+
+        let events = latest_trial(dir.path()).recording.history.events;
+        let mut errors = events.iter().filter_map(|event| event.error.as_deref());
+        assert!(errors.any(|error| error.contains("302")), "{system}");
+    }
+}
+
+#[test]
 fn the_flags_that_the_seed_chose_repeat_its_run_and_its_header() {
     let dir = tempfile::tempdir().unwrap();
     let run = |flags: &str| {

@@ -9,6 +9,7 @@ use axum::http::{HeaderMap, HeaderValue, Method, StatusCode, header};
 use axum::response::{IntoResponse, Response, Result};
 use axum::routing::{get, post};
 use axum::{Form, Router};
+use netsplit_runtime::net::http::legacy::WasUnavailable;
 use serde::Deserialize;
 
 use super::headers::has_cache_directive;
@@ -148,21 +149,27 @@ async fn follow_link(
     State(links): State<SharedLinks>,
     PathName(code): PathName,
     headers: HeaderMap,
-) -> Response {
-    let result = if method == Method::HEAD {
-        links.look(&code).await
+) -> Result<Response> {
+    let target = if method == Method::HEAD {
+        links.look(&code).await?
     } else if has_cache_directive(&headers, "only-if-cached") {
-        links.follow_cached(&code).await
+        links.follow_cached(&code).await?
     } else if has_cache_directive(&headers, "no-cache") {
-        links.follow_fresh(&code).await
+        links.follow_fresh(&code).await?
     } else {
-        links.follow(&code).await
+        links.follow(&code).await?
     };
-    match result {
-        Ok(Some(target)) => redirect_response(target),
-        Ok(None) => not_found_response(),
-        Err(error) => error.into_response(),
+    let Some(target) = target else { return Ok(not_found_response()) };
+
+    let mut response = redirect_response(target);
+    if method != Method::HEAD
+        && let Err(error) = links.count_redirect(&code).await
+    {
+        tracing::debug!("redirects although the click may not be counted: {error}");
+        response.headers_mut().insert(EFFECT_HEADER, HeaderValue::from_static("unknown"));
+        response.extensions_mut().insert(WasUnavailable(error));
     }
+    Ok(response)
 }
 
 /// Builds a redirect to the winning URL. Each retained sibling is listed in a separate `Link` header (RFC 8288).

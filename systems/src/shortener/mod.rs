@@ -120,8 +120,14 @@ pub trait Links: Send + Sync + 'static {
     /// Creates a link from `code` to `url`. The write is rejected if the code already has a different target.
     async fn create(&self, code: &str, url: &str) -> Result<WriteResult, Unavailable>;
 
-    /// Returns the target of a link and counts a redirect.
+    /// Returns the target of a link and counts a redirect, unless [`Links::count_redirect`] does that.
     async fn follow(&self, code: &str) -> Result<Option<Target>, Unavailable>;
+
+    /// Counts a redirect after [`Links::follow`], in a store that keeps the count apart from the link. The client gets its
+    /// redirect even if this fails.
+    async fn count_redirect(&self, code: &str) -> Result<(), Unavailable> {
+        Ok(())
+    }
 
     /// Follows a link using only this node's cache.
     async fn follow_cached(&self, code: &str) -> Result<Option<Target>, Unavailable> {

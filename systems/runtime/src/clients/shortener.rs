@@ -13,7 +13,7 @@ use serde::{Deserialize, Serialize};
 use sha2::{Digest, Sha256};
 
 use crate::annotations::failures::FailureReason;
-use crate::net::call::{CallError, body_text, classify_failure};
+use crate::net::call::{CallError, EFFECT_HEADER, body_text, classify_failure};
 use crate::net::http;
 use crate::system::Offer;
 
@@ -149,6 +149,17 @@ impl<'c> LinkClient<'c> {
     /// retained).
     pub async fn targets(&mut self, node: &Arc<str>, code: &str) -> Result<Vec<String>, CallError> {
         parse_redirect(&self.send(node, Method::GET, &format!("/{code}"), None, &[]).await?)
+    }
+
+    /// Like [`LinkClient::follow`], but the outcome is unknown if the service may not have counted the redirect.
+    #[doc(hidden)]
+    pub async fn click(&mut self, node: &Arc<str>, code: &str) -> Result<Option<String>, CallError> {
+        let response = self.send(node, Method::GET, &format!("/{code}"), None, &[]).await?;
+        if response.status() == StatusCode::FOUND && response.headers().contains_key(EFFECT_HEADER) {
+            let reason = FailureReason::Design("the node redirected, but could not count the click");
+            return Err(CallError::Lost(reason.sent_as("302: the click may not be counted")));
+        }
+        Ok(parse_redirect(&response)?.into_iter().next())
     }
 
     /// Like [`LinkClient::follow`], but bypasses the caches.

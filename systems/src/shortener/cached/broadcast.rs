@@ -265,18 +265,21 @@ impl Links for CachedLinks {
     }
 
     async fn follow(&self, code: &str) -> Result<Option<Target>, Unavailable> {
-        let url = self.look(code).await?.map(|target| target.url);
-        self.redirect_counter.follow(code, url).await
+        self.look(code).await
+    }
+
+    async fn count_redirect(&self, code: &str) -> Result<(), Unavailable> {
+        self.redirect_counter.count(code).await
     }
 
     async fn follow_cached(&self, code: &str) -> Result<Option<Target>, Unavailable> {
         let entry = self.cache.get_any_age(code).ok_or(Unavailable::NotCached)?;
-        self.redirect_counter.follow(code, entry.url).await
+        Ok(entry.url.map(Target::from))
     }
 
     async fn follow_fresh(&self, code: &str) -> Result<Option<Target>, Unavailable> {
         let entry = self.cache.insert_unless_older(code, self.store.read(code).await?);
-        self.redirect_counter.follow(code, entry.url).await
+        Ok(entry.url.map(Target::from))
     }
 
     async fn redirects(&self, code: &str) -> Result<u64, Unavailable> {

@@ -23,7 +23,7 @@ use std::time::Duration;
 
 use serde::{Deserialize, Serialize};
 
-use super::{Target, Unavailable, WriteResult};
+use super::{Unavailable, WriteResult};
 use crate::net::call::CallError;
 use crate::net::peers::Peers;
 use crate::node::{Node, spawn};
@@ -165,11 +165,7 @@ async fn pull_redirects(
 }
 
 impl RedirectCounter {
-    /// Counts a redirect if the link has a target, and then returns the target.
-    async fn follow(&self, code: &str, url: Option<String>) -> Result<Option<Target>, Unavailable> {
-        if url.is_some() {
-            self.record_redirect(code).await.map_err(|error| Unavailable::MayTakeEffect(error.to_string()))?;
-        }
-        Ok(url.map(Target::from))
+    async fn count(&self, code: &str) -> Result<(), Unavailable> {
+        self.record_redirect(code).await.map_err(|error| Unavailable::MayTakeEffect(error.to_string()))
     }
 }

@@ -60,13 +60,16 @@ impl Links for RedisLinks {
             return Ok(Some(url.into()));
         }
         let url: Option<String> = self.run_command(cmd("GET").arg(link_key(code))).await?;
-        if let Some(url) = &url {
-            if let Some(cache) = &self.cache {
-                cache.insert(code, url);
-            }
-            self.run_command::<u64>(cmd("INCR").arg(redirects_key(code))).await.map_err(as_unknown_outcome)?;
+        if let Some((cache, url)) = self.cache.as_ref().zip(url.as_ref()) {
+            cache.insert(code, url);
+            self.increment_count(code).await?;
         }
         Ok(url.map(Target::from))
+    }
+
+    /// A node with a cache counts only its misses.
+    async fn count_redirect(&self, code: &str) -> Result<(), Unavailable> {
+        if self.cache.is_some() { Ok(()) } else { self.increment_count(code).await }
     }
 
     async fn look(&self, code: &str) -> Result<Option<Target>, Unavailable> {
@@ -212,6 +215,10 @@ impl RedisLinks {
         }
         connection.release();
         Err(contention_error(code))
+    }
+
+    async fn increment_count(&self, code: &str) -> Result<(), Unavailable> {
+        self.run_command::<u64>(cmd("INCR").arg(redirects_key(code))).await.map(drop).map_err(as_unknown_outcome)
     }
 
     async fn run_command<T: ::redis::FromRedisValue>(&self, command: &Cmd) -> Result<T, Unavailable> {

@@ -5,14 +5,19 @@
 use axum::Router;
 use axum::http::header::ETAG;
 use axum::middleware::map_response;
-use axum::response::Response;
+use axum::response::{IntoResponse, Response};
 
 use crate::net::Net;
+use crate::net::call::Unavailable;
 use crate::system::parameters::FORMAT_11_RESPONSES;
 
 /// Marks a response that had no `ETag`.
 #[derive(Clone, Copy, Debug)]
 pub struct WasUntagged;
+
+/// Marks a redirect that failed with this error.
+#[derive(Clone, Debug)]
+pub struct WasUnavailable(pub Unavailable);
 
 /// Returns a router that responds as it does in the format of the plan.
 pub(super) fn with_older_responses(router: Router, net: &Net) -> Router {
@@ -20,6 +25,9 @@ pub(super) fn with_older_responses(router: Router, net: &Net) -> Router {
 }
 
 async fn restore(mut response: Response) -> Response {
+    if let Some(WasUnavailable(error)) = response.extensions_mut().remove() {
+        return error.into_response();
+    }
     if response.extensions().get::<WasUntagged>().is_some() {
         response.headers_mut().remove(ETAG);
     }
