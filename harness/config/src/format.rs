@@ -104,6 +104,8 @@ behaviors! {
         UniqueIncarnations,
         /// The link shortener sends entity tags, and the Redis designs redirect even if they cannot count the click.
         ShortenerResponses,
+        /// The first retransmissions of a SYN do not back off, as on Linux 6.5 and later.
+        LinearSynTimeouts,
     }
 }
 

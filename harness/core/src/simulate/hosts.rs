@@ -70,7 +70,7 @@ impl Hosts {
         }
 
         let link_conditions = LinkConditions::without_faults(case.seed);
-        let link_conditions = if case.has(Behavior::LossyKernels) {
+        let link_conditions = if case.has(Behavior::LinearSynTimeouts) {
             link_conditions.with_kernels()
         } else {
             legacy::with_older_tcp(link_conditions, case)

@@ -1,4 +1,4 @@
-//! Sets up the hosts of plans that lack a [`Behavior`] of the example systems, or [`Behavior::LossyKernels`].
+//! Sets up the hosts of plans that lack a [`Behavior`] of the example systems, or [`Behavior::LinearSynTimeouts`].
 
 use netsplit_runtime::net::conditions::LinkConditions;
 use netsplit_runtime::system::parameters::{
@@ -42,7 +42,14 @@ fn replicates_at_once(variant: &Variant) -> bool {
     }
 }
 
-/// Gives the hosts kernels that lose no segments. In a plan without kernels, the hosts keep turmoil's TCP.
+/// Gives the hosts the kernels of the plan's format. In a plan without kernels, the hosts keep turmoil's TCP.
 pub(super) fn with_older_tcp(links: LinkConditions, case: &Case) -> LinkConditions {
-    if case.has_kernels() { links.with_lossless_kernels() } else { links }
+    let links = links.with_exponential_syn_timers();
+    if case.has(Behavior::LossyKernels) {
+        links.with_kernels()
+    } else if case.has_kernels() {
+        links.with_lossless_kernels()
+    } else {
+        links
+    }
 }

@@ -29,7 +29,8 @@ pub(super) struct Row {
     pub(super) calls: &'static [(u64, Call, &'static str)],
     /// The time at which the last call returns.
     pub(super) end_ms: u64,
-    /// The allowed difference from `end_ms`: the retransmission interval at that time, or else the noise of a machine.
+    /// The allowed difference from `end_ms`, for the noise of a machine and the rounding of Linux's timers. It is at most
+    /// half the retransmission interval at that time, so that another schedule fails.
     pub(super) tolerance_ms: u64,
 }
 
@@ -73,11 +74,11 @@ pub(super) const ROWS: &[Row] = &[
 
     // A machine without power
     row("connect without power", Some((PowerLoss, 9000)), &[(1500, Connect, "blocks")], 5000),
-    row("connect until the power returns", Some((PowerLoss, 3000)), &[(1500, Connect, "ok")], 4500).within(2000),
+    row("connect until the power returns", Some((PowerLoss, 3000)), &[(1500, Connect, "ok")], 3500),
     row("read across a reboot", Some((PowerLoss, 2000)), &[OPEN, (0, Send(Ignore), "ok"), (0, Read, "blocks")], 5000),
-    row("write across a reboot", Some((PowerLoss, 2300)), &[OPEN, (1500, Send(Echo), "ok"), (0, Read, "connection reset")], 2950).within(800),
+    row("write across a reboot", Some((PowerLoss, 2600)), &[OPEN, (1500, Send(Echo), "ok"), (0, Read, "connection reset")], 3050).within(400),
     row("write after a reboot", Some((PowerLoss, 1500)), &[OPEN, (3000, Send(Echo), "ok"), (0, Read, "connection reset")], 3000),
-    row("close across a reboot", Some((PowerLoss, 2300)), &[OPEN, (1500, Shutdown, "ok"), (0, Read, "connection reset")], 2950).within(800),
+    row("close across a reboot", Some((PowerLoss, 2600)), &[OPEN, (1500, Shutdown, "ok"), (0, Read, "connection reset")], 3050).within(400),
 
     // A paused process
     row("connect during a pause", Some((Pause, 3000)), &[(1500, Connect, "ok"), (0, Send(Echo), "ok")], 1500),
@@ -88,24 +89,27 @@ pub(super) const ROWS: &[Row] = &[
 
     // Partitions
     row("connect across a short partition", Some((DropBoth, 1300)), &[(1100, Connect, "ok")], 2100),
-    row("connect across a long partition", Some((DropBoth, 7000)), &[(1100, Connect, "ok")], 8100).within(4000),
-    row("connect across an endless partition", Some((DropBoth, 200_000)), &[(1100, Connect, "timed out")], 128_100).within(16_000),
+    row("connect at the last linear timeout", Some((DropBoth, 5600)), &[(1100, Connect, "ok")], 6100).within(400),
+    row("connect at the first doubled timeout", Some((DropBoth, 6700)), &[(1100, Connect, "ok")], 8100).within(400),
+    row("connect across a long partition", Some((DropBoth, 9000)), &[(1100, Connect, "ok")], 12_100).within(800),
+    row("connect across an endless partition", Some((DropBoth, 200_000)), &[(1100, Connect, "timed out")], 132_100).within(8000),
     row("write across a short partition", Some((DropBoth, 1200)), ECHO, 1350),
-    row("write across a long partition", Some((DropBoth, 6000)), ECHO, 7600).within(3200),
+    row("write across a long partition", Some((DropBoth, 6000)), ECHO, 7600).within(800),
     row("idle across a partition", Some((DropBoth, 3000)), &[OPEN, (3500, Send(Echo), "ok"), (0, Read, "ok")], 3500),
-    row("write during the backoff", Some((DropBoth, 4900)), &[OPEN, (1100, Send(Ignore), "ok"), (5200, Send(Echo), "ok"), (0, Read, "ok")], 7600).within(1600),
-    row("close across a partition", Some((DropBoth, 2200)), &[OPEN, (1100, Shutdown, "ok"), (0, Read, "end")], 2600).within(800),
+    row("write during the backoff", Some((DropBoth, 4900)), &[OPEN, (1100, Send(Ignore), "ok"), (5200, Send(Echo), "ok"), (0, Read, "ok")], 7600).within(800),
+    row("close across a partition", Some((DropBoth, 2200)), &[OPEN, (1100, Shutdown, "ok"), (0, Read, "end")], 2700).within(400),
 
     // One-way partitions
     row("connect while requests are dropped", Some((DropRequests, 1600)), &[(1100, Connect, "ok")], 2100),
     row("connect while responses are dropped", Some((DropResponses, 1600)), &[(1100, Connect, "ok")], 2100),
-    row("write while requests are dropped", Some((DropRequests, 2200)), ECHO, 2600).within(800),
-    row("write while responses are dropped", Some((DropResponses, 2200)), ECHO, 2600).within(800),
+    row("connect while responses stay dropped", Some((DropResponses, 4600)), &[(1100, Connect, "ok")], 5100).within(400),
+    row("write while requests are dropped", Some((DropRequests, 2200)), ECHO, 2700).within(400),
+    row("write while responses are dropped", Some((DropResponses, 2200)), ECHO, 2700).within(400),
 
     // Packet loss
     row("connect while all packets are lost", Some((Loss(1000), 9000)), &[(1500, Connect, "blocks")], 5000),
     row("write while all packets are lost", Some((Loss(1000), 9000)), &[OPEN, (1100, Send(Echo), "ok"), (0, Read, "blocks")], 5000),
-    row("write until the loss ends", Some((Loss(1000), 2200)), ECHO, 2600).within(800),
+    row("write until the loss ends", Some((Loss(1000), 2200)), ECHO, 2700).within(400),
     row("connect until the loss ends", Some((Loss(1000), 1600)), &[(1100, Connect, "ok")], 2100),
     row("writes while some packets are lost", Some((Loss(300), 2200)),
         &[OPEN, (1100, Send(Echo), "ok"), (0, Read, "ok"), (0, Send(Echo), "ok"), (0, Read, "ok"), (8000, Send(Echo), "ok"), (0, Read, "ok")], 8000),

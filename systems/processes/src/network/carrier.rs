@@ -5,7 +5,7 @@ use std::collections::{BTreeMap, BTreeSet};
 use std::net::{Ipv4Addr, SocketAddrV4};
 use std::time::Duration;
 
-use netsplit_platform::tcp_timers::CONNECT_TIMEOUT;
+use netsplit_platform::tcp_timers::SynTimers;
 
 use super::flow::{Flow, InFlightSegment, Segment, Side};
 use super::retransmission::IDLE_CHECK_INTERVAL;
@@ -28,6 +28,7 @@ pub struct Carrier {
     pub(super) keeps_half_open_connections: bool,
     /// Whether a lost SYN-ACK has the short timer of data.
     pub(super) repeats_syn_ack_early: bool,
+    pub(super) syn_timers: SynTimers,
     pub(super) client_events: Vec<NetworkEvent>,
     pub(super) tap: Option<Tap>,
 }
@@ -77,6 +78,13 @@ impl Carrier {
     #[doc(hidden)]
     pub fn repeat_syn_ack_early(&mut self) {
         self.repeats_syn_ack_early = true;
+    }
+
+    /// Makes every retransmission of a SYN double the timeout. Call this method only to replay runs that were recorded with
+    /// this behavior.
+    #[doc(hidden)]
+    pub fn use_exponential_syn_timers(&mut self) {
+        self.syn_timers = SynTimers::EXPONENTIAL;
     }
 
     /// Returns the time of the next scheduled network action.
@@ -192,7 +200,7 @@ impl Carrier {
     ) {
         self.flows.insert(side, Flow::new(now, from, to, None));
         self.next_idle_check.get_or_insert(now + IDLE_CHECK_INTERVAL);
-        self.schedule_step(now + CONNECT_TIMEOUT, ScheduledStep::ConnectTimeout(side));
+        self.schedule_step(now + self.syn_timers.timeout, ScheduledStep::ConnectTimeout(side));
         self.send(now, side, Segment::Syn, links);
     }
 

@@ -2,7 +2,7 @@
 
 use std::time::Duration;
 
-use netsplit_platform::tcp_timers::{ACK_TIMEOUT, HANDSHAKE_RTO, MIN_RTO, backoff};
+use netsplit_platform::tcp_timers::{ACK_TIMEOUT, MIN_RTO, backoff};
 
 use super::carrier::{Carrier, ScheduledStep};
 use super::flow::{Segment, Side};
@@ -21,8 +21,10 @@ impl Carrier {
 
         let is_syn_ack = flow.in_flight.front().is_some_and(|lost| matches!(lost.segment, Segment::SynAck));
         let is_handshake = !flow.is_established || is_syn_ack && !self.repeats_syn_ack_early;
-        let first_rto = if is_handshake { HANDSHAKE_RTO } else { MIN_RTO };
-        let retransmit_at = now + backoff(first_rto, flow.loss_count);
+        // Each repeated SYN also repeats the SYN-ACK.
+        let delay =
+            if is_handshake { self.syn_timers.backoff(flow.loss_count) } else { backoff(MIN_RTO, flow.loss_count) };
+        let retransmit_at = now + delay;
         flow.loss_count += 1;
         self.schedule_step(
             deadline.map_or(retransmit_at, |deadline| deadline.clamp(now, retransmit_at)),
@@ -137,16 +139,26 @@ mod tests {
     use super::*;
 
     #[test]
-    fn a_lost_syn_ack_waits_for_the_timer_of_a_handshake() {
-        for (segment, expected_ms) in [(Segment::SynAck, 1000), (Segment::Bytes(vec![1]), 200)] {
+    fn a_lost_handshake_has_its_own_timers() {
+        for (segment, peer, expected_ms) in [
+            (Segment::Syn, None, [1000, 2000, 3000, 4000, 5000, 7000, 11_000]),
+            (Segment::SynAck, Some(Side::Kernel(1)), [1000, 2000, 3000, 4000, 5000, 7000, 11_000]),
+            (Segment::Bytes(vec![1]), Some(Side::Kernel(1)), [200, 600, 1400, 3000, 6200, 12_600, 25_400]),
+        ] {
             let address = "10.0.0.1:80".parse().unwrap();
-            let mut flow = Flow::new(Duration::ZERO, address, address, Some(Side::Kernel(1)));
+            let mut flow = Flow::new(Duration::ZERO, address, address, peer);
             flow.in_flight.push_back(InFlightSegment { sent_at: Duration::ZERO, arrives_at: None, segment });
 
-            let mut carrier = Carrier::default();
-            carrier.flows.insert(Side::Kernel(0), flow);
-            carrier.mark_lost(Duration::ZERO, Side::Kernel(0), None);
-            assert_eq!(carrier.next(), Some(Duration::from_millis(expected_ms)));
+            let mut now = Duration::ZERO;
+            for expected_ms in expected_ms {
+                let mut carrier = Carrier::default();
+                carrier.flows.insert(Side::Kernel(0), flow);
+                carrier.mark_lost(now, Side::Kernel(0), None);
+
+                now = carrier.next().unwrap();
+                assert_eq!(now, Duration::from_millis(expected_ms));
+                flow = carrier.flows.remove(&Side::Kernel(0)).unwrap();
+            }
         }
     }
 }

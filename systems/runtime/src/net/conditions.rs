@@ -12,6 +12,7 @@ use std::sync::atomic::{AtomicBool, Ordering};
 use std::sync::{Arc, Mutex, MutexGuard};
 use std::time::Duration;
 
+use netsplit_platform::tcp_timers::SynTimers;
 use rand::Rng;
 use rand_chacha::ChaCha8Rng;
 use serde::{Deserialize, Serialize};
@@ -124,6 +125,7 @@ pub struct LinkConditions {
     kernels: Option<Arc<Mutex<BTreeMap<String, Kernel>>>>,
     /// Whether the kernels lose segments. In older plans, a loss delays a write or removes a frame instead.
     has_lossy_kernels: bool,
+    pub(super) syn_timers: SynTimers,
 }
 
 /// The state of each link, keyed by sender and then by receiver.

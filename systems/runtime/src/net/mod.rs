@@ -58,7 +58,7 @@ use std::sync::Arc;
 use std::task::{Context, Poll, ready};
 use std::time::Duration;
 
-use netsplit_platform::tcp_timers::MIN_RTO;
+use netsplit_platform::tcp_timers::{MIN_RTO, SynTimers};
 use tokio::io::{AsyncRead, AsyncWrite, ReadBuf};
 use tokio::time::Sleep;
 
@@ -125,6 +125,13 @@ impl Net {
     /// Returns `true` for a handle from [`Net::standalone`].
     pub(crate) fn is_standalone(&self) -> bool {
         matches!(self.backend, Backend::Real(None))
+    }
+
+    pub(crate) fn syn_timers(&self) -> SynTimers {
+        match &self.backend {
+            Backend::Simulated { links, .. } => links.syn_timers,
+            Backend::Real(_) => SynTimers::default(),
+        }
     }
 
     fn new(local_host: Arc<str>, backend: Backend) -> Net {

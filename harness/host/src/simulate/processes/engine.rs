@@ -195,6 +195,9 @@ impl Programs {
         if !case.has(Behavior::ProgramKernels) {
             carrier.repeat_syn_ack_early();
         }
+        if !case.has(Behavior::LinearSynTimeouts) {
+            carrier.use_exponential_syn_timers();
+        }
         for node in &nodes {
             carrier.add_host(node.address, node.id);
             links.add_host(node.address, &node.name);

@@ -4,7 +4,7 @@ use std::io::{self, ErrorKind};
 use std::task::{Context, Poll, Waker};
 use std::time::Duration;
 
-use netsplit_platform::tcp_timers::{ACK_TIMEOUT, CONNECT_TIMEOUT, HANDSHAKE_RTO, backoff};
+use netsplit_platform::tcp_timers::{ACK_TIMEOUT, HANDSHAKE_RTO, SynTimers, backoff};
 use tokio::io::ReadBuf;
 
 use super::receiver::Receiver;
@@ -34,6 +34,7 @@ pub(super) struct Connection {
     /// The fields that all outgoing segments share.
     pub(super) header: Header,
     max_payload_bytes: usize,
+    syn_timers: SynTimers,
     sender: Sender,
     receiver: Receiver,
     /// The error that the next call returns.
@@ -53,11 +54,12 @@ pub(super) struct Connection {
 
 impl Connection {
     /// Starts a handshake with the SYN or the SYN-ACK in `header`.
-    pub(super) fn new(header: Header, max_payload_bytes: usize) -> Connection {
+    pub(super) fn new(header: Header, max_payload_bytes: usize, syn_timers: SynTimers) -> Connection {
         Connection {
             state: State::Handshake,
             header,
             max_payload_bytes,
+            syn_timers,
             sender: Sender::default(),
             receiver: Receiver::default(),
             error: None,
@@ -237,7 +239,11 @@ impl Connection {
             None => {}
         }
         self.sender.waiting_since.get_or_insert(now);
-        self.sender.retransmit_at = Some(now + backoff(HANDSHAKE_RTO, self.sender.retry_count));
+        let delay = match self.header.kind {
+            Kind::Syn => self.syn_timers.backoff(self.sender.retry_count),
+            _ => backoff(HANDSHAKE_RTO, self.sender.retry_count),
+        };
+        self.sender.retransmit_at = Some(now + delay);
 
         self.header.sent_at = now;
         send(&self.header, &[]);
@@ -261,7 +267,7 @@ impl Connection {
     /// Returns the time at which the connection times out, unless the peer responds.
     fn give_up_at(&self) -> Option<Duration> {
         let timeout = match self.state {
-            State::Handshake => CONNECT_TIMEOUT,
+            State::Handshake => self.syn_timers.timeout,
             State::Established if self.is_orphan && self.sender.is_finished() => {
                 return Some(self.last_received_at + FIN_TIMEOUT);
             }

@@ -162,6 +162,7 @@ impl Kernel {
         let wire = state.wire.get_or_insert_with(|| Wire::open(&self.0.host, self.0.links.clone()));
         wire.restart_clock();
         state.table.max_payload_bytes = wire.max_payload_bytes();
+        state.table.syn_timers = wire.syn_timers();
         if std::mem::take(&mut state.has_lost_power) {
             wire.discard_datagrams();
         }

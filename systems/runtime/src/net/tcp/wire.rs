@@ -7,6 +7,7 @@ use std::sync::Arc;
 use std::time::Duration;
 
 use futures::FutureExt;
+use netsplit_platform::tcp_timers::SynTimers;
 use tokio::time::Instant;
 use turmoil::net::{TcpListener, UdpSocket};
 
@@ -63,6 +64,10 @@ impl Wire {
 
     pub(super) fn max_payload_bytes(&self) -> usize {
         if self.links.is_some() { MAX_PAYLOAD_BYTES } else { FORMAT_10_PAYLOAD_BYTES }
+    }
+
+    pub(super) fn syn_timers(&self) -> SynTimers {
+        self.links.as_ref().map_or(SynTimers::EXPONENTIAL, |links| links.syn_timers)
     }
 
     /// Returns whether the readers get a turn after `datagram`. On Linux, they wake up while a large write is arriving.
