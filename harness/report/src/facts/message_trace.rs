@@ -4,7 +4,7 @@
 //! order, so a message has arrived once all bytes up to its end have been delivered.
 
 use std::collections::{BTreeMap, BTreeSet, VecDeque};
-use std::ops::Range;
+use std::ops::{Range, RangeInclusive};
 use std::time::Duration;
 
 use netsplit_core::text::format_count;
@@ -322,15 +322,29 @@ fn find_stop(context: &ReportContext<'_>, message: &TracedMessage<'_>) -> Option
     }
 }
 
-/// Returns the packet loss that a late or missing message waited for: of its own segment, or of one just before it.
+/// Returns the packet loss that a late or missing message waited for: of its own segment, of one just before it, or of the
+/// SYN-ACK of its connection attempt.
 fn find_packet_loss(context: &ReportContext<'_>, message: &TracedMessage<'_>) -> Option<Stop> {
-    let lookback = if message.is_connection_attempt() { Duration::ZERO } else { MIN_RTO };
     let segments = &context.recording.contents.annotations.causes.lost_segments;
-    let start = segments.partition_point(|segment| segment.at + lookback < message.sent_at);
+    let was_lost = |link: (&str, &str), connection, sent_at: RangeInclusive<Duration>| {
+        let start = segments.partition_point(|segment| segment.at < *sent_at.start());
+        let mut candidates = segments[start..].iter().take_while(|segment| segment.at <= *sent_at.end());
+        candidates.any(|segment| segment.connection == connection && (&*segment.from, &*segment.to) == link)
+    };
 
-    let link = (host_name(context, message.from), host_name(context, message.to));
-    let mut candidates = segments[start..].iter().take_while(|segment| segment.at <= message.sent_at);
-    candidates.find(|segment| segment.connection == message.connection && (&*segment.from, &*segment.to) == link)?;
+    let sender = host_name(context, message.from);
+    let receiver = host_name(context, message.to);
+    let lookback = if message.is_connection_attempt() { Duration::ZERO } else { MIN_RTO };
+    let own_times = message.sent_at.saturating_sub(lookback)..=message.sent_at;
+
+    // The receiver responds to a SYN in the tick in which it arrives.
+    let tick = Duration::from_millis(context.case.tick_ms);
+    let due_time = message.sent_at + latency(context, message.from, message.to);
+    let has_lost_syn_ack = message.connection == (0, true)
+        && was_lost((receiver, sender), (0, false), due_time.saturating_sub(tick)..=due_time + tick);
+    if !has_lost_syn_ack && !was_lost((sender, receiver), message.connection, own_times) {
+        return None;
+    }
 
     let until = message.arrival_time().unwrap_or(message.sent_at);
     Some(Stop { family: "loss", at: message.sent_at, until })

@@ -9,6 +9,7 @@ mod evidence;
 pub(crate) mod failing_run;
 mod figures;
 mod first_screen;
+mod lost_handshakes;
 mod observed;
 mod orders;
 mod rejected_operations;

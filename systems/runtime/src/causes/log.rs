@@ -58,7 +58,7 @@ pub struct UnsentRequest {
     pub parents: Parents,
 }
 
-/// A SYN, or a segment with a payload, that packet loss or corruption destroyed. TCP retransmits it.
+/// A SYN, a SYN-ACK or a segment with a payload, that packet loss or corruption destroyed. TCP retransmits it.
 #[derive(Clone, Debug, PartialEq, Eq)]
 #[non_exhaustive]
 pub struct LostSegment {
@@ -68,7 +68,7 @@ pub struct LostSegment {
     pub from: String,
     /// The receiver.
     pub to: String,
-    /// The connection as in the message log: the initiator's port or 0 for a SYN, and whether the initiator is the sender.
+    /// The connection as in the message log: the initiator's port or 0 for a handshake, and whether the initiator is the sender.
     pub connection: (u16, bool),
 }
 

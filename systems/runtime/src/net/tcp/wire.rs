@@ -94,9 +94,9 @@ impl Wire {
             return false;
         }
 
-        // Reports explain late messages with these records. A lost acknowledgment delays no message.
+        // Reports explain late messages with these records. A lost acknowledgment of data delays no message.
         let port = match header.kind {
-            Kind::Syn => 0,
+            Kind::Syn | Kind::SynAck => 0,
             _ if payload.is_empty() => return true,
             _ if header.is_from_initiator => header.source_port,
             _ => header.destination_port,
