@@ -103,6 +103,7 @@ behaviors! {
         /// A node with an erased disk does not reuse its incarnation numbers.
         UniqueIncarnations,
         /// The link shortener sends entity tags, and the Redis designs redirect even if they cannot count the click.
+        /// Ping-pong completes a ping whose client has disconnected.
         ShortenerResponses,
         /// The first retransmissions of a SYN do not back off, as on Linux 6.5 and later.
         LinearSynTimeouts,

@@ -8,7 +8,7 @@ use netsplit::plan::Config;
 use netsplit::plan::case::Case;
 use netsplit::simulate::{self, Recording};
 use netsplit_checker::{Actor, Kind, Value};
-use netsplit_nemesis::{CutKind, Fault, Step, Target};
+use netsplit_nemesis::{CutKind, DiskFaultKind, Fault, Step, Target};
 use netsplit_workloads::{Op, PlannedOp};
 
 use crate::cluster::run_scenario_with_cookies;
@@ -99,6 +99,13 @@ const ALL_NODES: &[&str] = &["n1", "n2", "n3"];
 #[test]
 fn exercise_1_every_consumer_counts_the_pings_of_all_nodes() {
     assert_eq!(Scenario::new("ping-pong").ping(1000, ALL_NODES).read_totals(1500).run_for_totals(), [[3, 3, 3]]);
+}
+
+#[test]
+fn a_ping_that_outlasts_its_client_still_reaches_every_consumer() {
+    let slow_disk = Fault::Disk { hosts: vec![Target::Host("n1".into())], trouble: DiskFaultKind::Slow(1500) };
+    let scenario = Scenario::new("ping-pong-durable").with_fault(900, 1100, slow_disk).ping(1000, &["n1"]);
+    assert_eq!(scenario.read_totals(4000).run_for_totals(), [[1, 1, 1]]);
 }
 
 #[test]

@@ -5,15 +5,18 @@ use std::sync::Arc;
 
 use axum::Router;
 use axum::extract::{Extension, Path};
+use axum::middleware::Next;
 use axum::response::{IntoResponse, Response};
 use axum::routing::{get, post};
 use futures::future::join_all;
+use tokio::sync::oneshot;
 
 use super::PingPongNode;
 use super::message::{Reply, Request};
 use crate::membership::HEARTBEAT_TIMEOUT;
 use crate::net::call::Unavailable;
 use crate::net::json;
+use crate::node::spawn;
 use crate::routes::with_service;
 
 /// Builds a node's HTTP router.
@@ -24,6 +27,16 @@ pub(super) fn router(pinger: PingPongNode) -> Router {
         .route("/count/{producer}", get(get_producer_count))
         .route("/counts", get(get_all_totals));
     with_service(routes, pinger)
+}
+
+/// Completes a request even if its client disconnects. A ping that stopped during a slow sync would be on the disk, but
+/// no consumer would hear of it.
+pub(super) async fn outlive_client(request: axum::extract::Request, next: Next) -> Response {
+    let (sender, receiver) = oneshot::channel();
+    spawn(async move {
+        let _send_result = sender.send(next.run(request).await);
+    });
+    receiver.await.unwrap_or_else(|_| Unavailable::MayTakeEffect("the node is stopping".into()).into_response())
 }
 
 /// Counts a ping and responds with the new count.

@@ -1,5 +1,7 @@
 //! The settings in which the variants of `ping-pong` differ, and the start of a node.
 
+use axum::middleware::from_fn;
+use netsplit_runtime::system::parameters::FORMAT_11_RESPONSES;
 use rand::Rng;
 
 use super::consumer::Consumer;
@@ -40,7 +42,11 @@ pub(super) fn start(mut node: Node, durability: Durability) -> NodeFuture {
         let to_heartbeat = |reply| if let Reply::Beat(heartbeat) = reply { Some(heartbeat) } else { None };
         spawn(pinger.members.clone().run_heartbeats_over(pinger.peers.clone(), Request::Beat, to_heartbeat));
         spawn(pinger.clone().handle_membership_events(events));
-        serve(&node, api::router(pinger.clone()), async move |from, request| pinger.handle_request(from, request).await)
-            .await
+
+        let mut router = api::router(pinger.clone());
+        if !node.parameters().0.contains(&FORMAT_11_RESPONSES) {
+            router = router.layer(from_fn(api::outlive_client));
+        }
+        serve(&node, router, async move |from, request| pinger.handle_request(from, request).await).await
     })
 }

@@ -144,7 +144,7 @@ pub const SILENT_RESTARTS: (&str, Value) = ("silent restarts", Value::Switch(tru
 #[doc(hidden)]
 pub const REUSED_INCARNATIONS: (&str, Value) = ("reused incarnations", Value::Switch(true));
 
-/// Restores the earlier responses of the link shortener. Stored plans up to format 11 need this.
+/// Restores the earlier responses of the link shortener and of ping-pong. Stored plans up to format 11 need this.
 #[doc(hidden)]
 pub const FORMAT_11_RESPONSES: (&str, Value) = ("format 11 responses", Value::Switch(true));
 
