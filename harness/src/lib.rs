@@ -56,7 +56,7 @@ pub use netsplit_checker as checker;
 use netsplit_core::{date, notice, real_duration, rerun_command, suggestions, untrusted};
 pub use netsplit_nemesis as nemesis;
 pub use netsplit_runtime as runtime;
-pub use netsplit_runtime::drop_in;
+pub use netsplit_runtime::{action, drop_in, hooks_of, sometimes, threshold};
 pub use netsplit_systems as systems;
 pub use netsplit_testing::explore::{Exploration, ExplorationResult, TestFailure, test};
 pub use netsplit_testing::prelude;

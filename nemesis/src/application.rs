@@ -140,7 +140,7 @@ pub const CALLS: Nemesis = Nemesis {
 /// Runs the fault commands of the config. The harness generates the faults, because they depend on the config.
 pub const COMMAND: Nemesis = Nemesis {
     name: "command",
-    about: "runs the commands in the config's `fault_commands` table (real programs)",
+    about: "runs the actions that a system declares, or the `fault_commands` of a config",
     families: &["command"],
     schedule: |_, _, _| Schedule::new(),
 };

@@ -19,7 +19,9 @@ use crate::{Nemesis, Schedule, Step};
 const DURATION_BOUNDARIES_MS: [u64; 9] = [100, 200, 400, 800, 1600, 3500, 7000, 15_000, 30_000];
 
 /// The nemeses whose timing is essential and must not be changed.
-const FIXED_TIMING_NEMESES: [&str; 9] = [
+const FIXED_TIMING_NEMESES: [&str; 11] = [
+    crate::chain::CHAIN.name,
+    crate::disk_speeds::DISK_SPEEDS.name,
     crate::each_node::ISOLATE_EACH.name,
     crate::each_node::POWER_OFF_EACH.name,
     RESET.name,

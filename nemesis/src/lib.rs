@@ -16,10 +16,12 @@
 //! | [`crash`], [`power`], [`pause`], [`leader`] | Kill or pause processes, and power off machines. |
 //! | [`each_node`] | Isolates or powers off every node in turn. |
 //! | [`depose`] | Deposes one leader after another. |
+//! | [`chain`] | Hits one host again while it recovers. |
+//! | [`hooks`] | Uses the thresholds and the actions of a system. |
 //! | [`interleave`] | Varies the thread schedule of real programs. |
 //! | [`program_faults`], [`application`] | Describe and generate the faults of programs and of their connections. |
 //! | [`skew`], [`slow`], [`message_faults`], [`disk`] | Inject clock skew, latency, message faults and disk faults. |
-//! | [`uneven_disks`], [`idle_periods`] | Vary disk speeds and add idle periods. These conditions are not faults. |
+//! | [`disk_speeds`], [`uneven_disks`], [`idle_periods`] | Vary disk speeds and add idle periods. |
 //! | [`durations`] | Stretches faults so that real servers have time to react. |
 //! | [`swarm`] | Selects a different mix of fault families for each seed. |
 //! | [`inject`] | Starts and ends the steps of a schedule in a running simulation. |
@@ -32,6 +34,8 @@
 #[doc(hidden)]
 pub mod application;
 #[doc(hidden)]
+pub mod chain;
+#[doc(hidden)]
 pub mod class;
 mod compat;
 #[doc(hidden)]
@@ -40,6 +44,8 @@ pub mod crash;
 pub mod depose;
 #[doc(hidden)]
 pub mod disk;
+#[doc(hidden)]
+pub mod disk_speeds;
 mod display;
 #[doc(hidden)]
 pub mod durations;
@@ -52,6 +58,8 @@ pub mod family;
 pub mod fault;
 #[doc(hidden)]
 pub mod flapping;
+#[doc(hidden)]
+pub mod hooks;
 #[doc(hidden)]
 pub mod idle_periods;
 #[doc(hidden)]

@@ -25,7 +25,7 @@ pub const POWER_LOSS: Nemesis = Nemesis {
 };
 
 /// Generates a power loss. Half of the time all unsynced data is lost, and otherwise a random prefix survives.
-fn random_power_loss(rng: &mut ChaCha8Rng, hosts: Vec<Target>) -> Fault {
+pub(crate) fn random_power_loss(rng: &mut ChaCha8Rng, hosts: Vec<Target>) -> Fault {
     let torn_permille = if rng.random() { 0 } else { rng.random_range(1..1000) };
     Fault::PowerLoss { hosts, torn_permille }
 }

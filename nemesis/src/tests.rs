@@ -60,6 +60,8 @@ pub(crate) const ALL_NEMESES: &[Nemesis] = &[
     crate::mid_write::MID_WRITE,
     crate::depose::DEPOSE,
     crate::power::BLACKOUT,
+    crate::chain::CHAIN,
+    crate::disk_speeds::DISK_SPEEDS,
     crate::application::RESET,
     crate::application::BLACK_HOLE,
     crate::application::STOP,

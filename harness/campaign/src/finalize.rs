@@ -5,6 +5,8 @@ use std::collections::BTreeMap;
 use std::path::{Path, PathBuf};
 use std::sync::atomic::{AtomicBool, Ordering};
 
+use netsplit_diagnosis::checks::goals::describe_unreached_marks;
+
 use crate::CampaignError;
 use crate::event::Event;
 use crate::execution::clock::BudgetClock;
@@ -50,6 +52,7 @@ pub(super) struct Finalizer<'a> {
     /// The reason that the runs ended early, if the campaign was interrupted.
     pub(super) interruption_reason: Option<String>,
     pub(super) ignore_sometimes: bool,
+    pub(super) require_coverage: bool,
 }
 
 impl Finalizer<'_> {
@@ -146,6 +149,9 @@ impl Finalizer<'_> {
         }
         outcome.commit = self.code.commit;
         let coverage = coverage::tables(&outcome, &journal_path)?;
+        if spec.cluster.is_none() && !self.require_coverage && !outcome.never_observed.is_empty() {
+            outcome.guesses.push(describe_unreached_marks(&std::mem::take(&mut outcome.never_observed)));
+        }
         if self.ignore_sometimes {
             outcome.never_observed.clear();
         }

@@ -76,6 +76,7 @@ pub fn merge(
         baseline,
         interruption_reason: None,
         ignore_sometimes: false,
+        require_coverage: false,
     };
     finalizer.run(KnownBugs { regressions, accepted: known_issues }, gaps, on_event)
 }

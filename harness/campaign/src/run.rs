@@ -70,6 +70,8 @@ pub struct RunOptions {
     pub baseline: Option<PathBuf>,
     /// Whether the campaign may pass although a `sometimes` condition was never true.
     pub ignore_sometimes: bool,
+    /// Whether the campaign is inconclusive if no run reaches one of the marks of a Rust system.
+    pub require_coverage: bool,
     /// Whether to skip the runs after the first run that has a new finding or does not finish. They count as missing.
     pub stop_at_first_failure: bool,
 }
@@ -147,6 +149,7 @@ impl Campaign {
             baseline,
             interruption_reason,
             ignore_sometimes: options.ignore_sometimes,
+            require_coverage: options.require_coverage,
         };
         finalizer.run(known_bugs, MissingParts::default(), on_event)
     }

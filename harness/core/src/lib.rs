@@ -12,6 +12,7 @@
 //! | `trial`, [`run_files`] | Hold a completed run, and build its output files. |
 //! | [`registry`], [`builtin`] | Look up systems, workloads and nemeses by name. |
 //! | [`design`], [`variant`] | Declare the parameters of a system, and parse their values. |
+//! | [`hooks`] | Finds the thresholds, marks and actions in the code of a system. |
 //! | [`selection`] | Reduces the system that a user names to one form. |
 //! | [`model`] | Names the consistency models that a run can be checked against. |
 //! | [`plan`] | Generates a plan from a seed, and parses fault schedule files. |
@@ -50,6 +51,7 @@ pub mod exhaustive;
 #[cfg(test)]
 #[expect(dead_code, reason = "the file is shared with the tests of other crates")]
 mod fuzz;
+pub mod hooks;
 pub mod judge;
 pub mod model;
 pub mod notice;

@@ -15,6 +15,7 @@ use crate::builtin::{NEMESIS_ENTRIES, NemesisEntry};
 use crate::config::built_in::BuiltInServer;
 use crate::config::{ProgramCluster, drills, plugin};
 use crate::deployment::{self, Deployment, NodeKind};
+use crate::hooks::Hooks;
 use crate::model::Model;
 pub use crate::suggestions::UnknownNameError;
 use crate::suggestions::{did_you_mean, find_by_name, format_names, resolve_fault_alias};
@@ -258,6 +259,13 @@ impl Registry {
         self.0.designs.iter().find(|design| design.system == system).copied()
     }
 
+    /// Returns the thresholds, marks and actions of `system`. Real programs have none.
+    #[doc(hidden)]
+    pub fn hooks(&self, system: &System) -> &'static Hooks {
+        const NO_HOOKS: &Hooks = &Hooks { thresholds: Vec::new(), marks: Vec::new(), actions: Vec::new() };
+        if self.cluster().is_some() { NO_HOOKS } else { Hooks::of(system) }
+    }
+
     /// Returns the full name of the variant that the preset with this name stands for.
     #[doc(hidden)]
     pub fn preset(&self, name: &str) -> Option<String> {
@@ -332,6 +340,11 @@ impl Registry {
     pub fn nemesis(&self, name: &str) -> Result<&'static Nemesis, UnknownNameError> {
         if let Some(drill) = drills::NEMESES.iter().find(|drill| drill.name == name && self.has_drills()) {
             return Ok(drill);
+        }
+
+        let mut thresholds = self.0.systems.iter().flat_map(|system| &self.hooks(system).thresholds);
+        if let Some(threshold) = thresholds.find(|threshold| threshold.nemesis.name == name) {
+            return Ok(&threshold.nemesis);
         }
 
         let lookup = |name| find_by_name("nemesis", name, &self.0.nemeses, |nemesis| nemesis.name);

@@ -15,6 +15,7 @@ use netsplit_runtime::system::{LossReason, System};
 
 use crate::config::MAX_NODES;
 use crate::deployment::{Settings, Timing};
+use crate::hooks::Hooks;
 use crate::suggestions::unknown_name_message;
 use crate::system_name::{PARAMETER_SEPARATOR, SystemName};
 
@@ -166,7 +167,9 @@ impl Variant {
         if let Some(variant) = variants.get(&key) {
             return Ok(*variant);
         }
-        let parameters = Parameters(parse_assignments(&declared_parameters(design), assignments)?.leak());
+        let mut declared = declared_parameters(design);
+        declared.extend(Hooks::of(base).thresholds.iter().map(|threshold| threshold.parameter));
+        let parameters = Parameters(parse_assignments(&declared, assignments)?.leak());
         let variant = Variant::derive(base, design, parameters, node_count)?;
         variants.insert(key, variant);
         Ok(variant)
@@ -202,7 +205,7 @@ impl Variant {
             None => Consequences { loss_reasons: None, ..Consequences::new(*base) },
         };
         let system = match design {
-            Some(design) if sets_only_size(parameters) => resized(base, design, &system),
+            Some(design) if sets_only_sizes(base, parameters) => resized(base, design, &system),
             _ => system,
         };
         let system = if parameters.is_empty() && system.claims == base.claims {
@@ -255,7 +258,7 @@ impl Variant {
         // The default phases are long enough for the defaults of the built-in designs.
         let is_builtin =
             Catalog::linked().designs.iter().any(|design| design.system == SystemName::parse(self.system.name).base);
-        if sets_only_size(self.parameters) && is_builtin {
+        if sets_only_sizes(self.system, self.parameters) && is_builtin {
             return timing;
         }
         // The first election can end in a split vote, and a change can need two hops.
@@ -270,9 +273,10 @@ impl Variant {
     }
 }
 
-/// Returns whether the parameters set only the number of nodes.
-fn sets_only_size(parameters: Parameters) -> bool {
-    parameters.0.iter().all(|(name, _)| *name == NODES.name)
+/// Returns whether the parameters set only the number of nodes and the thresholds of `system`.
+fn sets_only_sizes(system: &System, parameters: Parameters) -> bool {
+    let is_threshold = |name| Hooks::of(system).thresholds.iter().any(|threshold| threshold.parameter.name == name);
+    parameters.0.iter().all(|(name, _)| *name == NODES.name || is_threshold(*name))
 }
 
 /// Returns `base` in a cluster of another size, for which `derived` follows from the design. Claims that do not come from

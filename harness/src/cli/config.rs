@@ -11,15 +11,15 @@ use std::time::Duration;
 use netsplit_core::exhaustive::placements::choose_families;
 use netsplit_core::exhaustive::{Search, SearchError};
 use netsplit_core::model::{self, Model};
+use netsplit_core::plan::default_mix::Given;
 use netsplit_core::selection::Selection;
-use netsplit_core::system_name::SystemName;
 use netsplit_nemesis::NONE;
 use netsplit_systems::system::System;
 
 use super::CliError;
 use super::programs::{with_measured_startup, with_observed_timeouts};
 use crate::plan::case::Case;
-use crate::plan::default_mix::{self, choose_workload_and_nemeses};
+use crate::plan::default_mix;
 use crate::plan::schedule::{self, ScheduleError, ScheduleFile};
 use crate::plan::seeds;
 use crate::plan::{BadConfig, Config, LinkLatency, MANUAL_NEMESIS, Plan, RedisKind};
@@ -80,7 +80,7 @@ pub(super) struct PlanArguments {
     /// For a service of a Compose file, set `override.NAME.replicas` in the config file instead.
     #[arg(long, value_name = "N")]
     nodes: Option<usize>,
-    /// Number of clients [default: 10; for real programs, the default depends on the seed]
+    /// Number of clients [default: 10, or by seed for real programs and under the default faults]
     #[arg(long, value_name = "N")]
     clients: Option<usize>,
     /// Simulated length of each run [default: 30s, or 15s to 30s by seed under the default faults]
@@ -88,7 +88,7 @@ pub(super) struct PlanArguments {
     /// Only the example systems get the shorter runs. For an application, the default depends on the seed.
     #[arg(long = "duration", alias = "time-limit", value_name = "TIME", value_parser = humantime::parse_duration)]
     time_limit: Option<Duration>,
-    /// Total operations per simulated second [default: 70; for real programs, the default depends on the seed]
+    /// Total operations per simulated second [default: 70, or by seed for real programs and under the default faults]
     #[arg(long, value_name = "N")]
     rate: Option<u32>,
     /// One-way network latency. Use a value such as `20ms`. If you give a range, each network link gets a random latency in that
@@ -113,19 +113,13 @@ pub(super) struct PlanArguments {
     core: bool,
 }
 
-/// Generates a plan for each seed. Settings that are `None` depend on the seed.
+/// Generates a plan for each seed.
 pub(super) struct PlanSource {
     config: Config,
     system: &'static System,
     /// The system's name with every parameter that the user gave, even if it has its default value.
     pub(super) given_name: &'static str,
-    workload: Option<String>,
-    nemesis: Option<String>,
-    nodes: Option<usize>,
-    time_limit: Option<Duration>,
-    clients: Option<usize>,
-    /// The total number of operations per simulated second.
-    rate: Option<u32>,
+    given: Given,
     /// The faults from `--schedule`, which replace the random faults.
     manual_schedule: Option<ScheduleFile>,
     registry: Registry,
@@ -163,19 +157,15 @@ impl PlanArguments {
             latency: self.latency,
             ..Config::default()
         };
-        let source = PlanSource {
-            config,
-            system,
-            given_name: name,
-            workload: self.workload.clone(),
-            nemesis: self.nemesis.clone(),
-            nodes: selection.nodes.or(self.nodes),
-            time_limit: self.time_limit,
-            clients: self.clients,
-            rate: self.rate,
-            manual_schedule: None,
-            registry,
-        };
+        let mut given = Given::default();
+        given.workload.clone_from(&self.workload);
+        given.nemesis.clone_from(&self.nemesis);
+        given.nodes = selection.nodes.or(self.nodes);
+        given.time_limit = self.time_limit;
+        given.clients = self.clients;
+        given.rate = self.rate;
+
+        let source = PlanSource { config, system, given_name: name, given, manual_schedule: None, registry };
         source.with_schedule(self.schedule.as_deref())?.with_inline_faults(&self.fault)
     }
 
@@ -274,21 +264,9 @@ impl PlanSource {
     /// Creates a source that uses `config` for every seed. Names in `config` are looked up in `registry`.
     pub(super) fn from_config(config: Config, registry: &Registry) -> Result<PlanSource, CliError> {
         let system = registry.system(&config.system)?;
-        let (workload, nemesis) = (Some(config.workload.clone()), Some(config.nemesis.clone()));
-        let (clients, rate) = (Some(config.clients), Some(config.rate));
-        Ok(PlanSource {
-            nodes: Some(config.nodes),
-            time_limit: Some(config.time_limit),
-            config,
-            system,
-            given_name: system.name,
-            workload,
-            nemesis,
-            clients,
-            rate,
-            manual_schedule: None,
-            registry: registry.clone(),
-        })
+        let given = Given::from(&config);
+        let registry = registry.clone();
+        Ok(PlanSource { config, system, given_name: system.name, given, manual_schedule: None, registry })
     }
 
     /// Replaces the random faults with the schedule in the file at `path`, if a path is given.
@@ -309,57 +287,40 @@ impl PlanSource {
 
     /// Validates a schedule against the hosts and the duration of the runs. Each error starts with `origin`.
     fn with_schedule_text(
-        self,
+        mut self,
         text: &str,
         origin: &str,
         describe: impl Fn(ScheduleError) -> String,
     ) -> Result<PlanSource, CliError> {
         let invalid = |reason: String| CliError::usage(format!("{origin}: {reason}"));
-        let source = PlanSource { nemesis: Some(NONE.name.into()), ..self };
-        let case = source.generate_case(0)?;
+        self.given.nemesis = Some(NONE.name.into());
+        let case = self.generate_case(0)?;
         let schedule = schedule::read(text, &case.cluster(), case.main_phase().end);
 
-        let source = PlanSource { manual_schedule: Some(schedule.map_err(describe).map_err(invalid)?), ..source };
+        let source = PlanSource { manual_schedule: Some(schedule.map_err(describe).map_err(invalid)?), ..self };
         source.generate_case(0).map_err(|error| invalid(error.to_string()))?;
         Ok(source)
     }
 
     /// Returns `true` if the workload or the nemesis depends on the seed.
     pub(super) fn varies_by_seed(&self) -> bool {
-        self.nemesis.is_none() || self.has_varied_workload()
+        self.given.nemesis.is_none() || self.has_varied_workload()
     }
 
     fn has_varied_workload(&self) -> bool {
-        self.workload.is_none()
-            && default_mix::workload_rotation(&self.registry, self.system, self.nemesis.is_some()).len() > 1
+        self.given.workload.is_none()
+            && default_mix::workload_rotation(&self.registry, self.system, self.given.nemesis.is_some()).len() > 1
     }
 
-    /// Returns the number of nodes for `seed`, if that number depends on the seed.
-    pub(super) fn varied_nodes(&self, seed: u64) -> Option<usize> {
-        if self.nemesis.is_some() || self.nodes.is_some() {
-            return None;
-        }
-        default_mix::example_nodes(&self.registry, self.system.name, seed)
+    /// Returns whether the number of nodes depends on the seed.
+    pub(super) fn has_varied_nodes(&self) -> bool {
+        self.given.nemesis.is_none()
+            && self.given.nodes.is_none()
+            && default_mix::example_nodes(&self.registry, self.system.name, 0).is_some()
     }
 
     fn config_for_seed(&self, seed: u64) -> Config {
-        let model = SystemName::parse(&self.config.system).model;
-        let suitable_workload = || default_mix::workload_for_model(&self.registry, self.system, seed, model?);
-        let explicit_names = (self.workload.as_deref().or_else(suitable_workload), self.nemesis.as_deref());
-        let (workload, nemesis) = choose_workload_and_nemeses(&self.registry, self.system, seed, explicit_names);
-        let (clients, rate) = default_mix::default_load(&self.registry, self.system, seed, &nemesis);
-        let default_duration = || default_mix::default_duration(&self.registry, self.system, seed, &nemesis);
-        let example_duration =
-            default_mix::example_duration(&self.registry, self.system.name, seed).filter(|_| self.nemesis.is_none());
-        Config {
-            nodes: self.varied_nodes(seed).unwrap_or(self.config.nodes),
-            time_limit: self.time_limit.or(example_duration).unwrap_or_else(default_duration),
-            workload,
-            nemesis,
-            clients: self.clients.unwrap_or(clients),
-            rate: self.rate.unwrap_or(rate),
-            ..self.config.clone()
-        }
+        default_mix::choose_config(&self.registry, self.system, seed, &self.given, &self.config)
     }
 
     /// Describes the client load of `case`, with one string per line. Omits the number of clients and the rate if they
@@ -383,13 +344,13 @@ impl PlanSource {
 
     /// Gives every seed the same number of nodes.
     pub(super) fn fix_size(&mut self) {
-        self.nodes = Some(self.config.nodes);
+        self.given.nodes = Some(self.config.nodes);
     }
 
     /// Prepares the exhaustive search with the seed of `case`.
     pub(super) fn search(&self, case: &Case) -> Result<Search, SearchError> {
-        let families = choose_families(case, self.nemesis.as_deref())?;
-        let workloads = match self.workload {
+        let families = choose_families(case, self.given.nemesis.as_deref())?;
+        let workloads = match self.given.workload {
             Some(_) => vec![case.workload],
             None => default_mix::workloads_for_model(&self.registry, self.system, case.model()),
         };
@@ -397,11 +358,13 @@ impl PlanSource {
         Search::new(&self.config_for_seed(case.seed), &workloads, &families, &generate)
     }
 
-    /// Returns the seeds that run the same workload under the same nemesis as `case`, with other random faults.
+    /// Returns the seeds that run the same workload under the same main fault as `case`, at other random times.
     pub(super) fn replacement_seeds(&self, case: &Case) -> impl Iterator<Item = u64> + use<'_> {
         let scenario = move |seed| {
-            let config = self.config_for_seed(seed);
-            (config.workload, config.nemesis)
+            let Config { workload, nemesis, .. } = self.config_for_seed(seed);
+            // A Rust system has too many combinations of background faults for all of them to recur.
+            let fault_count = if self.registry.cluster().is_some() { usize::MAX } else { 1 };
+            (workload, nemesis.split(',').take(fault_count).map(str::to_owned).collect::<Vec<_>>())
         };
         let own_scenario = scenario(case.seed);
         let candidates = seeds::replacements(case.seed, &case.nemesis).filter(|_| self.manual_schedule.is_none());
@@ -412,7 +375,9 @@ impl PlanSource {
     pub(super) fn schedule_command(&self, case: &Case) -> String {
         // Omit `--unclaimed-faults`, which applies only to the swarm nemesis.
         let flags = Config { beyond: false, ..self.config_for_seed(case.seed) }.non_default_flags(&self.registry);
-        let (system, workload) = (case.system_flags(case.system.name), case.workload.name);
+        let mut system = case.system.name.to_owned();
+        system.extend(case.small_thresholds().iter().flat_map(|threshold| [":", threshold.nemesis.name]));
+        let (system, workload) = (case.system_flags(&system), case.workload.name);
         let args = format!("run {system} --schedule FILE --workload {workload}{flags} --seed {}", case.seed);
         Launcher::current().command(&args)
     }

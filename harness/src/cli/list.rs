@@ -243,7 +243,9 @@ fn print_parameters(system: &System, registry: &Registry) {
 }
 
 fn parameters_of(system: &System, registry: &Registry) -> Vec<Parameter> {
-    declared_parameters(registry.design(SystemName::parse(system.name).base))
+    let mut parameters = declared_parameters(registry.design(SystemName::parse(system.name).base));
+    parameters.extend(registry.hooks(system).thresholds.iter().map(|threshold| threshold.parameter));
+    parameters
 }
 
 /// Lists parameters with their valid values and defaults.

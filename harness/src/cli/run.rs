@@ -82,7 +82,7 @@ pub(super) struct Arguments {
     #[command(flatten)]
     jobs: JobsArgument,
     /// Require the selected faults to affect every possible target (such as each host or network link) in at least one
-    /// run. If a target is missed, exit with code 2 (inconclusive)
+    /// run, and some run to reach each `sometimes!` mark. If either is missed, exit with code 2 (inconclusive)
     #[arg(help_heading = "Run options", long = "require-coverage", alias = "require")]
     require: bool,
     /// Try every placement of one partition, crash, power loss, pause or clock step, instead of random faults
@@ -205,7 +205,7 @@ impl Batch<'_> {
 
         report_scenarios(&finished_runs);
         let misses_coverage = report_coverage(&finished_runs, self.require_coverage);
-        let misses_goals = report_goals(&finished_runs, self.seed_count());
+        let misses_goals = report_goals(&finished_runs, self.seed_count(), self.require_coverage);
 
         if interrupt::stop_requested() && !skipped_seeds.is_empty() {
             return Err(interrupt::skipped_seeds_error(&skipped_seeds));

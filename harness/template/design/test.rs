@@ -26,7 +26,7 @@ fn primary_reads_survive_every_single_fault() {
 }
 
 fn run_random_faults(name: &str) {
-    test(name).workload(&RETARGET).nemesis("partition+crash").time_limit(Duration::from_secs(10)).seeds(0..5).run();
+    test(name).workload(&RETARGET).time_limit(Duration::from_secs(10)).seeds(0..5).run();
 }
 
 /// Give each variant its own tests, so that the commands in a failure repeat only that variant.

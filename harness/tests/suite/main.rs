@@ -25,6 +25,7 @@ mod explain_history;
 mod families;
 mod gossip_cost;
 mod grammar;
+mod hooks;
 mod hostile_capsule;
 mod hostile_directory;
 mod http_api;

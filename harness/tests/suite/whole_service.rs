@@ -158,7 +158,7 @@ fn the_flags_that_the_seed_chose_repeat_its_run_and_its_header() {
     let flags = stdout.split('`').nth(1).unwrap();
     let (fixed_header, fixed_plan, _) = run(flags);
     assert_eq!((&fixed_header, fixed_plan), (&header, plan));
-    assert_ne!(run(&flags.replace("15s", "1s")).0, header);
+    assert_ne!(run(&flags.replace("--duration ", "--duration 1")).0, header);
 }
 
 #[test]

@@ -181,6 +181,9 @@ pub struct Annotations {
     pub placements: Vec<PlacementEvent>,
     /// The results of an application's checks and assertions.
     pub checks: checks::CheckLog,
+    /// Whether a node reached each mark that the system's code has.
+    #[doc(hidden)]
+    pub marks: BTreeMap<&'static str, bool>,
     /// The crashes of real programs, in order.
     #[doc(hidden)]
     pub crashes: Vec<crashes::ProgramCrash>,

@@ -10,6 +10,7 @@
 //! | [`net`] | Connections, HTTP, RPC and messages between peers |
 //! | [`system`] | The description of a system: its operations, guarantees and known failure modes |
 //! | [`drop_in`] | Simulated replacements for parts of `tokio`, `axum` and `reqwest` |
+//! | [`threshold!`], [`sometimes!`], [`action!`] | Declarations with which tests reach the rare paths of a node |
 //! | `redis` | The simulated Redis host that a system can request with [`system::System::redis`] |
 //! | `clients` | The HTTP clients that the built-in workloads use |
 //! | `annotations` | Typed facts about the errors and node states in a recording |
@@ -30,6 +31,8 @@ pub mod causes;
 pub mod clients;
 mod compat;
 pub mod drop_in;
+#[doc(hidden)]
+pub mod hooks;
 pub mod net;
 pub mod node;
 #[doc(hidden)]

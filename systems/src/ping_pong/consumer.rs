@@ -4,6 +4,7 @@ use std::collections::BTreeMap;
 use std::sync::{Arc, Mutex, MutexGuard};
 
 use netsplit_runtime::annotations::storage::Place;
+use netsplit_runtime::sometimes;
 
 use crate::node::disk::{Disk, DiskError};
 use crate::node::journal::{Journal, JournalError};
@@ -108,6 +109,7 @@ impl Consumer {
 fn raise_count(counts: &mut Counts, producer: &Arc<str>, count: u64) -> bool {
     let stored_count = counts.entry(producer.clone()).or_default();
     let is_higher = *stored_count < count;
+    sometimes!(count < *stored_count, "a consumer ignores a late count");
     *stored_count = count.max(*stored_count);
     is_higher
 }

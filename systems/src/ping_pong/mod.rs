@@ -27,6 +27,7 @@ pub use netsplit_runtime::clients::ping_pong as client;
 
 use std::sync::Arc;
 
+use netsplit_runtime::sometimes;
 use tokio::sync::mpsc;
 
 use crate::membership::{HEARTBEAT_TIMEOUT, Membership, MembershipEvent};
@@ -39,6 +40,8 @@ pub use catalog::{PING_PONG, PING_PONG_DURABLE, PING_PONG_VOLATILE};
 use consumer::Consumer;
 use message::{Reply, Request};
 use producer::Producer;
+
+netsplit_runtime::hooks_of!("ping-pong", "ping-pong-durable");
 
 /// A ping-pong node: its producer, its consumer and its view of the cluster.
 #[derive(Clone, Debug)]
@@ -113,7 +116,10 @@ impl PingPongNode {
             match response {
                 Ok(Reply::Noted) if self.producer.count() == count => break,
                 Ok(_) => {}
-                Err(_) => tokio::time::sleep(HEARTBEAT_TIMEOUT / 3).await,
+                Err(_) => {
+                    sometimes!("a producer fails to send its count");
+                    tokio::time::sleep(HEARTBEAT_TIMEOUT / 3).await;
+                }
             }
         }
         self.producer.end_send(&peer);
@@ -130,6 +136,7 @@ impl PingPongNode {
                 }
                 return;
             }
+            sometimes!("a consumer fails to fetch a count");
             tokio::time::sleep(HEARTBEAT_TIMEOUT / 3).await;
         }
     }

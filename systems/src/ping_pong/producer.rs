@@ -4,6 +4,7 @@ use std::collections::BTreeSet;
 use std::sync::{Arc, Mutex, MutexGuard};
 
 use netsplit_runtime::annotations::storage::Place;
+use netsplit_runtime::sometimes;
 
 use crate::node::disk::{Disk, DiskError};
 use crate::node::journal::{Journal, JournalError};
@@ -33,6 +34,7 @@ impl Producer {
     pub(super) fn open(disk: &Disk, is_durable: bool) -> Result<Producer, JournalError> {
         let (journal, counts) = Journal::open(disk, "producer")?;
         let count = counts.last().copied().unwrap_or_default();
+        sometimes!(count > 0, "a producer recovers its count");
         journal.rewrite([&count])?;
         let state =
             State { appended_count: count, published_count: count, place: Place::Recovered, ..State::default() };

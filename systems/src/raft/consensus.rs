@@ -19,7 +19,7 @@ use super::SafetyRules;
 use super::durable::{Ballot, PersistentState, Record};
 use super::log::{Entry, Log, LogPosition};
 use super::parameters::ReadKind;
-use super::replication::LeaderState;
+use super::replication::{LeaderState, MAX_ENTRIES};
 use super::snapshot::Snapshot;
 use crate::node::majority;
 
@@ -122,6 +122,8 @@ pub(super) struct Raft<C> {
     pub(super) rules: SafetyRules,
     pub(super) election_timeout: ElectionTimeout,
     pub(super) read_kind: ReadKind,
+    /// The maximum number of entries in one message.
+    pub(super) max_entries: usize,
 }
 
 impl<C> Raft<C> {
@@ -151,6 +153,7 @@ impl<C> Raft<C> {
             rules: SafetyRules::ALL,
             election_timeout,
             read_kind: ReadKind::Log,
+            max_entries: MAX_ENTRIES,
         };
         raft.reset_election_timer();
         raft

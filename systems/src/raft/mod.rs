@@ -44,6 +44,8 @@ use crate::node::{Node, NodeFuture};
 use crate::system::description::SystemDescription;
 use crate::system::{Offer, System, claims};
 
+netsplit_runtime::hooks_of!("raft", "registry-raft");
+
 /// A Raft safety rule that a buggy variant can disable.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 enum SafetyRule {

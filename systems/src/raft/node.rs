@@ -10,6 +10,7 @@ use std::time::Duration;
 use axum::Router;
 use netsplit_runtime::annotations::storage::Place;
 use netsplit_runtime::causes::Parents;
+use netsplit_runtime::{sometimes, threshold};
 use serde::{Deserialize, Serialize};
 use tokio::sync::{mpsc, oneshot};
 use tokio::time::Instant;
@@ -19,6 +20,7 @@ use super::consensus::{self, Raft};
 use super::durable::{PersistentState, Record};
 use super::log::Entry;
 use super::parameters::{self, ReadKind};
+use super::replication::MAX_ENTRIES;
 use super::service::{RaftLinks, Service};
 use super::snapshot::SNAPSHOT_INTERVAL;
 use super::{SafetyRule, SafetyRules};
@@ -37,9 +39,6 @@ use crate::shortener::state_machine::{Command, Outcome, Proposal, StateMachine};
 
 /// The timeout for a request to a peer.
 const PEER_TIMEOUT: Duration = Duration::from_millis(500);
-
-/// The maximum number of events that are handled in one batch.
-const MAX_EVENTS_PER_BATCH: usize = 256;
 
 /// A request from one node to another.
 #[derive(Debug, Serialize, Deserialize)]
@@ -101,6 +100,7 @@ pub(super) fn start_serving(node: Node, rules: SafetyRules, build_router: fn(Raf
         let (journal, records) = Journal::<Record<Proposal>>::open(&node.disk, "raft")?;
         let mut recovered_state = PersistentState::default();
         recovered_state.extend(records);
+        sometimes!(recovered_state.log.compacted_index() > 0, "a node restarts from a snapshot");
         let is_first_start = recovered_state.last_incarnation == 0;
         let incarnation = node.next_incarnation(recovered_state.last_incarnation);
         journal.write(&Record::Incarnation(incarnation)).await?;
@@ -144,7 +144,11 @@ pub(super) fn start_serving(node: Node, rules: SafetyRules, build_router: fn(Raf
             parents.in_scope(|| report_entry(&state_log.in_place(Place::Recovered), index, entry));
         }
         let replica = Replica {
-            raft: Raft { rules, ..raft },
+            raft: Raft {
+                rules,
+                max_entries: threshold!(&node, "append-entries", usual = MAX_ENTRIES, small = 3),
+                ..raft
+            },
             clock: node.clock.clone(),
             journal: journal.clone(),
             peers,
@@ -156,6 +160,8 @@ pub(super) fn start_serving(node: Node, rules: SafetyRules, build_router: fn(Raf
             incarnation,
             applied_index: 0,
             takes_snapshots: !node.net.is_legacy(),
+            snapshot_interval: threshold!(&node, "snapshot-entries", usual = SNAPSHOT_INTERVAL, small = 5) as u64,
+            max_batch_events: threshold!(&node, "batch-events", usual = 256, small = 8),
             state_machine,
             pending_requests: PendingRequests::default(),
             speculative_state: None,
@@ -233,6 +239,9 @@ struct Replica {
     applied_index: u64,
     /// This is `false` in the plans that were recorded without log compaction.
     takes_snapshots: bool,
+    snapshot_interval: u64,
+    /// The maximum number of events that are handled in one batch.
+    max_batch_events: usize,
     state_machine: Arc<Mutex<StateMachine>>,
     pending_requests: PendingRequests,
     /// The state with all commands in the leader's log applied, including uncommitted commands. Only
@@ -244,12 +253,12 @@ struct Replica {
 impl Replica {
     async fn run(mut self, mut event_receiver: mpsc::UnboundedReceiver<(Event, Parents)>) -> Result<(), DiskError> {
         let start_time = Instant::now();
-        let mut batch = Vec::with_capacity(MAX_EVENTS_PER_BATCH);
+        let mut batch = Vec::new();
         loop {
             let idle_timeout = self.raft.next_deadline().saturating_sub(start_time.elapsed());
             tokio::select! {
                 biased;
-                _ = event_receiver.recv_many(&mut batch, MAX_EVENTS_PER_BATCH) => {}
+                _ = event_receiver.recv_many(&mut batch, self.max_batch_events) => {}
                 () = tokio::time::sleep(idle_timeout) => {}
             }
             let previous_leader_term = self.raft.is_leader().then(|| self.raft.term());
@@ -440,11 +449,13 @@ impl Replica {
     /// Takes a snapshot and rewrites the journal, if enough entries have been applied since the last snapshot.
     fn compact_if_due(&mut self) -> Result<(), DiskError> {
         // A buggy variant can lose entries that it has applied.
-        let due_indexes = self.raft.log.compacted_index() + SNAPSHOT_INTERVAL..=self.raft.log.last_position().index;
+        let due_indexes =
+            self.raft.log.compacted_index() + self.snapshot_interval..=self.raft.log.last_position().index;
         if !self.takes_snapshots || !due_indexes.contains(&self.applied_index) {
             return Ok(());
         }
 
+        sometimes!("a node takes a snapshot");
         let state = self.state_machine.lock().expect("the mutex is not poisoned").to_snapshot();
         let mut records = self.raft.compact(self.applied_index, state);
         records.push(Record::Incarnation(self.incarnation));
@@ -457,6 +468,7 @@ impl Replica {
     fn publish_leadership(&mut self, previous_leader_term: Option<u64>) {
         let leader_term = self.raft.is_leader().then(|| self.raft.term());
         if leader_term != previous_leader_term {
+            sometimes!(!self.pending_requests.commands.is_empty(), "a deposed leader drops pending commands");
             self.pending_requests.commands.clear();
             self.pending_requests.reads.clear();
             self.speculative_state = None;

@@ -9,14 +9,16 @@ use std::collections::{BTreeMap, VecDeque};
 use std::sync::Arc;
 use std::time::Duration;
 
+use netsplit_runtime::sometimes;
+
 use super::SafetyRule;
 use super::consensus::{ElectionTimeout, Raft, Reply, Request, Role};
 use super::lease::Lease;
 use super::log::{Entry, LogPosition};
 use super::parameters::ReadKind;
 
-/// The maximum number of entries in one message.
-const MAX_ENTRIES_PER_MESSAGE: usize = 256;
+/// The usual maximum number of entries in one message.
+pub(super) const MAX_ENTRIES: usize = 256;
 
 /// The state that only a leader keeps.
 #[derive(Debug)]
@@ -182,11 +184,8 @@ impl<C> Raft<C> {
                 continue;
             }
 
-            let entries = if has_new_entries {
-                self.log.entries_from(follower.next_index, MAX_ENTRIES_PER_MESSAGE)
-            } else {
-                Vec::new()
-            };
+            let entries =
+                if has_new_entries { self.log.entries_from(follower.next_index, self.max_entries) } else { Vec::new() };
             let previous_index = follower.next_index - 1;
             let previous_term =
                 self.log.term_at(previous_index).expect("a follower is never sent what the leader does not have");
@@ -216,6 +215,7 @@ impl<C> Raft<C> {
         self.observe_term(term);
         let current_term = self.ballot.term;
         if term < current_term {
+            sometimes!("a follower rejects an outdated leader");
             // Reply with round 0 so that no read is confirmed. The sender may become leader again in this node's term
             // and restart its round numbers.
             return Reply::Missing { term: current_term, round: 0, hint: 0 };
@@ -238,6 +238,7 @@ impl<C> Raft<C> {
             if index <= self.log.compacted_index() {
                 return Reply::Missing { term, round, hint: index - 1 };
             }
+            sometimes!(index <= self.log.last_position().index, "a follower discards conflicting entries");
             self.record_entry(index, entry);
         }
         // Entries beyond the matched prefix may come from another leader, so they must not be committed.

@@ -5,6 +5,7 @@ use std::sync::{Arc, Mutex, MutexGuard};
 use std::time::Duration;
 
 use netsplit_runtime::causes::ItemOperations;
+use netsplit_runtime::sometimes;
 use tokio::time::{Instant, sleep, timeout_at};
 
 use super::node::{ClientRequest, EventSender, Reply, Request, submit_request};
@@ -103,6 +104,7 @@ impl Service {
             if Instant::now() + RETRY_DELAY >= deadline {
                 break;
             }
+            sometimes!(was_sent, "a node sends a request to the leader again");
             sleep(RETRY_DELAY).await;
         }
         let reason = FailureReason::Design("the node found no leader with a majority")

@@ -3,6 +3,7 @@
 
 use std::sync::Arc;
 
+use netsplit_runtime::sometimes;
 use serde::{Deserialize, Serialize};
 
 use super::consensus::{Raft, Reply};
@@ -10,7 +11,7 @@ use super::durable::Record;
 use super::log::LogPosition;
 
 /// The number of applied entries after which a node takes a snapshot.
-pub(super) const SNAPSHOT_INTERVAL: u64 = 10_000;
+pub(super) const SNAPSHOT_INTERVAL: usize = 10_000;
 
 /// The result of a committed prefix of the log. The default snapshot covers no entries.
 #[derive(Debug, Default, Serialize, Deserialize)]
@@ -50,6 +51,7 @@ impl<C> Raft<C> {
         let last = snapshot.last_position();
         let is_needed = last.index > self.commit_index && self.log.term_at(last.index) != Some(last.term);
         if term == self.term() && is_needed {
+            sometimes!("a follower installs a snapshot");
             self.effects.records.push(Record::Snapshot(snapshot.clone()));
             self.durable_index = self.durable_index.min(self.commit_index);
             self.log = snapshot.into();

@@ -137,8 +137,8 @@ pub(super) const MAX_CAS_ATTEMPTS: usize = 8;
 pub(super) const CONTENTION: FailureReason = FailureReason::Design("other requests kept changing this link");
 
 /// Returns the error for a write to `code` that lost every attempt.
-pub(super) fn contention_error(code: &str) -> Unavailable {
-    Unavailable::NoEffect(CONTENTION.sent_as(format!("others wrote {code} {MAX_CAS_ATTEMPTS} times in between")))
+pub(super) fn contention_error(code: &str, attempt_count: usize) -> Unavailable {
+    Unavailable::NoEffect(CONTENTION.sent_as(format!("others wrote {code} {attempt_count} times in between")))
 }
 
 /// Follows a link. A client can use `Cache-Control` to request only this node's cached copy or to bypass the cache (RFC

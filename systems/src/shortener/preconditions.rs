@@ -134,7 +134,7 @@ impl Preconditions {
                 result => return Ok(result),
             }
         }
-        Err(contention_error(name).into())
+        Err(contention_error(name, MAX_CAS_ATTEMPTS).into())
     }
 
     /// Returns `None` if every tag is acceptable. No resource has the empty tag, so expecting it only reads the current tag.

@@ -13,12 +13,15 @@ use ::redis::aio::MultiplexedConnection;
 use ::redis::{AsyncConnectionConfig, Cmd, FromRedisValue, Pipeline, RedisConnectionInfo, RedisError};
 use futures::FutureExt;
 use netsplit_runtime::causes::{Parents, StreamCauses};
+use netsplit_runtime::sometimes;
 use netsplit_runtime::system::parameters::FORMAT_10_BUGS;
 
 use super::Unavailable;
 use crate::annotations::failures::FailureReason;
 use crate::net::Net;
 use crate::node::{Node, REDIS_HOST, REDIS_PORT, spawn};
+
+netsplit_runtime::hooks_of!("redis");
 
 /// A node's pool of Redis connections.
 #[derive(Clone)]
@@ -94,6 +97,7 @@ impl Pool {
     /// A host that loses power closes no connection. The first reset then shows that the idle connections are dead too.
     fn handle_error(&self, error: &RedisError) -> Unavailable {
         if self.discards_closed && error.is_connection_dropped() {
+            sometimes!("a broken connection empties the pool");
             self.idle().clear();
         }
         classify_error(error)
@@ -136,6 +140,7 @@ fn classify_error(error: &RedisError) -> Unavailable {
         return Unavailable::NoEffect(FailureReason::Design("Redis refused the command").sent_as(text));
     }
 
+    sometimes!(error.is_timeout(), "a command to Redis times out");
     let reason = if error.is_timeout() { FailureReason::NoReply } else { FailureReason::ConnectionBroke };
     Unavailable::MayTakeEffect(reason("Redis".into()).sent_as(format!("no answer from Redis: {error}")))
 }

@@ -136,7 +136,11 @@ impl Totals {
         if is_canary && summary.found.iter().any(|finding| canary::is_canary_anomaly(&finding.anomaly)) {
             self.canary.shown += 1;
         }
-        self.goals.merge(&summary.sometimes);
+        if spec.cluster.is_some() && !is_canary {
+            self.goals.merge(&summary.sometimes);
+        } else if !is_canary {
+            self.goals.merge(&summary.sometimes.qualified_by(run_id.cell.system_name()));
+        }
         self.guesses.extend(summary.guesses.iter().map(|guess| crate::untrusted::sanitize(guess, MAX_GUESS_CHARS)));
         self.determinism.runs += u64::from(summary.again.is_some());
         if summary.has_digest_mismatch() {

@@ -138,7 +138,7 @@ mod tests {
         let scenarios = ScenarioSelection::default().expand(&Registry::builtin()).expect("the defaults are valid");
         let count_for = |system: &str| scenarios.cells.iter().filter(|cell| cell.system == system).count();
         assert!(
-            count_for("redis") > 2 && count_for("raft") > 2 && count_for("ping-pong") == 2 * 4,
+            count_for("redis") > 2 && count_for("raft") > 2 && count_for("ping-pong") == 2 * 5,
             "{:?}",
             scenarios.cells
         );
@@ -147,7 +147,7 @@ mod tests {
             let count_under = |nemesis: &str| {
                 scenarios.cells.iter().filter(|cell| cell.system == system && cell.nemesis == nemesis).count()
             };
-            let extra_nemesis = if system == "raft" { "depose" } else { "partition,uneven-disks" };
+            let extra_nemesis = if system == "raft" { "depose,thresholds" } else { "partition,disk-speeds,thresholds" };
             assert_eq!(
                 count_under("swarm"),
                 count_under(extra_nemesis),

@@ -61,6 +61,9 @@ pub(crate) const NEMESIS_ENTRIES: &[NemesisEntry] = &[
     standalone_entry(netsplit_nemesis::each_node::ISOLATE_EACH),
     standalone_entry(netsplit_nemesis::each_node::POWER_OFF_EACH),
     standalone_entry(netsplit_nemesis::application::APPLICATION),
+    standalone_entry(netsplit_nemesis::chain::CHAIN),
+    standalone_entry(netsplit_nemesis::disk_speeds::DISK_SPEEDS),
+    standalone_entry(netsplit_nemesis::hooks::THRESHOLDS),
 ];
 
 /// The built-in nemeses.

@@ -21,6 +21,9 @@ impl NodeKind for RustNodes {
     }
 
     fn unsupported_reason(&self, family: &str) -> Option<String> {
+        if family == Family::Command.name() {
+            return Some("`command` faults need real programs, or a system that declares an `action!`".to_owned());
+        }
         if Family::is_program_only(family) {
             return Some(format!("`{family}` faults only apply to real programs; choose another nemesis or fault"));
         }

@@ -8,8 +8,8 @@ use std::ops::Deref;
 use std::time::Duration;
 
 use netsplit_checker::Checker;
-use netsplit_nemesis::Cluster;
 use netsplit_nemesis::uneven_disks::UNEVEN_DISKS;
+use netsplit_nemesis::{Cluster, Fault};
 use netsplit_runtime::net::Net;
 use netsplit_runtime::node::REDIS_HOST;
 use netsplit_runtime::system::{Claim, Level, System};
@@ -20,6 +20,7 @@ use crate::config::ProgramCluster;
 use crate::config::application::faults::find_undefined_name;
 use crate::config::plugin::require_plugin;
 use crate::deployment::{self, ClientRun, Deployment, NodeKind, Settings};
+use crate::hooks::{Hooks, Threshold};
 use crate::model::{self, Model};
 use crate::plan::disks::NormalDisks;
 use crate::plan::generate::generate_plan;
@@ -27,6 +28,7 @@ use crate::plan::latency::scale_for_timeout;
 use crate::plan::{BadConfig, Config, DEFAULT_SYNC_LATENCY, Plan, limits};
 use crate::recording::error_kinds::ErrorKinds;
 use crate::registry::Registry;
+use crate::suggestions::unknown_name_message;
 use crate::system_name::SystemName;
 use crate::variant::Variant;
 
@@ -81,7 +83,7 @@ impl Case {
         registry.check_supported(workload, system)?;
 
         limits::check_plan(&plan)?;
-        if let Some(reason) = find_unsupported_fault(&plan) {
+        if let Some(reason) = find_unsupported_fault(&plan, registry.hooks(system)) {
             return Err(BadConfig::Inconsistent(reason));
         }
         plan.validate_hosts(&build_cluster(system, &plan.nodes))?;
@@ -95,6 +97,13 @@ impl Case {
         self.registry
             .variant(self.system_name(), Some(self.nodes.len()))
             .unwrap_or_else(|_| Variant::without_parameters(self.system))
+    }
+
+    /// Returns the thresholds that the plan's nemeses make small.
+    #[doc(hidden)]
+    pub fn small_thresholds(&self) -> Vec<&'static Threshold> {
+        let thresholds = self.registry.hooks(self.system).thresholds.iter();
+        thresholds.filter(|threshold| threshold.is_small_in(&self.nemesis)).collect()
     }
 
     /// Like [`Plan::timeout_scale`], but a request timeout in the system's name determines the factor.
@@ -308,8 +317,14 @@ pub(super) fn build_cluster(system: &System, nodes: &[String]) -> Cluster {
 }
 
 /// Returns the reason if a fault of `plan` cannot be applied to its nodes.
-fn find_unsupported_fault(plan: &Plan) -> Option<String> {
+fn find_unsupported_fault(plan: &Plan, hooks: &Hooks) -> Option<String> {
     let node_kind = deployment::node_kind(plan.cluster.as_ref());
-    let reason = plan.schedule.iter().find_map(|step| node_kind.unsupported_reason(step.fault.family()));
+    let reason = plan.schedule.iter().find_map(|step| match &step.fault {
+        Fault::Exec { command, .. } if hooks.actions.contains(&command.as_str()) => None,
+        Fault::Exec { command, .. } if !hooks.actions.is_empty() => {
+            Some(unknown_name_message(("action", "actions"), &command.escape_debug().to_string(), &hooks.actions))
+        }
+        fault => node_kind.unsupported_reason(fault.family()),
+    });
     reason.or_else(|| find_undefined_name(plan.cluster.as_ref()?, &plan.schedule, &plan.nodes))
 }

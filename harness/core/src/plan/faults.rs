@@ -6,6 +6,7 @@ use std::time::Duration;
 
 use netsplit_nemesis::application::{APPLICATION, CALLS, COMMAND, RESET, UPGRADE};
 use netsplit_nemesis::family::Family;
+use netsplit_nemesis::hooks::generate_actions;
 use netsplit_nemesis::leader::LEADER;
 use netsplit_nemesis::message_faults::{DUPLICATION, REORDERING};
 use netsplit_nemesis::single_host::partition_from_clients;
@@ -86,6 +87,7 @@ impl<'a> FaultRequest<'a> {
         let default_gap = self.registry.node_kind().settings().fault_gap_permille;
         let nemeses: Vec<_> = self.nemeses.iter().map(|nemesis| (*nemesis, default_gap)).collect();
         let requested = generate_schedule(self.seed, &nemeses, &self.cluster, length, timeouts);
+        let requested = number_steps([requested, self.action_schedule(length)].concat());
         if !self.includes(&SWARM) {
             return (Vec::new(), requested);
         }
@@ -108,6 +110,15 @@ impl<'a> FaultRequest<'a> {
             }
         }
         last_draw
+    }
+
+    fn action_schedule(&self, length: Duration) -> Schedule {
+        let actions = &self.registry.hooks(self.system).actions;
+        if !self.includes(&COMMAND) || actions.is_empty() {
+            return Schedule::new();
+        }
+        let phase = Phase { length, calm_permille: 1000 };
+        generate_actions(&mut labeled_rng(self.seed, COMMAND.name), &self.cluster, phase, actions)
     }
 
     fn swarm_schedule(&self, swarm: &[SwarmMember], length: Duration, timeouts: Option<&[Duration]>) -> Schedule {
@@ -138,7 +149,8 @@ impl<'a> FaultRequest<'a> {
             return Err(BadConfig::Inconsistent(reason));
         }
 
-        for nemesis in &self.nemeses {
+        let has_actions = !self.registry.hooks(self.system).actions.is_empty();
+        for nemesis in self.nemeses.iter().filter(|nemesis| nemesis.name != COMMAND.name || !has_actions) {
             if [CALLS.name, COMMAND.name, UPGRADE.name].contains(&nemesis.name)
                 && let Some(family) = nemesis.families.first()
                 && let Some(reason) = self.registry.node_kind().unsupported_reason(family)

@@ -3,14 +3,17 @@
 //! Each part draws from its own labeled random stream, so a change to one part leaves the others as they are.
 
 use netsplit_checker::data::DataType;
-use netsplit_nemesis::CLIENTS;
+use netsplit_nemesis::hooks::THRESHOLDS;
 use netsplit_nemesis::idle_periods::{IDLE_PERIODS, generate_idle_periods};
+use netsplit_nemesis::{CLIENTS, NONE};
 use netsplit_runtime::node::rng::labeled_rng;
-use netsplit_runtime::system::Offer;
+use netsplit_runtime::system::{Level, Offer};
 use netsplit_workloads::link_api::{self, LINK_API};
+use netsplit_workloads::op::keys;
 use netsplit_workloads::retarget::WITHOUT_CLICK;
 use netsplit_workloads::{Script, Workload, WorkloadShape, quiet};
 use rand::Rng;
+use rand::seq::SliceRandom;
 
 use std::time::Duration;
 
@@ -21,12 +24,19 @@ use super::latency::{required_timeout_scale, scale_for_timeout};
 use super::{BadConfig, Config, Latency, Plan, limits, setup_clients, to_millis};
 use crate::config::LATEST_FORMAT;
 use crate::deployment::{self, OuterPhases, Timing};
+use crate::hooks::Threshold;
 use crate::registry::Registry;
 use crate::system_name::SystemName;
 use crate::variant::Variant;
 
 /// The share of reads that take a separate read path. The others test that it agrees with the path of the writes.
 const READS_WITHOUT_CLICK_PERCENT: u32 = 80;
+
+/// The most thresholds that a seed makes small. One small threshold can keep a run from crossing another.
+const MAX_SMALL_THRESHOLDS: usize = 4;
+
+/// The usual round trip between two nodes.
+const CATCH_UP_TIME_PER_KEY: Duration = Duration::from_millis(20);
 
 /// The number of links that one client can create in the normal setup time.
 const LINKS_IN_SETUP_TIME: usize = 9;
@@ -57,7 +67,9 @@ pub(super) fn generate_plan(seed: u64, config: &Config, registry: &Registry) -> 
     let phases = generator.outer_phases(&shape, &scripts);
 
     let latencies = config.latency.generate(seed, &cluster);
-    let timing = generator.timing(&latencies, &phases);
+    let nemesis = generator.nemesis_names()?;
+    let mut timing = generator.timing(&latencies, &phases);
+    timing.settle_time += generator.catch_up_time(&nemesis, &scripts);
 
     let request = FaultRequest::new(seed, config, variant.system, cluster, registry)?;
     let faults = registry.deployment().generate_faults(request)?;
@@ -67,7 +79,7 @@ pub(super) fn generate_plan(seed: u64, config: &Config, registry: &Registry) -> 
         seed,
         system: SystemName::parse(variant.system.name).with_model(model),
         workload: workload.name.into(),
-        nemesis: registry.normalize_nemeses(&config.nemesis)?,
+        nemesis,
         redis: config.redis,
         cluster: registry.cluster().cloned(),
         nodes,
@@ -113,6 +125,27 @@ impl Generator<'_> {
             length: self.config.time_limit,
             rate: self.config.rate,
         }
+    }
+
+    /// Returns the names of the nemeses, with a random choice of small thresholds in place of `thresholds`.
+    fn nemesis_names(&self) -> Result<String, BadConfig> {
+        let nemeses = self.registry.parse_nemesis_list(&self.config.nemesis)?;
+        let mut names: Vec<&str> = nemeses.iter().map(|nemesis| nemesis.name).collect();
+        let Some(position) = names.iter().position(|name| *name == THRESHOLDS.name) else { return Ok(names.join(",")) };
+
+        let mut thresholds: Vec<_> = self.registry.hooks(self.variant.system).thresholds.iter().collect();
+        if thresholds.is_empty() {
+            let reason = format!("the nemesis `{}` needs a system that declares a `threshold!`", THRESHOLDS.name);
+            return Err(BadConfig::Inconsistent(reason));
+        }
+
+        let rng = &mut labeled_rng(self.seed, THRESHOLDS.name);
+        thresholds.retain(|threshold| self.variant.parameters.get(&threshold.parameter).is_none());
+        thresholds.shuffle(rng);
+        thresholds.truncate(rng.random_range(0..=MAX_SMALL_THRESHOLDS));
+        thresholds.sort_by_key(|threshold| threshold.parameter.name);
+        names.splice(position..=position, thresholds.iter().map(|threshold| threshold.nemesis.name));
+        Ok(if names.is_empty() { NONE.name.to_owned() } else { names.join(",") })
     }
 
     /// Generates the operations of each client in the main phase.
@@ -186,6 +219,24 @@ impl Generator<'_> {
             timing.startup_time += (TIME_PER_EXTRA_LINK * scale).saturating_mul(extra_links);
         }
         timing
+    }
+
+    /// Returns the extra time that replicas need to converge if they exchange their keys in small batches. The final
+    /// reads of a linearizable system do not depend on that.
+    fn catch_up_time(&self, nemeses: &str, scripts: &[Script]) -> Duration {
+        let is_changed = |threshold: &Threshold| {
+            threshold.is_small_in(nemeses) || self.variant.parameters.get(&threshold.parameter).is_some()
+        };
+        let is_linearizable = self.variant.system.claims.iter().all(|claim| claim.level == Level::Linearizable);
+        if is_linearizable || !self.registry.hooks(self.variant.system).thresholds.iter().any(is_changed) {
+            return Duration::ZERO;
+        }
+
+        // In other workloads, such as a set, each operation can create a key of its own.
+        let has_key_per_object = matches!(self.workload.data_type(), Some(DataType::Register | DataType::Counter));
+        let key_count = if has_key_per_object { keys(scripts).len() } else { scripts.iter().map(Vec::len).sum() };
+        let key_count = u32::try_from(key_count).unwrap_or(u32::MAX);
+        CATCH_UP_TIME_PER_KEY.saturating_mul(key_count).min(2 * self.config.time_limit)
     }
 
     /// Replaces the generated latency of each link for which the nodes' config prescribes one.

@@ -3,6 +3,7 @@
 use std::collections::{BTreeMap, BTreeSet};
 
 use netsplit_checker::{Actor, Event, Evidence, Kind};
+use netsplit_nemesis::NONE;
 use netsplit_workloads::{Op, Script, Workload};
 
 use super::ddmin::ddmin;
@@ -22,6 +23,7 @@ const PASSES: &[Pass] = &[
     trim_end,
     // Closing gaps makes every later run shorter. A plan with continuous requests has no gaps.
     times::close_gaps,
+    restore_thresholds,
     remove_fault_families,
     remove_faults,
     remove_keys,
@@ -132,6 +134,22 @@ pub fn truncate_plan(plan: &Plan, length_ms: u64, workload: &Workload) -> Plan {
     plan.scripts.iter_mut().for_each(|script| script.retain(|planned| planned.at_ms < length_ms));
     update_setup_and_final_reads(&mut plan, workload);
     plan
+}
+
+/// Gives as many thresholds as possible their usual values.
+fn restore_thresholds(search: &mut Search<'_>) -> Result<(), SimulationError> {
+    let thresholds = search.trial.case.small_thresholds();
+    let is_threshold = |name: &&str| thresholds.iter().any(|threshold| threshold.nemesis.name == *name);
+    ddmin(
+        search,
+        |plan| plan.nemesis.split(',').filter(is_threshold).map(str::to_owned).collect(),
+        |plan, restored: &[String]| {
+            let mut names: Vec<&str> = plan.nemesis.split(',').collect();
+            names.retain(|name| restored.iter().all(|restored_name| restored_name != name));
+            let nemesis = if names.is_empty() { NONE.name.to_owned() } else { names.join(",") };
+            Plan { nemesis, ..plan.clone() }
+        },
+    )
 }
 
 /// Removes entire fault families.

@@ -4,8 +4,8 @@ use std::cell::Cell;
 use std::collections::BTreeMap;
 use std::sync::Arc;
 
-use netsplit_nemesis::Step;
 use netsplit_nemesis::inject::{Machine, Machines, ProgramFaultEvent, ThreadControl};
+use netsplit_nemesis::{Fault, Step};
 use netsplit_runtime::net::Net;
 use netsplit_runtime::net::conditions::LinkConditions;
 use netsplit_runtime::net::message_log::Recorder;
@@ -40,6 +40,8 @@ pub struct Hosts {
     redis: Redis,
     pub(super) link_conditions: LinkConditions,
     connection_faults: ConnectionFaults,
+    /// The effects of the actions that have started since the last poll.
+    started_actions: Vec<ProgramFaultEvent>,
     timeout_scale: u32,
     parameters: Parameters,
     pub(super) recorder: Recorder,
@@ -81,8 +83,9 @@ impl Hosts {
             redis,
             link_conditions,
             connection_faults: ConnectionFaults::default(),
+            started_actions: Vec::new(),
             timeout_scale: case.node_timeout_scale(),
-            parameters: legacy::with_older_switches(case.variant().parameters, case),
+            parameters: legacy::with_older_switches(node_parameters(case), case),
             recorder: Recorder::default(),
             monitor: InvariantMonitor::default(),
             supervisor: Supervisor::default(),
@@ -216,6 +219,13 @@ impl Machines for Hosts {
 
     fn begin_program_fault(&mut self, step: &Step, hosts: &[String]) {
         self.connection_faults.begin(step, hosts, self.machines.keys());
+
+        let Fault::Exec { command, .. } = &step.fault else { return };
+        for process in hosts.iter().filter_map(|host| Process::on_host(host)) {
+            if process.start_action(command) {
+                self.started_actions.push(ProgramFaultEvent::Effect { step_id: step.id, label: "actions started" });
+            }
+        }
     }
 
     fn end_program_fault(&mut self, step_id: u32) {
@@ -223,6 +233,15 @@ impl Machines for Hosts {
     }
 
     fn poll_program_faults(&mut self) -> Vec<ProgramFaultEvent> {
-        self.connection_faults.poll(&self.link_conditions)
+        let mut events = self.connection_faults.poll(&self.link_conditions);
+        events.append(&mut self.started_actions);
+        events
     }
+}
+
+/// Returns the parameters in the system's name, followed by the thresholds that the plan makes small.
+fn node_parameters(case: &Case) -> Parameters {
+    let given = case.variant().parameters;
+    let small: Vec<_> = case.small_thresholds().iter().map(|limit| (limit.parameter.name, limit.small)).collect();
+    if small.is_empty() { given } else { Parameters([given.0, &small].concat().leak()) }
 }

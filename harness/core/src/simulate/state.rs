@@ -75,6 +75,8 @@ impl RunState {
 
         let (message_log, mut contents) = recorder.take_with_contents();
         contents.annotations = monitor.take_annotations();
+        let marks = self.case.registry.hooks(self.case.system).marks.iter();
+        contents.annotations.marks = marks.map(|mark| (*mark, contents.annotations.marks.contains_key(mark))).collect();
         contents.annotations.causes.messages = recorder.causes.take_messages();
         contents.annotations.causes.unsent_requests = recorder.causes.take_unsent_requests();
         contents.annotations.causes.blockages = link_conditions.take_blockages();

@@ -1,7 +1,8 @@
 //! Tracks the conditions that must be true at least once in a batch of runs.
 //!
 //! A goal is a `[sometimes]` check, a `sometimes` or `reachable` assertion, or the evaluation of an `always` assertion.
-//! A batch that misses a goal never reached a state that the user wants to test, so the batch is inconclusive.
+//! A batch that misses a goal never reached a state that the user wants to test, so the batch is inconclusive. The marks
+//! of a Rust node are goals too, but they change the verdict only on request.
 
 use std::collections::BTreeMap;
 
@@ -34,7 +35,15 @@ impl Goals {
         for (name, is_reached) in outcomes.take(MAX_GOALS_PER_RUN) {
             *goals.0.entry(name.chars().take(MAX_NAME_CHARS).collect()).or_insert(true) &= is_reached;
         }
+        let marks = recording.contents.annotations.marks.iter();
+        goals.0.extend(marks.map(|(name, is_reached)| ((*name).to_owned(), *is_reached)));
         goals
+    }
+
+    /// Returns the goals with the name of their system in front, for a batch that has several systems.
+    #[must_use]
+    pub fn qualified_by(&self, system: &str) -> Goals {
+        Goals(self.0.iter().map(|(name, is_reached)| (format!("{system}: {name}"), *is_reached)).collect())
     }
 
     /// Adds the goals of another run.
@@ -53,6 +62,12 @@ impl Goals {
     pub fn missed(&self) -> Vec<String> {
         self.0.iter().filter(|(_, is_reached)| !**is_reached).map(|(name, _)| sanitize(name, MAX_NAME_CHARS)).collect()
     }
+}
+
+/// Lists the marks that no run reached, without the final period.
+pub fn describe_unreached_marks(names: &[String]) -> String {
+    let names: Vec<String> = names.iter().map(|name| format!("\"{name}\"")).collect();
+    format!("no run reached {}", names.join(", "))
 }
 
 /// Describes a goal that no run reached, without the final period.

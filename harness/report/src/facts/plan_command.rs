@@ -5,7 +5,7 @@ use std::time::Duration;
 use crate::config::nodes::CLIENT_FACING_PREFIX;
 use crate::deployment::RunSelection;
 use crate::plan::case::Case;
-use crate::plan::default_mix::default_load;
+use crate::plan::default_mix::{Given, choose_config, default_load};
 use crate::plan::{Config, LinkLatency};
 use crate::rerun_command::Launcher;
 
@@ -72,10 +72,12 @@ fn infer_config(case: &Case) -> Option<Config> {
     let with_default_rate = Config { rate: Config::default().rate, ..config.clone() };
     let (_, seed_rate) = default_load(&case.registry, case.system, case.seed, &case.nemesis);
     let with_seed_load = Config { rate: seed_rate, ..config.clone() };
+    let chosen = choose_config(&case.registry, case.system, case.seed, &Given::default(), &config);
+    let with_chosen_load = Config { rate: chosen.rate, ..config.clone() };
     let total_operations = case.scripts.iter().map(Vec::len).sum::<usize>() as u64;
     let with_average_rate = Config { rate: u32::try_from(total_operations * 1000 / length_ms).ok()?, ..config.clone() };
     let with_unclaimed_faults = |config: &Config| Config { beyond: !case.swarm.is_empty(), ..config.clone() };
-    let candidates = [with_default_rate, with_seed_load, with_average_rate, config, with_lower_rate];
+    let candidates = [with_default_rate, with_seed_load, with_chosen_load, with_average_rate, config, with_lower_rate];
     let unclaimed_candidates = candidates.each_ref().map(with_unclaimed_faults);
     candidates.into_iter().chain(unclaimed_candidates).find(|config| {
         Case::generate(case.seed, config, &case.registry).is_ok_and(|generated_case| generated_case.plan == case.plan)

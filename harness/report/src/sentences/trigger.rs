@@ -1,5 +1,6 @@
 //! Describes the trigger of a failure, based on experiments that repeat the run with one fault removed or weakened.
 
+use netsplit_core::hooks::Threshold;
 use netsplit_runtime::system::Level;
 
 use super::fault_text::FaultWindow;
@@ -32,7 +33,18 @@ pub(crate) fn trigger(context: &ReportContext<'_>) -> String {
     let has_advice = faults.as_ref().is_some_and(|text| text.contains(&command));
     let needs_shrinking = !context.is_small() && !has_advice && !context.case.is_nondeterministic();
     let advice = needs_shrinking.then(|| format!("Run `{command}` to find the cause."));
-    [faults, disks_text, dead_nodes_text, advice].into_iter().flatten().collect::<Vec<_>>().join(" ")
+    [faults, describe_thresholds(context), disks_text, dead_nodes_text, advice]
+        .into_iter()
+        .flatten()
+        .collect::<Vec<_>>()
+        .join(" ")
+}
+
+/// Names the small thresholds. Shrinking has restored those that the failure does not need.
+fn describe_thresholds(context: &ReportContext<'_>) -> Option<String> {
+    let describe = |limit: &&Threshold| format!("`{}` instead of {}", limit.nemesis.name, limit.parameter.default);
+    let values: Vec<String> = context.case.small_thresholds().iter().map(describe).collect();
+    (!values.is_empty()).then(|| format!("The run has {}.", formatting::format_list(&values)))
 }
 
 /// Returns a sentence that names the nodes that the test stops permanently, or `None` if there are no such nodes.

@@ -84,6 +84,7 @@ If several exit codes apply, netsplit uses the most severe code. From most to le
 #[command(mut_arg("systems", |systems| systems.alias("system").hide(true)))]
 #[command(mut_arg("workloads", |workloads| workloads.alias("workload")))]
 #[command(mut_arg("nemeses", |nemeses| nemeses.aliases(["nemesis", "faults"])))]
+#[expect(clippy::struct_excessive_bools, reason = "each field is an independent flag")]
 pub(super) struct Arguments {
     /// Systems from `netsplit list`, the path to a config file, or a TOML file with the campaign's options. Flags override
     /// the options in the file [default: every example system that has no deliberate bug]
@@ -117,6 +118,9 @@ pub(super) struct Arguments {
     /// Do not require each `sometimes` condition to be true at least once. Use this flag for a campaign with few runs
     #[arg(help_heading = "Execution", long)]
     ignore_sometimes: bool,
+    /// Require every `sometimes!` mark of a Rust system to be reached in at least one run
+    #[arg(help_heading = "Execution", long, conflicts_with_all = ["ignore_sometimes", "shard"])]
+    require_coverage: bool,
     /// Re-record outdated regression tests instead of running a campaign. A test is outdated if it still passes but its
     /// replay no longer matches the recording
     #[arg(help_heading = "Execution", long)]
@@ -180,6 +184,7 @@ pub(super) fn campaign(arguments: &Arguments, registry: &Registry) -> Result<u8,
     let mut run_options = netsplit_campaign::run::RunOptions::default();
     run_options.baseline = baseline.as_ref().map(|baseline| baseline.dir.clone());
     run_options.ignore_sometimes = arguments.ignore_sometimes;
+    run_options.require_coverage = arguments.require_coverage;
     run_options.stop_at_first_failure = arguments.fail_fast.is_set;
     let mut progress = None;
     let outcome = campaign.run_with_options(&run_options, &jobs, &mut |event| match event {
@@ -225,7 +230,9 @@ fn warn_about_ignored_flags(spec: &Spec, registry: &Registry) {
     let systems = spec.cells.iter().map(|cell| cell.system.as_str());
     ignored_flags::warn_about_nodes(registry, systems, Some(spec.size.nodes));
     if spec.cluster.is_none() {
-        ignored_flags::warn(&["--ignore-sometimes"], "to simulated systems, which have no `sometimes` conditions");
+        ignored_flags::warn(&["--ignore-sometimes"], "to simulated systems, whose marks are not required by default");
+    } else {
+        ignored_flags::warn(&["--require-coverage"], "to real programs, whose conditions are required by default");
     }
 }
 

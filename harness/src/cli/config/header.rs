@@ -14,7 +14,7 @@ impl PlanSource {
     /// Returns a line such as `redis · register · partition+crash · seed 0`, and a line about the seed's choices.
     pub(in crate::cli) fn header(&self, first_case: &Case, seeds: &Range<u64>) -> Vec<String> {
         let is_single = seeds.end - seeds.start == 1;
-        let choices = self.choices_of_seed(first_case);
+        let choices = self.choices_of_seed(first_case, !is_single);
         let is_varied = |flag: &str| !is_single && choices.iter().any(|(name, _)| *name == flag);
 
         let size = if is_varied("--nodes") { String::new() } else { format_size(first_case) };
@@ -41,6 +41,12 @@ impl PlanSource {
             if is_varied("--duration") {
                 config.time_limit = Config::default().time_limit;
             }
+            if is_varied("--clients") {
+                config.clients = Config::default().clients;
+            }
+            if is_varied("--rate") {
+                config.rate = Config::default().rate;
+            }
             parts.extend(config.non_default_flags(&self.registry).strip_prefix(' ').map(str::to_owned));
         }
 
@@ -54,17 +60,30 @@ impl PlanSource {
         if choices.is_empty() { vec![parts.join(" · ")] } else { vec![parts.join(" · "), note] }
     }
 
-    /// Returns each flag whose value depends on the seed, with its value in `case`.
-    fn choices_of_seed(&self, case: &Case) -> Vec<(&'static str, String)> {
+    /// Returns each flag whose value depends on the seed, with its value in `case`. One seed omits the usual load.
+    fn choices_of_seed(&self, case: &Case, is_range: bool) -> Vec<(&'static str, String)> {
         let config = self.config_for_seed(case.seed);
         let is_example = default_mix::example_duration(&self.registry, self.system.name, case.seed).is_some();
-        let has_varied_duration = is_example && self.nemesis.is_none() && self.time_limit.is_none();
+        let has_default_faults = self.given.nemesis.is_none();
+        let has_varied_duration = is_example && has_default_faults && self.given.time_limit.is_none();
+        let has_varied_load = has_default_faults && case.cluster.is_none();
+        let usual = Config::default();
 
         let choices = [
             (self.has_varied_workload(), "--workload", config.workload),
-            (self.nemesis.is_none(), "--nemesis", config.nemesis.replace(',', "+")),
-            (self.varied_nodes(case.seed).is_some(), "--nodes", config.nodes.to_string()),
+            (has_default_faults, "--nemesis", case.nemesis.replace(',', "+")),
+            (self.has_varied_nodes(), "--nodes", config.nodes.to_string()),
             (has_varied_duration, "--duration", format!("{}s", config.time_limit.as_secs())),
+            (
+                has_varied_load && self.given.clients.is_none() && (is_range || config.clients != usual.clients),
+                "--clients",
+                config.clients.to_string(),
+            ),
+            (
+                has_varied_load && self.given.rate.is_none() && (is_range || config.rate != usual.rate),
+                "--rate",
+                config.rate.to_string(),
+            ),
         ];
         choices.into_iter().filter(|(is_chosen, ..)| *is_chosen).map(|(_, flag, value)| (flag, value)).collect()
     }

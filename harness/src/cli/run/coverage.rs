@@ -1,7 +1,7 @@
 //! Prints what a range of seeds has not tested.
 
 use netsplit_core::judge::scenario_coverage::{RunCoverage, ScenarioCoverage};
-use netsplit_diagnosis::checks::goals::{Goals, describe_miss};
+use netsplit_diagnosis::checks::goals::{Goals, describe_miss, describe_unreached_marks};
 
 use super::FinishedRun;
 use crate::cli::output::{is_verbose, print_info};
@@ -35,12 +35,20 @@ pub(super) fn report_coverage(finished_runs: &[FinishedRun], require_coverage: b
     true
 }
 
-/// Prints the `sometimes` conditions that no run observed. Returns `true` if they make the batch inconclusive, which is
-/// never the case for a single seed.
-pub(super) fn report_goals(finished_runs: &[FinishedRun], seed_count: u64) -> bool {
+/// Prints the `sometimes` conditions and the marks that no run observed. Returns `true` if they make the batch
+/// inconclusive. A condition does that in a range of seeds, and a mark only if coverage is required.
+pub(super) fn report_goals(finished_runs: &[FinishedRun], seed_count: u64, require_coverage: bool) -> bool {
     let mut goals = Goals::default();
     finished_runs.iter().filter(|run| run.results.was_checked()).for_each(|run| goals.merge(&run.notes.goals));
     let missed_goals = goals.missed();
+    if finished_runs.iter().all(|run| run.case.cluster.is_none()) && !missed_goals.is_empty() {
+        if require_coverage || seed_count > 1 {
+            let label = if require_coverage { "inconclusive:" } else { "note   " };
+            print_info(&format!("{label} {}", describe_unreached_marks(&missed_goals)));
+        }
+        return require_coverage;
+    }
+
     let label = if seed_count > 1 { "inconclusive:" } else { "note   " };
     for name in missed_goals.iter().take(MAX_LISTED_TARGETS) {
         print_info(&format!("{label} {}", describe_miss(name)));

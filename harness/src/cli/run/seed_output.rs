@@ -1,6 +1,7 @@
 //! Prints the result of one seed.
 
 use netsplit_core::plan::to_millis;
+use netsplit_nemesis::hooks::THRESHOLDS;
 use netsplit_report::{assessment_text, format_count};
 use serde_json::json;
 
@@ -100,9 +101,14 @@ fn print_text(run: &FinishedRun, layout: Layout) {
     output::print_verdict_line(case.seed, results.overall, &lines.join("\n            "));
 }
 
-/// Names the workload and the faults, as in `register · partition+crash`.
+/// Names the workload and the faults, as in `register · partition+crash`. The small thresholds count as one nemesis.
 pub(in crate::cli) fn format_scenario(case: &Case) -> String {
-    format!("{} · {}", case.plan.workload, case.nemesis.replace(',', "+"))
+    let thresholds = case.small_thresholds();
+    let is_threshold = |name| thresholds.iter().any(|threshold| threshold.nemesis.name == name);
+    let mut names: Vec<&str> =
+        case.nemesis.split(',').map(|name| if is_threshold(name) { THRESHOLDS.name } else { name }).collect();
+    names.dedup();
+    format!("{} · {}", case.plan.workload, names.join("+"))
 }
 
 /// Returns text such as ` on 3 nodes`, unless the size is the default. A design's guarantee can depend on its size.

@@ -43,6 +43,7 @@ use netsplit_core::rerun_command::Launcher;
 use netsplit_core::shrink::{Options, Size, check_rerun, search_limits, shrink_within, work};
 use netsplit_core::simulate::dependencies;
 use netsplit_core::untrusted::escape_for_terminal;
+use netsplit_nemesis::hooks::THRESHOLDS;
 
 /// The number of seeds that a test runs twice. A source of nondeterminism may not show in every run.
 const REPEATED_SEED_COUNT: usize = 3;
@@ -116,7 +117,8 @@ impl Exploration {
         self
     }
 
-    /// Sets the faults to inject, such as `"partition+crash"`. `netsplit list nemeses` prints the names.
+    /// Sets the faults to inject, such as `"partition+crash"`. `netsplit list nemeses` prints the names. The default
+    /// is `"partition+crash"`, with `thresholds` if the system declares any.
     pub fn nemesis(mut self, names: &str) -> Exploration {
         self.config.nemesis = names.into();
         self.named_faults = Some(names.into());
@@ -251,6 +253,11 @@ impl Exploration {
     pub fn explore(mut self) -> ExplorationResult {
         if let Some(registry) = self.search_registry.take().filter(|_| self.is_exhaustive) {
             self.registry = registry;
+        }
+
+        let has_thresholds = !self.registry.hooks(self.registry.systems()[0]).thresholds.is_empty();
+        if has_thresholds && self.named_faults.is_none() && !self.is_exhaustive {
+            self.config.nemesis = format!("{},{}", self.config.nemesis, THRESHOLDS.name);
         }
 
         let env_var = |name: &str| std::env::var(name).ok();

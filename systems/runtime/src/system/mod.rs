@@ -111,6 +111,8 @@ impl Claim {
             "connection" => "partition",
             // `slow` includes disks that are slow for a whole run.
             "slow-disk" => "slow",
+            // An action is part of the system's own code.
+            "command" => "none",
             _ => family,
         };
         self.under.contains(&family) || self.under.contains(&broader_family)

@@ -13,6 +13,7 @@ use std::rc::Rc;
 use std::sync::Arc;
 use std::time::Duration;
 
+use netsplit_runtime::{sometimes, threshold};
 use rand::{Rng, SeedableRng};
 use rand_chacha::ChaCha8Rng;
 use serde::{Deserialize, Serialize};
@@ -30,9 +31,6 @@ const FANOUT: u32 = 8;
 
 /// The timeout for a peer's reply.
 const PULL_TIMEOUT: Duration = Duration::from_millis(400);
-
-/// The number of entries up to which resending a version vector costs less than a round trip.
-const MAX_RESENT_ENTRIES: usize = 128;
 
 /// A request for the next chunk of links that have changes the requester has not seen.
 #[derive(Debug, Serialize, Deserialize)]
@@ -54,8 +52,16 @@ pub(super) async fn run(node: &Node, store: Store) -> Result<(), NodeError> {
     let mut rng = node.rng.clone();
     let session = rng.random();
     let interval = super::parameters::pull_interval(node.parameters());
+    let max_resent_entries = threshold!(node, "resent-entries", usual = 128, small = 1);
     for peer in node.peers.clone() {
-        let puller = Puller { peers: peers.clone(), peer, store: store.clone(), session, sent_version: None };
+        let puller = Puller {
+            peers: peers.clone(),
+            peer,
+            store: store.clone(),
+            session,
+            max_resent_entries,
+            sent_version: None,
+        };
         spawn(puller.run(interval, max_extra_delay(interval, node.peers.len()), ChaCha8Rng::from_rng(&mut rng)));
     }
     let peer_versions = Rc::new(RefCell::new(PeerVersions::default()));
@@ -81,6 +87,8 @@ struct Puller {
     peer: Arc<str>,
     store: Store,
     session: u32,
+    /// The number of entries up to which resending a version vector costs less than a round trip.
+    max_resent_entries: usize,
     /// The version vector that the peer is assumed to have.
     sent_version: Option<PeerVersion>,
 }
@@ -102,7 +110,7 @@ impl Puller {
         let full = self.sent_version.is_none();
         let mut sent_version = self.sent_version.take().unwrap_or_default();
         let result = self.pull_chunks(&mut sent_version, full).await;
-        if result.is_ok() || sent_version.vector.len() > MAX_RESENT_ENTRIES {
+        if result.is_ok() || sent_version.vector.len() > self.max_resent_entries {
             self.sent_version = Some(sent_version);
         }
         Ok(self.store.mark_seen(result?).await?)
@@ -116,6 +124,7 @@ impl Puller {
         loop {
             let request = Pull { seen: seen.clone(), full, session: self.session, after: last_code.clone() };
             let Some(chunk) = self.peers.request(&self.peer, request, timeout).await? else {
+                sometimes!("a restarted peer asks for the entire version vector");
                 seen.merge(&sent_version.vector);
                 full = true;
                 continue;

@@ -6,7 +6,7 @@ use proptest::prelude::*;
 use super::activity::PeerVersion;
 use super::clock::Timestamp;
 use super::link::{Link, Rank};
-use super::replica::{MAX_SORTED_CHANGES, Replica};
+use super::replica::{ChunkLimits, Replica};
 use super::version::{Actor, Dot, VersionVector};
 
 /// An operation on one replica of a link.
@@ -134,7 +134,7 @@ proptest! {
             for (code, link) in sources[0].links() {
                 prop_assert_eq!(&join(&pullers[0].link(code), link), &pullers[0].link(code));
             }
-            let missing_links = pullers[0].chunk_newer_than(&mut peer_version(pullers[0].version_vector()), None).links;
+            let missing_links = pullers[0].chunk_newer_than(&mut peer_version(pullers[0].version_vector()), None, ChunkLimits::USUAL).links;
             prop_assert!(missing_links.is_empty());
         }
     }
@@ -151,7 +151,7 @@ fn pull(destination: &mut Replica, source: &Replica) {
     let mut destination_version = peer_version(destination.version_vector());
     let mut last_code = None;
     loop {
-        let chunk = source.chunk_newer_than(&mut destination_version, last_code.as_deref());
+        let chunk = source.chunk_newer_than(&mut destination_version, last_code.as_deref(), ChunkLimits::USUAL);
         last_code = chunk.links.last().map(|(code, _)| code.clone());
         for (code, remote_link) in chunk.links {
             let merged_link = join(&destination.link(&code), &remote_link);
@@ -166,7 +166,7 @@ fn pull(destination: &mut Replica, source: &Replica) {
 
 #[test]
 fn a_pull_fetches_exactly_the_missing_links_of_a_small_or_a_large_backlog() {
-    let change_count = 2 * MAX_SORTED_CHANGES as u64;
+    let change_count = 2 * ChunkLimits::USUAL.sorted_changes as u64;
     let dot = |time| Dot { at: Timestamp(time), by: actor(0) };
     let mut source = Replica::default();
     for time in 1..=change_count {

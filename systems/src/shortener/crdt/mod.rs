@@ -42,6 +42,8 @@ pub use catalog::CRDT;
 use link::Rank;
 use store::Store;
 
+netsplit_runtime::hooks_of!("crdt");
+
 /// Serves links from this node's local replica.
 struct CrdtLinks {
     store: Store,

@@ -8,6 +8,7 @@ use std::collections::{BTreeMap, BTreeSet};
 use std::ops::Bound;
 use std::sync::Arc;
 
+use netsplit_runtime::{sometimes, threshold};
 use serde::{Deserialize, Serialize};
 use smol_str::SmolStr;
 
@@ -15,12 +16,27 @@ use super::activity::{ActivityLog, PeerVersion};
 use super::clock::Timestamp;
 use super::link::Link;
 use super::version::{Actor, Dot, VersionVector};
+use crate::node::Node;
 
-/// The maximum size of the links in one message, in bytes. A single link can exceed this limit.
-const MAX_CHUNK_BYTES: usize = 16 << 10;
+/// The limits on the computation of one chunk.
+#[derive(Clone, Copy, Debug)]
+pub(super) struct ChunkLimits {
+    /// The maximum size of the links in one message. A single link can exceed this limit.
+    pub(super) size_bytes: usize,
+    /// The most missing changes that a chunk sorts. Sorting a larger backlog again for each chunk would take quadratic time.
+    pub(super) sorted_changes: usize,
+}
 
-/// The most missing changes that a chunk sorts. Sorting a larger backlog again for each chunk would take quadratic time.
-pub(super) const MAX_SORTED_CHANGES: usize = 2048;
+impl ChunkLimits {
+    pub(super) const USUAL: ChunkLimits = ChunkLimits { size_bytes: 16 << 10, sorted_changes: 2048 };
+
+    pub(super) fn of(node: &Node) -> ChunkLimits {
+        ChunkLimits {
+            size_bytes: threshold!(node, "chunk-bytes", usual = ChunkLimits::USUAL.size_bytes, small = 512),
+            sorted_changes: threshold!(node, "sorted-changes", usual = ChunkLimits::USUAL.sorted_changes, small = 2),
+        }
+    }
+}
 
 /// A map from codes to links.
 type LinksByCode = BTreeMap<SmolStr, Arc<Link>>;
@@ -116,9 +132,14 @@ impl Replica {
 
     /// Returns the links with changes that `peer_version` does not cover. The chunk starts after the code `after_code`
     /// and holds as many links as fit in one message.
-    pub(super) fn chunk_newer_than(&self, peer_version: &mut PeerVersion, after_code: Option<&str>) -> Chunk {
+    pub(super) fn chunk_newer_than(
+        &self,
+        peer_version: &mut PeerVersion,
+        after_code: Option<&str>,
+        limits: ChunkLimits,
+    ) -> Chunk {
         let seen = self.version_newer_than(peer_version);
-        let codes: Box<dyn Iterator<Item = &str>> = match self.sort_missing_codes(peer_version, after_code) {
+        let codes: Box<dyn Iterator<Item = &str>> = match self.sort_missing_codes(peer_version, after_code, limits) {
             Some(codes) => Box::new(codes.into_iter()),
             None => Box::new(self.scan_missing_codes(&peer_version.vector, after_code)),
         };
@@ -128,7 +149,8 @@ impl Replica {
         for code in codes {
             let link = self.links[code].clone();
             size_bytes += code.len() + link.size_bytes();
-            if size_bytes > MAX_CHUNK_BYTES && !chunk.links.is_empty() {
+            if size_bytes > limits.size_bytes && !chunk.links.is_empty() {
+                sometimes!("a pull needs several chunks");
                 chunk.more = true;
                 break;
             }
@@ -138,12 +160,18 @@ impl Replica {
     }
 
     /// Finds the links that a peer is missing in the index. Returns `None` if the peer is too far behind.
-    fn sort_missing_codes(&self, peer_version: &mut PeerVersion, after_code: Option<&str>) -> Option<BTreeSet<&str>> {
+    fn sort_missing_codes(
+        &self,
+        peer_version: &mut PeerVersion,
+        after_code: Option<&str>,
+        limits: ChunkLimits,
+    ) -> Option<BTreeSet<&str>> {
         let mut codes = Vec::new();
         for (actor, covered_until) in self.activity.ahead_of(peer_version) {
             let Some(changes) = self.latest_changes.get(actor) else { continue };
             for (_, code) in changes.range((Bound::Excluded(covered_until), Bound::Unbounded)) {
-                if codes.len() == MAX_SORTED_CHANGES {
+                if codes.len() == limits.sorted_changes {
+                    sometimes!("a peer is too far behind for the index of changes");
                     return None;
                 }
                 codes.push(code.as_str());

@@ -6,12 +6,13 @@ use std::sync::{Arc, Mutex, MutexGuard};
 
 use netsplit_runtime::annotations::storage::Place;
 use netsplit_runtime::causes::{ItemOperations, Parents};
+use netsplit_runtime::{action, sometimes, threshold};
 use serde::{Deserialize, Serialize};
 
 use super::activity::PeerVersion;
 use super::clock::HybridClock;
 use super::link::Link;
-use super::replica::{Chunk, Replica};
+use super::replica::{Chunk, ChunkLimits, Replica};
 use super::variant::{MergeStrategy, VariantConfig};
 use super::version::{Actor, Dot, VersionVector};
 use crate::node::Node;
@@ -19,9 +20,6 @@ use crate::node::disk::DiskError;
 use crate::node::journal::{Journal, JournalError};
 use crate::node::monitor::states::StateLog;
 use crate::shortener::Unavailable;
-
-/// The journal is compacted when it has more than two records per link plus this many extra records.
-const COMPACTION_SLACK: usize = 1000;
 
 /// A journal record. Replay uses the last record of each link, and merges all version vectors.
 #[derive(Debug, Serialize, Deserialize)]
@@ -69,6 +67,9 @@ pub(super) struct Store {
     state: Arc<Mutex<StoreState>>,
     journal: Journal<Record>,
     config: VariantConfig,
+    chunk_limits: ChunkLimits,
+    /// The journal is compacted when it has more than two records per link plus this many extra records.
+    spare_records: usize,
     state_log: StateLog,
     /// The operation that made each change, for the debug log.
     changes: ItemOperations,
@@ -104,8 +105,18 @@ impl Store {
         }
         let local_actor = Actor::new(&node.id, incarnation);
         let state = StoreState { local_actor, clock, replica, record_count, sync_failed: false };
+        let chunk_limits = ChunkLimits::of(node);
+        let spare_records = threshold!(node, "spare-records", usual = 1000, small = 10);
         let changes = node.net.item_operations();
-        Ok(Store { state: Arc::new(Mutex::new(state)), journal, config, state_log, changes })
+        Ok(Store {
+            state: Arc::new(Mutex::new(state)),
+            journal,
+            config,
+            chunk_limits,
+            spare_records,
+            state_log,
+            changes,
+        })
     }
 
     /// Returns this replica's state for a link.
@@ -121,7 +132,7 @@ impl Store {
 
     /// Returns the next chunk of links that a peer with the version vector `peer_version` is missing.
     pub(super) fn chunk_newer_than(&self, peer_version: &mut PeerVersion, after_code: Option<&str>) -> Chunk {
-        self.state().replica.chunk_newer_than(peer_version, after_code)
+        self.state().replica.chunk_newer_than(peer_version, after_code, self.chunk_limits)
     }
 
     /// Durably updates a link under a new dot. The closure returns `Err` with its result if there is nothing to update.
@@ -236,7 +247,7 @@ impl Store {
     }
 
     fn append(&self, state: &mut StoreState, record: &Record) -> Result<(), DiskError> {
-        if state.sync_failed || state.record_count > 2 * state.replica.links().len() + COMPACTION_SLACK {
+        if state.sync_failed || state.record_count > 2 * state.replica.links().len() + self.spare_records {
             self.compact_journal(state)?;
         }
         self.journal.append(record)?;
@@ -244,8 +255,19 @@ impl Store {
         Ok(())
     }
 
+    /// Compacts the journal whenever a schedule asks for it.
+    pub(super) async fn compact_on_request(self) {
+        loop {
+            action!("compact").await;
+            if let Err(error) = self.compact_journal(&mut self.state()) {
+                tracing::warn!("could not compact the journal: {error}");
+            }
+        }
+    }
+
     /// Compacts the journal to one record per link, plus the version vector.
     fn compact_journal(&self, state: &mut StoreState) -> Result<(), DiskError> {
+        sometimes!("a node compacts its journal");
         let link_records =
             state.replica.links().iter().map(|(code, link)| Record::Link(code.to_string(), Link::clone(link)));
         let records: Vec<Record> = link_records.chain([Record::Seen(state.replica.version_vector().clone())]).collect();

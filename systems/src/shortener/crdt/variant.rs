@@ -7,7 +7,7 @@ use super::link::Rank;
 use super::store::Store;
 use super::{CrdtLinks, gossip};
 use crate::net::http;
-use crate::node::{Node, NodeFuture};
+use crate::node::{Node, NodeFuture, spawn};
 use crate::shortener::api;
 
 /// How a node combines a link from a peer with its local state.
@@ -39,6 +39,7 @@ pub(super) fn start(node: Node, config: VariantConfig) -> NodeFuture {
         let store = Store::open(&node, config)?;
         let create_rank = if node.parameters().0.contains(&FORMAT_10_BUGS) { Rank::Update } else { Rank::Initial };
         let router = api::router(CrdtLinks { store: store.clone(), create_rank });
+        spawn(store.clone().compact_on_request());
         try_join(gossip::run(&node, store), http::serve(&node.net, router)).await.map(|_| ())
     })
 }

@@ -50,6 +50,8 @@ pub use catalog::QUORUM;
 use coordinator::NoQuorumError;
 use register::Register;
 
+netsplit_runtime::hooks_of!("quorum");
+
 #[async_trait]
 impl Links for Register {
     async fn create(&self, code: &str, url: &str) -> Result<WriteResult, Unavailable> {

@@ -2,6 +2,8 @@
 
 use std::sync::Arc;
 
+use netsplit_runtime::sometimes;
+
 use super::coordinator::{Coordinator, NoQuorumError};
 use super::message::{Reply, Request};
 use super::quorums::Quorum;
@@ -66,7 +68,8 @@ impl Register {
             && !has_enough_holders
         {
             tracing::debug!("writes the highest version back, because it came only from {}", holders.join(", "));
-            self.store(code, value.clone()).await?;
+            sometimes!("a read writes a version back");
+            self.store(code, value.clone()).await.inspect_err(|_| sometimes!("the write-back of a read fails"))?;
         }
         Ok(highest)
     }

@@ -7,6 +7,7 @@ use std::collections::BTreeMap;
 use std::sync::{Arc, Mutex, MutexGuard};
 
 use netsplit_runtime::annotations::storage::Place;
+use netsplit_runtime::sometimes;
 use serde::{Deserialize, Serialize};
 
 use super::message::{Reply, Request};
@@ -48,6 +49,7 @@ impl Replica {
         let (journal, records) = Journal::open(disk, "links")?;
         let mut links = LinkMap::new();
         for record in records {
+            sometimes!(!is_newer(&links, &record), "recovery skips an outdated record");
             insert_if_newer(&mut links, record);
         }
         let state_log = StateLog::default();
@@ -119,6 +121,8 @@ impl Replica {
             if self.accepts(&links, &record) {
                 state_log.report_value(&record.code, Some(record.held.describe(self.version_source)));
                 links.insert(record.code, record.held);
+            } else {
+                sometimes!("a newer version arrives during a sync");
             }
         }
         Ok(())

@@ -11,8 +11,9 @@ mod variant;
 
 use ::redis::{Cmd, Pipeline, cmd, pipe};
 use async_trait::async_trait;
+use netsplit_runtime::sometimes;
 
-use super::api::{MAX_CAS_ATTEMPTS, contention_error};
+use super::api::contention_error;
 use super::redis_pool::{Pool, PooledConnection, as_unknown_outcome, map_error_to_no_effect};
 use super::transaction::{TransactionView, Write, accessed_codes};
 use super::{
@@ -24,11 +25,15 @@ pub use crate::compat::in_shortener_redis::*;
 pub use catalog::REDIS;
 use variant::{Cache, VariantConfig};
 
+netsplit_runtime::hooks_of!("redis");
+
 /// A link store that is backed by Redis.
 pub(crate) struct RedisLinks {
     pool: Pool,
     cache: Option<Cache>,
     config: VariantConfig,
+    /// The number of times that a conditional write is tried while other clients change its link.
+    max_attempts: usize,
 }
 
 #[async_trait]
@@ -159,7 +164,7 @@ impl RedisLinks {
     ) -> Result<WriteResult, Unavailable> {
         let key = link_key(code);
         let mut connection = self.pool.acquire().await?;
-        for _ in 0..MAX_CAS_ATTEMPTS {
+        for _ in 0..self.max_attempts {
             let mut read_command = cmd("GET");
             read_command.arg(&key);
             // Deliberate bug in `redis-cas-race`.
@@ -179,7 +184,8 @@ impl RedisLinks {
             }
         }
         connection.release();
-        Err(contention_error(code))
+        sometimes!("a compare-and-set gives up");
+        Err(contention_error(code, self.max_attempts))
     }
 
     /// Like [`Links::compare_and_set_fenced`], but the comparison is optional.
@@ -192,7 +198,7 @@ impl RedisLinks {
     ) -> Result<Result<FencedWriteResult, Option<String>>, Unavailable> {
         let keys = [&link_key(code), &token_key(code)];
         let mut connection = self.pool.acquire().await?;
-        for _ in 0..MAX_CAS_ATTEMPTS {
+        for _ in 0..self.max_attempts {
             let (target, newest_token): (Option<String>, Option<u64>) =
                 watch_and_read(&mut connection, &keys, cmd("MGET").arg(&keys)).await?;
             let rejection = match (target, newest_token) {
@@ -214,7 +220,7 @@ impl RedisLinks {
             }
         }
         connection.release();
-        Err(contention_error(code))
+        Err(contention_error(code, self.max_attempts))
     }
 
     async fn increment_count(&self, code: &str) -> Result<(), Unavailable> {

@@ -4,6 +4,8 @@ use std::collections::BTreeMap;
 use std::sync::Mutex;
 use std::time::Duration;
 
+use netsplit_runtime::threshold;
+
 use super::RedisLinks;
 use crate::annotations::storage::StoredValue;
 use crate::net::http;
@@ -36,7 +38,9 @@ pub(super) fn start(node: Node, config: VariantConfig) -> NodeFuture {
         let state_log = StateLog::new(&node.id, &node.board);
         // Deliberate bug in `redis-stale-cache`.
         let cache = (!config.always_read_redis).then(|| Cache { urls: Mutex::default(), state_log });
-        let links = RedisLinks { pool: Pool::new(&node, timeout * node.net.timeout_scale()), cache, config };
+        let pool = Pool::new(&node, timeout * node.net.timeout_scale());
+        let max_attempts = threshold!(&node, "cas-attempts", usual = api::MAX_CAS_ATTEMPTS, small = 2);
+        let links = RedisLinks { pool, cache, config, max_attempts };
         http::serve(&node.net, api::router(links)).await
     })
 }

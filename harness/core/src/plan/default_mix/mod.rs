@@ -1,11 +1,11 @@
 //! Chooses the workload and the faults for each seed when a command names only the system. The chosen faults are those
 //! that the system claims to tolerate. Ping-pong and the link shorteners also get partitions and crashes.
 //!
-//! A bug often appears only with a specific workload and a specific kind of fault. Consecutive seeds therefore rotate
-//! through the workloads and, in a cycle of another length, through the main faults. Late messages, clock skew, slow
-//! disks and idle periods are added at random. A real server gets other faults on each *visit* to a workload, and an
+//! A bug often appears only with a specific workload and a specific kind of fault, in a world with slow disks or small
+//! thresholds. `choose_config` makes all these choices. A real server gets other faults on each *visit* to a workload, and an
 //! application gets one scenario of a few faults per seed.
 
+mod choices;
 mod nemeses;
 mod size;
 #[cfg(test)]
@@ -15,22 +15,25 @@ mod workloads;
 use std::time::Duration;
 
 use netsplit_nemesis::Nemesis;
-use netsplit_nemesis::application::APPLICATION;
+use netsplit_nemesis::application::{APPLICATION, COMMAND};
 use netsplit_nemesis::crash::CRASH;
+use netsplit_nemesis::hooks::THRESHOLDS;
 use netsplit_nemesis::partition::PARTITION;
 use netsplit_nemesis::swarm::SWARM;
 use netsplit_runtime::system::{Offer, System};
-use netsplit_workloads::Workload;
 
 use crate::config::{ProgramCluster, drills};
 use crate::deployment;
+use crate::hooks::Hooks;
 use crate::plan::Config;
 use crate::registry::Registry;
-use nemeses::{nemeses_for_seed, server_nemeses, tolerates_all, with_interleaving};
+#[doc(hidden)]
+pub use choices::{Given, choose_config};
+use nemeses::tolerates_all;
+pub(crate) use size::is_example;
 #[doc(hidden)]
 pub use size::{example_duration, example_nodes};
 pub(crate) use workloads::can_confirm;
-use workloads::substitute_extended_workload;
 pub use workloads::{
     describe_untestable_model, rotated_workloads, workload_for_model, workload_rotation, workloads_for_model,
 };
@@ -43,36 +46,11 @@ pub fn choose_workload_and_nemeses(
     seed: u64,
     overrides: (Option<&str>, Option<&str>),
 ) -> (String, String) {
-    let rotation = workload_rotation(registry, system, overrides.1.is_some());
-    let rotation_len = rotation.len().max(1) as u64;
-    let slot = usize::try_from(seed % rotation_len).expect("there are few workloads");
-    // If the system supports no workload, the error is reported when the plan is generated.
-    let workload_name =
-        rotation.get(slot).map_or_else(|| Config::default().workload, |workload| workload.name.to_owned());
-    let count_slots =
-        |rotation: &[&Workload]| rotation.iter().filter(|workload| workload.name == workload_name).count() as u64;
-    let (visit_index, workload_count) = if overrides.0.is_some() {
-        (seed, 1)
-    } else {
-        (seed / rotation_len * count_slots(&rotation) + count_slots(&rotation[..slot]), rotation_len)
-    };
-    let workload_name = substitute_extended_workload(registry, system, &workload_name, visit_index);
-    let is_server = registry.node_kind().settings().uses_server_fault_mix;
-    let select_nemeses = || {
-        if is_server {
-            server_nemeses(system, visit_index)
-        } else {
-            nemeses_for_seed(registry, system, seed, workload_count)
-        }
-    };
-    let default_nemeses = || {
-        if uses_application_faults(registry) {
-            APPLICATION.name.to_owned()
-        } else {
-            with_interleaving(system, seed, select_nemeses())
-        }
-    };
-    (overrides.0.map_or(workload_name, str::to_owned), overrides.1.map_or_else(default_nemeses, str::to_owned))
+    let (workload, nemesis) = overrides;
+    let given =
+        Given { workload: workload.map(str::to_owned), nemesis: nemesis.map(str::to_owned), ..Given::default() };
+    let config = choose_config(registry, system, seed, &given, &Config::default());
+    (config.workload, config.nemesis)
 }
 
 /// Returns whether the default faults are the scenarios of the `application` nemesis.
@@ -134,6 +112,23 @@ pub fn campaign_nemeses(system: &System) -> Vec<String> {
     [SWARM.name].iter().chain(non_swarm_nemeses).map(|names| (*names).to_owned()).collect()
 }
 
+/// Like [`campaign_nemeses`], with the conditions that `choose_config` adds for a Rust system.
+fn rust_campaign_nemeses(system: &System, hooks: &Hooks) -> Vec<String> {
+    let scenarios: &[&str] = if system.leads {
+        &["depose", "blackout,disk-speeds", "chain"]
+    } else {
+        &["partition,disk-speeds", "blackout,disk-speeds", "mid-write,late,lull", "chain"]
+    };
+
+    let with_hooks = |scenario: &&str| {
+        let mut names = vec![*scenario];
+        names.extend((!hooks.thresholds.is_empty()).then_some(THRESHOLDS.name));
+        names.extend((!hooks.actions.is_empty()).then_some(COMMAND.name));
+        names.join(",")
+    };
+    std::iter::once(SWARM.name.to_owned()).chain(scenarios.iter().map(with_hooks)).collect()
+}
+
 /// Returns the default nemeses of a campaign for `system` in `registry`.
 pub fn default_campaign_nemeses(registry: &Registry, system: &System) -> Vec<String> {
     if uses_application_faults(registry) {
@@ -141,7 +136,10 @@ pub fn default_campaign_nemeses(registry: &Registry, system: &System) -> Vec<Str
     }
 
     // A swarm has only the faults that the system claims to tolerate.
-    let mut nemeses = campaign_nemeses(system);
+    let mut nemeses = match registry.cluster() {
+        Some(_) => campaign_nemeses(system),
+        None => rust_campaign_nemeses(system, registry.hooks(system)),
+    };
     let required = required_faults(registry, system);
     if !tolerates_all(system, &[], required.iter()) {
         nemeses.push(required.iter().map(|nemesis| nemesis.name).collect::<Vec<_>>().join(","));

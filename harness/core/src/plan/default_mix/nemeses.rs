@@ -1,6 +1,7 @@
-//! Chooses the nemeses for each seed, among the nemeses that the system claims to tolerate.
+//! Lists the main faults of consecutive seeds, and limits them to those that a system claims to tolerate.
 
 use netsplit_nemesis::application::{BLACK_HOLE, RESET};
+use netsplit_nemesis::chain::CHAIN;
 use netsplit_nemesis::crash::{CRASH, FAST_RESTART, STAGGERED_RESTART};
 use netsplit_nemesis::depose::DEPOSE;
 use netsplit_nemesis::disk::FAILED_SYNC;
@@ -18,9 +19,7 @@ use netsplit_nemesis::skew::SKEW;
 use netsplit_nemesis::swarm::SWARM;
 use netsplit_nemesis::uneven_disks::{BUSY_DISKS, UNEVEN_DISKS};
 use netsplit_nemesis::{NONE, Nemesis};
-use netsplit_runtime::node::rng::labeled_rng;
-use netsplit_runtime::system::{Offer, System};
-use rand::Rng;
+use netsplit_runtime::system::{Claim, Offer, System};
 
 use super::required_faults;
 use crate::plan::faults::is_mixed_by_default;
@@ -31,8 +30,8 @@ const MAIN_FAULTS: &[&[Nemesis]] = &[
     &[PARTITION, CRASH],
     // A write reaches only a few nodes.
     &[MID_WRITE, PARTITION],
-    // A premature acknowledgment is lost.
-    &[BLACKOUT],
+    // A premature acknowledgment is lost, or one that followed a failed sync.
+    &[BLACKOUT, FAILED_SYNC],
     // A protocol stops between two steps.
     &[MID_MESSAGE],
     // A node assumes that no time has passed.
@@ -40,6 +39,8 @@ const MAIN_FAULTS: &[&[Nemesis]] = &[
     // The node with the newest data is not the first to return.
     &[STAGGERED_RESTART],
     &[MID_WRITE, RESET, BLACK_HOLE],
+    // A fault meets the recovery from the previous fault.
+    &[CHAIN],
     &[BLACKOUT],
     // A process restarts before its failure is detected, or assumes that its sync succeeded.
     &[FAST_RESTART, POWER_LOSS, FAILED_SYNC],
@@ -58,6 +59,7 @@ const MAIN_LEADER_FAULTS: &[&[Nemesis]] = &[
     &[MID_WRITE, RESET, BLACK_HOLE],
     &[POWER_LOSS, FAILED_SYNC],
     &[DEPOSE, FAST_RESTART],
+    &[CHAIN],
     &[BLACKOUT],
     &[SWARM],
     &[NONE],
@@ -73,10 +75,6 @@ const CRASH_ONLY_FAULTS: &[&[Nemesis]] = &[
     &[SWARM],
     &[NONE],
 ];
-
-/// The nemeses that barely slow a system down, and therefore hide no bug that the main faults would expose. Each one
-/// joins the main faults in this percentage of the runs.
-const BACKGROUND_FAULTS: [(&Nemesis, u32); 3] = [(&LATE_MESSAGES, 60), (&SKEW, 60), (&IDLE_PERIODS, 30)];
 
 /// The faults for real servers, one entry per visit. Each run takes seconds, so the faults that break the most servers
 /// come first. The number of entries is odd, so that each entry runs with and without `interleave`.
@@ -111,36 +109,44 @@ pub(super) fn server_nemeses(system: &System, visit_index: u64) -> String {
     join_tolerated_nemeses(system, &[], SERVER_FAULTS[index].iter())
 }
 
-/// Returns the nemeses for `seed`, limited to the required faults and those that the system claims to tolerate. The
-/// workloads repeat after `workload_count` seeds. Seed 0 is the run that a new user reads, so it has only its main faults.
-pub(super) fn nemeses_for_seed(registry: &Registry, system: &System, seed: u64, workload_count: u64) -> String {
-    let required = required_faults(registry, system);
-    let rng = &mut labeled_rng(seed, "default faults");
+/// The faults that one run may have: the required faults, and those that the system claims to tolerate.
+pub(super) struct FaultScope<'a> {
+    registry: &'a Registry,
+    system: &'a System,
+    /// The claim to which the run keeps, if that claim holds under crashes but not under partitions.
+    crash_claim: Option<&'static Claim>,
+}
 
-    let crash_claim = system.claim_under(CRASH.families).filter(|claim| !claim.covers(PARTITION.name));
-    let gets_partitions = tolerates_all(system, required, [PARTITION].iter());
-    let crash_claim = crash_claim.filter(|_| !gets_partitions || seed > 0 && rng.random());
-    let table = match crash_claim {
-        Some(_) => CRASH_ONLY_FAULTS,
-        None if system.leads => MAIN_LEADER_FAULTS,
-        None => MAIN_FAULTS,
-    };
-    let is_allowed = |nemesis: &&Nemesis| {
-        let is_in_scope = |family| crash_claim.is_none_or(|claim| claim.covers(family));
-        nemesis.families.iter().all(|family| is_mixed_by_default(registry, family) && is_in_scope(family))
-            && tolerates_all(system, required, [*nemesis].into_iter())
-    };
-
-    let entries: Vec<_> = table.iter().filter(|faults| faults.iter().any(|nemesis| is_allowed(&nemesis))).collect();
-    let Some(main_faults) = entries.get(staggered_index(seed, entries.len(), workload_count)) else {
-        return SWARM.name.to_owned();
-    };
-
-    let mut faults: Vec<&Nemesis> = main_faults.iter().collect();
-    if seed > 0 && ![NONE.name, SWARM.name].contains(&faults[0].name) {
-        faults.extend(background_faults(rng, system, main_faults));
+impl<'a> FaultScope<'a> {
+    /// A system can claim more under crashes alone than under partitions. `prefers_crashes` chooses that claim.
+    pub(super) fn new(registry: &'a Registry, system: &'a System, prefers_crashes: bool) -> FaultScope<'a> {
+        let gets_partitions = tolerates_all(system, required_faults(registry, system), [PARTITION].iter());
+        let crash_claim = system.claim_under(CRASH.families).filter(|claim| !claim.covers(PARTITION.name));
+        FaultScope { registry, system, crash_claim: crash_claim.filter(|_| !gets_partitions || prefers_crashes) }
     }
-    join_tolerated_nemeses(system, required, faults.into_iter().filter(is_allowed))
+
+    /// Returns the main faults of `seed`, given that the workloads repeat after `workload_count` seeds.
+    pub(super) fn main_faults(&self, seed: u64, workload_count: u64) -> &'static [Nemesis] {
+        let table = match self.crash_claim {
+            Some(_) => CRASH_ONLY_FAULTS,
+            None if self.system.leads => MAIN_LEADER_FAULTS,
+            None => MAIN_FAULTS,
+        };
+        let entries: Vec<_> = table.iter().filter(|faults| faults.iter().any(|fault| self.allows(fault))).collect();
+        entries.get(staggered_index(seed, entries.len(), workload_count)).map_or(&[SWARM], |faults| faults)
+    }
+
+    /// Joins the names of the nemeses that the run may have.
+    pub(super) fn join_allowed(&self, nemeses: &[&Nemesis]) -> String {
+        let allowed = nemeses.iter().copied().filter(|nemesis| self.allows(nemesis));
+        join_tolerated_nemeses(self.system, required_faults(self.registry, self.system), allowed)
+    }
+
+    fn allows(&self, nemesis: &Nemesis) -> bool {
+        let is_in_scope = |family| self.crash_claim.is_none_or(|claim| claim.covers(family));
+        nemesis.families.iter().all(|family| is_mixed_by_default(self.registry, family) && is_in_scope(family))
+            && tolerates_all(self.system, required_faults(self.registry, self.system), [nemesis].into_iter())
+    }
 }
 
 /// Returns the index of `seed` in a cycle of `length`. The cycle skips an entry whenever it would start to repeat
@@ -150,20 +156,6 @@ fn staggered_index(seed: u64, length: usize, other_length: u64) -> usize {
     let mut multiples = (1..=length).map(|factor| factor * other_length);
     let period = multiples.find(|multiple| multiple.is_multiple_of(length)).expect("the last multiple qualifies");
     usize::try_from((seed % length + seed / period % length) % length).expect("the index is small")
-}
-
-/// Chooses the nemeses that accompany `main_faults`. Slow disks expose nodes that do not wait for a sync. A system with
-/// a leader gets them only with power loss, because a leader that waits for its disk sends late heartbeats.
-fn background_faults(rng: &mut impl Rng, system: &System, main_faults: &[Nemesis]) -> Vec<&'static Nemesis> {
-    let chosen = BACKGROUND_FAULTS.into_iter().filter(|(_, percent)| rng.random_ratio(*percent, 100));
-    let mut faults: Vec<&Nemesis> = chosen.map(|(nemesis, _)| nemesis).collect();
-
-    if system.leads {
-        faults.extend(has_family(main_faults, POWER_LOSS.name).then_some(&BUSY_DISKS));
-    } else if rng.random() {
-        faults.push(&UNEVEN_DISKS);
-    }
-    faults
 }
 
 /// Adds the `interleave` nemesis on odd seeds, so that every other run of real programs varies the thread order.
@@ -217,6 +209,6 @@ fn swarm_or_none(system: &System) -> &'static str {
     if families.all(|family| *family == NONE.name) { NONE.name } else { SWARM.name }
 }
 
-fn has_family(faults: &[Nemesis], family: &str) -> bool {
-    faults.iter().any(|nemesis| nemesis.families.contains(&family))
+pub(super) fn has_family<'n>(faults: impl IntoIterator<Item = &'n Nemesis>, family: &str) -> bool {
+    faults.into_iter().any(|nemesis| nemesis.families.contains(&family))
 }

@@ -5,7 +5,6 @@ use std::time::Duration;
 
 use netsplit_runtime::node::rng::labeled_rng;
 use netsplit_runtime::system::parameters::Value;
-use rand::Rng;
 use rand::seq::IndexedRandom;
 
 use crate::plan::Config;
@@ -16,12 +15,19 @@ use crate::system_name::SystemName;
 const NODE_COUNTS: [usize; 5] = [3, 3, 3, 4, 5];
 
 /// Short runs cover more combinations of workload and faults. Long runs have longer chains of faults, and longer logs.
-const DURATIONS: [Duration; 2] = [Duration::from_secs(15), Duration::from_secs(30)];
+const DURATIONS_SECS: [u64; 3] = [20, 20, 30];
 
-/// Returns the length of the main phase for `seed`, if `system` names an example system. Seed 0 is short.
+/// The length of seed 0, which is the run that a new user reads.
+const FIRST_DURATION_SECS: u64 = 15;
+
+/// Returns the length of the main phase for `seed`, if `system` names an example system.
 pub fn example_duration(registry: &Registry, system: &str, seed: u64) -> Option<Duration> {
-    let is_long = seed > 0 && labeled_rng(seed, "default duration").random_ratio(1, 3);
-    is_example(registry, system).then_some(DURATIONS[usize::from(is_long)])
+    let drawn_secs = *DURATIONS_SECS.choose(&mut labeled_rng(seed, "default duration"))?;
+    is_example(registry, system).then_some(Duration::from_secs(if seed == 0 {
+        FIRST_DURATION_SECS
+    } else {
+        drawn_secs
+    }))
 }
 
 /// Returns the number of nodes for `seed`, if `system` names an example system that means the same at every size.
@@ -42,7 +48,7 @@ pub fn example_nodes(registry: &Registry, system: &str, seed: u64) -> Option<usi
     NODE_COUNTS.choose(&mut labeled_rng(seed, "default nodes")).copied()
 }
 
-fn is_example(registry: &Registry, system: &str) -> bool {
+pub(crate) fn is_example(registry: &Registry, system: &str) -> bool {
     let name = SystemName::parse(system).base;
     match (registry.system(name), Registry::builtin().system(name)) {
         (Ok(system), Ok(example)) => std::ptr::eq(system, example),

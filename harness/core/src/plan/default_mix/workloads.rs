@@ -6,17 +6,52 @@ use netsplit_workloads::lock::{LOCK, LOCK_DELETE};
 use netsplit_workloads::quiet::covers_whole_api;
 use netsplit_workloads::{Workload, set_rmw};
 
+use super::Given;
 use crate::model::Model;
+use crate::plan::Config;
 use crate::registry::Registry;
+
+/// The workload of one seed, and its place in the rotation.
+pub(super) struct WorkloadTurn {
+    pub(super) name: String,
+    /// The number of earlier seeds that have this workload.
+    pub(super) visit_index: u64,
+    /// The number of seeds after which the workloads repeat.
+    pub(super) cycle_length: u64,
+}
+
+impl WorkloadTurn {
+    pub(super) fn new(
+        registry: &Registry,
+        system: &System,
+        seed: u64,
+        given: &Given,
+        model: Option<Model>,
+    ) -> WorkloadTurn {
+        let suitable_workload = || workload_for_model(registry, system, seed, model?).map(str::to_owned);
+        if let Some(name) = given.workload.clone().or_else(suitable_workload) {
+            return WorkloadTurn { name, visit_index: seed, cycle_length: 1 };
+        }
+
+        let rotation = workload_rotation(registry, system, given.nemesis.is_some());
+        let cycle_length = rotation.len().max(1) as u64;
+        let slot = usize::try_from(seed % cycle_length).expect("there are few workloads");
+        // If the system supports no workload, the error is reported when the plan is generated.
+        let name = rotation.get(slot).map_or_else(|| Config::default().workload, |workload| workload.name.to_owned());
+
+        let count_slots = |slots: &[&Workload]| slots.iter().filter(|workload| workload.name == name).count() as u64;
+        let visit_index = seed / cycle_length * count_slots(&rotation) + count_slots(&rotation[..slot]);
+        WorkloadTurn {
+            name: substitute_extended_workload(registry, system, &name, visit_index),
+            visit_index,
+            cycle_length,
+        }
+    }
+}
 
 /// Returns the extended version of the workload `name` if it is due on this visit and the system supports it. Otherwise
 /// returns `name`.
-pub(super) fn substitute_extended_workload(
-    registry: &Registry,
-    system: &System,
-    name: &str,
-    visit_index: u64,
-) -> String {
+fn substitute_extended_workload(registry: &Registry, system: &System, name: &str, visit_index: u64) -> String {
     let is_due = |(base_workload, extended_workload, due_visit): &&(Workload, Workload, u64)| {
         base_workload.name == name
             && visit_index % 3 == *due_visit
@@ -27,7 +62,7 @@ pub(super) fn substitute_extended_workload(
 
 /// Each entry lists a base workload, its extended version with additional operations, and the visit (modulo 3) on which
 /// the extended version runs.
-const EXTENDED_WORKLOADS: [(Workload, Workload, u64); 2] = [(COUNTER, COUNTER_RETARGET, 2), (LOCK, LOCK_DELETE, 1)];
+const EXTENDED_WORKLOADS: [(Workload, Workload, u64); 2] = [(COUNTER, COUNTER_RETARGET, 1), (LOCK, LOCK_DELETE, 0)];
 
 /// Returns the order in which workloads rotate. A config lists its own workloads, and a command that names its faults
 /// keeps its workloads across releases. Otherwise, the second seed tests the whole API.

@@ -113,6 +113,10 @@ impl InvariantMonitor {
         self.lock_state().annotations.quorum_sizes = Some(QuorumSizes { read, write });
     }
 
+    pub(crate) fn report_mark(&self, name: &'static str) {
+        self.lock_state().annotations.marks.insert(name, true);
+    }
+
     /// Reports that the nodes exchange only gossip, whose messages have no name on the wire.
     #[doc(hidden)]
     pub fn report_gossip(&self) {

@@ -6,11 +6,14 @@
 mod freeze;
 
 use std::cell::{Cell, RefCell};
+use std::collections::BTreeMap;
 use std::future::{Future, pending};
 use std::rc::{Rc, Weak};
+use std::sync::Arc;
 use std::time::Duration;
 
 use tokio::runtime::Handle;
+use tokio::sync::Notify;
 use tokio::task::{LocalEnterGuard, LocalSet};
 use tokio::time::Instant;
 use turmoil::net::TcpStream;
@@ -42,6 +45,8 @@ pub struct Process {
     has_ungated_traffic: Cell<bool>,
     /// The connections that a crash has dropped so far, or `None` before the crash.
     crashed_connections: RefCell<Option<Vec<TcpStream>>>,
+    /// The signal of each action that the node has waited for.
+    actions: RefCell<BTreeMap<&'static str, Arc<Notify>>>,
 }
 
 impl Process {
@@ -67,6 +72,7 @@ impl Process {
             freeze: RefCell::default(),
             has_ungated_traffic: Cell::default(),
             crashed_connections: RefCell::default(),
+            actions: RefCell::default(),
         });
 
         PROCESSES.with_borrow_mut(|processes| {
@@ -107,6 +113,15 @@ impl Process {
             output = main_task => output,
             output = self.local_tasks.run_until(pending()) => output,
         }
+    }
+
+    pub(crate) fn action_signal(&self, name: &'static str) -> Arc<Notify> {
+        self.actions.borrow_mut().entry(name).or_default().clone()
+    }
+
+    /// Tells the node to perform the action `name`. Returns `false` if the node has never waited for it.
+    pub fn start_action(&self, name: &str) -> bool {
+        self.actions.borrow().get(name).inspect(|signal| signal.notify_one()).is_some()
     }
 
     fn has_tokio_tasks(&self) -> bool {

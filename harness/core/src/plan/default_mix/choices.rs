@@ -1,0 +1,132 @@
+//! Makes every choice of a seed that a command has left open.
+
+use std::time::Duration;
+
+use netsplit_nemesis::application::{APPLICATION, COMMAND};
+use netsplit_nemesis::disk_speeds::DISK_SPEEDS;
+use netsplit_nemesis::hooks::THRESHOLDS;
+use netsplit_nemesis::idle_periods::IDLE_PERIODS;
+use netsplit_nemesis::message_faults::LATE_MESSAGES;
+use netsplit_nemesis::power::POWER_LOSS;
+use netsplit_nemesis::skew::SKEW;
+use netsplit_nemesis::swarm::SWARM;
+use netsplit_nemesis::{NONE, Nemesis};
+use netsplit_runtime::node::rng::labeled_rng;
+use netsplit_runtime::system::System;
+use rand::Rng;
+use rand::seq::IndexedRandom;
+
+use super::nemeses::{FaultScope, has_family, server_nemeses, with_interleaving};
+use super::size::{example_duration, example_nodes};
+use super::workloads::WorkloadTurn;
+use super::{default_duration, default_load, uses_application_faults};
+use crate::plan::Config;
+use crate::registry::Registry;
+use crate::system_name::SystemName;
+
+/// The settings that a command gives. The seed chooses the others.
+#[derive(Clone, Debug, Default)]
+#[non_exhaustive]
+pub struct Given {
+    /// See [`Config::workload`].
+    pub workload: Option<String>,
+    /// See [`Config::nemesis`].
+    pub nemesis: Option<String>,
+    /// See [`Config::nodes`].
+    pub nodes: Option<usize>,
+    /// See [`Config::time_limit`].
+    pub time_limit: Option<Duration>,
+    /// See [`Config::clients`].
+    pub clients: Option<usize>,
+    /// See [`Config::rate`].
+    pub rate: Option<u32>,
+}
+
+impl From<&Config> for Given {
+    fn from(config: &Config) -> Given {
+        Given {
+            workload: Some(config.workload.clone()),
+            nemesis: Some(config.nemesis.clone()),
+            nodes: Some(config.nodes),
+            time_limit: Some(config.time_limit),
+            clients: Some(config.clients),
+            rate: Some(config.rate),
+        }
+    }
+}
+
+/// The equally likely numbers of clients. Few clients leave long silences, and many clients race for the same keys.
+const CLIENT_COUNTS: [usize; 4] = [5, 10, 10, 20];
+
+/// The equally likely numbers of operations per second.
+const RATES: [u32; 4] = [40, 70, 70, 140];
+
+/// Returns `base` with the `given` settings, and with the choices of `seed` for the others.
+pub fn choose_config(registry: &Registry, system: &System, seed: u64, given: &Given, base: &Config) -> Config {
+    let rng = &mut labeled_rng(seed, "default faults");
+
+    // Consecutive seeds rotate through the workloads that can test the model.
+    let turn = WorkloadTurn::new(registry, system, seed, given, SystemName::parse(&base.system).model);
+
+    // They rotate through the main faults in a cycle of another length, so that every pair occurs.
+    let scope = FaultScope::new(registry, system, seed > 0 && rng.random_ratio(6, 10));
+    let mut faults: Vec<&Nemesis> = scope.main_faults(seed, turn.cycle_length).iter().collect();
+
+    // Seed 0 is the run that a new user reads, and a run without faults must answer every request.
+    let has_default_faults = given.nemesis.is_none() && registry.cluster().is_none();
+    let varies_world = seed > 0 && faults[0].name != NONE.name;
+
+    // These barely slow a system down, so they hide no bug that the main faults would expose.
+    if varies_world && faults[0].name != SWARM.name {
+        faults.extend(rng.random_ratio(6, 10).then_some(&LATE_MESSAGES));
+        faults.extend(rng.random_ratio(6, 10).then_some(&SKEW));
+        faults.extend(rng.random_ratio(3, 10).then_some(&IDLE_PERIODS));
+
+        // Slow disks expose nodes that do not wait for a sync. They depose a leader, which hides its other bugs.
+        let has_power_loss = has_family(faults.iter().copied(), POWER_LOSS.name);
+        let slow_disk_tenths = if system.leads && !has_power_loss { 2 } else { 7 };
+        faults.extend(rng.random_ratio(slow_disk_tenths, 10).then_some(&DISK_SPEEDS));
+    }
+    let mut nemesis = scope.join_allowed(&faults);
+
+    // The system's own code declares its thresholds and its actions.
+    let hooks = registry.hooks(system);
+    if varies_world && !hooks.thresholds.is_empty() {
+        nemesis = format!("{nemesis},{}", THRESHOLDS.name);
+    }
+    if varies_world && !hooks.actions.is_empty() && rng.random_ratio(3, 10) {
+        nemesis = format!("{nemesis},{}", COMMAND.name);
+    }
+
+    // Real programs are too slow for so many combinations, so they follow shorter lists.
+    if registry.node_kind().settings().uses_server_fault_mix {
+        nemesis = server_nemeses(system, turn.visit_index);
+    }
+    let nemesis = match &given.nemesis {
+        Some(nemesis) => nemesis.clone(),
+        None if uses_application_faults(registry) => APPLICATION.name.to_owned(),
+        None => with_interleaving(system, seed, nemesis),
+    };
+
+    // The load varies for every Rust system, but the size varies only for the examples.
+    let (mut clients, mut rate) = default_load(registry, system, seed, &nemesis);
+    if has_default_faults && varies_world {
+        clients = *CLIENT_COUNTS.choose(rng).expect("the list is not empty");
+        rate = *RATES.choose(rng).expect("the list is not empty");
+    }
+    let nodes = example_nodes(registry, system.name, seed).filter(|_| has_default_faults);
+    let time_limit = example_duration(registry, system.name, seed).filter(|_| has_default_faults);
+
+    Config {
+        workload: turn.name,
+        nodes: given.nodes.or(nodes).unwrap_or(base.nodes),
+        time_limit: given
+            .time_limit
+            .or(time_limit)
+            .unwrap_or_else(|| default_duration(registry, system, seed, &nemesis)),
+        clients: given.clients.unwrap_or(clients),
+        rate: given.rate.unwrap_or(rate),
+        nemesis,
+        ..base.clone()
+    }
+}
