@@ -33,6 +33,9 @@ pub const LINK_API: Workload = Workload {
     pure: |op| op.f == "read" || quiet::is_read_only(op),
 };
 
+/// The requests that only the example systems must handle, because no other [`Offer`] promises them.
+pub const EXAMPLE_API: Offer = Offer::Other("every precondition");
+
 /// Each link gets few requests, so that many of them find it absent.
 const ROTATION: KeyRotation = KeyRotation { active_keys: 3, ops_per_key: 15 };
 
@@ -67,11 +70,16 @@ fn generate(rng: &mut ChaCha8Rng, shape: &WorkloadShape) -> Vec<Script> {
 
 /// Returns whether a system handles a request as the specification describes it.
 fn is_offered(op: &Op, offers: &[Offer]) -> bool {
+    let has_with_example_api = |offer| offers.contains(&EXAMPLE_API) && offers.contains(&offer);
     match op.request() {
         "claim" => offers.contains(&Offer::Claim),
         "write" => offers.contains(&Offer::Retarget) && !offers.contains(&UPSERTS),
         "cas" => offers.contains(&Offer::CompareAndSet),
         "delete" => offers.contains(&Offer::Delete),
+        "delete-if" => has_with_example_api(Offer::Delete),
+        "write-unless" => has_with_example_api(Offer::CompareAndSet),
+        "fenced-cas" => has_with_example_api(Offer::Locks),
+        "txn-write" => has_with_example_api(Offer::Transactions),
         "clicks" => offers.contains(&Offer::Count),
         _ => true,
     }
@@ -89,7 +97,20 @@ pub fn quiet_sequences(offers: &[Offer], scripts: &[Script]) -> Vec<Vec<Op>> {
     const STATES: [&[&str]; 6] =
         [&[], &["create"], &["claim"], &["create", "write"], &["create", "delete"], &["claim", "delete"]];
     // New links come last in their round, because they can get the database ID of a deleted link.
-    const WRITES: [&str; 7] = ["write", "cas", "cas any", "delete", "claim again", "claim", "create"];
+    const WRITES: [&str; 12] = [
+        "write",
+        "cas",
+        "cas any",
+        "delete",
+        "claim again",
+        "claim",
+        "create",
+        "delete-if",
+        "write-unless",
+        "write-unless any",
+        "fenced-cas",
+        "txn-write",
+    ];
 
     let mut sequences = Vec::new();
     for last_write in WRITES {
@@ -120,9 +141,10 @@ pub fn quiet_sequences(offers: &[Offer], scripts: &[Script]) -> Vec<Vec<Op>> {
 fn write(name: &str, code: &str, url: &str, step: &str) -> Op {
     let new_url = format!("{url}/{step}");
     match name {
-        "create" => Op::on(code, name, &[url]),
+        "create" | "delete-if" => Op::on(code, name, &[url]),
         "claim again" => Op::on(code, "claim", &[&format!("{url}/1")]),
-        "cas" => Op::on(code, name, &[url, &new_url]),
+        "cas" | "fenced-cas" | "write-unless" => Op::on(code, name, &[url, &new_url]),
+        "write-unless any" => Op::on(code, "write-unless", &["*", &new_url]),
         "cas any" => Op::on(code, "cas", &["*", &new_url]),
         "delete" => Op::on(code, name, &[]),
         _ => Op::on(code, name, &[&new_url]),
@@ -152,6 +174,19 @@ fn invoke<'a>(http: &'a mut Client, node: &'a Arc<str>, op: &'a Op) -> Invocatio
                 let list = format!(r#""https://example.com/a,b", "{expected}""#);
                 let condition = if expected == "*" { expected.to_owned() } else { list };
                 Ok(write_response_to_value(client.retarget_if_match(node, op.key(), condition, op.arg(1)).await?, op))
+            }
+            ("delete-if" | "write-unless" | "fenced-cas", tag) => {
+                let tag = if tag == "*" { tag.to_owned() } else { format!("\"{tag}\"") };
+                let (headers, url) = match op.request() {
+                    "delete-if" => (vec![("if-match", tag)], None),
+                    "write-unless" => (vec![("if-none-match", tag)], Some(op.arg(1))),
+                    _ => (vec![("if-match", tag), ("fencing-token", "1".to_owned())], Some(op.arg(1))),
+                };
+                Ok(write_response_to_value(client.write_with(node, op.key(), headers, url).await?, op))
+            }
+            ("txn-write", url) => {
+                client.transact(node, serde_json::json!([["w", op.key(), url]]).to_string()).await?;
+                Ok(op.value())
             }
             ("clicks", _) => u64_to_value(client.redirect_count(node, op.key()).await?),
             ("head", _) => Ok(client.try_look(node, op.key()).await?.map_or(UNSUPPORTED.into(), to_value)),

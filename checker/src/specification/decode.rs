@@ -23,7 +23,12 @@ pub(crate) fn link_operation(operation: &Operation<'_>) -> Option<Readings> {
         ("cas", Some([any, new])) if is_quiet(operation.f()) && any.as_text() == Some("*") => {
             Request::Update(url(new)?)
         }
-        ("cas", Some([expected, new])) => Request::UpdateIf { expected: url(expected)?, new: url(new)? },
+        ("cas" | "fenced-cas", Some([expected, new])) => Request::UpdateIf { expected: url(expected)?, new: url(new)? },
+        ("write-unless", Some([excluded, new])) => {
+            Request::UpdateUnless { excluded: url(excluded).filter(|url| url.as_text() != Some("*")), new: url(new)? }
+        }
+        ("txn-write", _) => Request::Store(url(argument)?),
+        ("delete-if", _) => Request::DeleteIf(url(argument)?),
         ("delete" | "clear", _) => Request::Delete,
         ("read", _) => Request::Get,
         ("head", _) => Request::Head,

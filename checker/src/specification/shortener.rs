@@ -22,8 +22,14 @@ pub(crate) enum Request {
     Update(Url),
     /// `PUT /CODE` with `If-Match`.
     UpdateIf { expected: Url, new: Url },
+    /// `PUT /CODE` with `If-None-Match`. Without a URL, the condition is `*`.
+    UpdateUnless { excluded: Option<Url>, new: Url },
+    /// `POST /txn` with one write.
+    Store(Url),
     /// `DELETE /CODE`.
     Delete,
+    /// `DELETE /CODE` with `If-Match`.
+    DeleteIf(Url),
     /// `GET /CODE`.
     Get,
     /// `HEAD /CODE`.
@@ -91,18 +97,23 @@ impl Link {
         match (request, self.target.clone()) {
             (Request::Clicks, _) => Response::Count(self.clicks.unwrap_or(0)),
 
-            // Only a create or a claim makes a link.
-            (Request::Create(url) | Request::Claim(url), None) | (Request::Update(url), Some(_)) => self.point_to(url),
+            // Only a transaction, a create or a claim makes a link.
+            (Request::Store(url), _)
+            | (Request::Create(url) | Request::Claim(url), None)
+            | (Request::Update(url), Some(_)) => self.point_to(url),
             (_, None) => Response::NotFound,
 
             // A create can be repeated. A claim cannot, because the second claim may come from another user.
             (Request::Create(url), Some(target)) if *url == target => Response::Done,
             (Request::UpdateIf { expected, new }, Some(target)) if *expected == target => self.point_to(new),
-            (Request::Create(_) | Request::Claim(_) | Request::UpdateIf { .. }, Some(target)) => {
-                Response::Conflict(target)
-            }
+            (Request::UpdateUnless { excluded: Some(url), new }, Some(target)) if *url != target => self.point_to(new),
+            (Request::DeleteIf(expected), Some(target)) if *expected != target => Response::Conflict(target),
+            (
+                Request::Create(_) | Request::Claim(_) | Request::UpdateIf { .. } | Request::UpdateUnless { .. },
+                Some(target),
+            ) => Response::Conflict(target),
 
-            (Request::Delete, Some(_)) => {
+            (Request::Delete | Request::DeleteIf(_), Some(_)) => {
                 *self = Link { target: None, clicks: None };
                 Response::Done
             }

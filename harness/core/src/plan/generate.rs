@@ -18,7 +18,7 @@ use rand::seq::SliceRandom;
 use std::time::Duration;
 
 use super::case::build_cluster;
-use super::default_mix::describe_untestable_model;
+use super::default_mix::{describe_untestable_model, is_example};
 use super::faults::FaultRequest;
 use super::latency::{required_timeout_scale, scale_for_timeout};
 use super::{BadConfig, Config, Latency, Plan, limits, setup_clients, to_millis};
@@ -191,7 +191,9 @@ impl Generator<'_> {
             return phases;
         }
 
-        let quiet_requests = quiet::requests(self.workload, self.variant.system.offers, &shape.nodes, scripts);
+        let mut offers = self.variant.system.offers.to_vec();
+        offers.extend(is_example(self.registry, self.variant.system.name).then_some(link_api::EXAMPLE_API));
+        let quiet_requests = quiet::requests(self.workload, &offers, &shape.nodes, scripts);
         OuterPhases {
             setup: (self.workload.setup)(scripts),
             final_ops: [(self.workload.finale)(scripts), quiet_requests].concat(),

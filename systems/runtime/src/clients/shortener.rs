@@ -134,6 +134,23 @@ impl<'c> LinkClient<'c> {
         parse_write_response(&response, &[StatusCode::OK, StatusCode::PRECONDITION_FAILED])
     }
 
+    /// Sends an update with these headers, or a delete if there is no `url`.
+    #[doc(hidden)]
+    pub async fn write_with(
+        &mut self,
+        node: &Arc<str>,
+        code: &str,
+        headers: Vec<(&'static str, String)>,
+        url: Option<&str>,
+    ) -> Result<WriteResult, CallError> {
+        let (method, success) =
+            if url.is_some() { (Method::PUT, StatusCode::OK) } else { (Method::DELETE, StatusCode::NO_CONTENT) };
+        let headers = headers.into_iter().map(|(name, value)| (HeaderName::from_static(name), value));
+        let form = url.map(|url| ("url", url));
+        let response = self.send(node, method, &format!("/{code}"), headers, form.as_slice()).await?;
+        parse_write_response(&response, &[success, StatusCode::NOT_FOUND, StatusCode::PRECONDITION_FAILED])
+    }
+
     /// Deletes a link.
     pub async fn delete(&mut self, node: &Arc<str>, code: &str) -> Result<WriteResult, CallError> {
         let response = self.send(node, Method::DELETE, &format!("/{code}"), None, &[]).await?;
@@ -255,11 +272,11 @@ impl<'c> LinkClient<'c> {
         node: &Arc<str>,
         method: Method,
         path: &str,
-        condition_header: Option<(HeaderName, String)>,
+        headers: impl IntoIterator<Item = (HeaderName, String)>,
         form: &[(&str, &str)],
     ) -> Result<Response<Bytes>, CallError> {
         let mut request = Request::builder().method(method).uri(path).header(HOST, node.as_ref());
-        if let Some((name, value)) = condition_header {
+        for (name, value) in headers {
             request = request.header(name, value);
         }
         let mut body = Bytes::new();
