@@ -124,6 +124,13 @@ pub fn quiet_sequences(offers: &[Offer], scripts: &[Script]) -> Vec<Vec<Op>> {
     }
     sequences.push(COLLIDING_LINKS.map(initial_url).map(|url| Op::on(&short_code(&url), "create", &[&url])).to_vec());
 
+    // Every condition matches, so only the tokens decide.
+    let url = "https://example.com/quiet/fenced";
+    let fenced_cas = |token| Op::on(&short_code(url), "fenced-cas", &[url, url, token]);
+    let mut fenced_writes = vec![write("create", &short_code(url), url, "1")];
+    fenced_writes.extend(["9", "8", "10"].map(fenced_cas));
+    sequences.push(fenced_writes);
+
     // These links have been through the faults, and may have conflicting versions.
     let used_codes = keys(scripts);
     for (code, name) in used_codes.iter().zip(["write", "delete", "claim"].iter().cycle()).take(USED_LINKS) {
@@ -143,7 +150,8 @@ fn write(name: &str, code: &str, url: &str, step: &str) -> Op {
     match name {
         "create" | "delete-if" => Op::on(code, name, &[url]),
         "claim again" => Op::on(code, "claim", &[&format!("{url}/1")]),
-        "cas" | "fenced-cas" | "write-unless" => Op::on(code, name, &[url, &new_url]),
+        "cas" | "write-unless" => Op::on(code, name, &[url, &new_url]),
+        "fenced-cas" => Op::on(code, name, &[url, &new_url, "5"]),
         "write-unless any" => Op::on(code, "write-unless", &["*", &new_url]),
         "cas any" => Op::on(code, "cas", &["*", &new_url]),
         "delete" => Op::on(code, name, &[]),
@@ -180,7 +188,7 @@ fn invoke<'a>(http: &'a mut Client, node: &'a Arc<str>, op: &'a Op) -> Invocatio
                 let (headers, url) = match op.request() {
                     "delete-if" => (vec![("if-match", tag)], None),
                     "write-unless" => (vec![("if-none-match", tag)], Some(op.arg(1))),
-                    _ => (vec![("if-match", tag), ("fencing-token", "1".to_owned())], Some(op.arg(1))),
+                    _ => (vec![("if-match", tag), ("fencing-token", op.arg(2).to_owned())], Some(op.arg(1))),
                 };
                 Ok(write_response_to_value(client.write_with(node, op.key(), headers, url).await?, op))
             }

@@ -23,9 +23,12 @@ pub(crate) fn link_operation(operation: &Operation<'_>) -> Option<Readings> {
         ("cas", Some([any, new])) if is_quiet(operation.f()) && any.as_text() == Some("*") => {
             Request::Update(url(new)?)
         }
-        ("cas" | "fenced-cas", Some([expected, new])) => Request::UpdateIf { expected: url(expected)?, new: url(new)? },
+        ("cas", Some([expected, new])) => Request::UpdateIf { expected: url(expected)?, new: url(new)? },
         ("write-unless", Some([excluded, new])) => {
             Request::UpdateUnless { excluded: url(excluded).filter(|url| url.as_text() != Some("*")), new: url(new)? }
+        }
+        ("fenced-cas", Some([expected, new, token])) => {
+            Request::FencedUpdateIf { expected: url(expected)?, new: url(new)?, token: token.as_text()?.parse().ok()? }
         }
         ("txn-write", _) => Request::Store(url(argument)?),
         ("delete-if", _) => Request::DeleteIf(url(argument)?),

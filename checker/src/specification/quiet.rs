@@ -123,7 +123,7 @@ fn settled_links(operations: &[Operation<'_>], had_skew: bool) -> Vec<Link> {
     if earlier.is_empty() {
         // Without a request for the clicks, the service may not count them.
         let has_clicks = operations.iter().any(|operation| request_name(operation.f()) == "clicks");
-        return vec![if has_clicks { Shortener::init() } else { Link { target: None, clicks: None } }];
+        return vec![if has_clicks { Shortener::init() } else { Link { clicks: None, ..Shortener::init() } }];
     }
     if had_skew || earlier.iter().any(|operation| operation.outcome() == Outcome::Info) {
         return Vec::new();
@@ -133,7 +133,7 @@ fn settled_links(operations: &[Operation<'_>], had_skew: bool) -> Vec<Link> {
     let urls: BTreeSet<&Value> =
         arguments.map(|value| value.as_list().and_then(<[_]>::last).unwrap_or(value)).collect();
     let targets = urls.into_iter().filter(|url| !url.is_nil()).cloned().map(Some).chain([None]);
-    targets.map(|target| Link { target, clicks: None }).collect()
+    targets.map(|target| Link { target, clicks: None, token: 0 }).collect()
 }
 
 /// Returns the pings of each node before the quiet phase. A ping with an unknown outcome leaves that number open, so the

@@ -22,6 +22,8 @@ pub(crate) enum Request {
     Update(Url),
     /// `PUT /CODE` with `If-Match`.
     UpdateIf { expected: Url, new: Url },
+    /// `PUT /CODE` with `If-Match` and `Fencing-Token`.
+    FencedUpdateIf { expected: Url, new: Url, token: i64 },
     /// `PUT /CODE` with `If-None-Match`. Without a URL, the condition is `*`.
     UpdateUnless { excluded: Option<Url>, new: Url },
     /// `POST /txn` with one write.
@@ -47,7 +49,7 @@ pub(crate) enum Response {
     Redirect(Url),
     /// 404, or another refusal that names no target.
     NotFound,
-    /// 409 or 412, with the current target.
+    /// 409 or 412, with the current target, or with the newest token if that was the reason.
     Conflict(Url),
     /// 200, with the number of redirects.
     Count(i64),
@@ -59,6 +61,8 @@ pub(crate) struct Link {
     pub(crate) target: Option<Url>,
     /// `None` after a delete, because the API leaves open whether the count starts again.
     pub(crate) clicks: Option<i64>,
+    /// The newest fencing token of an update, which outlives a delete.
+    pub(crate) token: i64,
 }
 
 #[derive(Clone)]
@@ -71,7 +75,7 @@ impl Model for Shortener {
     type Metadata = ();
 
     fn init() -> Link {
-        Link { target: None, clicks: Some(0) }
+        Link { target: None, clicks: Some(0), token: 0 }
     }
 
     /// Returns whether the response is correct for `link`, and the state after the request.
@@ -107,14 +111,25 @@ impl Link {
             (Request::Create(url), Some(target)) if *url == target => Response::Done,
             (Request::UpdateIf { expected, new }, Some(target)) if *expected == target => self.point_to(new),
             (Request::UpdateUnless { excluded: Some(url), new }, Some(target)) if *url != target => self.point_to(new),
-            (Request::DeleteIf(expected), Some(target)) if *expected != target => Response::Conflict(target),
+            (Request::DeleteIf(expected) | Request::FencedUpdateIf { expected, .. }, Some(target))
+                if *expected != target =>
+            {
+                Response::Conflict(target)
+            }
+            (Request::FencedUpdateIf { token, .. }, Some(_)) if *token < self.token => {
+                Response::Conflict(Value::text(self.token.to_string()))
+            }
+            (Request::FencedUpdateIf { new, token, .. }, Some(_)) => {
+                self.token = *token;
+                self.point_to(new)
+            }
             (
                 Request::Create(_) | Request::Claim(_) | Request::UpdateIf { .. } | Request::UpdateUnless { .. },
                 Some(target),
             ) => Response::Conflict(target),
 
             (Request::Delete | Request::DeleteIf(_), Some(_)) => {
-                *self = Link { target: None, clicks: None };
+                *self = Link { target: None, clicks: None, token: self.token };
                 Response::Done
             }
             (Request::Get, Some(target)) => {

@@ -107,6 +107,8 @@ behaviors! {
         ShortenerResponses,
         /// The first retransmissions of a SYN do not back off, as on Linux 6.5 and later.
         LinearSynTimeouts,
+        /// The settle time starts after the last slow sync.
+        SettledSyncs,
     }
 }
 

@@ -14,6 +14,7 @@ use netsplit_core::model::{self, Model};
 use netsplit_core::plan::default_mix::Given;
 use netsplit_core::selection::Selection;
 use netsplit_nemesis::NONE;
+use netsplit_nemesis::hooks::THRESHOLDS;
 use netsplit_systems::system::System;
 
 use super::CliError;
@@ -146,6 +147,15 @@ impl PlanArguments {
         if self.workload.is_none() && registry.first_supported_workload(system).is_none() {
             let name = system.name;
             return Err(CliError::usage(format!("system `{name}` supports none of the registered workloads")));
+        }
+
+        let names_thresholds =
+            self.nemesis.iter().flat_map(|names| names.split([',', '+'])).any(|name| name == THRESHOLDS.name);
+        if names_thresholds && registry.hooks(system).thresholds.is_empty() {
+            return Err(CliError::usage(format!(
+                "system `{}` declares no `threshold!`; remove `thresholds`",
+                system.name
+            )));
         }
 
         let config = Config {

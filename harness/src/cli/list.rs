@@ -236,6 +236,9 @@ fn print_parameters(system: &System, registry: &Registry) {
     if let Some(variant) = registry.preset(system.name) {
         print_property("preset for", &variant);
     }
+    for action in &registry.hooks(system).actions {
+        print_property("action", action);
+    }
     for parameter in parameters_of(system, registry) {
         let Parameter { name, about, default, .. } = parameter;
         print_property("parameter", &format!("{name} ({}; default: {default}). {about}", describe_values(&parameter)));

@@ -151,7 +151,8 @@ fn shrinking_leaves_a_correct_system_enough_time_to_converge() {
 #[test]
 fn a_dead_minority_stays_a_minority() {
     let dir = tempfile::tempdir().unwrap();
-    let arguments = "run ping-pong --nodes 5 --core --seed 2 --duration 8s --rate 30 --out runs";
+    let arguments =
+        "run ping-pong --nodes 5 --core --nemesis blackout+late --seed 2 --duration 8s --rate 30 --out runs";
     run_expecting_exit(1, netsplit().current_dir(dir.path()).args(arguments.split(' ')));
 
     let capsule = std::fs::read(dir.path().join("runs/ping-pong-ping-blackout-late-2-shrunk/capsule.json")).unwrap();

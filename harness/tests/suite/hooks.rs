@@ -4,7 +4,7 @@ use std::collections::BTreeSet;
 use std::time::Duration;
 
 use netsplit::judge::{Overall, Signature};
-use netsplit::nemesis::{Fault, Step, Target};
+use netsplit::nemesis::{CutKind, DiskFaultKind, Fault, Step, Target};
 use netsplit::pipeline::Trial;
 use netsplit::plan::{Case, Config, Plan};
 use netsplit::prelude::*;
@@ -119,7 +119,7 @@ fn small_chunks_get_the_time_that_they_need_to_converge() {
         ..Config::default()
     };
     let case = Case::generate(0, &config, &Registry::builtin()).unwrap();
-    let fault = Fault::Isolate { kind: netsplit::nemesis::CutKind::Drop, hosts: vec![Target::Host("n1".into())] };
+    let fault = Fault::Isolate { kind: CutKind::Drop, hosts: vec![Target::Host("n1".into())] };
     let schedule = vec![Step { id: 0, at_ms: 1000, lasts_ms: 7000, mid_sync: false, fault }];
 
     let verdict = |quiet_ms| {
@@ -127,6 +127,15 @@ fn small_chunks_get_the_time_that_they_need_to_converge() {
         Trial::run(case.with_plan(plan).unwrap()).unwrap().results.overall
     };
     assert_eq!([verdict(1000), verdict(case.quiet_ms)], [Overall::Invalid, Overall::Valid]);
+}
+
+#[test]
+fn a_sync_that_outlasts_its_fault_delays_the_final_reads() {
+    let case = generate("hooked", "none", 0);
+    let fault = Fault::Disk { hosts: vec![Target::Host("redis".into())], trouble: DiskFaultKind::Slow(900) };
+    let step = Step { id: 0, at_ms: case.length_ms - 200, lasts_ms: 100, mid_sync: false, fault };
+
+    assert_eq!(Plan { schedule: vec![step], ..case.plan.clone() }.settled_ms(), case.settled_ms() + 800);
 }
 
 #[test]

@@ -29,9 +29,13 @@ pub(super) fn router(pinger: PingPongNode) -> Router {
     with_service(routes, pinger)
 }
 
-/// Completes a request even if its client disconnects. A ping that stopped during a slow sync would be on the disk, but
+/// Completes a ping even if its client disconnects. A ping that stopped during a slow sync would be on the disk, but
 /// no consumer would hear of it.
 pub(super) async fn outlive_client(request: axum::extract::Request, next: Next) -> Response {
+    if request.method().is_safe() {
+        return next.run(request).await;
+    }
+
     let (sender, receiver) = oneshot::channel();
     spawn(async move {
         let _send_result = sender.send(next.run(request).await);

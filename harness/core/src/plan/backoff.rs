@@ -6,9 +6,10 @@
 use std::time::Duration;
 
 use netsplit_nemesis::class::FaultClass;
-use netsplit_nemesis::{CutKind, Fault, Step};
+use netsplit_nemesis::{CutKind, DiskFaultKind, Fault, Step};
 
 use super::Plan;
+use crate::config::Behavior;
 use crate::deployment;
 
 /// Linux's initial retransmission timeout (RTO) for a connection attempt.
@@ -25,7 +26,16 @@ impl Plan {
             && !self.finale.is_empty()
             && deployment::node_kind(self.cluster.as_ref()).settings().has_tcp_backoff;
         let reconnected_ms = if needs_backoff { last_retransmission_ms(&self.schedule, self.length_ms) } else { 0 };
-        reconnected_ms.max(self.faults_end_ms()) + self.quiet_ms
+        reconnected_ms.max(self.faults_end_ms()).max(self.slow_syncs_end_ms()) + self.quiet_ms
+    }
+
+    /// Returns the time by which every slow sync has completed. A sync that starts during a fault can outlast the fault.
+    fn slow_syncs_end_ms(&self) -> u64 {
+        let end_times_ms = self.schedule.iter().filter_map(|step| match step.fault {
+            Fault::Disk { trouble: DiskFaultKind::Slow(ms), .. } => Some(step.ends_ms().min(self.length_ms) + ms),
+            _ => None,
+        });
+        end_times_ms.max().filter(|_| self.has(Behavior::SettledSyncs)).unwrap_or(0)
     }
 
     /// Returns [`Plan::settled_ms`] as a duration.

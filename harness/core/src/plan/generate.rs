@@ -13,7 +13,6 @@ use netsplit_workloads::op::keys;
 use netsplit_workloads::retarget::WITHOUT_CLICK;
 use netsplit_workloads::{Script, Workload, WorkloadShape, quiet};
 use rand::Rng;
-use rand::seq::SliceRandom;
 
 use std::time::Duration;
 
@@ -32,11 +31,11 @@ use crate::variant::Variant;
 /// The share of reads that take a separate read path. The others test that it agrees with the path of the writes.
 const READS_WITHOUT_CLICK_PERCENT: u32 = 80;
 
-/// The most thresholds that a seed makes small. One small threshold can keep a run from crossing another.
-const MAX_SMALL_THRESHOLDS: usize = 4;
+/// The chance that a seed makes a threshold small. One small threshold can keep a run from crossing another.
+const SMALL_THRESHOLD_PERCENT: u32 = 75;
 
-/// The usual round trip between two nodes.
-const CATCH_UP_TIME_PER_KEY: Duration = Duration::from_millis(20);
+/// More than the longest round trip between two nodes, in which a batch can carry a single key.
+const CATCH_UP_TIME_PER_KEY: Duration = Duration::from_millis(40);
 
 /// The number of links that one client can create in the normal setup time.
 const LINKS_IN_SETUP_TIME: usize = 9;
@@ -130,21 +129,18 @@ impl Generator<'_> {
     /// Returns the names of the nemeses, with a random choice of small thresholds in place of `thresholds`.
     fn nemesis_names(&self) -> Result<String, BadConfig> {
         let nemeses = self.registry.parse_nemesis_list(&self.config.nemesis)?;
+        let (mut thresholds, given): (Vec<_>, Vec<_>) = (self.registry.hooks(self.variant.system).thresholds.iter())
+            .partition(|threshold| self.variant.parameters.get(&threshold.parameter).is_none());
+
+        // A value in the system's name takes precedence.
         let mut names: Vec<&str> = nemeses.iter().map(|nemesis| nemesis.name).collect();
-        let Some(position) = names.iter().position(|name| *name == THRESHOLDS.name) else { return Ok(names.join(",")) };
+        names.retain(|name| given.iter().all(|threshold| threshold.nemesis.name != *name));
 
-        let mut thresholds: Vec<_> = self.registry.hooks(self.variant.system).thresholds.iter().collect();
-        if thresholds.is_empty() {
-            let reason = format!("the nemesis `{}` needs a system that declares a `threshold!`", THRESHOLDS.name);
-            return Err(BadConfig::Inconsistent(reason));
+        if let Some(position) = names.iter().position(|name| *name == THRESHOLDS.name) {
+            let rng = &mut labeled_rng(self.seed, THRESHOLDS.name);
+            thresholds.retain(|_| rng.random_ratio(SMALL_THRESHOLD_PERCENT, 100));
+            names.splice(position..=position, thresholds.iter().map(|threshold| threshold.nemesis.name));
         }
-
-        let rng = &mut labeled_rng(self.seed, THRESHOLDS.name);
-        thresholds.retain(|threshold| self.variant.parameters.get(&threshold.parameter).is_none());
-        thresholds.shuffle(rng);
-        thresholds.truncate(rng.random_range(0..=MAX_SMALL_THRESHOLDS));
-        thresholds.sort_by_key(|threshold| threshold.parameter.name);
-        names.splice(position..=position, thresholds.iter().map(|threshold| threshold.nemesis.name));
         Ok(if names.is_empty() { NONE.name.to_owned() } else { names.join(",") })
     }
 
@@ -234,9 +230,10 @@ impl Generator<'_> {
             return Duration::ZERO;
         }
 
-        // In other workloads, such as a set, each operation can create a key of its own.
+        // In other workloads, such as a set, each operation can create a small key, and a batch has at least two.
         let has_key_per_object = matches!(self.workload.data_type(), Some(DataType::Register | DataType::Counter));
-        let key_count = if has_key_per_object { keys(scripts).len() } else { scripts.iter().map(Vec::len).sum() };
+        let key_count =
+            if has_key_per_object { keys(scripts).len() } else { scripts.iter().map(Vec::len).sum::<usize>() / 2 };
         let key_count = u32::try_from(key_count).unwrap_or(u32::MAX);
         CATCH_UP_TIME_PER_KEY.saturating_mul(key_count).min(2 * self.config.time_limit)
     }

@@ -26,6 +26,9 @@ const MAX_WAIT_MS: u64 = 60 * 60 * 1000;
 /// The maximum cost of a run, measured in hosts × ticks. A run of this size takes about ten minutes.
 const MAX_HOST_TICKS: u64 = 250_000_000;
 const MAX_NAME_BYTES: u64 = 256;
+
+/// The names of the nemeses include every small threshold.
+const MAX_NEMESES_BYTES: u64 = 16 << 10;
 /// The maximum size of an operation's argument. It is large enough to hold a whole transaction.
 const MAX_ARGUMENT_BYTES: u64 = 64 << 10;
 /// The number of times that a fault may mention each host, in addition to once per link.
@@ -70,7 +73,7 @@ pub(crate) fn check_plan(plan: &Plan) -> Result<(), BadConfig> {
     check_times(plan)?;
     check_operations(plan)?;
     check_range("the number of faults", len_u64(&plan.schedule), 0, MAX_FAULTS)?;
-    check_range("the length of the nemesis's name in bytes", plan.nemesis.len() as u64, 0, MAX_NAME_BYTES)?;
+    check_range("the length of the nemesis's name in bytes", plan.nemesis.len() as u64, 0, MAX_NEMESES_BYTES)?;
     let activation_count =
         plan.schedule.iter().map(|step| step.active_interval_count(plan.length_ms)).fold(0, u64::saturating_add);
     check_range("the number of fault activations", activation_count, 0, MAX_FAULT_ACTIVATIONS)?;

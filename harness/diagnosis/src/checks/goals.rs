@@ -67,7 +67,7 @@ impl Goals {
 /// Lists the marks that no run reached, without the final period.
 pub fn describe_unreached_marks(names: &[String]) -> String {
     let names: Vec<String> = names.iter().map(|name| format!("\"{name}\"")).collect();
-    format!("no run reached {}", names.join(", "))
+    format!("no run reached {}; try more seeds, and do not name a workload or faults", names.join(", "))
 }
 
 /// Describes a goal that no run reached, without the final period.

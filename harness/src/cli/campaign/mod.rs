@@ -13,8 +13,10 @@ use netsplit_campaign::execution::directory;
 use netsplit_campaign::run::{Campaign, Event};
 use netsplit_campaign::specification::options::CampaignOptions;
 use netsplit_campaign::specification::shard::{Shard, gitlab_matrix_job};
-use netsplit_campaign::specification::spec::Spec;
+use netsplit_campaign::specification::spec::{Cell, Spec};
 use netsplit_core::model::Model;
+use netsplit_core::plan::default_mix::campaign_nemeses;
+use netsplit_core::system_name::SystemName;
 use netsplit_workloads::quiet::covers_whole_api;
 
 use super::arguments::{FailFastArgument, JobsArgument};
@@ -167,7 +169,7 @@ pub(super) fn campaign(arguments: &Arguments, registry: &Registry) -> Result<u8,
         }
         // In earlier releases, the systems did not take turns.
         if has_default_faults || spec.cells.len() == saved_spec.cells.len() {
-            restore_default_scenarios(&mut spec, &saved_spec);
+            restore_default_scenarios(&mut spec, &saved_spec, registry, has_default_faults);
         }
         if let Some((cluster, saved_cluster)) = spec.cluster.as_mut().zip(saved_spec.cluster) {
             if cluster.date != saved_cluster.date {
@@ -209,9 +211,15 @@ pub(super) fn campaign(arguments: &Arguments, registry: &Registry) -> Result<u8,
 }
 
 /// Continues with the faults and the cluster size of `saved`, if it has the same systems and workloads. Earlier releases
-/// had fewer default faults, and one size for all seeds.
-fn restore_default_scenarios(spec: &mut Spec, saved: &Spec) {
-    let is_subset = saved.cells.iter().all(|cell| spec.cells.contains(cell));
+/// had other default faults, and one size for all seeds.
+fn restore_default_scenarios(spec: &mut Spec, saved: &Spec, registry: &Registry, has_default_faults: bool) {
+    let was_default = |cell: &Cell| {
+        let system = registry.system(SystemName::parse(&cell.system).variant);
+        has_default_faults
+            && system.is_ok_and(|system| campaign_nemeses(system).contains(&cell.nemesis))
+            && spec.cells.iter().any(|other| other.system == cell.system && other.workload == cell.workload)
+    };
+    let is_subset = saved.cells.iter().all(|cell| spec.cells.contains(cell) || was_default(cell));
     let has_all_workloads = spec
         .cells
         .iter()

@@ -24,6 +24,7 @@ impl PlanSource {
             (_, true, true) => "workload and faults vary by seed".to_owned(),
             (_, true, _) => format!("workload varies by seed · {}", first_case.nemesis.replace(',', "+")),
             (.., true) => format!("{} · faults vary by seed", first_case.plan.workload),
+            _ if is_single => format!("{} · {}", first_case.plan.workload, first_case.nemesis.replace(',', "+")),
             _ => format_scenario(first_case),
         };
         let mut parts = vec![format!("{}{size}", first_case.system.name), scenario];

@@ -4,7 +4,7 @@ use netsplit_core::judge::scenario_coverage::{RunCoverage, ScenarioCoverage};
 use netsplit_diagnosis::checks::goals::{Goals, describe_miss, describe_unreached_marks};
 
 use super::FinishedRun;
-use crate::cli::output::{is_verbose, print_info};
+use crate::cli::output::{is_verbose, print_info, warn};
 use crate::judge::coverage::Coverage;
 
 /// The maximum number of missed coverage targets to list.
@@ -42,9 +42,11 @@ pub(super) fn report_goals(finished_runs: &[FinishedRun], seed_count: u64, requi
     finished_runs.iter().filter(|run| run.results.was_checked()).for_each(|run| goals.merge(&run.notes.goals));
     let missed_goals = goals.missed();
     if finished_runs.iter().all(|run| run.case.cluster.is_none()) && !missed_goals.is_empty() {
-        if require_coverage || seed_count > 1 {
-            let label = if require_coverage { "inconclusive:" } else { "note   " };
-            print_info(&format!("{label} {}", describe_unreached_marks(&missed_goals)));
+        let marks = describe_unreached_marks(&missed_goals);
+        if require_coverage {
+            warn(&format!("--require-coverage was not met: {marks}"));
+        } else if seed_count > 1 {
+            print_info(&format!("note    {marks}"));
         }
         return require_coverage;
     }

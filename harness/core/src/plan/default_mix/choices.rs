@@ -3,6 +3,8 @@
 use std::time::Duration;
 
 use netsplit_nemesis::application::{APPLICATION, COMMAND};
+use netsplit_nemesis::chain::CHAIN;
+use netsplit_nemesis::depose::DEPOSE;
 use netsplit_nemesis::disk_speeds::DISK_SPEEDS;
 use netsplit_nemesis::hooks::THRESHOLDS;
 use netsplit_nemesis::idle_periods::IDLE_PERIODS;
@@ -76,7 +78,7 @@ pub fn choose_config(registry: &Registry, system: &System, seed: u64, given: &Gi
     let has_default_faults = given.nemesis.is_none() && registry.cluster().is_none();
     let varies_world = seed > 0 && faults[0].name != NONE.name;
 
-    // These barely slow a system down, so they hide no bug that the main faults would expose.
+    // Background faults. The first three barely slow a system down, so they hide no bug.
     if varies_world && faults[0].name != SWARM.name {
         faults.extend(rng.random_ratio(6, 10).then_some(&LATE_MESSAGES));
         faults.extend(rng.random_ratio(6, 10).then_some(&SKEW));
@@ -86,6 +88,10 @@ pub fn choose_config(registry: &Registry, system: &System, seed: u64, given: &Gi
         let has_power_loss = has_family(faults.iter().copied(), POWER_LOSS.name);
         let slow_disk_tenths = if system.leads && !has_power_loss { 2 } else { 7 };
         faults.extend(rng.random_ratio(slow_disk_tenths, 10).then_some(&DISK_SPEEDS));
+
+        // A workload has few runs in a range of seeds, and many bugs need both one workload and a restart.
+        let is_dense = has_power_loss || faults[0].name == DEPOSE.name;
+        faults.extend((!is_dense && rng.random()).then_some(&CHAIN));
     }
     let mut nemesis = scope.join_allowed(&faults);
 

@@ -34,7 +34,10 @@ pub fn example_duration(registry: &Registry, system: &str, seed: u64) -> Option<
 /// `quorum:r=2:w=4` does not. Seed 0 has the default size.
 pub fn example_nodes(registry: &Registry, system: &str, seed: u64) -> Option<usize> {
     let variant = registry.variant(system, None).ok().filter(|_| is_example(registry, system))?;
-    let has_count = variant.parameters.0.iter().any(|(_, value)| matches!(value, Value::Count(_)));
+    let thresholds = &registry.hooks(variant.system).thresholds;
+    let is_threshold = |name| thresholds.iter().any(|threshold| threshold.parameter.name == name);
+    let mut parameters = variant.parameters.0.iter();
+    let has_count = parameters.any(|(name, value)| matches!(value, Value::Count(_)) && !is_threshold(*name));
     let keeps_claims = |count| {
         registry.variant(system, Some(count)).is_ok_and(|resized| resized.system.claims == variant.system.claims)
     };

@@ -98,6 +98,7 @@ fn only_an_example_system_varies_in_size() {
 
     let registry = Registry::builtin();
     assert_eq!(example_nodes(&registry, "raft:reads=lease", 0), Some(5));
+    assert_eq!(example_nodes(&registry, "raft:snapshot-entries=5", 1), Some(3));
     for name in ["raft:nodes=5", "quorum:r=2", "quorum:regions=3-2", "redis-failover:wait=1"] {
         assert_eq!(example_nodes(&registry, name, 1), None, "{name}");
     }
