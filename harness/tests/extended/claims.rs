@@ -36,6 +36,7 @@ fn claimed_nemeses(registry: &Registry, system: &System) -> Vec<&'static str> {
     let is_claimed = |family: &str| system.claim_under(&[family]).is_some_and(|claim| !claim.weakened);
     let families = registry.nemeses().iter().map(|nemesis| nemesis.name);
     let mut nemeses: Vec<_> = families.filter(|family| is_claimed(family)).collect();
+    nemeses.retain(|nemesis| *nemesis != "command" || !registry.hooks(system).actions.is_empty());
     if is_claimed("connection") {
         nemeses.extend(["reset", "black-hole"]);
     }

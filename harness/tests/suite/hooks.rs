@@ -43,7 +43,7 @@ fn start(node: Node) -> NodeFuture {
 fn generate(system: &str, nemesis: &str, seed: u64) -> Case {
     let time_limit = Duration::from_secs(1);
     let config = Config { system: system.into(), nemesis: nemesis.into(), nodes: 2, time_limit, ..Config::default() };
-    Case::generate(seed, &config, &Registry::builtin().with_system(&HOOKED)).unwrap()
+    Case::generate(seed, &config, &Registry::builtin().with_system(&HOOKED)).expect("the names are known")
 }
 
 fn reached_marks(trial: &Trial) -> Vec<&'static str> {

@@ -18,8 +18,8 @@ const SMALL: &str = "--nodes 2 --duration 2s --rate 20 --jobs 1 --no-shrink --ou
 fn the_second_seed_checks_a_response_to_every_request() {
     let dir = tempfile::tempdir().unwrap();
     for (system, requests) in [
-        ("redis", "cas claim clicks create delete head read write"),
-        ("crdt", "claim clicks create delete head read write"),
+        ("redis", "cas claim clicks create delete delete-if fenced-cas head read txn-write write write-unless"),
+        ("crdt", "claim clicks create delete delete-if head read write"),
         ("quorum", "create head read write"),
         ("quorum:versions=timestamp", "create head put read"),
         ("ping-pong", "count counts ping total"),
