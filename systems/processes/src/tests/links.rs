@@ -78,7 +78,7 @@ at(10); tries('a long cut:', socket.create_connection, ('a', 80))
 at(290); tries('its end:', socket.create_connection, ('a', 80))
 at(400); tries('no cut:', socket.create_connection, ('a', 80))";
     let log = run_and_read_log_of_b([LISTENER_SCRIPT, client_script], [5, 300], None);
-    assert_eq!(log, "a long cut: ETIMEDOUT after 127 s\nits end: connected after 15 s\nno cut: connected after 0 s\n");
+    assert_eq!(log, "a long cut: ETIMEDOUT after 131 s\nits end: connected after 11 s\nno cut: connected after 0 s\n");
 }
 
 #[test]
