@@ -52,7 +52,7 @@ impl<'a> Context<'a> {
         if key.is_empty() { format!("the {noun}") } else { format!("{noun} {}", truncate_text(key.to_owned())) }
     }
 
-    fn operation(&self, index: u64) -> Option<&Operation<'a>> {
+    pub(super) fn operation(&self, index: u64) -> Option<&Operation<'a>> {
         self.operations.binary_search_by_key(&index, Operation::index).ok().map(|position| &self.operations[position])
     }
 

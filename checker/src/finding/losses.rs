@@ -93,8 +93,10 @@ impl Anomaly for Loss {
                     Some((winner, _)) => format!(" from the earlier write {winner}"),
                     None => String::new(),
                 };
+                let noun =
+                    if context.operation(self.write).is_some_and(|own| own.f() == "claim") { "Claim" } else { "Write" };
                 format!(
-                    "Write {write} {} and was acknowledged, but every final read misses it. Read {read} returned {}{source}",
+                    "{noun} {write} {} and was acknowledged, but every final read misses it. Read {read} returned {}{source}",
                     describe_effect(&object("key"), value),
                     format_nullable_value(found)
                 )

@@ -11,6 +11,7 @@
 //! | [`checks`], [`monotonic`], `observed_updates` | Did the rules hold? |
 //! | [`recovery`], `required_availability` | Did the system work during and after the faults? |
 //! | [`violation_time`], [`stack_trace`], [`debug_options`] | Where should the user look? |
+//! | [`protocol_decoders`] | What did the programs send? |
 
 mod accesses;
 mod actions;
@@ -30,6 +31,7 @@ mod misconfiguration;
 pub mod monotonic;
 mod node_errors;
 mod observed_updates;
+pub mod protocol_decoders;
 pub mod records;
 pub mod recovery;
 mod required_availability;
@@ -38,5 +40,9 @@ pub mod sources;
 pub mod stack_trace;
 pub mod violation_time;
 
+#[cfg(test)]
+#[path = "../../core/src/fuzz.rs"]
+#[expect(dead_code, reason = "the file is shared with the tests of other crates")]
+mod fuzz;
 #[cfg(test)]
 use netsplit_systems as _;

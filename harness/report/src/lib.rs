@@ -118,6 +118,14 @@ impl<'a> Report<'a> {
         (headline::heading(&context), plain_summary(&context))
     }
 
+    /// Returns the name that the title gives the anomaly, such as `Lost write`.
+    #[doc(hidden)]
+    pub fn anomaly_name(&self, analysis: &Analysis) -> Option<String> {
+        let mut context = ReportContext::new(self);
+        context.given_analysis = Some(analysis);
+        Some(sentences::anomaly::title_parts(&context, context.counterexample()?.1, "").0)
+    }
+
     /// Returns the cause as one paragraph.
     #[doc(hidden)]
     pub fn cause(&self) -> Option<String> {

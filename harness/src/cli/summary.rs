@@ -213,7 +213,7 @@ fn print_failure(ShrunkRun { original_size: size_before, shrunk, analysis, .. }:
         .describe_change_from(size_before)
         .map(|size_change| format!(", shrunk {size_change}"))
         .unwrap_or_default();
-    print_important(&format!("{}{size_change}:\n", shrunk.signature));
+    print_important(&format!("Seed {}{size_change} (signature {}):\n", shrunk.trial.case.seed, shrunk.signature));
     print_summary(&shrunk.trial, analysis, shrunk.trial.results.evidence_of(&shrunk.signature));
 }
 

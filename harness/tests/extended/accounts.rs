@@ -10,6 +10,7 @@ use netsplit::plan::case::Case;
 use netsplit::registry::Registry;
 use netsplit::shrink::{Options, shrink};
 use netsplit::sweep::planted_bugs::bugs::BUGS;
+use netsplit_core::model;
 use netsplit_report::context::ReportContext;
 use netsplit_report::{Report, account, replicas};
 
@@ -33,7 +34,10 @@ fn shrink_if_too_large(trial: Trial) -> Trial {
     if ReportContext::new(&Report { case, recording, results, replay: "", frequency: None }).account().is_some() {
         return trial;
     }
+    shrunk(trial)
+}
 
+fn shrunk(trial: Trial) -> Trial {
     let signature = trial.signatures().remove(0);
     let options = Options { jobs: 1, budget: Duration::MAX, stop: &|| false, progress: &|_, _| () };
     shrink(trial, &signature, &options).expect("the run needs no program").trial
@@ -41,10 +45,16 @@ fn shrink_if_too_large(trial: Trial) -> Trial {
 
 /// Checks the account of the first invalid run. Returns the kinds of its facts, and the results of its experiments.
 fn check_first_failure(case_for: impl Fn(u64) -> Case) -> Result<(Vec<&'static str>, Vec<Verdict>), String> {
+    check_failure(&shrink_if_too_large(first_failure(case_for)?))
+}
+
+fn first_failure(case_for: impl Fn(u64) -> Case) -> Result<Trial, &'static str> {
     let mut trials =
         (FIRST_SEED..FIRST_SEED + 500).map(|seed| Trial::run(case_for(seed)).expect("the run needs no program"));
-    let trial = trials.find(|trial| trial.results.overall == Overall::Invalid).ok_or("no seed fails")?;
-    let Trial { case, recording, results } = &shrink_if_too_large(trial);
+    trials.find(|trial| trial.results.overall == Overall::Invalid).ok_or("no seed fails")
+}
+
+fn check_failure(Trial { case, recording, results }: &Trial) -> Result<(Vec<&'static str>, Vec<Verdict>), String> {
     let context = ReportContext::new(&Report { case, recording, results, replay: "", frequency: None });
     let account = context.account().ok_or_else(|| format!("{} has no account", context.run_label()))?;
     let figure = Report { case, recording, results, replay: "", frequency: None }.cause_figure();
@@ -67,6 +77,39 @@ fn every_buggy_variant_has_an_account_that_matches_its_recording() {
     let substitute_count = verdicts.iter().filter(|verdict| **verdict == Verdict::Substituted).count();
     println!("{substitute_count} of {} messages had a substitute", verdicts.len());
     assert!(verdicts.len() > 2 * BUGS.len() && 20 * substitute_count < verdicts.len());
+}
+
+/// Variants of the five main systems, each with a model that it violates, a workload and a nemesis.
+const TRADE_OFFS: [(&str, &str, &str, &str); 14] = [
+    ("ping-pong", "linearizable", "ping", "partition"),
+    ("redis:fsync=everysec", "durable", "lock", "power-loss"),
+    ("redis:fsync=no", "linearizable", "claim", "power-loss"),
+    ("quorum:r=1:w=1", "linearizable", "retarget", "crash"),
+    ("quorum:r=1:w=1", "durable", "retarget", "partition"),
+    ("quorum:versions=timestamp", "durable", "retarget", "skew"),
+    ("quorum:sloppy=true", "linearizable", "retarget", "partition"),
+    ("raft:reads=local", "linearizable", "register", "partition"),
+    ("raft:reads=local", "linearizable", "retarget", "none"),
+    ("crdt", "linearizable", "retarget", "partition"),
+    ("crdt", "linearizable", "lifecycle", "none"),
+    ("crdt", "linearizable", "counter", "loss"),
+    ("crdt", "durable", "claim", "partition"),
+    ("crdt", "durable", "retarget", "skew"),
+];
+
+#[test]
+fn every_trade_off_has_a_deciding_event_that_matches_the_recorded_states() {
+    check_in_parallel(&TRADE_OFFS, |&(system, model, workload, nemesis)| {
+        let model = model::parse(model).expect("the model exists");
+        for offset in [0, 1000] {
+            let case_for = |seed| generate_case(system, workload, nemesis, seed + offset).with_model(model);
+            let (kinds, _) = check_failure(&shrunk(first_failure(case_for)?))?;
+            if !kinds.contains(&"miss") && !kinds.contains(&"loss") {
+                return Err(format!("{system} has no deciding event with {workload} and {nemesis}"));
+            }
+        }
+        Ok(())
+    });
 }
 
 #[test]

@@ -11,7 +11,7 @@ use netsplit_workloads::quiet::covers_whole_api;
 
 use super::availability::{MainPhase, find_shortfall};
 use super::contract::Contract;
-use super::decide::{Decision, decide};
+use super::decide::{Decision, Outcome, decide};
 use super::{CheckerResult, Results, durability, surviving_copies};
 use crate::config::application::action_record::is_response;
 use crate::model::Model;
@@ -118,6 +118,13 @@ impl<'r> Run<'r> {
             checks.checkers.push(Box::new(if has_pings { QuietPhase::Pings } else { QuietPhase::Links }));
         }
         checks
+    }
+
+    /// Returns whether a checker passed with evidence. The workload need not be able to confirm the whole model.
+    pub fn could_have_failed(&self, verdict: &Verdict) -> bool {
+        let contract = Contract { unconfirmable: None, ..self.contract.clone() };
+        let decision = decide(&contract, &self.facts, self.shortfall.as_deref(), contract.model, verdict);
+        matches!(decision.outcome, Outcome::Kept(_))
     }
 
     /// Decides `model`, given the `verdict` of one of its checkers.

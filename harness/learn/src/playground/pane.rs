@@ -47,6 +47,7 @@ pub(super) fn render(scenario: &Scenario, position: usize, run: &DesignRun, peri
                         @if let Some(cause) = run.cause(anomaly) {
                             p.cause { b { "Cause:" } " " (render_inline_code(&urls::to_pages(&cause))) }
                         }
+                        @if let Some(healing) = wording::describe_healing(run, &faults) { p.about { (healing) } }
                         p {
                             (wording::describe_status(run, anomaly)) " "
                             a href=(format!("{}&anomaly={index}", link("/report"))) target="_blank" { "Read the report" }

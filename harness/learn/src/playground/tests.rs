@@ -213,6 +213,14 @@ fn a_missed_quorum_is_not_mistaken_for_the_size_of_the_cluster() {
 }
 
 #[test]
+fn an_anomaly_has_its_deciding_event_and_says_when_netsplit_healed_a_fault() {
+    let steps = "system=crdt&steps=2000.partition.n1~2050.claim.n1.a.soup~2200.claim.n2.a.rice";
+    let page = page_at(steps);
+    assert!(page.contains("when only n1 had it") && page.contains("netsplit healed 1 fault by itself"), "{page}");
+    assert!(!page_at(&format!("{steps}~2400.heal")).contains("by itself"));
+}
+
+#[test]
 fn a_lost_ping_is_described_with_both_counts() {
     let page =
         page_at("system=ping-pong-volatile&steps=2000.ping.n1~2200.ping.n1~2600.crash.n1~2700.restart.n1~2900.ping.n1");

@@ -4,6 +4,7 @@ use netsplit_checker::{Operation, Outcome, Value};
 use netsplit_core::judge::assessment::AnomalyClass;
 use netsplit_workloads::Op;
 
+use super::faults::ActiveFault;
 use super::plan::{SKEW_MS, SLOW_MS};
 use super::run::{DesignRun, NOT_LINEARIZABLE};
 use super::step::{Action, HostFault};
@@ -124,6 +125,14 @@ pub(super) fn describe_keys(run: &DesignRun, anomaly: &Anomaly) -> String {
     let keys = run.anomalies.iter().filter(|other| other.name == anomaly.name).filter_map(|other| other.key.as_ref());
     let keys: Vec<String> = keys.map(|key| to_pages(&key.to_string())).collect();
     if keys.len() > 1 { format!("This happened to {}. ", format_list(&keys)) } else { String::new() }
+}
+
+/// Says when netsplit ended the faults that no step ends, because a cause can refer to the time after that.
+pub(super) fn describe_healing(run: &DesignRun, faults: &[ActiveFault<'_>]) -> Option<String> {
+    let end_ms = run.trial.case.length_ms;
+    let count = faults.iter().filter(|fault| fault.period_ms.end >= end_ms).count();
+    let faults = formatting::format_count(count, "fault");
+    (count > 0).then(|| format!("At {}, after your last step, netsplit healed {faults} by itself.", seconds(end_ms)))
 }
 
 /// Says whether the design allows an anomaly.

@@ -34,11 +34,15 @@ pub(crate) enum Change {
 impl Attribution {
     /// Runs the experiments. Returns `None` if the run is not shrunk, or if no control removes the violation.
     pub(crate) fn for_run(context: &ReportContext<'_>) -> Option<Attribution> {
-        // If a correct design breaks its guarantee, another setting could only hide the bug.
-        if context.counterexample().is_none() || !context.is_small() || context.basis() == Basis::Guaranteed {
+        if !Attribution::is_possible(context) {
             return None;
         }
         change_one_setting(context, context.case).or_else(|| change_design(context))
+    }
+
+    /// Returns whether a run gets experiments. If a correct design breaks its guarantee, a setting could only hide the bug.
+    pub(crate) fn is_possible(context: &ReportContext<'_>) -> bool {
+        context.counterexample().is_some() && context.is_small() && context.basis() != Basis::Guaranteed
     }
 
     /// Returns the place in the code at which the cause is marked.

@@ -17,11 +17,10 @@ use netsplit_runtime::annotations::failures::FailureReason;
 use netsplit_runtime::annotations::storage::StorageLog;
 use netsplit_runtime::catalog::DeliberateBug;
 use netsplit_runtime::causes::Parents;
-use netsplit_runtime::node::monitor::states::{NodeState, StateChange};
 
-use super::account::Account;
+use super::account::operations::written_value;
+use super::account::{Account, Miss};
 use super::attribution::Attribution;
-use super::message_trace;
 use crate::judge::signature::RECOVERY_CHECKER;
 use crate::judge::{Overall, Results};
 use crate::plan::case::Case;
@@ -60,7 +59,7 @@ pub struct ReportContext<'a> {
     positions_by_index: BTreeMap<u64, usize>,
     pub(crate) logins: Logins,
     pub(crate) attribution: OnceCell<Option<Attribution>>,
-    states: OnceCell<Vec<NodeState>>,
+    miss: OnceCell<Option<Miss>>,
 }
 
 impl<'a> ReportContext<'a> {
@@ -88,7 +87,7 @@ impl<'a> ReportContext<'a> {
             positions_by_index,
             logins: Logins::from_plan(report.case),
             attribution: OnceCell::new(),
-            states: OnceCell::new(),
+            miss: OnceCell::new(),
         }
     }
 
@@ -132,6 +131,17 @@ impl<'a> ReportContext<'a> {
     #[doc(hidden)]
     pub fn account(&self) -> Option<Account<'a>> {
         Account::new(self)
+    }
+
+    /// Returns how a write was missed, if `evidence` is the counterexample and has an account of that.
+    pub(crate) fn miss(&self, evidence: &Evidence) -> Option<&Miss> {
+        self.counterexample().filter(|(_, first)| *first == evidence)?;
+        self.miss.get_or_init(|| self.account()?.miss).as_ref()
+    }
+
+    /// Returns the first operation that wrote a value.
+    pub(crate) fn writer_of(&self, value: &str) -> Option<&Operation<'a>> {
+        self.operations.iter().find(|write| written_value(write).is_some_and(|own| own == value))
     }
 
     /// Returns the change that removes the violation. The first call runs experiments.
@@ -214,36 +224,6 @@ impl<'a> ReportContext<'a> {
         let annotations = &self.recording.contents.annotations;
         let parents = |index: usize| annotations.causes.steps.get(index).copied().unwrap_or_default();
         annotations.protocol_events.iter().enumerate().map(move |(index, event)| (event, parents(index)))
-    }
-
-    /// Returns the times at which the test stopped a node, in ascending order.
-    pub(crate) fn stop_times(&self, node: &str) -> Vec<Duration> {
-        let mut times: Vec<Duration> = message_trace::downtimes(self, node).map(|(_, period)| period.start).collect();
-        times.sort_unstable();
-        times
-    }
-
-    /// Returns the states that nodes reported, in chronological order.
-    ///
-    /// A stopped node has no clock, so the recording dates a stop to the previous report of any node. This method
-    /// replaces that time with the time of the fault.
-    pub(crate) fn states(&self) -> &[NodeState] {
-        self.states.get_or_init(|| {
-            let mut states = self.recording.states.clone();
-            let mut stop_times = BTreeMap::new();
-            let mut next_report_time = Duration::MAX;
-            for state in states.iter_mut().rev() {
-                if state.says == StateChange::Nothing {
-                    let times = stop_times.entry(state.node.clone()).or_insert_with(|| self.stop_times(&state.node));
-                    let next_stop = times.get(times.partition_point(|at| *at < state.at)).copied();
-                    state.at = next_stop.filter(|at| *at <= next_report_time).unwrap_or(state.at);
-                } else {
-                    next_report_time = state.at;
-                }
-            }
-            states.sort_by_key(|state| state.at);
-            states
-        })
     }
 
     /// Returns the fault families for which the report states the system's guarantee.

@@ -2,8 +2,11 @@
 
 use std::time::Duration;
 
-use netsplit_checker::{Operation, Verdict};
+use netsplit_checker::Operation;
+use netsplit_core::judge::Run;
 use netsplit_core::pipeline::Trial;
+use netsplit_runtime::node::rng::labeled_rng;
+use netsplit_workloads::{Op, PlannedOp, WorkloadShape};
 
 use super::account::operations::{only_observes, precedes};
 use super::context::ReportContext;
@@ -16,6 +19,9 @@ const WARM_UP_MS: u64 = 1000;
 
 /// The time in which the clients of a control can catch up after a few timeouts.
 const EXTRA_TIME_MS: u64 = 3000;
+
+/// The number of writes that a control gets before its faults, if its own operations could not show the violation.
+const EARLY_WRITE_COUNT: u64 = 5;
 
 /// A control that does not have the violation.
 #[derive(Clone)]
@@ -69,6 +75,37 @@ fn with_more_time(context: &ReportContext<'_>, mut case: Case) -> Option<Case> {
     Some(case)
 }
 
+/// Adds what shrinking has removed, and a verdict needs: the creates, writes before the faults, and final reads. Returns
+/// `None` if the case has been given them before.
+fn with_evidence(context: &ReportContext<'_>, case: Case) -> Option<Case> {
+    let count = |case: &Case| case.scripts.iter().map(Vec::len).sum::<usize>();
+    if count(&case) > count(context.case) {
+        return None;
+    }
+
+    let workload = case.workload;
+    let shape =
+        WorkloadShape { nodes: case.client_facing_nodes(), clients: 1, length: Duration::from_secs(10), rate: 10 };
+    let mut requests = (workload.generate)(&mut labeled_rng(case.seed, "control"), &shape).concat();
+    let is_planned = |op: &Op| case.scripts.iter().flatten().any(|request| request.op == *op);
+    requests.retain(|request| (workload.pure)(&request.op) || !is_planned(&request.op));
+    requests.sort_by_key(|request| (workload.pure)(&request.op));
+    let times = (1..=EARLY_WRITE_COUNT)
+        .map(|number| case.start_ms + WARM_UP_MS + number * WARM_UP_MS / (2 * EARLY_WRITE_COUNT));
+    let writes: Vec<_> = requests.into_iter().zip(times).map(|(write, at_ms)| PlannedOp { at_ms, ..write }).collect();
+    let start_ms = writes.first()?.at_ms;
+
+    let mut case = with_warm_up(with_warm_up(case));
+    let plan = &mut case.plan;
+    plan.finale_nodes = shape.nodes.into_iter().filter(|node| !plan.dead.contains(node)).collect();
+    plan.start_ms = start_ms;
+    plan.scripts.first_mut()?.splice(..0, writes);
+    let creates: Vec<_> = (workload.setup)(&plan.scripts).into_iter().filter(|op| !plan.setup.contains(op)).collect();
+    plan.setup.extend(creates);
+    plan.finale = (workload.finale)(&plan.scripts);
+    Some(case)
+}
+
 impl Control {
     /// Runs `case`. Returns `None` if the violation remains, or if the run could not have shown it.
     pub(crate) fn run(context: &ReportContext<'_>, case: Case) -> Option<Control> {
@@ -92,20 +129,17 @@ impl Control {
         }
         let price = find_price(&pairs);
 
-        // A fix can leave nothing to check, for example by discarding a late message. A missing request proves no fix.
-        let is_undecided = |verdict: &Verdict| match verdict {
-            Verdict::Valid { vacuous: Some(_) } => pairs.iter().any(|(_, repeated)| repeated.is_none()),
-            _ => matches!(verdict, Verdict::Unknown(_)),
-        };
-        let is_blind = price == Price::Nothing
-            && results.verdicts.iter().any(|result| result.checker == checker && is_undecided(&result.verdict));
         // The nodes' invariants are checked throughout the run, so they need no operations.
-        if find_violation(context, evidence).is_none() && (is_blind || results.stats.overall.ok == 0) {
-            return None;
+        let run = Run::new(&trial.case, &trial.recording);
+        let mut own_results = results.verdicts.iter().filter(|result| result.checker == checker);
+        if find_violation(context, evidence).is_none()
+            && !own_results.all(|result| run.could_have_failed(&result.verdict))
+        {
+            return Control::run(context, with_evidence(context, trial.case.clone())?);
         }
 
-        let is_guaranteed = trial.assess().basis(checker).is_binding();
-        Some(Control { case: trial.case, is_guaranteed, price })
+        let is_guaranteed = run.assess(results).basis(checker).is_binding();
+        Some(Control { case: trial.case.clone(), is_guaranteed, price })
     }
 }
 

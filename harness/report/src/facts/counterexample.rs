@@ -58,7 +58,7 @@ pub(crate) fn is_stale_at_every_node(context: &ReportContext<'_>, evidence: &Evi
 /// Returns whether the nodes reported more than one period of leadership before the counterexample ended.
 pub(crate) fn has_failover(context: &ReportContext<'_>) -> bool {
     let end = context.culprit_end_time();
-    let leaderships = context.states().iter().filter(|state| state.at <= end).filter_map(|state| {
+    let leaderships = context.recording.states.iter().filter(|state| state.at <= end).filter_map(|state| {
         let StateChange::Role(text) = &state.says else { return None };
         let role = context.recording.typed_role(text)?;
         role.is_leader.then_some((&state.node, role.term))

@@ -5,8 +5,9 @@
 use netsplit_checker::data::transaction_steps;
 use netsplit_checker::{Evidence, Operation, Value};
 
+use super::account::Write;
+use super::account::operations::text;
 use super::context::ReportContext;
-use super::{survivors, transactions};
 
 /// The prefixes of the anomaly names of dependency cycles.
 const CYCLE_NAMES: [&str; 5] = ["G0", "G1c", "G-single", "G-nonadjacent", "G2-item"];
@@ -29,7 +30,8 @@ impl<'h> LostAppend<'h> {
             let appends = transaction_steps(&writer.invocation.value, "append");
             appends.map(|(key, element)| LostAppend { writer: writer.index(), key, element })
         });
-        appends.find(|append| cycle.iter().any(|other| append.conflicts_with(other)) && append.is_lost(context))
+        appends
+            .find(|append| cycle.iter().any(|other| append.conflicts_with(other)) && append.is_lost(context, evidence))
     }
 
     /// Returns whether `other` is another transaction that reads or appends to the same key.
@@ -48,26 +50,17 @@ impl<'h> LostAppend<'h> {
         Some(list.as_list().unwrap_or_default())
     }
 
-    fn is_lost(&self, context: &ReportContext<'h>) -> bool {
+    fn is_lost(&self, context: &ReportContext<'h>, evidence: &Evidence) -> bool {
         let reads = || context.operations.iter().filter_map(|reader| Some((reader, self.list_read_by(reader)?)));
-        if reads().any(|(_, list)| list.contains(self.element))
-            || survivors::is_stored_at_end(context, self.key, self.element)
-        {
+        if reads().any(|(_, list)| list.contains(self.element)) {
             return false;
         }
-        // Without one of these facts, the append could merely be late.
-        let settle_time = context.case.settled_at();
-        reads().any(|(reader, _)| reader.invocation.time >= settle_time)
-            || transactions::was_aborted_by_a_participant(context, self.writer)
-            || self.is_overtaken(context)
-    }
 
-    /// Returns whether a node stores an append to the same key that started after the writer was acknowledged.
-    fn is_overtaken(&self, context: &ReportContext<'h>) -> bool {
-        let Some(writer) = context.operation(self.writer) else { return false };
-        let later_operations =
-            context.operations.iter().filter(|other| other.invocation.time > context.end_time(writer));
-        let mut later_appends = later_operations.flat_map(|other| transaction_steps(&other.invocation.value, "append"));
-        later_appends.any(|(key, element)| key == self.key && survivors::is_stored_at_end(context, key, element))
+        // Without the states of the hosts or a final read, the append could merely be late.
+        let write = Write::Value(self.writer, text(self.element));
+        match context.miss(evidence).filter(|miss| miss.write == write) {
+            Some(miss) => !miss.survives,
+            None => reads().any(|(reader, _)| reader.invocation.time >= context.case.settled_at()),
+        }
     }
 }

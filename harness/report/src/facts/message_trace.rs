@@ -8,6 +8,7 @@ use std::ops::{Range, RangeInclusive};
 use std::time::Duration;
 
 use netsplit_core::text::format_count;
+use netsplit_diagnosis::protocol_decoders::ConnectionDecoders;
 use netsplit_nemesis::Step;
 use netsplit_platform::tcp_timers::MIN_RTO;
 use netsplit_runtime::causes::UnsentRequest;
@@ -16,7 +17,6 @@ use netsplit_runtime::net::message_log::{Message, MessageEvent};
 use netsplit_runtime::net::message_text;
 
 use super::context::ReportContext;
-use super::protocol_decoders::ConnectionDecoders;
 use crate::recording::Recording;
 
 /// The delivery outcome of a message.

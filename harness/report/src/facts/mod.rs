@@ -5,7 +5,6 @@
 //! | [`context`] | The run, and the results that several parts of a report share |
 //! | [`counterexample`] | The operations of a finding |
 //! | [`replicas`], [`message_trace`], [`transactions`] | The states, messages and transactions over time |
-//! | [`protocol_decoders`] | Decodes the network messages of real programs. |
 //! | [`account`] | The recorded events that led to an anomaly |
 //! | [`survivors`], [`lost_append`] | Decide whether a missed write is lost. |
 //! | [`orders`] | Tests the orders in which operations could have taken effect. |
@@ -21,7 +20,6 @@ pub(crate) mod lost_append;
 pub mod message_trace;
 pub(crate) mod orders;
 pub(crate) mod plan_command;
-mod protocol_decoders;
 pub mod replicas;
 pub(crate) mod survivors;
 pub(crate) mod transactions;

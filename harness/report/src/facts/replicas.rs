@@ -228,6 +228,17 @@ impl<'r> Replica<'r> {
         self.copies.iter().filter(move |copy| copy.period.contains(&at))
     }
 
+    /// Returns the next value of the same key.
+    pub(crate) fn copy_after(&self, copy: &ValueCopy<'_>) -> Option<&ValueCopy<'r>> {
+        let later = &self.copies[self.copies.partition_point(|other| other.states.start <= copy.states.start)..];
+        later.iter().find(|next| next.key == copy.key)
+    }
+
+    /// Returns whether the running process removed a value without replacing it.
+    pub(crate) fn is_removed(&self, copy: &ValueCopy<'_>) -> bool {
+        copy.states.end < usize::MAX && self.copy_after(copy).is_none_or(|next| next.period.start > copy.period.end)
+    }
+
     /// Returns the role of the process at a time.
     pub fn role_at(&self, at: Duration) -> Option<&Role> {
         self.roles.iter().find(|(period, _)| period.contains(&at)).map(|(_, role)| role)

@@ -28,15 +28,3 @@ pub(crate) fn steps<'r>(context: &ReportContext<'r>) -> Vec<NodeStep<'r>> {
     });
     steps.collect()
 }
-
-/// Returns whether a participant discarded its part of the operation `index`, although the coordinator decided to
-/// commit or another participant applied its part.
-pub(crate) fn was_aborted_by_a_participant(context: &ReportContext<'_>, index: u64) -> bool {
-    let mut steps = steps(context);
-    steps.retain(|step| step.operation == index);
-
-    let is_commit =
-        |step: &&NodeStep<'_>| matches!(step.kind, TransactionStep::DecidedToCommit | TransactionStep::Applied);
-    let is_aborted = |id| steps.iter().any(|step| step.id == id && step.kind == TransactionStep::Aborted);
-    steps.iter().filter(is_commit).any(|step| is_aborted(step.id))
-}

@@ -21,11 +21,7 @@ const MAIN_SECTIONS: [&str; 5] = ["witness", "argument", "statements", "verdicts
 
 /// Returns `report.md`, and the file of its figure if it has one.
 pub(crate) fn files(context: &ReportContext<'_>) -> OutputFiles {
-    let (mut out, figure) = render_summary(context);
-    if let Some(figure) = &figure {
-        out.write_paragraph(&format!("![{}]({FIGURE_FILE})", escaped(&headline::heading(context))));
-        out.write_paragraph(&figure.caption);
-    }
+    let (mut out, figure) = render_summary(context, true);
 
     let chapters = outline::chapters(context, TimelinePosition::Section).into_iter();
     for Section { id, title, blocks, .. } in
@@ -47,7 +43,7 @@ pub(crate) fn files(context: &ReportContext<'_>) -> OutputFiles {
 
 /// Renders all sections as one text, without a figure.
 pub(crate) fn render(context: &ReportContext<'_>) -> String {
-    let (mut out, _) = render_summary(context);
+    let (mut out, _) = render_summary(context, false);
     for chapter in outline::chapters(context, TimelinePosition::Section) {
         out.write_paragraph(&format!("## {}", chapter.title));
         if chapter.is_collapsed {
@@ -65,38 +61,49 @@ pub(crate) fn render(context: &ReportContext<'_>) -> String {
     out.0
 }
 
-/// Renders the title and the summary. Also returns the figure that has the numbers of the summary's steps.
-fn render_summary(context: &ReportContext<'_>) -> (MarkdownWriter, Option<Figure>) {
+/// Renders the title, the summary and its steps. Also returns the figure, if one is wanted.
+fn render_summary(context: &ReportContext<'_>, has_figure: bool) -> (MarkdownWriter, Option<Figure>) {
     let account = context.account();
     let names = account.as_ref().map(|account| ValueNames::new(context, account)).unwrap_or_default();
     let lines = summary::lines_for_file(context, account.as_ref());
     let steps: Vec<_> = lines.iter().flat_map(|line| line.steps.clone()).collect();
-    let figure =
-        account.or_else(|| messages::select(context)).map(|account| Figure::new(context, &account, &names, &steps));
+    let account = has_figure.then(|| account.or_else(|| messages::select(context))).flatten();
+    let figure = account.map(|account| Figure::new(context, &account, &names, &steps));
 
     let mut out = MarkdownWriter::default();
     out.write_paragraph(&format!("# {}", escaped(&headline::heading(context))));
     out.write_paragraph(&format!("**{}** · {}", headline::badge(context).1, escaped(&context.run_label())));
     out.write_paragraph(&summary_list(context, &names, lines).join("\n"));
+    if let Some(figure) = &figure {
+        out.write_paragraph(&format!("![{}]({FIGURE_FILE})", escaped(&headline::heading(context))));
+        out.write_paragraph(&figure.caption);
+    }
+
+    // GitHub would number a list inside the summary's list with Roman numerals.
+    if !steps.is_empty() {
+        out.write_paragraph("**Cause**, in order:");
+        out.write_lines(
+            (1..).zip(steps).map(|(number, step)| format!(" {number}. {}", with_names(&names, &step.text))),
+        );
+    }
     (out, figure)
+}
+
+fn with_names(names: &ValueNames, text: &str) -> String {
+    let to_markdown = |part| match part {
+        Part::Text(text) => escaped_with_code(text),
+        Part::Value(value) => format!("**{}**", value.name),
+    };
+    names.split(text).into_iter().map(to_markdown).collect()
 }
 
 /// Returns the lines of the summary's list.
 fn summary_list(context: &ReportContext<'_>, names: &ValueNames, summary: Vec<SummaryLine>) -> Vec<String> {
-    let with_names = |text: &str| -> String {
-        let to_markdown = |part| match part {
-            Part::Text(text) => escaped_with_code(text),
-            Part::Value(value) => format!("**{}**", value.name),
-        };
-        names.split(text).into_iter().map(to_markdown).collect()
-    };
-
     let mut lines = Vec::new();
-    for SummaryLine { label, text, steps } in summary {
+    for SummaryLine { label, text, .. } in summary.into_iter().filter(|line| !line.text.is_empty()) {
         let url = if label == summary::CODE_LABEL { summary::code_url(context) } else { None };
-        let text = url.map_or_else(|| with_names(&text), |url| format!("[{}]({url})", escaped(&text)));
-        lines.push(format!("- **{label}**: {text}").trim_end().to_owned());
-        lines.extend((1..).zip(steps).map(|(number, step)| format!("  {number}. {}", with_names(&step.text))));
+        let text = url.map_or_else(|| with_names(names, &text), |url| format!("[{}]({url})", escaped(&text)));
+        lines.push(format!("- **{label}**: {text}"));
     }
 
     let values: Vec<String> =

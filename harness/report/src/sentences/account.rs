@@ -20,12 +20,14 @@ impl Account<'_> {
     /// Returns one step for each fact.
     pub(crate) fn steps(&self, context: &ReportContext<'_>) -> Vec<Step> {
         let to_step = |fact: &Fact| {
-            Step::on_host(fact.at, &fact.hosts[0], format!("{}, {}.", describe_time(fact), self.clause(context, fact)))
+            let mark = if fact.is_deciding { " (the deciding event)" } else { "" };
+            let text = format!("{}, {}{mark}.", describe_time(fact), self.clause(context, fact));
+            Step { is_deciding: fact.is_deciding, ..Step::on_host(fact.at, &fact.hosts[0], text) }
         };
         self.facts.iter().map(to_step).collect()
     }
 
-    fn clause(&self, context: &ReportContext<'_>, fact: &Fact) -> String {
+    pub(super) fn clause(&self, context: &ReportContext<'_>, fact: &Fact) -> String {
         let hosts = format_hosts(&fact.hosts);
         let peers = format_hosts(&fact.peers);
         let operation = format!("#{}", fact.operation.unwrap_or_default());
@@ -89,7 +91,7 @@ impl Account<'_> {
     }
 
     /// Names the peer's message that caused a change, with a leading comma.
-    fn describe_origin(&self, context: &ReportContext<'_>, message: &CausedMessage<'_>) -> String {
+    pub(super) fn describe_origin(&self, context: &ReportContext<'_>, message: &CausedMessage<'_>) -> String {
         if message.involves_clients() {
             return String::new();
         }
@@ -115,8 +117,7 @@ impl Account<'_> {
     /// Returns the end of a sentence that says what the hosts held.
     fn describe_states(&self, fact: &Fact) -> String {
         let is_cluster_wide = matches!(fact.kind, FactKind::Responded | FactKind::Committed(_));
-        // A host that is down or does not report may have the value too.
-        let are_all_known = self.replicas.iter().all(|host| host.is_reporting && host.outage_at(fact.at).is_none());
+        let are_all_known = self.is_known(fact.at);
         let is_empty_everywhere = self.replicas.iter().all(|host| host.copies_at(fact.at).next().is_none());
         let is_single_key = !self.names_keys && (self.is_about_counts || self.missed_value.is_some());
 
@@ -256,9 +257,10 @@ pub(crate) fn describe_transaction_step(step: TransactionStep) -> &'static str {
     }
 }
 
-fn format_hosts(hosts: &[String]) -> String {
+pub(super) fn format_hosts(hosts: &[String]) -> String {
     let mut hosts = hosts.to_vec();
     hosts.sort();
+    hosts.dedup();
     format_list(&hosts)
 }
 
@@ -281,12 +283,12 @@ pub(crate) fn shorten(text: &str) -> String {
 }
 
 /// Formats a value with its version.
-fn quote(value: &StoredValue) -> String {
+pub(super) fn quote(value: &StoredValue) -> String {
     quote_text(value) + &value.version.as_ref().map(|version| format!(" ({version})")).unwrap_or_default()
 }
 
 /// Formats a value without its version. A node's own description, such as `2 visits`, gets no quotes.
-fn quote_text(value: &StoredValue) -> String {
+pub(super) fn quote_text(value: &StoredValue) -> String {
     let text = describe_value(value);
     if text.contains([' ', '[']) { text } else { format!("\"{text}\"") }
 }

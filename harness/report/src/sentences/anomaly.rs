@@ -12,11 +12,12 @@ use netsplit_runtime::node::monitor::{Invariant, Observation, Violation};
 
 use super::formatting;
 use super::programs::checks::FailedCheck;
+use crate::facts::account::loss::LossKind;
 use crate::facts::account::operations::{MissedWrite, seen_value, unnamed_stale_read};
 use crate::facts::context::ReportContext;
 use crate::facts::counterexample::{counted_loss, find_violation, is_stale_at_every_node, typed_finding};
 use crate::facts::lost_append::LostAppend;
-use crate::facts::survivors::{is_kept_as_sibling, is_lost_by_all_replicas, is_value_held_elsewhere};
+use crate::facts::survivors::{final_loss, is_value_held_elsewhere};
 use crate::judge::invariants;
 
 /// The maximum length of a summary that does not come from a netsplit template.
@@ -133,34 +134,40 @@ pub(crate) fn title(context: &ReportContext<'_>, evidence: &Evidence) -> String 
         return finding.title(system_name);
     }
 
+    let (name, clause) = title_parts(context, evidence, system_name);
+    format!("{name}: {clause}")
+}
+
+/// Returns the two parts of a title: the name of the anomaly, and what the system did.
+pub(crate) fn title_parts(context: &ReportContext<'_>, evidence: &Evidence, system_name: &str) -> (String, String) {
     let (name, clause) = name_anomaly(context, evidence, system_name);
     // The write reached some node in the end, or it was never acknowledged.
     let assessment = context.assessment();
     let is_unreplicated = |counts: &Counts| counts.lost_writes == 0 && counts.unreplicated_writes > 0;
     let is_not_lost = assessment.rules_out_losses() || assessment.counts.as_ref().is_some_and(is_unreplicated);
     if name == "Lost delete" && is_not_lost {
-        return format!("Missing delete: {clause}");
+        return ("Missing delete".to_owned(), clause);
     }
     if name == LOST_WRITE && is_not_lost {
         let write =
             if is_value_held_elsewhere(context, evidence) { "a write that a node still has" } else { "a write" };
-        return format!("Missing write: {system_name} did not return {write}");
+        return ("Missing write".to_owned(), format!("{system_name} did not return {write}"));
     }
-    format!("{name}: {clause}")
+    (name, clause)
 }
 
-/// Returns the two parts of a title: the name of the anomaly, and what the system did.
 fn name_anomaly(context: &ReportContext<'_>, evidence: &Evidence, system_name: &str) -> (String, String) {
     let parts = |name: &str, predicate: &str| (name.to_owned(), format!("{system_name} {predicate}"));
 
     if LostAppend::find(context, evidence).is_some() {
         return parts(LOST_WRITE, "lost an append of a committed transaction");
     }
-    let is_lost = is_lost_by_all_replicas(context, evidence);
-    if is_lost && !is_kept_as_sibling(context, evidence) {
+    // A replica may keep an overruled write as a sibling.
+    let loss = final_loss(context, evidence);
+    if loss.is_some_and(|loss| !matches!(loss.kind, LossKind::Overruled { .. })) {
         return parts(LOST_WRITE, "kept no copy of an acknowledged write");
     }
-    if is_lost || is_stale_at_every_node(context, evidence) {
+    if loss.is_some() || is_stale_at_every_node(context, evidence) {
         return (LOST_WRITE.to_owned(), format!("no node of {system_name} returns the latest write"));
     }
     if unnamed_stale_read(context, evidence).is_some() {

@@ -1,23 +1,25 @@
-//! The `Cause` line: the setting that an experiment has identified, and the recorded steps.
+//! The `Cause` line: the deciding event, the setting that an experiment has identified, and the recorded steps.
 
 use netsplit_core::judge::assessment::AnomalyClass;
 use netsplit_core::judge::claims::is_trade_off;
 use netsplit_core::system_name::SystemName;
+use netsplit_runtime::system::parameters::Domain;
 
 use super::programs::checks::FailedCheck;
 use super::step::{self, Step};
-use super::{child_trace, programs};
+use super::{child_trace, deciding, formatting, programs};
 use crate::facts::account::Account;
 use crate::facts::attribution::Change;
 use crate::facts::context::ReportContext;
 
 const KNOWN_COST: &str = "This is a known cost of the design";
+const UNCLAIMED_FAULT: &str = "The run has a fault that the design does not claim to tolerate.";
 
 /// Why a violation happened.
 #[derive(Default)]
 pub(crate) struct Cause {
-    /// The sentences about the design.
-    pub(crate) flaw: Option<String>,
+    /// The sentences about the deciding event and the setting.
+    pub(crate) sentences: Vec<String>,
     /// The recorded events, in chronological order.
     pub(crate) steps: Vec<Step>,
 }
@@ -25,7 +27,7 @@ pub(crate) struct Cause {
 impl Cause {
     pub(crate) fn new(context: &ReportContext<'_>, account: Option<&Account<'_>>) -> Cause {
         if let Some(check) = FailedCheck::first(context) {
-            return Cause { flaw: None, steps: check.cause_steps(context) };
+            return Cause { sentences: Vec::new(), steps: check.cause_steps(context) };
         }
 
         let mut steps = child_trace::describe_placement(context);
@@ -33,38 +35,40 @@ impl Cause {
         if account.is_some() {
             step::sort(&mut steps);
         }
-        Cause { flaw: describe_flaw(context), steps }
+
+        let clauses = account.map(|account| deciding::clauses(context, account)).unwrap_or_default();
+        let sentences = clauses.iter().map(|clause| formatting::to_sentence(context, clause));
+        let is_unclaimed =
+            context.class() == Some(AnomalyClass::OutsideClaim) && context.case.settings().has_known_design;
+        let flaw = describe_flaw(context).or((is_unclaimed && context.is_small()).then(|| UNCLAIMED_FAULT.to_owned()));
+        Cause { sentences: sentences.chain(flaw).collect(), steps }
     }
 
-    /// Returns the steps and the flaw as one paragraph, or `None` if nothing is known about the cause.
-    pub(crate) fn paragraph(self) -> Option<String> {
-        let sentences: Vec<String> = self.steps.into_iter().map(|step| step.text).chain(self.flaw).collect();
-        (!sentences.is_empty()).then(|| sentences.join(" "))
+    /// Returns the sentences and the steps as one paragraph, or `None` if nothing is known about the cause.
+    pub(crate) fn paragraph(mut self) -> Option<String> {
+        self.sentences.extend(self.steps.into_iter().map(|step| step.text));
+        (!self.sentences.is_empty()).then(|| self.sentences.join(" "))
     }
 }
 
 fn describe_flaw(context: &ReportContext<'_>) -> Option<String> {
     let system = context.case.system;
-    match context.attribution().map(|attribution| attribution.change) {
-        Some(Change::Setting { parameter, from, weakness: Some(weakness), .. }) => {
+    let quorums = context.recording.contents.annotations.quorum_sizes;
+    let may_be_disjoint = quorums.is_some_and(|sizes| sizes.read + sizes.write <= context.case.nodes.len());
+    match context.attribution()?.change {
+        Change::Setting { parameter, from, .. } if matches!(parameter.domain, Domain::Quorum) && may_be_disjoint => {
+            Some(format!("With `{}={from}`, R + W ≤ N, so two quorums need not overlap.", parameter.name))
+        }
+        Change::Setting { parameter, from, weakness: Some(weakness), .. } => {
             Some(format!("With `{}={from}`, {}.", parameter.name, weakness.effect))
         }
-        Some(Change::Setting { parameter, from, .. }) => {
-            Some(format!("The violation needs `{}={from}`.", parameter.name))
-        }
-        Some(Change::Remedy(_, Some(bug))) => {
+        Change::Setting { parameter, from, .. } => Some(format!("The violation needs `{}={from}`.", parameter.name)),
+        Change::Remedy(_, Some(bug)) => {
             let is_inherited = bug.system != SystemName::parse(system.name).base;
             let origin = if is_inherited { format!(", as in {}", bug.system) } else { String::new() };
             let kind = if is_trade_off(bug.system) { KNOWN_COST } else { "This variant has a deliberate bug" };
             Some(format!("{kind}{origin}: {}.", bug.description))
         }
-        _ if !context.is_small() || !context.case.settings().has_known_design => None,
-        _ => match context.class()? {
-            AnomalyClass::TradeOff => Some(format!("The design allows this. {}", system.story.mechanism)),
-            AnomalyClass::OutsideClaim => {
-                Some("The run has a fault that the design does not claim to tolerate.".to_owned())
-            }
-            AnomalyClass::Bug => None,
-        },
+        Change::Remedy(_, None) | Change::Design => None,
     }
 }

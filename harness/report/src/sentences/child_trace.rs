@@ -7,6 +7,7 @@ use netsplit_runtime::annotations::{PlacementChange, PlacementEvent};
 use super::formatting;
 use super::step::Step;
 use crate::facts::context::ReportContext;
+use crate::facts::message_trace::downtimes;
 
 /// The maximum number of events to describe.
 const MAX_EVENTS: usize = 4;
@@ -25,7 +26,7 @@ pub(crate) fn describe_placement(context: &ReportContext<'_>) -> Vec<Step> {
     let write_time = lost_write.map(|write| context.end_time(write));
     let is_predictable = context.case.schedule.iter().all(|step| PREDICTABLE_FAMILIES.contains(&step.fault.family()));
     let stayed_up = |node: &str, from: Duration, to: Duration| {
-        is_predictable && !context.stop_times(node).iter().any(|stop| (from..=to).contains(stop))
+        is_predictable && !downtimes(context, node).any(|(_, period)| (from..=to).contains(&period.start))
     };
     describe_events(&events, child, write_time, stayed_up)
 }

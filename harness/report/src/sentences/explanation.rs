@@ -5,7 +5,6 @@
 //! operation completes must take effect after it (Herlihy & Wing 1990).
 
 use netsplit_checker::{Evidence, Operation, Outcome};
-use netsplit_runtime::system::Level;
 
 use super::formatting;
 use crate::facts::context::ReportContext;
@@ -19,12 +18,7 @@ pub(crate) fn explanation_steps(
     operations: &[&Operation<'_>],
 ) -> Vec<String> {
     let culprit = evidence.culprit.and_then(|index| context.operation(index));
-    let add_op = operations.iter().find(|operation| operation.f() == "add");
     match culprit {
-        Some(read_op) if checker == "set-full" && read_op.f() == "read" => match add_op {
-            Some(add_op) if add_op.is_ok() => explain_missing_element(context, add_op, read_op),
-            _ => evidence.steps.clone(),
-        },
         Some(culprit) if checker == "linearizable" && operations.len() > 1 => {
             // List each operation with its real-time ordering constraints, and conclude with why `culprit` is invalid.
             let steps = operations.iter().map(|operation| {
@@ -50,56 +44,6 @@ pub(crate) fn explanation_steps(
 /// The maximum number of a checker's steps that are shown before the conclusion. The counter checker produces a step
 /// for every increment.
 const MAX_STEPS: usize = 8;
-
-/// Explains an acknowledged `add_op` whose element is missing from a later `read_op`.
-fn explain_missing_element(
-    context: &ReportContext<'_>,
-    add_op: &Operation<'_>,
-    read_op: &Operation<'_>,
-) -> Vec<String> {
-    let ack_time = add_op.completion.map_or(add_op.invocation.time, |event| event.time);
-    let (element, read_start) = (formatting::truncate(&add_op.invocation.value.to_string()), read_op.invocation.time);
-    let allows_stale_reads = matches!(context.case.checked_level(), Level::Eventual | Level::Causal | Level::Timeline);
-    let has_settled = read_start >= context.case.settled_at();
-    let start_condition = if allows_stale_reads || has_settled {
-        "starts after the cluster has settled".to_owned()
-    } else {
-        format!("starts after {}", formatting::format_timestamp(ack_time))
-    };
-    let mut steps = vec![
-        describe_operation(context, add_op),
-        format!("Therefore every read that {start_condition} must include {element}."),
-    ];
-    let overlapping_faults: Vec<_> = context
-        .faults()
-        .filter(|fault| fault.is_effective && fault.start_time < read_start && fault.end_time > add_op.invocation.time)
-        .collect();
-    // Prefer the last fault that started after the acknowledgment.
-    let relevant_fault =
-        overlapping_faults.iter().rev().find(|fault| fault.start_time >= ack_time).or(overlapping_faults.last());
-    if let Some(fault) = relevant_fault {
-        let other_faults = match overlapping_faults.len() - 1 {
-            0 => String::new(),
-            other_count => format!(
-                " ({} also occurred between the write and the read)",
-                formatting::format_count(other_count, "other fault")
-            ),
-        };
-        let [from, to] = fault.timestamps();
-        steps.push(format!(
-            "A fault was active from {from} to {to}: {}{other_faults}.",
-            formatting::truncate(&fault.label)
-        ));
-    }
-    steps.push(describe_operation(context, read_op));
-    steps.push(format!(
-        "Read #{} started {} #{} was acknowledged, but its result does not include {element}.",
-        read_op.index(),
-        formatting::format_delay(read_start.saturating_sub(ack_time)),
-        add_op.index()
-    ));
-    steps
-}
 
 /// Describes an operation's request and outcome, for example `#2: At 0.120 s, process 4 sent write "k2" "x". The
 /// response from n1 at 0.125 s was ok.`

@@ -6,7 +6,15 @@ use crate::facts::attribution::{Attribution, Change};
 use crate::facts::context::ReportContext;
 use crate::facts::control::Price;
 
-pub(crate) fn fix_line(context: &ReportContext<'_>, Attribution { change, control }: &Attribution) -> String {
+/// Returns the line, or `None` if no experiment has looked for a fix.
+pub(crate) fn fix_line(context: &ReportContext<'_>) -> Option<String> {
+    let was_searched = Attribution::is_possible(context) && context.case.settings().has_known_design;
+    let no_fix = was_searched
+        .then(|| "No setting and no design in the catalog removed the violation in an experiment.".to_owned());
+    context.attribution().map(|attribution| describe_fix(context, attribution)).or(no_fix)
+}
+
+fn describe_fix(context: &ReportContext<'_>, Attribution { change, control }: &Attribution) -> String {
     let variant = control.case.system.name;
     let advice = match change {
         Change::Setting { parameter, to, .. } => format!("Set `{}={to}`. On `{variant}`", parameter.name),
@@ -33,9 +41,11 @@ pub(crate) fn fix_line(context: &ReportContext<'_>, Attribution { change, contro
         let system = control.case.registry.variant(variant, Some(node_count)).ok()?.system;
         Some(system.claim_under(&[])?.level)
     };
-    let node_count = control.case.nodes.len();
-    match (node_count..=node_count + 2).find(|count| level(*count).is_some() && level(*count) != level(node_count)) {
-        Some(count) => format!("{line} This run has {node_count} nodes. With {count}, the variant guarantees less."),
-        None => line,
+    let usual_count = context.case.settings().default_nodes;
+    match level(usual_count).filter(|usual| level(control.case.nodes.len()).is_some_and(|own| own != *usual)) {
+        Some(usual) if usual_count > control.case.nodes.len() => {
+            format!("{line} With the default {usual_count} nodes, that variant is only {}.", usual.description())
+        }
+        _ => line,
     }
 }

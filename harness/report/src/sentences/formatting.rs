@@ -38,9 +38,21 @@ pub fn format_duration(duration: Duration) -> String {
     }
 }
 
-/// Formats the delay after an event, such as `right after` or `80 ms after`.
-pub(crate) fn format_delay(delay: Duration) -> String {
-    if delay.is_zero() { "right after".to_owned() } else { format!("{} after", format_duration(delay)) }
+/// Returns a phrase such as `read #4`.
+pub(super) fn name_operation(operation: &Operation<'_>) -> String {
+    let function = match operation.f() {
+        "txn" => "transaction".to_owned(),
+        "cas" => "compare-and-set".to_owned(),
+        other => truncate(other),
+    };
+    format!("{function} #{}", operation.index())
+}
+
+/// Makes a sentence of a clause. The name of a host keeps its lowercase letter.
+pub(super) fn to_sentence(context: &ReportContext<'_>, clause: &str) -> String {
+    let first_word = clause.split([' ', '\'', ',']).next();
+    let starts_with_host = context.case.cluster().hosts().iter().any(|host| first_word == Some(host));
+    format!("{}.", if starts_with_host { clause.to_owned() } else { capitalize(clause) })
 }
 
 /// Formats a value in thousandths as a percentage. `None` means that the total was zero, and is shown as a dash.

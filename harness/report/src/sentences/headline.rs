@@ -92,9 +92,8 @@ pub(crate) fn lead(context: &ReportContext<'_>, account: Option<&Account<'_>>) -
 
 /// Returns a phrase such as `read #4 at n1`.
 fn name_operation(operation: &Operation<'_>) -> String {
-    let function = if operation.f() == "txn" { "transaction".to_owned() } else { formatting::truncate(operation.f()) };
     let node = operation.invocation.node.as_deref().map(|node| format!(" at {node}")).unwrap_or_default();
-    format!("{function} #{}{node}", operation.index())
+    formatting::name_operation(operation) + &node
 }
 
 /// Returns a clause such as `read #4 at n1 returned 0`, if the operation is a read of a single value.

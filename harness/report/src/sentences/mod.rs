@@ -6,7 +6,7 @@
 //! | [`guarantee`], [`assessment_text`] | The checked guarantee, and the scope of the verdict |
 //! | [`anomaly`], [`explanation`], [`unrecovered`] | The violation |
 //! | [`fault_text`], [`trigger`] | The faults, and which of them the failure needs |
-//! | [`cause`], [`step`] | The steps that led to the violation, and the flaw of the design |
+//! | [`cause`], [`deciding`], [`step`] | The deciding event, the setting behind it, and the steps that led to it |
 //! | [`account`], [`child_trace`] | The steps of a simulated system |
 //! | [`programs`] | The steps, rules and logs of real programs |
 //! | [`fixes`] | The fix, and its result on this run |
@@ -17,6 +17,7 @@ pub(crate) mod anomaly;
 pub mod assessment_text;
 pub(crate) mod cause;
 mod child_trace;
+mod deciding;
 pub(crate) mod explanation;
 pub(crate) mod fault_text;
 pub(crate) mod fixes;

@@ -9,11 +9,13 @@ pub(crate) struct Step {
     /// The host on which the event happened, if there is one.
     pub(crate) host: Option<String>,
     pub(crate) text: String,
+    /// Whether the event decided the anomaly.
+    pub(crate) is_deciding: bool,
 }
 
 impl Step {
     pub(super) fn new(at: Duration, text: String) -> Step {
-        Step { at, host: None, text }
+        Step { at, host: None, text, is_deciding: false }
     }
 
     pub(super) fn on_host(at: Duration, host: &str, text: String) -> Step {

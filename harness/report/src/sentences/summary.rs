@@ -39,9 +39,7 @@ pub(crate) fn lines(context: &ReportContext<'_>, account: Option<&Account<'_>>) 
         step.text = formatting::strip_url_hosts(&step.text);
     }
 
-    let observed = headline::observed_line(context);
-    let starts_with_node = context.case.nodes.iter().any(|node| observed.split([' ', '\'']).next() == Some(node));
-    let observed_text = format!("{}.", if starts_with_node { observed } else { formatting::capitalize(&observed) });
+    let observed_text = formatting::to_sentence(context, &headline::observed_line(context));
     let expected_text = guarantee::expected_line(context) + &describe_quorums(context).unwrap_or_default();
     let mut lines = vec![("Expected", expected_text), ("Observed", observed_text)];
     if context.results.overall == Overall::Valid {
@@ -128,8 +126,8 @@ fn describe_quorums(context: &ReportContext<'_>) -> Option<String> {
 fn explanation_lines(context: &ReportContext<'_>, cause: &Cause) -> Vec<(&'static str, String)> {
     let mut lines = vec![("Trigger", trigger::trigger(context))];
     lines.extend(unrecovered::error_line(context).map(|error| ("Error", error)));
-    if cause.flaw.is_some() || !cause.steps.is_empty() {
-        lines.push((CAUSE_LABEL, cause.flaw.clone().unwrap_or_default()));
+    if !cause.sentences.is_empty() || !cause.steps.is_empty() {
+        lines.push((CAUSE_LABEL, cause.sentences.join(" ")));
     }
     if FailedCheck::first(context).is_some() {
         return lines;
@@ -137,7 +135,7 @@ fn explanation_lines(context: &ReportContext<'_>, cause: &Cause) -> Vec<(&'stati
 
     let bug = context.deliberate_bug();
     lines.extend(bug.map(|bug| (CODE_LABEL, format!("{}:{}", bug.path, bug.line))));
-    lines.extend(context.attribution().map(|attribution| ("Fix", fixes::fix_line(context, attribution))));
+    lines.extend(fixes::fix_line(context).map(|line| ("Fix", line)));
     lines
 }
 

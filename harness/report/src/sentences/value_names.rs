@@ -54,9 +54,7 @@ impl ValueNames {
                 values.push(value);
             }
         }
-        values.sort_by_cached_key(|value| {
-            context.operations.iter().position(|write| written_value(write).as_ref() == Some(value))
-        });
+        values.sort_by_cached_key(|value| context.writer_of(value).map(Operation::index));
 
         let to_named = |(position, value)| NamedValue { name: NAMES[position], position, value };
         ValueNames(values.into_iter().enumerate().map(to_named).collect())

@@ -21,6 +21,11 @@ fn the_figure_follows_one_sentence_and_explains_every_change_and_step() {
 
         assert!(opening.matches("<p").count() == 1 && !opening.contains(". "), "{name}: {opening}");
         assert_eq!(figure.matches("class=\"number\"").count(), steps.matches("<li>").count(), "{name}");
+        assert_eq!(
+            figure.matches("class=\"deciding\"").count(),
+            steps.matches("(the deciding event)").count(),
+            "{name}"
+        );
         assert!(!figure.contains("cause not recorded"), "{name} has a change without an arrow or a timer");
         assert!(!steps.contains("&quot;…/"), "{name} has a value without a name: {steps}");
 
@@ -32,7 +37,7 @@ fn the_figure_follows_one_sentence_and_explains_every_change_and_step() {
 }
 
 #[test]
-fn labels_neither_overlap_nor_leave_the_figure() {
+fn labels_are_whole_and_neither_overlap_nor_leave_the_figure() {
     for GalleryReport { trial, page, .. } in &*GALLERY_REPORTS {
         let figure = between(page, "<svg class=\"account\"", "</svg>");
         let width = number_after(figure, "viewBox=\"0 0 ");
@@ -40,7 +45,7 @@ fn labels_neither_overlap_nor_leave_the_figure() {
             .map(|rect| [number_after(rect, "=\""), number_after(rect, " y=\""), number_after(rect, " width=\"")])
             .collect();
 
-        assert!(labels.len() > 2, "{figure}");
+        assert!(labels.len() > 2 && !figure.contains("…</text>"), "{figure}");
         for (position, [left, top, label_width]) in labels.iter().enumerate() {
             let overlaps = |[other_left, other_top, other_width]: &[u64; 3]| {
                 top.abs_diff(*other_top) < 16 && *left < other_left + other_width && *other_left < left + label_width

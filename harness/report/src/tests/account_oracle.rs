@@ -11,7 +11,7 @@ use netsplit_runtime::net::message_log::MessageEvent;
 use netsplit_runtime::node::monitor::states::StateChange;
 
 use super::ReportContext;
-use super::account::{Account, Entry, Fact, FactKind, HostState};
+use super::account::{Account, Entry, Fact, FactKind, HostState, Miss, Write};
 use super::replicas::Durability;
 
 /// A message can meet a fault this long after it was sent.
@@ -34,6 +34,10 @@ pub(crate) fn check(context: &ReportContext<'_>, account: &Account<'_>) -> Resul
             }
             kinds.insert(kind);
         }
+    }
+    if let Some(miss) = &account.miss {
+        oracle.check_miss(account, miss).map_err(|claim| format!("{}: {claim}: {miss:?}", context.run_label()))?;
+        kinds.insert(if miss.loss.is_some() { "loss" } else { "miss" });
     }
     if !is_illegal_alone(context, &account.operations) {
         return Err(format!(
@@ -169,6 +173,66 @@ impl Oracle<'_, '_> {
         has_value
             && (*durability != Durability::Unsynced || has_unsynced_write)
             && entries.iter().all(|(entry, _)| self.has_entry(host, *at, entry))
+    }
+
+    /// Returns whether the reported values of a host include the write. The result is `None` if they cannot tell.
+    fn has_value(&self, write: &Write, host: &str, at: Duration) -> Option<bool> {
+        let Write::Value(_, value) = write else { return None };
+        let is_own = |text: &&str| has_word(text.split(", with siblings").next().unwrap_or_default(), value);
+        Some(self.values(host, at).values().any(is_own))
+    }
+
+    fn has_write(&self, write: &Write, host: &str, at: Duration) -> Option<bool> {
+        let entries = &self.context.recording.contents.annotations.storage.log_entries;
+        let is_own = |entry: &LogEntry| match write {
+            Write::Entry(index, term) => (entry.index, entry.term) == (*index, *term),
+            _ => entries.iter().any(|own| {
+                (own.index, own.term) == (entry.index, entry.term) && own.parents.operation == write.operation()
+            }),
+        };
+        let is_logged = self.log(host, at).into_iter().any(is_own);
+        if is_logged || matches!(write, Write::Entry(..)) { Some(is_logged) } else { self.has_value(write, host, at) }
+    }
+
+    /// Returns the first claim about the deciding event that the recording contradicts.
+    fn check_miss(&self, account: &Account<'_>, miss: &Miss) -> Result<(), &'static str> {
+        let require = |is_true: bool, claim| if is_true { Ok(()) } else { Err(claim) };
+        let around = |at: Duration| [at.saturating_sub(Duration::from_nanos(1)), at];
+        // An event can be before or after the changes of its instant.
+        let may_be = |wanted: bool, host: &str, at| {
+            around(at).into_iter().any(|at| self.has_write(&miss.write, host, at) != Some(!wanted))
+        };
+        let hosts = self.context.case.cluster().hosts();
+        let first_lookup = miss.lookups.iter().map(|lookup| lookup.at).min().expect("a miss has a lookup");
+        let last_lookup = miss.lookups.iter().map(|lookup| lookup.at).max().expect("a miss has a lookup");
+
+        require(account.facts.iter().filter(|fact| fact.is_deciding).count() == 1, "one step is the deciding event")?;
+        let known_at = miss.proof.as_ref().map_or(first_lookup, |proof| proof.at);
+        require(known_at <= first_lookup, "the write was known before the lookups")?;
+        require(
+            hosts.iter().all(|host| may_be(miss.holders.contains(host), host, known_at)),
+            "the holders had the write",
+        )?;
+
+        let Some(loss) = &miss.loss else {
+            let lacks_it = |lookup: &Fact| {
+                around(lookup.at).into_iter().any(|at| self.has_value(&miss.write, &lookup.hosts[0], at) != Some(true))
+            };
+            return require(miss.lookups.iter().all(lacks_it), "the consulted hosts lacked the write");
+        };
+        require(loss.at <= last_lookup, "the loss came before the lookups ended")?;
+        let later_times = self.context.recording.states.iter().map(|state| state.at).filter(|at| last_lookup < *at);
+        let mut later_times = later_times.collect::<BTreeSet<_>>().into_iter().chain([self.context.end]);
+        let is_gone = |at| hosts.iter().all(|host| self.has_write(&miss.write, host, at) != Some(true));
+        require(!loss.is_final || later_times.all(is_gone), "no host had the write again")?;
+
+        let rejections = &self.context.recording.contents.annotations.storage.rejections;
+        let gave_it_up = |host: &String| {
+            may_be(true, host, loss.at)
+                || rejections.iter().any(|rejection| *rejection.node == **host)
+                || miss.lookups.iter().any(|lookup| lookup.at == loss.at && lookup.hosts.contains(host))
+        };
+        require(loss.hosts.iter().all(gave_it_up), "the hosts of the loss had the write, or were offered another")
     }
 
     fn check_fact(&self, fact: &Fact, host: &str) -> (&'static str, bool) {

@@ -26,7 +26,7 @@ fn cause_of(name: &str) -> String {
 #[test]
 fn each_anomaly_has_its_own_reason_and_its_ending() {
     for (name, reason, ending) in [
-        ("ping-pong-stale-read", "n4 and n5 was stopped by the partition", "n4 and n5 held a count of 1"),
+        ("ping-pong-stale-read", "from n1 to n5 was stopped by the partition", "n4 and n5 held a count of 1"),
         ("crdt-stale-read", "the gossip request from n5 to n1 was stopped", "n4 and n5 held \"…/11/123\""),
         ("crdt-double-claim", "#2 found no value at n1", "the run ended, n1, n2 and n5 held \"…/3/44\""),
         ("crdt-lost", "(timestamp 1.055 s) but kept \"…/2/5\" (timestamp 6.010 s)", "#12 found \"…/2/5\""),

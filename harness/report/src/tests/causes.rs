@@ -91,9 +91,11 @@ fn a_control_is_evidence_for_a_fix_only_if_the_violated_checker_decides() {
     assert!(Control::run(&context, fixed.clone()).is_some());
     assert!(report.summary().iter().any(|(label, text)| *label == "Fix" && text.contains("cause no violation")));
 
-    // Without the final lookup, the control cannot show that the process is lost.
+    // Without the final lookup, the control cannot show that the process is lost, so it gets that lookup.
     fixed.plan.finale.clear();
-    assert!(Control::run(&context, fixed).is_none());
+    let control = Control::run(&context, fixed).unwrap();
+    assert!(!control.case.finale.is_empty());
+    assert_eq!(Trial::run(control.case).unwrap().results.overall, Overall::Valid);
 }
 
 #[test]

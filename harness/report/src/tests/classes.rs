@@ -30,7 +30,7 @@ fn a_preset_and_its_parameters_are_the_same_trade_off() {
 #[test]
 fn a_trade_off_is_not_called_a_bug() {
     let summary = summarize("redis-failover", "set", &isolate_n1());
-    assert!(summary["Cause"].starts_with("With `"), "{summary:?}");
+    assert!(summary["Cause"].contains(". With `wait=0`"), "{summary:?}");
     assert!(summary.values().all(|line| !line.contains("bug") && !line.contains("correct")), "{summary:?}");
 }
 

@@ -20,7 +20,7 @@ fn a_summary_blames_only_what_the_run_needs() {
         ("double-claim", "On `raft`, the same operations cause no violation, and it refuses #2.", "quorum"),
         ("deleted-everywhere", "until the run ended, n1, n2 and n4 held no value", "never sent"),
         ("idle-partition", "With `gossip=5s`", "by the partition"),
-        ("fixed-quorum", "With 5, the variant guarantees less", "another design"),
+        ("fixed-quorum", "With the default 5 nodes, that variant is only eventually consistent", "another design"),
         ("same-tick", "#3 found no value at n1", "in the log at n1, as follower (term 1)"),
         ("lost-delete", "acknowledged delete #4", "another design"),
     ] {
@@ -29,6 +29,15 @@ fn a_summary_blames_only_what_the_run_needs() {
         let summary = Report { case, recording, results, replay: "", frequency: None }.summary();
         let text: String = summary.into_iter().map(|(_, line)| line).collect();
         assert!(text.contains(expected) && !text.contains(forbidden), "{name}: {text}");
+    }
+}
+
+#[test]
+fn every_control_of_the_gallery_could_have_shown_its_anomaly() {
+    for GalleryReport { trial, setting_control, .. } in &*GALLERY_REPORTS {
+        let Some(control) = setting_control else { continue };
+        let overall = Trial::run(control.clone()).unwrap().results.overall;
+        assert_eq!(overall, crate::judge::Overall::Valid, "{} on {}", trial.case.system.name, control.system.name);
     }
 }
 

@@ -44,8 +44,6 @@ fn assert_is_short_and_complete(GalleryReport { trial, page, summary_labels, .. 
         );
         labels.insert(4, "Code");
     }
-    // No example system has linearizable pings.
-    labels.extend((system_name == "ping-pong").then_some("Fix"));
     assert_eq!(labels, ["Expected", "Observed", "Trigger", "Cause", "Code", "Fix"], "{system_name}");
     let word_count = count_words_above_the_fold(page);
     assert!(word_count <= MAX_WORDS, "{system_name} has {word_count} words before the first fold");

@@ -338,9 +338,12 @@ fn reports_the_kept_and_lost_elements_of_a_set() {
     for expected in ["2 kept", "1 lost", "1 unacknowledged but present", "1 indeterminate"] {
         assert!(terminal_text.contains(expected), "`{expected}` is missing in:\n{terminal_text}");
     }
-    for expected in
-        ["Write #0 at n1 added link \"a\"", "780 ms later but did not include it", "must include \"a\"", "crash n1"]
-    {
+    for expected in [
+        "Write #0 at n1 added link \"a\"",
+        "780 ms later but did not include it",
+        "later reads must include it",
+        "crash n1",
+    ] {
         assert!(terminal_text.contains(expected), "`{expected}` is missing in:\n{terminal_text}");
     }
 }

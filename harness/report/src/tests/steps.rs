@@ -43,7 +43,7 @@ fn a_cause_has_the_step_that_triggered_the_bug() {
 #[test]
 fn a_write_does_not_consult_the_replicas_to_which_it_only_sends_its_value() {
     let cause = cause_of("tables-local-lock");
-    assert!(cause.contains("#1 found no value at n3."), "{cause}");
+    assert!(cause.contains("#1 found no value at n3 (the deciding event)."), "{cause}");
     assert!(cause.contains("for #1, after the ask commit reply from n2, and n1 and n2 followed"), "{cause}");
 }
 

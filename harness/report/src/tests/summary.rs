@@ -45,9 +45,9 @@ fn stale_read_after_two_writes(second_write_ms: u64) -> SampleRun {
 fn no_value_is_called_the_newest_after_concurrent_writes() {
     for (second_write_ms, index) in [(130, 2), (110, 1)] {
         let cause = summary_line(&stale_read_after_two_writes(second_write_ms), "Cause").unwrap();
-        let states = "while n1 held \"old\", and n2 held \"new\".";
-        assert!(cause.contains(&format!("At 0.140 s, n1 acknowledged write #{index}, {states}")), "{cause}");
-        assert!(cause.ends_with(&format!("n1 responded to read #4, {states}")), "{cause}");
+        let states = "while n1 held \"old\", and n2 held \"new\"";
+        assert!(cause.contains(&format!("At 0.140 s, n1 acknowledged write #{index}, {states}.")), "{cause}");
+        assert!(cause.ends_with(&format!("n1 responded to read #4, {states} (the deciding event).")), "{cause}");
     }
 }
 

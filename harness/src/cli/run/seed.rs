@@ -82,7 +82,9 @@ impl Batch<'_> {
                 RunError::Report(dir, error) => SeedError::Fatal(write_error(&dir, &error).message),
             })?;
 
-        let hint = if trial.results.was_checked() { misconfiguration_hint(&trial.recording.history) } else { None };
+        // The clients of a design in the registry are known to work.
+        let may_be_misconfigured = trial.results.was_checked() && !trial.case.settings().has_known_design;
+        let hint = if may_be_misconfigured { misconfiguration_hint(&trial.recording.history) } else { None };
         Ok(FinishedRun {
             case: trial.case.clone(),
             results: trial.results.clone(),

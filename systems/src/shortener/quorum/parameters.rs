@@ -110,7 +110,7 @@ const WEAKNESSES: &[Weakness] = &[
     Weakness {
         parameter: R.name,
         value: None,
-        effect: "a read does not wait for the other replicas, which may have a newer value",
+        effect: "a request consults only that many replicas",
         safer_values: &[Value::Majority, Value::All],
         hazard: None,
         example: Some("quorum-weak"),
@@ -118,7 +118,7 @@ const WEAKNESSES: &[Weakness] = &[
     Weakness {
         parameter: W.name,
         value: None,
-        effect: "a write is acknowledged without waiting for the other replicas",
+        effect: "a write is acknowledged as soon as that many replicas have it",
         safer_values: &[Value::Majority, Value::All],
         hazard: None,
         example: Some("quorum-weak"),

@@ -1,17 +1,18 @@
-//! Orders the events of a scene, joins the same event on several hosts, and limits the number of events.
+//! Selects the events that lead to the deciding event, joins the same event on several hosts, and limits the number of events.
 
-use super::{Fact, FactKind, Scene};
+use super::{Fact, FactKind, Miss, Scene};
 
 const MAX_FACTS: usize = 12;
 
 /// The events of a long run are limited before they are joined, which takes quadratic time.
 const MAX_CANDIDATES: usize = 200;
 
-pub(super) fn abridge(scene: &Scene<'_, '_>, mut facts: Vec<Fact>) -> Vec<Fact> {
+pub(super) fn abridge(scene: &Scene<'_, '_>, miss: Option<&Miss>, mut facts: Vec<Fact>) -> Vec<Fact> {
+    facts.retain(|fact| miss.is_none_or(|miss| leads_to(scene, miss, fact)));
     limit(scene, &mut facts, MAX_CANDIDATES);
 
     let mut joined: Vec<Fact> = Vec::new();
-    for fact in facts.iter().filter(|fact| !is_shown_by_response(scene, &facts, fact)) {
+    for fact in facts.iter().filter(|fact| fact.is_deciding || !is_shown_by_response(scene, &facts, fact)) {
         let group =
             joined.iter_mut().rfind(|earlier| is_same_event(scene, earlier, fact) || must_precede(earlier, fact));
         match group.filter(|group| is_same_event(scene, group, fact)) {
@@ -20,26 +21,40 @@ pub(super) fn abridge(scene: &Scene<'_, '_>, mut facts: Vec<Fact>) -> Vec<Fact> 
         }
     }
 
+    // The lookups of one request can be apart.
+    for fact in joined.iter_mut().filter(|fact| fact.is_deciding).rev().skip(1) {
+        fact.is_deciding = false;
+    }
     limit(scene, &mut joined, MAX_FACTS);
     joined
 }
 
-/// Keeps the operations, then the outcome of the missed write, and then the events next to those. Sorts the events by time.
+/// Returns whether an event helps to explain a miss. The way of other values to other hosts does not.
+fn leads_to(scene: &Scene<'_, '_>, miss: &Miss, fact: &Fact) -> bool {
+    let is_involved = |host: &String| miss.involves(host) || scene.operations.iter().any(|own| own.node() == host);
+    match fact.kind {
+        _ if fact.is_deciding => true,
+        // The outcome of a race is in the changes of both writes.
+        FactKind::Changed { .. } if miss.proof.is_none() && fact.operation.is_some() => true,
+        FactKind::Changed { .. } | FactKind::Rejected { .. } | FactKind::Logged(_) | FactKind::Unlogged(_) => {
+            miss.involves(&fact.hosts[0]) && fact.at <= miss.time()
+        }
+        FactKind::Blocked(_) => fact.hosts.iter().chain(&fact.peers).all(is_involved),
+        _ => true,
+    }
+}
+
+/// Keeps the deciding event and the operations, and then the events next to those. `facts` are sorted by time.
 fn limit(scene: &Scene<'_, '_>, facts: &mut Vec<Fact>, count: usize) {
     let is_central = |fact: &Fact| matches!(fact.kind, FactKind::Read | FactKind::Responded | FactKind::Committed(_));
-    let mut anchors: Vec<_> = facts.iter().filter(|fact| is_central(fact)).map(|fact| fact.at).collect();
-    anchors.push(*scene.period.end());
+    let anchors = facts.iter().filter(|fact| fact.is_deciding || is_central(fact)).map(|fact| fact.at);
+    let anchors: Vec<_> = anchors.chain([*scene.period.end()]).collect();
 
-    let copies = scene.replicas.iter().flat_map(|replica| &replica.copies);
-    anchors.extend(
-        copies.filter(|copy| scene.missed_value.as_ref() == Some(&copy.value.text)).map(|copy| copy.period.end),
-    );
-
-    facts.sort_by_key(|fact| (fact.at, fact.order));
     let mut ranks: Vec<_> = (facts.iter().enumerate())
         .map(|(position, fact)| {
             let is_routine = fact.states.is_empty() && !matches!(fact.kind, FactKind::Decided(_));
-            (!is_central(fact), is_routine, anchors.iter().map(|anchor| anchor.abs_diff(fact.at)).min(), position)
+            let distance = anchors.iter().map(|anchor| anchor.abs_diff(fact.at)).min();
+            (!fact.is_deciding, !is_central(fact), is_routine, distance, position)
         })
         .collect();
     ranks.sort_unstable();
@@ -73,6 +88,7 @@ fn is_same_event(scene: &Scene<'_, '_>, group: &Fact, fact: &Fact) -> bool {
     let is_same_operation = group.operation == fact.operation;
 
     group.kind == fact.kind
+        && (group.is_deciding == fact.is_deciding || fact.kind == FactKind::Read)
         && match fact.kind {
             FactKind::Changed { value: Some(ref value), .. } if value.is_cached => is_new_host && is_same_operation,
             FactKind::Changed { .. } => is_new_host && !has_duplicate,
@@ -102,6 +118,7 @@ fn must_precede(earlier: &Fact, fact: &Fact) -> bool {
 }
 
 fn join(group: &mut Fact, fact: &Fact) {
+    group.is_deciding |= fact.is_deciding;
     let new_host = fact.hosts.first().filter(|host| !group.hosts.contains(host));
     let new_peer = fact.peers.first().filter(|peer| !group.peers.contains(peer));
     if new_host.is_none() && new_peer.is_none() && fact.states.is_empty() {

@@ -19,7 +19,7 @@ pub(super) fn collect(scene: &Scene<'_, '_>) -> Vec<Fact> {
 
 fn value_changes(scene: &Scene<'_, '_>, replica: &Replica<'_>) -> Vec<Fact> {
     let mut facts = Vec::new();
-    for (position, copy) in replica.copies.iter().enumerate() {
+    for copy in &replica.copies {
         let mut add = |at, value, parents, state_index: usize| {
             let kind = FactKind::Changed { key: copy.key.to_owned(), value };
             let fact = Fact { order: 2 * state_index + 1, ..Fact::new(at, &replica.name, kind) };
@@ -30,15 +30,14 @@ fn value_changes(scene: &Scene<'_, '_>, replica: &Replica<'_>) -> Vec<Fact> {
         if !is_recovered(replica, copy) {
             add(copy.period.start, Some(copy.value.clone()), copy.stored_by, copy.states.start);
         }
-
-        let next = replica.copies[position + 1..].iter().find(|next| next.key == copy.key);
-        if copy.states.end < usize::MAX && next.is_none_or(|next| next.period.start > copy.period.end) {
+        if replica.is_removed(copy) {
             add(copy.period.end, None, copy.ended_by, copy.states.end);
         }
     }
 
     // The states at the acknowledgment of the missed write show how far the earlier values had spread.
-    facts.retain(|fact| fact.at >= scene.missed_since || fact.operation.is_some() || replica.copies[0].value.is_cached);
+    let since = scene.missed.as_ref().map(|missed| missed.write.invocation.time).unwrap_or_default();
+    facts.retain(|fact| fact.at >= since || fact.operation.is_some() || replica.copies[0].value.is_cached);
     facts
 }
 

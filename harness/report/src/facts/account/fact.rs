@@ -25,6 +25,8 @@ pub struct Fact {
     pub peers: Vec<String>,
     /// The states of the hosts at the time.
     pub states: Vec<HostState>,
+    /// Whether this is the event that decided the anomaly.
+    pub is_deciding: bool,
     /// The position in the lineage of the message to which the first host reacted, or which a fault stopped.
     pub(crate) trigger: Option<usize>,
     /// The positions of all messages that belong to the event.
@@ -110,6 +112,7 @@ impl Fact {
             operation: None,
             peers: Vec::new(),
             states: Vec::new(),
+            is_deciding: false,
             trigger: None,
             messages: Vec::new(),
             order: 0,

@@ -80,6 +80,11 @@ fn name_variants(mut json: &str) -> Option<String> {
         json = rest.strip_prefix(':').filter(|rest| rest.starts_with('{')).unwrap_or_default();
     }
 
+    // The inner variant of a client's request is named after its result.
+    if names.first() == Some(&"Client") {
+        names = vec!["Forwarded"];
+    }
+
     let mut words = String::new();
     for letter in names.concat().chars() {
         if letter.is_ascii_uppercase() && !words.is_empty() {

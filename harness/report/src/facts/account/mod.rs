@@ -1,7 +1,7 @@
 //! The account of an anomaly: the recorded events that led to it.
 //!
 //! The events are the operations of the counterexample, the changes of their keys, and the faults that stopped a host or
-//! a message. The account knows no design and draws no conclusion, so it works for a user's system too. It connects events
+//! a message. The account knows no design, so it works for a user's system too. It connects events
 //! by their recorded parents, and says nothing where a parent is unknown.
 //!
 //! | Module | Purpose |
@@ -11,13 +11,17 @@
 //! | `operations` | Finds what an operation wrote and saw, and which write it missed. |
 //! | `scene` | Selects the operations, the keys and the period. |
 //! | `requests`, `changes`, `protocol`, `faults` | Collect the events of the scene. |
+//! | `holdings`, `loss`, `deciding` | Find when each host had the missed write, and the event that decided the anomaly. |
 //! | `abridge` | Joins similar events, and limits their number. |
 
 mod abridge;
 mod changes;
+mod deciding;
 mod fact;
 mod faults;
+mod holdings;
 pub(crate) mod lineage;
+pub(crate) mod loss;
 pub(crate) mod operations;
 mod protocol;
 mod requests;
@@ -28,8 +32,11 @@ use std::time::Duration;
 
 use super::context::ReportContext;
 use super::replicas::{Replica, ValueCopy};
+pub use deciding::Miss;
 pub use fact::{Entry, Fact, FactKind, HostState};
+pub use holdings::Write;
 use lineage::{CausedMessage, Lineage};
+pub use loss::Loss;
 use scene::Scene;
 
 /// The events that led to the first anomaly of a run.
@@ -38,6 +45,8 @@ use scene::Scene;
 pub struct Account<'r> {
     /// The events in chronological order.
     pub facts: Vec<Fact>,
+    /// How a write was missed, if that is the anomaly.
+    pub miss: Option<Miss>,
     /// The operations of the counterexample, and those that changed their keys in the meantime.
     pub operations: Vec<u64>,
     /// The replicas, with only the keys and log entries that concern the anomaly.
@@ -64,7 +73,15 @@ impl<'r> Account<'r> {
                 .concat();
         facts.extend(scene.operations.iter().flat_map(|operation| requests::collect(&scene, operation)));
         facts.extend(faults::stopped_messages(&scene, &facts));
-        let mut facts = abridge::abridge(&scene, facts);
+        facts.sort_by_key(|fact| (fact.at, fact.order));
+
+        let miss = Miss::find(&scene, &facts);
+        let other_event = deciding::find_other(&scene, &facts);
+        for (position, fact) in facts.iter_mut().enumerate() {
+            fact.is_deciding = miss.as_ref().map_or(other_event == Some(position), |miss| miss.is_decided_by(fact));
+        }
+
+        let mut facts = abridge::abridge(&scene, miss.as_ref(), facts);
         if facts.is_empty() {
             return None;
         }
@@ -77,11 +94,12 @@ impl<'r> Account<'r> {
 
         Some(Account {
             facts,
+            miss,
             operations: scene.operations.iter().map(|operation| operation.index()).collect(),
             names_keys: scene.names_keys(),
             is_about_counts: scene.is_about_counts,
             messages: positions.into_iter().map(|position| scene.messages[position].clone()).collect(),
-            missed_value: scene.missed_value,
+            missed_value: scene.missed.map(|missed| missed.value),
             replicas: scene.replicas,
             lineage: scene.messages,
         })
@@ -113,13 +131,8 @@ impl<'r> Account<'r> {
             || self.facts.iter().any(|fact| matches!(fact.kind, FactKind::Rejected { .. }))
     }
 
-    /// Returns the time by which the hosts had lost or rejected every copy of the missed write.
-    pub fn loss_time(&self) -> Option<Duration> {
-        let copies = self.replicas.iter().flat_map(|replica| &replica.copies);
-        let missed_copies = copies.filter(|copy| self.missed_value.as_ref() == Some(&copy.value.text));
-        let ends = missed_copies.map(|copy| copy.period.end).filter(|end| *end < Duration::MAX);
-
-        let is_loss = |fact: &&Fact| matches!(fact.kind, FactKind::Stopped(_) | FactKind::Rejected { .. });
-        ends.max().or(self.facts.iter().filter(is_loss).map(|fact| fact.until).max())
+    /// Returns whether the state of every host is known at a time. A host that is down or does not report may have anything.
+    pub(crate) fn is_known(&self, at: Duration) -> bool {
+        self.replicas.iter().all(|host| host.is_reporting && host.outage_at(at).is_none())
     }
 }

@@ -15,6 +15,7 @@ use crate::facts::counterexample::{counterexample_operations, typed_finding};
 const MISSED_WRITE_ANOMALIES: [&str; 5] = ["lost", "stale-read", "non-linearizable", "lost-update", "overwritten"];
 
 /// A write that an operation had to see, but did not.
+#[derive(Clone)]
 pub(crate) struct MissedWrite<'r> {
     pub(crate) write: Operation<'r>,
     pub(crate) key: String,
@@ -51,9 +52,11 @@ impl<'r> MissedWrite<'r> {
         }
 
         let seen = seen_value(culprit)?;
-        // A write that ended before the returned value was written has been replaced legitimately.
+        // A write that ended before the returned value was written has been replaced legitimately. A conditional
+        // write that causes a loss did not build on it.
         let seen_write = operations.iter().find(|write| written_value(write).is_some_and(|value| value == text(seen)));
-        let is_replaced = |write: &Operation<'_>| seen_write.is_some_and(|seen_write| precedes(write, seen_write));
+        let replacement = seen_write.filter(|write| evidence.anomaly != "lost" || expected_value(write).is_none());
+        let is_replaced = |write: &Operation<'_>| replacement.is_some_and(|replacement| precedes(write, replacement));
         let may_be_deleted = |write: &Operation<'_>| {
             let is_between = |delete: &Operation<'_>| !precedes(delete, write) && !precedes(culprit, delete);
             seen.is_nil() && operations.iter().any(|other| other.f() == "delete" && is_between(other))

@@ -39,9 +39,8 @@ pub(super) struct Scene<'s, 'r> {
     pub(super) operations: Vec<&'s Operation<'r>>,
     /// The transactions that are in the scene only because they read the order of other appends.
     pub(super) witnesses: Vec<u64>,
-    pub(super) missed_value: Option<String>,
-    /// The time at which the missed write started, or zero if the anomaly has no such write.
-    pub(super) missed_since: Duration,
+    pub(super) missed: Option<MissedWrite<'r>>,
+    pub(super) anomaly: &'r str,
     /// The keys as clients name them.
     pub(super) keys: BTreeSet<String>,
     pub(super) is_about_counts: bool,
@@ -63,12 +62,13 @@ impl<'s, 'r> Scene<'s, 'r> {
             context,
             violation: find_violation(context, evidence),
             witnesses: order_witnesses(context, &operations),
-            operations,
-            missed_value: missed.as_ref().map(|missed| missed.value.clone()),
-            missed_since: missed.as_ref().map(|missed| missed.write.invocation.time).unwrap_or_default(),
-            keys: BTreeSet::new(),
             is_about_counts: COUNT_ANOMALIES.contains(&evidence.anomaly.as_str())
+                || evidence.anomaly == "lost" && operations.iter().any(|operation| operation.f() == "increment")
                 || context.case.workload.needs.contains(&Offer::Pings),
+            operations,
+            missed: missed.clone(),
+            anomaly: &evidence.anomaly,
+            keys: BTreeSet::new(),
             period: Duration::ZERO..=context.end,
             replicas: Vec::new(),
             messages: Lineage::new(context),
@@ -186,8 +186,13 @@ impl<'s, 'r> Scene<'s, 'r> {
             Some(("version", _)) => false,
             Some(("redirects", _)) => self.is_about_counts,
             Some(("link", _)) => !self.is_about_counts,
+            Some(("lock", _)) => !self.missed.as_ref().is_some_and(|missed| missed.value.contains("://")),
             _ => true,
         }
+    }
+
+    pub(super) fn copies(&self) -> impl Iterator<Item = &ValueCopy<'r>> {
+        self.replicas.iter().flat_map(|replica| &replica.copies)
     }
 
     pub(super) fn names_keys(&self) -> bool {
@@ -208,7 +213,7 @@ impl<'s, 'r> Scene<'s, 'r> {
     }
 
     /// Returns the operation among the parents, unless it was over. A task can outlive its operation and work for others.
-    fn running_operation(&self, parents: Parents, at: Duration) -> Option<u64> {
+    pub(super) fn running_operation(&self, parents: Parents, at: Duration) -> Option<u64> {
         let operation = self.context.operation(parents.operation?)?;
         let is_duplicate = self.messages.trigger(parents).is_some_and(|message| message.is_duplicate);
         (at <= self.context.end_time(operation) || is_duplicate).then(|| operation.index())
@@ -300,7 +305,7 @@ fn reported_keys(context: &ReportContext<'_>, is_match: impl Fn(&str, &str) -> b
 }
 
 /// Returns the keys under which the nodes store a write. The service chooses the key for an element of a set.
-pub(crate) fn keys_of_write(context: &ReportContext<'_>, write: &MissedWrite<'_>) -> BTreeSet<String> {
+fn keys_of_write(context: &ReportContext<'_>, write: &MissedWrite<'_>) -> BTreeSet<String> {
     let keys = reported_keys(context, |key, _| key == write.key || client_key(key) == write.key);
     if keys.is_empty() { reported_keys(context, |_, value| value == write.value) } else { keys }
 }

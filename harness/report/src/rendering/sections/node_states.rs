@@ -1,13 +1,13 @@
 //! Collects the state that each node reported at given times: its role, and its stored values for the keys in the
 //! counterexample.
 
-use std::collections::{BTreeMap, BTreeSet};
+use std::collections::BTreeSet;
 use std::time::Duration;
 
-use netsplit_runtime::node::REDIS_HOST;
-use netsplit_runtime::node::monitor::states::StateChange;
-
+use crate::facts::account::scene::client_key;
 use crate::facts::context::ReportContext;
+use crate::facts::replicas::{Replica, ValueCopy};
+use crate::sentences::account::describe_role;
 use crate::sentences::formatting;
 
 /// The column headings. A column is omitted if no node ever reports a value for it.
@@ -24,19 +24,11 @@ pub(crate) struct NodeStateTable {
     pub(crate) changes_by_node: Vec<(String, Vec<StateSnapshot>)>,
 }
 
-/// The current state of a node while its state reports are replayed.
-#[derive(Default)]
-struct CurrentState<'r> {
-    role: &'r str,
-    stored_values: BTreeMap<&'r str, &'r str>,
-}
-
 /// Returns the state of each node at each of the given times. Only the keys in `keys` are included.
 pub(crate) fn states_at(context: &ReportContext<'_>, keys: &BTreeSet<String>, times: &[Duration]) -> NodeStateTable {
-    let nodes = context.case.nodes.iter().map(String::as_str);
-    let redis = context.case.system.redis.map(|_| REDIS_HOST);
-    let mut nodes: Vec<(String, Vec<StateSnapshot>)> =
-        nodes.chain(redis).map(|node| (node.to_owned(), state_changes(context, node, keys, times))).collect();
+    let replicas = Replica::all(context, &|key| keys.contains(key) || keys.contains(client_key(key)));
+    let mut nodes: Vec<_> =
+        replicas.iter().map(|replica| (replica.name.clone(), state_changes(replica, times))).collect();
     let has_content =
         |column: usize| nodes.iter().flat_map(|(_, changes)| changes).any(|(_, texts)| !texts[column].is_empty());
     let used_columns: Vec<usize> = (0..COLUMNS.len()).filter(|column| has_content(*column)).collect();
@@ -46,43 +38,21 @@ pub(crate) fn states_at(context: &ReportContext<'_>, keys: &BTreeSet<String>, ti
     NodeStateTable { headings: used_columns.iter().map(|column| COLUMNS[*column]).collect(), changes_by_node: nodes }
 }
 
-fn state_changes(
-    context: &ReportContext<'_>,
-    node: &str,
-    keys: &BTreeSet<String>,
-    times: &[Duration],
-) -> Vec<StateSnapshot> {
-    let mut states = context.states().iter().filter(|state| *state.node == *node).peekable();
-    let mut current_state = CurrentState::default();
-    let mut changes: Vec<StateSnapshot> = Vec::new();
-    for (index, time) in times.iter().enumerate() {
-        while let Some(state) = states.next_if(|state| state.at <= *time) {
-            match &state.says {
-                StateChange::Nothing => current_state = CurrentState::default(),
-                StateChange::Role(role) => current_state.role = role,
-                StateChange::Holds(key, Some(value)) if is_relevant_key(keys, key) => {
-                    _ = current_state.stored_values.insert(key, value);
-                }
-                StateChange::Holds(key, _) => _ = current_state.stored_values.remove(key.as_str()),
-            }
-        }
-        let column_texts = vec![current_state.role.to_owned(), format_values(&current_state.stored_values)];
-        if changes.last().is_none_or(|(_, previous_texts)| *previous_texts != column_texts) {
-            changes.push((index, column_texts));
-        }
-    }
+fn state_changes(replica: &Replica<'_>, times: &[Duration]) -> Vec<StateSnapshot> {
+    let texts_at = |at: &Duration| {
+        let role = replica.role_at(*at).map(describe_role).unwrap_or_default();
+        vec![role, format_values(replica.copies_at(*at).collect())]
+    };
+    let mut changes: Vec<StateSnapshot> = times.iter().map(texts_at).enumerate().collect();
+    changes.dedup_by(|(_, later), (_, earlier)| later == earlier);
     changes
 }
 
-/// Returns whether `key` is in `keys`, either directly or after removing a Redis key prefix, as in `redirects:a`.
-fn is_relevant_key(keys: &BTreeSet<String>, key: &str) -> bool {
-    keys.contains(key) || key.split_once(':').is_some_and(|(_, name)| keys.contains(name))
-}
-
-fn format_values(stored_values: &BTreeMap<&str, &str>) -> String {
-    let format_entry = |(key, value): (&&str, &&str)| {
-        let text = formatting::truncate(&formatting::strip_url_hosts(value));
-        if stored_values.len() == 1 { text } else { format!("{key}: {text}") }
+fn format_values(mut copies: Vec<&ValueCopy<'_>>) -> String {
+    copies.sort_by_key(|copy| copy.key);
+    let format_copy = |copy: &&ValueCopy<'_>| {
+        let text = formatting::truncate(&formatting::strip_url_hosts(&copy.value.to_string()));
+        if copies.len() == 1 { text } else { format!("{}: {text}", copy.key) }
     };
-    stored_values.iter().map(format_entry).collect::<Vec<String>>().join("; ")
+    copies.iter().map(format_copy).collect::<Vec<String>>().join("; ")
 }

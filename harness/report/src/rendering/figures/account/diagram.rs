@@ -19,7 +19,6 @@ use crate::facts::message_trace::{blockages, target_hosts};
 use crate::facts::replicas::overlaps;
 use crate::plan::CLIENTS;
 use crate::rendering::figures::axis::text_width;
-use crate::sentences::formatting::truncate_to;
 use crate::sentences::step::Step;
 use crate::sentences::value_names::ValueNames;
 
@@ -32,10 +31,10 @@ const TRACK_WIDTH: u64 = 12;
 const OPERATION_WIDTH: u64 = 6;
 const HUE_COUNT: usize = 8;
 const MAX_ARROWS: usize = 64;
+/// A longer label is wrapped.
 const MAX_LABEL_CHARS: usize = 46;
-/// A longer label is shortened to `REPEATED_CHARS` when it occurs again.
+/// A longer label of a value is not repeated, because its color identifies the value.
 const MAX_REPEATED_CHARS: usize = 14;
-const REPEATED_CHARS: usize = 8;
 
 /// A rectangle that lasts from one moment to another.
 pub(super) struct Strip {
@@ -90,6 +89,7 @@ pub(super) struct Number {
     pub(super) offset: u64,
     /// The column of the step's host.
     pub(super) host_x: Option<u64>,
+    pub(super) is_deciding: bool,
 }
 
 /// The placed contents, each list in the order of drawing.
@@ -187,12 +187,20 @@ impl Builder<'_, '_> {
 
     /// Adds a label around `center`, unless it is after the window.
     fn add_label(&mut self, moment: Moment, center: u64, text: &str, class: &str) {
-        let text = truncate_to(text, MAX_LABEL_CHARS);
-        let width = label_width(&text);
+        if moment.0 > *self.window.end() {
+            return;
+        }
+
+        let mut lines = textwrap::wrap(text, MAX_LABEL_CHARS);
+        let width = lines.iter().map(|line| label_width(line)).max().unwrap_or_default();
         let left = center.saturating_sub(width / 2).min(self.diagram.width.saturating_sub(width)).max(MARGIN);
-        if moment.0 <= *self.window.end() {
+        // The labels of a send are stacked from the bottom of their row.
+        if moment.1 == Phase::Send {
+            lines.reverse();
+        }
+        for line in lines {
             let offset = self.rows.reserve(moment, left, width);
-            self.diagram.labels.push(Label { moment, offset, left, width, text, class: class.to_owned() });
+            self.diagram.labels.push(Label { moment, offset, left, width, text: line.into(), class: class.to_owned() });
         }
     }
 
@@ -307,7 +315,8 @@ impl Builder<'_, '_> {
             self.add_strip(x, width, start..end, "volatile");
         }
 
-        let is_change = self.window.contains(&bar.period.start) && bar.kind != BarKind::Summary;
+        let is_change =
+            self.window.contains(&bar.period.start) && bar.kind != BarKind::Summary && self.is_decisive(lane, bar);
         let reason = if is_change { self.explain_change(bar) } else { None };
         let is_first = self.first_times.get(&bar.label_and_version()) == Some(&(bar.period.start, lane.name.clone()));
         let version = bar.version.as_ref().filter(|_| is_first);
@@ -315,12 +324,22 @@ impl Builder<'_, '_> {
         let is_repeated =
             !is_first && matches!(bar.kind, BarKind::Value(_)) && bar.label.chars().count() > MAX_REPEATED_CHARS;
         let text = match details.as_slice() {
-            // The color identifies the value.
-            [] if is_repeated => truncate_to(&bar.label, REPEATED_CHARS),
+            [] if is_repeated => return,
             [] => bar.label.clone(),
             _ => format!("{} ({})", bar.label, details.join(", ")),
         };
         self.add_label(start, x, &text, &class);
+    }
+
+    /// Returns whether the change that started a bar leads to the deciding event, or brings the missed write too late.
+    fn is_decisive(&self, lane: &Lane, bar: &Bar) -> bool {
+        let Some(miss) = &self.account.miss else { return true };
+        let start = bar.period.start;
+        let since =
+            miss.write.operation().and_then(|index| self.context.operation(index)).map(|write| write.invocation.time);
+        let is_arrival = miss.arrival.as_ref().is_some_and(|(host, at, _)| *host == lane.name && *at == start);
+        is_arrival
+            || bar.kind != BarKind::Role && miss.involves(&lane.name) && since <= Some(start) && start <= miss.time()
     }
 
     /// Shows the message that caused a change. If there is no arrow for it, returns the reason in words.
@@ -457,7 +476,7 @@ impl Builder<'_, '_> {
 
             let moment = self.add_moment(step.at, phase);
             let offset = self.rows.reserve(moment, 0, MARGIN - 4);
-            self.diagram.numbers.push(Number { moment, offset, host_x });
+            self.diagram.numbers.push(Number { moment, offset, host_x, is_deciding: step.is_deciding });
         }
     }
 }

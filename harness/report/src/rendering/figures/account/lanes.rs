@@ -97,14 +97,17 @@ pub(super) fn build(
 fn shown_replicas<'a, 'r>(context: &ReportContext<'_>, account: &'a Account<'r>) -> Vec<&'a Replica<'r>> {
     let mut mentioned: BTreeSet<&str> =
         account.messages.iter().flat_map(|message| [message.sender, message.receiver]).collect();
-    mentioned.extend(account.facts.iter().flat_map(|fact| &fact.hosts).map(String::as_str));
+    let events = account.facts.iter().filter(|fact| fact.kind != FactKind::Settled);
+    mentioned.extend(events.flat_map(|fact| &fact.hosts).map(String::as_str));
     mentioned.extend(
         context.operations_at(&account.operations).filter_map(|operation| operation.invocation.node.as_deref()),
     );
 
     let needs_lane = |replica: &&Replica<'_>| {
         let has_state = !replica.copies.is_empty() || !replica.log.is_empty() || account.facts.is_empty();
-        mentioned.contains(replica.name.as_str()) || (has_state && account.replicas.len() <= MAX_REPLICAS)
+        let may_matter = has_state && account.replicas.len() <= MAX_REPLICAS;
+        mentioned.contains(replica.name.as_str())
+            || account.miss.as_ref().map_or(may_matter, |miss| miss.involves(&replica.name))
     };
     account.replicas.iter().filter(needs_lane).collect()
 }

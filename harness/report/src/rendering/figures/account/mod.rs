@@ -50,6 +50,7 @@ impl Figure {
         let copies = || account.replicas.iter().flat_map(|replica| &replica.copies);
         let legend = [
             (true, "Time runs down, not to scale."),
+            (steps.iter().any(|step| step.is_deciding), "A red number is the deciding event."),
             (copies().next().is_some(), "A bar is a stored value."),
             (diagram.strips.iter().any(|strip| strip.class == "volatile"), "Dashed bars are not on disk."),
             (copies().any(|copy| !copy.value.siblings.is_empty()), "A plus sign adds a sibling."),
@@ -127,9 +128,11 @@ fn render_margin(diagram: &Diagram, rows: &Rows) -> Markup {
         @for (number, step) in (1..).zip(&diagram.numbers) {
             @let y = rows.top_of(step.moment) + step.offset + LINE_HEIGHT / 2;
             @let (at, _) = step.moment;
-            (render_badge(number, BADGE_SIZE / 2, y))
             @if labeled_times.insert(at) { text.tick x=(BADGE_SIZE + 3) y=(y + 4) { (format_timestamp(at)) } }
-            @if let Some(x) = step.host_x { line.guide x1=(MARGIN) y1=(y) x2=(x) y2=(y) {} }
+            g.deciding[step.is_deciding] {
+                (render_badge(number, BADGE_SIZE / 2, y))
+                @if let Some(x) = step.host_x { line.guide x1=(MARGIN) y1=(y) x2=(x) y2=(y) {} }
+            }
         }
     }
 }

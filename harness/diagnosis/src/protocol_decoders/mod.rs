@@ -69,11 +69,11 @@ impl Connection {
 
 /// The connections that have a protocol decoder, keyed by client, server and client port.
 #[derive(Default)]
-pub(super) struct ConnectionDecoders(BTreeMap<(u16, u16, u16), Connection>);
+pub struct ConnectionDecoders(BTreeMap<(u16, u16, u16), Connection>);
 
 impl ConnectionDecoders {
     /// Returns the text of each message that ends in this packet. The caller must pass all packets in send order.
-    pub(super) fn read(&mut self, packet: &Message, bytes: &[u8]) -> Vec<String> {
+    pub fn read(&mut self, packet: &Message, bytes: &[u8]) -> Vec<String> {
         let (side, key) = side_and_key(packet);
         // Check every packet for the start of a protocol, because a restarted node reuses its ports.
         if let Some(decoder) = RECOGNIZERS.iter().find_map(|recognize| recognize(side, bytes)) {
@@ -96,7 +96,7 @@ impl ConnectionDecoders {
     }
 
     /// Stops decoding the connection that `packet` belongs to.
-    pub(super) fn stop_decoding(&mut self, packet: &Message) {
+    pub fn stop_decoding(&mut self, packet: &Message) {
         self.0.remove(&side_and_key(packet).1);
     }
 }

@@ -2,7 +2,7 @@
 //! type, and that term is shown as `…`.
 
 use super::term::{Term, comma_separated, short_node_name};
-use crate::facts::protocol_decoders::cursor::{Cursor, lossy_string};
+use crate::protocol_decoders::cursor::{Cursor, lossy_string};
 
 pub(super) const VERSION: u8 = 131;
 
