@@ -220,10 +220,9 @@ pub fn in_planned_order(scripts: &mut [Script]) -> impl Iterator<Item = &mut Op>
 
 /// Returns the distinct keys of all scripts, sorted.
 pub fn keys(scripts: &[Script]) -> Vec<String> {
-    let mut keys: Vec<String> = scripts.iter().flatten().filter_map(|planned_op| planned_op.op.key.clone()).collect();
-    keys.sort();
-    keys.dedup();
-    keys
+    let mut keys = BTreeSet::new();
+    keys.extend(scripts.iter().flatten().filter_map(|planned_op| planned_op.op.key.as_ref()));
+    keys.into_iter().cloned().collect()
 }
 
 /// Pairs each of `urls` with its short code, and skips a URL whose code is taken. A code has only 32 bits, so a long run

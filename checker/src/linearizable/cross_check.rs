@@ -2,7 +2,7 @@
 //!
 //! The bound counts steps of the model and never reads the clock, so a history gets the same result on every machine.
 
-use std::collections::BTreeSet;
+use std::collections::BTreeMap;
 use std::time::Duration;
 
 use super::split::{ObjectHistory, SplitHistory};
@@ -30,13 +30,15 @@ impl<S: Specification<Model: 'static>> Linearizable<S> {
         let results: Vec<CrossCheck> = match verdict {
             Verdict::Valid { vacuous: None } => objects().map(|object| self.compare_object(&object, true)).collect(),
             Verdict::Invalid(evidence) => {
-                let keys: BTreeSet<&str> = evidence.iter().map(|evidence| evidence.key.as_str()).collect();
-                let compare_key = |key: &str| {
+                let mut by_key: BTreeMap<&str, CrossCheck> =
+                    evidence.iter().map(|evidence| (evidence.key.as_str(), CrossCheck::Disagrees)).collect();
+                for object in objects() {
                     // Different keys can have the same text, and one of them is enough.
-                    let candidates = objects().filter(|object| object.key.to_key_string() == key);
-                    candidates.map(|object| self.compare_object(&object, false)).min()
-                };
-                keys.into_iter().map(|key| compare_key(key).unwrap_or(CrossCheck::Disagrees)).collect()
+                    if let Some(best) = by_key.get_mut(object.key.to_key_string().as_str()) {
+                        *best = self.compare_object(&object, false).min(*best);
+                    }
+                }
+                by_key.into_values().collect()
             }
             Verdict::Valid { vacuous: Some(_) } | Verdict::Unknown(_) => return None,
         };

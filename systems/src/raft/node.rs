@@ -448,9 +448,9 @@ impl Replica {
 
     /// Takes a snapshot and rewrites the journal, if enough entries have been applied since the last snapshot.
     fn compact_if_due(&mut self) -> Result<(), DiskError> {
+        let interval = self.raft.log.snapshot().entries_until_next(self.snapshot_interval);
         // A buggy variant can lose entries that it has applied.
-        let due_indexes =
-            self.raft.log.compacted_index() + self.snapshot_interval..=self.raft.log.last_position().index;
+        let due_indexes = self.raft.log.compacted_index() + interval..=self.raft.log.last_position().index;
         if !self.takes_snapshots || !due_indexes.contains(&self.applied_index) {
             return Ok(());
         }

@@ -13,6 +13,9 @@ use super::log::LogPosition;
 /// The number of applied entries after which a node takes a snapshot.
 pub(super) const SNAPSHOT_INTERVAL: usize = 10_000;
 
+/// The most bytes of snapshots that a node writes for each entry, if its interval is shorter than the usual one.
+const SNAPSHOT_BYTES_PER_ENTRY: usize = 2048;
+
 /// The result of a committed prefix of the log. The default snapshot covers no entries.
 #[derive(Debug, Default, Serialize, Deserialize)]
 pub(super) struct Snapshot {
@@ -25,6 +28,12 @@ pub(super) struct Snapshot {
 impl Snapshot {
     pub(super) fn last_position(&self) -> LogPosition {
         self.term_ends.last().copied().unwrap_or_default()
+    }
+
+    /// Returns how many entries the next snapshot waits for. A short interval grows with the state, because the total
+    /// cost would otherwise be quadratic (Ongaro's dissertation, section 5.1.2).
+    pub(super) fn entries_until_next(&self, interval: u64) -> u64 {
+        interval.max((self.state.len() / SNAPSHOT_BYTES_PER_ENTRY).min(SNAPSHOT_INTERVAL) as u64)
     }
 
     /// Returns the term of the entry at `index`, if the snapshot covers that entry.

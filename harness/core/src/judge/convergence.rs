@@ -44,9 +44,10 @@ pub fn final_reads<'a>(plan: &Plan, operations: &[Operation<'a>]) -> Vec<FinalRe
     if plan.runs_actions() {
         return Vec::new();
     }
+    let settled_at = plan.settled_at();
     let final_ops: Vec<&Operation<'a>> = operations
         .iter()
-        .filter(|operation| operation.invocation.time >= plan.settled_at() && !is_quiet(operation.f()))
+        .filter(|operation| operation.invocation.time >= settled_at && !is_quiet(operation.f()))
         .collect();
     let expected_responses = most_common_responses(&final_ops);
     let to_read = |operation: &&Operation<'a>| {

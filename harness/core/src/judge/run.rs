@@ -135,7 +135,8 @@ impl<'r> Run<'r> {
 
 /// Returns how to read the `history` of a run of `case`.
 fn schema(case: &Case, history: &History) -> Schema {
-    let first_final_read = history.events.iter().find(|event| event.time >= case.settled_at());
+    let settled_at = case.settled_at();
+    let first_final_read = history.events.iter().find(|event| event.time >= settled_at);
     // Shrinking can remove the final reads, and then a late read must not count as final.
     let final_from = (!case.finale.is_empty()).then(|| first_final_read.map_or(u64::MAX, |event| event.index));
 

@@ -60,7 +60,7 @@ impl<'h> LostAppend<'h> {
         let write = Write::Value(self.writer, text(self.element));
         match context.miss(evidence).filter(|miss| miss.write == write) {
             Some(miss) => !miss.survives,
-            None => reads().any(|(reader, _)| reader.invocation.time >= context.case.settled_at()),
+            None => reads().map(|(reader, _)| reader.invocation.time).max() >= Some(context.case.settled_at()),
         }
     }
 }
