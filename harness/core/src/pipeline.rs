@@ -1,6 +1,6 @@
 //! Takes one plan through every stage of a run. `netsplit run` calls [`run`] once for each seed.
 //!
-//! A search, such as shrinking, needs no reports. It calls [`Trial::run`], which returns the verdict.
+//! A search, such as shrinking, needs no reports. It calls [`Trial::outline`], which returns the verdict.
 
 use std::io;
 use std::path::{Path, PathBuf};
@@ -22,7 +22,7 @@ pub fn run(case: Case, command: &impl Command) -> Result<SavedTrial, RunError> {
     let dir = command.directory(&case);
 
     // Simulate: the nodes run on turmoil, the nemesis injects the faults, and the clients record the history.
-    let recording = simulate::run_with_log(&case).map_err(|run| RunError::Simulate(dir.clone(), Box::new(run)))?;
+    let recording = simulate::run_outline(&case).map_err(|run| RunError::Simulate(dir.clone(), Box::new(run)))?;
 
     // Check: the checkers search the history for violations of the model that the run's contract names.
     let run = Run::new(&case, &recording);
@@ -38,10 +38,13 @@ pub fn run(case: Case, command: &impl Command) -> Result<SavedTrial, RunError> {
     let success_percent = run.main_phase.success_percent();
     let longest_pause = pause::of_run(&case, &recording, &run.main_phase.operations);
 
-    let trial = Trial { case, recording, results };
+    let mut trial = Trial { case, recording, results };
     let analysis = Analysis { findings: checked.findings, assessment };
 
-    // Report: the files present these results. The report of a small failing run also tries variants to confirm its fix.
+    // Report: the files present these results. A failure is replayed to record what each node held and sent.
+    if !trial.signatures().is_empty() {
+        trial.add_details();
+    }
     let write_error = |error| RunError::Report(dir.clone(), error);
     let files = if command.wants_reports(&trial.case, &trial.results) {
         ReportRequest::new(&trial, &analysis, &dir).files(command.redis_version())

@@ -6,6 +6,7 @@ use crate::judge::assessment::Assessment;
 use crate::judge::signature::Signature;
 use crate::judge::{Results, Run, check_run};
 use crate::plan::case::Case;
+use crate::recording::digest;
 use crate::simulate::{self, Recording, SimulationError};
 
 /// How often the same result occurred in runs that differ only in their seeds.
@@ -34,6 +35,27 @@ impl Trial {
         let recording = simulate::run(&case)?;
         let results = check_run(&case, &recording);
         Ok(Trial { case, recording, results })
+    }
+
+    /// Like [`Trial::run`], but faster, because the recording may lack the states of the nodes and the contents of messages.
+    #[doc(hidden)]
+    pub fn outline(case: Case) -> Result<Trial, SimulationError> {
+        let recording = simulate::run_outline(&case).map_err(|unfinished_run| unfinished_run.reason)?;
+        let results = check_run(&case, &recording);
+        Ok(Trial { case, recording, results })
+    }
+
+    /// Replays an outline to record everything. The outline stays if the system does not repeat its run.
+    #[doc(hidden)]
+    pub fn add_details(&mut self) {
+        if !self.recording.contents.is_outline() {
+            return;
+        }
+        if let Ok(replay) = simulate::run(&self.case)
+            && digest::compute(&replay) == self.results.digest
+        {
+            self.recording = replay;
+        }
     }
 
     /// Returns the distinct signatures of the findings.

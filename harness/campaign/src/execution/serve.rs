@@ -100,7 +100,7 @@ fn generate_case(run_params: &RunParams, registry: &Registry) -> Result<Case, St
 }
 
 fn run_case(case: Case) -> Result<Trial, String> {
-    Trial::run(case).map_err(|error| error.to_string())
+    Trial::outline(case).map_err(|error| error.to_string())
 }
 
 /// Executes a run and returns its summary.
@@ -145,7 +145,7 @@ fn keep_disputed_run(trial: &Trial) -> String {
 fn shrink_run(request: &ShrinkRequest, registry: &Registry) -> Result<ShrinkSummary, String> {
     let case = generate_case(&request.draw, registry)?;
     let fault_free_case = if request.without_faults { record::without_faults(&case) } else { None };
-    let trial = run_case(fault_free_case.unwrap_or(case))?;
+    let trial = Trial::run(fault_free_case.unwrap_or(case)).map_err(|error| error.to_string())?;
     let original_size = Size::from_plan(&trial.case);
     let start_time = now();
     let heartbeat_and_check_timeout = || {

@@ -174,7 +174,7 @@ impl Experiment {
     fn observe(&self, run: &Run) -> Result<(Observation, History), MeasureError> {
         let Experiment { compared_system, settings, placement, .. } = self;
         let (case, clients) = run.plan_with_clients(compared_system, settings)?;
-        let trial = Trial::run(case)?;
+        let trial = Trial::outline(case)?;
 
         let completed_run = CompletedRun { run, trial: &trial, placement, settings, clients: &clients };
         let history = completed_run.history().into_owned();

@@ -67,6 +67,11 @@ pub trait Deployment: Sync {
     /// Executes a case on a new thread, so that no thread-local state leaks between runs. The run ends early if another thread sets `cancel_flag`.
     fn record(&self, case: &Case, cancel_flag: &AtomicBool) -> Result<Recording, UnfinishedRun>;
 
+    /// Like [`Deployment::record`], but may omit what only the report of a failure needs.
+    fn record_outline(&self, case: &Case) -> Result<Recording, UnfinishedRun> {
+        self.record(case, &AtomicBool::new(false))
+    }
+
     /// Returns the checkers of the `chosen` model, or else of the system's claim.
     fn history_checks<'h>(&self, run: &Run<'h>, chosen: Option<Model>) -> HistoryChecks<'h>;
 
@@ -87,7 +92,11 @@ impl Deployment for Simulated {
     }
 
     fn record(&self, case: &Case, cancel_flag: &AtomicBool) -> Result<Recording, UnfinishedRun> {
-        Ok(simulate::record(case, cancel_flag))
+        Ok(simulate::record(case, simulate::Mode::Full, cancel_flag))
+    }
+
+    fn record_outline(&self, case: &Case) -> Result<Recording, UnfinishedRun> {
+        Ok(simulate::record(case, simulate::Mode::Outline, &AtomicBool::new(false)))
     }
 
     fn history_checks<'h>(&self, run: &Run<'h>, chosen: Option<Model>) -> HistoryChecks<'h> {

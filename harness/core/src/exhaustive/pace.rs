@@ -50,7 +50,10 @@ impl Pace {
             };
             let plan = Plan { finale: Vec::new(), quiet_ms: 0, ..with_fault_in_middle(base, Some(&fault)) };
             let case = base.with_plan(plan)?;
-            pace.add_run(&case, &simulate::run(&case)?.history.operations().unwrap_or_default());
+            pace.add_run(
+                &case,
+                &simulate::run_outline(&case).map_err(|run| run.reason)?.history.operations().unwrap_or_default(),
+            );
         }
 
         let max_moments = if is_expensive { MAX_REAL_PROGRAM_MOMENTS } else { MAX_MOMENTS };

@@ -35,6 +35,13 @@ pub(super) fn find(case: &Case, recording: &Recording, facts: &Facts<'_>) -> BTr
     losses.filter(|loss| has_copy(loss, &copies, facts)).map(|loss| loss.write.index()).collect()
 }
 
+impl Case {
+    /// Returns whether the verdict may need the surviving copies.
+    pub(crate) fn may_lose_disks(&self) -> bool {
+        !self.dead.is_empty() || self.schedule.iter().any(|step| loses_data(step.fault.family()))
+    }
+}
+
 /// Returns the time at which the last fault that can destroy synced data ended on each host.
 fn last_damage_by_host<'r>(case: &'r Case, recording: &'r Recording) -> BTreeMap<&'r str, Duration> {
     let mut damaged_until: BTreeMap<_, _> = case.dead.iter().map(|node| (node.as_str(), Duration::MAX)).collect();

@@ -15,6 +15,8 @@ pub(crate) const MAX_NODES: u64 = crate::config::MAX_NODES;
 pub(crate) const MAX_CLIENTS: u64 = 10_000;
 pub(crate) const MAX_LENGTH_MS: u64 = 24 * 60 * 60 * 1000;
 pub(crate) const MAX_OPERATIONS: u64 = 10_000_000;
+/// The limit for a new plan. Each operation needs about 4 kB of memory, so such a run needs about 8 GB.
+const MAX_GENERATED_OPERATIONS: u64 = 2_000_000;
 /// The maximum number of operations, multiplied by the maximum length of a transaction.
 pub(crate) const MAX_MICRO_OPS: u64 = 4 * MAX_OPERATIONS;
 /// A link can have a hundred latencies.
@@ -52,7 +54,12 @@ pub(super) fn check_config(config: &Config, registry: &Registry) -> Result<(), B
     check_range("the rate", u64::from(config.rate), 1, 100_000)?;
 
     let operation_count = u64::from(config.rate) * length_ms / 1000;
-    check_range("the number of operations", operation_count, 0, MAX_OPERATIONS)?;
+    check_range(
+        "the number of operations (rate × duration, at 4 kB of memory each)",
+        operation_count,
+        0,
+        MAX_GENERATED_OPERATIONS,
+    )?;
 
     // A cluster that was built in code or read from a campaign directory has not been validated yet.
     let Some(cluster) = registry.cluster() else { return Ok(()) };

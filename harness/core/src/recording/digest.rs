@@ -15,7 +15,7 @@ pub fn compute(recording: &Recording) -> String {
         return hashes.digest.clone();
     }
     let mut hasher = Sha256::new();
-    hasher.update(canonical_history(recording));
+    formats::write(Format::Jsonl, &recording.history, &mut hasher).expect("hashing does not fail");
     for host in &recording.record.hosts {
         hasher.update(host.as_bytes());
         hasher.update([0]);

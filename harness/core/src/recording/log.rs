@@ -53,6 +53,12 @@ pub fn log_filter() -> Targets {
         .with_target("turmoil", Level::WARN)
 }
 
+/// Returns whether `RUST_LOG` asks for the steps of the hosts.
+pub(crate) fn is_verbose() -> bool {
+    let filter = log_filter();
+    filter.iter().map(|(_, level)| level).chain(filter.default_level()).any(|level| level > LevelFilter::INFO)
+}
+
 fn requested_levels() -> Result<Targets, ParseError> {
     std::env::var("RUST_LOG").map_or_else(|_| Ok(Targets::new()), |directives| directives.parse())
 }

@@ -54,12 +54,14 @@ use watchdog::Watch;
 
 /// Runs a case on a dedicated thread, so that thread-local state never leaks between runs.
 pub fn run(case: &Case) -> Result<Recording, SimulationError> {
-    run_with_log(case).map_err(|unfinished_run| unfinished_run.reason)
+    case.deployment().record(case, &AtomicBool::new(false)).map_err(|unfinished_run| unfinished_run.reason)
 }
 
-/// Like [`run`], but the error includes the log of a run that did not finish.
-pub(crate) fn run_with_log(case: &Case) -> Result<Recording, UnfinishedRun> {
-    case.deployment().record(case, &AtomicBool::new(false))
+/// Like [`run`], but may record only an *outline*: the history, the log of messages, and the hashes of their contents.
+///
+/// That is enough for the verdict and the capsule. Only the report of a failure needs the rest, and a replay provides it.
+pub(crate) fn run_outline(case: &Case) -> Result<Recording, UnfinishedRun> {
+    case.deployment().record_outline(case)
 }
 
 /// Like [`run`], but returns `None` as soon as another thread sets `cancel_flag`.
@@ -76,7 +78,7 @@ pub fn run_unless_canceled(case: &Case, cancel_flag: &AtomicBool) -> Result<Opti
 /// Repeats the run of a simulated system, but never lets the network take `message`. This tests a recorded cause.
 #[doc(hidden)]
 pub fn run_without_message(case: &Case, message: MessageId) -> Recording {
-    record_without(Some(message), case, &AtomicBool::new(false))
+    record(case, Mode::Without(message), &AtomicBool::new(false))
 }
 
 /// Calls `work` on a new thread that is suitable for a run.
@@ -91,19 +93,26 @@ fn run_thread() -> std::thread::Builder {
     std::thread::Builder::new().name("run".into()).stack_size(16 << 20)
 }
 
-/// Executes a case whose hosts are all Rust code.
-pub(crate) fn record(case: &Case, cancel_flag: &AtomicBool) -> Recording {
-    record_without(None, case, cancel_flag)
+/// What a simulation records or changes.
+#[derive(Clone, Copy)]
+pub(crate) enum Mode {
+    Full,
+    Outline,
+    /// The network never takes this message.
+    Without(MessageId),
 }
 
-fn record_without(withheld_message: Option<MessageId>, case: &Case, cancel_flag: &AtomicBool) -> Recording {
+/// Executes a case whose hosts are all Rust code.
+pub(crate) fn record(case: &Case, mode: Mode, cancel_flag: &AtomicBool) -> Recording {
     let record = || {
         let case = case.clone();
         watchdog::watch(cancel_flag, watchdog::MAX_STEP_TIME, move |watch| {
             dependencies::run_deterministically(case.seed, || {
                 let state = RunState::new(case);
-                if let Some(message) = withheld_message {
-                    state.hosts.recorder.causes.withhold(message);
+                match mode {
+                    Mode::Full => {}
+                    Mode::Outline => state.keep_only_outline(),
+                    Mode::Without(message) => state.hosts.recorder.causes.withhold(message),
                 }
 
                 let end = state.simulate(&mut RustHosts(watch), &watch.cancel_flag);

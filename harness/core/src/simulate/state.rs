@@ -48,6 +48,19 @@ impl RunState {
         }
     }
 
+    /// Stops recording what only the report of a failure needs, unless a replay could not provide it or the log shows it.
+    pub(super) fn keep_only_outline(&self) {
+        if self.case.is_nondeterministic() || log::is_verbose() {
+            return;
+        }
+
+        self.hosts.recorder.keep_only_outline();
+        // The verdict on a write that is lost with a disk depends on the other copies.
+        if !self.case.may_lose_disks() {
+            self.hosts.monitor.discard_states();
+        }
+    }
+
     /// Starts the hosts and the clients, and steps them until the clients finish. Returns the simulated duration.
     pub fn simulate(&self, driver: &mut impl Driver, cancel_flag: &AtomicBool) -> Result<Duration, EarlyTermination> {
         let case = &self.case;

@@ -110,7 +110,7 @@ impl Control {
     /// Runs `case`. Returns `None` if the violation remains, or if the run could not have shown it.
     pub(crate) fn run(context: &ReportContext<'_>, case: Case) -> Option<Control> {
         let (checker, evidence) = context.counterexample()?;
-        let trial = Trial::run(case).ok()?;
+        let trial = Trial::outline(case).ok()?;
         let results = &trial.results;
         if matches!(results.overall, Overall::Invalid | Overall::Liveness) {
             return None;

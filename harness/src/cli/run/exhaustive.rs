@@ -87,7 +87,7 @@ fn to_cli_error(error: SearchError) -> CliError {
 }
 
 fn run<'s>(search: &Search, attempt: Attempt<'s>) -> Result<Finding<'s>, SearchError> {
-    let trial = Trial::run(search.plan(attempt)?)?;
+    let trial = Trial::outline(search.plan(attempt)?)?;
     let verdict = exhaustive::verdict(&trial);
     Ok(Finding { attempt, verdict, stops_service: exhaustive::stops_service(&trial), assessment: trial.assess() })
 }

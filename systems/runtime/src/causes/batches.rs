@@ -4,7 +4,6 @@
 use std::hash::{DefaultHasher, Hash, Hasher};
 use std::ops::RangeInclusive;
 
-use super::log::MAX_RECORDS;
 use super::{CauseRecorder, Parents};
 
 /// The operation of each item in a cluster. An item has a name and a number, which are the same on all hosts.
@@ -21,9 +20,9 @@ impl ItemOperations {
     pub fn record(&self, name: impl Hash, number: u64) {
         let Some((recorder, operation)) = self.0.as_ref().zip(Parents::current().operation) else { return };
 
-        let item_operations = &mut recorder.lock().item_operations;
-        if item_operations.len() < MAX_RECORDS {
-            item_operations.insert((hash(name), number), operation);
+        let mut state = recorder.lock();
+        if state.has_room(state.item_operations.len()) {
+            state.item_operations.insert((hash(name), number), operation);
         }
     }
 

@@ -10,7 +10,7 @@ use super::Parents;
 use super::stream::HalfOpenConnections;
 
 /// The limit on the messages and on the items of batches in a run. Later ones have unknown parents.
-pub(super) const MAX_RECORDS: usize = 1_000_000;
+const MAX_RECORDS: usize = 1_000_000;
 
 /// Identifies a message within its run. IDs ascend in the order in which the messages reach the network.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
@@ -111,14 +111,20 @@ pub(super) struct State {
     messages: Vec<SentMessage>,
     unsent_requests: Vec<UnsentRequest>,
     withheld_message: Option<MessageId>,
+    is_stopped: bool,
     pub(super) half_open_connections: HalfOpenConnections,
     /// The operation of each item, keyed by the hash of its name and by its number.
     pub(super) item_operations: BTreeMap<(u64, u64), u64>,
 }
 
 impl State {
+    /// Returns whether a list with `length` records may grow.
+    pub(super) fn has_room(&self, length: usize) -> bool {
+        !self.is_stopped && length < MAX_RECORDS
+    }
+
     pub(super) fn add(&mut self, message: SentMessage) -> Option<MessageId> {
-        if self.messages.len() >= MAX_RECORDS {
+        if !self.has_room(self.messages.len()) {
             return None;
         }
 
@@ -148,10 +154,14 @@ impl CauseRecorder {
     }
 
     pub(crate) fn record_unsent(&self, request: UnsentRequest) {
-        let requests = &mut self.lock().unsent_requests;
-        if requests.len() < MAX_RECORDS {
-            requests.push(request);
+        let mut state = self.lock();
+        if state.has_room(state.unsent_requests.len()) {
+            state.unsent_requests.push(request);
         }
+    }
+
+    pub(crate) fn stop(&self) {
+        self.lock().is_stopped = true;
     }
 
     /// Removes and returns the requests that found no connection.

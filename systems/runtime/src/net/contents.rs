@@ -22,23 +22,36 @@ pub struct MessageContents {
     /// Full payloads, keyed by their index in the message log.
     full_payloads: BTreeMap<usize, Vec<u8>>,
     full_payload_bytes: usize,
-    /// The hash of each payload that is longer than its prefix, in the order of the message log.
-    long_payload_hashes: Vec<u64>,
-    /// The hash of every payload before [`MessageContents::mask_payloads`], or nothing if it was not called.
-    unmasked_hashes: Vec<u64>,
+    /// The hash of each whole payload, in the order of the message log.
+    hashes: Vec<u64>,
+    /// The size of all prefixes, including those that an outline omits.
+    prefix_bytes: usize,
+    is_outline: bool,
     /// The annotations for the errors and node states in the same run.
     pub annotations: Annotations,
 }
 
 impl MessageContents {
-    /// Stores the prefix of a message that was sent or lost.
+    /// Returns whether the run kept only what its verdict and its capsule need: no payloads, states or parents.
+    #[doc(hidden)]
+    pub fn is_outline(&self) -> bool {
+        self.is_outline
+    }
+
+    pub(super) fn keep_only_hashes(&mut self) {
+        self.is_outline = true;
+    }
+
+    /// Stores the hash and the prefix of a message that was sent or lost.
     pub(super) fn store_prefix(&mut self, bytes: &[u8]) {
-        if bytes.len() > MAX_PREFIX_BYTES {
-            self.long_payload_hashes.push(hash_bytes(0, bytes));
+        let length = if self.prefix_bytes < MAX_TOTAL_PREFIX_BYTES { bytes.len().min(MAX_PREFIX_BYTES) } else { 0 };
+        self.prefix_bytes += length;
+        if !self.is_outline {
+            self.prefixes.extend_from_slice(&bytes[..length]);
         }
-        if self.prefixes.len() < MAX_TOTAL_PREFIX_BYTES {
-            self.prefixes.extend_from_slice(&bytes[..bytes.len().min(MAX_PREFIX_BYTES)]);
-        }
+
+        // Capsules store these hashes, and released ones hash a short payload beyond the limit as an empty one.
+        self.hashes.push(hash_bytes(0, if bytes.len() > MAX_PREFIX_BYTES { bytes } else { &bytes[..length] }));
     }
 
     /// Stores the full payload of the message at `log_index`, if it is longer than a prefix and the total limit allows.
@@ -58,21 +71,15 @@ impl MessageContents {
     /// Returns each message that was sent or lost, with its stored prefix and the hash of its whole payload. `messages`
     /// must be the run's complete log.
     pub fn payload_hashes<'a>(&'a self, messages: &'a [Message]) -> impl Iterator<Item = (&'a Message, &'a [u8], u64)> {
-        let mut long_hashes = self.long_payload_hashes.iter().copied();
-        let mut unmasked_hashes = self.unmasked_hashes.iter().copied();
         let pairs = self.pair_with_prefixes(messages);
-        pairs.filter(|(message, _)| matches!(message.what, MessageEvent::Send | MessageEvent::Lose)).map(
-            move |(message, prefix)| {
-                let long_hash = (message.size_bytes as usize > MAX_PREFIX_BYTES).then(|| long_hashes.next()).flatten();
-                (message, prefix, unmasked_hashes.next().or(long_hash).unwrap_or_else(|| hash_bytes(0, prefix)))
-            },
-        )
+        let sends = pairs.filter(|(message, _)| matches!(message.what, MessageEvent::Send | MessageEvent::Lose));
+        let hashes = self.hashes.iter().copied().chain(std::iter::repeat(hash_bytes(0, &[])));
+        sends.zip(hashes).map(|((message, prefix), hash)| (message, prefix, hash))
     }
 
     /// Lets `mask` overwrite parts of each stored payload. The hashes of the payloads do not change.
     #[doc(hidden)]
     pub fn mask_payloads(&mut self, messages: &[Message], mask: impl Fn(&mut [u8])) {
-        self.unmasked_hashes = self.payload_hashes(messages).map(|(.., hash)| hash).collect();
         let lengths: Vec<usize> = self.pair_with_prefixes(messages).map(|(_, prefix)| prefix.len()).collect();
         let mut offset = 0;
         for (log_index, length) in lengths.into_iter().enumerate() {

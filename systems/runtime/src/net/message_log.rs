@@ -117,6 +117,13 @@ impl Recorder {
         log.messages.len() - 1
     }
 
+    /// Stops recording the payloads and the parents of messages.
+    #[doc(hidden)]
+    pub fn keep_only_outline(&self) {
+        self.recorded.lock().expect("the mutex is not poisoned").1.keep_only_hashes();
+        self.causes.stop();
+    }
+
     /// Stores the full payload of the last entry, rather than only its prefix.
     pub(crate) fn store_full_payload(&self, bytes: &[u8]) {
         let (log, contents) = &mut *self.recorded.lock().expect("the mutex is not poisoned");

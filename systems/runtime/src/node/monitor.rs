@@ -42,7 +42,7 @@ struct State {
     committed_entries: replicated_log::CommittedEntries,
     acknowledged_items: guarantees::AcknowledgedState,
     published_changes: Vec<states::NodeState>,
-    /// Whether the run has had too many changes to keep them.
+    /// Whether the run keeps no changes, because it has had too many or needs none.
     has_discarded_changes: bool,
     annotations: crate::annotations::Annotations,
 }

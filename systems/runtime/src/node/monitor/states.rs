@@ -1,7 +1,7 @@
 //! Records each node's role and stored values over time, for stepping through a run. These states do not affect the
 //! verdict or the digest.
 
-use std::sync::Arc;
+use std::sync::{Arc, MutexGuard};
 use std::time::Duration;
 
 use super::{InvariantMonitor, State};
@@ -95,6 +95,17 @@ impl InvariantMonitor {
         state.publish(NodeState { at: time, node: node.clone(), says: StateChange::Nothing }, Place::Memory);
     }
 
+    /// Stops recording the states and the storage events.
+    #[doc(hidden)]
+    pub fn discard_states(&self) {
+        self.lock_state().has_discarded_changes = true;
+    }
+
+    /// Returns the state, unless it keeps no changes.
+    fn lock_if_recording(&self) -> Option<MutexGuard<'_, State>> {
+        Some(self.lock_state()).filter(|state| !state.has_discarded_changes)
+    }
+
     /// Removes and returns all recorded state changes, in order.
     #[doc(hidden)]
     pub fn take_states(&self) -> Vec<NodeState> {
@@ -181,11 +192,11 @@ impl StateLog {
 
     /// Reports that the node looks up `key` in its own state, if it does so for a client operation.
     pub fn report_read(&self, key: &str) {
+        let Some(mut state) = self.monitor.lock_if_recording() else { return };
         let parents = Parents::current();
-        let state = &mut *self.monitor.lock_state();
+        let state_count = state.published_changes.len();
         let reads = &mut state.annotations.storage.reads;
         if parents.operation.is_some() && reads.len() < MAX_READS {
-            let state_count = state.published_changes.len();
             reads.push(Read {
                 at: message_log::now(),
                 node: self.node.clone(),
@@ -196,9 +207,14 @@ impl StateLog {
         }
     }
 
+    /// Returns whether the run records states. If it does not, a node can skip the work of describing them.
+    pub fn is_recording(&self) -> bool {
+        self.monitor.lock_if_recording().is_some()
+    }
+
     /// Yields `values` until the run stops recording states, which spares a restarted node from describing all its data.
     pub fn while_recording<I: IntoIterator>(&self, values: I) -> impl Iterator<Item = I::Item> {
-        values.into_iter().take_while(|_| !self.monitor.lock_state().has_discarded_changes)
+        values.into_iter().take_while(|_| self.is_recording())
     }
 
     /// See [`InvariantMonitor::record_value`].
@@ -208,6 +224,10 @@ impl StateLog {
 
     /// Reports a stored value both as text and as an annotation, or `None` if the key was removed.
     pub fn report_value(&self, key: &str, value: Option<StoredValue>) {
+        if !self.is_recording() {
+            return;
+        }
+
         let text = value.as_ref().map(StoredValue::to_string);
         let index = self.monitor.publish_value(&self.node, key.to_owned(), text, self.place);
         if let Some((index, value)) = index.zip(value) {
@@ -220,6 +240,7 @@ impl StateLog {
     /// Reports that the node received the value `offered`, and preferred its own value.
     pub fn report_rejection(&self, key: &str, offered: StoredValue, kept: StoredValue) {
         log_step(format_args!("keeps {kept} instead of {offered}"));
+        let Some(mut state) = self.monitor.lock_if_recording() else { return };
         let rejection = Rejection {
             at: message_log::now(),
             node: self.node.clone(),
@@ -228,7 +249,7 @@ impl StateLog {
             kept,
             parents: Parents::current(),
         };
-        self.monitor.lock_state().annotations.storage.rejections.push(rejection);
+        state.annotations.storage.rejections.push(rejection);
     }
 
     /// Reports a decision about a key, or about all keys. `text` follows the node's name in a report.
@@ -251,10 +272,7 @@ impl StateLog {
 
     /// Reports a new entry of the replicated log. See [`LogEntry`] for the arguments.
     pub fn report_log_entry(&self, index: u64, term: u64, write: Option<(&str, &str)>, appends: Vec<(String, String)>) {
-        if self.monitor.lock_state().has_discarded_changes {
-            return;
-        }
-
+        let Some(mut state) = self.monitor.lock_if_recording() else { return };
         let write = write.map(|(key, value)| (key.to_owned(), value.to_owned()));
         let entry = LogEntry {
             at: message_log::now(),
@@ -266,13 +284,14 @@ impl StateLog {
             place: self.place,
             parents: Parents::current(),
         };
-        self.monitor.lock_state().annotations.storage.log_entries.push(entry);
+        state.annotations.storage.log_entries.push(entry);
     }
 
     /// Reports the replicas whose replies have just completed a read.
     pub fn report_quorum_read(&self, key: &str, replicas: Vec<Arc<str>>) {
+        let Some(mut state) = self.monitor.lock_if_recording() else { return };
         let read = QuorumRead { key: key.to_owned(), replicas, parents: Parents::current() };
-        self.monitor.lock_state().annotations.storage.quorum_reads.push(read);
+        state.annotations.storage.quorum_reads.push(read);
     }
 
     /// See [`InvariantMonitor::report_role`].
