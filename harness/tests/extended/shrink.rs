@@ -3,8 +3,9 @@
 use std::collections::BTreeSet;
 use std::time::Duration;
 
-use netsplit_nemesis::Step;
+use netsplit_nemesis::{Fault, Step, Target};
 
+use netsplit_core::judge::experiment::Change;
 use netsplit_core::judge::signature::Signature;
 use netsplit_core::pipeline::Trial;
 use netsplit_core::plan::case::Case;
@@ -213,4 +214,55 @@ fn pinning_the_times_and_hosts_of_message_triggered_faults_preserves_the_run() {
     let pinned_case = case.with_plan(Plan { schedule, ..case.plan.clone() }).expect("the plan is valid");
     let pinned_run = Trial::run(pinned_case).expect("the simulation should run").recording;
     assert!(pinned_run.record == original_recording.record, "the network messages differ");
+}
+
+fn failing_trial(system: &str, workload: &str, nemesis: &str, seed: u64) -> (Trial, Signature) {
+    let config = Config {
+        system: system.into(),
+        workload: workload.into(),
+        nemesis: nemesis.into(),
+        time_limit: Duration::from_secs(10),
+        ..Config::default()
+    };
+    let case = Case::generate(seed, &config, &Registry::builtin()).expect("the config is valid");
+    let trial = Trial::run(case).expect("the simulation should run");
+    let signature = trial.signatures().remove(0);
+    (trial, signature)
+}
+
+fn shrink_with_work(trial: &Trial, signature: &Signature, max_work: u64) -> Trial {
+    let options = Options { jobs: 1, budget: Duration::MAX, stop: &|| false, progress: &|_, _| () };
+    shrink_within(trial.clone(), signature, &options, max_work).expect("the simulation should run").trial
+}
+
+#[test]
+fn the_claims_of_a_double_claim_are_moved_apart() {
+    let (trial, signature) = failing_trial("crdt@linearizable", "claim", "none", 1);
+    let case = shrink_trial(&trial, &signature, 1, LONG_BUDGET).trial.case;
+
+    let starts_ms: Vec<u64> = case.scripts.iter().flatten().map(|planned| planned.at_ms).collect();
+    assert!(starts_ms.len() == 2 && starts_ms[0].abs_diff(starts_ms[1]) >= 20, "{starts_ms:?}");
+}
+
+#[test]
+fn a_search_that_reaches_its_limit_keeps_no_fault_that_an_experiment_found_unnecessary() {
+    let (trial, signature) = failing_trial("redis-everysec", "set", "power-loss", 2);
+    let mut case = shrink_trial(&trial, &signature, 1, LONG_BUDGET).trial.case;
+    let fault = Fault::Pause { hosts: vec![Target::Host(case.nodes[0].clone())] };
+    case.plan.schedule.insert(0, Step { id: 99, at_ms: 0, lasts_ms: 10, mid_sync: false, fault });
+    let trial = Trial::run(case).expect("the simulation should run");
+    assert!(trial.signatures().contains(&signature));
+
+    for run_count in 1..=8 {
+        let shrunk = shrink_with_work(&trial, &signature, run_count * work::run_cost(&trial));
+        let mut removals = shrunk.results.experiments.iter().filter(|experiment| experiment.change == Change::Without);
+        assert!(removals.all(|removal| !removal.shows), "{run_count}: {:?}", shrunk.results.experiments);
+    }
+}
+
+#[test]
+fn a_write_that_is_lost_to_a_skewed_clock_is_shrunk_within_the_work_of_five_runs() {
+    let (trial, signature) = failing_trial("crdt@durable", "retarget", "skew", 20006);
+    let size = Size::from_plan(&shrink_with_work(&trial, &signature, 5 * work::run_cost(&trial)).case);
+    assert!(size.operations <= 3 && size.faults == 1, "{size:?}");
 }

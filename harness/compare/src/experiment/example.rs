@@ -16,17 +16,11 @@ use crate::metrics::freshness::Freshness;
 use crate::pipeline::Trial;
 use crate::plan::Plan;
 use crate::plan::case::Case;
-use crate::shrink::{Options, search_limits, shrink_within, work};
+use crate::shrink::{Options, search_limits, shrink_if, work};
 use crate::table::{Occurrence, Profile};
 
 /// The wall-clock time for shrinking one anomaly of a real program.
 const REAL_PROGRAM_BUDGET: Duration = Duration::from_secs(5);
-
-/// The work limit for one anomaly. `netsplit shrink` can continue from the result.
-const WORK_LIMIT: u64 = work::DEFAULT_WORK_LIMIT / 12;
-
-/// The work limit for an allowed anomaly that needs only one key. The first attempts usually succeed.
-const ALLOWED_WORK_LIMIT: u64 = work::DEFAULT_WORK_LIMIT / 40;
 
 /// The tick of an example. A study needs finer ticks for its latencies, but they make shrinking several times slower.
 const TICK_MS: u64 = 5;
@@ -46,45 +40,40 @@ impl Example {
         stop: &(dyn Fn() -> bool + Sync),
     ) -> Result<Example, MeasureError> {
         let mut case = run.plan(&profile.compared_system, &profile.settings)?;
-        let is_allowed = anomaly.signature.is_none();
         if let Some(model) = anomaly.revealing_model() {
             case = case.with_model(model);
         }
 
-        let (mut trial, work_limit) = match run_on_one_key(&case, anomaly)? {
-            Some(trial) => (trial, if is_allowed { ALLOWED_WORK_LIMIT } else { WORK_LIMIT }),
-            None => (run_first_to_show(&case, vec![case.plan.clone()], anomaly)?, WORK_LIMIT),
-        };
+        let mut trial = run_simplest(&case, anomaly)?;
         put_evidence_first(&mut trial, anomaly);
         let Some(signature) = find_signature(&trial, anomaly).filter(|_| !trial.case.is_nondeterministic()) else {
             return Ok(Example { trial });
         };
-        let (budget, max_work) = search_limits(&trial.case, None, REAL_PROGRAM_BUDGET, work_limit);
+        let (budget, max_work) = search_limits(&trial.case, None, REAL_PROGRAM_BUDGET, work::DEFAULT_WORK_LIMIT);
         let options = Options { jobs: 1, budget, stop, progress: &|_, _| () };
+        // The same signature can stand for another anomaly, such as a lost write for a stale read.
+        let kept_anomaly = anomaly.clone();
+        let guard = Box::new(move |trial: &Trial| shows(trial, &kept_anomaly));
         // The original run still shows the anomaly if it cannot be shrunk.
-        let shrunk = shrink_within(trial.clone(), &signature, &options, max_work).ok().map(|result| result.trial);
-        let mut trial = shrunk.filter(|shrunk| shows(shrunk, anomaly)).unwrap_or(trial);
+        let mut trial =
+            shrink_if(trial.clone(), &signature, &options, max_work, guard).map_or(trial, |shrunk| shrunk.trial);
         put_evidence_first(&mut trial, anomaly);
         Ok(Example { trial })
     }
 }
 
-/// Runs only the operations on the key of `anomaly`. Returns `None` unless they still show the anomaly.
-fn run_on_one_key(case: &Case, anomaly: &Anomaly) -> Result<Option<Trial>, MeasureError> {
-    let Some(focused) = focus_on_key(case, anomaly) else { return Ok(None) };
+/// Returns the simplest run that shows `anomaly`, or else the run of `case` itself.
+fn run_simplest(case: &Case, anomaly: &Anomaly) -> Result<Trial, MeasureError> {
+    let mut plans = Vec::new();
+    if let Some(focused) = focus_on_key(case, anomaly) {
+        // An example with one latency for each link is easier to shrink and to follow.
+        let links = focused.latencies.chunk_by(|a, b| a.a == b.a && a.b == b.b);
+        let latencies = links.map(|choices| choices[choices.len() / 2].clone()).collect();
+        let tick_ms = if focused.plan.cluster.is_none() { TICK_MS } else { focused.tick_ms };
+        plans.extend([Plan { tick_ms, latencies, ..focused.plan.clone() }, focused.plan]);
+    }
+    plans.push(case.plan.clone());
 
-    // An example with one latency for each link is easier to shrink and to follow.
-    let links = focused.latencies.chunk_by(|a, b| a.a == b.a && a.b == b.b);
-    let latencies = links.map(|choices| choices[choices.len() / 2].clone()).collect();
-    let tick_ms = if focused.plan.cluster.is_none() { TICK_MS } else { focused.tick_ms };
-    let simpler = Plan { tick_ms, latencies, ..focused.plan.clone() };
-
-    let trial = run_first_to_show(case, vec![simpler, focused.plan], anomaly)?;
-    Ok(shows(&trial, anomaly).then_some(trial))
-}
-
-/// Returns the run of the first plan that shows `anomaly`, or else of the last plan.
-fn run_first_to_show(case: &Case, mut plans: Vec<Plan>, anomaly: &Anomaly) -> Result<Trial, MeasureError> {
     // A report would start with the double claim, so the first attempt has only one claim of each alias.
     plans.insert(0, plans[0].clone());
     let mut aliases = BTreeSet::new();

@@ -16,29 +16,24 @@ pub fn ddmin<T: Sync>(
     remove_items: impl Fn(&Plan, &[T]) -> Plan + Sync,
 ) -> Result<(), SimulationError> {
     let mut chunk_size = list_items(search.plan()).len();
+    let mut start = 0;
+    let mut has_removed = false;
     while chunk_size > 0 {
-        let removed_any = remove_chunks(search, chunk_size, &list_items, &remove_items)?;
+        let plan = search.plan().clone();
+        let items = list_items(&plan);
+        let chunks = items.get(start..).unwrap_or_default().chunks(chunk_size);
+        if let Some(chunk_index) = search.try_candidates(chunks.map(|chunk| remove_items(&plan, chunk)))? {
+            start += chunk_index * chunk_size;
+            has_removed = true;
+            continue;
+        }
+
         // A removal can make an earlier item removable, so repeat the single-item sweep until it removes nothing.
-        chunk_size = if chunk_size == 1 && removed_any { 1 } else { chunk_size / 2 };
+        if chunk_size > 1 || !has_removed {
+            chunk_size /= 2;
+        }
+        start = 0;
+        has_removed = false;
     }
     Ok(())
-}
-
-/// Tries to remove each chunk of `chunk_size` items once, from first to last. Returns whether any chunk was removed.
-fn remove_chunks<T: Sync>(
-    search: &mut Search<'_>,
-    chunk_size: usize,
-    list_items: &impl Fn(&Plan) -> Vec<T>,
-    remove_items: &(impl Fn(&Plan, &[T]) -> Plan + Sync),
-) -> Result<bool, SimulationError> {
-    let (mut start, mut removed_any) = (0, false);
-    loop {
-        let (plan, items) = (search.plan().clone(), list_items(search.plan()));
-        let chunks = items.get(start..).unwrap_or_default().chunks(chunk_size);
-        let Some(chunk_index) = search.try_candidates(chunks.map(|chunk| remove_items(&plan, chunk)))? else {
-            return Ok(removed_any);
-        };
-        start += chunk_index * chunk_size;
-        removed_any = true;
-    }
 }

@@ -30,20 +30,42 @@ const APPLICATION_BISECTION_STEPS: u32 = 2;
 /// Fault durations are tried in multiples of this value.
 const DURATION_GRANULARITY_MS: u64 = 10;
 
-/// Runs as many experiments as the budget allows.
-pub(super) fn run_experiments(search: &Search<'_>) -> Result<Vec<Experiment>, SimulationError> {
+/// Removes the faults and slow disks that the experiments show to be unnecessary, which a search that reached its limit
+/// may have left. Returns the experiments on the remaining plan.
+pub(super) fn confirm_faults(search: &mut Search<'_>) -> Result<Vec<Experiment>, SimulationError> {
+    loop {
+        let plan_before = search.plan().clone();
+        let removals = run_removals(search)?;
+        for removal in removals.iter().filter(|removal| removal.shows) {
+            let Ok(case) = search.trial.case.with_plan(without_fault(search, removal.step)) else { continue };
+            if let Some(trial) = search.oracle.run_with_real_limits(case)? {
+                search.accept(trial);
+            }
+        }
+
+        if *search.plan() == plan_before {
+            return add_weaker_faults(search, removals);
+        }
+    }
+}
+
+/// Runs the plan without each fault, and without its slow disks.
+pub(super) fn run_removals(search: &Search<'_>) -> Result<Vec<Experiment>, SimulationError> {
     let plan = search.plan();
-    let fault_removals =
-        plan.schedule.iter().take(MAX_FAULTS).map(|step| (Some(step.id), Change::Without, without_fault(plan, step)));
-    let normal_disks = NormalDisks::of(&search.trial.case);
-    let slow_hosts = normal_disks.slow_hosts(plan);
-    let disk_reset = || (None, Change::UsualDisks, normal_disks.restore(plan, &slow_hosts));
-    let mut experiments = search
-        .oracle
-        .run_experiment_batch(fault_removals.chain((!slow_hosts.is_empty()).then(disk_reset)).collect())?;
+    let faults = plan.schedule.iter().take(MAX_FAULTS).map(|step| (Some(step.id), Change::Without));
+    let has_slow_disks = !NormalDisks::of(&search.trial.case).slow_hosts(plan).is_empty();
+    let changes = faults.chain(has_slow_disks.then_some((None, Change::UsualDisks)));
+    search.oracle.run_experiment_batch(changes.map(|(id, change)| (id, change, without_fault(search, id))).collect())
+}
+
+/// Adds to the results of [`run_removals`] as many experiments with weaker faults as the budget allows.
+pub(super) fn add_weaker_faults(
+    search: &Search<'_>,
+    mut experiments: Vec<Experiment>,
+) -> Result<Vec<Experiment>, SimulationError> {
     let required_fault_ids: BTreeSet<u32> =
         experiments.iter().filter(|experiment| !experiment.shows).filter_map(|experiment| experiment.step).collect();
-    for step in plan.schedule.iter().filter(|step| required_fault_ids.contains(&step.id)) {
+    for step in search.plan().schedule.iter().filter(|step| required_fault_ids.contains(&step.id)) {
         experiments.extend(bisect_duration(search, step)?);
         let variations = message_delivery_variations(&search.trial, step).into_iter().take(MAX_MESSAGES);
         experiments.extend(search.oracle.run_experiment_batch(variations.collect())?);
@@ -51,9 +73,14 @@ pub(super) fn run_experiments(search: &Search<'_>) -> Result<Vec<Experiment>, Si
     Ok(experiments)
 }
 
-fn without_fault(plan: &Plan, step: &Step) -> Plan {
-    let mut plan = plan.clone();
-    plan.schedule.retain(|other_step| other_step.id != step.id);
+/// Returns the plan without the fault `step_id`, or without its slow disks if that is `None`.
+fn without_fault(search: &Search<'_>, step_id: Option<u32>) -> Plan {
+    let mut plan = search.plan().clone();
+    if step_id.is_none() {
+        let normal_disks = NormalDisks::of(&search.trial.case);
+        return normal_disks.restore(&plan, &normal_disks.slow_hosts(&plan));
+    }
+    plan.schedule.retain(|step| Some(step.id) != step_id);
     plan
 }
 

@@ -1,92 +1,176 @@
-//! Heuristic candidates that make all later runs cheap if they reproduce the failure.
+//! Guesses that make all later runs cheap if they reproduce the failure.
 //!
-//! A candidate contains the operations in the evidence and a few nearby faults, and ends as soon as they have
-//! completed.
+//! A guess keeps only the keys of one counterexample, and ends after the violation. Most guesses also skip the time
+//! before the counterexample, so they cost a small fraction of the original run.
 
 use std::cmp::Reverse;
 use std::collections::BTreeSet;
 
+use netsplit_checker::Evidence;
 use netsplit_nemesis::{Schedule, Step};
+use netsplit_workloads::Op;
 
-use super::Search;
 use super::passes::{
-    OpPosition, all_op_positions, evidence_op_positions, matching_evidence, pin_to_recorded_times, truncate_plan,
-    without_operations,
+    OpPosition, all_op_positions, evidence_op_positions, matching_evidence, merge_clients, pin_to_recorded_times,
+    truncate_plan, without_final_reads, without_operations,
 };
-use crate::plan::Plan;
+use super::times::shift_to_start;
+use super::{READABLE_OPERATIONS, Search, Size};
+use crate::exhaustive::placements::{FAMILIES, Placements};
+use crate::plan::{Plan, to_millis};
 use crate::simulate::SimulationError;
 
 /// The maximum number of counterexamples to try. A later counterexample may be easier to reproduce than the first.
-const MAX_COUNTEREXAMPLES: usize = 4;
+const MAX_COUNTEREXAMPLES: usize = 3;
 
 /// The maximum number of faults to try with each counterexample, nearest first.
-const MAX_NEAREST_FAULTS: usize = 4;
+const MAX_NEAREST_FAULTS: usize = 3;
 
-/// The time windows before the counterexample whose operations are tried together with it.
-const LOOKBACK_WINDOWS_MS: [u64; 2] = [1000, 5000];
+/// The time that a guess allows for a request which is faster or slower than in the recorded run.
+const MARGIN_MS: u64 = 100;
 
-/// Tries only the operations in the evidence: with no faults, with each nearby fault, with pairs of nearby faults, and
-/// with all faults. Then also tries adding the preceding operations.
-pub(super) fn try_minimal_candidates(search: &mut Search<'_>) -> Result<(), SimulationError> {
-    let mut counterexamples: Vec<BTreeSet<OpPosition>> = matching_evidence(search)
-        .take(MAX_COUNTEREXAMPLES)
-        .map(|evidence| evidence_op_positions(search, evidence))
-        .collect();
-    // Nodes may fail to recover even if they receive no requests.
-    counterexamples.extend(counterexamples.is_empty().then(BTreeSet::new));
-    counterexamples.dedup();
-    let pinned_plan = pin_to_recorded_times(search);
-    let mut candidates = Vec::new();
-    // Also try the unpinned form of a fault that waited for a sync or a message. A different event may trigger the
-    // fault now and cause the same failure.
-    let original_schedule = &search.plan().schedule;
-    let mut add_candidate = |plan: &Plan, schedule: &[&Step]| {
-        candidates.push(with_schedule(plan, schedule));
-        let unpinned_steps: Vec<&Step> = original_schedule
-            .iter()
-            .filter(|step| schedule.iter().any(|pinned_step| pinned_step.id == step.id && pinned_step != step))
-            .collect();
-        if schedule.len() == 1 && !unpinned_steps.is_empty() {
-            candidates.push(with_schedule(plan, &unpinned_steps));
+/// The most placements that one counterexample gets.
+const MAX_PLACEMENTS: usize = 12;
+
+/// The length of a placed fault, in request timeouts. It must outlast a failover.
+const TIMEOUTS_PER_PLACEMENT: u64 = 3;
+
+/// The plans that remain of a run if only one counterexample matters. Each has the operations that create its keys.
+struct Focus {
+    /// The operations of the counterexample.
+    named: Plan,
+    /// The operations on the counterexample's keys, up to its end.
+    on_keys: Plan,
+}
+
+impl Focus {
+    /// Returns the shortest counterexamples, and the earliest of those with equal lengths.
+    fn list(search: &Search<'_>) -> Vec<Focus> {
+        let mut counterexamples: Vec<&Evidence> = matching_evidence(search).collect();
+        counterexamples.sort_by_key(|evidence| (evidence.operations.len(), evidence.operations.iter().max()));
+
+        // Nodes may fail to recover even if they receive no requests.
+        let no_operations = Evidence::default();
+        counterexamples.extend(counterexamples.is_empty().then_some(&no_operations));
+        counterexamples.into_iter().take(MAX_COUNTEREXAMPLES).map(|evidence| Focus::new(search, evidence)).collect()
+    }
+
+    fn new(search: &Search<'_>, evidence: &Evidence) -> Focus {
+        let mut operations = search.trial.recording.history.operations().unwrap_or_default();
+        operations.retain(|operation| evidence.operations.contains(&operation.index()));
+        let has_key = |op: &Op| operations.iter().any(|operation| operation.invocation.key == op.key_value());
+
+        let mut plan = pin_to_recorded_times(search);
+        let end_times = operations.iter().map(|operation| operation.completion.unwrap_or(operation.invocation).time);
+        if let Some(end_ms) = end_times.max().map(to_millis).filter(|ms| *ms < plan.settled_ms()) {
+            plan = truncate_plan(&plan, plan.length_ms.min(end_ms + MARGIN_MS), search.workload());
+            plan = without_final_reads(search, plan);
+        } else if !operations.is_empty() {
+            plan.finale.retain(has_key);
         }
-    };
-    let plans: Vec<Plan> =
-        counterexamples.iter().map(|counterexample| retain_operations(search, &pinned_plan, counterexample)).collect();
-    let first_plan = &plans[0];
-    add_candidate(first_plan, &[]);
-    // Other operations on the same keys may have contributed to the failure.
-    let same_key_plan = retain_operations(search, &pinned_plan, &ops_on_same_keys(&pinned_plan, &counterexamples[0]));
-    add_candidate(&same_key_plan, &[]);
-    add_candidate(&same_key_plan, &faults_by_distance(search, &same_key_plan));
-    for plan in &plans {
-        add_candidate(plan, &[]);
-        faults_by_distance(search, plan)
-            .into_iter()
-            .take(MAX_NEAREST_FAULTS)
-            .for_each(|step| add_candidate(plan, &[step]));
+
+        let planned = |(client, index): &OpPosition| &plan.scripts[*client][*index];
+        let evidence_ops = evidence_op_positions(search, evidence);
+        let mut ops = all_op_positions(&plan);
+        let last_op = ops.iter().rfind(|position| evidence_ops.contains(position));
+        let last_ms = last_op.map_or(0, |position| planned(position).at_ms);
+        ops.retain(|position| planned(position).at_ms <= last_ms);
+
+        let mut created_keys = BTreeSet::new();
+        let mut creations = ops.clone();
+        creations.retain(|position| {
+            let op = &planned(position).op;
+            has_key(op) && ["claim", "create"].contains(&op.f.as_str()) && created_keys.insert(&op.key)
+        });
+        let retain = |max_count: usize, is_kept: &dyn Fn(&OpPosition) -> bool| {
+            let kept_ops = ops.iter().rev().filter(|position| is_kept(position)).take(max_count);
+            retain_operations(search, &plan, &kept_ops.chain(&creations).copied().collect())
+        };
+        // A long counterexample lists many similar writes, such as increments, of which the last is usually enough.
+        let named_count = if evidence_ops.len() > READABLE_OPERATIONS { 2 } else { usize::MAX };
+        let named = retain(named_count, &|position| evidence_ops.contains(position));
+
+        // Without earlier requests, an operation must first connect, and could then overlap the next operation.
+        let is_sequential = operations.is_sorted_by(|a, b| a.completion.is_some_and(|end| end.index < b.index()));
+        Focus {
+            named: if is_sequential {
+                merge_clients(&named, &(1..named.scripts.len()).collect::<Vec<_>>())
+            } else {
+                named
+            },
+            on_keys: retain(usize::MAX, &|position| has_key(&planned(position).op)),
+        }
     }
-    let nearby_faults = faults_by_distance(search, first_plan);
-    for (index, fault) in nearby_faults.iter().take(MAX_NEAREST_FAULTS).enumerate() {
-        nearby_faults[..index].iter().for_each(|other_fault| add_candidate(first_plan, &[other_fault, fault]));
+}
+
+/// Tries only the operations of a counterexample: without faults, with each nearby fault, and with all nearby faults.
+pub(super) fn try_counterexamples(search: &mut Search<'_>) -> Result<(), SimulationError> {
+    let focuses = Focus::list(search);
+
+    // A fault may only have widened a race, which requests in quick succession reach without it.
+    let mut race = with_schedule(&focuses[0].named, &[]);
+    let first_ms = race.scripts.iter().flatten().map(|planned| planned.at_ms).min().unwrap_or(0);
+    race.scripts.iter_mut().flatten().for_each(|planned| planned.at_ms = first_ms);
+
+    let mut candidates = vec![race];
+    for Focus { named, .. } in &focuses {
+        let faults = nearby_faults(search, named);
+        let schedules = [&[][..]].into_iter().chain(faults.chunks(1)).chain([&faults[..]]);
+        candidates.extend(schedules.map(|schedule| with_schedule(named, schedule)));
     }
-    add_candidate(first_plan, &nearby_faults);
-    for lookback_ms in LOOKBACK_WINDOWS_MS {
-        let plan = retain_operations(
-            search,
-            &pinned_plan,
-            &ops_shortly_before(&pinned_plan, &counterexamples[0], lookback_ms),
-        );
-        add_candidate(&plan, &[]);
-        faults_by_distance(search, &plan)
-            .into_iter()
-            .take(MAX_NEAREST_FAULTS)
-            .for_each(|step| add_candidate(&plan, &[step]));
+    accept_first_smaller(search, candidates.iter().map(|plan| shift_to_start(search, plan)).collect()).map(drop)
+}
+
+/// Keeps only the keys of a counterexample, and cuts everything after the violation.
+///
+/// The original times keep the leader, and the phase of periodic timers.
+pub(super) fn keep_keys(search: &mut Search<'_>) -> Result<(), SimulationError> {
+    let mut candidates = Vec::new();
+    for Focus { named, on_keys } in Focus::list(search) {
+        let faults = nearby_faults(search, &named);
+        candidates.extend([with_schedule(&on_keys, &faults), on_keys]);
     }
-    let workload = search.workload();
-    let total_ops = all_op_positions(&pinned_plan).len();
-    let smaller_plans = candidates.into_iter().filter(|plan| all_op_positions(plan).len() < total_ops);
-    search.try_candidates(smaller_plans.map(|plan| truncate_plan(&plan, last_event_end_ms(&plan), workload)))?;
-    Ok(())
+    accept_first_smaller(search, candidates).map(drop)
+}
+
+fn nearby_faults<'p>(search: &Search<'_>, plan: &'p Plan) -> Vec<&'p Step> {
+    faults_by_distance(search, plan).into_iter().take(MAX_NEAREST_FAULTS).collect()
+}
+
+/// Tries a counterexample with each placement of the [exhaustive search](crate::exhaustive), if the plan has more than
+/// `max_operations`. One fault in the right place often replaces several random faults and the requests between them.
+pub(super) fn try_placements(search: &mut Search<'_>, max_operations: usize) -> Result<(), SimulationError> {
+    if Size::from_plan(search.plan()).operations <= max_operations {
+        return Ok(());
+    }
+
+    // Another family could cause the same anomaly through another bug.
+    let mut families = search.trial.case.families_in_plan();
+    families.retain(|family| FAMILIES.contains(family));
+    let plan = shift_to_start(search, &with_schedule(&Focus::list(search)[0].named, &[]));
+
+    // The fault starts with the last write or right after it.
+    let writes = plan.scripts.iter().flatten().filter(|planned| planned.op.f != "read");
+    let Some(write_ms) = writes.map(|planned| planned.at_ms).max() else { return Ok(()) };
+    let lasts_ms = TIMEOUTS_PER_PLACEMENT * plan.deadline_ms;
+
+    let mut candidates = Vec::new();
+    for fault in Placements::new(&search.trial.case, &families).faults.into_iter().take(MAX_PLACEMENTS) {
+        for at_ms in [write_ms, write_ms + MARGIN_MS] {
+            let step = Step { id: 0, at_ms, lasts_ms, mid_sync: false, fault: fault.clone() };
+            candidates.push(Plan { length_ms: plan.length_ms.max(step.ends_ms()), ..with_schedule(&plan, &[&step]) });
+        }
+    }
+    accept_first_smaller(search, candidates).map(drop)
+}
+
+/// Accepts the first candidate that is smaller than the current plan and reproduces the failure. Returns its index
+/// among the smaller candidates.
+pub fn accept_first_smaller(search: &mut Search<'_>, candidates: Vec<Plan>) -> Result<Option<usize>, SimulationError> {
+    let event_count = |plan: &Plan| plan.schedule.len() + all_op_positions(plan).len();
+    let (workload, current_size) = (search.workload(), event_count(search.plan()));
+    let truncated_plans = candidates.into_iter().map(|plan| truncate_plan(&plan, last_event_end_ms(&plan), workload));
+    search.try_candidates(truncated_plans.filter(|plan| event_count(plan) < current_size))
 }
 
 /// Returns `plan` with only the operations in `retained_ops`.
@@ -94,23 +178,6 @@ pub fn retain_operations(search: &Search<'_>, plan: &Plan, retained_ops: &BTreeS
     let removed_ops: Vec<OpPosition> =
         all_op_positions(plan).into_iter().filter(|position| !retained_ops.contains(position)).collect();
     without_operations(plan, &removed_ops, search.workload())
-}
-
-fn ops_on_same_keys(plan: &Plan, counterexample: &BTreeSet<OpPosition>) -> BTreeSet<OpPosition> {
-    let key_of = |(client, index): &OpPosition| plan.scripts[*client][*index].op.key.as_deref();
-    let keys: BTreeSet<Option<&str>> = counterexample.iter().map(key_of).collect();
-    all_op_positions(plan).into_iter().filter(|position| keys.contains(&key_of(position))).collect()
-}
-
-fn ops_shortly_before(plan: &Plan, counterexample: &BTreeSet<OpPosition>, lookback_ms: u64) -> BTreeSet<OpPosition> {
-    let start_ms_of = |(client, index): &OpPosition| plan.scripts[*client][*index].at_ms;
-    let is_in_lookback_window = |position: &OpPosition| {
-        counterexample.iter().any(|counterexample| {
-            (start_ms_of(counterexample).saturating_sub(lookback_ms)..=start_ms_of(counterexample))
-                .contains(&start_ms_of(position))
-        })
-    };
-    all_op_positions(plan).into_iter().filter(is_in_lookback_window).collect()
 }
 
 /// Returns `plan` with only the faults in `schedule`.

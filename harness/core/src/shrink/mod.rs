@@ -4,17 +4,17 @@
 //! |---|---|
 //! | `oracle` | Runs candidates in parallel and finds the first candidate that reproduces the failure. |
 //! | `final_read_guard` | Rejects candidates that fail only because their final reads were removed. |
-//! | `heuristics` | Tries only the operations in the evidence and the nearby faults. |
+//! | `heuristics` | Tries only the keys or operations of a counterexample, with nearby or placed faults. |
 //! | `ddmin` | Removes items by delta debugging (Zeller & Hildebrandt, IEEE TSE 2002). |
-//! | `passes` | Pins start times, truncates the run, and removes families, faults, operations, reads and clients. |
+//! | `passes` | Pins start times, truncates the run, and removes faults, operations, reads and clients. |
 //! | `nodes` | Removes nodes, removes targets from faults, and permutes nodes. |
 //! | `experiments` | Reruns the smallest plan with each fault removed or weakened. |
-//! | `times` | Closes idle gaps and rounds times. |
+//! | `times` | Closes idle gaps and moves events apart. |
 //! | `work` | Measures the deterministic cost of a run, which limits the search. |
 //!
-//! The passes are repeated until a full round removes nothing. The last passes of that round try to remove each
-//! individual fault and operation. The result is therefore *1-minimal*: removing any single fault or operation makes
-//! the anomaly disappear.
+//! After each round of passes, the events are moved apart. The search ends when the next round removes nothing. That
+//! round tries to remove each individual fault and operation. The result is therefore *1-minimal*: removing any single
+//! fault or operation makes the anomaly disappear.
 
 pub mod actions;
 pub mod ddmin;
@@ -40,6 +40,9 @@ use crate::simulate::SimulationError;
 use crate::simulate::dependencies::NONDETERMINISM_HINT;
 use crate::text::format_count;
 pub(crate) use oracle::Oracle;
+
+/// The number of operations that a reader can follow at a glance.
+pub const READABLE_OPERATIONS: usize = 5;
 
 /// The options for shrinking.
 pub struct Options<'a> {
@@ -184,11 +187,24 @@ pub fn shrink_within(
     options: &Options<'_>,
     max_work: u64,
 ) -> Result<ShrinkResult, ShrinkError> {
+    shrink_if(trial, signature, options, max_work, Box::new(|_| true))
+}
+
+/// Shrinks like [`shrink_within`], but accepts only runs that also satisfy `condition`.
+#[doc(hidden)]
+pub fn shrink_if(
+    trial: Trial,
+    signature: &Signature,
+    options: &Options<'_>,
+    max_work: u64,
+    condition: Box<dyn Fn(&Trial) -> bool + Sync>,
+) -> Result<ShrinkResult, ShrinkError> {
     let deployment = trial.case.deployment();
     let mut search = Search::new(trial, signature, options, max_work);
+    search.oracle.condition = condition;
     deployment.shrink(&mut search)?;
 
-    search.trial.results.experiments = experiments::run_experiments(&search)?;
+    search.trial.results.experiments = experiments::confirm_faults(&mut search)?;
     for _ in 0..2 {
         check_rerun(&search.trial)?;
     }
@@ -225,7 +241,7 @@ pub fn check_rerun(trial: &Trial) -> Result<(), ShrinkError> {
 pub fn with_experiments(trial: Trial, signature: &Signature) -> Result<Trial, SimulationError> {
     let options = Options { jobs: 1, budget: Duration::MAX, stop: &|| false, progress: &|_, _| () };
     let mut search = Search::new(trial, signature, &options, u64::MAX);
-    search.trial.results.experiments = experiments::run_experiments(&search)?;
+    search.trial.results.experiments = experiments::add_weaker_faults(&search, experiments::run_removals(&search)?)?;
     Ok(search.trial)
 }
 

@@ -51,8 +51,12 @@ pub struct Oracle<'a> {
     /// Whether the original run was conclusive, in which case the search accepts only conclusive runs. See
     /// [`final_read_guard`].
     must_be_conclusive: bool,
+    /// Whether the failure is a lost write that the design forbids.
+    is_forbidden_loss: bool,
     /// Decides whether a run with the right signature fails for the original reason.
     pub guard: Box<dyn Fn(&Trial) -> bool + Sync>,
+    /// What the caller requires of a failure besides its signature. Unlike the guard, it also applies to experiments.
+    pub(super) condition: Box<dyn Fn(&Trial) -> bool + Sync>,
     /// Gives candidates shorter time limits. A failure under those limits still has to be confirmed.
     pub shortcut: Option<fn(&Case) -> Option<ShortenedCase>>,
     options: &'a Options<'a>,
@@ -130,11 +134,11 @@ impl<'a> Oracle<'a> {
     pub(crate) fn new(original: &Trial, signature: Signature, options: &'a Options<'a>, max_work: u64) -> Oracle<'a> {
         let (case, must_be_conclusive) = (original.case.clone(), final_read_guard::is_conclusive(original, &signature));
         let state = Mutex::new(SearchProgress { size: Some(Size::from_plan(&case)), ..SearchProgress::default() });
-
-        // A loss that the design allows has the same signature as one that it forbids.
-        let is_forbidden_loss = signature.checker == durability::CHECKER_NAME && has_forbidden_loss(original);
         Oracle {
-            guard: Box::new(move |trial| !is_forbidden_loss || has_forbidden_loss(trial)),
+            guard: Box::new(|_| true),
+            condition: Box::new(|_| true),
+            // A loss that the design allows has the same signature as one that it forbids.
+            is_forbidden_loss: signature.checker == durability::CHECKER_NAME && has_forbidden_loss(original),
             case,
             signature,
             must_be_conclusive,
@@ -275,6 +279,8 @@ impl<'a> Oracle<'a> {
         let must_be_conclusive = purpose == BatchPurpose::Search && self.must_be_conclusive;
         let reproduces_failure = |trial: &Trial| {
             trial.signatures().contains(&self.signature)
+                && (self.condition)(trial)
+                && (!self.is_forbidden_loss || has_forbidden_loss(trial))
                 && (!must_be_conclusive || final_read_guard::is_conclusive(trial, &self.signature))
                 && (purpose != BatchPurpose::Search || (self.guard)(trial))
         };

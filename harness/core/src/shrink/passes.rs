@@ -1,16 +1,17 @@
 //! The shrinking passes. The passes remove the most expensive parts of a plan first.
 
 use std::collections::{BTreeMap, BTreeSet};
+use std::time::Duration;
 
 use netsplit_checker::{Actor, Event, Evidence, Kind};
 use netsplit_nemesis::NONE;
-use netsplit_workloads::{Op, Script, Workload};
+use netsplit_workloads::{Op, Workload};
 
 use super::ddmin::ddmin;
-use super::{Search, Size, actions, heuristics, nodes, times};
+use super::{READABLE_OPERATIONS, Search, Size, actions, heuristics, nodes, times};
 use crate::judge::claims::is_trade_off;
 use crate::pipeline::Trial;
-use crate::plan::Plan;
+use crate::plan::{Plan, to_millis};
 use crate::simulate::SimulationError;
 
 /// A shrinking pass, which tries candidates and accepts those that reproduce the failure.
@@ -18,54 +19,55 @@ pub type Pass = fn(&mut Search<'_>) -> Result<(), SimulationError>;
 
 /// The passes, in execution order.
 const PASSES: &[Pass] = &[
-    heuristics::try_minimal_candidates,
+    heuristics::try_counterexamples,
+    heuristics::keep_keys,
+    // A smaller run has other counterexamples, which depend less on the removed operations.
+    heuristics::try_counterexamples,
+    |search| heuristics::try_placements(search, LONG_SEARCH_OPERATIONS),
     pin_start_times,
-    trim_end,
     // Closing gaps makes every later run shorter. A plan with continuous requests has no gaps.
     times::close_gaps,
+    trim_end,
     restore_thresholds,
-    remove_fault_families,
-    remove_faults,
-    remove_keys,
-    remove_operations,
-    remove_setup_ops,
-    remove_final_reads,
-    remove_clients,
     nodes::drop_nodes,
-    times::close_gaps,
-    times::round_times,
-    // The changed times may make more faults and operations removable, and minimality must hold for the final plan.
+    remove_final_reads,
+    heuristics::try_counterexamples,
     remove_faults,
     remove_operations,
+    |search| heuristics::try_placements(search, READABLE_OPERATIONS),
+    |search| remove_entries(search, |plan| &mut plan.setup),
+    remove_clients,
+    times::close_gaps,
 ];
+
+/// The number of operations above which delta debugging costs more than the placements.
+const LONG_SEARCH_OPERATIONS: usize = 50;
 
 /// The main phase is truncated to a multiple of this duration.
 const LENGTH_UNIT_MS: u64 = 100;
 
 /// Repeats the passes until a round removes nothing or a limit is reached.
 pub(crate) fn run_until_minimal(search: &mut Search<'_>) -> Result<(), SimulationError> {
-    loop {
-        let size_before = Size::from_plan(search.plan());
+    let count_items = |search: &Search<'_>| Size { length: Duration::ZERO, ..Size::from_plan(search.plan()) };
+    let mut tidy_counts = None;
+    while !search.oracle.is_exhausted() {
         for pass in PASSES {
             pass(search)?;
         }
-
-        if Size::from_plan(search.plan()) == size_before || search.oracle.is_exhausted() {
-            return Ok(());
+        if tidy_counts == Some(count_items(search)) {
+            break;
         }
-    }
-}
 
-/// Pins every fault and operation to its recorded start time, and removes the operations that never started.
-fn pin_start_times(search: &mut Search<'_>) -> Result<(), SimulationError> {
-    let started_ops: BTreeSet<OpPosition> = invoked_op_positions(&search.trial).into_values().collect();
-    let unstarted_ops: Vec<OpPosition> =
-        all_op_positions(search.plan()).into_iter().filter(|position| !started_ops.contains(position)).collect();
-    let pinned_plan = without_operations(&pin_to_recorded_times(search), &unstarted_ops, search.workload());
-    if pinned_plan != *search.plan() {
-        search.try_candidates(std::iter::once(pinned_plan))?;
+        // The new times can make more items removable, so another round follows.
+        times::tidy_up(search)?;
+        tidy_counts = Some(count_items(search));
     }
     Ok(())
+}
+
+fn pin_start_times(search: &mut Search<'_>) -> Result<(), SimulationError> {
+    let pinned_plan = Some(pin_to_recorded_times(search)).filter(|plan| plan != search.plan());
+    search.try_candidates(pinned_plan.into_iter()).map(drop)
 }
 
 /// Returns a plan in which every fault and operation starts at its recorded time.
@@ -79,10 +81,8 @@ pub fn pin_to_recorded_times(search: &Search<'_>) -> Plan {
         *step = search.trial.recording.resolve_step(step);
     }
     for event in &search.trial.recording.history.events {
-        if let (Some((client, index)), Ok(ms)) =
-            (positions_by_event.get(&event.index), u64::try_from(event.time.as_millis()))
-        {
-            pinned_plan.scripts[*client][*index].at_ms = ms;
+        if let Some((client, index)) = positions_by_event.get(&event.index) {
+            pinned_plan.scripts[*client][*index].at_ms = to_millis(event.time);
         }
     }
     pinned_plan
@@ -92,36 +92,32 @@ pub fn pin_to_recorded_times(search: &Search<'_>) -> Plan {
 /// phase.
 pub fn trim_end(search: &mut Search<'_>) -> Result<(), SimulationError> {
     let workload = search.workload();
-    let plan = search.plan().clone();
-    if !plan.finale.is_empty() {
-        // The report of an anomaly that the system allows also shows when the replicas agreed again.
-        let case = &search.trial.case;
-        let is_allowed = is_trade_off(case.system.name) || case.has_stricter_model();
-        let quiet_ms = if is_allowed { plan.quiet_ms } else { 0 };
-        search.try_candidates(std::iter::once(Plan { finale: Vec::new(), quiet_ms, ..plan }))?;
+    if !search.plan().finale.is_empty() {
+        search.try_candidates(std::iter::once(without_final_reads(search, search.plan().clone())))?;
     }
     loop {
         let plan = search.plan().clone();
-        let anomaly_end_ms =
-            matching_evidence(search).next().and_then(|evidence| evidence_end_ms(&search.trial, evidence));
-        let mut candidate_lengths_ms: Vec<u64> =
-            [1, 2, 4, 6, 7].iter().map(|eighths| plan.length_ms * eighths / 8).collect();
-        candidate_lengths_ms.extend(anomaly_end_ms);
-        for length in &mut candidate_lengths_ms {
-            *length = (*length / LENGTH_UNIT_MS + 1) * LENGTH_UNIT_MS;
-        }
-        candidate_lengths_ms.retain(|length| (plan.start_ms + 1..plan.length_ms).contains(length));
-        candidate_lengths_ms.sort_unstable();
-        candidate_lengths_ms.dedup();
-        if search
-            .try_candidates(
-                candidate_lengths_ms.into_iter().map(|length_ms| truncate_plan(&plan, length_ms, workload)),
-            )?
-            .is_none()
-        {
+        let starts_ms: Vec<u64> = plan.scripts.iter().flatten().map(|planned| planned.at_ms).collect();
+        let last_start_ms = starts_ms.iter().copied().fold(plan.start_ms, u64::max);
+        // The other passes remove the few operations of a small plan in fewer runs.
+        let min_length_ms = if starts_ms.len() > READABLE_OPERATIONS { plan.start_ms } else { last_start_ms };
+
+        let ends_ms = [1, 2, 4, 6, 7].map(|eighths| plan.length_ms * eighths / 8).into_iter().chain([last_start_ms]);
+        let lengths_ms: BTreeSet<u64> = ends_ms.map(|ms| (ms + 1).next_multiple_of(LENGTH_UNIT_MS)).collect();
+        let lengths_ms = lengths_ms.into_iter().filter(|ms| (min_length_ms + 1..plan.length_ms).contains(ms));
+        if search.try_candidates(lengths_ms.map(|ms| truncate_plan(&plan, ms, workload)))?.is_none() {
             return Ok(());
         }
     }
+}
+
+/// Returns `plan` without its final reads and its quiet period.
+pub(super) fn without_final_reads(search: &Search<'_>, plan: Plan) -> Plan {
+    // The report of an anomaly that the system allows also shows when the replicas agreed again.
+    let case = &search.trial.case;
+    let is_allowed = is_trade_off(case.system.name) || case.has_stricter_model();
+    let quiet_ms = if is_allowed { plan.quiet_ms } else { 0 };
+    Plan { finale: Vec::new(), quiet_ms, ..plan }
 }
 
 /// Truncates the main phase to `length_ms` and removes the faults and operations that would start after it.
@@ -152,50 +148,9 @@ fn restore_thresholds(search: &mut Search<'_>) -> Result<(), SimulationError> {
     )
 }
 
-/// Removes entire fault families.
-fn remove_fault_families(search: &mut Search<'_>) -> Result<(), SimulationError> {
-    ddmin(
-        search,
-        |plan| {
-            let families: BTreeSet<&str> = plan.schedule.iter().map(|step| step.fault.family()).collect();
-            families.into_iter().map(str::to_owned).collect()
-        },
-        |plan, families| {
-            let mut plan = plan.clone();
-            plan.schedule.retain(|step| families.iter().all(|family| family != step.fault.family()));
-            plan
-        },
-    )
-}
-
 /// Removes as many faults as possible.
 pub fn remove_faults(search: &mut Search<'_>) -> Result<(), SimulationError> {
-    ddmin(
-        search,
-        |plan| plan.schedule.iter().map(|step| step.id).collect(),
-        |plan, step_ids| {
-            let mut plan = plan.clone();
-            plan.schedule.retain(|step| !step_ids.contains(&step.id));
-            plan
-        },
-    )
-}
-
-fn remove_keys(search: &mut Search<'_>) -> Result<(), SimulationError> {
-    let workload = search.workload();
-    ddmin(
-        search,
-        |plan| netsplit_workloads::op::keys(&plan.scripts),
-        |plan, keys| {
-            let uses_removed_key =
-                |position: &OpPosition| op_at(plan, *position).key.as_ref().is_some_and(|key| keys.contains(key));
-            without_operations(
-                plan,
-                &all_op_positions(plan).into_iter().filter(uses_removed_key).collect::<Vec<_>>(),
-                workload,
-            )
-        },
-    )
+    remove_entries(search, |plan| &mut plan.schedule)
 }
 
 /// Removes as many operations of the main phase as possible.
@@ -204,71 +159,37 @@ pub fn remove_operations(search: &mut Search<'_>) -> Result<(), SimulationError>
     ddmin(search, all_op_positions, |plan, removed_ops| without_operations(plan, removed_ops, workload))
 }
 
-fn remove_setup_ops(search: &mut Search<'_>) -> Result<(), SimulationError> {
-    ddmin(
-        search,
-        |plan| (0..plan.setup.len()).collect(),
-        |plan, indices| {
-            let mut plan = plan.clone();
-            plan.setup = remove_indices(plan.setup, indices);
-            plan
-        },
-    )
-}
-
 /// Removes final reads, and reduces the set of nodes that receive them.
 pub fn remove_final_reads(search: &mut Search<'_>) -> Result<(), SimulationError> {
-    ddmin(
-        search,
-        |plan| (0..plan.finale.len()).collect(),
-        |plan, indices| {
-            let mut plan = plan.clone();
-            plan.finale = remove_indices(plan.finale, indices);
-            plan
-        },
-    )?;
-    ddmin(
-        search,
-        |plan| (0..plan.finale_nodes.len()).collect(),
-        |plan, indices| {
-            let mut plan = plan.clone();
-            plan.finale_nodes = remove_indices(plan.finale_nodes, indices);
-            plan
-        },
-    )?;
-    Ok(())
+    remove_entries(search, |plan| &mut plan.finale)?;
+    remove_entries(search, |plan| &mut plan.finale_nodes)
 }
 
-/// Removes clients that have no operations, then tries to merge pairs of clients.
-pub fn remove_clients(search: &mut Search<'_>) -> Result<(), SimulationError> {
-    let mut active_clients_plan = search.plan().clone();
-    active_clients_plan.scripts.retain(|script| !script.is_empty());
-    active_clients_plan.scripts.extend(active_clients_plan.scripts.is_empty().then(Script::new));
-    if active_clients_plan != *search.plan() {
-        search.try_candidates(std::iter::once(active_clients_plan))?;
-    }
-    loop {
-        let plan = search.plan().clone();
-        let client_count = plan.scripts.len();
-        let client_pairs = (1..client_count)
-            .rev()
-            .flat_map(|source_client| (0..source_client).map(move |target_client| (source_client, target_client)));
-        if search
-            .try_candidates(
-                client_pairs.map(|(source_client, target_client)| merge_clients(&plan, source_client, target_client)),
-            )?
-            .is_none()
-        {
-            return Ok(());
+/// Removes as many entries as possible from one list of the plan.
+fn remove_entries<T>(search: &mut Search<'_>, list: fn(&mut Plan) -> &mut Vec<T>) -> Result<(), SimulationError> {
+    let without_entries = |plan: &Plan, indices: &[usize]| {
+        let mut plan = plan.clone();
+        for index in indices.iter().rev() {
+            list(&mut plan).remove(*index);
         }
-    }
+        plan
+    };
+    ddmin(search, |plan| (0..list(&mut plan.clone()).len()).collect(), without_entries)
 }
 
-fn merge_clients(plan: &Plan, source_client: usize, target_client: usize) -> Plan {
+/// Removes as many clients as possible. The first client takes over their operations.
+pub fn remove_clients(search: &mut Search<'_>) -> Result<(), SimulationError> {
+    ddmin(search, |plan| (1..plan.scripts.len()).collect(), merge_clients)
+}
+
+/// Returns a plan in which the first client also performs the scripts of `clients`, which must be sorted.
+pub(super) fn merge_clients(plan: &Plan, clients: &[usize]) -> Plan {
     let mut plan = plan.clone();
-    let script = plan.scripts.remove(source_client);
-    plan.scripts[target_client].extend(script);
-    plan.scripts[target_client].sort_by_key(|planned| planned.at_ms);
+    for client in clients.iter().rev() {
+        let script = plan.scripts.remove(*client);
+        plan.scripts[0].extend(script);
+    }
+    plan.scripts[0].sort_by_key(|planned| planned.at_ms);
     plan
 }
 
@@ -285,10 +206,6 @@ pub fn all_op_positions(plan: &Plan) -> Vec<OpPosition> {
         .collect();
     positions.sort_by_key(|(client, index)| (plan.scripts[*client][*index].at_ms, *client, *index));
     positions
-}
-
-fn op_at(plan: &Plan, (client, index): OpPosition) -> &Op {
-    &plan.scripts[client][index].op
 }
 
 /// Returns the plan without the given operations, and without the setup operations and final reads that are no longer
@@ -330,10 +247,6 @@ fn match_operations(old: &[Op], mut new: Vec<Op>) -> Vec<Op> {
     old.iter().filter_map(take_match).collect()
 }
 
-fn remove_indices<T>(items: Vec<T>, indices: &[usize]) -> Vec<T> {
-    items.into_iter().enumerate().filter(|(index, _)| !indices.contains(index)).map(|(_, item)| item).collect()
-}
-
 /// Returns all evidence that matches the signature. The iterator is empty if the signature does not come from a
 /// checker.
 pub fn matching_evidence<'s>(search: &'s Search<'_>) -> impl Iterator<Item = &'s Evidence> {
@@ -346,38 +259,19 @@ pub fn matching_evidence<'s>(search: &'s Search<'_>) -> impl Iterator<Item = &'s
 
 /// Returns the evidence that was complete earliest, because the fewest faults can have contributed to it.
 pub fn earliest_evidence<'s>(search: &'s Search<'_>) -> Option<&'s Evidence> {
-    let (events, length_ms) = (&search.trial.recording.history.events, u128::from(search.plan().length_ms));
-    let first_final_read = events.iter().find(|event| event.time.as_millis() >= length_ms).map(|event| event.index);
+    let events = &search.trial.recording.history.events;
+    let first_final_read = events.iter().find(|event| event.time >= search.plan().main_phase().end);
+    let is_final = |index: &u64| first_final_read.is_some_and(|read| *index >= read.index);
     // Ignore final reads, because the anomaly that they reveal already existed when the other operations completed.
-    let last_main_phase_op = |evidence: &Evidence| {
-        evidence
-            .operations
-            .iter()
-            .copied()
-            .filter(|index| first_final_read.is_none_or(|first_final_index| *index < first_final_index))
-            .max()
-    };
-    let has_final_read =
-        |evidence: &Evidence| evidence.operations.iter().copied().max() != last_main_phase_op(evidence);
-    matching_evidence(search).min_by_key(|evidence| (has_final_read(evidence), last_main_phase_op(evidence)))
+    matching_evidence(search).min_by_key(|Evidence { operations, .. }| {
+        (operations.iter().any(is_final), operations.iter().filter(|index| !is_final(index)).max())
+    })
 }
 
 /// Returns the positions of the script operations that `evidence` refers to.
 pub fn evidence_op_positions(search: &Search<'_>, evidence: &Evidence) -> BTreeSet<OpPosition> {
     let positions_by_event = invoked_op_positions(&search.trial);
     evidence.operations.iter().filter_map(|index| positions_by_event.get(index).copied()).collect()
-}
-
-/// Returns the end time, in milliseconds, of the last operation in `evidence` that is not a final read.
-fn evidence_end_ms(trial: &Trial, evidence: &Evidence) -> Option<u64> {
-    let length_ms = u128::from(trial.case.length_ms);
-    let operations = trial.recording.history.operations().ok()?;
-    let evidence_ops = operations.iter().filter(|operation| evidence.operations.contains(&operation.index()));
-    let end_times = evidence_ops.filter_map(|operation| {
-        let is_in_main_phase = operation.invocation.time.as_millis() < length_ms;
-        is_in_main_phase.then(|| operation.completion.unwrap_or(operation.invocation).time.as_millis())
-    });
-    end_times.max().and_then(|ms| u64::try_from(ms).ok())
 }
 
 /// Returns the positions of the script operations that were invoked, keyed by the history index of the invocation.

@@ -1,18 +1,22 @@
-//! Shrinking passes that make a plan's times easy to read by closing long idle gaps and rounding times.
+//! Shrinking passes that make a plan's times easy to read by closing long idle gaps and moving events apart.
 
+use netsplit_checker::Kind;
 use netsplit_workloads::Workload;
 
 use super::Search;
-use super::passes::truncate_plan;
-use crate::plan::Plan;
+use super::passes::{pin_to_recorded_times, truncate_plan};
 use crate::plan::disks::NormalDisks;
+use crate::plan::{Plan, to_millis};
 use crate::simulate::SimulationError;
 
 /// Gaps are shortened by multiples of this duration, so that round times stay round.
 const GAP_UNIT_MS: u64 = 1000;
 
-/// The rounding units, coarsest first. Each unit either divides the preceding units or is at least as coarse as a tick.
-const ROUNDING_UNITS_MS: [u64; 6] = [1000, 500, 100, 50, 20, 10];
+/// The distances to try between two events, widest first.
+const SPACINGS_MS: [u64; 5] = [100, 50, 20, 10, 5];
+
+/// The most events that are moved apart. Nobody reads a longer plan event by event.
+const MAX_SPACED_EVENTS: usize = 24;
 
 /// The latency that is assigned to links whose latency does not affect the failure.
 const DEFAULT_LATENCY_MS: u64 = 10;
@@ -24,27 +28,30 @@ pub fn close_gaps(search: &mut Search<'_>) -> Result<(), SimulationError> {
         let plan = search.plan().clone();
         // Keep the startup time of real programs. With less time, they fail in ways that are specific to a cluster that
         // has not formed yet.
-        let mut event_times = if search.trial.case.settings().needs_startup_time { vec![] } else { vec![0] };
-        event_times.push(plan.start_ms);
-        event_times.extend(plan.schedule.iter().flat_map(|step| [step.at_ms, step.ends_ms().min(plan.length_ms)]));
-        event_times.extend(plan.scripts.iter().flatten().map(|planned| planned.at_ms));
-        event_times.push(plan.length_ms);
-        event_times.sort_unstable();
-        let gaps = event_times
-            .windows(2)
-            .filter(|pair| pair[1] - pair[0] > GAP_UNIT_MS)
-            .map(|pair| (pair[1], pair[1] - pair[0]));
-        let candidates = gaps
-            .map(|(from_ms, gap_ms)| shift_earlier(&plan, from_ms, (gap_ms - 1) / GAP_UNIT_MS * GAP_UNIT_MS, workload));
-        if search.try_candidates(candidates)?.is_none() {
+        let mut times_ms = event_times(&plan);
+        times_ms.extend((!search.trial.case.settings().needs_startup_time).then_some(0));
+        times_ms.extend([plan.start_ms, plan.length_ms]);
+        times_ms.sort_unstable();
+
+        let gaps = times_ms.windows(2).filter(|pair| pair[1] - pair[0] > GAP_UNIT_MS);
+        let shift_ms = |pair: &[u64]| (pair[1] - pair[0] - 1) / GAP_UNIT_MS * GAP_UNIT_MS;
+        if search.try_candidates(gaps.map(|pair| shift_earlier(&plan, pair[1], shift_ms(pair), workload)))?.is_none() {
             return Ok(());
         }
     }
 }
 
+/// Shifts the plan's operations and faults earlier, to the start of the main phase.
+pub fn shift_to_start(search: &Search<'_>, plan: &Plan) -> Plan {
+    let first_event_ms = event_times(plan).first().copied().unwrap_or(0);
+    // Shift by whole seconds, so that events keep their phase relative to a server's once-per-second tasks.
+    let shift_ms = first_event_ms.saturating_sub(plan.start_ms) / GAP_UNIT_MS * GAP_UNIT_MS;
+    shift_earlier(plan, first_event_ms, shift_ms, search.workload())
+}
+
 /// Returns a plan in which every time at or after `from_ms` is `shift_ms` earlier. A fault that spans the gap becomes
 /// shorter.
-pub fn shift_earlier(plan: &Plan, from_ms: u64, shift_ms: u64, workload: &Workload) -> Plan {
+fn shift_earlier(plan: &Plan, from_ms: u64, shift_ms: u64, workload: &Workload) -> Plan {
     let shift_time = |ms: u64| if ms >= from_ms { ms - shift_ms } else { ms };
     let mut plan = plan.clone();
     for step in &mut plan.schedule {
@@ -58,62 +65,70 @@ pub fn shift_earlier(plan: &Plan, from_ms: u64, shift_ms: u64, workload: &Worklo
     truncate_plan(&plan, length_ms, workload)
 }
 
-/// Rounds all times at once to the coarsest unit that reproduces the failure, then rounds each time individually. The
-/// quiet period is unchanged if there are final reads, because even a correct system needs that time to converge.
-pub fn round_times(search: &mut Search<'_>) -> Result<(), SimulationError> {
+/// Resets the latencies and disks that do not matter, and moves the events apart. The quiet period is unchanged, because
+/// even a correct system needs that time to converge.
+pub fn tidy_up(search: &mut Search<'_>) -> Result<(), SimulationError> {
     let plan = search.plan().clone();
     // Real programs need the time before the main phase to start up.
     if plan.setup.is_empty() && plan.start_ms > 0 && !search.trial.case.settings().needs_startup_time {
         search.try_candidates(std::iter::once(Plan { start_ms: 0, ..plan }))?;
     }
-    let plan = search.plan().clone();
-    let time_indices = 0..times_mut(&mut plan.clone()).len();
-    search.try_candidates(
-        ROUNDING_UNITS_MS.iter().filter_map(|unit_ms| with_rounded_times(&plan, time_indices.clone(), *unit_ms)),
-    )?;
-    for index in time_indices {
-        let plan = search.plan().clone();
-        search.try_candidates(
-            ROUNDING_UNITS_MS.iter().filter_map(|unit_ms| with_rounded_times(&plan, index..index + 1, *unit_ms)),
-        )?;
-    }
     reset_latencies(search)?;
-    reset_disks(search)
+    reset_disks(search)?;
+    space_out(search)
 }
 
-/// Returns mutable references to the start time and duration of each fault, and the start time of each operation.
-fn times_mut(plan: &mut Plan) -> Vec<&mut u64> {
-    let fault_times = plan.schedule.iter_mut().flat_map(|step| [&mut step.at_ms, &mut step.lasts_ms]);
-    fault_times.chain(plan.scripts.iter_mut().flatten().map(|planned| &mut planned.at_ms)).collect()
-}
-
-/// Returns the plan with the times at `indices` rounded to `unit_ms`. Returns `None` if no time becomes rounder, or if
-/// the rounded times are out of order or out of range.
-fn with_rounded_times(plan: &Plan, indices: std::ops::Range<usize>, unit_ms: u64) -> Option<Plan> {
-    let mut rounded_plan = plan.clone();
-    let (mut is_rounder, length_ms) = (false, plan.length_ms);
-    for time in &mut times_mut(&mut rounded_plan)[indices] {
-        let rounded_ms = (**time + unit_ms / 2) / unit_ms * unit_ms;
-        let should_skip = roundness(rounded_ms) <= roundness(**time) || rounded_ms >= length_ms;
-        if !should_skip {
-            **time = rounded_ms;
-            is_rounder = true;
+/// Delays each event in turn to a round time, as far from the previous event or response as the failure allows.
+fn space_out(search: &mut Search<'_>) -> Result<(), SimulationError> {
+    for index in 0.. {
+        let plan = pin_to_recorded_times(search);
+        let times_ms = event_times(&plan);
+        if index >= times_ms.len() || times_ms.len() > MAX_SPACED_EVENTS || times_ms[index] >= plan.length_ms {
+            break;
         }
+
+        let at_ms = times_ms[index];
+        let responses = search.trial.recording.history.events.iter().filter(|event| event.kind != Kind::Invoke);
+        let responses_ms = responses.map(|event| to_millis(event.time)).filter(|ms| *ms <= at_ms);
+        let previous_ms = responses_ms.chain(times_ms[..index].iter().copied()).max();
+
+        let delays_ms = SPACINGS_MS.into_iter().map(|spacing_ms| {
+            let earliest_ms = previous_ms.map_or(0, |ms| ms + spacing_ms);
+            at_ms.max(earliest_ms).next_multiple_of(spacing_ms) - at_ms
+        });
+        search.try_candidates(delays_ms.take_while(|ms| *ms > 0).map(|ms| with_delay(&plan, index, ms)))?;
     }
-    let are_scripts_sorted = rounded_plan.scripts.iter().all(|script| script.is_sorted_by_key(|planned| planned.at_ms));
-    let are_faults_in_bounds =
-        rounded_plan.schedule.iter().all(|step| step.lasts_ms > 0 && step.ends_ms() <= length_ms);
-    (is_rounder
-        && are_scripts_sorted
-        && are_faults_in_bounds
-        && rounded_plan.schedule.is_sorted_by_key(|step| step.at_ms))
-    .then_some(rounded_plan)
+    Ok(())
 }
 
-/// Returns a score for how round a time is. A higher score means a rounder time.
-fn roundness(ms: u64) -> usize {
-    ROUNDING_UNITS_MS.len()
-        - ROUNDING_UNITS_MS.iter().position(|unit_ms| ms.is_multiple_of(*unit_ms)).unwrap_or(ROUNDING_UNITS_MS.len())
+/// Returns the times at which the faults start and end and the operations start, in order.
+fn event_times(plan: &Plan) -> Vec<u64> {
+    let fault_times = plan.schedule.iter().flat_map(|step| [step.at_ms, step.ends_ms().min(plan.length_ms)]);
+    let mut times_ms: Vec<u64> =
+        fault_times.chain(plan.scripts.iter().flatten().map(|planned| planned.at_ms)).collect();
+    times_ms.sort_unstable();
+    times_ms
+}
+
+/// Returns a plan in which entry `index` of [`event_times`] and all later events happen `delay_ms` later. Among events
+/// with the same time, faults come first.
+fn with_delay(plan: &Plan, index: usize, delay_ms: u64) -> Plan {
+    let length_ms = (plan.length_ms + delay_ms).next_multiple_of(SPACINGS_MS[0]);
+    let mut earlier_times_ms = event_times(plan)[..index].to_vec();
+    let mut retime = |ms: u64| match earlier_times_ms.iter().position(|earlier_ms| *earlier_ms == ms) {
+        Some(position) => earlier_times_ms.remove(position),
+        None if ms >= plan.length_ms => length_ms,
+        None => ms + delay_ms,
+    };
+
+    let mut plan = Plan { length_ms, ..plan.clone() };
+    for step in &mut plan.schedule {
+        let ends_ms = step.ends_ms();
+        step.at_ms = retime(step.at_ms);
+        step.lasts_ms = retime(ends_ms).saturating_sub(step.at_ms);
+    }
+    plan.scripts.iter_mut().flatten().for_each(|planned| planned.at_ms = retime(planned.at_ms));
+    plan
 }
 
 /// Resets as many links as possible to the default latency.
@@ -140,16 +155,4 @@ fn reset_disks(search: &mut Search<'_>) -> Result<(), SimulationError> {
         |plan| normal_disks.slow_hosts(plan),
         |plan, hosts: &[String]| normal_disks.restore(plan, hosts),
     )
-}
-
-#[cfg(test)]
-mod tests {
-    use super::*;
-
-    #[test]
-    fn rounder_times_are_multiples_of_larger_units() {
-        let times = [4321, 4310, 4320, 4350, 4300, 4500, 4000, 0];
-        let scores: Vec<usize> = times.iter().map(|ms| roundness(*ms)).collect();
-        assert_eq!(scores, [0, 1, 2, 3, 4, 5, 6, 6]);
-    }
 }

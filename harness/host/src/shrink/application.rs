@@ -11,6 +11,7 @@ use netsplit_core::shrink::heuristics::{faults_by_distance, retain_operations, w
 use netsplit_core::shrink::passes::{
     OpPosition, all_op_positions, earliest_evidence, evidence_op_positions, pin_to_recorded_times, truncate_plan,
 };
+use netsplit_core::shrink::times::shift_to_start;
 use netsplit_core::shrink::{Search, actions};
 use netsplit_core::simulate::SimulationError;
 use netsplit_diagnosis::checks::find_violation;
@@ -18,7 +19,6 @@ use netsplit_diagnosis::records::checks::CheckKind;
 use netsplit_nemesis::Step;
 
 use super::fault_alignment::{Milestone, align, distance_ms, find_milestones};
-use super::neighborhood::shift_to_start;
 
 /// The largest plan whose faults and operations are few enough to be removed one by one.
 const MAX_SMALL_PLAN_FAULTS: usize = 4;

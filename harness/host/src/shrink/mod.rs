@@ -55,7 +55,7 @@ const PROGRAM_PASSES: &[Pass] = &[
     remove_final_reads,
     remove_clients,
     nodes::drop_nodes,
-    times::round_times,
+    times::tidy_up,
     remove_faults,
     remove_operations,
 ];

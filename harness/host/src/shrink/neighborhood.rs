@@ -7,13 +7,13 @@ use std::collections::BTreeSet;
 
 use netsplit_core::plan::Plan;
 use netsplit_core::shrink::ddmin::ddmin;
-use netsplit_core::shrink::heuristics::{faults_by_distance, last_event_end_ms, retain_operations, with_schedule};
+use netsplit_core::shrink::heuristics::{accept_first_smaller, faults_by_distance, retain_operations, with_schedule};
 use netsplit_core::shrink::passes::{
     OpPosition, all_op_positions, earliest_evidence, evidence_op_positions, pin_to_recorded_times, truncate_plan,
     without_operations,
 };
-use netsplit_core::shrink::times::shift_earlier;
-use netsplit_core::shrink::{Search, nodes};
+use netsplit_core::shrink::times::shift_to_start;
+use netsplit_core::shrink::{READABLE_OPERATIONS, Search, nodes};
 use netsplit_core::simulate::SimulationError;
 use netsplit_nemesis::{Fault, Step};
 use netsplit_workloads::{Op, PlannedOp};
@@ -22,9 +22,6 @@ use super::merge_faults;
 
 /// The numbers of additional operations to try together with the counterexample.
 const EXTRA_OP_COUNTS: [usize; 5] = [0, 2, 12, 50, 200];
-
-/// The number of operations in a plan that a reader can follow at a glance.
-const SMALL_PLAN_OPS: usize = 5;
 
 /// The number of consecutive faults in each window that `try_fault_windows` tries.
 const FAULT_WINDOW_SIZE: usize = 3;
@@ -38,9 +35,6 @@ const THINNING_FACTOR: usize = 3;
 
 /// The maximum number of clients in a candidate. Servers accept this many connections by default.
 const MAX_CLIENTS: usize = 60;
-
-/// The maximum delay between the start of the main phase and the first event of a plan that was shifted earlier.
-const MAX_START_OFFSET_MS: u64 = 1000;
 
 /// Tries short runs with at most one fault and a few operations, shifted to the start of the run.
 pub(super) fn try_short_runs(search: &mut Search<'_>) -> Result<(), SimulationError> {
@@ -75,7 +69,7 @@ pub(super) fn try_warmed_up_counterexample(search: &mut Search<'_>) -> Result<()
         let has_same_client = counterexample.iter().any(|(client, _)| *client == position.0);
         std::cmp::Reverse((is_before_faults, has_same_client, start_ms(position)))
     });
-    let warm_up_count = SMALL_PLAN_OPS.saturating_sub(counterexample.len()).max(1);
+    let warm_up_count = READABLE_OPERATIONS.saturating_sub(counterexample.len()).max(1);
     let candidates = [warm_up_count, usize::MAX].map(|count| {
         let retained_ops = counterexample.iter().chain(earlier_ops.iter().take(count)).copied().collect();
         retain_operations(search, &plan, &retained_ops)
@@ -233,24 +227,6 @@ pub(super) fn try_nearest_faults(search: &mut Search<'_>) -> Result<(), Simulati
     let fault_counts = (1..8).map(|doublings| 1 << doublings).filter(|count| *count < nearby_faults.len());
     let candidates = fault_counts.map(|count| with_schedule(&full_plan, &nearby_faults[..count])).collect();
     accept_first_smaller(search, candidates).map(drop)
-}
-
-/// Accepts the first candidate that is smaller than the current plan and reproduces the failure. Returns its index
-/// among the smaller candidates.
-fn accept_first_smaller(search: &mut Search<'_>, candidates: Vec<Plan>) -> Result<Option<usize>, SimulationError> {
-    let event_count = |plan: &Plan| plan.schedule.len() + all_op_positions(plan).len();
-    let (workload, current_size) = (search.workload(), event_count(search.plan()));
-    let truncated_plans = candidates.into_iter().map(|plan| truncate_plan(&plan, last_event_end_ms(&plan), workload));
-    search.try_candidates(truncated_plans.filter(|plan| event_count(plan) < current_size))
-}
-
-/// Shifts the plan's operations and faults earlier, to the start of the main phase.
-pub(super) fn shift_to_start(search: &Search<'_>, plan: &Plan) -> Plan {
-    let invocation_times = plan.scripts.iter().flatten().map(|planned| planned.at_ms);
-    let first_event_ms = plan.schedule.iter().map(|step| step.at_ms).chain(invocation_times).min().unwrap_or(0);
-    // Shift by whole seconds, so that events keep their phase relative to a server's once-per-second tasks.
-    let shift_ms = first_event_ms.saturating_sub(plan.start_ms) / MAX_START_OFFSET_MS * MAX_START_OFFSET_MS;
-    shift_earlier(plan, first_event_ms, shift_ms, search.workload())
 }
 
 /// The operations of the smallest run so far, ranked by their distance from the counterexample.
