@@ -1,10 +1,13 @@
-//! Shrinks the first run with each kind of failure, within a budget, before `netsplit run` reports it.
+//! Shrinks a run with each kind of failure, within a budget, before `netsplit run` reports it.
 
+use std::cmp::Reverse;
+use std::collections::BTreeMap;
 use std::path::PathBuf;
 use std::time::{Duration, Instant};
 
 use netsplit_core::pipeline::Analysis;
 use netsplit_core::run_files::ReportRequest;
+use netsplit_core::shrink::READABLE_OPERATIONS;
 use serde_json::{Value, json};
 
 use super::run::Batch;
@@ -19,6 +22,9 @@ use crate::shrink::{Options, ShrinkError, ShrinkResult, Size, search_limits, shr
 /// failure instead.
 const REAL_PROGRAM_BUDGET: Duration = Duration::from_secs(30);
 
+/// The most runs that are shrunk for one kind of failure, in the hope of a small example.
+const MAX_RUNS_PER_FINDING: usize = 3;
+
 /// A shrunk run and the location of its files.
 pub(super) struct ShrunkRun {
     /// The size of the original run.
@@ -31,48 +37,57 @@ pub(super) struct ShrunkRun {
     pub(super) dir: PathBuf,
 }
 
-/// Shrinks the first run with each kind of finding, starting with the most severe. A run that cannot be shrunk is
-/// omitted from the result, but its finding is still valid.
+/// Returns one shrunk run for each kind of finding, starting with the most severe and then the smallest. A run that
+/// cannot be shrunk is omitted from the result, but its finding is still valid.
 pub(super) fn shrink_each_finding<'r>(
     runs: impl Iterator<Item = &'r Trial>,
     batch: &Batch<'_>,
 ) -> Result<Vec<ShrunkRun>, CliError> {
-    let mut findings: Vec<(&Trial, Signature)> = Vec::new();
-    for trial in runs.filter(|trial| !trial.case.is_nondeterministic()) {
-        for signature in trial.signatures() {
-            if findings.iter().all(|(_, seen_signature)| *seen_signature != signature) {
-                findings.push((trial, signature));
+    let mut runs: Vec<&Trial> = runs.filter(|trial| !trial.case.is_nondeterministic()).collect();
+    runs.sort_by_key(|trial| Reverse(trial.results.overall));
+    let deadline = now() + REAL_PROGRAM_BUDGET;
+
+    let mut attempts_left = BTreeMap::new();
+    let mut examples = Vec::new();
+    for trial in runs {
+        for (rank, signature) in trial.signatures().into_iter().enumerate() {
+            let attempts = attempts_left.entry(signature.clone()).or_insert(MAX_RUNS_PER_FINDING);
+            let time_left = deadline.saturating_duration_since(now());
+            let (budget, max_work) = search_limits(&trial.case, None, time_left, work::DEFAULT_WORK_LIMIT);
+            if *attempts == 0 || budget.is_zero() || interrupt::stop_requested() {
+                continue;
             }
+
+            let result = shrink_with_progress(trial.clone(), &signature, (batch.jobs.count(), budget, max_work)).ok();
+            let operations = result.as_ref().map_or(0, |result| Size::from_plan(&result.trial.case).operations);
+            *attempts = if operations > READABLE_OPERATIONS { *attempts - 1 } else { 0 };
+
+            // A seed is labeled with its first signature, so that signature leads unless its example is large.
+            let order = (Reverse(trial.results.overall), operations.max(READABLE_OPERATIONS), rank, operations);
+            examples.extend(
+                result.filter(|result| result.trial.case.plan != trial.case.plan).map(|result| (order, trial, result)),
+            );
         }
     }
-    findings.sort_by_key(|(trial, _)| std::cmp::Reverse(trial.results.overall));
-    let deadline = now() + REAL_PROGRAM_BUDGET;
-    let jobs = batch.jobs.count();
-    let mut shrunk_runs = Vec::new();
-    for (trial, signature) in findings {
-        let Some(shrink_result) = try_shrink(trial, &signature, jobs, deadline.saturating_duration_since(now())) else {
+    examples.sort_by_key(|(order, ..)| *order);
+
+    let mut shrunk_runs: Vec<ShrunkRun> = Vec::new();
+    for (_, trial, shrunk) in examples {
+        let signature = &shrunk.signature;
+        if shrunk_runs.iter().any(|run| run.shrunk.signature == *signature) {
             continue;
-        };
+        }
+
         let anomaly_suffix = if shrunk_runs.is_empty() { String::new() } else { format!("-{}", signature.anomaly) };
-        let dir = batch.out_dir.join(format!("{}{anomaly_suffix}-shrunk", batch.dir_name(&shrink_result.trial.case)));
-        let analysis = shrink_result.trial.analyze();
+        let dir = batch.out_dir.join(format!("{}{anomaly_suffix}-shrunk", batch.dir_name(&shrunk.trial.case)));
+        let analysis = shrunk.trial.analyze();
 
         // Leave `latest` pointing at the original run, because scripts read its files.
-        let files = ReportRequest::new(&shrink_result.trial, &analysis, &dir).files(batch.redis_version.as_deref());
+        let files = ReportRequest::new(&shrunk.trial, &analysis, &dir).files(batch.redis_version.as_deref());
         files.and_then(|files| capsule::write_run_dir(&dir, &files)).map_err(|error| write_error(&dir, &error))?;
-        let original_size = Size::from_plan(&trial.case);
-        shrunk_runs.push(ShrunkRun { original_size, shrunk: shrink_result, analysis, dir });
+        shrunk_runs.push(ShrunkRun { original_size: Size::from_plan(&trial.case), shrunk, analysis, dir });
     }
     Ok(shrunk_runs)
-}
-
-fn try_shrink(trial: &Trial, signature: &Signature, jobs: usize, time_left: Duration) -> Option<ShrinkResult> {
-    let (budget, max_work) = search_limits(&trial.case, None, time_left, work::DEFAULT_WORK_LIMIT);
-    if budget.is_zero() || interrupt::stop_requested() {
-        return None;
-    }
-    let shrink_result = shrink_with_progress(trial.clone(), signature, (jobs, budget, max_work)).ok();
-    shrink_result.filter(|shrink_result| shrink_result.trial.case.plan != trial.case.plan)
 }
 
 /// Shrinks `trial` with the given number of jobs, time budget and work limit, and shows the progress.
