@@ -43,6 +43,7 @@ jobs:
   fresh:
     if: github.event_name != 'pull_request'
     runs-on: ubuntu-latest
+    timeout-minutes: 120
     outputs:
       first: ${{ steps.seeds.outputs.first }}
     steps:
@@ -53,6 +54,16 @@ jobs:
           first=$((GITHUB_RUN_ID * 100000))
           echo "first=$first" >> "$GITHUB_OUTPUT"
           echo "the first seed is $first"
+      - uses: actions/checkout@v7
+        with:
+          persist-credentials: false
+      - name: Build one optimized binary for all shards
+        run: rustup component add llvm-tools && .ci/archive target/archive
+      - uses: actions/upload-artifact@v7
+        with:
+          name: netsplit-archive
+          path: target/archive
+          overwrite: true
 
   nightly:
     if: github.event_name != 'pull_request'
@@ -67,7 +78,11 @@ jobs:
       - uses: actions/checkout@v7
         with:
           persist-credentials: false
-      - run: cargo build --release --locked
+      - uses: actions/download-artifact@v8
+        with:
+          name: netsplit-archive
+          path: target/archive
+      - run: sudo tar -xzf target/archive/*.tar.gz -C /usr/local/bin --strip-components=1 --wildcards '*/netsplit'
       - name: Run one shard
         env:
           FIRST: ${{ needs.fresh.outputs.first }}
@@ -77,7 +92,7 @@ jobs:
         # The merge job reports the findings. This job fails only if the shard does not finish.
         run: |
           code=0
-          env -u GITHUB_ACTIONS -u GITHUB_STEP_SUMMARY cargo run --release --locked -- campaign --name nightly \
+          env -u GITHUB_ACTIONS -u GITHUB_STEP_SUMMARY netsplit campaign --name nightly \
             --seeds "$FIRST.." --budget "$BUDGET" --regressions "$REGRESSIONS" --out "shards/$NETSPLIT_SHARD_INDEX" || code=$?
           test -f "shards/$NETSPLIT_SHARD_INDEX/results.json" || exit "$code"
       - uses: actions/upload-artifact@v7
@@ -109,7 +124,11 @@ jobs:
           pattern: netsplit-shard-*
           merge-multiple: true
           path: shards
-      - run: cargo build --release --locked
+      - uses: actions/download-artifact@v8
+        with:
+          name: netsplit-archive
+          path: target/archive
+      - run: sudo tar -xzf target/archive/*.tar.gz -C /usr/local/bin --strip-components=1 --wildcards '*/netsplit'
       - name: Download the latest night that has results
         id: last
         env:
@@ -132,7 +151,7 @@ jobs:
           GH_TOKEN: ${{ github.token }}
           SINCE: ${{ steps.last.outputs.since }}
         # Without --dry-run, netsplit opens one issue per finding and closes the issue when the bug is fixed.
-        run: cargo run --release --locked -- merge shards/* --out campaign --issues --dry-run ${SINCE:+--since "$SINCE"}
+        run: netsplit merge shards/* --out campaign --issues --dry-run ${SINCE:+--since "$SINCE"}
       - uses: actions/upload-artifact@v7
         if: always()
         with:

@@ -12,7 +12,7 @@ permissions:
 jobs:
   check:
     runs-on: ubuntu-24.04
-    timeout-minutes: 180
+    timeout-minutes: 240
     permissions:
       contents: read
     steps:
@@ -25,7 +25,7 @@ jobs:
         run: grep -qx "version = \"${GITHUB_REF_NAME#v}\"" Cargo.toml
       # The same version as in test.yml, because each release of clippy adds lints.
       - run: |
-          rustup toolchain install 1.95.0 --profile minimal --component clippy,rustfmt --no-self-update
+          rustup toolchain install 1.95.0 --profile minimal --component clippy,rustfmt,llvm-tools --no-self-update
           rustup default 1.95.0
       # Ubuntu 24.04 denies capabilities in unprivileged user namespaces, in which tests compare the network with Linux.
       - run: sudo sysctl kernel.apparmor_restrict_unprivileged_userns=0
@@ -53,15 +53,17 @@ jobs:
           - { runner: macos-latest, tested: false }
     runs-on: ${{ matrix.runner }}
     continue-on-error: ${{ !matrix.tested }}
-    timeout-minutes: 60
+    timeout-minutes: 120
     steps:
       - uses: actions/checkout@v7
         with:
           persist-credentials: false
       - if: ${{ !matrix.image }}
-        run: .ci/archive target/archive
+        run: rustup component add llvm-tools && .ci/archive target/archive
       - if: ${{ matrix.image }}
-        run: docker run --rm --volume "$PWD:/work" --workdir /work ${{ matrix.image }} .ci/archive target/archive
+        run: |
+          docker run --rm --volume "$PWD:/work" --workdir /work ${{ matrix.image }} \
+            sh -c 'rustup component add llvm-tools && .ci/archive target/archive'
       - env:
           GH_TOKEN: ${{ github.token }}
         run: gh release upload "$GITHUB_REF_NAME" target/archive/* --clobber

@@ -2,14 +2,17 @@
 FROM rust:1.91-bookworm AS netsplit
 ARG NETSPLIT_URL
 ARG NETSPLIT_REVISION
-RUN cargo install --locked --root /opt/netsplit --git "${NETSPLIT_URL:?}" --rev "${NETSPLIT_REVISION:?}" netsplit
+WORKDIR /netsplit
+RUN git clone "${NETSPLIT_URL:?}" . && git checkout "${NETSPLIT_REVISION:?}" \
+    && rustup component add llvm-tools \
+    && tar -xzf "/opt/$(.ci/archive /opt)" -C /opt --strip-components=1
 
 FROM debian:bookworm-slim
 # Replace python3 with the runtimes and servers that your config starts. netsplit uses Git to record the commit.
 RUN apt-get update \
     && apt-get install --yes --no-install-recommends git python3 \
     && rm -rf /var/lib/apt/lists/*
-COPY --from=netsplit /opt/netsplit/bin/netsplit /usr/local/bin/netsplit
+COPY --from=netsplit /opt/netsplit /usr/local/bin/netsplit
 
 RUN useradd --create-home --uid 1000 netsplit
 COPY --chown=1000:1000 . /project

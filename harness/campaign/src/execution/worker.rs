@@ -26,6 +26,9 @@ pub const WORKER_SUBCOMMAND: &str = "campaign-worker";
 /// The number of bytes to retain from the end of a worker's standard error.
 const STDERR_TAIL_BYTES: usize = 2000;
 
+/// The time that an idle worker has to exit before it is killed.
+const EXIT_TIMEOUT: Duration = Duration::from_secs(2);
+
 /// The maximum length of a line of worker output, in bytes.
 pub(crate) const MAX_LINE_BYTES: u64 = 1 << 20;
 
@@ -152,9 +155,11 @@ impl Worker {
     }
 }
 
-/// Kills the worker process.
+/// Ends the worker process. An instrumented worker writes its profile only if it exits by itself.
 impl Drop for Worker {
     fn drop(&mut self) {
+        self.stdin = None;
+        let _disconnected = self.replies.recv_timeout(EXIT_TIMEOUT);
         self.kill();
     }
 }
