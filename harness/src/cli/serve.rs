@@ -175,6 +175,10 @@ impl io::Write for PrefixedStderr {
     }
 }
 
+/// Like a shell, the guard reports a fatal signal as this exit code plus the signal's number.
+#[cfg(unix)]
+const SIGNAL_EXIT_BASE: i32 = 128;
+
 /// Arguments of the hidden `guard` subcommand.
 #[derive(clap::Args)]
 pub(super) struct GuardArguments {
@@ -203,6 +207,16 @@ pub(super) fn guard(arguments: &GuardArguments) -> Result<u8, CliError> {
     })?;
     // Ignore the error, because the program may have exited already.
     let _kill_result = child.kill();
-    child.wait().map_err(program_error)?;
-    Ok(if was_stop_requested { 0 } else { super::EXIT_HARNESS_FAILURE })
+    let status = child.wait().map_err(program_error)?;
+    if was_stop_requested {
+        return Ok(0);
+    }
+
+    #[cfg(unix)]
+    let code = status
+        .code()
+        .or(std::os::unix::process::ExitStatusExt::signal(&status).map(|signal| SIGNAL_EXIT_BASE + signal));
+    #[cfg(not(unix))]
+    let code = status.code();
+    Ok(code.and_then(|code| u8::try_from(code).ok()).unwrap_or(super::EXIT_HARNESS_FAILURE))
 }

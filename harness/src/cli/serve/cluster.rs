@@ -249,6 +249,13 @@ async fn report_exits(children: &mut [ChildProcess]) {
         .map(|process| async { (process.child.wait().await, &process.name, &process.restart_command) });
     let mut exits: FuturesUnordered<_> = exits.collect();
     while let Some((status, name, restart_command)) = exits.next().await {
+        #[cfg(unix)]
+        let status = status.map(|status| match status.code() {
+            Some(code) if code > super::SIGNAL_EXIT_BASE => {
+                std::os::unix::process::ExitStatusExt::from_raw(code - super::SIGNAL_EXIT_BASE)
+            }
+            _ => status,
+        });
         let status = status.map_or_else(|error| error.to_string(), |status| status.to_string());
         print_verbatim(&format!("{name} exited ({status}). To restart it, run:\n  {restart_command}"));
     }
