@@ -1,7 +1,6 @@
 //! Turns a campaign's finished runs into findings and output files. Single-machine campaigns and merged campaigns share
 //! this code.
 
-use std::collections::BTreeMap;
 use std::path::{Path, PathBuf};
 use std::sync::atomic::{AtomicBool, Ordering};
 
@@ -10,10 +9,11 @@ use netsplit_diagnosis::checks::goals::describe_unreached_marks;
 use crate::CampaignError;
 use crate::event::Event;
 use crate::execution::clock::BudgetClock;
-use crate::execution::directory::{self, JOURNAL_FILE, RESULTS_FILE, RUNS_FILE, write_atomic};
+use crate::execution::directory::{self, FINDING_FILE, JOURNAL_FILE, RESULTS_FILE, RUNS_FILE, write_atomic};
 use crate::execution::journal;
 use crate::execution::pool::Pool;
 use crate::execution::protocol::{Reply, Request, ShrinkRequest, ShrinkSummary};
+use crate::execution::session::{Ending, Session};
 use crate::execution::worker::WorkerError;
 use crate::findings::assessments::Assessments;
 use crate::findings::changes::EarlierCampaign;
@@ -28,10 +28,6 @@ use crate::plan::to_millis;
 use crate::regressions::{Regression, RegressionStatus};
 use crate::specification::spec::{RunParams, Spec};
 use crate::untrusted;
-
-/// The file that describes a finding in its directory. If the file exists, the finding does not need to be shrunk
-/// again.
-const FINDING_FILE: &str = "finding.json";
 
 const REPETITION_WARNING: &str =
     "this campaign repeats the seeds of the previous one on the same code; choose new ones with `--seeds`";
@@ -51,6 +47,7 @@ pub(super) struct Finalizer<'a> {
     pub(super) baseline: Option<EarlierCampaign>,
     /// The reason that the runs ended early, if the campaign was interrupted.
     pub(super) interruption_reason: Option<String>,
+    pub(super) session: Option<Session>,
     pub(super) ignore_sometimes: bool,
     pub(super) require_coverage: bool,
 }
@@ -108,13 +105,21 @@ impl Finalizer<'_> {
             }
         })?;
         let (mut all_findings, other_triggers) = triggers::combine(all_triggers, known_issues);
-        let baseline = if spec.shard.is_partial() {
+        let mut baseline = if spec.shard.is_partial() {
             None
         } else {
-            self.baseline.or_else(|| EarlierCampaign::find_latest(dir, spec)).map(|earlier| earlier.with_names_of(spec))
+            EarlierCampaign::find_latest(self.baseline, dir, spec, self.shard_dirs)
         };
-        let changes = baseline.as_ref().map(|baseline| {
+        let is_repetition = baseline.as_ref().is_some_and(|earlier| earlier.is_repeated_by(spec, &self.code));
+        let changes = baseline.as_mut().map(|baseline| {
             let other_checkout = self.code.source_difference(&Code::from_git(spec));
+            let repairs = tempfile::tempdir().map_err(|error| CampaignError::Files(std::env::temp_dir(), error))?;
+            if other_checkout.is_none() {
+                let shrinker = FindingShrinker { dir: repairs.path(), shard_dirs: &[], parallelism: 1, ..shrinker };
+                baseline.repair(spec, repairs.path(), |run, batch_size| {
+                    shrinker.load_or_shrink(run, "findings", batch_size).ok().filter(|finding| finding.shrunk.is_some())
+                });
+            }
             // A recheck decides the verdict, so the time budget does not end it.
             let pool = Pool::new(spec.limits, jobs.stop);
             let is_conclusive = other_checkout.is_none()
@@ -143,8 +148,10 @@ impl Finalizer<'_> {
                 .get_or_insert("interrupted while shrinking or rechecking findings; all runs are complete".to_owned());
         }
         gaps.cut_short.extend(interruption_reason.clone());
+        gaps.cut_short.extend(baseline.iter().flat_map(|earlier| earlier.losses.clone()));
         let mut outcome = Outcome::from_journal(spec, &journal_path, all_findings, known_bugs, gaps)?;
-        if baseline.as_ref().is_some_and(|earlier| earlier.is_repeated_by(spec, &self.code)) {
+        outcome.guesses.extend(baseline.iter().flat_map(|earlier| earlier.warnings.clone()));
+        if is_repetition {
             outcome.guesses.push(REPETITION_WARNING.to_owned());
         }
         outcome.commit = self.code.commit;
@@ -157,6 +164,15 @@ impl Finalizer<'_> {
         }
         if !spec.shard.is_partial() {
             outcome.record_history(changes, baseline.as_ref());
+        }
+        if let Some(mut session) = self.session {
+            if interruption_reason.is_some() {
+                session.ending = Ending::Interrupted;
+            }
+            if self.shard_dirs.is_empty() && (spec.budget_seconds.is_some() || interruption_reason.is_some()) {
+                session.elapsed_ms = Some(to_millis(self.clock.elapsed()));
+            }
+            session.write(dir)?;
         }
         let assessments = Assessments::read(dir)?;
         write_atomic(dir, directory::PAGE_FILE, &page::render(&outcome, &other_triggers, &assessments, &coverage))?;
@@ -186,7 +202,7 @@ fn write_summaries(
     write_atomic(dir, directory::TRIGGERS_FILE, &untrusted::pretty_json(triggers))?;
     RunsTable::from_journal(dir)?.write(dir).map_err(|error| CampaignError::Files(dir.join(RUNS_FILE), error))?;
     let occurrences = Occurrences::read(&dir.join(JOURNAL_FILE))?;
-    write_atomic(dir, "junit.xml", &junit::render_with_occurrences(outcome, &occurrences))?;
+    write_atomic(dir, "junit.xml", &junit::render(outcome, &occurrences, assessments.session.as_ref()))?;
     write_atomic(dir, SUMMARY_FILE, &summary::render(outcome, triggers, assessments))
 }
 
@@ -217,17 +233,16 @@ impl FindingShrinker<'_> {
     ) -> Result<Finding, CampaignError> {
         let dir_name = format!("{parent}/{}", pending.dir_name());
         let finding_dir = self.dir.join(&dir_name);
-        let has_finding = |dir: &PathBuf| dir.join(FINDING_FILE).exists();
-        if pending.is_shrunk
-            && !has_finding(&finding_dir)
-            && let Some(source_dir) = self.shard_dirs.iter().map(|dir| dir.join(&dir_name)).find(has_finding)
-        {
-            directory::copy_files(&source_dir, &finding_dir)?;
+        if let Some(finding) = load_saved_finding(&finding_dir, pending) {
+            return Ok(finding);
         }
-        if has_finding(&finding_dir) {
-            return load_saved_finding(&finding_dir.join(FINDING_FILE), pending);
+        for source_dir in self.shard_dirs.iter().map(|dir| dir.join(&dir_name)).filter(|_| pending.is_shrunk) {
+            if let Some(finding) = load_saved_finding(&source_dir, pending) {
+                directory::copy_files(&source_dir, &finding_dir)?;
+                return Ok(finding);
+            }
         }
-        let finding = self.shrink(pending, &finding_dir, &dir_name, batch_size);
+        let finding = self.shrink(pending, &dir_name, batch_size);
         if finding.folder.is_some() {
             write_atomic(&finding_dir, FINDING_FILE, &untrusted::pretty_json(&finding))?;
         }
@@ -247,32 +262,25 @@ impl FindingShrinker<'_> {
 
     /// Shrinks the run. If shrinking fails, saves the original run instead. If that also fails, returns a finding
     /// without files.
-    fn shrink(&self, pending: &PendingFinding, dir: &Path, dir_name: &str, batch_size: usize) -> Finding {
-        let make_finding = |shrunk: Option<ShrinkSummary>, not_shrunk_reason, has_dir: bool| Finding {
-            signature: pending.signature.clone(),
-            families: shrunk.as_ref().map_or_else(|| pending.families.clone(), |shrunk| shrunk.families.clone()),
-            runs: 0,
-            first: pending.first.clone(),
-            shown_by: BTreeMap::new(),
-            shrunk,
-            not_shrunk: not_shrunk_reason,
-            folder: has_dir.then(|| dir_name.to_owned()),
-        };
+    fn shrink(&self, pending: &PendingFinding, dir_name: &str, batch_size: usize) -> Finding {
         if !pending.is_shrunk {
-            return make_finding(None, Some("the campaign reached its limit on findings to shrink".into()), false);
+            return pending.unshrunk("the campaign reached its limit on findings to shrink".into());
         }
+        let make_finding = |shrunk: ShrinkSummary, not_shrunk| Finding {
+            families: shrunk.families.clone(),
+            shrunk: Some(shrunk),
+            not_shrunk,
+            folder: Some(dir_name.to_owned()),
+            ..pending.unshrunk(String::new())
+        };
         let time_limit = self.clock.time_per_search(batch_size, self.parallelism);
         let max_candidates =
             if time_limit.is_some_and(|time_limit| time_limit.is_zero()) { 0 } else { self.spec.candidates };
         let request_shrink = |max_candidates| {
             let request = Request::Shrink(ShrinkRequest {
-                draw: self.run_params(&pending.first),
-                without_faults: pending.families.is_empty(),
-                signature: pending.signature.clone(),
                 most: max_candidates,
                 most_ms: time_limit.map(to_millis),
-                folder: dir.to_owned(),
-                name: dir_name.into(),
+                ..recording_request(pending, self.run_params(&pending.first), self.dir, dir_name)
             });
             match self.pool.send(&request, false) {
                 Ok(Reply::Shrunk(shrunk)) => Ok(shrunk),
@@ -286,22 +294,32 @@ impl FindingShrinker<'_> {
             }
         };
         let reason = match request_shrink(max_candidates) {
-            Ok(shrunk) => return make_finding(Some(shrunk), None, true),
+            Ok(shrunk) => return make_finding(shrunk, None),
             Err(reason) => format!("shrinking failed: {reason}"),
         };
         match request_shrink(0) {
-            Ok(original_run) => make_finding(Some(original_run), Some(reason), true),
-            Err(_) => make_finding(None, Some(reason), false),
+            Ok(original_run) => make_finding(original_run, Some(reason)),
+            Err(_) => pending.unshrunk(reason),
         }
     }
 }
 
-/// Loads the finding that an earlier search saved at `path`.
-fn load_saved_finding(path: &Path, pending: &PendingFinding) -> Result<Finding, CampaignError> {
-    let file_error = |reason: &dyn std::fmt::Display| {
-        CampaignError::at(path, format!("{reason}; delete its directory to shrink the finding again"))
-    };
-    let finding: Finding = untrusted::read_json(path).map_err(|error| file_error(&error))?;
-    let is_match = finding.signature == pending.signature && finding.first == pending.first;
-    if is_match { Ok(finding) } else { Err(file_error(&"the file describes a different finding")) }
+/// Returns the request that saves a failed run in the subdirectory `name` of `dir`, without shrinking it.
+pub(super) fn recording_request(run: &PendingFinding, params: RunParams, dir: &Path, name: &str) -> ShrinkRequest {
+    ShrinkRequest {
+        draw: params,
+        without_faults: run.families.is_empty(),
+        signature: run.signature.clone(),
+        most: 0,
+        most_ms: None,
+        folder: dir.join(name),
+        name: name.into(),
+    }
+}
+
+/// Loads the finding that an earlier search saved in `dir`, unless its files are missing or damaged.
+fn load_saved_finding(dir: &Path, pending: &PendingFinding) -> Option<Finding> {
+    crate::capsule::read_system_and_workload(&dir.join("capsule.json"))?;
+    let finding: Finding = untrusted::read_json(&dir.join(FINDING_FILE)).ok()?;
+    (finding.signature == pending.signature && finding.first == pending.first).then_some(finding)
 }

@@ -9,6 +9,7 @@ use crate::event::Event;
 use crate::execution::clock::BudgetClock;
 use crate::execution::directory::{self, JOURNAL_FILE, RESULTS_FILE, SPEC_FILE};
 use crate::execution::lock::lock_dir;
+use crate::execution::session::{Ending, Session};
 use crate::execution::{archives, journal};
 use crate::finalize::Finalizer;
 use crate::findings::changes::EarlierCampaign;
@@ -51,7 +52,7 @@ pub fn merge(
         let message = format!("{} is one of the shards; choose a different --out", output_dir.display());
         return Err(CampaignError::Unusable(message));
     }
-    let baseline = baseline.map(EarlierCampaign::read).transpose()?;
+    let baseline = baseline.map(EarlierCampaign::read_baseline).transpose()?;
     let _lock = lock_dir(output_dir)?;
     archives::archive(output_dir)?;
     let _claim = directory::claim(output_dir)?;
@@ -65,6 +66,10 @@ pub fn merge(
         cut_short: read_errors.iter().map(ToString::to_string).collect(),
     };
     let regressions = collect_regressions(&loaded_shards, &spec, &mut gaps);
+    let mut session = usable_shards.iter().filter_map(|dir| Session::read(dir)).reduce(Session::merge);
+    if let Some(session) = session.as_mut().filter(|_| !gaps.shards.is_empty()) {
+        session.ending = Ending::Unknown;
+    }
     let clock = BudgetClock::new(&spec);
     let finalizer = Finalizer {
         spec: &spec,
@@ -75,6 +80,7 @@ pub fn merge(
         clock: &clock,
         baseline,
         interruption_reason: None,
+        session,
         ignore_sometimes: false,
         require_coverage: false,
     };
@@ -162,7 +168,18 @@ fn collect_regressions(shards: &[ShardDir<'_>], spec: &Spec, gaps: &mut MissingP
     for (shard, dir) in shards {
         let path = dir.join(RESULTS_FILE);
         let is_first_shard = shard.index() == 1;
-        match untrusted::read_json::<Outcome>(&path) {
+        let outcome = untrusted::read_json::<Outcome>(&path);
+
+        // With a budget, only the shard's results tell how many runs its journal should have.
+        if let (Ok(outcome), Some(_)) = (&outcome, spec.budget_seconds) {
+            let mut run_count = 0;
+            journal::salvage(&dir.join(JOURNAL_FILE), |record| run_count += u64::from(!record.canary));
+            if run_count < outcome.runs.runs() {
+                gaps.cut_short
+                    .push(format!("the journal of shard {shard} has {run_count} of {} runs", outcome.runs.runs()));
+            }
+        }
+        match outcome {
             Ok(outcome) if is_first_shard => regressions = outcome.regressions,
             Err(_) if is_first_shard => {
                 gaps.cut_short

@@ -1,29 +1,33 @@
 //! Runs a campaign from start to finish.
 
+use std::collections::BTreeSet;
 use std::path::{Path, PathBuf};
 use std::sync::atomic::{AtomicBool, Ordering};
 
 use crate::CampaignError;
-use crate::capsule;
 pub use crate::event::Event;
 use crate::execution::archives;
 use crate::execution::clock::BudgetClock;
-use crate::execution::directory::{self, CODE_FILE, JOURNAL_FILE};
+use crate::execution::directory::{self, CODE_FILE, JOURNAL_FILE, RESULTS_FILE, SPEC_FILE};
 use crate::execution::journal::{self, Journal, OpenJournal};
 use crate::execution::lock::lock_dir;
 use crate::execution::pool::Pool;
+use crate::execution::protocol::Request;
 use crate::execution::record::{AssessedRecord, RunOutcome, RunRecord};
-use crate::finalize::Finalizer;
+use crate::execution::session::{Ending, Session};
+use crate::finalize::{Finalizer, recording_request};
 use crate::findings::changes::EarlierCampaign;
 use crate::findings::code::Code;
 use crate::findings::known_issues::KnownIssue;
 use crate::findings::outcome::{KnownBugs, MissingParts, Outcome};
+use crate::findings::{MAX_SHRUNK_SIGNATURES, PendingFinding};
 use crate::jobs::Jobs;
 use crate::plan::seeds;
 use crate::regressions::{self, Regression, RegressionStatus};
 use crate::report::format_count;
 use crate::specification::spec::Spec;
 use crate::specification::tasks::Task;
+use crate::{capsule, untrusted};
 
 /// A campaign's configuration and output directory.
 ///
@@ -74,6 +78,8 @@ pub struct RunOptions {
     pub require_coverage: bool,
     /// Whether to skip the runs after the first run that has a new finding or does not finish. They count as missing.
     pub stop_at_first_failure: bool,
+    /// The messages about skipped scenarios from [`Spec::from_options`], which the results repeat.
+    pub skipped: Vec<String>,
 }
 
 /// The result of processing one run number.
@@ -118,25 +124,27 @@ impl Campaign {
         on_event: &mut dyn FnMut(Event<'_>),
     ) -> Result<Outcome, CampaignError> {
         let Campaign { spec, folder: dir, .. } = self;
-        let baseline = options.baseline.as_deref().map(EarlierCampaign::read).transpose()?;
+        let baseline = options.baseline.as_deref().map(EarlierCampaign::read_baseline).transpose()?;
         let clock = BudgetClock::new(spec);
         let _lock = lock_dir(dir)?;
         let code = Code::current(spec);
-        let resumes = self.resume && archives::has_campaign(dir);
+        let resumes = self.should_resume(&code)?;
         if !resumes {
-            archives::archive_finished_campaign(dir)?;
+            archives::archive(dir)?;
         }
         let _claim = directory::claim(dir)?;
         let open = if resumes { resume_campaign } else { start_campaign };
         let open_journal = open(dir, spec, &code)?;
+        let mut session = Session { skipped: options.skipped.clone(), ..Session::default() };
+        session.write(dir)?;
         on_event(Event::Begins(open_journal.completed_runs));
         // Only the first shard replays the regression tests.
         let regressions = self.regressions.as_deref().filter(|_| spec.shard.index() == 1);
         let regressions = regressions
             .map(|regressions| run_regression_tests(regressions, spec, &clock, jobs, on_event))
             .transpose()?;
-        let interruption_reason =
-            execute_runs(self, open_journal, &dir.join(JOURNAL_FILE), options, &clock, jobs, on_event)?;
+        let (ending, run_count) = execute_runs(self, open_journal, options, &clock, jobs, on_event)?;
+        session.ending = ending;
         journal::sort(&dir.join(JOURNAL_FILE))?;
         let known_bugs = KnownBugs { regressions: regressions.unwrap_or_default(), accepted: self.accepted.clone() };
         let finalizer = Finalizer {
@@ -147,19 +155,50 @@ impl Campaign {
             jobs,
             clock: &clock,
             baseline,
-            interruption_reason,
+            interruption_reason: (ending == Ending::Interrupted)
+                .then(|| format!("interrupted after {run_count} completed runs")),
+            session: Some(session),
             ignore_sometimes: options.ignore_sometimes,
             require_coverage: options.require_coverage,
         };
         finalizer.run(known_bugs, MissingParts::default(), on_event)
     }
+
+    /// Decides whether to continue the campaign in the output directory. Otherwise, it is archived.
+    ///
+    /// A campaign with other seeds belongs to another night, and a damaged campaign cannot continue.
+    fn should_resume(&self, code: &Code) -> Result<bool, CampaignError> {
+        let Campaign { spec, folder: dir, resume, .. } = self;
+        let Ok(saved_spec) = untrusted::read_json::<Spec>(&dir.join(SPEC_FILE)) else { return Ok(false) };
+        if !archives::has_campaign(dir) || saved_spec.first_seed != spec.first_seed {
+            return Ok(false);
+        }
+
+        let is_finished = dir.join(RESULTS_FILE).exists();
+        let journal_path = dir.join(JOURNAL_FILE);
+        let is_damaged = is_finished && EarlierCampaign::read(dir).is_err()
+            || journal_path.exists() && journal::salvage(&journal_path, drop).is_some();
+        if is_damaged {
+            return Ok(false);
+        }
+
+        let is_same = saved_spec.is_same_as(spec) && Code::read(dir).difference(code).is_none();
+        if is_same && !is_finished && !resume {
+            return Err(CampaignError::Unusable(format!(
+                "{} contains an unfinished campaign with the same options; add --resume to continue it, or choose other --seeds or a different --out",
+                dir.display()
+            )));
+        }
+        Ok(*resume)
+    }
 }
 
 /// Starts a new campaign in `dir`, which has no campaign.
 fn start_campaign(dir: &Path, spec: &Spec, code: &Code) -> Result<OpenJournal, CampaignError> {
+    let journal = OpenJournal::create(&dir.join(JOURNAL_FILE), spec)?;
     directory::write_atomic(dir, CODE_FILE, &code.to_json())?;
     directory::write_spec(dir, spec)?;
-    Ok(OpenJournal::create(&dir.join(JOURNAL_FILE), spec)?)
+    Ok(journal)
 }
 
 /// Resumes the interrupted campaign in `dir`.
@@ -180,7 +219,7 @@ fn resume_campaign(dir: &Path, spec: &Spec, code: &Code) -> Result<OpenJournal, 
         )));
     }
 
-    // The campaign may have been killed before it created its journal.
+    // Without its journal, the campaign starts again.
     let path = dir.join(JOURNAL_FILE);
     if !path.exists() {
         return Ok(OpenJournal::create(&path, spec)?);
@@ -246,9 +285,8 @@ fn skip_if_unrelated(spec: &Spec, file: &Path, regression: Regression) -> Regres
 
 /// Returns whether a run did not finish, or has a finding whose signature no known issue has.
 fn is_new_failure(record: &RunRecord, known_issues: &[KnownIssue]) -> bool {
-    let RunOutcome::Judged(summary) = &record.ended else { return true };
-    let mut signatures = summary.found.iter().map(|finding| finding.signature(&record.cell.system).to_string());
-    !record.canary && signatures.any(|signature| known_issues.iter().all(|issue| issue.signature != signature))
+    let is_new = |run: &PendingFinding| known_issues.iter().all(|issue| issue.signature != run.signature.to_string());
+    !matches!(record.ended, RunOutcome::Judged(_)) || PendingFinding::from_record(record).iter().any(is_new)
 }
 
 /// Executes a run. If its faults made it test nothing, the first replacement that tests something takes its place.
@@ -263,22 +301,27 @@ fn execute_or_replace(pool: &Pool<'_>, spec: &Spec, task: &Task) -> Option<Asses
     Some(entry)
 }
 
-/// Executes the remaining runs in parallel and writes them to the journal in order. Returns a progress message if the
-/// campaign was interrupted.
+/// Executes the remaining runs in parallel and writes them to the journal in order. Returns what ended the runs, and
+/// the number of completed runs.
 fn execute_runs(
-    Campaign { spec, accepted: known_issues, .. }: &Campaign,
+    Campaign { spec, folder: dir, accepted: known_issues, .. }: &Campaign,
     OpenJournal { mut journal, mut completed_runs, mut completed_canary_runs, remaining }: OpenJournal,
-    journal_path: &Path,
     options: &RunOptions,
     clock: &BudgetClock,
     jobs: &Jobs<'_>,
     on_event: &mut dyn FnMut(Event<'_>),
-) -> Result<Option<String>, CampaignError> {
+) -> Result<(Ending, u64), CampaignError> {
     let should_stop = || (jobs.stop)() || clock.is_expired();
     let pool = Pool::new(spec.limits, &should_stop);
     // When resuming, assume that the earlier runs may have had findings.
     let has_findings = AtomicBool::new(completed_runs > 0);
-    let (mut is_stopped, mut write_error) = (false, None);
+    let mut ending = Ending::Completed;
+    let mut write_error = None;
+
+    let journal_path = dir.join(JOURNAL_FILE);
+    let resumed_failures = journal::records(&journal_path)?.flatten().flat_map(|run| PendingFinding::from_record(&run));
+    let mut signatures: BTreeSet<_> = resumed_failures.map(|run| run.signature).collect();
+
     jobs.for_each_ordered(
         remaining.positions(),
         |position| match spec.task(remaining.number_at(position)) {
@@ -290,29 +333,40 @@ fn execute_runs(
         |_, result| {
             match result {
                 TaskResult::OtherShard => {}
-                TaskResult::Stopped => is_stopped = true,
                 // Discard results that follow a stopped run or a failed write, so that the journal has no gaps.
-                TaskResult::Completed(_) if is_stopped || write_error.is_some() => {}
+                TaskResult::Completed(_) if ending != Ending::Completed || write_error.is_some() => {}
+                TaskResult::Stopped => ending = ending.max(Ending::Budget),
                 TaskResult::Completed(entry) => {
+                    // If the campaign never gets to shrink a failure, the next campaign needs this recording to check it.
+                    for run in PendingFinding::from_record(&entry.record) {
+                        if signatures.len() < MAX_SHRUNK_SIGNATURES && signatures.insert(run.signature.clone()) {
+                            let params = spec.run_params(&run.first.cell, run.first.seed);
+                            let request = recording_request(&run, params, dir, &format!("findings/{}", run.dir_name()));
+                            let _best_effort = pool.send(&Request::Shrink(request), false);
+                        }
+                    }
                     write_error = journal.append_assessed(&entry).err();
                     let record = entry.record;
                     completed_runs += u64::from(!record.canary);
                     completed_canary_runs += u64::from(record.canary);
                     has_findings.fetch_or(record.has_finding(), Ordering::Relaxed);
-                    is_stopped = options.stop_at_first_failure && is_new_failure(&record, known_issues);
+                    if options.stop_at_first_failure && is_new_failure(&record, known_issues) {
+                        ending = Ending::FirstFailure;
+                    }
                     on_event(Event::Ran(&record));
                 }
             }
-            !is_stopped && write_error.is_none()
+            ending == Ending::Completed && write_error.is_none()
         },
     );
-    match write_error {
-        Some(error) => Err(CampaignError::Files(journal_path.into(), error)),
-        None if (jobs.stop)()
-            && spec.shard_runs().is_none_or(|shard_total| completed_runs + completed_canary_runs < shard_total) =>
-        {
-            Ok(Some(format!("interrupted after {completed_runs} completed runs")))
-        }
-        None => Ok(None),
+    if let Some(error) = write_error {
+        return Err(CampaignError::Files(journal_path, error));
     }
+
+    if spec.shard_runs().is_some_and(|total| completed_runs + completed_canary_runs >= total) {
+        ending = Ending::Completed;
+    } else if (jobs.stop)() {
+        ending = Ending::Interrupted;
+    }
+    Ok((ending, completed_runs))
 }

@@ -230,6 +230,101 @@ fn earlier_finding_still_fails_the_campaign_when_no_new_run_hits_it() {
     }
 }
 
+/// The arguments of a night that finds a stale read with every seed.
+const FAILING_NIGHT: [&str; 6] = ["--systems", "redis-stale-cache", "--nemeses", "none", "--out", "c"];
+
+/// Runs a night whose own runs are too short to find the stale read, and returns its summary.
+fn run_quiet_night(work_dir: &Path, expected_exit_code: i32) -> String {
+    let mut command = campaign_command(work_dir, &[&FAILING_NIGHT[..], &["--seeds", "0..2"]].concat());
+    for (flag, value) in [("--rate", "1"), ("--time-limit", "1s")] {
+        replace_flag_value(&mut command, flag, value);
+    }
+    run_expecting_exit(expected_exit_code, &mut command);
+    read_text(&work_dir.join("c/summary.md"))
+}
+
+/// Starts an endless night, and sends it `signal` once it has a finding.
+#[cfg(unix)]
+fn interrupt_night(work_dir: &Path, seeds: &str, signal: &str, arguments: &[&str]) {
+    use std::io::{BufRead, BufReader};
+
+    let mut command = campaign_command(work_dir, &[&FAILING_NIGHT[..], &["--seeds", seeds], arguments].concat());
+    let mut night = command.stdout(std::process::Stdio::piped()).spawn().expect("netsplit starts");
+    let mut lines = BufReader::new(night.stdout.take().expect("stdout is piped")).lines().map_while(Result::ok);
+    assert!(lines.any(|line| line.starts_with("found ")), "the night reports a finding");
+
+    Command::new("kill").args([signal, &night.id().to_string()]).status().expect("kill is installed");
+    lines.for_each(drop);
+    night.wait().expect("the night exits");
+}
+
+#[cfg(unix)]
+#[test]
+fn the_findings_of_interrupted_nights_reach_the_next_night() {
+    let work_dir = tempfile::tempdir().unwrap();
+    interrupt_night(work_dir.path(), "100..100000", "-KILL", &[]);
+    interrupt_night(work_dir.path(), "200..100000", "-TERM", &["--resume"]);
+    assert!(read_text(&work_dir.path().join("c/summary.md")).contains("interrupted; "));
+
+    let summary = run_quiet_night(work_dir.path(), 1);
+    assert!(summary.contains("seeds 100..100000") && summary.contains("seeds 200..100000"), "{summary}");
+    let outcome = read_outcome(&work_dir.path().join("c"));
+    let verdicts: Vec<&str> = outcome.nights.iter().map(|night| night.verdict.as_str()).collect();
+    assert_eq!(verdicts, ["interrupted", "interrupted", "invalid"]);
+    assert!(outcome.findings[0].runs == 0 && outcome.findings[0].shrunk.is_some(), "{:?}", outcome.findings);
+
+    // Only the recorded run can show that the bug is fixed.
+    let first_night = fs::read_dir(work_dir.path().join("c/earlier")).unwrap().flatten().map(|dir| dir.path()).min();
+    let finding_dir = fs::read_dir(first_night.unwrap().join("findings")).unwrap().flatten().next().unwrap();
+    assert!(finding_dir.path().join("capsule.json").exists());
+}
+
+#[test]
+fn a_finding_survives_damage_to_its_night() {
+    let damages: [&[&str]; 6] = [
+        &["results.json"],
+        &["campaign.json"],
+        &["findings"],
+        &["results.json", "runs.jsonl"],
+        &["results.json", "campaign.json"],
+        &["results.json", "findings"],
+    ];
+    for (names, is_deleted) in damages.into_iter().flat_map(|names| [(names, false), (names, true)]) {
+        let work_dir = tempfile::tempdir().unwrap();
+        let dir = work_dir.path().join("c");
+        run_campaign(work_dir.path(), &[&FAILING_NIGHT[..], &["--seeds", "5..6"]].concat(), 1);
+        let capsule = format!("{}/capsule.json", read_outcome(&dir).findings[0].folder.as_ref().unwrap());
+        for name in names {
+            let path = dir.join(if *name == "findings" { &capsule } else { *name });
+            if is_deleted { fs::remove_file(path) } else { fs::write(path, "{\"wh\n") }.unwrap();
+        }
+
+        let mut command = campaign_command(work_dir.path(), &[&FAILING_NIGHT[..], &["--seeds", "9..10"]].concat());
+        let output = run_expecting_exit(1, &mut command).combined_output();
+        assert!(output.contains("ongoing  1"), "{names:?}: {output}");
+        assert_eq!(output.contains("results.json"), names.contains(&"results.json"), "{names:?}: {output}");
+        assert_eq!(output.contains("may be lost"), names.contains(&"runs.jsonl"), "{names:?}: {output}");
+        run_quiet_night(work_dir.path(), 1);
+        assert_eq!(fs::read_dir(dir.join("earlier")).unwrap().count(), 2, "{names:?}");
+    }
+}
+
+#[test]
+fn a_merged_summary_names_what_was_not_tested() {
+    let work_dir = tempfile::tempdir().unwrap();
+    run_campaign(work_dir.path(), &[&FAILING_NIGHT[..], &["--seeds", "0..2"]].concat(), 1);
+    let systems = ["--systems", "redis,ping-pong", "--nemeses", "none"];
+    run_campaign(work_dir.path(), &[&systems[..], &["--seeds", "0..1", "--budget", "1h", "--out", "s"]].concat(), 0);
+    run_expecting_exit(0, program::netsplit().current_dir(work_dir.path()).args(["merge", "s", "--out", "c"]));
+
+    for file in ["summary.md", "index.html", "junit.xml"] {
+        let text = read_text(&work_dir.path().join("c").join(file));
+        for expected in ["ping-pong", "redis-stale-cache/", "not rechecked", "wall-clock time"] {
+            assert!(text.contains(expected), "{file} lacks `{expected}`: {text}");
+        }
+    }
+}
+
 /// Replaces the value of a flag that `command` already has.
 fn replace_flag_value(command: &mut Command, flag: &str, value: &str) {
     let mut arguments: Vec<_> = command.get_args().map(ToOwned::to_owned).collect();

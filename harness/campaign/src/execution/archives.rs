@@ -9,7 +9,8 @@ use std::time::SystemTime;
 
 use netsplit_core::output_dir;
 
-use super::directory::{OTHER_ENTRIES, RESULTS_FILE, RUNS_FILE, SPEC_FILE};
+use super::directory::{JOURNAL_FILE, OTHER_ENTRIES, RESULTS_FILE, RUNS_FILE, SPEC_FILE};
+use super::journal;
 use crate::CampaignError;
 
 /// The subdirectory that contains the archived campaigns.
@@ -17,23 +18,15 @@ const ARCHIVE_DIR: &str = "earlier";
 
 /// Returns whether `dir` has a campaign that has not been moved to the archive, even in part.
 pub(crate) fn has_campaign(dir: &Path) -> bool {
-    has_spec(dir) && incomplete_archive(dir).is_none()
+    has_files(dir) && incomplete_archive(dir).is_none()
 }
 
-/// Returns whether `dir` has a [`SPEC_FILE`] that netsplit wrote. The user may have another file with that name.
-fn has_spec(dir: &Path) -> bool {
-    dir.join(SPEC_FILE).exists() && output_dir::require_replaceable(dir, &[SPEC_FILE]).is_ok()
-}
-
-/// Archives a finished campaign in `dir`. An unfinished campaign is an error.
-pub(crate) fn archive_finished_campaign(dir: &Path) -> Result<(), CampaignError> {
-    if has_campaign(dir) && !dir.join(RESULTS_FILE).exists() {
-        return Err(CampaignError::Unusable(format!(
-            "{} contains an unfinished campaign; add --resume to continue it, delete the directory, or choose a different --out",
-            dir.display()
-        )));
-    }
-    archive(dir)
+/// Returns whether netsplit wrote the specification or the journal in `dir`. One of them may be damaged, and the user may
+/// have other files with their names.
+fn has_files(dir: &Path) -> bool {
+    let is_own = |name: &str| dir.join(name).exists() && output_dir::require_replaceable(dir, &[name]).is_ok();
+    let has_run = || journal::records(&dir.join(JOURNAL_FILE)).is_ok_and(|runs| runs.take(1).any(|run| run.is_ok()));
+    is_own(SPEC_FILE) || is_own(JOURNAL_FILE) || has_run()
 }
 
 /// Moves the campaign in `dir`, if there is one, into the archive.
@@ -41,7 +34,7 @@ pub(crate) fn archive_finished_campaign(dir: &Path) -> Result<(), CampaignError>
 /// If the process was killed during an earlier move, this completes that move. [`SPEC_FILE`] is moved last, so that an
 /// incomplete move can be detected.
 pub(crate) fn archive(dir: &Path) -> Result<(), CampaignError> {
-    if !has_spec(dir) {
+    if !has_files(dir) {
         return Ok(());
     }
     if dir.join(ARCHIVE_DIR).symlink_metadata().is_ok_and(|metadata| !metadata.is_dir()) {
@@ -49,11 +42,14 @@ pub(crate) fn archive(dir: &Path) -> Result<(), CampaignError> {
         return Err(CampaignError::Unusable(format!("{} is not a directory; move it", path.display())));
     }
     let destination = incomplete_archive(dir).unwrap_or_else(|| next_archive_dir(dir));
-    let result = fs::create_dir_all(&destination).and_then(|()| {
-        let mut names = OTHER_ENTRIES.iter().chain(&[RUNS_FILE, RESULTS_FILE, SPEC_FILE]);
-        names.try_for_each(|name| rename_if_exists(&dir.join(name), &destination.join(name)))
-    });
+    let result = fs::create_dir_all(&destination)
+        .and_then(|()| entry_names().try_for_each(|name| rename_if_exists(&dir.join(name), &destination.join(name))));
     result.map_err(|error| CampaignError::Files(destination, error))
+}
+
+/// Returns the entries of a campaign, in the order in which they are moved.
+fn entry_names() -> impl Iterator<Item = &'static str> {
+    [RUNS_FILE, RESULTS_FILE].into_iter().chain(OTHER_ENTRIES).chain([SPEC_FILE])
 }
 
 fn rename_if_exists(from: &Path, to: &Path) -> io::Result<()> {
@@ -65,27 +61,30 @@ fn rename_if_exists(from: &Path, to: &Path) -> io::Result<()> {
 
 /// Returns the newest archive directory if the move into it is incomplete.
 fn incomplete_archive(dir: &Path) -> Option<PathBuf> {
-    list_archives(dir).pop().map(|(_, newest_dir)| newest_dir).filter(|newest_dir| !newest_dir.join(SPEC_FILE).exists())
+    let (_, newest_dir) = list_archives(dir).pop()?;
+    // A campaign that lost its specification is complete, and the next campaign must not overwrite it.
+    let has_collision = entry_names().any(|name| dir.join(name).exists() && newest_dir.join(name).exists());
+    (!newest_dir.join(SPEC_FILE).exists() && !has_collision).then_some(newest_dir)
 }
 
-/// Returns the directories of the completely archived campaigns, oldest first.
+/// Returns the directories of the archived campaigns, oldest first.
 pub(crate) fn archived_campaigns(dir: &Path) -> Vec<PathBuf> {
-    list_archives(dir)
-        .into_iter()
-        .map(|(_, archive_dir)| archive_dir)
-        .filter(|archive_dir| archive_dir.join(SPEC_FILE).exists())
-        .collect()
+    list_archives(dir).into_iter().map(|(_, archive_dir)| archive_dir).collect()
 }
 
 fn next_archive_dir(dir: &Path) -> PathBuf {
     let number = list_archives(dir).last().map_or(1, |(number, _)| number.saturating_add(1));
-    let metadata = fs::metadata(dir.join(RESULTS_FILE)).or_else(|_| fs::metadata(dir.join(SPEC_FILE)));
-    let end_date = metadata.and_then(|file| file.modified()).map(format_date).unwrap_or_default();
+    let end_date = end_time(dir).map(format_date).unwrap_or_default();
     dir.join(ARCHIVE_DIR).join(format!("{number:04}-{end_date}"))
 }
 
+/// Returns the time at which the campaign in `dir` last wrote a result.
+pub(crate) fn end_time(dir: &Path) -> Option<SystemTime> {
+    [RESULTS_FILE, JOURNAL_FILE, SPEC_FILE].iter().find_map(|name| dir.join(name).metadata().ok()?.modified().ok())
+}
+
 /// Formats the UTC date of `time`, such as `2026-12-23`.
-fn format_date(time: SystemTime) -> String {
+pub(crate) fn format_date(time: SystemTime) -> String {
     humantime::format_rfc3339(time).to_string().chars().take_while(|c| *c != 'T').collect()
 }
 

@@ -32,6 +32,10 @@ impl BudgetClock {
         BudgetClock { started_at: now(), budget: spec.budget_seconds.map(Duration::from_secs) }
     }
 
+    pub(crate) fn elapsed(&self) -> Duration {
+        self.started_at.elapsed()
+    }
+
     pub(crate) fn should_stop_regressions(&self) -> bool {
         self.has_spent(REGRESSIONS_END_PERCENT)
     }
@@ -57,7 +61,7 @@ impl BudgetClock {
     }
 
     fn time_until_percent(&self, percent: u32) -> Option<Duration> {
-        self.budget.map(|budget| time_left(budget, self.started_at.elapsed(), percent))
+        self.budget.map(|budget| time_left(budget, self.elapsed(), percent))
     }
 }
 

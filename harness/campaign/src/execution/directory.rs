@@ -26,13 +26,27 @@ pub(crate) const RESULTS_FILE: &str = "results.json";
 pub(crate) const CODE_FILE: &str = "code.json";
 /// The file that lists the further triggers of the findings.
 pub(crate) const TRIGGERS_FILE: &str = "triggers.json";
+/// The file that says what was skipped, and what ended the campaign.
+pub(crate) const SESSION_FILE: &str = "session.json";
+/// The file that describes a finding in its directory. It is written when the finding has been shrunk.
+pub(crate) const FINDING_FILE: &str = "finding.json";
 /// The table that has one row for each run.
 pub const RUNS_FILE: &str = "runs.csv";
 /// The campaign's HTML page.
 pub const PAGE_FILE: &str = "index.html";
 /// The campaign's remaining files and directories.
-pub(crate) const OTHER_ENTRIES: [&str; 9] =
-    [CODE_FILE, TRIGGERS_FILE, PAGE_FILE, "triggers", "findings", "issues", "junit.xml", "summary.md", JOURNAL_FILE];
+pub(crate) const OTHER_ENTRIES: [&str; 10] = [
+    CODE_FILE,
+    SESSION_FILE,
+    TRIGGERS_FILE,
+    PAGE_FILE,
+    "triggers",
+    "findings",
+    "issues",
+    "junit.xml",
+    "summary.md",
+    JOURNAL_FILE,
+];
 
 /// Returns the default output directory for a campaign.
 pub fn default_dir(spec: &Spec) -> PathBuf {

@@ -131,6 +131,23 @@ pub(crate) fn assessed_records(
     }))
 }
 
+/// Visits every readable run, and returns the first damage. An incomplete last line is not damage.
+pub(crate) fn salvage(path: &Path, mut visit: impl FnMut(RunRecord)) -> Option<JournalError> {
+    let mut first_error = None;
+    let result = read_lines(path).and_then(|mut lines| {
+        lines.try_for_each(|line| {
+            let (line, line_number) = line?;
+            match parse_line(path, &line, line_number) {
+                Ok(entry) => visit(entry.record),
+                Err(error) if line.ends_with('\n') => drop(first_error.get_or_insert(error)),
+                Err(_) => {}
+            }
+            Ok(())
+        })
+    });
+    first_error.or(result.err())
+}
+
 fn parse_line(path: &Path, line: &str, line_number: u64) -> Result<AssessedRecord, JournalError> {
     let line_error = |reason: String| JournalError::Line(path.into(), line_number, reason);
     let entry: AssessedRecord =

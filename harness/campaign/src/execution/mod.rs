@@ -6,6 +6,7 @@
 //! | [`pool`], [`worker`], [`serve`], [`protocol`] | Manage and implement the worker processes. |
 //! | `memory` | Measures the memory usage of a worker. |
 //! | [`record`], [`journal`] | Store the result of each run. |
+//! | `session` | Stores what was skipped, and what ended the campaign. |
 //! | [`directory`], `lock`, `archives` | Manage and lock the output directory, and archive earlier campaigns. |
 
 pub(crate) mod archives;
@@ -18,4 +19,5 @@ pub mod pool;
 pub mod protocol;
 pub mod record;
 pub mod serve;
+pub(crate) mod session;
 pub mod worker;

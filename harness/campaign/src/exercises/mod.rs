@@ -176,10 +176,10 @@ pub fn render_junit(exercise: Exercise, results: &[StageResult]) -> String {
             }
             StageStatus::NotRun(reason) => TestStatus::Error(reason.clone(), String::new()),
         },
-        simulated_ms: 0,
+        elapsed_ms: 0,
     };
     let suite = Suite { name: exercise.name().to_owned(), cases: results.iter().map(to_case).collect() };
-    render_suites(exercise.name(), 0, vec![suite])
+    render_suites(exercise.name(), vec![suite])
 }
 
 fn describe_finding(signature: &Signature, scenario: Option<&Scenario>) -> String {

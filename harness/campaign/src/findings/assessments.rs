@@ -17,6 +17,7 @@ use super::outcome::Outcome;
 use crate::execution::directory::JOURNAL_FILE;
 use crate::execution::journal::{self, JournalError};
 use crate::execution::record::AssessedRecord;
+use crate::execution::session::Session;
 use crate::untrusted::sanitize;
 
 /// The number of guarantees that a table cell names.
@@ -32,6 +33,8 @@ pub struct Assessments {
     by_system: BTreeMap<String, Assessment>,
     #[serde(skip)]
     pub(crate) scenarios: ScenarioCoverage,
+    #[serde(skip)]
+    pub(crate) session: Option<Session>,
 }
 
 impl Assessments {
@@ -45,7 +48,7 @@ impl Assessments {
                 by_system.entry(record.cell.system).or_default().add(&assessment);
             }
         }
-        Ok(Assessments { by_system, scenarios })
+        Ok(Assessments { by_system, scenarios, session: Session::read(dir) })
     }
 
     /// Returns the contents of `results.json`.
@@ -55,9 +58,16 @@ impl Assessments {
             #[serde(flatten)]
             outcome: &'a Outcome,
             assessments: &'a Assessments,
+            #[serde(skip_serializing_if = "<[_]>::is_empty")]
+            skipped: &'a [String],
         }
 
-        Results { outcome, assessments: self }
+        Results { outcome, assessments: self, skipped: self.skipped() }
+    }
+
+    /// Returns a message for each requested scenario that was skipped.
+    pub(crate) fn skipped(&self) -> &[String] {
+        self.session.as_ref().map_or(&[], |session| &session.skipped)
     }
 
     /// Names the guarantees of `system` in a few words. A consistency model comes first.

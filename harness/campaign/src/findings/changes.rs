@@ -4,31 +4,52 @@
 //! A finding is ongoing if the earlier campaign had the same finding, under any trigger. An earlier finding can still
 //! exist even if no current seed triggers it. The shrunk run of each trigger therefore runs as a regression test, and the
 //! finding counts as fixed only if all of these tests pass.
+//!
+//! An interrupted or damaged campaign adds its findings to those of the campaign before it, and never removes any.
 
-use std::path::{Component, Path, PathBuf};
-use std::time::SystemTime;
+use std::collections::BTreeSet;
+use std::path::{Path, PathBuf};
 
 use super::code::Code;
 use super::finding::Finding;
+use super::grouping::{MAX_SHRUNK_SIGNATURES, PendingFinding};
 use super::known_issues::KnownIssue;
 use super::outcome::{CampaignDiff, FindingChange, HistoryEntry, Outcome};
+use super::recovery::{self, Remains};
 use super::triggers::{OtherTriggers, is_same_finding};
 #[doc(hidden)]
 pub use crate::compat::in_since::*;
 use crate::execution::archives;
-use crate::execution::directory::{self, RESULTS_FILE};
+use crate::execution::directory::{self, JOURNAL_FILE, RESULTS_FILE, SPEC_FILE, TRIGGERS_FILE};
 use crate::regressions::{Regression, RegressionStatus};
+use crate::report::{format_count, formatting::format_list};
 use crate::specification::spec::{Cell, Spec};
 use crate::untrusted;
-use crate::{CampaignError, commits};
+use crate::{CampaignError, capsule, commits};
 
 /// The maximum number of campaigns kept in the history.
 const MAX_HISTORY_LEN: usize = 30;
 
-/// The results and the directory of an earlier campaign.
+/// The limit on a message about an interrupted or damaged campaign. Its files may be a download.
+const MAX_MESSAGE_CHARS: usize = 1000;
+
+/// The open findings and the history that a campaign inherits.
+#[derive(Default)]
 pub struct EarlierCampaign {
-    dir: PathBuf,
-    outcome: Outcome,
+    /// The directories that may have the files of the findings, newest first.
+    dirs: Vec<PathBuf>,
+    spec: Option<Spec>,
+    date: String,
+    commit: Option<String>,
+    /// Every trigger that is not known to be fixed.
+    findings: Vec<Finding>,
+    /// The findings that are older than this campaign, with the dates on which they first appeared.
+    ongoing: Vec<FindingChange>,
+    nights: Vec<HistoryEntry>,
+    /// Describes each campaign that was interrupted or damaged since the last complete results.
+    pub(crate) warnings: Vec<String>,
+    /// Describes the damage that may have destroyed a finding.
+    pub(crate) losses: Vec<String>,
 }
 
 impl EarlierCampaign {
@@ -36,46 +57,171 @@ impl EarlierCampaign {
     pub(crate) fn read(path: &Path) -> Result<EarlierCampaign, CampaignError> {
         let file = if path.is_dir() { path.join(RESULTS_FILE) } else { path.to_owned() };
         let outcome: Result<Outcome, _> = untrusted::read_json(&file);
-        let mut outcome = outcome.map_err(|error| {
+        let outcome = outcome.map_err(|error| {
             CampaignError::at(&file, format!("{error}; pass the output directory of a finished campaign"))
         })?;
+        let Outcome { campaign, date, commit, mut findings, since, nights, .. } = outcome;
+        let CampaignDiff { still, unclear, open, .. } = since.unwrap_or_default();
+
         let dir = file.parent().map(Path::to_owned).unwrap_or_default();
-        outcome.findings.extend(OtherTriggers::read(&dir).0.into_iter().filter(|trigger| trigger.folder.is_some()));
-        if let Some(text) = outcome.reported_strings().find(|text| !is_safe_text(text)) {
+        let triggers = untrusted::read_json(&dir.join(TRIGGERS_FILE));
+        let triggers = triggers.map_or_else(|_| recovery::saved_findings(&dir), |OtherTriggers(triggers)| triggers);
+        findings.extend(open);
+
+        let ongoing = [still, unclear].concat();
+        let spec = Some(campaign);
+        let mut earlier = EarlierCampaign { spec, date, commit, findings, ongoing, nights, ..Self::default() };
+        earlier.add_findings(triggers.into_iter().filter(|trigger| trigger.folder.is_some()));
+        earlier.dirs.push(dir);
+        if let Some(text) = earlier.reported_strings().find(|text| !is_safe_text(text)) {
             let message = format!("`{}` is too long or contains invalid characters", text.escape_debug());
             return Err(CampaignError::at(&file, message));
         }
-        Ok(EarlierCampaign { dir, outcome })
+        Ok(earlier)
     }
 
-    /// Finds the most recent earlier campaign, either in `dir` or in a sibling directory for a campaign of the same
-    /// name.
-    pub(crate) fn find_latest(dir: &Path, spec: &Spec) -> Option<EarlierCampaign> {
-        let pair_with_end_time = |path: PathBuf| {
-            let end_time = path.join(RESULTS_FILE).metadata().and_then(|file| file.modified()).ok()?;
-            Some((end_time, path))
+    /// Like [`Self::read`], but also accepts the directory of an unfinished campaign.
+    pub(crate) fn read_baseline(path: &Path) -> Result<EarlierCampaign, CampaignError> {
+        let is_unfinished = path.join(JOURNAL_FILE).exists() && !path.join(RESULTS_FILE).exists();
+        let recovered = is_unfinished.then(|| EarlierCampaign::from_series(None, &with_archives(path))).flatten();
+        recovered.map_or_else(|| EarlierCampaign::read(path), Ok)
+    }
+
+    /// Returns what the campaign in `dir` inherits from `baseline`, and from the unfinished campaigns in its own location
+    /// and in those of its shards. The default `baseline` is the latest campaign in `dir` or in a sibling directory.
+    pub(crate) fn find_latest(
+        baseline: Option<EarlierCampaign>,
+        dir: &Path,
+        spec: &Spec,
+        shard_dirs: &[PathBuf],
+    ) -> Option<EarlierCampaign> {
+        let mut series = archives::archived_campaigns(dir);
+        let siblings = sibling_campaigns(dir, spec);
+        if !siblings.is_empty() {
+            series.extend(siblings.iter().flat_map(|sibling| with_archives(sibling)));
+            series.sort_by_cached_key(|dir| archives::end_time(dir));
+        }
+
+        let mut earlier = EarlierCampaign::from_series(baseline, &series);
+        for shard_dir in shard_dirs {
+            let archives = archives::archived_campaigns(shard_dir);
+            for dir in archives.iter().rev().take_while(|dir| EarlierCampaign::read(dir).is_err()) {
+                earlier.get_or_insert_default().recover(dir);
+            }
+        }
+        earlier.map(|earlier| earlier.with_names_of(spec))
+    }
+
+    /// Adds the unfinished campaigns at the end of `series` to `baseline`, which defaults to the last finished campaign.
+    fn from_series(baseline: Option<EarlierCampaign>, series: &[PathBuf]) -> Option<EarlierCampaign> {
+        let read = |(index, dir): (usize, &PathBuf)| Some((index + 1, EarlierCampaign::read(dir).ok()?));
+        let (finished_count, finished) = series.iter().enumerate().rev().find_map(read).unzip();
+
+        let mut earlier = baseline.or(finished);
+        for dir in &series[finished_count.unwrap_or(0)..] {
+            earlier.get_or_insert_default().recover(dir);
+        }
+        // Older campaigns have copies of the findings, in case a directory is damaged.
+        earlier.as_mut()?.dirs.extend(series.iter().rev().cloned());
+        earlier
+    }
+
+    /// Adds what remains of the campaign in `dir`, whose results are missing or damaged.
+    fn recover(&mut self, dir: &Path) {
+        let Remains { runs, mut findings, journal_error } = Remains::read(dir);
+        findings.retain(|finding| finding_strings(finding).all(|text| is_safe_text(text)));
+        let spec = untrusted::read_json::<Spec>(&dir.join(SPEC_FILE)).ok().filter(|spec| is_safe_text(&spec.netsplit));
+        let (verdict, problem) = if dir.join(RESULTS_FILE).exists() {
+            ("damaged", "has a damaged results.json")
+        } else {
+            ("interrupted", "did not finish and has no results.json")
         };
-        let candidates = archives::archived_campaigns(dir).into_iter().chain(sibling_campaigns(dir, spec));
-        let mut candidates: Vec<(SystemTime, PathBuf)> = candidates.filter_map(pair_with_end_time).collect();
-        candidates.sort();
-        candidates.iter().rev().find_map(|(_, path)| EarlierCampaign::read(path).ok())
+
+        let titles = titles_by_signature(&findings);
+        let warning = format!(
+            "the earlier campaign in {} {problem}; it completed {}{}, and this campaign takes over {}",
+            dir.display(),
+            format_count(runs.runs(), "run"),
+            spec.as_ref().map(describe_scope).unwrap_or_default(),
+            if titles.is_empty() { "no finding from it".to_owned() } else { format_list(&titles) },
+        );
+        self.warnings.push(untrusted::sanitize(&warning, MAX_MESSAGE_CHARS));
+        self.losses.extend(journal_error.map(|error| {
+            untrusted::sanitize(&format!("findings of an earlier campaign may be lost: {error}"), MAX_MESSAGE_CHARS)
+        }));
+
+        // The inherited findings keep their dates.
+        let dated =
+            self.findings.iter().map(|finding| FindingChange::new(finding, Some(self.first_seen_date(finding))));
+        self.ongoing = dated.collect();
+        self.date = archives::end_time(dir).map_or_else(crate::date::today, archives::format_date);
+        self.commit = Code::read(dir).commit.filter(|commit| is_safe_text(commit));
+
+        // A shard is only a part of its night.
+        if spec.as_ref().is_none_or(|spec| !spec.shard.is_partial()) {
+            let is_new = |finding: &&Finding| self.findings.iter().all(|other| other.signature != finding.signature);
+            self.nights.push(HistoryEntry {
+                date: self.date.clone(),
+                commit: self.commit.clone(),
+                verdict: verdict.to_owned(),
+                runs: runs.runs(),
+                simulated_ms: runs.simulated_ms,
+                findings: titles.len() as u64,
+                new: titles_by_signature(findings.iter().filter(is_new)),
+                gone: Vec::new(),
+            });
+        }
+        self.spec = self.spec.take().or(spec);
+        self.dirs.push(dir.to_owned());
+        self.add_findings(findings);
+    }
+
+    /// Adds the triggers that are not yet known.
+    fn add_findings(&mut self, findings: impl IntoIterator<Item = Finding>) {
+        for finding in findings {
+            let is_known = |other: &Finding| other.signature == finding.signature && other.first == finding.first;
+            if !self.findings.iter().any(is_known) {
+                self.findings.push(finding);
+            }
+        }
+    }
+
+    /// Calls `shrink` for each finding that was never shrunk or has lost its files. `shrink` writes the files to `dir`.
+    ///
+    /// Only a shrunk run shows which faults a failure needs, and therefore whether it is a known issue.
+    pub(crate) fn repair(
+        &mut self,
+        spec: &Spec,
+        dir: &Path,
+        mut shrink: impl FnMut(&PendingFinding, usize) -> Option<Finding>,
+    ) {
+        let is_incomplete = |index: &usize| {
+            let finding = &self.findings[*index];
+            self.is_tested(finding, spec) && (finding.shrunk.is_none() || self.finding_dir(finding).is_none())
+        };
+        let indices: Vec<usize> = (0..self.findings.len()).filter(is_incomplete).take(MAX_SHRUNK_SIGNATURES).collect();
+        for index in &indices {
+            let finding = &mut self.findings[*index];
+            if let Some(shrunk) = shrink(&PendingFinding::from_finding(finding), indices.len()) {
+                *finding = Finding { shown_by: std::mem::take(&mut finding.shown_by), ..shrunk };
+            }
+        }
+        self.dirs.insert(0, dir.to_owned());
     }
 
     /// Returns whether a campaign has the same runs as this one.
     pub(crate) fn is_repeated_by(&self, spec: &Spec, code: &Code) -> bool {
         let identity = |spec: &Spec| (spec.netsplit.clone(), spec.cluster.as_ref().map(|cluster| cluster.date.clone()));
-        let earlier = &self.outcome.campaign;
-        earlier.is_same_as(spec)
-            && identity(earlier) == identity(spec)
-            && Code::read(&self.dir).difference(code).is_none()
+        self.spec.as_ref().is_some_and(|earlier| earlier.is_same_as(spec) && identity(earlier) == identity(spec))
+            && self.warnings.is_empty()
+            && Code::read(&self.dirs[0]).difference(code).is_none()
     }
 
     /// Gives the findings the name that their application has in `spec`, if both campaigns test the same config.
-    pub(crate) fn with_names_of(mut self, spec: &Spec) -> EarlierCampaign {
-        let Outcome { campaign, findings, since, .. } = &mut self.outcome;
-        let Some((old, new)) = campaign.cluster.as_ref().zip(spec.cluster.as_ref()) else { return self };
-        let findings = findings.iter_mut().chain(since.iter_mut().flat_map(|since| &mut since.open));
-        for Finding { signature, .. } in findings {
+    fn with_names_of(mut self, spec: &Spec) -> EarlierCampaign {
+        let old = self.spec.as_ref().and_then(|earlier| earlier.cluster.as_ref());
+        let Some((old, new)) = old.zip(spec.cluster.as_ref()) else { return self };
+        for Finding { signature, .. } in &mut self.findings {
             if old.file == new.file && signature.system == old.system().name {
                 new.system().name.clone_into(&mut signature.system);
             }
@@ -99,13 +245,13 @@ impl EarlierCampaign {
         findings: &mut Vec<Finding>,
         mut replay: impl FnMut(&Path, &Finding) -> Regression,
     ) -> Result<CampaignDiff, CampaignError> {
-        let Outcome { date, commit, campaign, .. } = &self.outcome;
-        let (date, commit, netsplit) = (date.clone(), commit.clone(), campaign.netsplit.clone());
-        let mut diff = CampaignDiff { date, commit, netsplit, ..CampaignDiff::default() };
+        let netsplit = self.spec.as_ref().unwrap_or(spec).netsplit.clone();
+        let mut diff =
+            CampaignDiff { date: self.date.clone(), commit: self.commit.clone(), netsplit, ..CampaignDiff::default() };
         let is_same = |first: &Finding, second: &Finding| is_same_finding(first, second, known_issues);
         let mut passed: Vec<&Finding> = Vec::new();
         let mut unclear: Vec<(&Finding, String)> = Vec::new();
-        for earlier in self.outcome.findings_and_unresolved() {
+        for earlier in &self.findings {
             let source_dir = self.finding_dir(earlier);
             let carry_over = || carry_over_finding(earlier, source_dir.as_deref(), dir);
             let has_same_trigger = |other: &Finding| {
@@ -114,8 +260,14 @@ impl EarlierCampaign {
             if findings.iter().chain(&diff.open).any(has_same_trigger) {
                 continue;
             }
-            if findings.iter().any(|finding| is_same(earlier, finding)) || !self.is_tested(earlier, spec) {
-                diff.open.extend(source_dir.is_some().then(carry_over).transpose()?);
+            // A trigger without files cannot be checked, so it is tracked only if nothing else represents its finding.
+            let has_recurred = findings.iter().any(|finding| is_same(earlier, finding));
+            let has_files = |other: &Finding| is_same(earlier, other) && self.finding_dir(other).is_some();
+            if source_dir.is_none() && (has_recurred || self.findings.iter().any(has_files)) {
+                continue;
+            }
+            if has_recurred || !self.is_tested(earlier, spec) {
+                diff.open.push(carry_over()?);
                 continue;
             }
             let result = source_dir.as_ref().map(|dir| replay(&dir.join("capsule.json"), earlier));
@@ -124,14 +276,14 @@ impl EarlierCampaign {
                 Some(RegressionStatus::Broken) => findings.push(carry_over()?),
                 _ => unclear.push((
                     earlier,
-                    result.map_or_else(|| "no recorded run is available".to_owned(), |result| result.why),
+                    result.map_or_else(|| "its recorded run is missing or damaged".to_owned(), |result| result.why),
                 )),
             }
         }
         for finding in &*findings {
-            match self.outcome.findings_and_unresolved().find(|earlier| is_same(earlier, finding)) {
+            match self.findings.iter().find(|earlier| is_same(earlier, finding)) {
                 Some(earlier) => diff.still.push(FindingChange::new(finding, Some(self.first_seen_date(earlier)))),
-                None => diff.new.push(FindingChange::new(finding, self.last_fixed_date(finding))),
+                None => diff.new.push(FindingChange::new(finding, self.last_date(finding, |night| &night.gone))),
             }
         }
         // Each signature gets one status, and it is fixed only if none of its triggers remains.
@@ -163,11 +315,11 @@ impl EarlierCampaign {
     /// Returns whether `spec` tests the system and the workload of one of this campaign's findings. A config stays the same
     /// system when its main service, and with it its name, changes.
     fn is_tested(&self, finding: &Finding, spec: &Spec) -> bool {
+        let earlier = self.spec.as_ref().unwrap_or(spec);
         let config_file = |spec: &Spec| spec.cluster.as_ref()?.file.clone();
-        let has_same_config = config_file(spec).is_some() && config_file(spec) == config_file(&self.outcome.campaign);
-        let has_moved =
-            config_file(spec).and(config_file(&self.outcome.campaign)).is_some_and(|file| !Path::new(&file).exists());
-        if spec.name == self.outcome.campaign.name && (spec.has_own_rust_system() || has_moved) {
+        let has_same_config = config_file(spec).is_some() && config_file(spec) == config_file(earlier);
+        let has_moved = config_file(spec).and(config_file(earlier)).is_some_and(|file| !Path::new(&file).exists());
+        if spec.name == earlier.name && (spec.has_own_rust_system() || has_moved) {
             // The system or the workload may have a new name.
             return true;
         }
@@ -176,32 +328,65 @@ impl EarlierCampaign {
         spec.cells.iter().any(|cell| has_system(cell) && cell.workload == first.workload)
     }
 
-    /// Returns the directory of a finding's files, or `None` if it has no capsule or is outside the campaign directory.
+    /// Returns a directory that has a readable capsule of a finding.
     fn finding_dir(&self, finding: &Finding) -> Option<PathBuf> {
-        let relative_dir = Path::new(finding.folder.as_ref()?);
-        let is_inside = relative_dir.components().all(|part| matches!(part, Component::Normal(_)));
-        let dir = self.dir.join(relative_dir);
-        (is_inside && dir.join("capsule.json").is_file()).then_some(dir)
+        // A run is saved under its usual name even if its campaign had no time to shrink it.
+        let folder = finding.folder.clone().unwrap_or_else(|| PendingFinding::from_finding(finding).dir_name());
+        let name = Path::new(&folder).file_name()?.to_str()?;
+        let name = name.strip_prefix("earlier-").unwrap_or(name);
+
+        let folders = ["findings/", "findings/earlier-", "triggers/"].map(|prefix| format!("{prefix}{name}"));
+        let mut dirs = self.dirs.iter().flat_map(|dir| folders.iter().map(|folder| dir.join(folder)));
+        dirs.find(|dir| capsule::read_system_and_workload(&dir.join("capsule.json")).is_some())
     }
 
     /// Returns the date on which a finding of this campaign first appeared.
     fn first_seen_date(&self, finding: &Finding) -> String {
-        let signature = finding.signature.to_string();
-        let mut changes = self.outcome.since.iter().flat_map(|since| since.still.iter().chain(&since.unclear));
-        let ongoing_change = changes.find(|change| Finding::signature_in(&change.finding) == signature);
-        ongoing_change.and_then(|change| change.since.clone()).unwrap_or_else(|| self.outcome.date.clone())
+        let change = self.ongoing.iter().find(|change| finding.has_signature_of(&change.finding));
+        let date = change.and_then(|change| change.since.clone());
+        date.or_else(|| self.last_date(finding, |night| &night.new)).unwrap_or_else(|| self.date.clone())
     }
 
-    /// Returns the most recent date on which a reappearing finding was reported as fixed.
-    fn last_fixed_date(&self, finding: &Finding) -> Option<String> {
-        let is_this_finding = |title: &String| Finding::signature_in(title) == finding.signature.to_string();
-        self.outcome
-            .nights
-            .iter()
-            .rev()
-            .find(|entry| entry.gone.iter().any(is_this_finding))
-            .map(|entry| entry.date.clone())
+    /// Returns the date of the last campaign that has `finding` among its `titles`.
+    fn last_date(&self, finding: &Finding, titles: fn(&HistoryEntry) -> &Vec<String>) -> Option<String> {
+        let night = self.nights.iter().rfind(|night| titles(night).iter().any(|title| finding.has_signature_of(title)));
+        night.map(|night| night.date.clone())
     }
+
+    /// Returns every string in these results that a later campaign may print.
+    fn reported_strings(&self) -> impl Iterator<Item = &String> {
+        let history_strings = self.nights.iter().flat_map(|entry| {
+            let fields = [&entry.date, &entry.verdict].into_iter().chain(&entry.commit);
+            fields.chain(&entry.new).chain(&entry.gone)
+        });
+        let change_strings = self.ongoing.iter().flat_map(|change| change.since.iter().chain([&change.finding]));
+        let header_strings = self.spec.iter().map(|spec| &spec.netsplit).chain([&self.date]).chain(&self.commit);
+        header_strings
+            .chain(self.findings.iter().flat_map(finding_strings))
+            .chain(history_strings)
+            .chain(change_strings)
+    }
+}
+
+fn finding_strings(Finding { signature, families, .. }: &Finding) -> impl Iterator<Item = &String> {
+    [&signature.system, &signature.checker, &signature.anomaly].into_iter().chain(families)
+}
+
+/// Returns the title of the first trigger of each signature.
+fn titles_by_signature<'a>(triggers: impl IntoIterator<Item = &'a Finding>) -> Vec<String> {
+    let mut signatures = BTreeSet::new();
+    triggers.into_iter().filter(|trigger| signatures.insert(&trigger.signature)).map(Finding::title).collect()
+}
+
+/// Names the systems and the seeds of a campaign, as in ` of raft and redis with seeds 0..8`.
+fn describe_scope(spec: &Spec) -> String {
+    let systems: BTreeSet<String> = spec.cells.iter().map(|cell| cell.system.clone()).collect();
+    format!(" of {} with seeds {}", format_list(&Vec::from_iter(systems)), spec.format_seeds())
+}
+
+/// Returns the campaigns in `dir`, oldest first.
+fn with_archives(dir: &Path) -> Vec<PathBuf> {
+    archives::archived_campaigns(dir).into_iter().chain([dir.to_owned()]).collect()
 }
 
 /// Returns the sibling directories that hold unsharded campaigns of the same name, such as `nightly-17` next to
@@ -213,8 +398,13 @@ fn sibling_campaigns(dir: &Path, spec: &Spec) -> Vec<PathBuf> {
     let parent = dir.parent().filter(|_| has_default_name(dir));
     let entries = parent.and_then(|parent| parent.read_dir().ok()).into_iter().flatten().flatten();
     let siblings = entries.map(|entry| entry.path()).filter(|path| has_default_name(path) && path != dir);
-    let is_same_unsharded_campaign = |path: &PathBuf| {
-        directory::read_spec(path).is_ok_and(|other| other.name == spec.name && !other.shard.is_partial())
+    let is_same_unsharded_campaign = |path: &PathBuf| match directory::read_spec(path) {
+        Ok(other) => other.name == spec.name && !other.shard.is_partial(),
+        // The name of the directory identifies a campaign whose specification is damaged.
+        Err(_) => {
+            let seed = path.file_name().and_then(|name| name.to_str()?.strip_prefix(&prefix)?.parse::<u64>().ok());
+            seed.is_some() && path.join(JOURNAL_FILE).exists()
+        }
     };
     siblings.filter(is_same_unsharded_campaign).collect()
 }
@@ -234,6 +424,15 @@ fn is_safe_text(text: &str) -> bool {
     text.len() < 1000 && text.chars().all(|c| c.is_ascii_alphanumeric() || "-_/.,+() ".contains(c))
 }
 
+impl CampaignDiff {
+    /// Returns the titles of the open findings that the campaign did not check, because it lacks their system or workload.
+    pub(crate) fn unchecked(&self) -> Vec<String> {
+        let reported = self.new.iter().chain(&self.still).chain(&self.unclear);
+        let is_unchecked = |open: &&Finding| !reported.clone().any(|change| open.has_signature_of(&change.finding));
+        titles_by_signature(self.open.iter().filter(is_unchecked))
+    }
+}
+
 impl FindingChange {
     fn new(finding: &Finding, since_date: Option<String>) -> FindingChange {
         FindingChange { finding: finding.title(), since: since_date, why: None }
@@ -245,7 +444,7 @@ impl Outcome {
     pub fn record_history(&mut self, diff: Option<CampaignDiff>, earlier: Option<&EarlierCampaign>) {
         self.since = diff;
         super::verdict::set_verdict(self);
-        let mut history = earlier.map(|earlier| earlier.outcome.nights.clone()).unwrap_or_default();
+        let mut history = earlier.map(|earlier| earlier.nights.clone()).unwrap_or_default();
         let titles_of = |changes: &[FindingChange]| changes.iter().map(|change| change.finding.clone()).collect();
         let all_titles = || self.findings.iter().map(Finding::title).collect();
         history.push(HistoryEntry {
@@ -260,27 +459,5 @@ impl Outcome {
         });
         history.drain(..history.len().saturating_sub(MAX_HISTORY_LEN));
         self.nights = history;
-    }
-
-    /// Returns this campaign's findings, followed by the unresolved findings that it inherited.
-    fn findings_and_unresolved(&self) -> impl Iterator<Item = &Finding> {
-        self.findings.iter().chain(self.since.iter().flat_map(|since| &since.open))
-    }
-
-    /// Returns every string in these results that a later campaign may print.
-    fn reported_strings(&self) -> impl Iterator<Item = &str> {
-        let finding_strings = self.findings_and_unresolved().flat_map(|finding| {
-            let signature = &finding.signature;
-            let names = [&signature.system, &signature.checker, &signature.anomaly];
-            names.into_iter().chain(&finding.families)
-        });
-        let history_strings = self.nights.iter().flat_map(|entry| {
-            let fields = [&entry.date, &entry.verdict].into_iter().chain(&entry.commit);
-            fields.chain(&entry.new).chain(&entry.gone)
-        });
-        let changes = self.since.iter().flat_map(|since| since.still.iter().chain(&since.unclear));
-        let change_strings = changes.flat_map(|change| change.since.iter().chain([&change.finding]));
-        let header_strings = [&self.date, &self.campaign.netsplit].into_iter().chain(&self.commit);
-        header_strings.chain(finding_strings).chain(history_strings).chain(change_strings).map(String::as_str)
     }
 }

@@ -40,7 +40,11 @@ impl Finding {
         format!("{} under {}", self.signature, self.faults())
     }
 
-    /// Returns the signature in a title. Stored results name earlier findings only by their titles.
+    /// Returns whether a title has this finding's signature. Stored results name earlier findings only by their titles.
+    pub(crate) fn has_signature_of(&self, title: &str) -> bool {
+        Finding::signature_in(title) == self.signature.to_string()
+    }
+
     pub(crate) fn signature_in(title: &str) -> &str {
         title.rsplit_once(" under ").map_or(title, |(signature, _)| signature)
     }

@@ -12,17 +12,17 @@ use std::path::Path;
 use super::finding::{Finding, FirstRun};
 use super::known_issues::KnownIssue;
 use crate::execution::journal::{self, JournalError};
-use crate::execution::record::{RunOutcome, RunRecord};
+use crate::execution::record::{RunFinding, RunOutcome, RunRecord};
 use crate::judge::signature::Signature;
 
 /// The number of runs that are shrunk for one signature. Further runs keep all of their faults as their trigger.
-const MAX_SHRUNK_RUNS: usize = 4;
+pub(super) const MAX_SHRUNK_RUNS: usize = 4;
 
 /// The same limit for the runs that a known issue may or may not cover.
 const MAX_SHRUNK_RUNS_FOR_KNOWN_ISSUE: usize = 12;
 
 /// The maximum number of signatures to shrink. For further signatures, only the first run is reported.
-const MAX_SHRUNK_SIGNATURES: usize = 50;
+pub(crate) const MAX_SHRUNK_SIGNATURES: usize = 50;
 
 /// A failing run that matches no existing finding, and is waiting to be shrunk.
 #[derive(Clone, Debug, PartialEq, Eq)]
@@ -38,6 +38,33 @@ pub struct PendingFinding {
 }
 
 impl PendingFinding {
+    /// Returns one entry for each anomaly of a run. A canary run has none.
+    pub(crate) fn from_record(record: &RunRecord) -> Vec<PendingFinding> {
+        let RunRecord { canary: false, number, cell, seed, ended: RunOutcome::Judged(summary) } = record else {
+            return Vec::new();
+        };
+        let to_pending = |anomaly: &RunFinding| PendingFinding {
+            signature: anomaly.signature(&cell.system),
+            first: FirstRun { number: *number, cell: cell.clone(), seed: *seed },
+            families: if anomaly.without_faults { BTreeSet::new() } else { summary.families.clone() },
+            is_shrunk: true,
+        };
+        summary.found.iter().map(to_pending).collect()
+    }
+
+    /// Returns the first run of an existing finding.
+    pub(crate) fn from_finding(finding: &Finding) -> PendingFinding {
+        let Finding { signature, first, families, .. } = finding.clone();
+        PendingFinding { signature, first, families, is_shrunk: true }
+    }
+
+    /// Returns a finding without files, which was not shrunk for `reason`.
+    pub(crate) fn unshrunk(&self, reason: String) -> Finding {
+        let PendingFinding { signature, first, families, .. } = self.clone();
+        let shown_by = BTreeMap::new();
+        Finding { signature, families, runs: 0, first, shown_by, shrunk: None, not_shrunk: Some(reason), folder: None }
+    }
+
     /// Returns the name of the directory for the finding's files.
     pub fn dir_name(&self) -> String {
         let FirstRun { number, cell, seed } = &self.first;
@@ -156,26 +183,18 @@ fn scan_journal(
     let mut pending: BTreeMap<Signature, PendingFinding> = BTreeMap::new();
     for record in journal::records(journal_path)? {
         let record = record?;
-        let RunRecord { canary: false, number, cell, seed, ended: RunOutcome::Judged(summary) } = record else {
-            continue;
-        };
+        let RunOutcome::Judged(summary) = &record.ended else { continue };
         let mut counted = BTreeSet::new();
-        for anomaly in &summary.found {
-            let signature = anomaly.signature(&cell.system);
-            let families = if anomaly.without_faults { BTreeSet::new() } else { summary.families.clone() };
-            let first_run = FirstRun { number, cell: cell.clone(), seed };
-            let group = groups.get_mut(&signature);
-            if let Some(finding) = group.and_then(|group| {
-                group.finding_index(number, &families, known_issues).map(|index| &mut group.findings[index])
+        for (run, anomaly) in PendingFinding::from_record(&record).into_iter().zip(&summary.found) {
+            if let Some(finding) = groups.get_mut(&run.signature).and_then(|group| {
+                group.finding_index(record.number, &run.families, known_issues).map(|index| &mut group.findings[index])
             }) {
-                finding.runs += u64::from(counted.insert(signature));
+                finding.runs += u64::from(counted.insert(run.signature));
                 if let Some(culprit) = &anomaly.culprit {
-                    finding.shown_by.entry(culprit.clone()).or_insert(first_run);
+                    finding.shown_by.entry(culprit.clone()).or_insert(run.first);
                 }
             } else {
-                let candidate =
-                    PendingFinding { signature: signature.clone(), first: first_run, families, is_shrunk: true };
-                pending.entry(signature).or_insert(candidate);
+                pending.entry(run.signature.clone()).or_insert(run);
             }
         }
     }

@@ -11,6 +11,7 @@
 //! | `occurrences` | Lists the findings that occurred in each scenario. |
 //! | `code`, `settings` | Identify the code under test and its variables, so that results of different code are never combined. |
 //! | [`changes`] | Compares the findings with those of an earlier campaign. |
+//! | `recovery` | Salvages the findings of an interrupted or damaged campaign. |
 
 pub mod assessments;
 pub mod changes;
@@ -20,6 +21,7 @@ mod grouping;
 pub mod known_issues;
 pub(crate) mod occurrences;
 pub mod outcome;
+mod recovery;
 mod settings;
 pub mod tally;
 mod totals;
@@ -27,5 +29,5 @@ pub mod triggers;
 pub(crate) mod verdict;
 
 pub use finding::{Finding, FirstRun};
-pub(crate) use grouping::find_triggers;
+pub(crate) use grouping::{MAX_SHRUNK_SIGNATURES, find_triggers};
 pub use grouping::{PendingFinding, group_runs};

@@ -39,11 +39,15 @@ impl Outcome {
     pub fn describe(&self) -> String {
         let known_issues = self.accepted.iter().filter(|issue| issue.state == KnownIssueState::Known).count();
         let verdict = verdict_name(self);
-        let text = if self.exit_code == 0 && known_issues > 0 {
+        let mut text = if self.exit_code == 0 && known_issues > 0 {
             format!("{verdict} except for {}", format_count(known_issues, "known issue"))
         } else {
             verdict.to_owned()
         };
+        let unchecked_count = self.since.as_ref().map_or(0, |diff| diff.unchecked().len());
+        if unchecked_count > 0 {
+            text = format!("{text}, {} not rechecked", format_count(unchecked_count, "open finding"));
+        }
         let shard = self.campaign.shard;
         if shard.is_partial() { format!("{text}, shard {shard}") } else { text }
     }

@@ -7,12 +7,13 @@ use std::time::Duration;
 use netsplit_diagnosis::checks::goals::describe_miss;
 use quick_junit::{NonSuccessKind, Report, TestCaseStatus, TestSuite};
 
-use super::next_steps;
+use super::{next_steps, summary};
 #[doc(hidden)]
 pub use crate::compat::in_junit::*;
+use crate::execution::session::Session;
 use crate::findings::known_issues::KnownIssueReport;
 use crate::findings::occurrences::Occurrences;
-use crate::findings::outcome::{CellOutcome, Outcome, UnfinishedRuns};
+use crate::findings::outcome::{CampaignDiff, CellOutcome, Outcome, UnfinishedRuns};
 use crate::findings::{Finding, FirstRun};
 use crate::regressions::RegressionStatus;
 use crate::report::format_count;
@@ -21,25 +22,40 @@ use crate::untrusted::escape_for_file;
 
 /// Returns the contents of `junit.xml`.
 pub fn render_xml(outcome: &Outcome) -> String {
-    render_with_occurrences(outcome, &Occurrences::default())
+    render(outcome, &Occurrences::default(), None)
 }
 
-/// Like [`render_xml`], but knows which scenarios have only known issues.
-pub(crate) fn render_with_occurrences(outcome: &Outcome, occurrences: &Occurrences) -> String {
+/// Like [`render_xml`], but knows which scenarios have only known issues, and which were skipped.
+pub(crate) fn render(outcome: &Outcome, occurrences: &Occurrences, session: Option<&Session>) -> String {
     let mut suites: Vec<_> =
         outcome.systems().into_iter().map(|system| system_suite(outcome, system, occurrences)).collect();
-    suites.push(self_check_suite(outcome));
+    let mut own_suite = self_check_suite(outcome);
+    own_suite.cases.extend(session.into_iter().flat_map(|session| session_cases(session, outcome)));
+    suites.push(own_suite);
     let Spec { name, shard, .. } = &outcome.campaign;
     let name = if shard.is_partial() { format!("{name}, shard {shard}") } else { name.clone() };
-    render_suites(&name, outcome.runs.simulated_ms, suites)
+    render_suites(&name, suites)
 }
 
-pub(crate) fn render_suites(name: &str, simulated_ms: u64, suites: Vec<Suite>) -> String {
+/// Returns the skipped scenarios, and a test case with the real time. CI systems add up the times of the test cases.
+fn session_cases(session: &Session, outcome: &Outcome) -> impl Iterator<Item = TestCase> {
+    let duration = session.elapsed_ms.map(|elapsed_ms| TestCase {
+        output: session.describe(outcome),
+        elapsed_ms,
+        ..TestCase::new("duration".into(), TestStatus::Passed)
+    });
+    let skipped = |message: &String| TestCase::new(message.clone(), TestStatus::Skipped(message.clone()));
+    session.skipped.iter().map(skipped).chain(duration)
+}
+
+pub(crate) fn render_suites(name: &str, suites: Vec<Suite>) -> String {
     let mut report = Report::new(escape_for_file(name));
-    report.set_time(Duration::from_millis(simulated_ms));
+    report.set_time(Duration::from_millis(
+        suites.iter().flat_map(|suite| &suite.cases).map(|case| case.elapsed_ms).sum(),
+    ));
     for Suite { name, cases } in suites {
         let mut suite = TestSuite::new(escape_for_file(&name));
-        suite.set_time(Duration::from_millis(cases.iter().map(|case| case.simulated_ms).sum()));
+        suite.set_time(Duration::from_millis(cases.iter().map(|case| case.elapsed_ms).sum()));
         suite.add_test_cases(cases.iter().map(|case| case.to_junit(&name)));
         report.add_test_suite(suite);
     }
@@ -59,8 +75,8 @@ pub(crate) struct TestCase {
     /// The text of the `<system-out>` element.
     pub(crate) output: String,
     pub(crate) status: TestStatus,
-    /// The total simulated time of the runs. Unlike real time, it is the same on every machine.
-    pub(crate) simulated_ms: u64,
+    /// The real time, or 0 if it was not measured.
+    pub(crate) elapsed_ms: u64,
 }
 
 pub(crate) enum TestStatus {
@@ -76,7 +92,7 @@ pub(crate) enum TestStatus {
 impl TestCase {
     /// Returns a test case that has no output and no duration.
     fn new(name: String, status: TestStatus) -> TestCase {
-        TestCase { name, output: String::new(), status, simulated_ms: 0 }
+        TestCase { name, output: String::new(), status, elapsed_ms: 0 }
     }
 
     /// Control characters become visible escape sequences, because XML 1.0 cannot represent most of them.
@@ -97,7 +113,7 @@ impl TestCase {
             .set_description(escape_for_file(format!("{message}\n{body}").trim_end()));
         let mut case = quick_junit::TestCase::new(escape_for_file(&self.name), status);
         case.set_classname(escape_for_file(suite_name))
-            .set_time(Duration::from_millis(self.simulated_ms))
+            .set_time(Duration::from_millis(self.elapsed_ms))
             .set_system_out(escape_for_file(&self.output));
         case
     }
@@ -152,7 +168,7 @@ fn scenario_case(outcome: &Outcome, cell: &CellOutcome, occurrences: &Occurrence
         name: format!("{} under {}", cell.cell.workload, cell.cell.nemesis),
         output: tally.describe(),
         status,
-        simulated_ms: tally.simulated_ms,
+        elapsed_ms: 0,
     }
 }
 
@@ -193,23 +209,26 @@ fn self_check_suite(outcome: &Outcome) -> Suite {
     };
 
     let mut cases = vec![
-        TestCase { name: "canary".into(), output: canary.to_string(), status: canary_status, simulated_ms: 0 },
+        TestCase { name: "canary".into(), output: canary.to_string(), status: canary_status, elapsed_ms: 0 },
         TestCase {
             name: "determinism".into(),
             output: format!("{} repeated in a second process", format_count(repeated_runs.runs, "run")),
             status: determinism_status,
-            simulated_ms: 0,
+            elapsed_ms: 0,
         },
     ];
     if outcome.campaign.shard.is_partial() {
         let (name, output) =
             (format!("shard {}", outcome.campaign.shard), "Run `netsplit merge` to combine the shards.".into());
-        cases.push(TestCase { name, output, status: TestStatus::Passed, simulated_ms: 0 });
+        cases.push(TestCase { name, output, status: TestStatus::Passed, elapsed_ms: 0 });
     }
 
     for change in outcome.since.iter().flat_map(|diff| &diff.unclear) {
         let reason = format!("inconclusive: {}", change.why.as_deref().unwrap_or_default());
         cases.push(TestCase::new(change.finding.clone(), TestStatus::Skipped(reason)));
+    }
+    for title in outcome.since.iter().flat_map(CampaignDiff::unchecked) {
+        cases.push(TestCase::new(title, TestStatus::Skipped(summary::NOT_RECHECKED.into())));
     }
     for name in &outcome.never_observed {
         let reason = format!("inconclusive: {}", describe_miss(name));
@@ -244,7 +263,7 @@ fn self_check_suite(outcome: &Outcome) -> Suite {
             RegressionStatus::Stale => TestStatus::Error("the regression test cannot run".into(), entry.why.clone()),
         };
         let output = if entry.kept == RegressionStatus::Differs { entry.why.clone() } else { String::new() };
-        TestCase { name: format!("regression test {}", entry.file), output, status, simulated_ms: 0 }
+        TestCase { name: format!("regression test {}", entry.file), output, status, elapsed_ms: 0 }
     }));
     Suite { name: "netsplit".into(), cases }
 }
@@ -257,8 +276,7 @@ mod tests {
     fn escapes_markup_and_control_characters() {
         let status = TestStatus::Skipped("a<b>&\"c\"\u{0}\u{1b}[31m".into());
         let mut suite = TestSuite::new("s");
-        suite
-            .add_test_case(TestCase { name: "t".into(), output: String::new(), status, simulated_ms: 0 }.to_junit("s"));
+        suite.add_test_case(TestCase { name: "t".into(), output: String::new(), status, elapsed_ms: 0 }.to_junit("s"));
         let xml = Report::new("r").add_test_suite(suite).to_string().unwrap();
         assert!(xml.contains("message=\"a&lt;b&gt;&amp;&quot;c&quot;\\u{0}\\u{1b}[31m\""), "{xml}");
     }

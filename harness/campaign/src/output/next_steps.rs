@@ -29,9 +29,8 @@ pub(crate) struct SuspectRange<'a> {
 impl<'a> SuspectRange<'a> {
     /// Returns `None` unless the history has a campaign of another commit from before the finding appeared.
     pub(crate) fn find(finding: &Finding, nights: &'a [HistoryEntry]) -> Option<SuspectRange<'a>> {
-        let signature = finding.signature.to_string();
-        let is_finding = |title: &String| Finding::signature_in(title) == signature;
-        let bad_index = nights.iter().rposition(|night| night.new.iter().any(is_finding))?;
+        let bad_index =
+            nights.iter().rposition(|night| night.new.iter().any(|title| finding.has_signature_of(title)))?;
         let bad = &nights[bad_index];
 
         // A night without a finished run shows nothing, and a night on the bad commit merely missed the bug.

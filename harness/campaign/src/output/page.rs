@@ -48,6 +48,10 @@ pub(crate) fn render(
                 h3 { span.badge { "unclear" } " " (change.finding) }
                 p { (render_inline_code(change.why.as_deref().unwrap_or_default())) }
             }
+            @for title in diff.unchecked() {
+                h3 { span.badge { "open" } " " (title) }
+                p { "The finding was " (summary::NOT_RECHECKED) "." }
+            }
             @for change in &diff.gone {
                 h3 { span.badge.valid { "fixed" } " " (change.finding) }
                 p { "The failing runs from " (diff.date) " and their variations now pass." }
@@ -61,6 +65,8 @@ pub(crate) fn render(
             } }
         }
         h2 { "Coverage" }
+        @if let Some(session) = &assessments.session { p { "Ended: " (session.describe(outcome)) "." } }
+        @for message in assessments.skipped() { p.note { "Skipped: " (render_inline_code(message)) } }
         @if let Some(text) = assessments.scenarios.describe() { p { "Covered " (render_inline_code(&text)) "." } }
         @for (system, assessment) in assessments.of_systems(outcome) {
             h3 { (system) }

@@ -28,6 +28,9 @@ const MAX_DETAILED_FINDINGS: usize = 20;
 /// job summary to 1 MiB. The run's report has the full evidence.
 const MAX_EVIDENCE_BYTES: usize = 40_000;
 
+/// Explains why an open finding has no other status.
+pub(super) const NOT_RECHECKED: &str = "not rechecked because this campaign does not test the system or the workload";
+
 /// Explains the format of [`Finding::title`] to a reader who has not seen one before.
 const FINDINGS_LEGEND: &str = "A finding is a group of runs that failed in the same way. Its title has the form \
     `system/checker/anomaly`, followed by the faults that trigger it.";
@@ -69,8 +72,14 @@ pub fn guarantees_table(outcome: &Outcome, assessments: &Assessments) -> Table {
 pub fn assessment_lines(outcome: &Outcome, assessments: &Assessments) -> Vec<String> {
     let mut entries: Vec<Entry> = assessments.limits(outcome).into_iter().map(|line| ("note", line)).collect();
     entries.extend(assessments.describe_cross_checks().map(|text| ("checked", format!("linearizability: {text}"))));
-    entries.extend(assessments.scenarios.describe().map(|text| ("covered", text)));
+    entries.extend(scope_entries(outcome, assessments));
     aligned_lines(&entries)
+}
+
+/// Returns what the campaign covered, and what ended it.
+fn scope_entries(outcome: &Outcome, assessments: &Assessments) -> impl Iterator<Item = Entry> {
+    let ending = assessments.session.as_ref().map(|session| ("ended", session.describe(outcome)));
+    assessments.scenarios.describe().map(|text| ("covered", text)).into_iter().chain(ending)
 }
 
 /// The label and the text of a summary line.
@@ -158,6 +167,10 @@ fn change_entries(outcome: &Outcome) -> Vec<Entry> {
     if !diff.unclear.is_empty() {
         lines.push(format_line("unclear", "", &diff.unclear, "since"));
     }
+    let unchecked = diff.unchecked();
+    if !unchecked.is_empty() {
+        lines.push(("open", format!("{}, {NOT_RECHECKED}: {}", unchecked.len(), unchecked.join("; "))));
+    }
     lines
 }
 
@@ -209,7 +222,8 @@ pub(crate) fn render(outcome: &Outcome, triggers: &OtherTriggers, assessments: &
     text.push_str(&guarantees_table(outcome, assessments).markdown());
     text.push('\n');
     let mut entries = summary_entries(outcome);
-    entries.extend(assessments.scenarios.describe().map(|text| ("covered", text)));
+    entries.extend(scope_entries(outcome, assessments));
+    entries.extend(assessments.skipped().iter().map(|message| ("skipped", message.clone())));
     text.push_str(markdown_list(&entries).trim_end());
     text.push('\n');
     if outcome.new_findings().next().is_some() {

@@ -69,9 +69,14 @@ impl ScenarioSelection {
                 nemeses.retain(|nemesis| is_included(nemesis));
             }
 
-            for workload in
-                workloads.clone().unwrap_or_else(|| default_mix::workloads_for_model(registry, system, selection.model))
-            {
+            let workloads = workloads
+                .clone()
+                .unwrap_or_else(|| default_mix::workloads_for_model(registry, system, selection.model));
+            if workloads.is_empty() || nemeses.is_empty() {
+                scenarios.left_out.push(format!("no default workload or fault applies to `{name}`"));
+            }
+
+            for workload in workloads {
                 if let Err(error) = registry.check_supported(workload, system) {
                     scenarios.left_out.push(error.to_string());
                     continue;

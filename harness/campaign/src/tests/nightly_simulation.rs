@@ -136,7 +136,11 @@ fn fake_shrink(pending: &PendingFinding, day: u32, dir: &Path) -> Finding {
     let bug = BUGS.iter().find(is_cause).expect("every finding comes from an active bug");
     let finding_dir = format!("findings/{}", pending.dir_name());
     fs::create_dir_all(dir.join(&finding_dir)).unwrap();
-    fs::write(dir.join(&finding_dir).join("capsule.json"), "{}").unwrap();
+    fs::write(
+        dir.join(&finding_dir).join("capsule.json"),
+        r#"{"what":"netsplit capsule","plan":{"system":"store","workload":"register"}}"#,
+    )
+    .unwrap();
     Finding {
         signature: pending.signature.clone(),
         families: bug.families(),

@@ -54,6 +54,7 @@ const OUTPUTS: &[&[(&str, &str)]] = &[
         ("junit.xml", JUNIT),
         ("results.json", "{\n  \"what\": \"netsplit campaign results\""),
         ("runs.jsonl", "{\"number\":"),
+        ("session.json", "{\n  \"skipped\": "),
         ("summary.md", TEXT),
         ("triggers.json", "["),
     ],

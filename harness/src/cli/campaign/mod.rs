@@ -158,6 +158,7 @@ pub(super) fn campaign(arguments: &Arguments, registry: &Registry) -> Result<u8,
     let dir = arguments.out.clone().unwrap_or_else(|| directory::default_dir(&spec));
     if arguments.resume
         && let Ok(saved_spec) = directory::read_spec(&dir)
+        && saved_spec.first_seed == spec.first_seed
     {
         // The number of canary runs determines how the journal numbers its runs, and the default differs between releases.
         if has_default_canary {
@@ -188,6 +189,7 @@ pub(super) fn campaign(arguments: &Arguments, registry: &Registry) -> Result<u8,
     run_options.ignore_sometimes = arguments.ignore_sometimes;
     run_options.require_coverage = arguments.require_coverage;
     run_options.stop_at_first_failure = arguments.fail_fast.is_set;
+    run_options.skipped.clone_from(&skipped_scenarios);
     let mut progress = None;
     let outcome = campaign.run_with_options(&run_options, &jobs, &mut |event| match event {
         Event::Begins(completed_runs) => {

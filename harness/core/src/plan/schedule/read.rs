@@ -181,8 +181,11 @@ impl Parser<'_> {
 
     fn parse_duration(&self, name: &str, value: &Spanned<DeValue<'_>>) -> Result<Duration, ScheduleError> {
         let parsed_duration = value.get_ref().as_str().and_then(|text| humantime::parse_duration(text).ok());
-        let valid_duration = parsed_duration
-            .filter(|time| time.as_millis() <= u128::from(u32::MAX) && time.subsec_nanos() % 1_000_000 == 0);
+        if parsed_duration.is_some_and(|time| time.as_millis() > u128::from(u32::MAX)) {
+            return Err(self.error_at(&value.span(), format!("`{name}` is too long; the limit is 49 days")));
+        }
+
+        let valid_duration = parsed_duration.filter(|time| time.subsec_nanos() % 1_000_000 == 0);
         valid_duration.ok_or_else(|| {
             let reason = format!("`{name}` must be a duration in whole milliseconds, such as \"2s\" or \"1s 500ms\"");
             self.error_at(&value.span(), reason)

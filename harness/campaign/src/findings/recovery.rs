@@ -1,0 +1,53 @@
+//! Salvages the findings of a campaign that has no usable `results.json`, because it was interrupted, killed or damaged.
+//!
+//! The journal names every failed run, and the directory of each finding describes itself, so either source is enough.
+
+use std::path::Path;
+
+use super::finding::Finding;
+use super::grouping::{MAX_SHRUNK_RUNS, PendingFinding};
+use super::tally::Tally;
+use crate::execution::directory::{FINDING_FILE, JOURNAL_FILE};
+use crate::execution::journal::{self, JournalError};
+use crate::untrusted;
+
+/// What remains of a campaign.
+#[derive(Default)]
+pub(super) struct Remains {
+    pub(super) runs: Tally,
+    /// The triggers of the campaign's own findings, and of the findings that it carried over.
+    pub(super) findings: Vec<Finding>,
+    /// The first damage in the journal. It may hide a failed run.
+    pub(super) journal_error: Option<JournalError>,
+}
+
+impl Remains {
+    pub(super) fn read(dir: &Path) -> Remains {
+        let mut remains = Remains { findings: saved_findings(dir), ..Remains::default() };
+        let journal_error = journal::salvage(&dir.join(JOURNAL_FILE), |record| {
+            if !record.canary {
+                remains.runs.add_run(&record.ended);
+            }
+            PendingFinding::from_record(&record).into_iter().for_each(|run| remains.add(&run));
+        });
+        Remains { journal_error, ..remains }
+    }
+
+    /// Adds a failed run, unless a known trigger explains it.
+    fn add(&mut self, run: &PendingFinding) {
+        let mut triggers = self.findings.iter().filter(|finding| finding.signature == run.signature);
+        if triggers.clone().count() < MAX_SHRUNK_RUNS && !triggers.any(|other| other.families.is_subset(&run.families))
+        {
+            self.findings.push(run.unshrunk("its campaign did not finish".to_owned()));
+        }
+    }
+}
+
+/// Returns the triggers that have a readable directory in the campaign directory `dir`.
+pub(super) fn saved_findings(dir: &Path) -> Vec<Finding> {
+    let entries = ["findings", "triggers"].into_iter().flat_map(|name| dir.join(name).read_dir()).flatten().flatten();
+    let mut findings: Vec<Finding> =
+        entries.flat_map(|entry| untrusted::read_json(&entry.path().join(FINDING_FILE))).collect();
+    findings.sort_by(|first, second| first.folder.cmp(&second.folder));
+    findings
+}
