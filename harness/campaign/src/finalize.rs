@@ -18,8 +18,9 @@ use crate::execution::worker::WorkerError;
 use crate::findings::assessments::Assessments;
 use crate::findings::changes::EarlierCampaign;
 use crate::findings::code::Code;
+use crate::findings::known_issues::KnownIssue;
 use crate::findings::occurrences::Occurrences;
-use crate::findings::outcome::{KnownBugs, MissingParts, Outcome};
+use crate::findings::outcome::{CampaignDiff, KnownBugs, MissingParts, Outcome};
 use crate::findings::{self, Finding, FirstRun, PendingFinding, triggers};
 use crate::jobs::{Jobs, JobsError};
 use crate::output::runs_table::RunsTable;
@@ -58,7 +59,7 @@ impl Finalizer<'_> {
     /// If the campaign was interrupted, this writes the partial results and returns an error. Only a completed campaign
     /// has a [`RESULTS_FILE`] file.
     pub(super) fn run(
-        self,
+        mut self,
         mut known_bugs: KnownBugs,
         mut gaps: MissingParts,
         on_event: &mut dyn FnMut(Event<'_>),
@@ -108,36 +109,12 @@ impl Finalizer<'_> {
         let mut baseline = if spec.shard.is_partial() {
             None
         } else {
-            EarlierCampaign::find_latest(self.baseline, dir, spec, self.shard_dirs)
+            EarlierCampaign::find_latest(self.baseline.take(), dir, spec, self.shard_dirs)
         };
         let is_repetition = baseline.as_ref().is_some_and(|earlier| earlier.is_repeated_by(spec, &self.code));
-        let changes = baseline.as_mut().map(|baseline| {
-            let other_checkout = self.code.source_difference(&Code::from_git(spec));
-            let repairs = tempfile::tempdir().map_err(|error| CampaignError::Files(std::env::temp_dir(), error))?;
-            if other_checkout.is_none() {
-                let shrinker = FindingShrinker { dir: repairs.path(), shard_dirs: &[], parallelism: 1, ..shrinker };
-                baseline.repair(spec, repairs.path(), |run, batch_size| {
-                    shrinker.load_or_shrink(run, "findings", batch_size).ok().filter(|finding| finding.shrunk.is_some())
-                });
-            }
-            // A recheck decides the verdict, so the time budget does not end it.
-            let pool = Pool::new(spec.limits, jobs.stop);
-            let is_conclusive = other_checkout.is_none()
-                && journal::records(&journal_path)?.flatten().any(|record| record.is_conclusive());
-            baseline.compare(spec, dir, known_issues, is_conclusive, &mut all_findings, |file, finding| {
-                if let Some(difference) = &other_checkout {
-                    let why = format!("this checkout is not the code that the runs tested: {difference}");
-                    return Regression { file: String::new(), kept: RegressionStatus::Unreached, why };
-                }
-                on_event(Event::TriesAgain(finding));
-                // A recheck runs under the name that its capsule has.
-                let mut signature = finding.signature.clone();
-                if let Some((system, _)) = crate::capsule::read_system_and_workload(file) {
-                    signature.system = system;
-                }
-                pool.replay_for(file, &signature, jobs.at_a_time)
-            })
-        });
+        let changes = baseline
+            .as_mut()
+            .map(|baseline| self.recheck(baseline, shrinker, known_issues, &mut all_findings, on_event));
         let changes = changes.transpose()?;
         if (jobs.stop)() && changes.as_ref().is_some_and(|diff| !diff.unclear.is_empty()) {
             search_abandoned.store(true, Ordering::Relaxed);
@@ -185,6 +162,43 @@ impl Finalizer<'_> {
         }
         write_atomic(dir, RESULTS_FILE, &untrusted::pretty_json(&assessments.with_outcome(&outcome)))?;
         Ok(outcome)
+    }
+
+    /// Compares `findings` with those of `baseline`, and adds the earlier findings that still reproduce.
+    fn recheck(
+        &self,
+        baseline: &mut EarlierCampaign,
+        shrinker: FindingShrinker<'_>,
+        known_issues: &[KnownIssue],
+        findings: &mut Vec<Finding>,
+        on_event: &mut dyn FnMut(Event<'_>),
+    ) -> Result<CampaignDiff, CampaignError> {
+        let Finalizer { spec, dir, jobs, .. } = *self;
+        let other_checkout = self.code.source_difference(&Code::from_git(spec));
+        let repairs = tempfile::tempdir().map_err(|error| CampaignError::Files(std::env::temp_dir(), error))?;
+        if other_checkout.is_none() {
+            let shrinker = FindingShrinker { dir: repairs.path(), shard_dirs: &[], parallelism: 1, ..shrinker };
+            baseline.repair(spec, repairs.path(), |run, batch_size| {
+                shrinker.load_or_shrink(run, "findings", batch_size).ok().filter(|finding| finding.shrunk.is_some())
+            });
+        }
+        // A recheck decides the verdict, so the time budget does not end it.
+        let pool = Pool::new(spec.limits, jobs.stop);
+        let is_conclusive = other_checkout.is_none()
+            && journal::records(&dir.join(JOURNAL_FILE))?.flatten().any(|record| record.is_conclusive());
+        baseline.compare(spec, dir, known_issues, is_conclusive, findings, |file, finding| {
+            if let Some(difference) = &other_checkout {
+                let why = format!("this checkout is not the code that the runs tested: {difference}");
+                return Regression { file: String::new(), kept: RegressionStatus::Unreached, why };
+            }
+            on_event(Event::TriesAgain(finding));
+            // A recheck runs under the name that its capsule has.
+            let mut signature = finding.signature.clone();
+            if let Some((system, _)) = crate::capsule::read_system_and_workload(file) {
+                signature.system = system;
+            }
+            pool.replay_for(file, &signature, jobs.at_a_time)
+        })
     }
 }
 

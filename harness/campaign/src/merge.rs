@@ -66,7 +66,7 @@ pub fn merge(
         cut_short: read_errors.iter().map(ToString::to_string).collect(),
     };
     let regressions = collect_regressions(&loaded_shards, &spec, &mut gaps);
-    let mut session = usable_shards.iter().filter_map(|dir| Session::read(dir)).reduce(Session::merge);
+    let mut session = usable_shards.iter().filter_map(|dir| Session::read(dir)).reduce(|all, one| all.merge(&one));
     if let Some(session) = session.as_mut().filter(|_| !gaps.shards.is_empty()) {
         session.ending = Ending::Unknown;
     }

@@ -50,7 +50,7 @@ impl Session {
     }
 
     /// Combines the sessions of two shards.
-    pub(crate) fn merge(self, other: Session) -> Session {
+    pub(crate) fn merge(self, other: &Session) -> Session {
         Session { elapsed_ms: self.elapsed_ms.max(other.elapsed_ms), ending: self.ending.max(other.ending), ..self }
     }
 

@@ -398,13 +398,13 @@ fn sibling_campaigns(dir: &Path, spec: &Spec) -> Vec<PathBuf> {
     let parent = dir.parent().filter(|_| has_default_name(dir));
     let entries = parent.and_then(|parent| parent.read_dir().ok()).into_iter().flatten().flatten();
     let siblings = entries.map(|entry| entry.path()).filter(|path| has_default_name(path) && path != dir);
-    let is_same_unsharded_campaign = |path: &PathBuf| match directory::read_spec(path) {
-        Ok(other) => other.name == spec.name && !other.shard.is_partial(),
-        // The name of the directory identifies a campaign whose specification is damaged.
-        Err(_) => {
-            let seed = path.file_name().and_then(|name| name.to_str()?.strip_prefix(&prefix)?.parse::<u64>().ok());
-            seed.is_some() && path.join(JOURNAL_FILE).exists()
+    let is_same_unsharded_campaign = |path: &PathBuf| {
+        if let Ok(other) = directory::read_spec(path) {
+            return other.name == spec.name && !other.shard.is_partial();
         }
+        // The name of the directory identifies a campaign whose specification is damaged.
+        let seed = path.file_name().and_then(|name| name.to_str()?.strip_prefix(&prefix)?.parse::<u64>().ok());
+        seed.is_some() && path.join(JOURNAL_FILE).exists()
     };
     siblings.filter(is_same_unsharded_campaign).collect()
 }

@@ -28,7 +28,9 @@ impl Remains {
             if !record.canary {
                 remains.runs.add_run(&record.ended);
             }
-            PendingFinding::from_record(&record).into_iter().for_each(|run| remains.add(&run));
+            for run in PendingFinding::from_record(&record) {
+                remains.add(&run);
+            }
         });
         Remains { journal_error, ..remains }
     }
