@@ -21,7 +21,7 @@ use crate::plan::{Plan, to_millis};
 use crate::simulate::SimulationError;
 
 /// The maximum number of counterexamples to try. A later counterexample may be easier to reproduce than the first.
-const MAX_COUNTEREXAMPLES: usize = 3;
+pub(super) const MAX_COUNTEREXAMPLES: usize = 3;
 
 /// The maximum number of faults to try with each counterexample, nearest first.
 const MAX_NEAREST_FAULTS: usize = 3;
@@ -103,8 +103,9 @@ impl Focus {
     }
 }
 
-/// Tries only the operations of a counterexample: without faults, with each nearby fault, and with all nearby faults.
-pub(super) fn try_counterexamples(search: &mut Search<'_>) -> Result<(), SimulationError> {
+/// Tries only the operations of each of the first `count` counterexamples: without faults, with each nearby fault, and
+/// with all nearby faults.
+pub(super) fn try_counterexamples(search: &mut Search<'_>, count: usize) -> Result<(), SimulationError> {
     let focuses = Focus::list(search);
 
     // A fault may only have widened a race, which requests in quick succession reach without it.
@@ -113,7 +114,7 @@ pub(super) fn try_counterexamples(search: &mut Search<'_>) -> Result<(), Simulat
     race.scripts.iter_mut().flatten().for_each(|planned| planned.at_ms = first_ms);
 
     let mut candidates = vec![race];
-    for Focus { named, .. } in &focuses {
+    for Focus { named, .. } in focuses.iter().take(count) {
         let faults = nearby_faults(search, named);
         let schedules = [&[][..]].into_iter().chain(faults.chunks(1)).chain([&faults[..]]);
         candidates.extend(schedules.map(|schedule| with_schedule(named, schedule)));

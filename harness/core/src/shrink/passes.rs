@@ -19,10 +19,10 @@ pub type Pass = fn(&mut Search<'_>) -> Result<(), SimulationError>;
 
 /// The passes, in execution order.
 const PASSES: &[Pass] = &[
-    heuristics::try_counterexamples,
+    |search| heuristics::try_counterexamples(search, 1),
     heuristics::keep_keys,
     // A smaller run has other counterexamples, which depend less on the removed operations.
-    heuristics::try_counterexamples,
+    |search| heuristics::try_counterexamples(search, heuristics::MAX_COUNTEREXAMPLES),
     |search| heuristics::try_placements(search, LONG_SEARCH_OPERATIONS),
     pin_start_times,
     // Closing gaps makes every later run shorter. A plan with continuous requests has no gaps.
@@ -31,7 +31,7 @@ const PASSES: &[Pass] = &[
     restore_thresholds,
     nodes::drop_nodes,
     remove_final_reads,
-    heuristics::try_counterexamples,
+    |search| heuristics::try_counterexamples(search, heuristics::MAX_COUNTEREXAMPLES),
     remove_faults,
     remove_operations,
     |search| heuristics::try_placements(search, READABLE_OPERATIONS),
