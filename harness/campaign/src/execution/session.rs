@@ -6,7 +6,7 @@ use std::time::Duration;
 use serde::{Deserialize, Serialize};
 
 use super::directory::{self, SESSION_FILE};
-use crate::findings::outcome::Outcome;
+use crate::specification::spec::Spec;
 use crate::{CampaignError, untrusted};
 
 /// The limit on a message about a skipped scenario. The file may be a download.
@@ -55,12 +55,12 @@ impl Session {
     }
 
     /// Says what ended the campaign, and when.
-    pub(crate) fn describe(&self, outcome: &Outcome) -> String {
+    pub(crate) fn describe(&self, spec: &Spec) -> String {
         let format_seconds = |seconds| humantime::format_duration(Duration::from_secs(seconds));
         let reason = match self.ending {
             Ending::Completed => "all planned runs were executed".to_owned(),
             Ending::Budget => {
-                let budget = format_seconds(outcome.campaign.budget_seconds.unwrap_or_default());
+                let budget = format_seconds(spec.budget_seconds.unwrap_or_default());
                 format!("the budget of {budget} left no time for more runs")
             }
             Ending::FirstFailure => "--fail-fast stopped the campaign".to_owned(),

@@ -179,7 +179,11 @@ impl EarlierCampaign {
     /// Adds the triggers that are not yet known.
     fn add_findings(&mut self, findings: impl IntoIterator<Item = Finding>) {
         for finding in findings {
-            let is_known = |other: &Finding| other.signature == finding.signature && other.first == finding.first;
+            let is_known = |other: &Finding| {
+                other.signature == finding.signature
+                    && other.first == finding.first
+                    && other.families.is_subset(&finding.families)
+            };
             if !self.findings.iter().any(is_known) {
                 self.findings.push(finding);
             }

@@ -40,7 +40,7 @@ pub(crate) fn render(outcome: &Outcome, occurrences: &Occurrences, session: Opti
 /// Returns the skipped scenarios, and a test case with the real time. CI systems add up the times of the test cases.
 fn session_cases(session: &Session, outcome: &Outcome) -> impl Iterator<Item = TestCase> {
     let duration = session.elapsed_ms.map(|elapsed_ms| TestCase {
-        output: session.describe(outcome),
+        output: session.describe(&outcome.campaign),
         elapsed_ms,
         ..TestCase::new("duration".into(), TestStatus::Passed)
     });

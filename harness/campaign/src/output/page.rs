@@ -65,7 +65,7 @@ pub(crate) fn render(
             } }
         }
         h2 { "Coverage" }
-        @if let Some(session) = &assessments.session { p { "Ended: " (session.describe(outcome)) "." } }
+        @if let Some(session) = &assessments.session { p { "Ended: " (session.describe(&outcome.campaign)) "." } }
         @for message in assessments.skipped() { p.note { "Skipped: " (render_inline_code(message)) } }
         @if let Some(text) = assessments.scenarios.describe() { p { "Covered " (render_inline_code(&text)) "." } }
         @for (system, assessment) in assessments.of_systems(outcome) {

@@ -78,7 +78,7 @@ pub fn assessment_lines(outcome: &Outcome, assessments: &Assessments) -> Vec<Str
 
 /// Returns what the campaign covered, and what ended it.
 fn scope_entries(outcome: &Outcome, assessments: &Assessments) -> impl Iterator<Item = Entry> {
-    let ending = assessments.session.as_ref().map(|session| ("ended", session.describe(outcome)));
+    let ending = assessments.session.as_ref().map(|session| ("ended", session.describe(&outcome.campaign)));
     assessments.scenarios.describe().map(|text| ("covered", text)).into_iter().chain(ending)
 }
 
