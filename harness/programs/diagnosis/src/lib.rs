@@ -41,7 +41,7 @@ pub mod stack_trace;
 pub mod violation_time;
 
 #[cfg(test)]
-#[path = "../../core/src/fuzz.rs"]
+#[path = "../../../core/src/fuzz.rs"]
 #[expect(dead_code, reason = "the file is shared with the tests of other crates")]
 mod fuzz;
 #[cfg(test)]

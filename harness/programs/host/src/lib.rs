@@ -16,7 +16,7 @@
 mod compat;
 mod deployment;
 #[cfg(test)]
-#[path = "../../core/src/fuzz.rs"]
+#[path = "../../../core/src/fuzz.rs"]
 #[expect(dead_code, reason = "the file is shared with the tests of other crates")]
 mod fuzz;
 mod plan;
