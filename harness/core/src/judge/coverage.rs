@@ -412,7 +412,7 @@ mod tests {
         );
         let hosts = vec![Target::Host("redis".into())];
         let coverage = coverage_with_fault("crash", Fault::Crash { hosts });
-        assert!(covered_goals(&coverage, Goal::Crash).iter().all(|host| *host == "redis"));
+        assert_eq!(covered_goals(&coverage, Goal::Crash), ["redis"]);
         assert!(!coverage.goals.contains_key(&Goal::Split), "a crash is not a partition");
     }
 

@@ -208,9 +208,8 @@ mod tests {
                 assert!(Registry::builtin().parse_nemesis_list(families).is_ok(), "{families}");
             }
             let has_report = gallery_dir.join(fallacy.gallery_example).join("report.html").is_file();
-            let gallery_exists = gallery_dir.join("gallery.csv").is_file();
             assert!(
-                has_report || !gallery_exists || fallacy.gallery_example.is_empty(),
+                has_report || fallacy.gallery_example.is_empty(),
                 "{} is not in the gallery",
                 fallacy.gallery_example
             );
