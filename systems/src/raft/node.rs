@@ -55,8 +55,8 @@ pub(super) enum Request {
 /// A client request that the leader must handle.
 #[derive(Clone, Debug, Serialize, Deserialize)]
 pub(super) enum ClientRequest {
-    /// Executes a command.
-    Done(Proposal),
+    /// Executes a command. The length of the name is part of the digest.
+    Exec(Proposal),
     /// Reads the redirect count of the link with this code.
     Redirects(String),
     /// Reads the target of the link with this code.
@@ -306,7 +306,7 @@ impl Replica {
             Request::Incarnation => {
                 self.pending_requests.replies.push((reply_sender, Reply::Incarnation(self.incarnation)));
             }
-            Request::Client(ClientRequest::Done(proposal)) => self.propose(proposal, reply_sender),
+            Request::Client(ClientRequest::Exec(proposal)) => self.propose(proposal, reply_sender),
             Request::Client(ClientRequest::Redirects(code)) => {
                 self.start_read(
                     Query { code, read: |state, code| Outcome::Redirects(state.redirects(code)) },

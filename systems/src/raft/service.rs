@@ -75,7 +75,7 @@ impl Service {
         let session = (self.node_id.clone(), self.incarnation);
         let proposal = Proposal { session, number: pending_command.number, settled: settled_below, command };
         self.proposals.record(&proposal.session, proposal.number);
-        self.forward_to_leader(ClientRequest::Done(proposal)).await
+        self.forward_to_leader(ClientRequest::Exec(proposal)).await
     }
 
     /// Forwards a request to the current leader, retrying until it gets an outcome or times out.

@@ -1,15 +1,18 @@
 //! The first sentences of the `Cause` line: the deciding event, and why the write had not arrived.
 
 use netsplit_checker::Operation;
+use netsplit_nemesis::Step;
 use netsplit_runtime::annotations::storage::{StoredValue, Version};
 
 use super::account::{describe_role, describe_stop, format_hosts, quote, quote_text};
 use super::formatting::{format_duration, name_operation};
-use crate::facts::account::loss::{Loss, LossKind};
+use crate::facts::account::loss::{Arrival, Loss, LossKind};
 use crate::facts::account::operations::{is_read, precedes};
 use crate::facts::account::{Account, FactKind, Miss, Write};
 use crate::facts::context::ReportContext;
+use crate::facts::message_trace::target_hosts;
 use crate::facts::replicas::Durability;
+use crate::plan::to_millis;
 
 /// Returns the clauses about the deciding event, without capital letters and periods.
 pub(super) fn clauses(context: &ReportContext<'_>, account: &Account<'_>) -> Vec<String> {
@@ -181,20 +184,38 @@ impl Writer<'_, '_> {
     /// Describes a stopped message between a host that had the write and a host that lacked it.
     fn describe_blockage(&self) -> Option<String> {
         let has_write = |host: &String| self.miss.holders.contains(host);
-        let mut blockages = self.account.facts.iter().filter(|fact| matches!(fact.kind, FactKind::Blocked(_)));
-        let blockage = blockages.find(|fact| match fact.operation {
+        let blockages = self.account.facts.iter().filter(|fact| matches!(fact.kind, FactKind::Blocked(_)));
+        let blockages = blockages.filter(|fact| match fact.operation {
             Some(_) => fact.operation == self.miss.write.operation() && !fact.peers.iter().all(has_write),
             None => fact.peers.iter().any(|peer| has_write(peer) != has_write(&fact.hosts[0])),
-        })?;
+        });
+        let blockage = blockages.min_by_key(|fact| !has_write(&fact.hosts[0]))?;
         Some(self.account.clause(self.context, blockage))
     }
 
     fn describe_arrival(&self) -> Option<String> {
-        let (host, at, message) = self.miss.arrival.as_ref()?;
+        let Arrival { host, at, message, is_refused } = self.miss.arrival.as_ref()?;
         let lookup = self.miss.lookups.iter().find(|lookup| lookup.hosts[0] == *host)?;
-        let verb = if self.miss.is_unapplied { "applied" } else { "received" };
+        let verb = match (is_refused, self.miss.is_unapplied) {
+            (true, _) => "processed",
+            (_, true) => "applied",
+            _ => "stored",
+        };
         let delay = if *at > lookup.at { format_duration(at.saturating_sub(lookup.at)) } else { "a moment".to_owned() };
-        Some(format!("{host} {verb} the write {delay} later{}", self.describe_origin(*message)))
+
+        let stop = message.and_then(|position| self.account.lineage[position].stopped_by);
+        let is_slow_disk = |step: &Step| {
+            let Step { at_ms, lasts_ms, fault, .. } = self.context.recording.resolve_step(step);
+            fault.family() == "slow-disk"
+                && target_hosts(self.context, step).contains(host)
+                && (at_ms..at_ms + lasts_ms).contains(&to_millis(lookup.at))
+        };
+        let fault = match stop.map(|stop| stop.family) {
+            Some("partition") => ", which the partition had delayed",
+            _ if self.context.case.schedule.iter().any(is_slow_disk) => ", and its disk was slow",
+            _ => "",
+        };
+        Some(format!("{host} {verb} the write {delay} later{}{fault}", self.describe_origin(*message)))
     }
 
     fn describe_origin(&self, message: Option<usize>) -> String {

@@ -9,8 +9,8 @@ use netsplit_checker::{Operation, Outcome};
 use netsplit_runtime::annotations::storage::StoredValue;
 
 use super::holdings::{Holding, Write, hosts};
-use super::loss::{Loss, LossKind, LossSearch};
-use super::operations::{is_read, precedes, written_value};
+use super::loss::{Arrival, Loss, LossKind, LossSearch};
+use super::operations::{is_read, only_observes, precedes, written_value};
 use super::scene::client_key;
 use super::{Fact, FactKind, Scene};
 use crate::facts::replicas::FOREVER;
@@ -29,8 +29,7 @@ pub struct Miss {
     pub lookups: Vec<Fact>,
     /// The loss that kept the write from the lookups.
     pub loss: Option<Loss>,
-    /// The consulted host that got the write first afterward, the time, and the position of the message.
-    pub(crate) arrival: Option<(String, Duration, Option<usize>)>,
+    pub(crate) arrival: Option<Arrival>,
     /// Whether a consulted host had the write in its log.
     pub(crate) is_unapplied: bool,
     /// Whether a host had the write when the run ended.
@@ -153,6 +152,13 @@ fn suspects(scene: &Scene<'_, '_>) -> Vec<(Write, u64)> {
     let (reads, mut writes): (Vec<&Operation<'_>>, Vec<_>) =
         scene.operations.iter().rev().partition(|own| is_read(own));
     writes.retain(|write| write.outcome() != Outcome::Fail && Some(write.index()) != scene.context.culprit());
+    // A read may miss a write that a client has replaced.
+    let is_replaced = |write: &&Operation<'_>| {
+        let mut later =
+            scene.operations.iter().filter(|other| precedes(write, other) && other.is_ok() && !only_observes(other));
+        later.any(|other| matches!(other.f(), "delete" | "write") && other.invocation.key == write.invocation.key)
+    };
+    writes.retain(|write| !is_divergence || !is_replaced(write));
     let mut observers = if is_divergence { reads } else { Vec::from_iter(scene.operation(scene.context.culprit())) };
     // An increment that starts from a lost count reaches a count that the other hosts already have.
     observers.extend(writes.iter().filter(|_| scene.is_about_counts));

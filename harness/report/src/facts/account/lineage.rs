@@ -80,7 +80,7 @@ fn name_variants(mut json: &str) -> Option<String> {
         json = rest.strip_prefix(':').filter(|rest| rest.starts_with('{')).unwrap_or_default();
     }
 
-    // The inner variant of a client's request is named after its result.
+    // The steps name the client's operation, so the inner variant would add nothing.
     if names.first() == Some(&"Client") {
         names = vec!["Forwarded"];
     }

@@ -48,6 +48,16 @@ impl Loss {
     }
 }
 
+/// The first time after its lookup at which a consulted host stored or refused the write.
+#[derive(Clone, Debug)]
+pub(crate) struct Arrival {
+    pub(crate) host: String,
+    pub(crate) at: Duration,
+    /// The position of the message that brought the write. It can have reached the host before the lookup.
+    pub(crate) message: Option<usize>,
+    pub(crate) is_refused: bool,
+}
+
 /// Searches the holdings of a write for the reason why some lookups did not find it.
 pub(super) struct LossSearch<'a, 's, 'r> {
     pub(super) scene: &'a Scene<'s, 'r>,
@@ -81,16 +91,20 @@ impl LossSearch<'_, '_, '_> {
         self.lookups.iter().any(|lookup| at <= lookup.at && (is_any_host || lookup.hosts.contains(host)))
     }
 
-    /// Returns the first time after its lookup at which a consulted host stored or refused the write.
-    pub(super) fn arrival(&self) -> Option<(String, Duration, Option<usize>)> {
+    pub(super) fn arrival(&self) -> Option<Arrival> {
+        let arrival = |host: &str, at, parents, is_refused| {
+            let message = self.scene.messages.trigger(parents).map(|message| message.position);
+            Arrival { host: host.to_owned(), at, message, is_refused }
+        };
         let unseen = self.holdings.iter().filter(|holding| !holding.is_found_by(self.lookups));
-        let stored = unseen.map(|holding| (holding.replica.name.as_str(), holding.period.start, holding.stored_by));
+        let stored =
+            unseen.map(|holding| arrival(&holding.replica.name, holding.period.start, holding.stored_by, false));
         let refusals = self.scene.context.storage().rejections.iter().filter(|refusal| self.write.is(&refusal.offered));
-        let arrivals = stored.chain(refusals.map(|refusal| (&*refusal.node, refusal.at, refusal.parents)));
+        let arrivals = stored.chain(refusals.map(|refusal| arrival(&refusal.node, refusal.at, refusal.parents, true)));
 
-        let is_late = |host, at| self.lookups.iter().any(|lookup| lookup.hosts[0] == host && lookup.at <= at);
-        let (host, at, parents) = arrivals.filter(|(host, at, _)| is_late(*host, *at)).min_by_key(|(_, at, _)| *at)?;
-        Some((host.to_owned(), at, self.scene.messages.trigger(parents).map(|message| message.position)))
+        let is_late =
+            |own: &Arrival| self.lookups.iter().any(|lookup| lookup.hosts[0] == own.host && lookup.at <= own.at);
+        arrivals.filter(is_late).min_by_key(|arrival| arrival.at)
     }
 
     /// Returns the last event before `limit` in which a host gave up a copy that it did not get back before the lookups.

@@ -59,7 +59,8 @@ impl<'r> MissedWrite<'r> {
         let is_replaced = |write: &Operation<'_>| replacement.is_some_and(|replacement| precedes(write, replacement));
         let may_be_deleted = |write: &Operation<'_>| {
             let is_between = |delete: &Operation<'_>| !precedes(delete, write) && !precedes(culprit, delete);
-            seen.is_nil() && operations.iter().any(|other| other.f() == "delete" && is_between(other))
+            seen.is_nil()
+                && operations.iter().any(|other| other.f() == "delete" && !only_observes(other) && is_between(other))
         };
         let candidates =
             operations.iter().filter(|write| !is_replaced(write) && !may_be_deleted(write)).filter_map(|&write| {
@@ -82,8 +83,11 @@ impl<'r> MissedWrite<'r> {
             return false;
         };
         let is_source = |other: &&Operation<'_>| {
-            let writes_seen =
-                if seen.is_nil() { other.f() == "delete" } else { written_value(other) == Some(text(seen)) };
+            let writes_seen = if seen.is_nil() {
+                other.f() == "delete" && !only_observes(other)
+            } else {
+                written_value(other) == Some(text(seen))
+            };
             writes_seen && other.invocation.key == self.write.invocation.key && !precedes(&self.observer, other)
         };
         let sources: Vec<&Operation<'_>> = context.operations.iter().filter(is_source).collect();

@@ -186,7 +186,7 @@ impl<'s, 'r> Scene<'s, 'r> {
             Some(("version", _)) => false,
             Some(("redirects", _)) => self.is_about_counts,
             Some(("link", _)) => !self.is_about_counts,
-            Some(("lock", _)) => !self.missed.as_ref().is_some_and(|missed| missed.value.contains("://")),
+            Some(("lock" | "token", _)) => !self.missed.as_ref().is_some_and(|missed| is_url(&missed.value)),
             _ => true,
         }
     }
@@ -304,8 +304,15 @@ fn reported_keys(context: &ReportContext<'_>, is_match: impl Fn(&str, &str) -> b
     matches.map(|(key, _)| client_key(key).to_owned()).collect()
 }
 
-/// Returns the keys under which the nodes store a write. The service chooses the key for an element of a set.
+/// Returns the keys under which the nodes store a write. The service chooses the key for an element of a set, and the
+/// link of a lock has another key than the lock.
 fn keys_of_write(context: &ReportContext<'_>, write: &MissedWrite<'_>) -> BTreeSet<String> {
-    let keys = reported_keys(context, |key, _| key == write.key || client_key(key) == write.key);
-    if keys.is_empty() { reported_keys(context, |_, value| value == write.value) } else { keys }
+    let by_name = reported_keys(context, |key, _| key == write.key || client_key(key) == write.key);
+    let by_value = reported_keys(context, |_, value| value == write.value);
+    let is_elsewhere = is_url(&write.value) && !by_value.is_empty() && by_value.is_disjoint(&by_name);
+    if by_name.is_empty() || is_elsewhere { by_value } else { by_name }
+}
+
+fn is_url(value: &str) -> bool {
+    value.contains("://")
 }

@@ -337,7 +337,7 @@ impl Builder<'_, '_> {
         let start = bar.period.start;
         let since =
             miss.write.operation().and_then(|index| self.context.operation(index)).map(|write| write.invocation.time);
-        let is_arrival = miss.arrival.as_ref().is_some_and(|(host, at, _)| *host == lane.name && *at == start);
+        let is_arrival = miss.arrival.as_ref().is_some_and(|arrival| arrival.host == lane.name && arrival.at == start);
         is_arrival
             || bar.kind != BarKind::Role && miss.involves(&lane.name) && since <= Some(start) && start <= miss.time()
     }

@@ -61,14 +61,20 @@ pub(super) fn message(account: &Account<'_>, names: &ValueNames, message: &Cause
     };
 
     // A host with a log stores a value when it learns of the commit, and that message does not carry the value.
-    let copies = account.replicas.iter().filter(|replica| replica.log.is_empty()).flat_map(|replica| &replica.copies);
-    let stored = copies
-        .filter(|copy| account.lineage.trigger(copy.stored_by).is_some_and(|own| own.position == message.position));
+    let mut stored = Vec::new();
+    for copies in account.replicas.iter().filter(|replica| replica.log.is_empty()).map(|replica| &replica.copies) {
+        let is_cause = |parents| account.lineage.trigger(parents).is_some_and(|own| own.position == message.position);
+        for (position, copy) in copies.iter().enumerate().filter(|(_, copy)| is_cause(copy.stored_by)) {
+            // A merge can keep the receiver's own value, and add the message's value as a sibling.
+            let is_new = |text: &&String| copies[..position].last().is_none_or(|earlier| earlier.value.text != **text);
+            stored.extend([&copy.value.text].into_iter().chain(&copy.value.siblings).find(is_new));
+        }
+    }
     let refused = account.facts.iter().find_map(|fact| match &fact.kind {
         FactKind::Rejected { offered, .. } if fact.messages.contains(&message.position) => Some(offered),
         _ => None,
     });
-    let value = refused.into_iter().chain(stored.map(|copy| &copy.value)).find_map(|value| names.get(&value.text));
+    let value = refused.map(|value| &value.text).into_iter().chain(stored).find_map(|text| names.get(text));
 
     let mut parts = vec![kind];
     parts.extend(value.map(|named| named.name.to_owned()));
