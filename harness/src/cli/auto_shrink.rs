@@ -23,7 +23,7 @@ use crate::shrink::{Options, ShrinkError, ShrinkResult, Size, search_limits, shr
 const REAL_PROGRAM_BUDGET: Duration = Duration::from_secs(30);
 
 /// The most runs that are shrunk for one kind of failure, in the hope of a small example.
-const MAX_RUNS_PER_FINDING: usize = 3;
+pub(super) const MAX_RUNS_PER_FINDING: usize = 3;
 
 /// A shrunk run and the location of its files.
 pub(super) struct ShrunkRun {

@@ -283,7 +283,7 @@ impl Batch<'_> {
     fn run_seeds(&self) -> SeedResults {
         let bar = progress_bar(self.seed_count());
         let mut finished_runs = Vec::new();
-        let mut seen_signatures = BTreeSet::new();
+        let mut kept_signatures = Vec::new();
         let mut table = RunsTable::default();
         let mut error_count = 0;
         let mut fatal_errors = BTreeSet::new();
@@ -293,10 +293,12 @@ impl Batch<'_> {
             let (message, should_continue) = match result {
                 Ok(mut run) => {
                     let signatures = Signature::from_results(&run.case, &run.results);
-                    if signatures.iter().all(|signature| seen_signatures.contains(signature)) {
+                    let count = |signature| kept_signatures.iter().filter(|kept| *kept == signature).count();
+                    if signatures.iter().all(|signature| count(signature) >= auto_shrink::MAX_RUNS_PER_FINDING) {
                         run.failure = None;
+                    } else {
+                        kept_signatures.extend(signatures);
                     }
-                    seen_signatures.extend(signatures);
 
                     if run.case.seed != seed {
                         let note = format!("Seed {seed} tested too little, so seed {} replaces it.", run.case.seed);

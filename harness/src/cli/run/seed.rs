@@ -18,6 +18,7 @@ use crate::judge::misconfiguration_hint::misconfiguration_hint;
 use crate::judge::{Overall, Results};
 use crate::pipeline::Trial;
 use crate::plan::case::Case;
+use crate::report::Report;
 use crate::simulate::{ProgramError, SimulationError, UnfinishedRun};
 use crate::untrusted::escape_for_terminal;
 
@@ -50,14 +51,16 @@ pub(in crate::cli) struct FinishedRun {
     pub(in crate::cli) dir: PathBuf,
     pub(super) outcome: RunOutcome,
     pub(super) coverage: Coverage,
+    /// The anomaly in the title of the report.
+    pub(super) anomaly_name: Option<String>,
     /// The share of the main phase's operations that succeeded.
     pub(super) success_percent: usize,
     pub(in crate::cli) longest_pause: Duration,
     /// A troubleshooting hint, if the history suggests that the test is misconfigured.
     pub(in crate::cli) hint: Option<&'static str>,
     pub(in crate::cli) notes: ProgramNotes,
-    /// The complete run, retained only if it is the first run with one of its findings. It is used for shrinking and
-    /// for the summary.
+    /// The complete run, retained only if it is among the first runs with one of its findings. It is used for shrinking
+    /// and for the summary.
     pub(in crate::cli) failure: Option<(Trial, Analysis)>,
 }
 
@@ -85,6 +88,7 @@ impl Batch<'_> {
         // The clients of a design in the registry are known to work.
         let may_be_misconfigured = trial.results.was_checked() && !trial.case.settings().has_known_design;
         let hint = if may_be_misconfigured { misconfiguration_hint(&trial.recording.history) } else { None };
+        let has_failed = !trial.signatures().is_empty();
         Ok(FinishedRun {
             case: trial.case.clone(),
             results: trial.results.clone(),
@@ -92,11 +96,12 @@ impl Batch<'_> {
             dir,
             outcome: RunOutcome::Judged(RunSummary::from_trial(&trial)),
             coverage: Coverage::from_run(&trial.case, &trial.recording),
+            anomaly_name: has_failed.then(|| Report::of_trial(&trial).anomaly_name(&analysis)).flatten(),
             success_percent,
             longest_pause,
             hint,
             notes: ProgramNotes::collect(&trial, &self.source),
-            failure: if trial.signatures().is_empty() { None } else { Some((trial, analysis)) },
+            failure: has_failed.then_some((trial, analysis)),
         })
     }
 }

@@ -13,7 +13,6 @@ use crate::judge::{Overall, total_operations};
 use crate::plan::Config;
 use crate::plan::case::Case;
 use crate::recording::log;
-use crate::report::Report;
 use crate::report::formatting::format_duration;
 use crate::untrusted::sanitize;
 
@@ -77,9 +76,8 @@ fn print_text(run: &FinishedRun, layout: Layout) {
         return;
     }
 
-    let anomaly = run.failure.as_ref().and_then(|(trial, analysis)| Report::of_trial(trial).anomaly_name(analysis));
-    let subject = match anomaly {
-        Some(name) => name,
+    let subject = match &run.anomaly_name {
+        Some(name) => name.clone(),
         None if run.assessment.guarantees().is_empty() => "no guarantee was checked".to_owned(),
         None => assessment_text::guarantees(&run.assessment),
     };
