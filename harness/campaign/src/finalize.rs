@@ -149,6 +149,7 @@ impl Finalizer<'_> {
             if self.shard_dirs.is_empty() && (spec.budget_seconds.is_some() || interruption_reason.is_some()) {
                 session.elapsed_ms = Some(to_millis(self.clock.elapsed()));
             }
+            session.runs = outcome.runs.runs();
             session.write(dir)?;
         }
         let assessments = Assessments::read(dir)?;

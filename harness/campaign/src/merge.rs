@@ -67,7 +67,9 @@ pub fn merge(
     };
     let regressions = collect_regressions(&loaded_shards, &spec, &mut gaps);
     let mut session = usable_shards.iter().filter_map(|dir| Session::read(dir)).reduce(|all, one| all.merge(&one));
-    if let Some(session) = session.as_mut().filter(|_| !gaps.shards.is_empty()) {
+    if let Some(session) = session.as_mut().filter(|session| {
+        !gaps.shards.is_empty() || !gaps.cut_short.is_empty() && session.ending != Ending::Interrupted
+    }) {
         session.ending = Ending::Unknown;
     }
     let clock = BudgetClock::new(&spec);
@@ -168,18 +170,12 @@ fn collect_regressions(shards: &[ShardDir<'_>], spec: &Spec, gaps: &mut MissingP
     for (shard, dir) in shards {
         let path = dir.join(RESULTS_FILE);
         let is_first_shard = shard.index() == 1;
-        let outcome = untrusted::read_json::<Outcome>(&path);
 
-        // With a budget, only the shard's results tell how many runs its journal should have.
-        if let (Ok(outcome), Some(_)) = (&outcome, spec.budget_seconds) {
-            let mut run_count = 0;
-            journal::salvage(&dir.join(JOURNAL_FILE), |record| run_count += u64::from(!record.canary));
-            if run_count < outcome.runs.runs() {
-                gaps.cut_short
-                    .push(format!("the journal of shard {shard} has {run_count} of {} runs", outcome.runs.runs()));
-            }
-        }
-        match outcome {
+        let mut run_count = 0;
+        journal::salvage(&dir.join(JOURNAL_FILE), |record| run_count += u64::from(!record.canary));
+        gaps.cut_short.extend(Session::read(dir).and_then(|session| session.describe_missing_runs(dir, run_count)));
+
+        match untrusted::read_json::<Outcome>(&path) {
             Ok(outcome) if is_first_shard => regressions = outcome.regressions,
             Err(_) if is_first_shard => {
                 gaps.cut_short

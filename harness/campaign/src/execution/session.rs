@@ -5,7 +5,7 @@ use std::time::Duration;
 
 use serde::{Deserialize, Serialize};
 
-use super::directory::{self, SESSION_FILE};
+use super::directory::{self, JOURNAL_FILE, SESSION_FILE};
 use crate::specification::spec::Spec;
 use crate::{CampaignError, untrusted};
 
@@ -22,6 +22,8 @@ pub(crate) struct Session {
     /// A finished campaign without a budget has none, because its files must be the same on every machine.
     pub(crate) elapsed_ms: Option<u64>,
     pub(crate) ending: Ending,
+    /// The number of runs in the journal when the campaign ended. A shorter journal is damaged.
+    pub(crate) runs: u64,
 }
 
 /// The reason that no further run started.
@@ -54,6 +56,12 @@ impl Session {
         Session { elapsed_ms: self.elapsed_ms.max(other.elapsed_ms), ending: self.ending.max(other.ending), ..self }
     }
 
+    /// Returns a message if the journal in `dir`, which has `run_count` runs, has lost some.
+    pub(crate) fn describe_missing_runs(&self, dir: &Path, run_count: u64) -> Option<String> {
+        (run_count < self.runs)
+            .then(|| format!("{} has {run_count} of {} runs", dir.join(JOURNAL_FILE).display(), self.runs))
+    }
+
     /// Says what ended the campaign, and when.
     pub(crate) fn describe(&self, spec: &Spec) -> String {
         let format_seconds = |seconds| humantime::format_duration(Duration::from_secs(seconds));
@@ -65,7 +73,7 @@ impl Session {
             }
             Ending::FirstFailure => "--fail-fast stopped the campaign".to_owned(),
             Ending::Interrupted => "the campaign was interrupted".to_owned(),
-            Ending::Unknown => "a shard was killed or is missing".to_owned(),
+            Ending::Unknown => "a shard was killed, or its files are missing or damaged".to_owned(),
         };
         let Some(elapsed_ms) = self.elapsed_ms else { return reason };
         format!("{reason}; {} of wall-clock time elapsed", format_seconds(elapsed_ms.div_ceil(1000)))

@@ -80,11 +80,12 @@ impl EarlierCampaign {
         Ok(earlier)
     }
 
-    /// Like [`Self::read`], but also accepts the directory of an unfinished campaign.
+    /// Like [`Self::read`], but also accepts the directory of an unfinished or damaged campaign.
     pub(crate) fn read_baseline(path: &Path) -> Result<EarlierCampaign, CampaignError> {
-        let is_unfinished = path.join(JOURNAL_FILE).exists() && !path.join(RESULTS_FILE).exists();
-        let recovered = is_unfinished.then(|| EarlierCampaign::from_series(None, &with_archives(path))).flatten();
-        recovered.map_or_else(|| EarlierCampaign::read(path), Ok)
+        EarlierCampaign::read(path).or_else(|error| {
+            let has_journal = path.join(JOURNAL_FILE).exists();
+            has_journal.then(|| EarlierCampaign::from_series(None, &with_archives(path))).flatten().ok_or(error)
+        })
     }
 
     /// Returns what the campaign in `dir` inherits from `baseline`, and from the unfinished campaigns in its own location
@@ -139,10 +140,14 @@ impl EarlierCampaign {
 
         let titles = titles_by_signature(&findings);
         let warning = format!(
-            "the earlier campaign in {} {problem}; it completed {}{}, and this campaign takes over {}",
+            "the earlier campaign in {} {problem}; it completed {}{}{}, and this campaign takes over {}",
             dir.display(),
             format_count(runs.runs(), "run"),
             spec.as_ref().map(describe_scope).unwrap_or_default(),
+            match runs.hung + runs.out_of_memory + runs.aborted {
+                0 => String::new(),
+                count => format!(", of which {count} hung, aborted or ran out of memory"),
+            },
             if titles.is_empty() { "no finding from it".to_owned() } else { format_list(&titles) },
         );
         self.warnings.push(untrusted::sanitize(&warning, MAX_MESSAGE_CHARS));

@@ -7,8 +7,9 @@ use std::path::Path;
 use super::finding::Finding;
 use super::grouping::{MAX_SHRUNK_RUNS, PendingFinding};
 use super::tally::Tally;
-use crate::execution::directory::{FINDING_FILE, JOURNAL_FILE};
-use crate::execution::journal::{self, JournalError};
+use crate::execution::directory::{FINDING_FILE, JOURNAL_FILE, RESULTS_FILE};
+use crate::execution::journal::{self};
+use crate::execution::session::Session;
 use crate::untrusted;
 
 /// What remains of a campaign.
@@ -18,7 +19,7 @@ pub(super) struct Remains {
     /// The triggers of the campaign's own findings, and of the findings that it carried over.
     pub(super) findings: Vec<Finding>,
     /// The first damage in the journal. It may hide a failed run.
-    pub(super) journal_error: Option<JournalError>,
+    pub(super) journal_error: Option<String>,
 }
 
 impl Remains {
@@ -32,7 +33,12 @@ impl Remains {
                 remains.add(&run);
             }
         });
-        Remains { journal_error, ..remains }
+        let missing_runs = || match Session::read(dir) {
+            Some(session) => session.describe_missing_runs(dir, remains.runs.runs()),
+            None => (dir.join(RESULTS_FILE).exists() && remains.runs.runs() == 0)
+                .then(|| format!("{JOURNAL_FILE} has no runs")),
+        };
+        Remains { journal_error: journal_error.map(|error| error.to_string()).or_else(missing_runs), ..remains }
     }
 
     /// Adds a failed run, unless a known trigger explains it.

@@ -18,6 +18,9 @@ use crate::config::ProgramCluster;
 use crate::plan::{Config, default_mix, to_millis};
 use crate::registry::Registry;
 
+/// The most operations that fit in one MiB of a worker's memory. Most systems need twice as much.
+const MAX_OPERATIONS_PER_MIB: u64 = 512;
+
 /// The value of the `what` field, which identifies the file type of `campaign.json`.
 pub const FILE_TYPE: &str = "netsplit campaign";
 
@@ -163,7 +166,13 @@ impl Spec {
             return Err(config_error(&format_args!("no scenarios to run: {reason}")));
         };
         // An error in one plan would affect every plan, so report it before the campaign starts.
-        spec.run_params(cell, first_seed).generate_case(registry).map_err(|error| config_error(&error))?;
+        let case = spec.run_params(cell, first_seed).generate_case(registry).map_err(|error| config_error(&error))?;
+        let needed_mib = case.scripts.iter().map(Vec::len).sum::<usize>() as u64 / MAX_OPERATIONS_PER_MIB;
+        if needed_mib > spec.limits.memory_mib {
+            return Err(config_error(&format_args!(
+                "a run needs at least {needed_mib} MiB; raise --memory, or lower --duration or --rate"
+            )));
+        }
 
         spec.canary_runs = options.canary_runs.unwrap_or_else(|| spec.default_canary_runs());
         Ok((spec, scenarios.left_out))

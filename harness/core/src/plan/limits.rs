@@ -55,7 +55,7 @@ pub(super) fn check_config(config: &Config, registry: &Registry) -> Result<(), B
 
     let operation_count = u64::from(config.rate) * length_ms / 1000;
     check_range(
-        "the number of operations (rate × duration, at 4 kB of memory each)",
+        "the number of operations (--rate × --duration, at 4 kB of memory each)",
         operation_count,
         0,
         MAX_GENERATED_OPERATIONS,
