@@ -14,7 +14,7 @@ pub use crate::builtin::{NEMESES, WORKLOADS};
 use crate::builtin::{NEMESIS_ENTRIES, NemesisEntry};
 use crate::config::built_in::BuiltInServer;
 use crate::config::{ProgramCluster, drills, plugin};
-use crate::deployment::{self, Deployment, NodeKind};
+use crate::deployment::{self, NodeKind};
 use crate::hooks::Hooks;
 use crate::model::Model;
 pub use crate::suggestions::UnknownNameError;
@@ -190,12 +190,6 @@ impl Registry {
     #[doc(hidden)]
     pub fn node_kind(&self) -> Box<dyn NodeKind + '_> {
         deployment::node_kind(self.cluster())
-    }
-
-    /// Returns the deployment that plans the runs of this registry's systems.
-    #[doc(hidden)]
-    pub fn deployment(&self) -> &'static dyn Deployment {
-        deployment::select(self.cluster().is_some())
     }
 
     /// Returns the built-in configurations for well-known servers, which can be run by name.

@@ -36,9 +36,7 @@ fn import_graph(directory: &str) -> ImportGraph {
         let is_test = relative_path.split('/').any(|part| part == "tests");
         let top_module = relative_path.split('/').next().expect("a path has a part").to_owned();
         // `compat` holds only aliases. Other modules re-export these aliases, but do not depend on them.
-        // The core's stages call the trait `Deployment`, whose signatures in turn name the types of every stage.
-        let is_interface = directory == "core" && relative_path == "deployment/mod";
-        if !is_test && !is_interface && !["lib", "main", "compat"].contains(&top_module.as_str()) {
+        if !is_test && !["lib", "main", "compat"].contains(&top_module.as_str()) {
             let text = fs::read_to_string(&path).expect("source is text");
             imports.entry(top_module).or_default().extend(imported_modules(&text));
         }
@@ -119,15 +117,24 @@ fn each_stage_of_a_campaign_uses_only_earlier_stages() {
 }
 
 #[test]
+fn each_module_of_the_core_uses_only_earlier_modules() {
+    let helpers = ["commits", "fuzz", "notice", "output_dir", "real_duration", "text"];
+    let data = ["model", "system_name", "recording", "deployment"];
+    let systems = ["builtin", "hooks", "variant", "design", "registry", "settings"];
+    let stages = ["plan", "selection", "rerun_command", "simulate", "judge", "pause", "trial", "capsule", "run_files"];
+    let drivers = ["pipeline", "exhaustive", "shrink", "regressions"];
+    let imports = import_graph("core");
+    assert!(imports["plan"].contains("deployment"), "{imports:?}");
+
+    assert_one_way_order(&imports, &[&helpers[..], &data, &systems, &stages, &drivers].concat());
+}
+
+#[test]
 fn module_imports_have_no_cycles() {
-    let (facade_imports, core_imports) = (import_graph("."), import_graph("core"));
-    assert!(
-        facade_imports["cli"].contains("plan") && core_imports["plan"].contains("deployment"),
-        "{facade_imports:?} {core_imports:?}"
-    );
+    let facade_imports = import_graph(".");
+    assert!(facade_imports["cli"].contains("plan"), "{facade_imports:?}");
     for mut remaining_modules in [
         facade_imports,
-        core_imports,
         import_graph("programs"),
         import_graph("programs/host"),
         import_graph("compare"),

@@ -18,7 +18,6 @@ use self::provenance::{CapsuleFile, StoredCapsule};
 #[doc(hidden)]
 pub use self::secret_files::without_secret_files;
 use crate::config::{self, LATEST_FORMAT, ProgramDigests};
-use crate::deployment;
 use crate::judge::{Overall, Results};
 #[doc(hidden)]
 pub use crate::output_dir::latest::require_replaceable_latest;
@@ -304,7 +303,7 @@ impl Recording {
         if self.crashes().is_empty() {
             return self.log.clone();
         }
-        self.log.clone() + &deployment::configured().describe_crashes(self.crashes())
+        self.log.clone() + &config::plugin::program_support().describe_crashes(self.crashes())
     }
 }
 

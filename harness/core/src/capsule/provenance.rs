@@ -11,8 +11,8 @@ use std::path::Path;
 use serde::{Deserialize, Serialize};
 
 use super::{Bug, Capsule, MAX_CAPSULE_BYTES};
+use crate::config::plugin::program_support;
 use crate::config::{Behavior, ProgramDigests};
-use crate::deployment;
 use crate::judge::Overall;
 use crate::plan::Plan;
 use crate::recording::Recording;
@@ -147,7 +147,7 @@ impl Host {
             kernel: read("/proc/sys/kernel/osrelease").trim().to_owned(),
             cpu: field("model name").to_owned(),
             cpu_features: field("flags").split(' ').filter(is_feature).collect::<Vec<_>>().join(" "),
-            fixed_addresses: deployment::configured().has_fixed_addresses(),
+            fixed_addresses: program_support().has_fixed_addresses(),
         }
     }
 

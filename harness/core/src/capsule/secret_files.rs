@@ -3,14 +3,14 @@
 
 use std::path::Path;
 
+use crate::config::plugin::program_support;
 use crate::config::{ProgramCluster, ProgramDigests};
-use crate::deployment;
 
 /// Removes the digests of `.env`, of files such as `.env.local` and `web.env`, and of the files from which the
 /// project of `cluster` reads its settings and secrets.
 pub fn without_secret_files(mut digests: ProgramDigests, cluster: Option<&ProgramCluster>) -> ProgramDigests {
     let Some(cluster) = cluster else { return digests };
-    let input_files = deployment::configured().settings_files(cluster);
+    let input_files = program_support().settings_files(cluster);
     let input_files: Vec<_> = input_files.iter().filter_map(|file| file.canonicalize().ok()).collect();
 
     let dir = cluster.config_dir();

@@ -57,7 +57,7 @@ use serde::{Deserialize, Serialize};
 pub use crate::judge::effects::Effect;
 use crate::judge::effects::measure_effects;
 use crate::judge::experiment::Experiment;
-pub use crate::judge::run::{Run, run_checkers};
+pub use crate::judge::run::{JUDGE, Judge, Run, run_checkers};
 pub use crate::judge::signature::Signature;
 use crate::judge::sources::CommonSources;
 use crate::plan::case::Case;
@@ -158,7 +158,7 @@ impl Results {
         let effects = measure_effects(run.case, recording);
 
         let common = CommonSources::new(run, recording, verdicts, &effects);
-        let judgment = precedence::judge(&*run.case.deployment().sources(common));
+        let judgment = precedence::judge(&*run::judge(run.case).sources(common));
 
         let fault_windows: Vec<_> = effects.iter().map(Effect::window).collect();
         let sends = recording.record.messages.iter().filter(|message| message.what == MessageEvent::Send);

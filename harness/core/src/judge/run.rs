@@ -1,5 +1,7 @@
 //! Holds the facts and the contract of one run, and runs its checkers.
 
+use std::borrow::Cow;
+
 use netsplit_checker::facts::{Checked, Facts, HistoryChecks, Schema};
 use netsplit_checker::finding::Finding;
 use netsplit_checker::history::lint;
@@ -12,8 +14,11 @@ use netsplit_workloads::quiet::covers_whole_api;
 use super::availability::{MainPhase, find_shortfall};
 use super::contract::Contract;
 use super::decide::{Decision, Outcome, decide};
+use super::precedence::Sources;
+use super::sources::CommonSources;
 use super::{CheckerResult, Results, durability, surviving_copies};
 use crate::config::application::action_record::is_response;
+use crate::deployment::{Simulated, Slot};
 use crate::model::Model;
 use crate::plan::case::Case;
 use crate::recording::Recording;
@@ -105,11 +110,11 @@ impl<'r> Run<'r> {
         checked
     }
 
-    /// Returns the checkers of `model`: those of the deployment, and the one for the quiet phase.
+    /// Returns the checkers of `model`: those of the workload, and the one for the quiet phase.
     pub(super) fn checks_of(&self, model: Model) -> HistoryChecks<'r> {
         let Run { case, contract, facts, .. } = self;
         let chosen = if model == contract.model { case.model() } else { Some(model) };
-        let mut checks = case.deployment().history_checks(self, chosen);
+        let mut checks = judge(case).history_checks(self, chosen);
 
         let has_quiet_phase =
             covers_whole_api(case.workload.name) && facts.operations.iter().any(|operation| is_quiet(operation.f()));
@@ -131,6 +136,33 @@ impl<'r> Run<'r> {
     pub(super) fn decide(&self, model: Model, verdict: &Verdict) -> Decision {
         decide(&self.contract, &self.facts, self.shortfall.as_deref(), model, verdict)
     }
+}
+
+/// Chooses the checkers and the other sources of findings for a run.
+pub trait Judge: Sync {
+    /// Returns the checkers of the `chosen` model, or else of the system's claim.
+    fn history_checks<'h>(&self, run: &Run<'h>, chosen: Option<Model>) -> HistoryChecks<'h>;
+
+    /// Returns the sources of findings, given those that every run has.
+    fn sources<'r>(&self, common: CommonSources<'r>) -> Box<dyn Sources + 'r>;
+}
+
+impl Judge for Simulated {
+    fn history_checks<'h>(&self, run: &Run<'h>, chosen: Option<Model>) -> HistoryChecks<'h> {
+        let checkers = run.guarantee(chosen).map(|guarantee| run.case.checkers(guarantee, run.errors));
+        HistoryChecks { history: Cow::Borrowed(run.history), checkers: checkers.unwrap_or_default() }
+    }
+
+    fn sources<'r>(&self, common: CommonSources<'r>) -> Box<dyn Sources + 'r> {
+        Box::new(common)
+    }
+}
+
+/// The judge of real programs.
+pub static JUDGE: Slot<dyn Judge> = Slot::empty();
+
+pub(super) fn judge(case: &Case) -> &'static dyn Judge {
+    JUDGE.select(case.has_real_programs(), &Simulated)
 }
 
 /// Returns how to read the `history` of a run of `case`.

@@ -42,7 +42,7 @@ impl Sources for CommonSources<'_> {
             Source::Timeouts => results(main_phase.timeout_finding(case.latency_advice().as_deref())),
             Source::IdleFaults => self.idle_faults(),
             Source::MissingEvidence => Vec::from_iter(self.missing_evidence.clone()),
-            // The other sources belong to the deployment for real programs.
+            // The other sources apply only to real programs.
             _ => Vec::new(),
         }
     }

@@ -19,10 +19,11 @@ use netsplit_workloads::{Client, ConsistencyGuarantee, Workload};
 use crate::config::ProgramCluster;
 use crate::config::application::faults::find_undefined_name;
 use crate::config::plugin::require_plugin;
-use crate::deployment::{self, ClientRun, Deployment, NodeKind, Settings};
+use crate::deployment::{self, ClientRun, NodeKind, Settings};
 use crate::hooks::{Hooks, Threshold};
 use crate::model::{self, Model};
 use crate::plan::disks::NormalDisks;
+use crate::plan::faults::planner;
 use crate::plan::generate::generate_plan;
 use crate::plan::latency::scale_for_timeout;
 use crate::plan::{BadConfig, Config, DEFAULT_SYNC_LATENCY, Plan, limits};
@@ -65,7 +66,7 @@ impl Case {
     pub fn generate(seed: u64, config: &Config, registry: &Registry) -> Result<Case, BadConfig> {
         let plan = generate_plan(seed, config, registry)?;
         let case = Case::from_plan(plan, registry)?;
-        registry.deployment().finish_case(case)
+        planner(registry).finish_case(case)
     }
 
     /// Validates a plan from any source. Fails if the plan cannot be run or exceeds the limits.
@@ -113,13 +114,8 @@ impl Case {
         timeout.map_or_else(|| self.timeout_scale(), |timeout| scale_for_timeout(timeout, &self.latencies))
     }
 
-    /// Returns the deployment that runs, judges and shrinks the case.
-    #[doc(hidden)]
-    pub fn deployment(&self) -> &'static dyn Deployment {
-        deployment::select(self.has_real_programs())
-    }
-
-    fn has_real_programs(&self) -> bool {
+    /// Returns whether a node or Redis is a real program.
+    pub(crate) fn has_real_programs(&self) -> bool {
         self.plan.cluster.is_some() || self.system.redis.is_some() && self.redis == super::RedisKind::Server
     }
 

@@ -19,11 +19,49 @@ use netsplit_runtime::system::System;
 use rand::seq::IndexedRandom;
 use rand_chacha::ChaCha8Rng;
 
+use super::case::Case;
+use super::default_mix::ScenarioLoad;
 use super::{BadConfig, Config, to_millis};
+use crate::deployment::{Simulated, Slot};
 use crate::registry::Registry;
 
 /// Ends the search for a swarm with faults, which a system that claims no faults never gets.
 const MAX_SWARM_DRAWS: usize = 100;
+
+/// Plans the faults of a run. Rust nodes have no lists of scenarios, so they keep the provided methods.
+pub trait Planner: Sync {
+    /// Generates the faults of a plan.
+    fn generate_faults(&self, request: FaultRequest<'_>) -> Result<GeneratedFaults, BadConfig>;
+
+    /// Returns the load that suits the faults of `seed`, if `nemeses` stands for a list of scenarios.
+    fn scenario_load(&self, _: &Registry, _: &System, _seed: u64, _nemeses: &str) -> Option<ScenarioLoad> {
+        None
+    }
+
+    /// Returns the number of seeds that cover every scenario, if the faults of the case are one of a list of scenarios.
+    fn count_scenarios(&self, _: &Case) -> Option<u64> {
+        None
+    }
+
+    /// Makes the last changes to a generated case, for scenarios that plan their requests and faults together.
+    fn finish_case(&self, case: Case) -> Result<Case, BadConfig> {
+        Ok(case)
+    }
+}
+
+impl Planner for Simulated {
+    fn generate_faults(&self, request: FaultRequest<'_>) -> Result<GeneratedFaults, BadConfig> {
+        request.reject_configured_nemeses()?;
+        Ok(request.generate(request.config.time_limit, None))
+    }
+}
+
+/// The planner for real programs.
+pub static PLANNER: Slot<dyn Planner> = Slot::empty();
+
+pub(crate) fn planner(registry: &Registry) -> &'static dyn Planner {
+    PLANNER.select(registry.cluster().is_some(), &Simulated)
+}
 
 /// The faults generated for a plan.
 pub struct GeneratedFaults {

@@ -18,7 +18,7 @@ use std::time::Duration;
 
 use super::case::build_cluster;
 use super::default_mix::{describe_untestable_model, is_example};
-use super::faults::FaultRequest;
+use super::faults::{FaultRequest, planner};
 use super::latency::{required_timeout_scale, scale_for_timeout};
 use super::{BadConfig, Config, Latency, Plan, limits, setup_clients, to_millis};
 use crate::config::LATEST_FORMAT;
@@ -71,7 +71,7 @@ pub(super) fn generate_plan(seed: u64, config: &Config, registry: &Registry) -> 
     timing.settle_time += generator.catch_up_time(&nemesis, &scripts);
 
     let request = FaultRequest::new(seed, config, variant.system, cluster, registry)?;
-    let faults = registry.deployment().generate_faults(request)?;
+    let faults = planner(registry).generate_faults(request)?;
 
     let mut plan = Plan {
         format: LATEST_FORMAT,

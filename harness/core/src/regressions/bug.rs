@@ -15,9 +15,9 @@ use netsplit_checker::formats::{self, Format};
 use netsplit_checker::{Event, Evidence, History, Operation};
 use netsplit_workloads::Op;
 
+use super::PROJECTS;
 use crate::capsule::{Bug, Capsule, RequiredOperation};
 use crate::config::application::action_record::{ActionRecord, PlannedAction, is_response};
-use crate::deployment;
 use crate::judge::signature::Signature;
 use crate::judge::{Effect, Overall, Results};
 use crate::pipeline::Trial;
@@ -169,9 +169,7 @@ impl Bug {
     /// Returns what the rule or the assertion that the bug breaks could see in `trial`.
     pub(super) fn rule_status(&self, trial: &Trial) -> RuleStatus {
         match &self.signature {
-            Some(signature) if trial.case.plan.cluster.is_some() => {
-                deployment::configured().rule_status(trial, signature)
-            }
+            Some(signature) if trial.case.plan.cluster.is_some() => PROJECTS.get().rule_status(trial, signature),
             _ => RuleStatus::default(),
         }
     }

@@ -2,11 +2,10 @@
 
 use std::path::Path;
 
-use super::RegressionStatus;
+use super::{PROJECTS, RegressionStatus};
 use crate::capsule::{Capsule, CapsuleError};
 use crate::config::ProgramCluster;
 use crate::config::nodes::CLIENT_FACING_PREFIX;
-use crate::deployment;
 use crate::plan::Plan;
 use crate::plan::case::Case;
 use crate::registry::Registry;
@@ -50,7 +49,7 @@ pub fn load(file: &Path, registry: &Registry) -> Result<(Capsule, Case), LoadErr
     })?;
 
     if capsule.plan.cluster.as_ref().is_some_and(|cluster| cluster.file.is_some()) {
-        let case = deployment::configured().update_test(file, &capsule, registry)?;
+        let case = PROJECTS.get().update_test(file, &capsule, registry)?;
         return Ok((capsule, case));
     }
 

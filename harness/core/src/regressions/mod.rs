@@ -28,9 +28,11 @@ pub use crate::capsule::{Bug, RequiredOperation};
 use crate::capsule::{Capsule, read_system_and_workload};
 #[doc(hidden)]
 pub use crate::compat::in_regressions::*;
+use crate::deployment::Slot;
 use crate::judge::signature::Signature;
 use crate::output_dir::parent_dir;
 use crate::pipeline::Trial;
+use crate::plan::case::Case;
 use crate::registry::Registry;
 use bug::read_from_run_dir;
 #[doc(hidden)]
@@ -39,6 +41,18 @@ pub use bug::{BugTrigger, RuleStatus};
 pub use load::{LoadError, load};
 pub use replay::{ReplayResult, replay_with_variations};
 pub use variations::plan_variation;
+
+/// Applies regression tests to the configs of real programs.
+pub trait Projects: Sync {
+    /// Applies the faults and operations of `capsule`, which is stored in `file`, to the current config of its project.
+    fn update_test(&self, file: &Path, capsule: &Capsule, registry: &Registry) -> Result<Case, LoadError>;
+
+    /// Returns what the rule behind `signature` could see in `trial`.
+    fn rule_status(&self, trial: &Trial, signature: &Signature) -> RuleStatus;
+}
+
+/// The implementation of [`Projects`].
+pub static PROJECTS: Slot<dyn Projects> = Slot::empty();
 
 /// The default directory for a project's regression tests.
 pub const DEFAULT_DIR: &str = "netsplit-regressions";

@@ -32,6 +32,7 @@ use std::time::Duration;
 use netsplit_workloads::Workload;
 
 use crate::capsule::transcript::{Difference, render_transcript};
+use crate::deployment::Slot;
 use crate::judge::signature::Signature;
 use crate::pipeline::Trial;
 use crate::plan::case::Case;
@@ -40,6 +41,12 @@ use crate::simulate::SimulationError;
 use crate::simulate::dependencies::NONDETERMINISM_HINT;
 use crate::text::format_count;
 pub(crate) use oracle::Oracle;
+
+/// A function that applies shrinking passes until the plan stops getting smaller.
+type Passes = dyn Fn(&mut Search<'_>) -> Result<(), SimulationError> + Sync;
+
+/// The passes for real programs, which need fewer runs.
+pub static PASSES: Slot<Passes> = Slot::empty();
 
 /// The number of operations that a reader can follow at a glance.
 pub const READABLE_OPERATIONS: usize = 5;
@@ -199,10 +206,11 @@ pub fn shrink_if(
     max_work: u64,
     condition: Box<dyn Fn(&Trial) -> bool + Sync>,
 ) -> Result<ShrinkResult, ShrinkError> {
-    let deployment = trial.case.deployment();
+    // Rust nodes are cheap to run even if their Redis is real.
+    let run_passes = PASSES.select(trial.case.settings().has_expensive_runs, &passes::run_until_minimal);
     let mut search = Search::new(trial, signature, options, max_work);
     search.oracle.condition = condition;
-    deployment.shrink(&mut search)?;
+    run_passes(&mut search)?;
 
     search.trial.results.experiments = experiments::confirm_faults(&mut search)?;
     for _ in 0..2 {

@@ -43,6 +43,7 @@ use netsplit_runtime::causes::MessageId;
 use netsplit_runtime::node::NodeError;
 use turmoil::Sim;
 
+use crate::deployment::{Simulated, Slot};
 use crate::plan::case::Case;
 use crate::plan::{CLIENTS, Plan};
 pub use crate::recording::{EarlyEnd, EarlyTermination, Exit, Recording, StuckNode, error_kinds, log};
@@ -52,22 +53,43 @@ use main_loop::Driver;
 pub use state::RunState;
 use watchdog::Watch;
 
+/// Executes cases.
+pub trait Simulator: Sync {
+    /// Executes a case on a new thread, so that no thread-local state leaks between runs. The run ends early if another
+    /// thread sets `cancel_flag`.
+    fn record(&self, case: &Case, mode: Mode, cancel_flag: &AtomicBool) -> Result<Recording, UnfinishedRun>;
+}
+
+impl Simulator for Simulated {
+    fn record(&self, case: &Case, mode: Mode, cancel_flag: &AtomicBool) -> Result<Recording, UnfinishedRun> {
+        Ok(record(case, mode, cancel_flag))
+    }
+}
+
+/// The simulator for real programs, which records everything in every mode.
+pub static SIMULATOR: Slot<dyn Simulator> = Slot::empty();
+
+fn simulator(case: &Case) -> &'static dyn Simulator {
+    SIMULATOR.select(case.has_real_programs(), &Simulated)
+}
+
 /// Runs a case on a dedicated thread, so that thread-local state never leaks between runs.
 pub fn run(case: &Case) -> Result<Recording, SimulationError> {
-    case.deployment().record(case, &AtomicBool::new(false)).map_err(|unfinished_run| unfinished_run.reason)
+    simulator(case).record(case, Mode::Full, &AtomicBool::new(false)).map_err(|unfinished_run| unfinished_run.reason)
 }
 
 /// Like [`run`], but may record only an *outline*: the history, the log of messages, and the hashes of their contents.
 ///
 /// That is enough for the verdict and the capsule. Only the report of a failure needs the rest, and a replay provides it.
 pub(crate) fn run_outline(case: &Case) -> Result<Recording, UnfinishedRun> {
-    case.deployment().record_outline(case)
+    simulator(case).record(case, Mode::Outline, &AtomicBool::new(false))
 }
 
 /// Like [`run`], but returns `None` as soon as another thread sets `cancel_flag`.
 #[doc(hidden)]
 pub fn run_unless_canceled(case: &Case, cancel_flag: &AtomicBool) -> Result<Option<Recording>, SimulationError> {
-    let recording = case.deployment().record(case, cancel_flag).map_err(|unfinished_run| unfinished_run.reason)?;
+    let recording =
+        simulator(case).record(case, Mode::Full, cancel_flag).map_err(|unfinished_run| unfinished_run.reason)?;
 
     if cancel_flag.load(Ordering::Relaxed) {
         return Ok(None);
@@ -95,15 +117,17 @@ fn run_thread() -> std::thread::Builder {
 
 /// What a simulation records or changes.
 #[derive(Clone, Copy)]
-pub(crate) enum Mode {
+pub enum Mode {
+    /// Records everything.
     Full,
+    /// Omits what only the report of a failure needs.
     Outline,
     /// The network never takes this message.
     Without(MessageId),
 }
 
 /// Executes a case whose hosts are all Rust code.
-pub(crate) fn record(case: &Case, mode: Mode, cancel_flag: &AtomicBool) -> Recording {
+fn record(case: &Case, mode: Mode, cancel_flag: &AtomicBool) -> Recording {
     let record = || {
         let case = case.clone();
         watchdog::watch(cancel_flag, watchdog::MAX_STEP_TIME, move |watch| {

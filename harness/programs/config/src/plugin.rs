@@ -3,12 +3,13 @@
 //! Released functions such as `Trial::run` take a plan and nothing else, so they must find the code for its config
 //! themselves. `netsplit-host` registers a [`ProgramPlugin`], and a build without that crate has none.
 
-use std::any::Any;
 use std::collections::{BTreeMap, BTreeSet};
+use std::path::{Path, PathBuf};
 use std::sync::Arc;
 use std::time::Duration;
 
 use futures::future::LocalBoxFuture;
+use netsplit_runtime::annotations::crashes::ProgramCrash;
 use netsplit_runtime::net::Net;
 use netsplit_runtime::system::System;
 use netsplit_workloads::{Op, Workload};
@@ -24,8 +25,8 @@ pub struct ProgramPlugin {
     pub config_support: &'static dyn ProgramSupport,
     /// The built-in servers.
     pub servers: &'static [BuiltInServer],
-    /// A `&'static dyn ConfiguredDeployment`. The core defines that trait, so this crate cannot name it.
-    pub deployment: &'static (dyn Any + Sync),
+    /// Gives each stage of the core its implementation for real programs. A repeated call has no effect.
+    pub fill_slots: fn(),
 }
 
 /// The operations on a config for real programs.
@@ -55,14 +56,20 @@ pub trait ProgramSupport: Sync {
     fn is_allowed(&self, cluster: &ProgramCluster) -> bool;
 
     /// Reads a config file and its Compose project.
-    fn read(&self, path: &std::path::Path) -> Result<ProgramCluster, String>;
+    fn read(&self, path: &Path) -> Result<ProgramCluster, String>;
 
     /// Reads the secrets and the values from the environment that the project of a config file has, each after its name.
     /// Returns `None` if the project cannot be read.
-    #[doc(hidden)]
-    fn read_external_values(&self, _path: &std::path::Path) -> Option<BTreeSet<(String, String)>> {
-        None
-    }
+    fn read_external_values(&self, path: &Path) -> Option<BTreeSet<(String, String)>>;
+
+    /// Returns the files that hold the settings and secrets of a project, or nothing if the project cannot be read.
+    fn settings_files(&self, cluster: &ProgramCluster) -> Vec<PathBuf>;
+
+    /// Returns whether programs get the same memory addresses in every run on this machine.
+    fn has_fixed_addresses(&self) -> bool;
+
+    /// Returns the section of `log.txt` that lists `crashes`.
+    fn describe_crashes(&self, crashes: &[ProgramCrash]) -> String;
 
     /// Generates the values of the actions in `ops` that `old_config` did not have or defined differently.
     fn update_values(&self, old_config: &ProgramCluster, config: &ProgramCluster, seed: u64, ops: Vec<&mut Op>);

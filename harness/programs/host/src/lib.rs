@@ -1,7 +1,7 @@
 //! Runs real programs as the nodes of a simulation.
 //!
-//! This crate is internal. It implements [`netsplit_core::deployment::Deployment`] in `deployment`, and its other
-//! modules have the names of the stages in the core that they extend.
+//! This crate is internal. `deployment` fills the [`Slot`](netsplit_core::deployment::Slot) of each stage in the core,
+//! and the other modules have the names of those stages.
 //!
 //! | Module | Purpose |
 //! |---|---|

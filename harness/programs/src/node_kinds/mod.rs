@@ -12,6 +12,7 @@ mod maelstrom;
 mod programs;
 
 use std::collections::{BTreeMap, BTreeSet};
+use std::path::{Path, PathBuf};
 use std::sync::Arc;
 use std::time::Duration;
 
@@ -20,6 +21,9 @@ use netsplit_core::config::plugin::{NumberReader, ProgramSupport};
 use netsplit_core::config::request::Request;
 use netsplit_core::config::{ProgramCluster, ProgramDigests};
 use netsplit_core::deployment::NodeKind;
+use netsplit_diagnosis::records::crashes::format_log_section;
+use netsplit_processes::Engine;
+use netsplit_runtime::annotations::crashes::ProgramCrash;
 use netsplit_runtime::net::Net;
 use netsplit_runtime::system::System;
 use netsplit_workloads::Workload;
@@ -46,12 +50,29 @@ impl ProgramSupport for ProgramSupportImpl {
         config::parse(text)
     }
 
-    fn read(&self, path: &std::path::Path) -> Result<ProgramCluster, String> {
+    fn read(&self, path: &Path) -> Result<ProgramCluster, String> {
         config::read(path).map_err(|error| error.to_string())
     }
 
-    fn read_external_values(&self, path: &std::path::Path) -> Option<BTreeSet<(String, String)>> {
+    fn read_external_values(&self, path: &Path) -> Option<BTreeSet<(String, String)>> {
         config::read_external_values(path)
+    }
+
+    fn settings_files(&self, cluster: &ProgramCluster) -> Vec<PathBuf> {
+        const MAX_CONFIG_BYTES: u64 = 1 << 20;
+
+        let Some(file) = cluster.file.as_deref().map(Path::new) else { return Vec::new() };
+        let text = netsplit_core::untrusted::read_text(file, MAX_CONFIG_BYTES).unwrap_or_default();
+        let project = crate::application::compose::load(file, &text);
+        project.map(|project| Vec::from_iter(project.input_files)).unwrap_or_default()
+    }
+
+    fn has_fixed_addresses(&self) -> bool {
+        Engine::can_disable_aslr()
+    }
+
+    fn describe_crashes(&self, crashes: &[ProgramCrash]) -> String {
+        format_log_section(crashes)
     }
 
     fn is_allowed(&self, cluster: &ProgramCluster) -> bool {

@@ -23,9 +23,9 @@ use netsplit_nemesis::swarm::SWARM;
 use netsplit_runtime::system::{Offer, System};
 
 use crate::config::{ProgramCluster, drills};
-use crate::deployment;
 use crate::hooks::Hooks;
 use crate::plan::Config;
+use crate::plan::faults::planner;
 use crate::registry::Registry;
 #[doc(hidden)]
 pub use choices::{Given, choose_config};
@@ -77,7 +77,7 @@ pub struct ScenarioLoad {
 
 /// Returns the default length of the main phase for the seed's `nemeses`, which are separated by commas.
 pub fn default_duration(registry: &Registry, system: &System, seed: u64, nemeses: &str) -> Duration {
-    if let Some(load) = registry.deployment().scenario_load(registry, system, seed, nemeses) {
+    if let Some(load) = planner(registry).scenario_load(registry, system, seed, nemeses) {
         return load.duration;
     }
 
@@ -85,15 +85,9 @@ pub fn default_duration(registry: &Registry, system: &System, seed: u64, nemeses
     Config::default().time_limit + lead_in.unwrap_or_default()
 }
 
-/// Returns the number of seeds that cover every scenario, if the faults of `case` are a scenario of an application.
-#[doc(hidden)]
-pub fn count_scenarios(case: &super::case::Case) -> Option<u64> {
-    if case.plan.cluster.is_some() { deployment::configured().count_scenarios(case) } else { None }
-}
-
 /// Returns the default number of clients and the default rate for the seed's `nemeses`, which are separated by commas.
 pub fn default_load(registry: &Registry, system: &System, seed: u64, nemeses: &str) -> (usize, u32) {
-    if let Some(load) = registry.deployment().scenario_load(registry, system, seed, nemeses) {
+    if let Some(load) = planner(registry).scenario_load(registry, system, seed, nemeses) {
         return (load.clients, load.rate);
     }
 

@@ -9,7 +9,7 @@
 
 mod application;
 mod call_faults;
-pub(crate) mod drills;
+mod drills;
 mod outages;
 mod program_faults;
 mod targeting;
@@ -18,7 +18,7 @@ use netsplit_core::config::ProgramCluster;
 use netsplit_core::deployment::Server;
 use netsplit_core::plan::case::Case;
 use netsplit_core::plan::default_mix::ScenarioLoad;
-use netsplit_core::plan::faults::{FaultRequest, GeneratedFaults, number_steps};
+use netsplit_core::plan::faults::{FaultRequest, GeneratedFaults, Planner, number_steps};
 use netsplit_core::plan::{BadConfig, Config, to_millis};
 use netsplit_core::registry::Registry;
 use netsplit_nemesis::application::APPLICATION;
@@ -28,31 +28,72 @@ use netsplit_runtime::system::System;
 use crate::plan::application::SeedScenario;
 use crate::plan::targeting::Targeting;
 
-/// Generates the faults of the nemeses and of the config, and aims them at the hosts that the config allows.
-pub(crate) fn generate_faults(mut request: FaultRequest<'_>) -> Result<GeneratedFaults, BadConfig> {
-    let FaultRequest { seed, config, system, registry, .. } = request;
-    let programs = registry.cluster().expect("a registry without a config plans simulated runs");
-    if registry.node_kind().server().is_none() {
-        request.reject_configured_nemeses()?;
-    }
+/// Plans the runs of a config.
+pub(crate) struct ProgramPlanner;
 
-    // One-shot jobs have finished before the first fault begins.
-    request.cluster.nodes.retain(|node| !programs.is_job_node(node));
-    let nodes = &request.cluster.nodes;
+impl Planner for ProgramPlanner {
+    /// Generates the faults of the nemeses and of the config, and aims them at the hosts that the config allows.
+    fn generate_faults(&self, mut request: FaultRequest<'_>) -> Result<GeneratedFaults, BadConfig> {
+        let FaultRequest { seed, config, system, registry, .. } = request;
+        let programs = registry.cluster().expect("a registry without a config plans simulated runs");
+        if registry.node_kind().server().is_none() {
+            request.reject_configured_nemeses()?;
+        }
 
-    let mut faults = generate_ordinary_faults(&request, programs);
-    if request.includes(&APPLICATION) {
-        let scenario = SeedScenario::choose(seed, programs, system, nodes);
-        faults.schedule.extend(scenario.schedule(config.time_limit, &request.cluster, registry));
-    }
-    program_faults::add_configured(&mut faults.schedule, seed, &request.nemeses, config.time_limit, registry, nodes)
+        // One-shot jobs have finished before the first fault begins.
+        request.cluster.nodes.retain(|node| !programs.is_job_node(node));
+        let nodes = &request.cluster.nodes;
+
+        let mut faults = generate_ordinary_faults(&request, programs);
+        if request.includes(&APPLICATION) {
+            let scenario = SeedScenario::choose(seed, programs, system, nodes);
+            faults.schedule.extend(scenario.schedule(config.time_limit, &request.cluster, registry));
+        }
+        program_faults::add_configured(
+            &mut faults.schedule,
+            seed,
+            &request.nemeses,
+            config.time_limit,
+            registry,
+            nodes,
+        )
         .map_err(BadConfig::Inconsistent)?;
 
-    let targeting = Targeting::new(programs, nodes);
-    faults.schedule = number_steps(targeting.restrict(faults.schedule, &mut labeled_rng(seed, "targets")));
-    faults.dead_nodes.retain(|node| targeting.may_stop(node));
-    faults.fsync_latencies_ms.retain(|node, _| targeting.may_target(node));
-    Ok(faults)
+        let targeting = Targeting::new(programs, nodes);
+        faults.schedule = number_steps(targeting.restrict(faults.schedule, &mut labeled_rng(seed, "targets")));
+        faults.dead_nodes.retain(|node| targeting.may_stop(node));
+        faults.fsync_latencies_ms.retain(|node, _| targeting.may_target(node));
+        Ok(faults)
+    }
+
+    /// Returns the load for the scenario of `seed`, if `nemeses` selects the scenarios of an application.
+    fn scenario_load(&self, registry: &Registry, system: &System, seed: u64, nemeses: &str) -> Option<ScenarioLoad> {
+        if nemeses != APPLICATION.name {
+            return None;
+        }
+
+        let programs = registry.cluster()?;
+        let scenario = SeedScenario::choose(seed, programs, system, &programs.all_nodes());
+
+        let load_of = |seed| {
+            let config = Config::default().with_default_load(seed, registry);
+            (config.clients, config.rate)
+        };
+        // Seed 0 has the load that the config describes.
+        let (clients, rate) = scenario.preferred_load(load_of(seed), load_of(0));
+
+        Some(ScenarioLoad { duration: scenario.preferred_length(programs.lead_in()), clients, rate })
+    }
+
+    /// Returns the number of seeds that cover every scenario, if the faults of `case` are a scenario of an application.
+    fn count_scenarios(&self, case: &Case) -> Option<u64> {
+        let cluster = case.plan.cluster.as_ref().filter(|_| case.nemesis == APPLICATION.name)?;
+        Some(SeedScenario::choose(case.seed, cluster, case.system, &case.nodes).scenario_count)
+    }
+
+    fn finish_case(&self, case: Case) -> Result<Case, BadConfig> {
+        drills::apply(case)
+    }
 }
 
 /// Generates the faults of the nemeses that also apply to Rust nodes, with times that suit the programs.
@@ -80,29 +121,4 @@ fn generate_ordinary_faults(request: &FaultRequest<'_>, programs: &ProgramCluste
         step.at_ms += to_millis(lead_in);
     }
     faults
-}
-
-/// Returns the load for the scenario of `seed`, if `nemeses` selects the scenarios of an application.
-pub(crate) fn scenario_load(registry: &Registry, system: &System, seed: u64, nemeses: &str) -> Option<ScenarioLoad> {
-    if nemeses != APPLICATION.name {
-        return None;
-    }
-
-    let programs = registry.cluster()?;
-    let scenario = SeedScenario::choose(seed, programs, system, &programs.all_nodes());
-
-    let load_of = |seed| {
-        let config = Config::default().with_default_load(seed, registry);
-        (config.clients, config.rate)
-    };
-    // Seed 0 has the load that the config describes.
-    let (clients, rate) = scenario.preferred_load(load_of(seed), load_of(0));
-
-    Some(ScenarioLoad { duration: scenario.preferred_length(programs.lead_in()), clients, rate })
-}
-
-/// Returns the number of seeds that cover every scenario, if the faults of `case` are a scenario of an application.
-pub(crate) fn count_scenarios(case: &Case) -> Option<u64> {
-    let cluster = case.plan.cluster.as_ref().filter(|_| case.nemesis == APPLICATION.name)?;
-    Some(SeedScenario::choose(case.seed, cluster, case.system, &case.nodes).scenario_count)
 }

@@ -9,34 +9,45 @@ use std::path::Path;
 use netsplit_core::capsule::{Capsule, is_in_checkout};
 use netsplit_core::config::ProgramCluster;
 use netsplit_core::config::plugin::program_support;
+use netsplit_core::judge::Signature;
+use netsplit_core::pipeline::Trial;
 use netsplit_core::plan::case::Case;
 use netsplit_core::registry::Registry;
-use netsplit_core::regressions::LoadError;
+use netsplit_core::regressions::{LoadError, Projects, RuleStatus};
 use netsplit_core::untrusted::sanitize;
+use netsplit_diagnosis::checks::blind_spots;
 
 use crate::simulate::probes::{timeouts, topology};
 
-/// Applies the faults and operations of `capsule`, which is stored in `file`, to the current config of its project.
-pub(crate) fn update_test(file: &Path, capsule: &Capsule, registry: &Registry) -> Result<Case, LoadError> {
-    let stored = capsule.plan.cluster.as_ref().expect("only a test with a config is updated");
-    let config_file = capsule.find_current_config(file).map_err(LoadError::Unusable)?;
-    let current = program_support().read(&config_file).map_err(LoadError::Unusable)?;
-    // The capsule chooses the path, and a downloaded directory could bring a config of its own.
-    let has_run_before = program_support().is_allowed(&current)
-        || program_support().is_allowed(stored) && stored.config_dir() == current.config_dir();
-    if !has_run_before && !is_in_checkout(&config_file) {
-        return Err(LoadError::Unusable(format!(
-            "{} is not part of this checkout; if you trust it, run this command in its directory",
-            sanitize(&config_file.display().to_string(), 300)
-        )));
+/// The projects as they are checked out now.
+pub(crate) struct Checkouts;
+
+impl Projects for Checkouts {
+    fn update_test(&self, file: &Path, capsule: &Capsule, registry: &Registry) -> Result<Case, LoadError> {
+        let stored = capsule.plan.cluster.as_ref().expect("only a test with a config is updated");
+        let config_file = capsule.find_current_config(file).map_err(LoadError::Unusable)?;
+        let current = program_support().read(&config_file).map_err(LoadError::Unusable)?;
+        // The capsule chooses the path, and a downloaded directory could bring a config of its own.
+        let has_run_before = program_support().is_allowed(&current)
+            || program_support().is_allowed(stored) && stored.config_dir() == current.config_dir();
+        if !has_run_before && !is_in_checkout(&config_file) {
+            return Err(LoadError::Unusable(format!(
+                "{} is not part of this checkout; if you trust it, run this command in its directory",
+                sanitize(&config_file.display().to_string(), 300)
+            )));
+        }
+        current.allow();
+        let signature = netsplit_core::regressions::recorded_signature(file, capsule);
+        scenario::check_names(&capsule.plan, signature.as_ref(), &current).map_err(LoadError::Outdated)?;
+        scenario::check_storage(&capsule.plan, &current).map_err(LoadError::Outdated)?;
+        let registry = registry.with_cluster(&observe(current, stored, registry));
+        scenario::apply(&capsule.plan, &registry)
+            .map_err(|error| LoadError::Outdated(format!("the scenario does not fit the current config: {error}")))
     }
-    current.allow();
-    let signature = netsplit_core::regressions::recorded_signature(file, capsule);
-    scenario::check_names(&capsule.plan, signature.as_ref(), &current).map_err(LoadError::Outdated)?;
-    scenario::check_storage(&capsule.plan, &current).map_err(LoadError::Outdated)?;
-    let registry = registry.with_cluster(&observe(current, stored, registry));
-    scenario::apply(&capsule.plan, &registry)
-        .map_err(|error| LoadError::Outdated(format!("the scenario does not fit the current config: {error}")))
+
+    fn rule_status(&self, trial: &Trial, signature: &Signature) -> RuleStatus {
+        blind_spots::rule_status(trial, signature)
+    }
 }
 
 /// Completes `current` with the options of the recorded run, and with what a run without faults shows.
