@@ -15,8 +15,9 @@
 //! | `clients` | The HTTP clients that the built-in workloads use |
 //! | `annotations` | Typed facts about the errors and node states in a recording |
 //! | `causes` | The operation and the message that led to each message and each change of state |
+//! | `behavior` | The changes in behavior that each plan format introduced |
 //!
-//! The last four modules are internal to netsplit. The example systems are in the `netsplit-systems` crate.
+//! The last five modules are internal to netsplit. The example systems are in the `netsplit-systems` crate.
 //!
 //! **Architecture invariant:** a node knows nothing about tests, seeds or faults. It accesses randomness, the wall
 //! clock, the disk and the network only through [`node::Node`] or [`drop_in`]. Its timers come from `tokio::time`,
@@ -24,6 +25,8 @@
 
 #[doc(hidden)]
 pub mod annotations;
+#[doc(hidden)]
+pub mod behavior;
 #[doc(hidden)]
 pub mod catalog;
 #[doc(hidden)]

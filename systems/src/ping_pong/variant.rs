@@ -1,7 +1,7 @@
 //! The settings in which the variants of `ping-pong` differ, and the start of a node.
 
 use axum::middleware::from_fn;
-use netsplit_runtime::system::parameters::FORMAT_11_RESPONSES;
+use netsplit_runtime::behavior::Behavior;
 use rand::Rng;
 
 use super::consumer::Consumer;
@@ -44,7 +44,7 @@ pub(super) fn start(mut node: Node, durability: Durability) -> NodeFuture {
         spawn(pinger.clone().handle_membership_events(events));
 
         let mut router = api::router(pinger.clone());
-        if !node.parameters().0.contains(&FORMAT_11_RESPONSES) {
+        if node.net.has(Behavior::PingsOutliveClients) {
             router = router.layer(from_fn(api::outlive_client));
         }
         serve(&node, router, async move |from, request| pinger.handle_request(from, request).await).await

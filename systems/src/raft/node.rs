@@ -9,6 +9,7 @@ use std::time::Duration;
 
 use axum::Router;
 use netsplit_runtime::annotations::storage::Place;
+use netsplit_runtime::behavior::Behavior;
 use netsplit_runtime::causes::Parents;
 use netsplit_runtime::{sometimes, threshold};
 use serde::{Deserialize, Serialize};
@@ -159,7 +160,7 @@ pub(super) fn start_serving(node: Node, rules: SafetyRules, build_router: fn(Raf
             reported_role: None,
             incarnation,
             applied_index: 0,
-            takes_snapshots: !node.net.is_legacy(),
+            takes_snapshots: node.net.has(Behavior::RaftSnapshots),
             snapshot_interval: threshold!(&node, "snapshot-entries", usual = SNAPSHOT_INTERVAL, small = 5) as u64,
             max_batch_events: threshold!(&node, "batch-events", usual = 256, small = 8),
             state_machine,
@@ -237,7 +238,6 @@ struct Replica {
     incarnation: u64,
     /// The highest log index that has been applied to the state machine.
     applied_index: u64,
-    /// This is `false` in the plans that were recorded without log compaction.
     takes_snapshots: bool,
     snapshot_interval: u64,
     /// The maximum number of events that are handled in one batch.

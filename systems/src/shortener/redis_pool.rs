@@ -12,9 +12,9 @@ use std::time::Duration;
 use ::redis::aio::MultiplexedConnection;
 use ::redis::{AsyncConnectionConfig, Cmd, FromRedisValue, Pipeline, RedisConnectionInfo, RedisError};
 use futures::FutureExt;
+use netsplit_runtime::behavior::Behavior;
 use netsplit_runtime::causes::{Parents, StreamCauses};
 use netsplit_runtime::sometimes;
-use netsplit_runtime::system::parameters::FORMAT_10_BUGS;
 
 use super::Unavailable;
 use crate::annotations::failures::FailureReason;
@@ -47,7 +47,7 @@ pub(crate) struct PooledConnection<'p> {
 
 impl Pool {
     pub(crate) fn new(node: &Node, timeout: Duration) -> Pool {
-        let discards_closed = !node.parameters().0.contains(&FORMAT_10_BUGS);
+        let discards_closed = node.net.has(Behavior::DiscardedConnections);
         Pool { net: node.net.clone(), idle_connections: Arc::default(), timeout, discards_closed }
     }
 

@@ -12,12 +12,13 @@ use std::{fs, io};
 
 use netsplit_checker::History;
 use netsplit_checker::formats::{self, Format};
+use netsplit_runtime::behavior::LATEST_FORMAT;
 use serde::{Deserialize, Serialize};
 
 use self::provenance::{CapsuleFile, StoredCapsule};
 #[doc(hidden)]
 pub use self::secret_files::without_secret_files;
-use crate::config::{self, LATEST_FORMAT, ProgramDigests};
+use crate::config::{self, ProgramDigests};
 use crate::judge::{Overall, Results};
 #[doc(hidden)]
 pub use crate::output_dir::latest::require_replaceable_latest;

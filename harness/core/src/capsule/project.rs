@@ -8,9 +8,11 @@ use std::fs;
 use std::path::{Component, Path, PathBuf};
 use std::sync::{Once, OnceLock};
 
+use netsplit_runtime::behavior::Behavior;
+
 use super::Capsule;
 use crate::config::template::Template;
-use crate::config::{self, Behavior, ProgramCluster, ProgramDigests};
+use crate::config::{self, ProgramCluster, ProgramDigests};
 use crate::notice;
 use crate::untrusted::sanitize;
 

@@ -8,11 +8,12 @@ use std::collections::{BTreeMap, BTreeSet};
 use std::fs;
 use std::path::Path;
 
+use netsplit_runtime::behavior::Behavior;
 use serde::{Deserialize, Serialize};
 
 use super::{Bug, Capsule, MAX_CAPSULE_BYTES};
+use crate::config::ProgramDigests;
 use crate::config::plugin::program_support;
-use crate::config::{Behavior, ProgramDigests};
 use crate::judge::Overall;
 use crate::plan::Plan;
 use crate::recording::Recording;

@@ -9,10 +9,10 @@ use std::time::Duration;
 use netsplit_checker::data::is_acknowledged;
 use netsplit_checker::specification::is_quiet;
 use netsplit_checker::{Evidence, Operation, Value, Verdict};
+use netsplit_runtime::behavior::Behavior;
 use netsplit_runtime::system::Offer;
 
 use super::{CheckerResult, Run, unanswered};
-use crate::config::Behavior;
 use crate::config::application::action_record::is_success;
 use crate::plan::case::Case;
 use crate::untrusted::sanitize;

@@ -5,6 +5,7 @@
 
 use std::collections::BTreeSet;
 
+use netsplit_runtime::behavior::Behavior;
 use netsplit_runtime::catalog::FlawedVariant;
 use netsplit_runtime::system::{BASELINE_FAULTS, Claim, Level, LossReason, System};
 use netsplit_workloads::set_rmw::SET_RMW;
@@ -12,7 +13,6 @@ use serde::{Deserialize, Serialize};
 
 use super::claims::intended_claims;
 use super::guarantee::disclaimed_guarantees;
-use crate::config::Behavior;
 use crate::model::{self, Model};
 use crate::plan::case::Case;
 use crate::plan::default_mix::{can_confirm, describe_untestable_model, is_ping_pong_or_shortener};

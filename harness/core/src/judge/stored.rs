@@ -7,6 +7,7 @@ use std::borrow::Cow;
 use std::time::Duration;
 
 use netsplit_checker::{Actor, Checker, Event, History, Kind, Value};
+use netsplit_runtime::behavior::Behavior;
 use netsplit_runtime::system::{Claim, Level, Offer, System};
 use serde::{Deserialize, Serialize};
 
@@ -15,7 +16,6 @@ use super::availability::find_missing_writes;
 use super::contract::Contract;
 use super::precedence::{self, Finding, Judgment};
 use super::{CheckerResult, Overall, Results, Run, sources};
-use crate::config::Behavior;
 use crate::model::Model;
 use crate::plan::Config;
 use crate::plan::case::Case;

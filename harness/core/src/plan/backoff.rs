@@ -7,9 +7,9 @@ use std::time::Duration;
 
 use netsplit_nemesis::class::FaultClass;
 use netsplit_nemesis::{CutKind, DiskFaultKind, Fault, Step};
+use netsplit_runtime::behavior::Behavior;
 
 use super::Plan;
-use crate::config::Behavior;
 use crate::deployment;
 
 /// Linux's initial retransmission timeout (RTO) for a connection attempt.

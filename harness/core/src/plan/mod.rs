@@ -22,12 +22,13 @@ use netsplit_checker::specification::is_quiet;
 use netsplit_nemesis::swarm::SwarmMember;
 use netsplit_nemesis::target::{LEADER, NEXT_LEADER, RECEIVER, SENDER};
 use netsplit_nemesis::{Cluster, Schedule};
+use netsplit_runtime::behavior::Behavior;
 use netsplit_workloads::set::MAX_CONCURRENT_LOOKUPS;
 use netsplit_workloads::{Op, Script, quiet};
 use serde::{Deserialize, Serialize};
 
+use crate::config::ProgramCluster;
 use crate::config::application::action_record::ACTIONS_WORKLOAD;
-use crate::config::{Behavior, ProgramCluster};
 use crate::deployment::Settings;
 use crate::model::Model;
 use crate::registry::{Registry, UnknownNameError, UnsupportedWorkloadError};

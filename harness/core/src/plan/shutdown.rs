@@ -1,9 +1,10 @@
 //! The time that programs get to shut down after a graceful stop.
 
 use netsplit_nemesis::{Fault, Step};
+use netsplit_runtime::behavior::Behavior;
 
 use super::Plan;
-use crate::config::{Behavior, ProgramCluster};
+use crate::config::ProgramCluster;
 
 /// The default time between the stop signal and `SIGKILL`, as for containers.
 const DEFAULT_GRACE_MS: u64 = 10_000;

@@ -24,7 +24,6 @@ use turmoil::Sim;
 use super::connection_faults::ConnectionFaults;
 use super::legacy;
 use super::supervisor::Supervisor;
-use crate::config::Behavior;
 use crate::plan::case::Case;
 use crate::recording::log;
 use crate::simulate::redis_kind::Redis;
@@ -44,6 +43,7 @@ pub struct Hosts {
     started_actions: Vec<ProgramFaultEvent>,
     timeout_scale: u32,
     parameters: Parameters,
+    plan_format: u32,
     pub(super) recorder: Recorder,
     pub(super) monitor: InvariantMonitor,
     pub(super) supervisor: Supervisor,
@@ -71,21 +71,15 @@ impl Hosts {
             machines.insert(host, machine);
         }
 
-        let link_conditions = LinkConditions::without_faults(case.seed);
-        let link_conditions = if case.has(Behavior::LinearSynTimeouts) {
-            link_conditions.with_kernels()
-        } else {
-            legacy::with_older_tcp(link_conditions, case)
-        };
-
         Hosts {
             machines,
             redis,
-            link_conditions,
+            link_conditions: legacy::with_kernels(LinkConditions::without_faults(case.seed), case),
             connection_faults: ConnectionFaults::default(),
             started_actions: Vec::new(),
             timeout_scale: case.node_timeout_scale(),
-            parameters: legacy::with_older_switches(node_parameters(case), case),
+            parameters: legacy::with_older_replication(node_parameters(case), case),
+            plan_format: case.format,
             recorder: Recorder::default(),
             monitor: InvariantMonitor::default(),
             supervisor: Supervisor::default(),
@@ -97,6 +91,7 @@ impl Hosts {
         Net::simulated(host.into(), self.recorder.clone(), self.link_conditions.clone())
             .with_timeout_scale(self.timeout_scale)
             .with_parameters(self.parameters)
+            .with_plan_format(self.plan_format)
     }
 
     /// Returns the simulated disk of each host.

@@ -1,5 +1,6 @@
 //! The simulated Redis server of a run.
 
+use netsplit_runtime::behavior::Behavior;
 use netsplit_runtime::node::clock::Clock;
 use netsplit_runtime::node::disk::SimulatedDisk;
 use netsplit_runtime::node::monitor::InvariantMonitor;
@@ -8,7 +9,6 @@ use netsplit_runtime::redis::EmbeddedRedis;
 use netsplit_runtime::redis::aof::TornTransactionPolicy;
 use netsplit_runtime::system::FsyncPolicy;
 
-use crate::config::Behavior;
 use crate::plan::case::Case;
 
 /// A former name of [`SimulationError`](super::SimulationError), kept for compatibility.

@@ -7,9 +7,9 @@ use std::time::Duration;
 
 use netsplit_checker::{Actor, Event, History, Kind, Value};
 use netsplit_nemesis::Step;
+use netsplit_runtime::behavior::Behavior;
 use netsplit_runtime::net::message_log;
 
-use crate::config::Behavior;
 use crate::plan::Plan;
 use crate::recording::Exit;
 

@@ -17,7 +17,7 @@
 //! | `external` | The values from the environment, which stored files omit |
 //! | `mounts` | The host directories that nodes see |
 //! | `identity` | The hashes of programs and files, which a capsule stores |
-//! | `format` | The behaviors of each plan format |
+//! | `format` | The behavior of the clients in each plan format |
 //! | [`drills`] | The names of the short runs that grade a config with an `api` |
 //! | [`untrusted`], [`suggestions`], [`date`] | Limits, error messages and dates for every file that users write |
 
@@ -54,10 +54,11 @@ use serde::{Deserialize, Deserializer, Serialize};
 
 use application::Application;
 use clients::{ClientProgram, Counter, Discover, Lists, Registers, Retry, Set, Transactions};
-pub use format::{Behavior, ClientVersion, LATEST_FORMAT, PROGRAMS_FORMAT};
+pub use format::{ClientVersion, PROGRAMS_FORMAT};
 pub use identity::{ProgramDigests, describe_program_changes, file_digest, find_installed_program, list_recursively};
 use maelstrom::Maelstrom;
 pub use mounts::Mounts;
+pub use netsplit_runtime::behavior::{Behavior, LATEST_FORMAT};
 use optional_keys::with_optional_keys;
 use request::Request;
 use template::{NodeContext, PeerContext, Template};

@@ -15,6 +15,8 @@ use std::path::{Path, PathBuf};
 use netsplit_campaign::regressions::{self, RegressionStatus};
 use netsplit_core::config::{NO_REPLAY_REASON, PROGRAMS_FORMAT};
 use netsplit_core::judge::stored::Label;
+use netsplit_runtime::behavior::Behavior;
+use netsplit_runtime::catalog::FlawedVariant;
 use serde_json::json;
 
 use super::ignored_flags;
@@ -286,8 +288,8 @@ pub(super) fn verify_replay(path: &Path, capsule: &Capsule, trial: &Trial) -> Re
 
 /// Returns whether released builds sent other messages for the same plan. A capsule does not identify its build.
 fn has_revised_protocol(case: &Case) -> bool {
-    const REVISED_SYSTEMS: [&str; 5] = ["crdt", "crdt-lossy", "crdt-no-fsync", "crdt-resurrects", "crdt-sum"];
-    case.plan.cluster.is_none() && REVISED_SYSTEMS.contains(&case.system.name)
+    let design = FlawedVariant::find(case.system.name).map_or(case.system.name, |variant| variant.correct_system);
+    !case.has(Behavior::CurrentGossip) && case.plan.cluster.is_none() && design == "crdt"
 }
 
 /// Describes the first difference between the replayed history and the saved history next to the capsule.

@@ -63,6 +63,7 @@ use tokio::io::{AsyncRead, AsyncWrite, ReadBuf};
 use tokio::time::Sleep;
 
 use crate::annotations::checks::CHECKS_HOST;
+use crate::behavior::{Behavior, LATEST_FORMAT};
 use crate::causes::{CauseRecorder, ItemOperations, Outgoing, StreamCauses};
 use crate::net::call::CallError;
 use crate::net::conditions::{DeliveryOutcome, LinkConditions};
@@ -90,6 +91,7 @@ pub struct Net {
     http_port: u16,
     /// The parameters of the host's system. They are kept here because [`crate::node::Node`] cannot gain a field.
     pub(crate) parameters: Parameters,
+    plan_format: u32,
 }
 
 #[derive(Clone, Debug)]
@@ -143,6 +145,7 @@ impl Net {
             timeout_scale: 1,
             http_port: crate::node::HTTP_PORT,
             parameters: Parameters::DEFAULTS,
+            plan_format: LATEST_FORMAT,
         }
     }
 
@@ -151,6 +154,21 @@ impl Net {
     #[doc(hidden)]
     pub fn with_parameters(self, parameters: Parameters) -> Net {
         Net { parameters, ..self }
+    }
+
+    /// Makes the host behave as it does in plans of this format.
+    #[must_use]
+    #[doc(hidden)]
+    pub fn with_plan_format(self, plan_format: u32) -> Net {
+        Net { plan_format, ..self }
+    }
+
+    /// Returns whether the host has `behavior`. In a new run, it has every behavior.
+    #[doc(hidden)]
+    pub fn has(&self, behavior: Behavior) -> bool {
+        // A plain turmoil simulation has no kernels, and none of the behaviors that came with them.
+        let needs_kernel = behavior.first_format() == Behavior::Kernels.first_format();
+        behavior.is_in(self.plan_format) && !(needs_kernel && self.is_legacy())
     }
 
     /// Sets the text that the host's HTTP server returns for `/`.
@@ -199,8 +217,7 @@ impl Net {
 
     /// Returns `true` in a plan before format 10, where sockets, nodes and the drop-in modules behave as they did when
     /// the plan was recorded.
-    #[doc(hidden)]
-    pub fn is_legacy(&self) -> bool {
+    pub(crate) fn is_legacy(&self) -> bool {
         !self.is_real() && self.kernel.is_none()
     }
 

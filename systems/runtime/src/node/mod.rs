@@ -30,6 +30,7 @@ use std::sync::Arc;
 
 use rand_chacha::ChaCha8Rng;
 
+use crate::behavior::Behavior;
 #[doc(hidden)]
 pub use crate::compat::in_node::*;
 use crate::net::Net;
@@ -38,7 +39,7 @@ use crate::node::disk::Disk;
 use crate::node::journal::{Journal, JournalError};
 use crate::node::monitor::InvariantMonitor;
 use crate::node::pause::PauseGate;
-use crate::system::parameters::{Parameters, REUSED_INCARNATIONS};
+use crate::system::parameters::Parameters;
 
 /// The port on which every node serves HTTP to its clients.
 pub const HTTP_PORT: u16 = 80;
@@ -122,7 +123,7 @@ impl Node {
     /// Returns the incarnation number that follows the `stored` number, which is 0 on an empty disk.
     #[doc(hidden)]
     pub fn next_incarnation(&self, stored: u64) -> u64 {
-        if stored > 0 || self.parameters().0.contains(&REUSED_INCARNATIONS) {
+        if stored > 0 || !self.net.has(Behavior::UniqueIncarnations) {
             return stored + 1;
         }
 

@@ -131,23 +131,6 @@ pub fn parse_region_sizes(text: &str) -> Option<Vec<usize>> {
 #[doc(hidden)]
 pub const BATCHED_REPLICATION: (&str, Value) = ("replication", Value::Word("batch"));
 
-/// Lets a create or a claim with a later timestamp undo an update, and keeps closed Redis connections in the pool. Stored
-/// plans up to format 10 need this.
-#[doc(hidden)]
-pub const FORMAT_10_BUGS: (&str, Value) = ("format 10 bugs", Value::Switch(true));
-
-/// Keeps a node from telling its peers that it has restarted. Stored plans up to format 11 need this.
-#[doc(hidden)]
-pub const SILENT_RESTARTS: (&str, Value) = ("silent restarts", Value::Switch(true));
-
-/// Makes a node with an erased disk start again at incarnation 1. Stored plans up to format 11 need this.
-#[doc(hidden)]
-pub const REUSED_INCARNATIONS: (&str, Value) = ("reused incarnations", Value::Switch(true));
-
-/// Restores the earlier responses of the link shortener and of ping-pong. Stored plans up to format 11 need this.
-#[doc(hidden)]
-pub const FORMAT_11_RESPONSES: (&str, Value) = ("format 11 responses", Value::Switch(true));
-
 /// The values that were given for some parameters, by name.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
 pub struct Parameters(pub &'static [(&'static str, Value)]);

@@ -7,6 +7,7 @@ use std::sync::{Arc, Mutex};
 use std::time::Duration;
 
 use async_trait::async_trait;
+use netsplit_runtime::behavior::Behavior;
 use tokio::sync::OnceCell;
 
 use super::broadcast::REDIS_CACHE;
@@ -107,10 +108,10 @@ fn start(node: Node, duplicate_policy: DuplicatePolicy) -> NodeFuture {
 }
 
 /// Returns how long a node waits for the owner to execute a compare-and-set. The owner can start its last attempt
-/// late, and then needs three more round trips. Legacy plans were recorded without that allowance.
+/// late, and then needs three more round trips.
 fn cas_timeout(node: &Node) -> Duration {
     let timeout = REQUEST_TIMEOUT * node.net.timeout_scale();
-    if node.net.is_legacy() { timeout } else { 2 * timeout }
+    if node.net.has(Behavior::LongerCasTimeout) { 2 * timeout } else { timeout }
 }
 
 #[derive(Clone)]

@@ -24,6 +24,7 @@ mod catalog;
 mod clock;
 mod counter;
 mod gossip;
+mod legacy;
 mod link;
 #[cfg(test)]
 mod merge_tests;

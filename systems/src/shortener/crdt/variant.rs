@@ -1,11 +1,9 @@
 //! The settings in which the variants of `crdt` differ, and the start of a node.
 
 use futures::future::try_join;
-use netsplit_runtime::system::parameters::FORMAT_10_BUGS;
 
-use super::link::Rank;
 use super::store::Store;
-use super::{CrdtLinks, gossip};
+use super::{CrdtLinks, gossip, legacy};
 use crate::net::http;
 use crate::node::{Node, NodeFuture, spawn};
 use crate::shortener::api;
@@ -37,8 +35,7 @@ pub(super) const CORRECT_CONFIG: VariantConfig =
 pub(super) fn start(node: Node, config: VariantConfig) -> NodeFuture {
     Box::pin(async move {
         let store = Store::open(&node, config)?;
-        let create_rank = if node.parameters().0.contains(&FORMAT_10_BUGS) { Rank::Update } else { Rank::Initial };
-        let router = api::router(CrdtLinks { store: store.clone(), create_rank });
+        let router = api::router(CrdtLinks { store: store.clone(), create_rank: legacy::create_rank(&node) });
         spawn(store.clone().compact_on_request());
         try_join(gossip::run(&node, store), http::serve(&node.net, router)).await.map(|_| ())
     })

@@ -1,6 +1,7 @@
 //! Starts a node: recovers its replica, and connects the register to its peers and to the HTTP API.
 
-use netsplit_runtime::system::parameters::{Parameters, SILENT_RESTARTS};
+use netsplit_runtime::behavior::Behavior;
+use netsplit_runtime::system::parameters::Parameters;
 
 use super::coordinator::Coordinator;
 use super::hints::HintStore;
@@ -48,7 +49,7 @@ pub(super) fn start_altered(node: Node, parameters: Parameters, alter: impl FnOn
         if let Some(policy) = variant.hinted_handoff {
             coordinator.start_handoff(policy);
         }
-        if uses_hints && version_generator.has_restarted() && !node.parameters().0.contains(&SILENT_RESTARTS) {
+        if uses_hints && version_generator.has_restarted() && node.net.has(Behavior::AnnouncedRestarts) {
             coordinator.announce_restart();
         }
 

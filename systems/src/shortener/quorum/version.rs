@@ -4,7 +4,7 @@ use std::sync::Arc;
 use std::sync::atomic::{AtomicU64, Ordering};
 use std::time::Duration;
 
-use netsplit_runtime::system::parameters::FORMAT_10_BUGS;
+use netsplit_runtime::behavior::Behavior;
 use serde::{Deserialize, Serialize};
 
 use crate::annotations::storage::{self, StoredValue};
@@ -74,7 +74,7 @@ pub(super) struct VersionGenerator {
     next_sequence: Arc<AtomicU64>,
     source: VersionSource,
     clock: Clock,
-    /// See [`FORMAT_10_BUGS`].
+    /// Whether a create gets an ordinary version, and can therefore undo an update.
     has_overwriting_creates: bool,
 }
 
@@ -87,7 +87,7 @@ impl VersionGenerator {
     ) -> Result<VersionGenerator, JournalError> {
         let incarnation = node.begin_incarnation("incarnation").await?;
         let (node_id, clock) = (node.id.clone(), node.clock.clone());
-        let has_overwriting_creates = node.parameters().0.contains(&FORMAT_10_BUGS);
+        let has_overwriting_creates = !node.net.has(Behavior::CreatesRankLowest);
         Ok(VersionGenerator {
             node_id,
             incarnation,

@@ -7,9 +7,9 @@ use axum::http::header::ETAG;
 use axum::middleware::map_response;
 use axum::response::{IntoResponse, Response};
 
+use crate::behavior::Behavior;
 use crate::net::Net;
 use crate::net::call::Unavailable;
-use crate::system::parameters::FORMAT_11_RESPONSES;
 
 /// Marks a response that had no `ETag`.
 #[derive(Clone, Copy, Debug)]
@@ -21,7 +21,7 @@ pub struct WasUnavailable(pub Unavailable);
 
 /// Returns a router that responds as it does in the format of the plan.
 pub(super) fn with_older_responses(router: Router, net: &Net) -> Router {
-    if net.parameters.0.contains(&FORMAT_11_RESPONSES) { router.layer(map_response(restore)) } else { router }
+    if net.has(Behavior::ShortenerResponses) { router } else { router.layer(map_response(restore)) }
 }
 
 async fn restore(mut response: Response) -> Response {
