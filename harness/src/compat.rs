@@ -54,11 +54,12 @@ pub mod sweep {
 pub(crate) mod in_capsule {
     pub use netsplit_core::capsule::{
         Bug, CapsuleError as BadCapsule, LOG_FILE, OutputFiles, OutputFiles as Files, Provenance, Reports,
-        RequiredOperation, RequiredOperation as Needed, capsule_path, capsule_path as capsule_of, choose_project,
-        create_output_dir, digest, output_files, output_files as files, read_system_and_workload, resolve_latest,
-        run_dir_name, run_dir_name as name, transcript, update_latest_link, update_latest_link as point_latest,
-        write_atomically, write_run_dir, write_run_dir as write,
+        RequiredOperation, RequiredOperation as Needed, capsule_path, capsule_path as capsule_of, create_output_dir,
+        digest, output_files, output_files as files, read_system_and_workload, resolve_latest, run_dir_name,
+        run_dir_name as name, transcript, update_latest_link, update_latest_link as point_latest, write_atomically,
+        write_run_dir, write_run_dir as write,
     };
+    pub use netsplit_host::project::choose_project;
 }
 
 /// Old names of items in `crate::cluster`.

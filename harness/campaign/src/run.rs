@@ -250,10 +250,8 @@ fn run_regression_tests(
 /// tests the system is responsible for it.
 fn skip_if_unrelated(spec: &Spec, file: &Path, regression: Regression) -> Regression {
     let has_lost_config = || {
-        capsule::Capsule::read(file, &crate::registry::Registry::builtin()).is_ok_and(|(capsule, _)| {
-            let has_config = capsule.plan.cluster.as_ref().is_some_and(|cluster| cluster.file.is_some());
-            capsule.require_project().is_err() || has_config && capsule.find_current_config(file).is_err()
-        })
+        capsule::Capsule::read(file, &crate::registry::Registry::builtin())
+            .is_ok_and(|(capsule, _)| capsule::CHECKOUT.get().lacks_project(&capsule, file))
     };
     if regression.kept == RegressionStatus::Stale
         && spec.cluster.as_ref().is_some_and(|cluster| cluster.file.is_some())

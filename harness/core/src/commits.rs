@@ -30,7 +30,7 @@ pub fn changes_digest(dir: &Path) -> Option<String> {
 }
 
 /// Returns whether the repository around the working directory tracks `file`.
-pub(crate) fn is_tracked(file: &Path) -> bool {
+pub fn is_tracked(file: &Path) -> bool {
     let mut git = Command::new("git");
     git.args(["--literal-pathspecs", "ls-files", "--error-unmatch", "--"]).arg(file);
     stdout_of(&mut git).is_some()

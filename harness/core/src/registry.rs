@@ -14,7 +14,7 @@ pub use crate::builtin::{NEMESES, WORKLOADS};
 use crate::builtin::{NEMESIS_ENTRIES, NemesisEntry};
 use crate::config::built_in::BuiltInServer;
 use crate::config::{ProgramCluster, drills, plugin};
-use crate::deployment::{self, NodeKind};
+use crate::deployment::{Deployment, NodeKind};
 use crate::hooks::Hooks;
 use crate::model::Model;
 pub use crate::suggestions::UnknownNameError;
@@ -145,7 +145,7 @@ impl Registry {
     /// support.
     #[must_use]
     pub fn with_cluster(&self, cluster: &ProgramCluster) -> Registry {
-        let overrides = deployment::node_kind(Some(cluster)).settings().nemesis_overrides;
+        let overrides = Deployment(Some(cluster)).node_kind().settings().nemesis_overrides;
         let apply_override = |nemesis: &&'static Nemesis| {
             overrides.iter().find(|replacement| replacement.name == nemesis.name).unwrap_or(nemesis)
         };
@@ -186,10 +186,16 @@ impl Registry {
         self.0.cluster.as_ref()
     }
 
+    /// Returns what runs on the nodes of this registry's systems.
+    #[doc(hidden)]
+    pub fn deployment(&self) -> Deployment<'_> {
+        Deployment(self.cluster())
+    }
+
     /// Returns the kind of the nodes of this registry's systems.
     #[doc(hidden)]
     pub fn node_kind(&self) -> Box<dyn NodeKind + '_> {
-        deployment::node_kind(self.cluster())
+        self.deployment().node_kind()
     }
 
     /// Returns the built-in configurations for well-known servers, which can be run by name.
@@ -257,7 +263,7 @@ impl Registry {
     #[doc(hidden)]
     pub fn hooks(&self, system: &System) -> &'static Hooks {
         const NO_HOOKS: &Hooks = &Hooks { thresholds: Vec::new(), marks: Vec::new(), actions: Vec::new() };
-        if self.cluster().is_some() { NO_HOOKS } else { Hooks::of(system) }
+        if self.deployment().has_programs() { NO_HOOKS } else { Hooks::of(system) }
     }
 
     /// Returns the full name of the variant that the preset with this name stands for.
@@ -280,7 +286,7 @@ impl Registry {
     pub fn variant(&self, name: &str, node_count: Option<usize>) -> Result<Variant, UnknownNameError> {
         let registered = self.find_system(name);
         // A user's own system can have a colon in its name.
-        let is_plain = self.cluster().is_some() || registered.is_some() && !name.contains('=');
+        let is_plain = self.deployment().has_programs() || registered.is_some() && !name.contains('=');
         if let Some(advice) = suggest_colons(name).filter(|_| registered.is_none() && !is_plain) {
             return Err(UnknownNameError::invalid_parameters(name, advice));
         }
@@ -327,7 +333,7 @@ impl Registry {
     /// Returns whether the drills can be selected by name. No listing and no swarm includes them.
     #[doc(hidden)]
     pub fn has_drills(&self) -> bool {
-        self.cluster().is_some_and(|cluster| cluster.application.api.is_some())
+        self.deployment().application().api.is_some()
     }
 
     /// Returns the nemesis with this name or alias, such as `kill` for `crash`.

@@ -24,7 +24,7 @@ impl Trial {
     #[doc(hidden)]
     pub fn save(&self, dir: &Path, files: &OutputFiles) -> io::Result<()> {
         capsule::write_run_dir(dir, files)?;
-        self.case.plan.cluster.iter().for_each(ProgramCluster::allow_persistently);
+        self.case.deployment().get(ProgramCluster::allow_persistently);
         capsule::update_latest_link(dir)
     }
 

@@ -7,7 +7,6 @@ use std::process::{Child, Command, Stdio};
 use std::time::Instant;
 
 use netsplit_core::config::{NO_REPLAY_REASON, ProgramCluster};
-use netsplit_core::deployment::random_address_warning;
 use netsplit_core::recording::content_digest::render_contents;
 use serde_json::json;
 
@@ -80,7 +79,7 @@ pub(super) fn check_determinism(arguments: &Arguments, registry: &Registry) -> R
                 }
                 Ok(Err(difference)) => {
                     let message = format!("seed {seed}: {}", describe_difference(&difference));
-                    if let Some(warning) = random_address_warning(first_case.plan.cluster.as_ref()) {
+                    if let Some(warning) = first_case.deployment().random_address_warning() {
                         output::emit_json("meta", &json!({ "seed": seed, "same": false, "lines": difference.line }));
                         bar.suspend(|| output::warn(&format!("{message}\nwarning: {warning}")));
                         passed_count += 1;

@@ -5,7 +5,6 @@ use std::process::{Command, Stdio};
 use std::time::Duration;
 
 use netsplit_core::config::built_in::BuiltInServer;
-use netsplit_core::deployment::random_address_warning;
 use netsplit_host::simulate::processes::probe_engine;
 use netsplit_platform::Platform;
 use serde_json::json;
@@ -88,7 +87,7 @@ pub(super) fn doctor(arguments: &Arguments, registry: &Registry) -> Result<u8, C
             Ok(0)
         }
         Err(difference) => {
-            if let Some(warning) = random_address_warning(registry.cluster()) {
+            if let Some(warning) = registry.deployment().random_address_warning() {
                 print_check("determinism", &format!("warning: {warning}"));
                 return Ok(0);
             }

@@ -3,8 +3,9 @@
 use std::fmt::Write;
 use std::path::{Path, PathBuf};
 
-use netsplit_core::capsule::{LOG_FILE, Provenance, choose_project};
+use netsplit_core::capsule::{LOG_FILE, Provenance};
 use netsplit_core::untrusted::{self, escape_for_file};
+use netsplit_host::project::choose_project;
 
 use super::CliError;
 use crate::capsule::transcript::Difference;

@@ -3,7 +3,7 @@
 use std::path::Path;
 use std::sync::Mutex;
 
-use netsplit_core::deployment::random_address_warning;
+use netsplit_core::deployment::Deployment;
 
 use super::protocol::{Reply, Request, Response};
 use super::record::{AssessedRecord, RunOutcome, RunRecord};
@@ -44,7 +44,7 @@ impl Pool<'_> {
         {
             let rerun = self.run(task, true)?;
             let RunOutcome::Judged(rerun_summary) = rerun.record.ended else { return Some(rerun) };
-            match random_address_warning(task.draw.cluster.as_ref()) {
+            match Deployment(task.draw.cluster.as_ref()).random_address_warning() {
                 Some(warning) if rerun_summary.digest != summary.digest => summary.guesses.extend([warning.to_owned()]),
                 _ => summary.again = Some(rerun_summary.digest),
             }

@@ -11,7 +11,7 @@ use crate::SweepError;
 #[doc(hidden)]
 pub use crate::compat::in_cell::*;
 use crate::config::ProgramCluster;
-use crate::deployment;
+use crate::deployment::Deployment;
 use crate::pipeline::Trial;
 use crate::plan::case::Case;
 use crate::plan::{BadConfig, Config, LinkLatency, to_millis};
@@ -141,7 +141,7 @@ impl RunParams {
             if size.latency.is_default() { String::new() } else { format!(" --latency {}", size.latency) };
         let args = format!(
             "run {} --workload {} --nemesis {} --nodes {} --clients {} --duration {duration_arg} --rate {}{}{latency_flag}",
-            deployment::format_system_flags(cluster.as_ref(), &cell.system),
+            Deployment(cluster.as_ref()).system_flags(&cell.system),
             cell.workload,
             cell.nemesis.replace(',', "+"),
             size.nodes,

@@ -3,7 +3,6 @@
 use std::collections::BTreeSet;
 
 use netsplit_core::config::ProgramCluster;
-use netsplit_core::exhaustive::placements;
 use netsplit_nemesis::NONE;
 use netsplit_runtime::node::REDIS_HOST;
 use netsplit_runtime::system::Offer;
@@ -123,7 +122,7 @@ impl Experiment {
     /// Returns the hosts that serve no clients, such as a database.
     fn supporting_hosts(&self) -> Vec<String> {
         let nodes = self.sample.client_facing_nodes();
-        placements::hosts(&self.sample).into_iter().filter(|host| !nodes.contains(host)).collect()
+        self.sample.fallible_hosts().into_iter().filter(|host| !nodes.contains(host)).collect()
     }
 
     /// Returns the smaller side of each long partition. With several regions, each region in turn is isolated. Actions get
@@ -139,7 +138,7 @@ impl Experiment {
 
         let nodes = self.sample.client_facing_nodes();
         let mut minorities = self.largest_minorities(&nodes);
-        if self.sample.plan.cluster.as_ref().is_some_and(ProgramCluster::is_application) {
+        if self.sample.deployment().has(ProgramCluster::is_application) {
             let mut hosts = self.supporting_hosts();
             // Two nodes have no minority, but one of them can lose the other hosts.
             if nodes.len() == 2 && !hosts.is_empty() {

@@ -214,7 +214,7 @@ impl Experiment {
     /// host.
     fn has_substitute(&self, failed_hosts: &[String]) -> bool {
         let is_only_server = |host: &String| {
-            let image_of = |host: &str| self.sample.plan.cluster.as_ref()?.service_definition(host)?.image.as_ref();
+            let image_of = |host: &str| self.sample.deployment().service(host)?.image.as_ref();
             image_of(host).is_some()
                 && self.sample.nodes.iter().all(|other| other == host || image_of(other) != image_of(host))
         };

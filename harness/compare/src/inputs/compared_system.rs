@@ -40,7 +40,7 @@ pub struct ComparedSystem {
 impl ComparedSystem {
     /// Returns whether the nodes are real programs.
     pub fn is_real(&self) -> bool {
-        self.registry.cluster().is_some()
+        self.registry.deployment().has_programs()
     }
 
     /// Returns whether the system is one of netsplit's simulated examples, whose timeouts and caches are known.

@@ -91,7 +91,7 @@ impl Run {
             nemesis: self.scenario.nemesis().to_owned(),
             nodes: settings.nodes.unwrap_or_else(|| Config::default_nodes(registry)),
             time_limit,
-            rate: registry.cluster().and_then(|cluster| cluster.rate).unwrap_or(requests::DEFAULT_RATE),
+            rate: registry.deployment().get(|cluster| cluster.rate).unwrap_or(requests::DEFAULT_RATE),
             latency: settings.latency,
             ..Config::default()
         }

@@ -59,11 +59,11 @@ pub(super) fn apply_default_workload(case: &mut Case, length_ms: u64) {
 
 /// Returns whether any client can send any request of the workload. Another real program keeps the clients of its config.
 pub(super) fn has_independent_requests(case: &Case) -> bool {
-    case.workload.name == RETARGET.name || case.plan.cluster.is_none() && has_plain_requests(case)
+    case.workload.name == RETARGET.name || case.settings().has_known_design && has_plain_requests(case)
 }
 
 fn generate_standard_mix(plan: &Plan, length_ms: u64) -> Vec<Script> {
-    let rate = plan.cluster.as_ref().and_then(|cluster| cluster.rate).unwrap_or(DEFAULT_RATE).min(DEFAULT_RATE);
+    let rate = plan.deployment().get(|cluster| cluster.rate).unwrap_or(DEFAULT_RATE).min(DEFAULT_RATE);
     let length = Duration::from_millis(length_ms);
     let shape = WorkloadShape { nodes: plan.finale_nodes.clone(), clients: 1, length, rate };
     let round_length = usize::try_from(length.as_secs() * u64::from(rate) / MAX_ROUNDS).unwrap_or(usize::MAX);

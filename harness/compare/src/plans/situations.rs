@@ -5,7 +5,7 @@
 use std::collections::BTreeSet;
 use std::time::Duration;
 
-use netsplit_core::exhaustive::placements::{self, power_loss};
+use netsplit_core::exhaustive::placements::power_loss;
 use netsplit_nemesis::{CutKind, Fault, Step, Target};
 use netsplit_runtime::system::Offer;
 use netsplit_workloads::{Op, PlannedOp};
@@ -86,7 +86,9 @@ fn plan_healthy(mut planner: Planner<'_>) -> Clients {
             let requests = (RARER_REQUESTS / rarer_share).clamp(REQUESTS.0, REQUESTS.1);
             to_u64(1250.0 * requests / f64::from(rate)).max(min_length_ms)
         }
-        None if planner.has_links() && planner.case.cluster.is_none() => STANDARD_MIX_MS.max(min_length_ms),
+        None if planner.has_links() && !planner.case.settings().has_expensive_runs => {
+            STANDARD_MIX_MS.max(min_length_ms)
+        }
         None => usual_length_ms,
     };
     Load::new(&mut planner).send_workload(&(0..length_ms));
@@ -114,7 +116,7 @@ fn plan_loss(mut planner: Planner<'_>, hosts: &[String], length_ms: u64) -> Clie
     Load::new(&mut planner).send_with_probes(&fault_ms, UpdateKeys::Shared);
 
     // Each client of a real program can be a process, so a few clients share the reads.
-    let (reads_per_client, timeouts) = if planner.case.cluster.is_some() { (8, 3) } else { (1, 1) };
+    let (reads_per_client, timeouts) = if planner.case.settings().has_expensive_runs { (8, 3) } else { (1, 1) };
     if planner.has_registers() {
         let mut keys = planner.keys_written_before(lost_ms);
         keys.extend(send_early_writes(&mut planner, lost_ms));
@@ -257,7 +259,7 @@ fn apply_schedule(case: &mut Case, path: &str, settings: &Settings) -> Result<()
 
     plan.length_ms = plan.start_ms + end_ms;
     plan.schedule = file.schedule.into_iter().map(|step| Step { at_ms: plan.start_ms + step.at_ms, ..step }).collect();
-    if plan.cluster.is_none() {
+    if plan.settings().has_known_design {
         for Step { fault, .. } in &mut plan.schedule {
             *fault = fault.with_targets(adapt_targets(fault.targets(), case.system, &plan.nodes[0]));
         }
@@ -272,7 +274,7 @@ pub fn fallible_hosts(case: &Case) -> Vec<String> {
     if case.node_kind().unsupported_reason("power-loss").is_some() {
         return Vec::new();
     }
-    placements::hosts(case)
+    case.fallible_hosts()
 }
 
 /// Returns the partition between `hosts` and all other hosts.

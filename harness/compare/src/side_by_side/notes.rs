@@ -199,7 +199,7 @@ fn describe_failed_requests(profile: &Profile) -> Option<String> {
 
 /// Says that the title's latency does not apply to a column.
 fn describe_local_network(profile: &Profile) -> Option<String> {
-    let is_local = profile.compared_system.registry.cluster()?.application.local_network;
+    let is_local = profile.compared_system.registry.deployment().application().local_network;
     (is_local && profile.settings.latency.is_default() && profile.settings.regions.is_none()).then(|| {
         format!("{}: its services are only 0.1 ms apart, because its config sets `local_network`.", profile.label())
     })

@@ -249,8 +249,7 @@ impl Profile {
     /// Returns whether the system is a link shortener without `feature`. `[links]` does not say whether clicks are
     /// counted.
     pub(crate) fn lacks(&self, feature: Offer) -> bool {
-        let has_links =
-            self.compared_system.registry.cluster().is_some_and(|config| config.application.links.is_some());
+        let has_links = self.compared_system.registry.deployment().application().links.is_some();
         let is_unknown = has_links && feature == Offer::Count;
         self.compared_system.is_shortener() && !self.compared_system.system.offers.contains(&feature) && !is_unknown
     }

@@ -2,11 +2,9 @@
 //! written atomically.
 
 mod bug;
-mod project;
 mod provenance;
-mod secret_files;
 
-use std::collections::BTreeSet;
+use std::collections::{BTreeMap, BTreeSet};
 use std::path::{Path, PathBuf};
 use std::{fs, io};
 
@@ -16,9 +14,8 @@ use netsplit_runtime::behavior::LATEST_FORMAT;
 use serde::{Deserialize, Serialize};
 
 use self::provenance::{CapsuleFile, StoredCapsule};
-#[doc(hidden)]
-pub use self::secret_files::without_secret_files;
-use crate::config::{self, ProgramDigests};
+use crate::config::{ProgramCluster, ProgramDigests, plugin};
+use crate::deployment::Slot;
 use crate::judge::{Overall, Results};
 #[doc(hidden)]
 pub use crate::output_dir::latest::require_replaceable_latest;
@@ -34,9 +31,6 @@ use crate::registry::Registry;
 use crate::system_name::SystemName;
 use crate::untrusted::{self, sanitize};
 pub use bug::{Bug, RequiredOperation};
-#[doc(hidden)]
-pub use project::choose_project;
-pub use project::is_in_checkout;
 #[doc(hidden)]
 pub use provenance::Provenance;
 
@@ -90,6 +84,21 @@ pub struct Capsule {
     /// The plan to execute.
     pub plan: Plan,
 }
+
+/// Connects the capsules of real programs to the files of this machine.
+pub trait Checkout: Sync {
+    /// Returns the SHA-256 of each host file that a run of `plan` has read.
+    fn file_digests(&self, plan: &Plan, files_read: &[PathBuf]) -> ProgramDigests;
+
+    /// Points the capsule from `path` at its project, and restores the secrets and the recorded `PATH` values.
+    fn restore(&self, capsule: &mut Capsule, path: &Path, search_paths: BTreeMap<String, String>);
+
+    /// Returns whether the capsule from `path` needs a project or a config file that is not here.
+    fn lacks_project(&self, capsule: &Capsule, path: &Path) -> bool;
+}
+
+/// The implementation of [`Checkout`].
+pub static CHECKOUT: Slot<dyn Checkout> = Slot::empty();
 
 /// The reason that a file cannot be loaded as a capsule.
 #[derive(Debug, thiserror::Error)]
@@ -173,14 +182,14 @@ pub fn capsule_path(path: &Path) -> PathBuf {
 impl Capsule {
     /// Creates the capsule for a finished run.
     pub fn new(plan: &Plan, results: &Results, redis_version: Option<String>) -> Capsule {
-        let programs = plan.cluster.as_ref().map(config::ProgramCluster::program_digests).unwrap_or_default();
+        let deployment = plan.deployment();
         Capsule {
             what: FILE_TYPE_MARKER.into(),
             netsplit: env!("CARGO_PKG_VERSION").into(),
             redis_version,
-            programs: without_secret_files(programs, plan.cluster.as_ref()),
+            programs: deployment.without_secret_files(deployment.get(ProgramCluster::program_digests)),
             files: ProgramDigests::new(),
-            engine: plan.cluster.is_some().then_some(ENGINE_VERSION),
+            engine: deployment.has_programs().then_some(ENGINE_VERSION),
             verdict: results.overall,
             digest: results.digest.clone(),
             bug: None,
@@ -192,14 +201,17 @@ impl Capsule {
     /// differ from the recorded run.
     #[doc(hidden)]
     pub fn has_different_engine_version(&self) -> bool {
-        self.plan.cluster.is_some() && self.engine != Some(ENGINE_VERSION)
+        self.plan.deployment().has_programs() && self.engine != Some(ENGINE_VERSION)
     }
 
     /// Adds the hashes of the host files that the run's programs read.
     #[must_use]
     #[doc(hidden)]
     pub fn with_file_digests(self, recording: &Recording) -> Capsule {
-        Capsule { files: project::file_digests(self.plan.cluster.as_ref(), &recording.files_read), ..self }
+        if recording.files_read.is_empty() {
+            return self;
+        }
+        Capsule { files: CHECKOUT.get().file_digests(&self.plan, &recording.files_read), ..self }
     }
 
     /// Reads a capsule. The file may be untrusted, so sizes and names are validated before anything runs.
@@ -231,9 +243,9 @@ impl Capsule {
         let search_paths = stored.provenance.take().map(|provenance| provenance.search_paths);
         let mut capsule = Capsule::from(stored);
         capsule.validate_printed_fields()?;
-        capsule.locate_project(path);
-        capsule.plan.cluster.iter_mut().for_each(config::ProgramCluster::restore_external_values);
-        capsule.restore_search_paths(search_paths.unwrap_or_default());
+        if capsule.plan.deployment().has_programs() {
+            CHECKOUT.get().restore(&mut capsule, path, search_paths.unwrap_or_default());
+        }
         let case = Case::from_plan(capsule.plan.clone(), registry)?;
         Ok((capsule, case))
     }
@@ -241,7 +253,7 @@ impl Capsule {
     /// Returns a copy without secrets and values from the environment.
     fn to_stored(&self) -> Capsule {
         let mut stored = self.clone();
-        stored.plan.cluster = self.plan.cluster.as_ref().map(config::ProgramCluster::without_external_values);
+        stored.plan.cluster = self.plan.deployment().get(|config| Some(config.without_external_values()));
         stored
     }
 
@@ -304,7 +316,7 @@ impl Recording {
         if self.crashes().is_empty() {
             return self.log.clone();
         }
-        self.log.clone() + &config::plugin::program_support().describe_crashes(self.crashes())
+        self.log.clone() + &plugin::program_support().describe_crashes(self.crashes())
     }
 }
 

@@ -100,19 +100,6 @@ impl<'a> CapsuleFile<'a> {
     }
 }
 
-impl Capsule {
-    /// Makes the run prefer the recorded `PATH` values. If this machine lacks an installed file that the run read, the
-    /// programs are somewhere else here, so the run uses this machine's `PATH` values instead.
-    pub(super) fn restore_search_paths(&mut self, search_paths: BTreeMap<String, String>) {
-        let Some(cluster) = self.plan.cluster.as_mut().filter(|cluster| !cluster.application.is_empty()) else {
-            return;
-        };
-        if self.files.keys().map(Path::new).all(|path| path.is_relative() || path.exists()) {
-            cluster.application.recorded_search_paths = search_paths;
-        }
-    }
-}
-
 impl Provenance {
     /// Reads the provenance of the capsule at `path`. Returns `None` if the capsule has no provenance or is unreadable.
     pub fn read(path: &Path) -> Option<Provenance> {

@@ -3,6 +3,7 @@
 //! A stage whose work depends on that declares a small trait, and implements it for [`Simulated`]. `netsplit-host` has
 //! the only other implementation, which reaches the stage through a [`Slot`].
 
+mod config;
 mod node_kind;
 mod protocols;
 mod rust_nodes;
@@ -10,16 +11,14 @@ mod settings;
 
 use std::sync::OnceLock;
 
+pub use self::config::Deployment;
 pub(crate) use self::node_kind::LOCAL_REQUEST_TIMEOUT;
-pub use self::node_kind::{
-    ClientRun, DEFAULT_TICK_MS, MIN_RECOVERY_TIME, NodeKind, OuterPhases, Timing, client_facing_nodes,
-    format_system_flags, node_names,
-};
+pub use self::node_kind::{ClientRun, DEFAULT_TICK_MS, MIN_RECOVERY_TIME, NodeKind, OuterPhases, Timing};
 pub use self::protocols::{CallAttempt, MessageProtocol, RunSelection, Server};
 pub use self::rust_nodes::RustNodes;
 pub use self::settings::Settings;
 use crate::config::ProgramCluster;
-use crate::config::plugin::{program_plugin, program_support};
+use crate::config::plugin::program_plugin;
 
 /// Implements the trait of each stage for runs in which every host is Rust code inside the simulation.
 pub struct Simulated;
@@ -38,7 +37,7 @@ impl<T: ?Sized> Slot<T> {
     }
 
     /// Returns the implementation. Panics if `netsplit-host` is not linked.
-    pub(crate) fn get(&self) -> &'static T {
+    pub fn get(&self) -> &'static T {
         (program_plugin().fill_slots)();
         self.0.get().expect("the plugin fills every slot")
     }
@@ -51,20 +50,3 @@ impl<T: ?Sized> Slot<T> {
 
 /// The function that returns the kind of a config's nodes.
 pub static NODE_KINDS: Slot<dyn Fn(&ProgramCluster) -> Box<dyn NodeKind + '_> + Sync> = Slot::empty();
-
-/// Explains why two runs of `cluster` with one seed may differ on this machine. Returns `None` if they must not.
-#[doc(hidden)]
-pub fn random_address_warning(cluster: Option<&ProgramCluster>) -> Option<&'static str> {
-    (cluster.is_some() && !program_support().has_fixed_addresses()).then_some(
-        "a repeated run differed and does not count, probably because memory addresses stay random here, as under a \
-         container's default seccomp profile; verdicts are unaffected, but a failure may not replay",
-    )
-}
-
-/// Returns the kind of the nodes in `cluster`, or [`RustNodes`] if there is no config.
-pub fn node_kind(cluster: Option<&ProgramCluster>) -> Box<dyn NodeKind + '_> {
-    match cluster {
-        None => Box::new(RustNodes),
-        Some(cluster) => NODE_KINDS.get()(cluster),
-    }
-}

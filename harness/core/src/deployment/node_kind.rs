@@ -8,45 +8,10 @@ use netsplit_runtime::node::rng::labeled_rng;
 use netsplit_workloads::{Client, ConsistencyGuarantee, Op, Script, Workload, WorkloadShape};
 
 use super::{MessageProtocol, Server, Settings};
-use crate::config::ProgramCluster;
 use crate::recording::error_kinds::ErrorKinds;
-use crate::system_name::SystemName;
-use crate::untrusted::shell_quote;
 
 /// The default length of a simulation step, in milliseconds.
 pub const DEFAULT_TICK_MS: u64 = 5;
-
-/// Returns the names of all nodes. The first `client_facing_count` nodes receive client requests.
-pub fn node_names(cluster: Option<&ProgramCluster>, client_facing_count: usize) -> Vec<String> {
-    cluster.map_or_else(
-        || (1..=client_facing_count).map(|n| format!("n{n}")).collect(),
-        |cluster| cluster.node_names(client_facing_count),
-    )
-}
-
-/// Returns the nodes among `nodes` that receive client requests.
-pub fn client_facing_nodes(cluster: Option<&ProgramCluster>, nodes: &[String]) -> Vec<String> {
-    cluster.map_or_else(|| nodes.to_vec(), |cluster| cluster.client_facing_nodes(nodes))
-}
-
-/// Returns the command-line arguments that select `system`, which is a name with an optional model.
-pub fn format_system_flags(cluster: Option<&ProgramCluster>, system: &str) -> String {
-    let SystemName { variant: system, model, .. } = SystemName::parse(system);
-    let model_flag = model.map(|model| format!(" --model {}", model.word())).unwrap_or_default();
-    let Some(ProgramCluster { file, date: start_date, real_time: uses_real_time, .. }) = cluster else {
-        return format!("{system}{model_flag}");
-    };
-    let system_flag = file.as_ref().map_or_else(|| system.to_owned(), |file| config_argument(file));
-    let date_flag = start_date.as_ref().map(|date_flag| format!(" --date {date_flag}"));
-    let real_time_flag = uses_real_time.then(|| " --real-time".to_owned());
-    [Some(system_flag), Some(model_flag), date_flag, real_time_flag].into_iter().flatten().collect()
-}
-
-/// Formats the path of a config file so that no command mistakes it for a system or a flag.
-fn config_argument(file: &str) -> String {
-    let is_clear = file.contains(std::path::is_separator) && !file.starts_with('-');
-    if is_clear { shell_quote(file) } else { shell_quote(&format!("./{file}")) }
-}
 
 /// The facts about one kind of node from which a plan is built.
 pub trait NodeKind {

@@ -35,7 +35,7 @@ impl Pace {
     /// Runs `base` once for each host that the design could depend on, and takes that host down.
     pub(super) fn measure(base: &Case) -> Result<Pace, SearchError> {
         let is_expensive = base.settings().has_expensive_runs;
-        let mut targets: Vec<Target> = placements::hosts(base).into_iter().map(Target::Host).collect();
+        let mut targets: Vec<Target> = base.fallible_hosts().into_iter().map(Target::Host).collect();
         if base.system.leads {
             targets = vec![Target::Leader];
         }

@@ -36,7 +36,7 @@ pub struct Placements {
 impl Placements {
     /// Lists the placements of `families` on the hosts of `case`.
     pub fn new(case: &Case, families: &[&str]) -> Placements {
-        let hosts = hosts(case);
+        let hosts = case.fallible_hosts();
         let limit = match case.nodes.len() {
             _ if case.settings().has_expensive_runs => REAL_PROGRAM_LIMIT,
             ..=MAX_EXHAUSTIVE_NODES => usize::MAX,
@@ -82,12 +82,6 @@ fn parse_families(registry: &Registry, nemeses: &str) -> Result<Vec<&'static str
         return Err(BadConfig::Inconsistent(reason));
     }
     Ok(FAMILIES.into_iter().filter(|family| names.contains(family)).collect())
-}
-
-/// Returns the hosts that can fail. A job is not a host.
-pub fn hosts(case: &Case) -> Vec<String> {
-    let is_job = |host: &str| case.plan.cluster.as_ref().is_some_and(|config| config.is_job_node(host));
-    case.cluster().hosts().into_iter().filter(|host| !is_job(host)).collect()
 }
 
 /// Returns the fault that powers `hosts` off.

@@ -130,7 +130,7 @@ impl<'a> Requests<'a> {
         // Many real services acknowledge an update of a link that does not exist.
         let offers = self.base.system.offers;
         let refuses_absent_links =
-            offers.contains(&Offer::Retarget) && !offers.contains(&UPSERTS) && self.base.plan.cluster.is_none();
+            offers.contains(&Offer::Retarget) && !offers.contains(&UPSERTS) && self.base.settings().has_known_design;
 
         let kind = match self.kind {
             Write::Ping => None,

@@ -201,7 +201,7 @@ pub fn find_missing_links(case: &Case, operations: &[Operation<'_>]) -> Option<S
     let problem = format!("the setup did not create {missing_count} of {} links", case.setup.len());
     Some(match setup().rev().find_map(|create| create.completion?.error.as_deref()) {
         Some(error) => format!("{problem}. The last error was: {}", sanitize(error.trim_end(), MAX_SETUP_ERROR_CHARS)),
-        None if case.cluster.is_some() => format!("{problem} in time. Set a longer `startup_timeout`"),
+        None if case.settings().may_be_misconfigured => format!("{problem} in time. Set a longer `startup_timeout`"),
         None => format!("{problem} in time"),
     })
 }

@@ -80,8 +80,7 @@ pub struct Coverage {
 impl Coverage {
     /// Computes the coverage of a single run.
     pub fn from_run(case: &Case, recording: &Recording) -> Coverage {
-        let mut hosts = case.cluster().hosts();
-        hosts.retain(|host| !case.plan.cluster.as_ref().is_some_and(|cluster| cluster.is_job_node(host)));
+        let hosts = case.fallible_hosts();
         let mut coverage = Coverage { host_count: hosts.len(), goals: BTreeMap::new() };
         let families: BTreeSet<&str> = case.families().into_iter().collect();
         let has_any_family = |names: &[&str]| names.iter().any(|name| families.contains(name));
@@ -226,8 +225,11 @@ impl Coverage {
                 read_after_fault.insert(node);
             }
         }
-        let application = plan.cluster.as_ref().filter(|_| plan.settings().has_services);
-        let nodes = crate::deployment::client_facing_nodes(application, &plan.nodes);
+        let nodes = if plan.settings().has_services {
+            plan.deployment().client_facing_nodes(&plan.nodes)
+        } else {
+            plan.nodes.clone()
+        };
         for node in nodes.iter().filter(|node| !plan.dead.contains(node)) {
             self.record_goal(Goal::ReadDuring, node.clone(), read_during_fault.contains(node.as_str()));
             self.record_goal(Goal::ReadAfter, node.clone(), read_after_fault.contains(node.as_str()));

@@ -54,7 +54,7 @@ pub(crate) fn measure_effects(plan: &Plan, recording: &Recording) -> Vec<Effect>
                 recording,
                 times_by_node: &times_by_node,
                 nodes: &plan.nodes,
-                runs_programs: plan.cluster.is_some(),
+                runs_programs: plan.deployment().has_programs(),
                 step,
                 impact,
                 active_intervals_ms: step.active_intervals(plan.length_ms),

@@ -121,7 +121,7 @@ impl Guarantee {
     }
 
     fn at_level(case: &Case, level: Level, checker: &str) -> Option<Guarantee> {
-        let is_maelstrom = case.cluster.as_ref().is_some_and(|cluster| cluster.maelstrom.is_some());
+        let is_maelstrom = case.node_kind().message_protocol().is_some();
         Some(match (checker, level) {
             ("linearizable", _) => Guarantee::from_level(Level::Linearizable),
             ("sequential", _) => Guarantee::from_level(Level::Sequential),
@@ -165,7 +165,7 @@ impl Guarantee {
 
 /// Returns the guarantees that the documentation of a built-in server denies for its configuration.
 pub(super) fn disclaimed_guarantees(case: &Case) -> &'static [&'static str] {
-    let Some(server) = case.cluster.as_ref().and_then(ProgramCluster::built_in_server) else { return &[] };
+    let Some(server) = case.deployment().get(ProgramCluster::built_in_server) else { return &[] };
     let entry = DISCLAIMED_GUARANTEES.iter().find(|(servers, _)| servers.contains(&server.name));
     entry.map_or(&[], |(_, guarantees)| guarantees)
 }

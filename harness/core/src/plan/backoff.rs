@@ -10,7 +10,6 @@ use netsplit_nemesis::{CutKind, DiskFaultKind, Fault, Step};
 use netsplit_runtime::behavior::Behavior;
 
 use super::Plan;
-use crate::deployment;
 
 /// Linux's initial retransmission timeout (RTO) for a connection attempt.
 const INITIAL_RTO_MS: u64 = 1000;
@@ -22,9 +21,7 @@ impl Plan {
     /// and every connection has retransmitted.
     #[doc(hidden)]
     pub fn settled_ms(&self) -> u64 {
-        let needs_backoff = self.nodes.len() > 1
-            && !self.finale.is_empty()
-            && deployment::node_kind(self.cluster.as_ref()).settings().has_tcp_backoff;
+        let needs_backoff = self.nodes.len() > 1 && !self.finale.is_empty() && self.settings().has_tcp_backoff;
         let reconnected_ms = if needs_backoff { last_retransmission_ms(&self.schedule, self.length_ms) } else { 0 };
         reconnected_ms.max(self.faults_end_ms()).max(self.slow_syncs_end_ms()) + self.quiet_ms
     }

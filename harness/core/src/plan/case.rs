@@ -16,10 +16,9 @@ use netsplit_runtime::system::{Claim, Level, System};
 use netsplit_workloads::ping::{PING, PING_API};
 use netsplit_workloads::{Client, ConsistencyGuarantee, Workload};
 
-use crate::config::ProgramCluster;
 use crate::config::application::faults::find_undefined_name;
 use crate::config::plugin::require_plugin;
-use crate::deployment::{self, ClientRun, NodeKind, Settings};
+use crate::deployment::{ClientRun, NodeKind};
 use crate::hooks::{Hooks, Threshold};
 use crate::model::{self, Model};
 use crate::plan::disks::NormalDisks;
@@ -71,10 +70,10 @@ impl Case {
 
     /// Validates a plan from any source. Fails if the plan cannot be run or exceeds the limits.
     pub fn from_plan(plan: Plan, registry: &Registry) -> Result<Case, BadConfig> {
-        if plan.cluster.is_some() || plan.redis == super::RedisKind::Server {
+        if plan.deployment().has_programs() || plan.redis == super::RedisKind::Server {
             require_plugin().map_err(|reason| BadConfig::Inconsistent(reason.into()))?;
         }
-        if let Some(reason) = deployment::node_kind(plan.cluster.as_ref()).validation_error() {
+        if let Some(reason) = plan.deployment().node_kind().validation_error() {
             return Err(BadConfig::Inconsistent(reason));
         }
 
@@ -116,37 +115,33 @@ impl Case {
 
     /// Returns whether a node or Redis is a real program.
     pub(crate) fn has_real_programs(&self) -> bool {
-        self.plan.cluster.is_some() || self.system.redis.is_some() && self.redis == super::RedisKind::Server
+        self.deployment().has_programs() || self.system.redis.is_some() && self.redis == super::RedisKind::Server
     }
 
     /// Returns the kind of the nodes.
     #[doc(hidden)]
     pub fn node_kind(&self) -> Box<dyn NodeKind + '_> {
-        deployment::node_kind(self.plan.cluster.as_ref())
-    }
-
-    /// Returns the properties of the case's nodes.
-    #[doc(hidden)]
-    pub fn settings(&self) -> Settings {
-        self.node_kind().settings()
+        self.deployment().node_kind()
     }
 
     /// Returns the nodes that receive client requests.
     #[doc(hidden)]
     pub fn client_facing_nodes(&self) -> Vec<String> {
-        deployment::client_facing_nodes(self.plan.cluster.as_ref(), &self.nodes)
+        self.deployment().client_facing_nodes(&self.nodes)
     }
 
     /// Returns the command-line arguments that select `system`, which is the case's system or a variant of it, and the
     /// case's model.
     #[doc(hidden)]
     pub fn system_flags(&self, system: &str) -> String {
-        deployment::format_system_flags(self.plan.cluster.as_ref(), &SystemName::parse(system).with_model(self.model()))
+        self.deployment().system_flags(&SystemName::parse(system).with_model(self.model()))
     }
 
-    /// Returns the config of the built-in server `name`, if that server is a variant of the case's server.
-    fn variant_config(&self, name: &str) -> Option<ProgramCluster> {
-        self.plan.cluster.as_ref()?.variant(name)
+    /// Returns the hosts that can fail. A job is not a host.
+    #[doc(hidden)]
+    pub fn fallible_hosts(&self) -> Vec<String> {
+        let is_job = |host: &str| self.deployment().has(|config| config.is_job_node(host));
+        self.cluster().hosts().into_iter().filter(|host| !is_job(host)).collect()
     }
 
     /// Creates a client for the workload. Each request uses the plan's timeout.
@@ -178,7 +173,7 @@ impl Case {
     #[doc(hidden)]
     pub fn fits_playground(&self) -> bool {
         let step_count = self.schedule.len() + self.scripts.iter().map(Vec::len).sum::<usize>();
-        let is_simulated = self.plan.cluster.is_none() && self.redis == super::RedisKind::Embedded;
+        let is_simulated = !self.deployment().has_programs() && self.redis == super::RedisKind::Embedded;
         is_simulated && self.nodes.len() <= 7 && step_count <= 100 && self.length_ms <= 120_000
     }
 
@@ -191,7 +186,11 @@ impl Case {
     #[doc(hidden)]
     pub fn on_variant(&self, name: &str) -> Result<Case, BadConfig> {
         let system = SystemName::parse(name).with_model(self.model());
-        self.with_plan(Plan { system, cluster: self.variant_config(name), ..self.plan.clone() })
+        self.with_plan(Plan {
+            system,
+            cluster: self.deployment().get(|config| config.variant(name)),
+            ..self.plan.clone()
+        })
     }
 
     /// Returns the same run, checked against `model`.
@@ -314,7 +313,7 @@ pub(super) fn build_cluster(system: &System, nodes: &[String]) -> Cluster {
 
 /// Returns the reason if a fault of `plan` cannot be applied to its nodes.
 fn find_unsupported_fault(plan: &Plan, hooks: &Hooks) -> Option<String> {
-    let node_kind = deployment::node_kind(plan.cluster.as_ref());
+    let node_kind = plan.deployment().node_kind();
     let reason = plan.schedule.iter().find_map(|step| match &step.fault {
         Fault::Exec { command, .. } if hooks.actions.contains(&command.as_str()) => None,
         Fault::Exec { command, .. } if !hooks.actions.is_empty() => {
@@ -322,5 +321,5 @@ fn find_unsupported_fault(plan: &Plan, hooks: &Hooks) -> Option<String> {
         }
         fault => node_kind.unsupported_reason(fault.family()),
     });
-    reason.or_else(|| find_undefined_name(plan.cluster.as_ref()?, &plan.schedule, &plan.nodes))
+    reason.or_else(|| plan.deployment().get(|config| find_undefined_name(config, &plan.schedule, &plan.nodes)))
 }

@@ -60,7 +60,7 @@ impl Planner for Simulated {
 pub static PLANNER: Slot<dyn Planner> = Slot::empty();
 
 pub(crate) fn planner(registry: &Registry) -> &'static dyn Planner {
-    PLANNER.select(registry.cluster().is_some(), &Simulated)
+    PLANNER.select(registry.deployment().has_programs(), &Simulated)
 }
 
 /// The faults generated for a plan.
@@ -233,7 +233,7 @@ fn generate_swarm(
 /// Returns whether default mixes and swarms have faults of `family`. The programs of a config get the faults of programs
 /// and connections from their own scenarios.
 pub(super) fn is_mixed_by_default(registry: &Registry, family: &str) -> bool {
-    if registry.cluster().is_some() { !Family::is_implied(family) } else { !Family::is_program_only(family) }
+    if registry.deployment().has_programs() { !Family::is_implied(family) } else { !Family::is_program_only(family) }
 }
 
 /// Selects random nodes to kill permanently, leaving the smallest possible majority alive.

@@ -21,8 +21,8 @@ use super::case::build_cluster;
 use super::default_mix::{describe_untestable_model, is_example};
 use super::faults::{FaultRequest, planner};
 use super::latency::{required_timeout_scale, scale_for_timeout};
-use super::{BadConfig, Config, Latency, Plan, limits, setup_clients, to_millis};
-use crate::deployment::{self, OuterPhases, Timing};
+use super::{BadConfig, Config, Latency, Plan, limits, to_millis};
+use crate::deployment::{OuterPhases, Timing};
 use crate::hooks::Threshold;
 use crate::registry::Registry;
 use crate::system_name::SystemName;
@@ -57,7 +57,7 @@ pub(super) fn generate_plan(seed: u64, config: &Config, registry: &Registry) -> 
         return Err(BadConfig::Inconsistent(describe_untestable_model(registry, variant.system, workload, model)));
     }
 
-    let nodes = deployment::node_names(registry.cluster(), config.nodes);
+    let nodes = registry.deployment().node_names(config.nodes);
     let cluster = build_cluster(variant.system, &nodes);
     let generator = Generator { seed, config, registry, variant, workload };
 
@@ -119,7 +119,7 @@ struct Generator<'a> {
 impl Generator<'_> {
     fn workload_shape(&self, nodes: &[String]) -> WorkloadShape {
         WorkloadShape {
-            nodes: deployment::client_facing_nodes(self.registry.cluster(), nodes),
+            nodes: self.registry.deployment().client_facing_nodes(nodes),
             clients: self.config.clients,
             length: self.config.time_limit,
             rate: self.config.rate,
@@ -212,7 +212,7 @@ impl Generator<'_> {
         // A longer run has more links, and the clients must create all of them.
         if self.workload.needs.contains(&Offer::Links) {
             let links_per_client =
-                phases.setup.len().div_ceil(setup_clients(self.registry.cluster(), self.config.clients));
+                phases.setup.len().div_ceil(self.registry.deployment().setup_clients(self.config.clients));
             let extra_links = u32::try_from(links_per_client.saturating_sub(LINKS_IN_SETUP_TIME)).unwrap_or(u32::MAX);
             timing.startup_time += (TIME_PER_EXTRA_LINK * scale).saturating_mul(extra_links);
         }
@@ -241,8 +241,7 @@ impl Generator<'_> {
     /// Replaces the generated latency of each link for which the nodes' config prescribes one.
     fn with_fixed_latencies(&self, mut latencies: Vec<Latency>, timing: &Timing) -> Vec<Latency> {
         let mut node_link_ms = timing.node_link_ms;
-        let is_local = self.registry.cluster().is_some_and(|cluster| cluster.application.local_network);
-        if is_local && self.config.latency.is_default() {
+        if self.registry.deployment().application().local_network && self.config.latency.is_default() {
             node_link_ms.get_or_insert(0);
         }
 

@@ -11,6 +11,7 @@ use rand::Rng;
 use serde::{Deserialize, Serialize};
 
 use super::{Latency, Plan, to_millis};
+use crate::config::ProgramCluster;
 use crate::deployment::{DEFAULT_TICK_MS, LOCAL_REQUEST_TIMEOUT};
 
 /// The maximum link latency. It exceeds the latency of a geostationary satellite link.
@@ -87,15 +88,14 @@ impl Plan {
     /// Returns whether the links between the nodes have the latency of a local network, which a plan stores as zero.
     #[doc(hidden)]
     pub fn has_local_network(&self) -> bool {
-        self.cluster.as_ref().is_some_and(|cluster| cluster.application.local_network)
+        self.deployment().application().local_network
     }
 
     /// Returns a sentence, without its period, if the latency between the services can explain a timeout.
     #[doc(hidden)]
     pub fn latency_advice(&self) -> Option<String> {
-        self.cluster.as_ref().filter(|cluster| cluster.is_application())?;
         let slowest_ms = self.latencies.iter().filter(|link| link.b != super::CLIENTS).map(|link| link.ms).max()?;
-        (slowest_ms > 0).then(|| format!("The simulated latency adds up to {} ms to each call between services. If a request makes many calls, set \
+        (slowest_ms > 0 && self.deployment().has(ProgramCluster::is_application)).then(|| format!("The simulated latency adds up to {} ms to each call between services. If a request makes many calls, set \
                  `local_network = true`", 2 * slowest_ms))
     }
 
@@ -104,7 +104,7 @@ impl Plan {
     ///
     /// A node must respond before its client gives up, so the factor is at most the request timeout in seconds.
     pub fn timeout_scale(&self) -> u32 {
-        if self.cluster.is_some() {
+        if self.deployment().has_programs() {
             return 1;
         }
         let client_scale = u32::try_from(self.deadline_ms / to_millis(LOCAL_REQUEST_TIMEOUT)).unwrap_or(u32::MAX);

@@ -4,6 +4,7 @@
 use netsplit_nemesis::Step;
 use serde_json::Value;
 
+use crate::config::ProgramCluster;
 use crate::plan::{BadConfig, Config, Plan, to_millis};
 use crate::registry::Registry;
 
@@ -62,13 +63,16 @@ pub(super) fn check_config(config: &Config, registry: &Registry) -> Result<(), B
     )?;
 
     // A cluster that was built in code or read from a campaign directory has not been validated yet.
-    let Some(cluster) = registry.cluster() else { return Ok(()) };
-    if let Some(reason) = registry.node_kind().validation_error() {
+    let deployment = registry.deployment();
+    if let Some(reason) = deployment
+        .node_kind()
+        .validation_error()
+        .or_else(|| deployment.get(|cluster| cluster.check_node_count(config.nodes).err()))
+    {
         return Err(BadConfig::Inconsistent(reason));
     }
-    cluster.check_node_count(config.nodes).map_err(BadConfig::Inconsistent)?;
 
-    let step_count = operation_count * cluster.max_steps_per_operation();
+    let step_count = operation_count * deployment.get(ProgramCluster::max_steps_per_operation);
     check_range("operations × the maximum transaction length", step_count, 0, MAX_MICRO_OPS)
 }
 
@@ -95,7 +99,7 @@ fn check_times(plan: &Plan) -> Result<(), BadConfig> {
     check_range("the recovery time in milliseconds", plan.recovery_ms, 1, MAX_WAIT_MS)?;
     check_range("the request timeout in milliseconds", plan.deadline_ms, 1, MAX_WAIT_MS)?;
     // The rules wait concurrently, so only the longest wait adds to the cost.
-    let checks = plan.cluster.iter().flat_map(|cluster| cluster.application.checks());
+    let checks = plan.deployment().application().checks();
     let longest_wait = checks.map(|(_, _, check)| to_millis(check.time_limit(plan.largest_clock_step()))).max();
     let tick_count =
         plan.latest_end_without_checks_ms().saturating_add(longest_wait.unwrap_or_default()) / plan.tick_ms;

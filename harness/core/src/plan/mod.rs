@@ -29,7 +29,7 @@ use serde::{Deserialize, Serialize};
 
 use crate::config::ProgramCluster;
 use crate::config::application::action_record::ACTIONS_WORKLOAD;
-use crate::deployment::Settings;
+use crate::deployment::{Deployment, Settings};
 use crate::model::Model;
 use crate::registry::{Registry, UnknownNameError, UnsupportedWorkloadError};
 use crate::system_name::SystemName;
@@ -142,7 +142,7 @@ impl Config {
         let defaults = Config { nodes: Config::default_nodes(registry), ..Config::default() };
         let duration_text = humantime::format_duration(self.time_limit).to_string().replace(' ', "");
         let load_varies = registry.node_kind().server().is_some();
-        let duration_varies = registry.cluster().is_some_and(|cluster| cluster.application.recovery.is_some());
+        let duration_varies = registry.deployment().application().recovery.is_some();
         [
             (self.nodes != defaults.nodes, format!(" --nodes {}", self.nodes)),
             (load_varies || self.clients != defaults.clients, format!(" --clients {}", self.clients)),
@@ -267,17 +267,13 @@ pub(crate) const FINAL_READ_RETRY_MS: u64 = 100;
 /// The number of timeouts that a client may incur after the recovery time, in addition to one per final read.
 const EXTRA_TIMEOUTS: u64 = 100;
 
-/// The most clients that perform the setup and the final reads of `[links]`. A burst from all clients of a comparison can
-/// exhaust the connection pool of a service that handles the workload.
-const MAX_SETUP_CLIENTS: usize = 8;
-
-/// Returns how many of the clients share the setup and the final reads.
-pub(crate) fn setup_clients(cluster: Option<&ProgramCluster>, client_count: usize) -> usize {
-    let has_links = cluster.is_some_and(|cluster| cluster.application.links.is_some());
-    if has_links { client_count.min(MAX_SETUP_CLIENTS) } else { client_count }
-}
-
 impl Plan {
+    /// Returns what runs on the nodes.
+    #[doc(hidden)]
+    pub fn deployment(&self) -> Deployment<'_> {
+        Deployment(self.cluster.as_ref())
+    }
+
     /// Returns the period in which the clients run their scripts.
     #[doc(hidden)]
     pub fn main_phase(&self) -> Range<Duration> {
@@ -336,15 +332,14 @@ impl Plan {
     /// Returns whether the hosts have the TCP of Linux. Older plans use turmoil's TCP.
     #[doc(hidden)]
     pub fn has_kernels(&self) -> bool {
-        self.has(if self.cluster.is_some() { Behavior::ProgramKernels } else { Behavior::Kernels })
+        self.has(if self.deployment().has_programs() { Behavior::ProgramKernels } else { Behavior::Kernels })
     }
 
     /// Returns an upper bound on the end time of the run. After the recovery time, each final read is attempted at most
     /// once more, and a node's first read at most twice. Every attempt may time out.
     pub(crate) fn latest_end_ms(&self) -> u64 {
-        let check_time =
-            self.cluster.as_ref().map(|cluster| cluster.application.max_check_time(self.largest_clock_step()));
-        self.latest_end_without_checks_ms().saturating_add(to_millis(check_time.unwrap_or_default()))
+        let check_time = self.deployment().application().max_check_time(self.largest_clock_step());
+        self.latest_end_without_checks_ms().saturating_add(to_millis(check_time))
     }
 
     pub(crate) fn latest_end_without_checks_ms(&self) -> u64 {
@@ -375,13 +370,13 @@ impl Plan {
     /// Returns whether the clients perform the actions of a config.
     #[doc(hidden)]
     pub fn runs_actions(&self) -> bool {
-        self.cluster.is_some() && self.workload == ACTIONS_WORKLOAD
+        self.deployment().has_programs() && self.workload == ACTIONS_WORKLOAD
     }
 
     /// Returns the properties of the plan's nodes.
     #[doc(hidden)]
     pub fn settings(&self) -> Settings {
-        crate::deployment::node_kind(self.cluster.as_ref()).settings()
+        self.deployment().node_kind().settings()
     }
 
     /// Checks that every host name in the plan is valid, unambiguous and part of `cluster`.
@@ -390,7 +385,7 @@ impl Plan {
         let hosts = cluster.hosts();
         for (index, node) in self.nodes.iter().enumerate() {
             // The config's own validation covers the names of its services.
-            let is_valid_name = self.cluster.as_ref().is_some_and(|config| config.service_definition(node).is_some())
+            let is_valid_name = self.deployment().service(node).is_some()
                 || node.len() <= 32 && node.bytes().all(|byte| byte.is_ascii_alphanumeric() || byte == b'-');
             if node.is_empty()
                 || !is_valid_name

@@ -4,14 +4,14 @@ use netsplit_nemesis::{Fault, Step};
 use netsplit_runtime::behavior::Behavior;
 
 use super::Plan;
-use crate::config::ProgramCluster;
+use crate::deployment::Deployment;
 
 /// The default time between the stop signal and `SIGKILL`, as for containers.
 const DEFAULT_GRACE_MS: u64 = 10_000;
 
 /// Returns the grace period of a node's service.
-pub fn grace_ms(cluster: Option<&ProgramCluster>, node: &str) -> u64 {
-    cluster.and_then(|cluster| cluster.service_definition(node)?.stop_grace_ms).unwrap_or(DEFAULT_GRACE_MS)
+pub fn grace_ms(deployment: Deployment<'_>, node: &str) -> u64 {
+    deployment.service(node).and_then(|service| service.stop_grace_ms).unwrap_or(DEFAULT_GRACE_MS)
 }
 
 impl Plan {
@@ -25,7 +25,7 @@ impl Plan {
     fn grace_end_ms(&self, step: &Step) -> Option<u64> {
         let Fault::Stop { grace_ms: own_grace_ms, .. } = step.fault else { return None };
         let service_grace_ms =
-            step.fault.resolve_targets(None).iter().map(|node| grace_ms(self.cluster.as_ref(), node)).max();
+            step.fault.resolve_targets(None).iter().map(|node| grace_ms(self.deployment(), node)).max();
         Some(
             step.latest_start_ms(self.length_ms)
                 .saturating_add(own_grace_ms.or(service_grace_ms).unwrap_or(DEFAULT_GRACE_MS)),

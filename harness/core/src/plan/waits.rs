@@ -14,7 +14,7 @@ impl Plan {
     #[doc(hidden)]
     pub fn recovery_settings(&self) -> Option<&RecoverySettings> {
         // A test command is not a request, and the last test command checks the recovery itself.
-        self.cluster.as_ref()?.application.recovery.as_ref().filter(|_| self.test_commands().is_none())
+        self.deployment().application().recovery.as_ref().filter(|_| self.test_commands().is_none())
     }
 
     /// Returns the largest clock step of the plan in whole seconds. Every step sets a clock back, either when the fault
@@ -48,16 +48,15 @@ impl Plan {
 
     /// Returns the longest time that one action can take, or 0 if the plan has no actions.
     pub(crate) fn max_action_ms(&self) -> u64 {
-        let timeout = self.request_timeout();
-        let time = self.cluster.as_ref().map(|cluster| cluster.application.max_action_time(timeout));
+        let time = self.deployment().application().max_action_time(self.request_timeout());
         // A refused final action is repeated for up to a minute.
-        if self.runs_actions() { to_millis(time.unwrap_or_default()).saturating_add(60_000) } else { 0 }
+        if self.runs_actions() { to_millis(time).saturating_add(60_000) } else { 0 }
     }
 
     /// Returns the test commands if they are the workload of this plan.
     #[doc(hidden)]
     pub fn test_commands(&self) -> Option<&TestCommands> {
-        self.cluster.as_ref()?.application.test_commands.as_ref().filter(|_| self.workload == TEST_COMMANDS_WORKLOAD)
+        self.deployment().application().test_commands.as_ref().filter(|_| self.workload == TEST_COMMANDS_WORKLOAD)
     }
 
     /// Returns an upper bound on the time that test commands add after the main phase. The drivers and then the last

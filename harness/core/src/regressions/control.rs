@@ -8,7 +8,6 @@ use std::time::Duration;
 
 use netsplit_checker::Kind;
 
-use super::load::node_count;
 use crate::capsule::Bug;
 use crate::config::application::action_record::is_success;
 use crate::pipeline::Trial;
@@ -35,7 +34,7 @@ pub(super) fn find_defect(baseline: &Trial, bug: &Bug) -> Result<Option<String>,
         system: case.plan.system.clone(),
         workload: case.plan.workload.clone(),
         nemesis: "none".into(),
-        nodes: case.plan.cluster.as_ref().map_or(case.nodes.len(), |cluster| node_count(case, cluster)),
+        nodes: case.deployment().count_scalable_nodes(&case.nodes).max(1),
         time_limit: if lacks_data { Config::default().time_limit } else { SHORT_RUN },
         redis: case.redis,
         ..Config::default().with_default_load(0, &case.registry)

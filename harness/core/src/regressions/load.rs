@@ -4,9 +4,6 @@ use std::path::Path;
 
 use super::{PROJECTS, RegressionStatus};
 use crate::capsule::{Capsule, CapsuleError};
-use crate::config::ProgramCluster;
-use crate::config::nodes::CLIENT_FACING_PREFIX;
-use crate::plan::Plan;
 use crate::plan::case::Case;
 use crate::registry::Registry;
 use crate::rerun_command::Launcher;
@@ -48,21 +45,10 @@ pub fn load(file: &Path, registry: &Registry) -> Result<(Capsule, Case), LoadErr
         })
     })?;
 
-    if capsule.plan.cluster.as_ref().is_some_and(|cluster| cluster.file.is_some()) {
-        let case = PROJECTS.get().update_test(file, &capsule, registry)?;
-        return Ok((capsule, case));
+    if !capsule.plan.deployment().has_programs() {
+        return Ok((capsule, stored_case));
     }
 
-    capsule.require_project().map_err(LoadError::Unusable)?;
-    Ok((capsule, stored_case))
-}
-
-/// Returns the number of client-facing nodes. A shrunk plan keeps its own number unless the config has changed it.
-pub fn node_count(plan: &Plan, current: &ProgramCluster) -> usize {
-    match &plan.cluster {
-        Some(stored) if stored.nodes == current.nodes && current.has_command_nodes() => {
-            stored.service_nodes(CLIENT_FACING_PREFIX, &plan.nodes).len().max(1)
-        }
-        _ => current.default_node_count(),
-    }
+    let case = PROJECTS.get().update_test(file, &capsule, registry)?;
+    Ok((capsule, case.unwrap_or(stored_case)))
 }

@@ -45,7 +45,8 @@ pub use variations::plan_variation;
 /// Applies regression tests to the configs of real programs.
 pub trait Projects: Sync {
     /// Applies the faults and operations of `capsule`, which is stored in `file`, to the current config of its project.
-    fn update_test(&self, file: &Path, capsule: &Capsule, registry: &Registry) -> Result<Case, LoadError>;
+    /// Returns `None` if the capsule has no config file.
+    fn update_test(&self, file: &Path, capsule: &Capsule, registry: &Registry) -> Result<Option<Case>, LoadError>;
 
     /// Returns what the rule behind `signature` could see in `trial`.
     fn rule_status(&self, trial: &Trial, signature: &Signature) -> RuleStatus;

@@ -129,8 +129,9 @@ fn without_node(plan: &Plan, node: &str) -> Plan {
 
 /// Returns a node that can take over from `node`. In an application, only another replica of the same service can.
 fn find_replacement<'p>(plan: &'p Plan, node: &str) -> Option<&'p String> {
-    let application = plan.cluster.as_ref().filter(|_| plan.settings().has_services);
-    let service_of = |node: &str| application.and_then(|cluster| cluster.service_name_of(node));
+    let has_services = plan.settings().has_services;
+    let service_of =
+        |node: &str| plan.deployment().get(|cluster| cluster.service_name_of(node)).filter(|_| has_services);
     plan.nodes.iter().find(|other| *other != node && service_of(other) == service_of(node))
 }
 

@@ -23,7 +23,7 @@ use super::readiness::wait_until_ready;
 use super::shared_history::{ClientEvent, SharedHistory};
 use crate::config::application::action_record::is_refusal;
 use crate::plan::case::Case;
-use crate::plan::{CLIENTS, FINAL_READ_RETRY_MS, Plan, setup_clients};
+use crate::plan::{CLIENTS, FINAL_READ_RETRY_MS, Plan};
 use crate::recording::log;
 
 /// The delay before a client retries a setup operation or a final read.
@@ -110,7 +110,7 @@ impl ClientTask {
 
     /// Returns this client's share of the operations of the setup or of the final reads.
     fn share<T, I: Iterator<Item = T>>(&self, plan: &Plan, operations: I) -> impl Iterator<Item = T> + use<T, I> {
-        let share_count = setup_clients(plan.cluster.as_ref(), self.client_count);
+        let share_count = plan.deployment().setup_clients(self.client_count);
         let index = self.index;
         operations.skip(index).step_by(share_count).take_while(move |_| index < share_count)
     }

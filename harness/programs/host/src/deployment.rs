@@ -2,6 +2,7 @@
 
 use std::sync::atomic::AtomicBool;
 
+use netsplit_core::capsule::CHECKOUT;
 use netsplit_core::config::plugin::ProgramPlugin;
 use netsplit_core::deployment::NODE_KINDS;
 use netsplit_core::judge::precedence::Sources;
@@ -19,7 +20,7 @@ use netsplit_programs::servers::BUILT_IN_CLUSTERS;
 
 use crate::simulate::debug::DebugOptions;
 use crate::simulate::run::{Purpose, record};
-use crate::{plan, regressions, shrink};
+use crate::{plan, project, regressions, shrink};
 
 inventory::submit! {
     ProgramPlugin { config_support: &ProgramSupportImpl, servers: BUILT_IN_CLUSTERS, fill_slots }
@@ -31,6 +32,7 @@ fn fill_slots() {
     SIMULATOR.fill(&RealPrograms);
     JUDGE.fill(&RealPrograms);
     PASSES.fill(&shrink::run_until_confirmed);
+    CHECKOUT.fill(&project::LocalCheckout);
     PROJECTS.fill(&regressions::Checkouts);
 }
 

@@ -1,7 +1,7 @@
 //! Runs real programs as the nodes of a simulation.
 //!
 //! This crate is internal. `deployment` fills the [`Slot`](netsplit_core::deployment::Slot) of each stage in the core,
-//! and the other modules have the names of those stages.
+//! and most other modules have the names of those stages.
 //!
 //! | Module | Purpose |
 //! |---|---|
@@ -9,6 +9,7 @@
 //! | [`simulate`] | Advances the engine in step with the simulation, and inspects replays. |
 //! | `secrets` | Masks the project's secrets in the recording. |
 //! | `shrink` | Shrinks failures with few runs. |
+//! | [`project`] | Finds a capsule's project on this machine. |
 //! | `regressions` | Applies a regression test to the project's current config. |
 //!
 //! [`netsplit_programs`] reads configs and implements their clients, and [`netsplit_diagnosis`] judges the recordings.
@@ -20,6 +21,7 @@ mod deployment;
 #[expect(dead_code, reason = "the file is shared with the tests of other crates")]
 mod fuzz;
 mod plan;
+pub mod project;
 mod regressions;
 mod secrets;
 mod shrink;

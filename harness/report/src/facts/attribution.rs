@@ -63,7 +63,7 @@ fn change_one_setting(context: &ReportContext<'_>, case: &Case) -> Option<Attrib
 
     let name = SystemName::parse(case.system.name);
     let bug = DeliberateBug::for_system(name.base);
-    if bug.is_none() && case.plan.cluster.is_none() {
+    if bug.is_none() && case.settings().has_known_design {
         return None;
     }
 

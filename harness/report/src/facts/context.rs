@@ -249,7 +249,7 @@ impl<'a> ReportContext<'a> {
 
     /// Returns whether the nodes run different services.
     pub(crate) fn has_several_services(&self) -> bool {
-        self.case.plan.cluster.as_ref().is_some_and(|cluster| cluster.file.is_some() && cluster.services().len() > 1)
+        self.case.deployment().has(|cluster| cluster.file.is_some() && cluster.services().len() > 1)
     }
 
     /// Returns the time by which all faults are healed.

@@ -2,7 +2,6 @@
 
 use std::time::Duration;
 
-use crate::config::nodes::CLIENT_FACING_PREFIX;
 use crate::deployment::RunSelection;
 use crate::plan::case::Case;
 use crate::plan::default_mix::{Given, choose_config, default_load};
@@ -41,12 +40,6 @@ pub(crate) fn reconstruct_command(case: &Case, system: &str, seeds: &str) -> Opt
     Some((command_match, launcher.run_command(&format!("{base_command}{flags}"), seeds)))
 }
 
-/// Returns the value of `--nodes` that generates the nodes of `case`.
-fn count_scalable_nodes(case: &Case) -> usize {
-    let Some(cluster) = &case.plan.cluster else { return case.nodes.len() };
-    if cluster.has_command_nodes() { cluster.service_nodes(CLIENT_FACING_PREFIX, &case.nodes).len() } else { 1 }
-}
-
 /// Infers the config from which the plan was generated. Returns `None` if no candidate config regenerates the same
 /// plan.
 fn infer_config(case: &Case) -> Option<Config> {
@@ -57,7 +50,7 @@ fn infer_config(case: &Case) -> Option<Config> {
         system: case.plan.system.clone(),
         workload: case.workload.name.into(),
         nemesis: case.nemesis.clone(),
-        nodes: count_scalable_nodes(case),
+        nodes: case.deployment().count_scalable_nodes(&case.nodes),
         clients: case.scripts.len(),
         time_limit: Duration::from_millis(length_ms),
         rate: rate_for(gap_count)?,

@@ -45,7 +45,7 @@ pub(crate) fn chapters(context: &ReportContext<'_>, timeline_position: TimelineP
     chapters.push(Chapter::collapsed("cause", title, cause_sections.into_iter().flatten().collect()));
     let replay_sections = vec![Section::new("replay", "Replay", replay_blocks(context)), frequency::section(context)];
     chapters.push(Chapter::expanded("reproduce", "Reproduce this run", replay_sections));
-    let limitation_notes = glossary::limitations(context.case.plan.cluster.is_some());
+    let limitation_notes = glossary::limitations(context.case.deployment().has_programs());
     let setup_section = Section::new("tried", "Test setup and faults", run_setup::blocks(context));
     detail_sections.extend([
         Section::new("numbers", "Statistics", statistics::blocks(context)),

@@ -15,7 +15,7 @@ impl ReportContext<'_> {
     /// which may not be at fault.
     pub(crate) fn subject(&self) -> &'static str {
         let name = self.case.system.name;
-        let is_default_name = self.case.plan.cluster.as_ref().is_some_and(|cluster| cluster.name.is_none());
+        let is_default_name = self.case.deployment().has(|cluster| cluster.name.is_none());
         if is_default_name && self.has_several_services() { "the application" } else { name }
     }
 

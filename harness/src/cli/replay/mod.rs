@@ -15,6 +15,7 @@ use std::path::{Path, PathBuf};
 use netsplit_campaign::regressions::{self, RegressionStatus};
 use netsplit_core::config::{NO_REPLAY_REASON, PROGRAMS_FORMAT};
 use netsplit_core::judge::stored::Label;
+use netsplit_host::project;
 use netsplit_runtime::behavior::Behavior;
 use netsplit_runtime::catalog::FlawedVariant;
 use serde_json::json;
@@ -220,14 +221,13 @@ pub(super) fn require_runnable(path: &Path, capsule: &Capsule, case: &Case) -> R
     if let Some(cluster) = &case.plan.cluster {
         // With `--config`, the run uses another project than the capsule.
         if capsule.plan.cluster.as_ref().is_some_and(|recorded| recorded.file == cluster.file) {
-            capsule.require_project().map_err(|error| CliError::in_file(path, error))?;
+            project::require_project(capsule).map_err(|error| CliError::in_file(path, error))?;
         }
-        Capsule { plan: case.plan.clone(), ..capsule.clone() }
-            .require_external_values()
+        project::require_external_values(&Capsule { plan: case.plan.clone(), ..capsule.clone() })
             .map_err(|error| CliError::in_file(path, error))?;
         require_installed(cluster)?;
     }
-    if let Some(difference) = capsule.describe_file_changes(case.plan.cluster.as_ref()) {
+    if let Some(difference) = project::describe_file_changes(capsule, case.plan.cluster.as_ref()) {
         warn(&format!("warning: {difference}; the replay may differ from the recorded run"));
     }
 

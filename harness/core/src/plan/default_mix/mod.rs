@@ -55,7 +55,7 @@ pub fn choose_workload_and_nemeses(
 
 /// Returns whether the default faults are the scenarios of the `application` nemesis.
 pub fn uses_application_faults(registry: &Registry) -> bool {
-    registry.cluster().is_some_and(|cluster| cluster.application.topology.is_some())
+    registry.deployment().application().topology.is_some()
 }
 
 /// Returns whether `nemesis` uses the seed as an index into its own list of scenarios, instead of drawing random faults.
@@ -81,8 +81,7 @@ pub fn default_duration(registry: &Registry, system: &System, seed: u64, nemeses
         return load.duration;
     }
 
-    let lead_in = registry.cluster().map(ProgramCluster::lead_in);
-    Config::default().time_limit + lead_in.unwrap_or_default()
+    Config::default().time_limit + registry.deployment().get(ProgramCluster::lead_in)
 }
 
 /// Returns the default number of clients and the default rate for the seed's `nemeses`, which are separated by commas.
@@ -130,9 +129,10 @@ pub fn default_campaign_nemeses(registry: &Registry, system: &System) -> Vec<Str
     }
 
     // A swarm has only the faults that the system claims to tolerate.
-    let mut nemeses = match registry.cluster() {
-        Some(_) => campaign_nemeses(system),
-        None => rust_campaign_nemeses(system, registry.hooks(system)),
+    let mut nemeses = if registry.deployment().has_programs() {
+        campaign_nemeses(system)
+    } else {
+        rust_campaign_nemeses(system, registry.hooks(system))
     };
     let required = required_faults(registry, system);
     if !tolerates_all(system, &[], required.iter()) {
@@ -152,7 +152,7 @@ pub fn allows_nemeses(registry: &Registry, system: &System, nemeses: &[&Nemesis]
 /// A config lists its own faults. A variant that is expected to fail claims the faults that show its flaw, and other faults
 /// would hide that flaw.
 fn required_faults(registry: &Registry, system: &System) -> &'static [Nemesis] {
-    let is_design = registry.cluster().is_none() && system.claims.iter().all(|claim| !claim.weakened);
+    let is_design = !registry.deployment().has_programs() && system.claims.iter().all(|claim| !claim.weakened);
     if is_design && is_ping_pong_or_shortener(system) { &[PARTITION, CRASH] } else { &[] }
 }
 

@@ -6,7 +6,7 @@ mod scenario;
 
 use std::path::Path;
 
-use netsplit_core::capsule::{Capsule, is_in_checkout};
+use netsplit_core::capsule::Capsule;
 use netsplit_core::config::ProgramCluster;
 use netsplit_core::config::plugin::program_support;
 use netsplit_core::judge::Signature;
@@ -17,15 +17,20 @@ use netsplit_core::regressions::{LoadError, Projects, RuleStatus};
 use netsplit_core::untrusted::sanitize;
 use netsplit_diagnosis::checks::blind_spots;
 
+use crate::project::{find_current_config, is_in_checkout, require_project};
 use crate::simulate::probes::{timeouts, topology};
 
 /// The projects as they are checked out now.
 pub(crate) struct Checkouts;
 
 impl Projects for Checkouts {
-    fn update_test(&self, file: &Path, capsule: &Capsule, registry: &Registry) -> Result<Case, LoadError> {
-        let stored = capsule.plan.cluster.as_ref().expect("only a test with a config is updated");
-        let config_file = capsule.find_current_config(file).map_err(LoadError::Unusable)?;
+    fn update_test(&self, file: &Path, capsule: &Capsule, registry: &Registry) -> Result<Option<Case>, LoadError> {
+        let Some(stored) = capsule.plan.cluster.as_ref().filter(|cluster| cluster.file.is_some()) else {
+            require_project(capsule).map_err(LoadError::Unusable)?;
+            return Ok(None);
+        };
+
+        let config_file = find_current_config(capsule, file).map_err(LoadError::Unusable)?;
         let current = program_support().read(&config_file).map_err(LoadError::Unusable)?;
         // The capsule chooses the path, and a downloaded directory could bring a config of its own.
         let has_run_before = program_support().is_allowed(&current)
@@ -42,6 +47,7 @@ impl Projects for Checkouts {
         scenario::check_storage(&capsule.plan, &current).map_err(LoadError::Outdated)?;
         let registry = registry.with_cluster(&observe(current, stored, registry));
         scenario::apply(&capsule.plan, &registry)
+            .map(Some)
             .map_err(|error| LoadError::Outdated(format!("the scenario does not fit the current config: {error}")))
     }
 

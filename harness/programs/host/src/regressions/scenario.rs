@@ -10,12 +10,21 @@ use netsplit_core::judge::signature::Signature;
 use netsplit_core::plan::case::Case;
 use netsplit_core::plan::{BadConfig, Config, Plan};
 use netsplit_core::registry::Registry;
-use netsplit_core::regressions::load::node_count;
 use netsplit_core::untrusted::sanitize;
 use netsplit_diagnosis::checks::is_reported_as;
 use netsplit_nemesis::class::FaultClass;
 use netsplit_nemesis::family::Family;
 use netsplit_workloads::Op;
+
+/// Returns the number of client-facing nodes. A shrunk plan keeps its own number unless the config has changed it.
+fn node_count(plan: &Plan, current: &ProgramCluster) -> usize {
+    match &plan.cluster {
+        Some(stored) if stored.nodes == current.nodes && current.has_command_nodes() => {
+            plan.deployment().count_scalable_nodes(&plan.nodes).max(1)
+        }
+        _ => current.default_node_count(),
+    }
+}
 
 /// Fails if the scenario needs a service, an action or a rule that `current` does not have.
 pub(super) fn check_names(plan: &Plan, signature: Option<&Signature>, current: &ProgramCluster) -> Result<(), String> {

@@ -418,7 +418,7 @@ fn find_leader_change(context: &ReportContext<'_>, from: Duration, to: Duration)
 ///
 /// Only the logs of built-in servers are considered, because another program may use the same words to describe a peer.
 fn last_leader<'r>(context: &ReportContext<'r>, before: Duration) -> Option<(Duration, &'r str)> {
-    context.case.cluster.as_ref()?.built_in_server()?;
+    context.case.deployment().get(crate::config::ProgramCluster::built_in_server)?;
     let elections = log::parse_lines(&context.recording.log)
         .filter(|line| line.time < before && has_phrase(line, BECAME_LEADER_PHRASES));
     elections.last().map(|line| (line.time, line.host))

@@ -23,7 +23,7 @@ pub(crate) fn format_line<'t>(case: &Case, text: &'t str) -> Cow<'t, str> {
     let body = json_message(text).unwrap_or_else(|| strip_timestamp(text).to_owned());
     // Iterate in reverse so that 10.0.0.12 is replaced before its prefix 10.0.0.1.
     let text_with_node_names = case.nodes.iter().rev().fold(body, |body, node| {
-        let fixed_address = case.plan.cluster.as_ref().and_then(|cluster| cluster.node_ip(&case.nodes, node));
+        let fixed_address = case.deployment().get(|cluster| cluster.node_ip(&case.nodes, node));
         body.replace(&fixed_address.map_or_else(|| address(&case.nodes, node), Into::into).to_string(), node)
     });
     text_with_node_names.split(' ').map(shorten_id).collect::<Vec<_>>().join(" ").into()

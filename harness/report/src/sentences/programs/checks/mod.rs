@@ -76,8 +76,7 @@ impl<'a> FailedCheck<'a> {
     /// Returns the `Expected` line.
     pub(crate) fn expected_line(self, context: &ReportContext<'_>) -> String {
         let subject = formatting::capitalize(&describe::subject(self.record));
-        let application = context.case.plan.cluster.as_ref().map(|cluster| &cluster.application);
-        let mut checks = application.into_iter().flat_map(netsplit_core::config::application::Application::checks);
+        let mut checks = context.case.deployment().application().checks();
         let is_this_check =
             |kind, name| !self.record.is_assertion && (kind, name) == (self.record.kind, &*self.record.name);
         let Some((kind, _, check)) = checks.find(|(kind, name, _)| is_this_check(*kind, *name)) else {

@@ -136,7 +136,7 @@ fn abbreviate(text: &str) -> String {
 
 /// Returns `false` if the operation is known to be read-only.
 pub(super) fn may_write(context: &ReportContext<'_>, operation: &Operation<'_>) -> bool {
-    let action = context.case.plan.cluster.as_ref().and_then(|cluster| cluster.application.actions.get(operation.f()));
+    let action = context.case.deployment().application().actions.get(operation.f());
     match action {
         Some(action) => action.all_steps().iter().any(|step| step.get.is_none() && step.head.is_none()),
         None => operation.f() != "read",

@@ -6,6 +6,7 @@
 use std::collections::BTreeMap;
 use std::time::Duration;
 
+use netsplit_core::deployment::Deployment;
 use netsplit_core::recording::log::with_host;
 use netsplit_diagnosis::records::node_errors::SUCCESSFUL_EXIT_LABEL;
 use netsplit_processes::Program;
@@ -66,8 +67,9 @@ impl ProgramsState {
         let node = &self.nodes[node_index];
         let service = self.faults.cluster.as_ref().and_then(|cluster| cluster.service_definition(&node.name));
         let signal = service.and_then(|service| service.stop_signal).unwrap_or(SIGTERM);
-        let grace_ms = grace_ms
-            .unwrap_or_else(|| netsplit_core::plan::shutdown::grace_ms(self.faults.cluster.as_ref(), &node.name));
+        let grace_ms = grace_ms.unwrap_or_else(|| {
+            netsplit_core::plan::shutdown::grace_ms(Deployment(self.faults.cluster.as_ref()), &node.name)
+        });
         if let Err(error) = self.engine.signal_main(node.id, signal) {
             self.fail(error);
         }

@@ -1,0 +1,127 @@
+//! The one place that unwraps the config of a run. Each method also has an answer for Rust nodes.
+
+use std::path::Path;
+use std::sync::LazyLock;
+
+use super::{NODE_KINDS, NodeKind, RustNodes};
+use crate::config::application::Application;
+use crate::config::application::service::Service;
+use crate::config::nodes::CLIENT_FACING_PREFIX;
+use crate::config::plugin::program_support;
+use crate::config::{ProgramCluster, ProgramDigests};
+use crate::system_name::SystemName;
+use crate::untrusted::shell_quote;
+
+/// The most clients that perform the setup and the final reads of `[links]`. A burst from all clients of a comparison can
+/// exhaust the connection pool of a service that handles the workload.
+const MAX_SETUP_CLIENTS: usize = 8;
+
+/// The config of real programs, or `None` for Rust nodes.
+#[derive(Clone, Copy)]
+pub struct Deployment<'c>(pub Option<&'c ProgramCluster>);
+
+impl<'c> Deployment<'c> {
+    /// Returns whether the nodes are real programs.
+    pub fn has_programs(self) -> bool {
+        self.0.is_some()
+    }
+
+    /// Returns whether there is a config, and it satisfies `condition`.
+    pub fn has(self, condition: impl FnOnce(&ProgramCluster) -> bool) -> bool {
+        self.0.is_some_and(condition)
+    }
+
+    /// Returns a value of the config, or else the default of its type.
+    pub fn get<T: Default>(self, value: impl FnOnce(&'c ProgramCluster) -> T) -> T {
+        self.0.map(value).unwrap_or_default()
+    }
+
+    /// Returns the kind of the nodes.
+    pub fn node_kind(self) -> Box<dyn NodeKind + 'c> {
+        match self.0 {
+            None => Box::new(RustNodes),
+            Some(cluster) => NODE_KINDS.get()(cluster),
+        }
+    }
+
+    /// Returns the services, actions and checks. Rust nodes have none.
+    pub fn application(self) -> &'c Application {
+        static EMPTY: LazyLock<Application> = LazyLock::new(Application::default);
+        self.0.map_or(&EMPTY, |cluster| &cluster.application)
+    }
+
+    /// Returns the service that runs on `node`.
+    pub fn service(self, node: &str) -> Option<&'c Service> {
+        self.0?.service_definition(node)
+    }
+
+    /// Returns the names of all nodes. The first `client_facing_count` nodes receive client requests.
+    pub(crate) fn node_names(self, client_facing_count: usize) -> Vec<String> {
+        self.0.map_or_else(
+            || (1..=client_facing_count).map(|n| format!("n{n}")).collect(),
+            |cluster| cluster.node_names(client_facing_count),
+        )
+    }
+
+    /// Returns the value of `--nodes` that generates `nodes`.
+    pub fn count_scalable_nodes(self, nodes: &[String]) -> usize {
+        let Some(cluster) = self.0 else { return nodes.len() };
+        if cluster.has_command_nodes() { cluster.service_nodes(CLIENT_FACING_PREFIX, nodes).len() } else { 1 }
+    }
+
+    /// Returns the nodes among `nodes` that receive client requests.
+    pub(crate) fn client_facing_nodes(self, nodes: &[String]) -> Vec<String> {
+        self.0.map_or_else(|| nodes.to_vec(), |cluster| cluster.client_facing_nodes(nodes))
+    }
+
+    /// Returns how many of the clients share the setup and the final reads.
+    pub(crate) fn setup_clients(self, client_count: usize) -> usize {
+        if self.application().links.is_some() { client_count.min(MAX_SETUP_CLIENTS) } else { client_count }
+    }
+
+    /// Returns the command-line arguments that select `system`, which is a name with an optional model.
+    pub fn system_flags(self, system: &str) -> String {
+        let SystemName { variant: system, model, .. } = SystemName::parse(system);
+        let model_flag = model.map(|model| format!(" --model {}", model.word())).unwrap_or_default();
+        let Some(ProgramCluster { file, date: start_date, real_time: uses_real_time, .. }) = self.0 else {
+            return format!("{system}{model_flag}");
+        };
+        let system_flag = file.as_ref().map_or_else(|| system.to_owned(), |file| config_argument(file));
+        let date_flag = start_date.as_ref().map(|date_flag| format!(" --date {date_flag}"));
+        let real_time_flag = uses_real_time.then(|| " --real-time".to_owned());
+        [Some(system_flag), Some(model_flag), date_flag, real_time_flag].into_iter().flatten().collect()
+    }
+
+    /// Explains why two runs with one seed may differ on this machine. Returns `None` if they must not.
+    pub fn random_address_warning(self) -> Option<&'static str> {
+        (self.has_programs() && !program_support().has_fixed_addresses()).then_some(
+            "a repeated run differed and does not count, probably because memory addresses stay random here, as under a \
+             container's default seccomp profile; verdicts are unaffected, but a failure may not replay",
+        )
+    }
+
+    /// Removes the digests of `.env`, of files such as `.env.local` and `web.env`, and of the files from which the
+    /// project reads its settings and secrets. Such a digest would confirm a guessed password, and would make a new
+    /// password look like other code.
+    pub fn without_secret_files(self, mut digests: ProgramDigests) -> ProgramDigests {
+        let Some(cluster) = self.0 else { return digests };
+        let input_files = program_support().settings_files(cluster);
+        let input_files: Vec<_> = input_files.iter().filter_map(|file| file.canonicalize().ok()).collect();
+
+        let dir = cluster.config_dir();
+        let is_input = |name: &str| dir.join(name).canonicalize().is_ok_and(|path| input_files.contains(&path));
+        digests.retain(|name, _| !is_env_file(Path::new(name)) && !is_input(name));
+        digests
+    }
+}
+
+/// Formats the path of a config file so that no command mistakes it for a system or a flag.
+fn config_argument(file: &str) -> String {
+    let is_clear = file.contains(std::path::is_separator) && !file.starts_with('-');
+    if is_clear { shell_quote(file) } else { shell_quote(&format!("./{file}")) }
+}
+
+fn is_env_file(path: &Path) -> bool {
+    let name = path.file_name().unwrap_or_default().to_string_lossy();
+    name == ".env" || name.starts_with(".env.") || path.extension().is_some_and(|extension| extension == "env")
+}
