@@ -20,6 +20,7 @@
 //! |---|---|
 //! | `api`, `headers`, `preconditions` | The HTTP API, the parsing of its headers, and conditional requests |
 //! | `commands`, `state_machine` | Turn each request into a command, and apply commands in order |
+//! | `link_write` | The writes that a node forwards to the owner of a link or to the primary |
 //! | `session` | Detects duplicate commands |
 //! | `transaction` | Evaluates transactions over links |
 //! | `redis_pool` | A node's Redis connections |
@@ -31,6 +32,7 @@ pub(crate) mod commands;
 pub mod crdt;
 pub mod failover;
 mod headers;
+mod link_write;
 mod preconditions;
 pub mod quorum;
 pub mod redis;

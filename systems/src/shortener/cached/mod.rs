@@ -23,6 +23,7 @@ use std::time::Duration;
 
 use serde::{Deserialize, Serialize};
 
+use super::link_write::Write;
 use super::{Unavailable, WriteResult};
 use crate::net::call::CallError;
 use crate::net::peers::Peers;
@@ -59,37 +60,6 @@ enum Request {
 /// An idempotency key, which consists of the sender's incarnation and a sequence number. The owner uses it to detect
 /// duplicate writes.
 type IdempotencyKey = (Arc<str>, u64);
-
-/// A write to a link, in the form that is sent to the link's owner.
-#[derive(Clone, Debug, Serialize, Deserialize)]
-enum Write {
-    Create {
-        code: String,
-        url: String,
-    },
-    Claim {
-        alias: String,
-        url: String,
-    },
-    Retarget {
-        code: String,
-        url: String,
-    },
-    /// Sets the target to `new` if the current target is `old`.
-    CompareAndSet {
-        code: String,
-        old: String,
-        new: String,
-    },
-    Delete {
-        code: String,
-    },
-    /// Deletes the link if the current target is `old`.
-    CompareAndDelete {
-        code: String,
-        old: String,
-    },
-}
 
 /// The reply to a [`Request`].
 #[derive(Clone, Debug, Serialize, Deserialize)]

@@ -228,20 +228,6 @@ impl OwnerCachedLinks {
     }
 }
 
-impl Write {
-    /// Returns the code of the link that is being written.
-    fn code(&self) -> &str {
-        match self {
-            Write::Create { code, .. }
-            | Write::Retarget { code, .. }
-            | Write::CompareAndSet { code, .. }
-            | Write::CompareAndDelete { code, .. }
-            | Write::Delete { code } => code,
-            Write::Claim { alias, .. } => alias,
-        }
-    }
-}
-
 #[async_trait]
 impl Links for OwnerCachedLinks {
     async fn create(&self, code: &str, url: &str) -> Result<WriteResult, Unavailable> {

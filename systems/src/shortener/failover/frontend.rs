@@ -10,6 +10,7 @@ use super::server::Server;
 use super::{Reply, Request};
 use crate::annotations::failures::FailureReason;
 use crate::net::peers::Peers;
+use crate::shortener::link_write::Write;
 use crate::shortener::{Links, Target, Unavailable, WriteResult, look_with_compare_and_set, unsupported};
 
 /// The timeout for a request to the primary, which may itself wait for its replicas. This is shorter than the client's
@@ -50,8 +51,8 @@ impl Frontend {
         }
     }
 
-    async fn write(&self, operation: Operation) -> Result<WriteResult, Unavailable> {
-        match self.execute_on_primary(operation).await? {
+    async fn write(&self, write: Write) -> Result<WriteResult, Unavailable> {
+        match self.execute_on_primary(Operation::Write(write)).await? {
             Outcome::Answered(result) => Ok(result),
             outcome => Err(unexpected_reply(&outcome)),
         }
@@ -66,27 +67,27 @@ fn unexpected_reply(reply: &impl std::fmt::Debug) -> Unavailable {
 #[async_trait]
 impl Links for Frontend {
     async fn create(&self, code: &str, url: &str) -> Result<WriteResult, Unavailable> {
-        self.write(Operation::Create { code: code.into(), url: url.into() }).await
+        self.write(Write::Create { code: code.into(), url: url.into() }).await
     }
 
     async fn claim(&self, alias: &str, url: &str) -> Result<WriteResult, Unavailable> {
-        self.write(Operation::Claim { alias: alias.into(), url: url.into() }).await
+        self.write(Write::Claim { alias: alias.into(), url: url.into() }).await
     }
 
     async fn retarget(&self, code: &str, url: &str) -> Result<WriteResult, Unavailable> {
-        self.write(Operation::Retarget { code: code.into(), url: url.into() }).await
+        self.write(Write::Retarget { code: code.into(), url: url.into() }).await
     }
 
     async fn compare_and_set(&self, code: &str, expected_url: &str, new_url: &str) -> Result<WriteResult, Unavailable> {
-        self.write(Operation::CompareAndSet { code: code.into(), old: expected_url.into(), new: new_url.into() }).await
+        self.write(Write::CompareAndSet { code: code.into(), old: expected_url.into(), new: new_url.into() }).await
     }
 
     async fn delete(&self, code: &str) -> Result<WriteResult, Unavailable> {
-        self.write(Operation::Delete { code: code.into() }).await
+        self.write(Write::Delete { code: code.into() }).await
     }
 
     async fn compare_and_delete(&self, code: &str, expected_url: &str) -> Result<WriteResult, Unavailable> {
-        self.write(Operation::CompareAndDelete { code: code.into(), old: expected_url.into() }).await
+        self.write(Write::CompareAndDelete { code: code.into(), old: expected_url.into() }).await
     }
 
     async fn follow(&self, code: &str) -> Result<Option<Target>, Unavailable> {

@@ -4,44 +4,21 @@ use bytes::{Bytes, BytesMut};
 use serde::{Deserialize, Serialize};
 
 use crate::redis::{Engine, Reply, Session};
+use crate::shortener::link_write::Write;
 use crate::shortener::redis::{link_key, redirects_key};
 use crate::shortener::{WriteResult, claim_result, create_result};
 
 /// An operation on a link.
 #[derive(Clone, Debug, Serialize, Deserialize)]
 pub(super) enum Operation {
-    Create {
-        code: String,
-        url: String,
-    },
-    Claim {
-        alias: String,
-        url: String,
-    },
-    Retarget {
-        code: String,
-        url: String,
-    },
-    /// Sets the target to `new` if the current target is `old`.
-    CompareAndSet {
-        code: String,
-        old: String,
-        new: String,
-    },
-    Delete {
-        code: String,
-    },
-    /// Deletes the link if the current target is `old`.
-    CompareAndDelete {
-        code: String,
-        old: String,
-    },
     Follow {
         code: String,
     },
     Redirects {
         code: String,
     },
+    #[serde(untagged)]
+    Write(Write),
 }
 
 /// The result of an [`Operation`].
@@ -63,27 +40,18 @@ pub(super) fn read_target(engine: &mut Engine, code: &str) -> Option<String> {
 impl Operation {
     pub(super) fn code(&self) -> &str {
         match self {
-            Operation::Create { code, .. }
-            | Operation::Claim { alias: code, .. }
-            | Operation::Retarget { code, .. }
-            | Operation::CompareAndSet { code, .. }
-            | Operation::Delete { code }
-            | Operation::CompareAndDelete { code, .. }
-            | Operation::Follow { code }
-            | Operation::Redirects { code } => code,
+            Operation::Write(write) => write.code(),
+            Operation::Follow { code } | Operation::Redirects { code } => code,
         }
     }
 
     /// Returns whether the operation would issue a write command, even if that command changes nothing.
     pub(super) fn is_write(&self, engine: &mut Engine) -> bool {
         match self {
-            Operation::Create { .. }
-            | Operation::Claim { .. }
-            | Operation::Retarget { .. }
-            | Operation::Delete { .. } => true,
-            Operation::CompareAndSet { code, old, .. } | Operation::CompareAndDelete { code, old } => {
+            Operation::Write(Write::CompareAndSet { code, old, .. } | Write::CompareAndDelete { code, old }) => {
                 read_target(engine, code).as_ref() == Some(old)
             }
+            Operation::Write(_) => true,
             Operation::Follow { code } => read_target(engine, code).is_some(),
             Operation::Redirects { .. } => false,
         }
@@ -94,20 +62,7 @@ impl Operation {
     pub(super) fn execute(&self, engine: &mut Engine) -> (Outcome, Vec<u8>) {
         let mut redis = RecordingEngine { engine, log_record: BytesMut::new() };
         let outcome = match self {
-            Operation::Create { code, url } => Outcome::Answered(create_result(redis.set_if_absent(code, url), url)),
-            Operation::Claim { alias, url } => Outcome::Answered(claim_result(redis.set_if_absent(alias, url))),
-            Operation::Retarget { code, url } => {
-                let set_reply = redis.run_command(&["SET", &link_key(code), url, "XX"]);
-                Outcome::Answered(set_reply.map_or(WriteResult::Absent, |_| WriteResult::Done))
-            }
-            Operation::CompareAndSet { code, old: expected_url, new: new_url } => {
-                redis.compare_and_set(code, expected_url, new_url)
-            }
-            Operation::Delete { code } => redis.delete(code),
-            Operation::CompareAndDelete { code, old } => match redis.run_command(&["GET", &link_key(code)]) {
-                Some(current_url) if current_url == *old => redis.delete(code),
-                current_url => Outcome::Answered(WriteResult::Refused(current_url)),
-            },
+            Operation::Write(write) => Outcome::Answered(redis.write(write)),
             Operation::Follow { code } => {
                 let url = redis.run_command(&["GET", &link_key(code)]);
                 if url.is_some() {
@@ -145,23 +100,42 @@ impl RecordingEngine<'_> {
         }
     }
 
+    fn write(&mut self, write: &Write) -> WriteResult {
+        match write {
+            Write::Create { code, url } => create_result(self.set_if_absent(code, url), url),
+            Write::Claim { alias, url } => claim_result(self.set_if_absent(alias, url)),
+            Write::Retarget { code, url } => {
+                let set_reply = self.run_command(&["SET", &link_key(code), url, "XX"]);
+                set_reply.map_or(WriteResult::Absent, |_| WriteResult::Done)
+            }
+            Write::CompareAndSet { code, old: expected_url, new: new_url } => {
+                self.compare_and_set(code, expected_url, new_url)
+            }
+            Write::Delete { code } => self.delete(code),
+            Write::CompareAndDelete { code, old } => match self.run_command(&["GET", &link_key(code)]) {
+                Some(current_url) if current_url == *old => self.delete(code),
+                current_url => WriteResult::Refused(current_url),
+            },
+        }
+    }
+
     /// Creates the link if it does not exist. Otherwise returns its current target.
     fn set_if_absent(&mut self, code: &str, url: &str) -> Option<String> {
         self.run_command(&["SET", &link_key(code), url, "NX", "GET"])
     }
 
-    fn delete(&mut self, code: &str) -> Outcome {
+    fn delete(&mut self, code: &str) -> WriteResult {
         let deleted_url = self.run_command(&["GETDEL", &link_key(code)]);
         self.run_command(&["DEL", &redirects_key(code)]);
-        Outcome::Answered(deleted_url.map_or(WriteResult::Absent, |_| WriteResult::Done))
+        deleted_url.map_or(WriteResult::Absent, |_| WriteResult::Done)
     }
 
-    fn compare_and_set(&mut self, code: &str, expected_url: &str, new_url: &str) -> Outcome {
+    fn compare_and_set(&mut self, code: &str, expected_url: &str, new_url: &str) -> WriteResult {
         let current_url = self.run_command(&["GET", &link_key(code)]);
         if current_url.as_deref() != Some(expected_url) {
-            return Outcome::Answered(WriteResult::Refused(current_url));
+            return WriteResult::Refused(current_url);
         }
         self.run_command(&["SET", &link_key(code), new_url]);
-        Outcome::Answered(WriteResult::Done)
+        WriteResult::Done
     }
 }

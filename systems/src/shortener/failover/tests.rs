@@ -14,6 +14,7 @@ use crate::net::http::Client;
 use crate::node::disk::SimulatedDisk;
 use crate::redis::AppendFsync;
 use crate::shortener::client::LinkClient;
+use crate::shortener::link_write::Write;
 use crate::shortener::{WriteResult, short_code};
 use crate::test_cluster::Cluster;
 
@@ -39,7 +40,7 @@ fn load_store(disk: &SimulatedDisk) -> Store {
 /// Writes a link under each code and syncs the log.
 fn write_links(store: &mut Store, epoch: u64, codes: &[&str]) {
     for code in codes {
-        let operation = Operation::Claim { alias: (*code).to_owned(), url: "https://example.com".into() };
+        let operation = Operation::Write(Write::Claim { alias: (*code).to_owned(), url: "https://example.com".into() });
         assert_eq!(store.execute(&operation, epoch, None).unwrap(), Outcome::Answered(WriteResult::Done));
     }
     store.journal().sync().now_or_never().expect("the simulated disk completes immediately").unwrap();
@@ -56,7 +57,7 @@ fn only_synced_entries_are_replicated_and_survive_power_loss() {
     let mut store = load_store(&disk);
     write_links(&mut store, 1, &["a", "b"]);
     let durable_end = store.log_end();
-    store.execute(&Operation::Delete { code: "a".into() }, 1, None).unwrap();
+    store.execute(&Operation::Write(Write::Delete { code: "a".into() }), 1, None).unwrap();
     assert_eq!(store.durable_end(), durable_end);
     disk.lose_unsynced();
     let mut reloaded_store = load_store(&disk);
@@ -297,4 +298,12 @@ fn overlapping_write_latency(replication: Replication) -> Duration {
 fn a_streamed_write_waits_for_one_round_trip() {
     assert!(overlapping_write_latency(Replication::Stream) < Duration::from_millis(180));
     assert!(overlapping_write_latency(Replication::Batch) > Duration::from_millis(220));
+}
+
+#[test]
+fn a_write_has_no_tag_of_its_own_in_a_message() {
+    let text = r#"{"Delete":{"code":"a"}}"#;
+    let operation: Operation = serde_json::from_str(text).unwrap();
+    assert!(matches!(operation, Operation::Write(Write::Delete { .. })));
+    assert_eq!(serde_json::to_string(&operation).unwrap(), text);
 }
