@@ -48,5 +48,7 @@ impl<T: ?Sized> Slot<T> {
     }
 }
 
+type KindOfConfig = dyn Fn(&ProgramCluster) -> Box<dyn NodeKind + '_> + Sync;
+
 /// The function that returns the kind of a config's nodes.
-pub static NODE_KINDS: Slot<dyn Fn(&ProgramCluster) -> Box<dyn NodeKind + '_> + Sync> = Slot::empty();
+pub static NODE_KINDS: Slot<KindOfConfig> = Slot::empty();

@@ -9,14 +9,13 @@ use std::fs;
 use std::path::{Component, Path, PathBuf};
 use std::sync::{Once, OnceLock};
 
-use netsplit_runtime::behavior::Behavior;
-
 use netsplit_core::capsule::{Capsule, Checkout};
 use netsplit_core::config::template::Template;
 use netsplit_core::config::{self, ProgramCluster, ProgramDigests};
 use netsplit_core::plan::Plan;
 use netsplit_core::untrusted::sanitize;
 use netsplit_core::{commits, notice};
+use netsplit_runtime::behavior::Behavior;
 
 /// The maximum number of a project's files that are looked up to recognize the project.
 const MAX_PROBED_FILES: usize = 200;
