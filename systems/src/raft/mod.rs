@@ -53,7 +53,7 @@ enum SafetyRule {
     SyncBeforeSend,
     /// A client gets a response only after its command is committed.
     CommitBeforeReply,
-    /// A read is served by a leader that has just confirmed its leadership.
+    /// A read goes through the log, unless the parameter `reads` selects another path.
     ReadFromLeader,
     /// An entry is committed only when a full majority has it.
     MajorityCommits,
@@ -104,8 +104,7 @@ pub const RAFT: System = System {
     story: SystemDescription {
         mechanism: "The nodes elect one leader per term. The leader appends each command to its log and replicates \
                     the log to the followers. A command is committed once a majority has it on disk. The leader then \
-                    applies the command and responds. Before serving a read, the leader confirms with a majority that \
-                    it is still the leader.",
+                    applies the command and responds. By default, a read of a link also goes through the log.",
         failures: &[],
     },
     start: |node| node::start(node, SafetyRules::ALL),
