@@ -22,7 +22,7 @@
 //! | [`pause`] | Measures how long clients got no successful response. |
 //! | [`exhaustive`] | Plans one run for every placement of one fault. |
 //! | [`shrink`] | Reduces a failing plan to a minimal example. |
-//! | [`deployment`] | Lets another crate replace the parts of these stages that depend on how the nodes run. |
+//! | [`deployment`] | Says what runs on the nodes, and lets another crate replace parts of these stages. |
 //! | [`capsule`], `output_dir` | Read and write the files of a run, and protect the user's other files. |
 //! | [`regressions`], [`commits`] | Replay the stored runs of earlier bugs, and record their Git commits. |
 //! | [`rerun_command`], [`notice`], [`text`], [`real_duration`] | Format commands, notices and counts, and parse time limits. |
@@ -37,6 +37,10 @@
 //! | [`config::plugin::ProgramPlugin`] | `netsplit-host` | A plan with real programs is rejected. |
 //! | [`run_files::ReportRenderer`] | `netsplit-report` | Writing a run returns an error. |
 //! | [`netsplit_runtime::catalog::Catalog`] | `netsplit-systems` | There are no example systems. |
+//! | [`netsplit_runtime::catalog::FlawedVariants`] | `netsplit-systems` | No system is known as a buggy variant. |
+//! | [`netsplit_runtime::hooks::Hook`] | Each `threshold!`, `sometimes!` and `action!` | Its system is absent too. |
+//!
+//! The plugin fills the [`deployment::Slot`] of each stage.
 //!
 //! Rust links a dependency only if the code names it, so a crate that needs only the registration has a line such as
 //! `use netsplit_report as _;`.
