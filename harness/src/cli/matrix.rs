@@ -20,7 +20,7 @@ use netsplit_learn::matrix::row::MatrixRow;
 use netsplit_learn::matrix::{Scope, counterexamples, describe, literature, messages, page, stored};
 use netsplit_learn::servers::describe as of_servers;
 use netsplit_report::table::Table;
-use settings::{SavedScope, Settings};
+use settings::{SavedScope, ScopeFlags};
 
 use super::arguments::{JobsArgument, OpenArgument, SeedArguments, SystemArguments, with_default};
 use super::config::config_path;
@@ -265,7 +265,7 @@ impl Arguments {
 
     /// Returns the command that regenerates the same files.
     fn regenerate_command(&self, scope: &Scope) -> String {
-        Settings::new(self, scope).command()
+        ScopeFlags::new(self, scope).command()
     }
 }
 

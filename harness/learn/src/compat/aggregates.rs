@@ -11,7 +11,7 @@ use crate::judge::signature::Signature;
 use crate::matrix::aggregate::Aggregate;
 use crate::matrix::describe::{self, DETAILED_COLUMNS};
 use crate::matrix::design_table::Designs;
-use crate::matrix::row::{Finding, MatrixRow};
+use crate::matrix::row::{MatrixRow, Sighting};
 use crate::matrix::service_stats::{ServiceFigures, ServiceStats, SuccessRate};
 use crate::matrix::{Scope, page, stored};
 use crate::registry::Registry;
@@ -37,7 +37,7 @@ fn to_rows(aggregates: &[Aggregate]) -> Vec<MatrixRow> {
 }
 
 fn to_aggregate(row: MatrixRow) -> Aggregate {
-    let to_first = |Finding { system, anomaly, seed }| {
+    let to_first = |Sighting { system, anomaly, seed }| {
         (String::new(), seed, Signature { system, checker: String::new(), anomaly })
     };
     Aggregate {

@@ -1,6 +1,6 @@
 //! The lesson on caching: a cache without invalidation returns stale reads.
 
-use super::lesson::{ChoiceSource, Lesson, Question, Scenario, Variation};
+use super::lesson::{ChoiceSource, Lesson, Question, RunScript, Variation};
 
 pub(super) const LESSON: Lesson = Lesson {
     name: "cache",
@@ -16,7 +16,7 @@ pub(super) const LESSON: Lesson = Lesson {
     shows_last_received: true,
     clients: &["Ann", "Ben"],
     scenarios: &[
-        Scenario {
+        RunScript {
             name: "cache",
             label: "Original run",
             variation: Variation::None,
@@ -39,7 +39,7 @@ pub(super) const LESSON: Lesson = Lesson {
                 follow_up: "The last value that n1 saw was soup.",
             }],
         },
-        Scenario {
+        RunScript {
             name: "cache-ask",
             label: "n1 has no cache",
             variation: Variation::System("redis"),
@@ -50,7 +50,7 @@ pub(super) const LESSON: Lesson = Lesson {
             )],
             questions: &[],
         },
-        Scenario {
+        RunScript {
             name: "cache-told",
             label: "Each write also updates the other caches",
             variation: Variation::System("redis-cache"),

@@ -1,6 +1,6 @@
 //! The lesson on two-phase commit: a participant that aborts on a timeout breaks atomicity.
 
-use super::lesson::{ChoiceSource, Lesson, Question, Scenario, Variation};
+use super::lesson::{ChoiceSource, Lesson, Question, RunScript, Variation};
 
 pub(super) const LESSON: Lesson = Lesson {
     name: "commit",
@@ -27,7 +27,7 @@ pub(super) const LESSON: Lesson = Lesson {
     ],
     log_descriptions: &[("which is silent: Abort", "times out and aborts the transaction on its own")],
     scenarios: &[
-        Scenario {
+        RunScript {
             name: "commit",
             label: "Original run",
             variation: Variation::None,
@@ -74,7 +74,7 @@ pub(super) const LESSON: Lesson = Lesson {
                 follow_up: "The next steps show what n3 does in this run.",
             }],
         },
-        Scenario {
+        RunScript {
             name: "commit-wait",
             label: "n3 waits for the decision",
             variation: Variation::System("two-phase-commit"),
@@ -91,7 +91,7 @@ pub(super) const LESSON: Lesson = Lesson {
             ],
             questions: &[],
         },
-        Scenario {
+        RunScript {
             name: "commit-three",
             label: "The nodes use three-phase commit",
             variation: Variation::System("three-phase-commit"),

@@ -1,6 +1,6 @@
 //! The lesson on failover: a failover loses an acknowledged write.
 
-use super::lesson::{ChoiceSource, Lesson, Question, Scenario, Variation};
+use super::lesson::{ChoiceSource, Lesson, Question, RunScript, Variation};
 
 pub(super) const LESSON: Lesson = Lesson {
     name: "failover",
@@ -14,7 +14,7 @@ pub(super) const LESSON: Lesson = Lesson {
     start_ms: 600,
     host_positions: &[("Ann", 22, 12), ("n1", 22, 60), ("n2", 78, 42), ("n3", 78, 84)],
     scenarios: &[
-        Scenario {
+        RunScript {
             name: "failover",
             label: "Original run",
             variation: Variation::None,
@@ -57,7 +57,7 @@ pub(super) const LESSON: Lesson = Lesson {
                 },
             ],
         },
-        Scenario {
+        RunScript {
             name: "failover-sooner",
             label: "The partition heals sooner",
             variation: Variation::FaultDurationMs(600),
@@ -74,7 +74,7 @@ pub(super) const LESSON: Lesson = Lesson {
             ],
             questions: &[],
         },
-        Scenario {
+        RunScript {
             name: "failover-wait",
             label: "n1 waits for a majority before acknowledging",
             variation: Variation::System("redis-wait"),

@@ -41,7 +41,7 @@ pub(super) struct Lesson {
     /// an event.
     pub(super) log_descriptions: &'static [(&'static str, &'static str)],
     /// The original run, followed by its variations.
-    pub(super) scenarios: &'static [Scenario],
+    pub(super) scenarios: &'static [RunScript],
     /// The paragraphs that summarize the lesson after the runs.
     pub(super) key_points: &'static [&'static str],
 }
@@ -70,7 +70,7 @@ impl Lesson {
 }
 
 /// The definition of one run of a lesson: either the original run or a variation.
-pub(super) struct Scenario {
+pub(super) struct RunScript {
     /// The name of the run's capsule file, without the extension.
     pub(super) name: &'static str,
     /// The label of the button that selects this run. The label describes how the run differs from the original.

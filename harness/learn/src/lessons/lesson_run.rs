@@ -2,7 +2,7 @@
 
 use serde::Serialize;
 
-use super::lesson::{ChoiceSource, Lesson, Scenario, Variation};
+use super::lesson::{ChoiceSource, Lesson, RunScript, Variation};
 use super::playback::Playback;
 use crate::capsule::Capsule;
 use crate::pipeline::Trial;
@@ -49,7 +49,7 @@ pub(super) struct QuizQuestion {
 
 /// A completed run of a lesson, with its notes and quiz questions.
 pub(super) struct LessonRun {
-    pub(super) scenario: &'static Scenario,
+    pub(super) scenario: &'static RunScript,
     pub(super) capsule: Capsule,
     pub(super) playback: Playback,
     /// The note for each event, if it has one, indexed like the playback's events.
@@ -64,7 +64,7 @@ impl LessonRun {
     /// did not occur.
     pub(super) fn execute(
         lesson: &Lesson,
-        scenario: &'static Scenario,
+        scenario: &'static RunScript,
         registry: &Registry,
     ) -> Result<LessonRun, String> {
         let plan: Plan = serde_json::from_str(lesson.plan_json).map_err(|error| error.to_string())?;

@@ -1,6 +1,6 @@
 //! The lesson on CRDTs: a merge undoes a delete that leaves no tombstone.
 
-use super::lesson::{ChoiceSource, Lesson, Question, Scenario, Variation};
+use super::lesson::{ChoiceSource, Lesson, Question, RunScript, Variation};
 
 pub(super) const LESSON: Lesson = Lesson {
     name: "merge",
@@ -17,7 +17,7 @@ pub(super) const LESSON: Lesson = Lesson {
     values: &["soup"],
     message_labels: &[("targets nothing", "there is no lunch")],
     scenarios: &[
-        Scenario {
+        RunScript {
             name: "merge",
             label: "Original run",
             variation: Variation::None,
@@ -33,7 +33,7 @@ pub(super) const LESSON: Lesson = Lesson {
                 follow_up: "This merge keeps any value that either copy has, so it treats the soup as newly added.",
             }],
         },
-        Scenario {
+        RunScript {
             name: "merge-seen",
             label: "Nodes remember which writes they have seen",
             variation: Variation::System("crdt"),

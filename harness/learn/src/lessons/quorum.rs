@@ -1,6 +1,6 @@
 //! The lesson on quorums: a quorum system that orders writes by timestamp loses a write under clock skew.
 
-use super::lesson::{ChoiceSource, Lesson, Question, Scenario, Variation};
+use super::lesson::{ChoiceSource, Lesson, Question, RunScript, Variation};
 
 pub(super) const LESSON: Lesson = Lesson {
     name: "quorum",
@@ -19,7 +19,7 @@ pub(super) const LESSON: Lesson = Lesson {
     links: &[("73KupA", "")],
     values: &["soup", "pizza", "bread"],
     scenarios: &[
-        Scenario {
+        RunScript {
             name: "quorum",
             label: "Original run",
             variation: Variation::None,
@@ -45,7 +45,7 @@ pub(super) const LESSON: Lesson = Lesson {
                 follow_up: "Pizza has an accurate timestamp, but the timestamp of soup is higher. Every node therefore kept soup.",
             }],
         },
-        Scenario {
+        RunScript {
             name: "quorum-right",
             label: "All clocks are accurate",
             variation: Variation::WithoutFault,
@@ -56,7 +56,7 @@ pub(super) const LESSON: Lesson = Lesson {
             )],
             questions: &[],
         },
-        Scenario {
+        RunScript {
             name: "quorum-count",
             label: "Writes use version numbers instead of timestamps",
             variation: Variation::System("quorum"),

@@ -1,6 +1,6 @@
 //! The lesson on Raft: a follower that serves reads locally returns a stale read.
 
-use super::lesson::{ChoiceSource, Lesson, Question, Scenario, Variation};
+use super::lesson::{ChoiceSource, Lesson, Question, RunScript, Variation};
 
 pub(super) const LESSON: Lesson = Lesson {
     name: "raft",
@@ -14,7 +14,7 @@ pub(super) const LESSON: Lesson = Lesson {
     start_ms: 1400,
     host_positions: &[("Ann", 22, 12), ("n1", 78, 86), ("n2", 22, 60), ("n3", 78, 40)],
     scenarios: &[
-        Scenario {
+        RunScript {
             name: "raft",
             label: "Original run",
             variation: Variation::None,
@@ -44,7 +44,7 @@ pub(super) const LESSON: Lesson = Lesson {
                 follow_up: "n2 has pizza in its log, but it does not know yet that the write is committed.",
             }],
         },
-        Scenario {
+        RunScript {
             name: "raft-later",
             label: "Ann waits before she reads",
             variation: Variation::LastRequestAtMs(2000),
@@ -55,7 +55,7 @@ pub(super) const LESSON: Lesson = Lesson {
             )],
             questions: &[],
         },
-        Scenario {
+        RunScript {
             name: "raft-asks",
             label: "n2 forwards the read to the leader",
             variation: Variation::System("raft"),

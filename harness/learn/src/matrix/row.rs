@@ -28,12 +28,12 @@ pub struct MatrixRow {
     pub(crate) max_convergence_time: Duration,
     pub(crate) lost_writes: Ratio,
     pub(crate) service: ServiceFigures,
-    pub(crate) first_finding: Option<Finding>,
+    pub(crate) first_finding: Option<Sighting>,
 }
 
 /// An anomaly, and the seed of a run that showed it.
 #[derive(Clone, Debug, PartialEq)]
-pub(crate) struct Finding {
+pub(crate) struct Sighting {
     pub(crate) system: String,
     pub(crate) anomaly: String,
     pub(crate) seed: u64,
@@ -59,7 +59,7 @@ impl MatrixRow {
         if !self.has_claim() {
             return None;
         }
-        let Finding { system, anomaly, .. } = self.first_finding.as_ref()?;
+        let Sighting { system, anomaly, .. } = self.first_finding.as_ref()?;
         Some(format!("{GALLERY_DIR}/{}", dir_name(system, anomaly)))
     }
 
@@ -84,7 +84,7 @@ impl From<&Aggregate> for MatrixRow {
             max_convergence_time: aggregate.converged.1,
             lost_writes: aggregate.lost,
             service: aggregate.service.figures(),
-            first_finding: aggregate.first.as_ref().map(|(_, seed, signature)| Finding {
+            first_finding: aggregate.first.as_ref().map(|(_, seed, signature)| Sighting {
                 system: signature.system.clone(),
                 anomaly: signature.anomaly.clone(),
                 seed: *seed,

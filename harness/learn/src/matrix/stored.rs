@@ -5,7 +5,7 @@ use std::time::Duration;
 use netsplit_runtime::system::Level;
 
 use super::model_results::ModelResults;
-use super::row::{Finding, MatrixRow};
+use super::row::{MatrixRow, Sighting};
 #[doc(hidden)]
 pub use crate::compat::in_comparison_stored::*;
 use crate::matrix::service_stats::{ServiceFigures, SuccessRate};
@@ -83,7 +83,7 @@ fn parse_row(row: &Row<'_>) -> MatrixRow {
     let system = row.text("system").to_owned();
     let first_finding = match row.text("anomaly") {
         "" => None,
-        anomaly => Some(Finding { system: system.clone(), anomaly: anomaly.to_owned(), seed: parse_count("seed") }),
+        anomaly => Some(Sighting { system: system.clone(), anomaly: anomaly.to_owned(), seed: parse_count("seed") }),
     };
 
     MatrixRow {

@@ -1,7 +1,7 @@
 //! The challenges. A challenge is solved if the run of its design has had the requested anomaly.
 
 use super::run::DesignRun;
-use super::scenario::Scenario;
+use super::scenario::PageState;
 use super::{BadRequest, Playground, plan};
 use netsplit_compare::metrics::anomaly::{Anomaly, DUPLICATE_ALIAS, LOST_WRITE, STALE_READ};
 
@@ -34,7 +34,7 @@ impl Challenge {
     pub(super) fn is_solved_after(
         &self,
         playground: &Playground,
-        scenario: &Scenario,
+        scenario: &PageState,
         step_count: usize,
     ) -> Result<bool, BadRequest> {
         let beginning = scenario.with_steps(scenario.steps.iter().take(step_count).cloned().collect());
@@ -47,7 +47,7 @@ impl Challenge {
     }
 
     /// Returns whether the anomaly has happened by the end of the steps. The run continues after them.
-    pub(super) fn is_solved_by(&self, scenario: &Scenario, run: &DesignRun) -> bool {
+    pub(super) fn is_solved_by(&self, scenario: &PageState, run: &DesignRun) -> bool {
         let now_ms = DesignRun::now_ms(scenario, std::slice::from_ref(run));
         let is_solution = |anomaly: &Anomaly| {
             anomaly.name == self.anomaly && anomaly.key.is_some() && run.has_happened(anomaly, now_ms)

@@ -3,13 +3,13 @@
 use netsplit_runtime::clients::shortener::short_code;
 
 use super::run::DesignRun;
-use super::scenario::{Query, Scenario};
+use super::scenario::{PageState, Query};
 use super::step::{Action, HostFault, Step};
 use super::{BadRequest, Playground, urls};
 
 /// Returns the scenario after the click.
-pub(super) fn apply(playground: &Playground, command: &str, query: Query<'_>) -> Result<Scenario, BadRequest> {
-    let mut scenario = Scenario::parse(playground, query)?;
+pub(super) fn apply(playground: &Playground, command: &str, query: Query<'_>) -> Result<PageState, BadRequest> {
+    let mut scenario = PageState::parse(playground, query)?;
     match command {
         "choose" => choose_designs(playground, &mut scenario, query)?,
         "solve" => solve(playground, &mut scenario)?,
@@ -25,7 +25,7 @@ pub(super) fn apply(playground: &Playground, command: &str, query: Query<'_>) ->
 }
 
 /// Notes in the scenario that its steps solve the challenge, so that the challenge stays solved after further steps.
-fn remember_solution(playground: &Playground, scenario: &mut Scenario) -> Result<(), BadRequest> {
+fn remember_solution(playground: &Playground, scenario: &mut PageState) -> Result<(), BadRequest> {
     if let Some(challenge) = scenario.challenge
         && scenario.solved_after.is_none()
         && challenge.is_solved_after(playground, scenario, scenario.steps.len())?
@@ -67,7 +67,7 @@ fn read_action(command: &str, query: Query<'_>) -> Result<Action, BadRequest> {
 }
 
 /// Refuses a fault or a repair that would change nothing.
-fn check_has_effect(scenario: &Scenario, action: &Action) -> Result<(), BadRequest> {
+fn check_has_effect(scenario: &PageState, action: &Action) -> Result<(), BadRequest> {
     let reason = match action {
         Action::Restart(host) if !scenario.is_down(host) => {
             format!("{host} is running. Crash it or power it off first.")
@@ -79,7 +79,7 @@ fn check_has_effect(scenario: &Scenario, action: &Action) -> Result<(), BadReque
     Err(BadRequest::new(reason))
 }
 
-fn choose_designs(playground: &Playground, scenario: &mut Scenario, query: Query<'_>) -> Result<(), BadRequest> {
+fn choose_designs(playground: &Playground, scenario: &mut PageState, query: Query<'_>) -> Result<(), BadRequest> {
     let chosen = |field, parameters_field| {
         let design = query.get(field)?;
         // Students also separate the parameters with spaces or commas.
@@ -103,7 +103,7 @@ fn choose_designs(playground: &Playground, scenario: &mut Scenario, query: Query
 }
 
 /// Replaces the steps with the solution of the challenge. Each step waits for the previous one, as it does for a student.
-fn solve(playground: &Playground, scenario: &mut Scenario) -> Result<(), BadRequest> {
+fn solve(playground: &Playground, scenario: &mut PageState) -> Result<(), BadRequest> {
     let challenge = scenario.challenge.ok_or_else(|| BadRequest::new("Choose a challenge first."))?;
     scenario.steps.clear();
     scenario.solved_after = None;

@@ -13,24 +13,24 @@ use netsplit_workloads::retarget::RETARGET;
 
 use super::Playground;
 use super::icons::{self, Icon};
-use super::scenario::{MAX_NODES, SavedRun, Scenario};
+use super::scenario::{MAX_NODES, PageState, SavedRun};
 use super::step::Action;
 use super::wording::{describe_action, describe_op, seconds};
 
 /// The ID of the form that every [`step_button`] submits.
 const STEP_FORM: &str = "add-step";
 
-fn hidden_fields(scenario: &Scenario) -> Markup {
+fn hidden_fields(scenario: &PageState) -> Markup {
     html! { @for (name, value) in scenario.fields() { input type="hidden" name=(name) value=(value); } }
 }
 
 /// Renders the hidden fields of a form that adds a step at `now_ms`.
-pub(super) fn step_fields(scenario: &Scenario, now_ms: u64) -> Markup {
+pub(super) fn step_fields(scenario: &PageState, now_ms: u64) -> Markup {
     html! { (hidden_fields(scenario)) input type="hidden" name="now" value=(now_ms); }
 }
 
 /// Renders a button that adds a step. The button is disabled if the step would change nothing.
-pub(super) fn step_button(scenario: &Scenario, id: &str, icon: Icon, label: &str, action: &Action) -> Markup {
+pub(super) fn step_button(scenario: &PageState, id: &str, icon: Icon, label: &str, action: &Action) -> Markup {
     let has_effect = match action {
         Action::Partition(side) => side.len() < scenario.hosts().len(),
         _ if action.is_repair() => scenario.ongoing_faults().iter().any(|fault| action.ends(fault)),
@@ -44,7 +44,7 @@ pub(super) fn step_button(scenario: &Scenario, id: &str, icon: Icon, label: &str
 }
 
 /// Renders the form that chooses the designs, their parameters and the number of nodes.
-pub(super) fn render_designs(playground: &Playground, scenario: &Scenario) -> Markup {
+pub(super) fn render_designs(playground: &Playground, scenario: &PageState) -> Markup {
     html! {
         form.designs action="/" {
             (hidden_fields(scenario))
@@ -57,7 +57,7 @@ pub(super) fn render_designs(playground: &Playground, scenario: &Scenario) -> Ma
     }
 }
 
-fn render_settings(playground: &Playground, scenario: &Scenario) -> Markup {
+fn render_settings(playground: &Playground, scenario: &PageState) -> Markup {
     let designs = ["first-parameters", "second-parameters"].into_iter().zip(&scenario.systems);
     html! {
         div #settings popover role="dialog" aria-label="Settings" {
@@ -86,7 +86,7 @@ fn render_settings(playground: &Playground, scenario: &Scenario) -> Markup {
     }
 }
 
-fn design_choice(playground: &Playground, scenario: &Scenario, position: usize) -> Markup {
+fn design_choice(playground: &Playground, scenario: &PageState, position: usize) -> Markup {
     let registry = &playground.registry;
     let (field, label) = [("first", "Design"), ("second", "Compare with")][position];
     let chosen = scenario.systems.get(position).map_or("", |system| SystemName::parse(system.name).base);
@@ -107,7 +107,7 @@ fn design_choice(playground: &Playground, scenario: &Scenario, position: usize) 
 }
 
 /// Renders the buttons that concern no single host, and the player for the time up to `now_ms`.
-pub(super) fn render_toolbar(scenario: &Scenario, first_ms: u64, now_ms: u64) -> Markup {
+pub(super) fn render_toolbar(scenario: &PageState, first_ms: u64, now_ms: u64) -> Markup {
     let last_step_ms = scenario.steps.last().map_or(now_ms, |step| step.at_ms);
     let undo_address =
         scenario.steps.split_last().map(|(_, earlier)| scenario.with_steps(earlier.to_vec()).address("/"));
@@ -130,7 +130,7 @@ pub(super) fn render_toolbar(scenario: &Scenario, first_ms: u64, now_ms: u64) ->
 }
 
 /// Renders the steps, each with links that remove it or go back to it.
-pub(super) fn render_steps(scenario: &Scenario) -> Markup {
+pub(super) fn render_steps(scenario: &PageState) -> Markup {
     let steps = &scenario.steps;
     let address = |steps: Vec<_>| scenario.with_steps(steps).address("/");
     html! {
@@ -155,7 +155,7 @@ pub(super) fn render_steps(scenario: &Scenario) -> Markup {
 }
 
 /// Renders the faults and the requests of a saved run, in the order of their times.
-fn saved_steps(scenario: &Scenario, saved: &SavedRun) -> Markup {
+fn saved_steps(scenario: &PageState, saved: &SavedRun) -> Markup {
     let faults = saved.plan.schedule.iter().map(|step| {
         let hosts: Vec<String> = step.fault.targets().iter().map(ToString::to_string).collect();
         (step.at_ms, format!("Fault: {}, until {}", step.fault.describe(&hosts), seconds(step.ends_ms())))
@@ -167,7 +167,7 @@ fn saved_steps(scenario: &Scenario, saved: &SavedRun) -> Markup {
     items.sort_by_key(|(_, (at_ms, _))| *at_ms);
     let toggled = |position: usize| {
         let removed = saved.removed.symmetric_difference(&BTreeSet::from([position])).copied().collect();
-        Scenario { saved: Some(SavedRun { removed, ..saved.clone() }), ..scenario.clone() }.address("/")
+        PageState { saved: Some(SavedRun { removed, ..saved.clone() }), ..scenario.clone() }.address("/")
     };
     html! {
         @for (position, (at_ms, text)) in items {

@@ -11,7 +11,7 @@ use netsplit_workloads::retarget::RETARGET;
 use super::controls::{step_button, step_fields};
 use super::icons;
 use super::plan::SLOW_MS;
-use super::scenario::Scenario;
+use super::scenario::PageState;
 use super::step::{Action, HostFault, MAX_WORD_CHARS, Request};
 use crate::lessons::playback::display_name;
 
@@ -31,7 +31,7 @@ pub(super) fn link_title(a: &str, b: &str) -> String {
 }
 
 /// Renders every menu. Each choice adds a step at `now_ms`.
-pub(super) fn render(scenario: &Scenario, now_ms: u64) -> Markup {
+pub(super) fn render(scenario: &PageState, now_ms: u64) -> Markup {
     let hosts = scenario.hosts();
     html! {
         @for (index, host) in hosts.iter().enumerate() {
@@ -54,7 +54,7 @@ fn menu(id: &str, title: &str, content: &Markup) -> Markup {
     }
 }
 
-fn host_faults(scenario: &Scenario, host: &String) -> Markup {
+fn host_faults(scenario: &PageState, host: &String) -> Markup {
     let button = |name: &str, icon, label, action: Action| {
         step_button(scenario, &format!("{name}-{host}"), icon, label, &action)
     };
@@ -86,7 +86,7 @@ fn host_faults(scenario: &Scenario, host: &String) -> Markup {
     }
 }
 
-fn link_faults(scenario: &Scenario, a: &String, b: &String) -> Markup {
+fn link_faults(scenario: &PageState, a: &String, b: &String) -> Markup {
     let button = |name: &str, icon, label: &str, action: Action| {
         step_button(scenario, &format!("{name}-{a}-{b}"), icon, label, &action)
     };
@@ -111,7 +111,7 @@ fn link_faults(scenario: &Scenario, a: &String, b: &String) -> Markup {
     }
 }
 
-fn requests(scenario: &Scenario, node: &String, now_ms: u64) -> Markup {
+fn requests(scenario: &PageState, node: &String, now_ms: u64) -> Markup {
     let workload = scenario.saved.as_ref().map(|saved| saved.plan.workload.as_str());
     let has_requests = workload.is_none_or(|name| [PING.name, RETARGET.name].contains(&name));
 
@@ -138,7 +138,7 @@ fn request_row(command: &str, node: &str, rest: &Markup) -> Markup {
     }
 }
 
-fn ping_requests(scenario: &Scenario, node: &str) -> Markup {
+fn ping_requests(scenario: &PageState, node: &str) -> Markup {
     let last_pinged = scenario.steps.iter().rev().find_map(|step| match &step.action {
         Action::Request { node, request: Request::Ping } => Some(node),
         _ => None,
@@ -155,7 +155,7 @@ fn ping_requests(scenario: &Scenario, node: &str) -> Markup {
     }
 }
 
-fn link_requests(scenario: &Scenario, node: &str) -> Markup {
+fn link_requests(scenario: &PageState, node: &str) -> Markup {
     // Scripts find the fields of the first node by their plain names.
     let id = |name: &str| if node == scenario.nodes()[0] { name.to_owned() } else { format!("{name}-{node}") };
     let field = |name: &str, value: &str| {
@@ -186,7 +186,7 @@ fn link_requests(scenario: &Scenario, node: &str) -> Markup {
     }
 }
 
-fn unused_page(scenario: &Scenario) -> String {
+fn unused_page(scenario: &PageState) -> String {
     let used_pages: BTreeSet<&str> = scenario.requests().filter_map(Request::page).collect();
     let numbered_pages = (1..=used_pages.len()).map(|number| format!("page{number}"));
     let mut pages = PAGES.map(str::to_owned).into_iter().chain(numbered_pages);
@@ -194,7 +194,7 @@ fn unused_page(scenario: &Scenario) -> String {
 }
 
 /// Returns every short link, starting with the link of the latest request.
-fn recent_links(scenario: &Scenario) -> Vec<String> {
+fn recent_links(scenario: &PageState) -> Vec<String> {
     let saved_ops = scenario.saved.iter().flat_map(|saved| saved.plan.setup.iter().cloned());
     let ops: Vec<Op> = saved_ops.chain(scenario.requests().map(|request| request.to_op("", 0))).collect();
 

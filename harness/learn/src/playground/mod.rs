@@ -48,7 +48,7 @@ use crate::plan::case::Case;
 use crate::registry::Registry;
 pub use page::SCRIPT;
 use run::DesignRun;
-use scenario::{Query, Scenario};
+use scenario::{PageState, Query};
 
 /// A mistake in an address or in a form. The message says how to correct it.
 #[derive(Debug, thiserror::Error)]
@@ -114,7 +114,7 @@ impl Playground {
         if let Some(command) = query.get("do") {
             return command::apply(self, command, query).map(|scenario| Reply::Redirect(scenario.address("/")));
         }
-        let scenario = Scenario::parse(self, query)?;
+        let scenario = PageState::parse(self, query)?;
         let runs = DesignRun::all(self, &scenario)?;
 
         let is_solved = match (scenario.challenge, scenario.solved_after) {
@@ -147,7 +147,7 @@ impl Playground {
     }
 
     fn selected_run(&self, query: &[(String, String)]) -> Result<DesignRun, BadRequest> {
-        let scenario = Scenario::parse(self, Query(query))?;
+        let scenario = PageState::parse(self, Query(query))?;
         let index = Query(query).number("design")?.unwrap_or_default();
         let case = plan::cases(self, &scenario)?.into_iter().nth(index);
         DesignRun::new(

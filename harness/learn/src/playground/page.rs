@@ -4,7 +4,7 @@ use maud::{Markup, html};
 
 use super::challenges::{CHALLENGES, Challenge};
 use super::run::DesignRun;
-use super::scenario::Scenario;
+use super::scenario::PageState;
 use super::{Playground, controls, menus, pane, wording};
 use crate::lessons::playback::to_millis;
 use crate::report::layout::Page;
@@ -38,7 +38,7 @@ pub(super) fn render_error(message: &str) -> String {
     })
 }
 
-pub(super) fn render(playground: &Playground, scenario: &Scenario, runs: &[DesignRun], is_solved: bool) -> String {
+pub(super) fn render(playground: &Playground, scenario: &PageState, runs: &[DesignRun], is_solved: bool) -> String {
     let now_ms = DesignRun::now_ms(scenario, runs);
     let first_ms = scenario.saved.as_ref().map_or(scenario.start_ms(), |saved| saved.plan.start_ms);
     let is_untouched = scenario.steps.is_empty() && scenario.saved.is_none();
@@ -60,7 +60,7 @@ pub(super) fn render(playground: &Playground, scenario: &Scenario, runs: &[Desig
     })
 }
 
-fn render_challenges(scenario: &Scenario) -> Markup {
+fn render_challenges(scenario: &PageState) -> Markup {
     html! {
         nav.challenges aria-label="Challenges" {
             ol {
@@ -73,7 +73,7 @@ fn render_challenges(scenario: &Scenario) -> Markup {
     }
 }
 
-fn render_challenge(scenario: &Scenario, challenge: &Challenge, run: &DesignRun, is_solved: bool) -> Markup {
+fn render_challenge(scenario: &PageState, challenge: &Challenge, run: &DesignRun, is_solved: bool) -> Markup {
     let next = CHALLENGES.iter().skip_while(|other| other.name != challenge.name).nth(1);
     html! {
         section.challenge {
@@ -99,14 +99,14 @@ fn render_challenge(scenario: &Scenario, challenge: &Challenge, run: &DesignRun,
             }
             p.about {
                 @if let Some(next) = next { a href=(format!("/?challenge={}", next.name)) { "Next challenge" } " · " }
-                a href=(Scenario { challenge: None, ..scenario.clone() }.address("/")) { "Leave the challenge" }
+                a href=(PageState { challenge: None, ..scenario.clone() }.address("/")) { "Leave the challenge" }
             }
         }
     }
 }
 
 /// Describes the result of the last step. On a phone, the rest of the results can be out of sight.
-fn describe_latest(scenario: &Scenario, runs: &[DesignRun], is_solved: bool) -> String {
+fn describe_latest(scenario: &PageState, runs: &[DesignRun], is_solved: bool) -> String {
     let Some(step) = scenario.steps.last() else { return "Click a node or a line in the diagram.".to_owned() };
     let mut sentences = vec![format!("{}.", wording::describe_action(&step.action))];
     for run in runs {

@@ -9,7 +9,7 @@ use netsplit_core::judge::assessment::AnomalyClass;
 
 use super::faults::ActiveFault;
 use super::run::DesignRun;
-use super::scenario::Scenario;
+use super::scenario::PageState;
 use super::timeline::Timeline;
 use super::{diagram, urls, wording};
 use crate::judge::Overall;
@@ -20,7 +20,7 @@ use crate::report::layout::render_inline_code;
 use crate::report::{Report, formatting};
 
 /// Renders the design at `position` of the scenario. The player shows `period_ms`.
-pub(super) fn render(scenario: &Scenario, position: usize, run: &DesignRun, period_ms: &Range<u64>) -> Markup {
+pub(super) fn render(scenario: &PageState, position: usize, run: &DesignRun, period_ms: &Range<u64>) -> Markup {
     let Trial { case, results, .. } = &run.trial;
     let context = ReportContext::new(&Report::of_trial(&run.trial));
     let faults = ActiveFault::all(&context);
@@ -115,7 +115,7 @@ fn explain_verdict(run: &DesignRun) -> &'static str {
 }
 
 fn render_operation(
-    scenario: &Scenario,
+    scenario: &PageState,
     context: &ReportContext<'_>,
     operation: &Operation<'_>,
     is_evidence: bool,

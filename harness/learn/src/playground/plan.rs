@@ -10,7 +10,7 @@ use netsplit_nemesis::{CutKind, Delay, Fault, NONE, Skew, Target};
 use netsplit_runtime::system::System;
 use netsplit_workloads::{Op, PlannedOp};
 
-use super::scenario::{SavedRun, Scenario};
+use super::scenario::{PageState, SavedRun};
 use super::step::{Action, HostFault, Step, WAIT_MS};
 use super::{BadRequest, Playground};
 use crate::plan::case::Case;
@@ -20,7 +20,7 @@ pub(super) const SLOW_MS: u64 = 200;
 pub(super) const SKEW_MS: i64 = 5000;
 
 /// Returns one case for each design. Their main phases end at the same time.
-pub(super) fn cases(playground: &Playground, scenario: &Scenario) -> Result<Vec<Case>, BadRequest> {
+pub(super) fn cases(playground: &Playground, scenario: &PageState) -> Result<Vec<Case>, BadRequest> {
     let cases = scenario.systems.iter().map(|system| without_steps(playground, scenario, system));
     let cases: Vec<Case> = cases.collect::<Result<_, _>>()?;
     let Some(last_step) = scenario.steps.last() else { return Ok(cases) };
@@ -29,7 +29,7 @@ pub(super) fn cases(playground: &Playground, scenario: &Scenario) -> Result<Vec<
     cases.iter().map(|case| case.with_plan(add_steps(case, scenario, length_ms)).map_err(BadRequest::new)).collect()
 }
 
-fn without_steps(playground: &Playground, scenario: &Scenario, system: &System) -> Result<Case, BadRequest> {
+fn without_steps(playground: &Playground, scenario: &PageState, system: &System) -> Result<Case, BadRequest> {
     let slowest_ms = LinkLatency::default().most_ms;
     let config = Config {
         system: system.name.into(),
@@ -95,7 +95,7 @@ fn edit_saved_run(SavedRun { plan, removed }: &SavedRun, generated: &Case) -> Pl
     Plan { system: generated.system.name.into(), ..plan }
 }
 
-fn add_steps(case: &Case, scenario: &Scenario, length_ms: u64) -> Plan {
+fn add_steps(case: &Case, scenario: &PageState, length_ms: u64) -> Plan {
     let mut plan = Plan { length_ms, nemesis: MANUAL_NEMESIS.into(), ..case.plan.clone() };
     for step in &mut plan.schedule {
         step.lasts_ms = step.lasts_ms.min(case.length_ms.saturating_sub(step.at_ms)).max(1);

@@ -9,7 +9,7 @@ use netsplit_core::judge::assessment::{Assessment, Basis};
 use netsplit_core::simulate::run_unless_canceled;
 use netsplit_runtime::system::Level;
 
-use super::scenario::Scenario;
+use super::scenario::PageState;
 use super::step::{Action, WAIT_MS};
 use super::{BadRequest, Playground, plan};
 use crate::judge::check_run;
@@ -37,7 +37,7 @@ pub(super) struct DesignRun {
 }
 
 impl DesignRun {
-    pub(super) fn all(playground: &Playground, scenario: &Scenario) -> Result<Vec<DesignRun>, BadRequest> {
+    pub(super) fn all(playground: &Playground, scenario: &PageState) -> Result<Vec<DesignRun>, BadRequest> {
         plan::cases(playground, scenario)?.into_iter().map(|case| DesignRun::new(playground, case)).collect()
     }
 
@@ -77,7 +77,7 @@ impl DesignRun {
     }
 
     /// Returns the time at which every design has completed every step, so that the next step can follow.
-    pub(super) fn now_ms(scenario: &Scenario, runs: &[DesignRun]) -> u64 {
+    pub(super) fn now_ms(scenario: &PageState, runs: &[DesignRun]) -> u64 {
         let Some(last_step) = scenario.steps.last() else { return scenario.start_ms() };
         let operations = runs.iter().flat_map(|run| {
             let mut operations = run.operations();

@@ -48,7 +48,7 @@ impl<'a> Query<'a> {
 }
 
 #[derive(Clone)]
-pub(super) struct Scenario {
+pub(super) struct PageState {
     /// One design, or two side by side.
     pub(super) systems: Vec<&'static System>,
     pub(super) node_count: usize,
@@ -69,8 +69,8 @@ pub(super) struct SavedRun {
     pub(super) removed: BTreeSet<usize>,
 }
 
-impl Scenario {
-    pub(super) fn parse(playground: &Playground, query: Query<'_>) -> Result<Scenario, BadRequest> {
+impl PageState {
+    pub(super) fn parse(playground: &Playground, query: Query<'_>) -> Result<PageState, BadRequest> {
         let challenge = query.get("challenge").map(find_challenge).transpose()?;
         let saved = query.get("saved").map(|removed| SavedRun::parse(playground, removed)).transpose()?;
         let saved_plan = saved.as_ref().map(|saved| &saved.plan);
@@ -81,7 +81,7 @@ impl Scenario {
         let systems = names.map(|name| playground.registry.system(name).map_err(BadRequest::new));
         let fixed_count = saved_plan.map(|plan| plan.nodes.len()).or(challenge.map(|_| DEFAULT_NODES));
         let steps = query.get("steps").into_iter().flat_map(|steps| steps.split('~')).map(str::parse);
-        let scenario = Scenario {
+        let scenario = PageState {
             systems: systems.collect::<Result<_, _>>()?,
             node_count: fixed_count.or(query.number("nodes")?).unwrap_or(DEFAULT_NODES),
             steps: steps.take(MAX_STEPS + 1).collect::<Result<_, _>>()?,
@@ -223,9 +223,9 @@ impl Scenario {
         format!("{path}?{}", fields.join("&"))
     }
 
-    pub(super) fn with_steps(&self, steps: Vec<Step>) -> Scenario {
+    pub(super) fn with_steps(&self, steps: Vec<Step>) -> PageState {
         let solved_after = self.solved_after.filter(|&count| steps.get(..count) == self.steps.get(..count));
-        Scenario { steps, solved_after, ..self.clone() }
+        PageState { steps, solved_after, ..self.clone() }
     }
 }
 

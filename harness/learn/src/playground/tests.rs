@@ -20,7 +20,7 @@ fn fields(address: &str) -> Vec<(String, String)> {
     pairs.map(|(name, value)| (name.to_owned(), value.to_owned())).collect()
 }
 
-fn random_action(rng: &mut ChaCha8Rng, scenario: &Scenario) -> Action {
+fn random_action(rng: &mut ChaCha8Rng, scenario: &PageState) -> Action {
     let (nodes, hosts, page) = (scenario.nodes(), scenario.hosts(), scenario.steps.len());
     let (node, host) = (nodes.choose(rng).unwrap(), hosts.choose(rng).unwrap());
     let requests = if scenario.is_ping_pong() {
@@ -44,12 +44,12 @@ fn adding_a_step_never_changes_the_earlier_history_and_the_address_restores_the_
     for systems in
         ["redis&versus=crdt", "raft&versus=quorum:timeout=2s", "redis-failover&versus=redis-cache", "ping-pong"]
     {
-        let mut scenario = Scenario::parse(&playground, Query(&fields(&format!("system={systems}")))).unwrap();
+        let mut scenario = PageState::parse(&playground, Query(&fields(&format!("system={systems}")))).unwrap();
         let mut runs = DesignRun::all(&playground, &scenario).unwrap();
         for _ in 0..10 {
             let now_ms = DesignRun::now_ms(&scenario, &runs);
             scenario.steps.push(Step { at_ms: now_ms, action: random_action(&mut rng, &scenario) });
-            let restored = Scenario::parse(&playground, Query(&fields(&scenario.address("/")))).unwrap();
+            let restored = PageState::parse(&playground, Query(&fields(&scenario.address("/")))).unwrap();
             assert_eq!(restored.steps, scenario.steps);
             let past = |runs: &[DesignRun]| -> Vec<Event> {
                 let events = runs.iter().flat_map(|run| &run.trial.recording.history.events);
@@ -71,7 +71,7 @@ fn each_solution_solves_its_challenge_and_needs_a_fault() {
         let query = fields(&format!("challenge={}", challenge.name));
         let mut scenario = command::apply(&playground, "solve", Query(&query)).unwrap();
         let is_solved =
-            |scenario: &Scenario| challenge.is_solved_by(scenario, &DesignRun::all(&playground, scenario).unwrap()[0]);
+            |scenario: &PageState| challenge.is_solved_by(scenario, &DesignRun::all(&playground, scenario).unwrap()[0]);
         assert_eq!(is_solved(&scenario), challenge.is_possible, "{}", challenge.name);
         let crash = Step { at_ms: 20_000, action: Action::from_words(&["crash", "n2"]).unwrap() };
         if ["failover", "clock"].contains(&challenge.name) {
@@ -134,7 +134,7 @@ fn a_failed_request_shows_only_its_reason() {
 
 /// Returns the anomalies of a scenario, and the operations that the page marks, each as its function and its key.
 fn anomalies_and_marks(address: &str) -> (Vec<String>, Vec<String>) {
-    let scenario = Scenario::parse(&playground(), Query(&fields(address))).unwrap();
+    let scenario = PageState::parse(&playground(), Query(&fields(address))).unwrap();
     let run = DesignRun::all(&playground(), &scenario).unwrap().remove(0);
     let evidence: Vec<u64> = run.anomalies.iter().flat_map(|anomaly| run.evidence(anomaly)).collect();
     let mut operations = run.operations();
@@ -243,10 +243,10 @@ fn a_challenge_stays_solved_only_while_its_solution_is_among_the_steps() {
     let solution = "challenge=lost-write&steps=2000.create.n1.soup~2200.power-off.redis~2250.restart.redis";
     let rewrite = fields(&format!("{solution}&do=create.n2.soup&now=3000"));
     let scenario = command::apply(&playground(), "create.n2.soup", Query(&rewrite)).unwrap();
-    let is_solved = |scenario: &Scenario| page_at(&scenario.address("/")).contains("Solved.");
+    let is_solved = |scenario: &PageState| page_at(&scenario.address("/")).contains("Solved.");
 
     assert!(is_solved(&scenario));
-    assert!(!is_solved(&Scenario { solved_after: Some(1), ..scenario.clone() }));
+    assert!(!is_solved(&PageState { solved_after: Some(1), ..scenario.clone() }));
     assert!(!is_solved(&scenario.with_steps(scenario.steps[1..].to_vec())));
 }
 
@@ -324,7 +324,7 @@ fn the_students_own_stale_read_is_highlighted() {
     for system in ["quorum-weak", "quorum:r=1:w=1", "redis-stale-cache"] {
         let steps = if system == "redis-stale-cache" { steps.replace("~2500.partition.n2", "") } else { steps.into() };
         let scenario =
-            Scenario::parse(&playground(), Query(&fields(&format!("system={system}&steps={steps}")))).unwrap();
+            PageState::parse(&playground(), Query(&fields(&format!("system={system}&steps={steps}")))).unwrap();
         let run = DesignRun::all(&playground(), &scenario).unwrap().remove(0);
         let evidence = run.evidence(&run.anomalies[0]);
         let operations = run.operations();
@@ -341,7 +341,7 @@ fn a_failed_request_shows_the_reason_that_the_node_recorded() {
     ] {
         let playground = playground();
         let address = format!("system={system}&steps=2000.partition.n1~5000.create.n1.soup~8000.wait");
-        let scenario = Scenario::parse(&playground, Query(&fields(&address))).unwrap();
+        let scenario = PageState::parse(&playground, Query(&fields(&address))).unwrap();
         let runs = DesignRun::all(&playground, &scenario).unwrap();
 
         let pane = pane::render(&scenario, 0, &runs[0], &(0..9000)).into_string();

@@ -7,7 +7,7 @@ use netsplit_learn::matrix::row::MatrixRow;
 use netsplit_learn::matrix::{Scope, messages, stored};
 use netsplit_report::table::Table;
 
-use super::settings::{self, Settings};
+use super::settings::{self, ScopeFlags};
 use super::{Arguments, GALLERY_CSV_FILE, GALLERY_README_FILE};
 use crate::cli::progress_bar::with_bar;
 use crate::cli::{CliError, prepare_output_dir, saved_results, write_error, write_file};
@@ -40,7 +40,7 @@ pub(super) fn measure_and_write(arguments: &Arguments, scope: &Scope, registry: 
     }
     write_gallery(arguments, examples, &scope.registry)?;
     write_file(&out_dir.join("matrix.csv"), &csv_table.csv())?;
-    Settings::new(arguments, scope).write(out_dir)?;
+    ScopeFlags::new(arguments, scope).write(out_dir)?;
     pages.iter().try_for_each(|(name, text)| write_file(&out_dir.join(name), text))?;
     if !arguments.quick {
         write_file(&out_dir.join(messages::CSV_FILE), &message_counts.csv())?;

@@ -19,7 +19,7 @@ pub(super) const FILE: &str = "matrix.json";
 
 /// The flags that select what a matrix measures. An empty list selects the flag's default.
 #[derive(Serialize, Deserialize)]
-pub(super) struct Settings {
+pub(super) struct ScopeFlags {
     /// Identifies the file as netsplit's output.
     what: String,
     seeds: u64,
@@ -33,15 +33,15 @@ pub(super) struct Settings {
     latency: LinkLatency,
 }
 
-impl Settings {
-    pub(super) fn new(arguments: &Arguments, scope: &Scope) -> Settings {
+impl ScopeFlags {
+    pub(super) fn new(arguments: &Arguments, scope: &Scope) -> ScopeFlags {
         let config = scope.cluster.as_ref().and_then(|cluster| cluster.file.clone());
-        Settings { config, ..Settings::from_flags(arguments) }
+        ScopeFlags { config, ..ScopeFlags::from_flags(arguments) }
     }
 
-    fn from_flags(arguments: &Arguments) -> Settings {
+    fn from_flags(arguments: &Arguments) -> ScopeFlags {
         let seeds = arguments.seeds();
-        Settings {
+        ScopeFlags {
             what: "netsplit matrix".to_owned(),
             seeds: seeds.end - seeds.start,
             first_seed: seeds.start,
@@ -81,7 +81,7 @@ impl Settings {
 
 /// The record of how a saved matrix was measured.
 pub(super) enum SavedScope {
-    Settings(Settings),
+    Flags(ScopeFlags),
     /// Earlier releases recorded only the command in `matrix.md`.
     Command(String),
 }
@@ -97,11 +97,11 @@ impl SavedScope {
             CliError::usage(format!("{}: {reason}; delete the file to use the command in matrix.md", path.display()))
         };
         let json = read_text(out_dir, FILE)?;
-        let settings: Settings = serde_json::from_str(&json).map_err(|error| invalid(error.to_string()))?;
+        let settings: ScopeFlags = serde_json::from_str(&json).map_err(|error| invalid(error.to_string()))?;
         if !(1..=MAX_SEEDS).contains(&settings.seeds) {
             return Err(invalid(format!("`seeds` must be from 1 to {MAX_SEEDS}")));
         }
-        Ok(SavedScope::Settings(settings))
+        Ok(SavedScope::Flags(settings))
     }
 
     fn from_markdown(markdown: &str) -> SavedScope {
@@ -111,7 +111,7 @@ impl SavedScope {
     /// Returns the command that generated the matrix.
     pub(super) fn command(&self) -> String {
         match self {
-            SavedScope::Settings(settings) => settings.command(),
+            SavedScope::Flags(settings) => settings.command(),
             SavedScope::Command(command) => command.clone(),
         }
     }
@@ -119,7 +119,7 @@ impl SavedScope {
     /// Returns whether `command`, which has today's spelling, measures the same runs as the saved matrix.
     pub(super) fn is_generated_by(&self, command: &str) -> bool {
         let SavedScope::Command(saved_command) = self else { return self.command() == command };
-        parse_arguments(saved_command).is_ok_and(|saved| Settings::from_flags(&saved).command() == command)
+        parse_arguments(saved_command).is_ok_and(|saved| ScopeFlags::from_flags(&saved).command() == command)
     }
 
     /// Returns `arguments` with the saved scope, unless the user specified a scope.
@@ -130,7 +130,7 @@ impl SavedScope {
         }
 
         let saved_arguments = match self {
-            SavedScope::Settings(settings) => Arguments {
+            SavedScope::Flags(settings) => Arguments {
                 seeds: settings.seed_range().into(),
                 quick: settings.quick,
                 systems: settings.systems.clone().into(),
@@ -191,7 +191,7 @@ mod tests {
     fn the_settings_are_restored_without_the_markdown_page() {
         let command = "netsplit matrix raft crdt --seeds 2..5 --quick --nemeses crash --nodes 3 --latency 20ms";
         let settings_of =
-            |arguments: Arguments| Settings::new(&arguments, &arguments.scope(&Registry::builtin()).unwrap());
+            |arguments: Arguments| ScopeFlags::new(&arguments, &arguments.scope(&Registry::builtin()).unwrap());
         let dir = tempfile::tempdir().unwrap();
         settings_of(parse_arguments(command).unwrap()).write(dir.path()).unwrap();
 

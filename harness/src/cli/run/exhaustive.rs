@@ -20,7 +20,7 @@ use crate::pipeline::Trial;
 use crate::plan::case::Case;
 
 /// The result of one run, or the worst result among the runs of one placement.
-struct Finding<'s> {
+struct AttemptResult<'s> {
     attempt: Attempt<'s>,
     verdict: Overall,
     stops_service: bool,
@@ -45,7 +45,7 @@ impl Batch<'_> {
         })?;
 
         // `max_by_key` returns the last maximum, and the first run is the simplest.
-        let severity = |run: &&Finding<'_>| (run.assessment.porcupine.disagreed, run.verdict);
+        let severity = |run: &&AttemptResult<'_>| (run.assessment.porcupine.disagreed, run.verdict);
         let worst = runs.iter().rev().max_by_key(severity).expect("a search has a run");
         print_results(&search, first_case, &runs, worst.verdict);
         if worst.verdict != Overall::Valid || worst.assessment.porcupine.disagreed > 0 {
@@ -86,10 +86,10 @@ fn to_cli_error(error: SearchError) -> CliError {
     if let SearchError::Plan(error) = error { error.into() } else { CliError::internal(error.to_string()) }
 }
 
-fn run<'s>(search: &Search, attempt: Attempt<'s>) -> Result<Finding<'s>, SearchError> {
+fn run<'s>(search: &Search, attempt: Attempt<'s>) -> Result<AttemptResult<'s>, SearchError> {
     let trial = Trial::outline(search.plan(attempt)?)?;
     let verdict = exhaustive::verdict(&trial);
-    Ok(Finding { attempt, verdict, stops_service: exhaustive::stops_service(&trial), assessment: trial.assess() })
+    Ok(AttemptResult { attempt, verdict, stops_service: exhaustive::stops_service(&trial), assessment: trial.assess() })
 }
 
 fn print_header(search: &Search, case: &Case) {
@@ -111,9 +111,9 @@ fn print_header(search: &Search, case: &Case) {
     });
 }
 
-fn print_results(search: &Search, case: &Case, runs: &[Finding<'_>], verdict: Overall) {
+fn print_results(search: &Search, case: &Case, runs: &[AttemptResult<'_>], verdict: Overall) {
     let groups = runs.chunk_by(|a, b| a.attempt.fault == b.attempt.fault);
-    let results: Vec<&Finding<'_>> =
+    let results: Vec<&AttemptResult<'_>> =
         groups.filter_map(|runs| runs.iter().max_by_key(|run| (run.verdict, run.stops_service))).collect();
     let (without_fault, placements) = results.split_first().expect("a search has a run");
 
@@ -160,7 +160,7 @@ fn print_results(search: &Search, case: &Case, runs: &[Finding<'_>], verdict: Ov
     }
     print_info("");
 
-    let to_json = |run: &&Finding<'_>| json!({ "fault": run.attempt.fault, "verdict": run.verdict, "stops_service": run.stops_service });
+    let to_json = |run: &&AttemptResult<'_>| json!({ "fault": run.attempt.fault, "verdict": run.verdict, "stops_service": run.stops_service });
     let document = json!({
         "system": case.system.name, "seed": case.seed, "verdict": verdict, "exit_code": verdict.exit_code(),
         "placements": placements.iter().map(to_json).collect::<Vec<_>>(), "not_tried": left_out, "assessment": assessment,
@@ -169,7 +169,7 @@ fn print_results(search: &Search, case: &Case, runs: &[Finding<'_>], verdict: Ov
 }
 
 /// Counts the worst verdict among the placements of one family, and names the first that has it.
-fn describe_family(placements: &[&Finding<'_>]) -> String {
+fn describe_family(placements: &[&AttemptResult<'_>]) -> String {
     let total = placements.len();
     let worst = placements.iter().rev().max_by_key(|run| run.verdict).expect("the family has a placement");
     let count = placements.iter().filter(|run| run.verdict == worst.verdict).count();

@@ -10,7 +10,7 @@ use netsplit_core::plan::to_millis;
 
 use super::failure::{BrokenService, Failure};
 use super::program::{LocalProgram, ProgramFinder};
-use super::settings::{Override, Settings};
+use super::settings::{ComposeKeys, Override};
 use super::shell::provide_extended_shell;
 use super::warnings::Warnings;
 use crate::application::images;
@@ -28,12 +28,12 @@ const SIGNAL_NAMES: &str = "HUP INT QUIT ILL TRAP ABRT BUS FPE KILL USR1 SEGV US
 /// Converts the services of one project, and collects the warnings about them.
 pub(super) struct Lowering<'a> {
     project: &'a Project,
-    settings: &'a Settings,
+    settings: &'a ComposeKeys,
     pub(super) warnings: Warnings,
 }
 
 impl<'a> Lowering<'a> {
-    pub(super) fn new(project: &'a Project, settings: &'a Settings) -> Lowering<'a> {
+    pub(super) fn new(project: &'a Project, settings: &'a ComposeKeys) -> Lowering<'a> {
         Lowering { project, settings, warnings: Warnings::default() }
     }
 

@@ -36,7 +36,7 @@ use netsplit_core::config::application::service::Service;
 pub use self::failure::{Failure, LikelyFix};
 use self::lowering::Lowering;
 pub use self::program::LocalProgram;
-use self::settings::Settings;
+use self::settings::ComposeKeys;
 use crate::untrusted::sanitize;
 
 /// The top-level keys of a config that this module reads. A plan does not store them.
@@ -110,7 +110,7 @@ fn load_with_variables(
     config_text: &str,
     variables: &dyn Fn() -> Variables,
 ) -> Result<ComposeServices, Diagnostic> {
-    let Some(settings) = Settings::parse(config_path, config_text).map_err(for_display)? else {
+    let Some(settings) = ComposeKeys::parse(config_path, config_text).map_err(for_display)? else {
         return Ok(ComposeServices::default());
     };
     let mut result = load_project(&settings, variables()).map_err(for_display)?;
@@ -122,7 +122,7 @@ fn load_with_variables(
     Ok(result)
 }
 
-fn load_project(settings: &Settings, variables: Variables) -> Result<ComposeServices, Diagnostic> {
+fn load_project(settings: &ComposeKeys, variables: Variables) -> Result<ComposeServices, Diagnostic> {
     let options = Options {
         files: settings.files(&variables)?,
         profiles: settings.profiles.clone(),

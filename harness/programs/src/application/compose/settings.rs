@@ -14,7 +14,7 @@ const OVERRIDE_KEYS: [&str; 7] = ["build", "command", "environment", "image", "r
 
 /// The part of a config that selects and changes a Compose project.
 #[derive(Default)]
-pub(super) struct Settings {
+pub(super) struct ComposeKeys {
     /// The absolute path of the config file's directory.
     pub(super) directory: PathBuf,
     pub(super) profiles: Vec<String>,
@@ -49,9 +49,9 @@ struct Config<'a> {
     directory: &'a Path,
 }
 
-impl Settings {
+impl ComposeKeys {
     /// Returns `None` if the config names no Compose file. Syntax errors are left to the parser of the whole config.
-    pub(super) fn parse(path: &Path, text: &str) -> Result<Option<Settings>, Diagnostic> {
+    pub(super) fn parse(path: &Path, text: &str) -> Result<Option<ComposeKeys>, Diagnostic> {
         let Ok(document) = DeTable::parse(text).map(Spanned::into_inner) else { return Ok(None) };
         let Some((key, entry)) = KEYS.iter().find_map(|key| Some((key, document.get(*key)?))) else { return Ok(None) };
         let directory = path.parent().filter(|parent| *parent != Path::new("")).unwrap_or(Path::new("."));
@@ -62,12 +62,12 @@ impl Settings {
         let Some(compose) = document.get("compose") else {
             return Err(config.error(entry, format!("`{key}` needs a Compose file; add `compose = \"compose.yaml\"`")));
         };
-        let mut settings = Settings {
+        let mut settings = ComposeKeys {
             paths: config.strings(compose, "compose")?.iter().map(|name| paths::join(&directory, name)).collect(),
             is_file_list: compose.get_ref().is_array(),
             compose_location: config.location(compose),
             directory: directory.clone(),
-            ..Settings::default()
+            ..ComposeKeys::default()
         };
         if let Some(profiles) = document.get("profiles") {
             settings.profiles = config.strings(profiles, "profiles")?;
