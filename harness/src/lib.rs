@@ -53,7 +53,6 @@ mod compat;
 pub mod serve;
 
 pub use netsplit_checker as checker;
-use netsplit_core::{date, notice, real_duration, rerun_command, suggestions, untrusted};
 pub use netsplit_nemesis as nemesis;
 pub use netsplit_runtime as runtime;
 pub use netsplit_runtime::{action, drop_in, hooks_of, sometimes, threshold};

@@ -1,16 +1,14 @@
 //! A cache of run summaries, so that updating the index reads only new or modified runs.
 
 use std::collections::BTreeMap;
-use std::fs;
-use std::io;
 use std::path::Path;
 use std::time::{Duration, UNIX_EPOCH};
+use std::{fs, io};
 
+use netsplit_core::{capsule, untrusted};
 use serde::{Deserialize, Serialize};
 
 use super::runs::{self, Run};
-use crate::capsule;
-use crate::untrusted;
 
 /// The name of the cache file in the index's directory. The file is safe to delete at any time.
 const CACHE_FILE_NAME: &str = ".runs.json";

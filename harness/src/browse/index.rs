@@ -12,11 +12,11 @@ use super::filter::RunFilter;
 use super::runs::{LINKED_FILES, REPORT_FILE, Run, Runs};
 #[doc(hidden)]
 pub use crate::compat::in_browse_index::*;
-use crate::judge::Overall;
-use crate::report::format_count;
-use crate::report::layout::{Page, TABLE_SCRIPT};
+use netsplit_core::judge::Overall;
 use netsplit_core::output_dir;
+use netsplit_core::text::format_count;
 use netsplit_learn::matrix::page::ANALYSES_PATH;
+use netsplit_report::layout::{Page, TABLE_SCRIPT};
 use netsplit_report::table::sortable::{self, Column};
 
 /// The file name of the index page.

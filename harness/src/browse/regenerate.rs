@@ -3,10 +3,11 @@
 use std::path::Path;
 use std::sync::{Mutex, PoisonError};
 
+use netsplit_core::capsule::Capsule;
+use netsplit_core::pipeline::Trial;
+use netsplit_core::registry::Registry;
+
 use super::runs::REPORT_FILE;
-use crate::capsule::Capsule;
-use crate::pipeline::Trial;
-use crate::registry::Registry;
 
 /// Serializes replays, so that opening many reports at once does not starve other runs on this machine.
 static REPLAY_LOCK: Mutex<()> = Mutex::new(());

@@ -2,7 +2,7 @@
 
 use std::path::{Component, Path, PathBuf};
 
-use crate::capsule::resolve_latest;
+use netsplit_core::capsule::resolve_latest;
 
 /// Resolves `request_path`, the decoded path of a request, to a file or directory under `root`.
 ///

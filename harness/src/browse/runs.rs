@@ -1,16 +1,15 @@
 //! Finds the runs in a directory and summarizes each run from its capsule and results.
 
-use std::fs;
-use std::io;
 use std::path::{Path, PathBuf};
+use std::{fs, io};
 
+use netsplit_core::judge::{Overall, Results, total_operations};
 use netsplit_core::system_name::SystemName;
+use netsplit_core::untrusted;
 use serde::de::DeserializeOwned;
 use serde::{Deserialize, Serialize};
 
 use super::cache::RunCache;
-use crate::judge::{Overall, Results, total_operations};
-use crate::untrusted;
 
 /// The maximum directory depth to search for runs.
 const MAX_DEPTH: usize = 3;

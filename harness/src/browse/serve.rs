@@ -4,11 +4,10 @@
 //! scripts other than netsplit's, and sniffing content types. Requests for other host names are rejected to prevent DNS
 //! rebinding.
 
-use std::fs;
-use std::io;
 use std::net::{Ipv4Addr, SocketAddr};
 use std::path::{Path, PathBuf};
 use std::sync::Arc;
+use std::{fs, io};
 
 use axum::Router;
 use axum::extract::{Path as Asked, Query, Request, State};
@@ -16,17 +15,16 @@ use axum::http::{HeaderMap, HeaderName, StatusCode, header};
 use axum::middleware::{self, Next};
 use axum::response::{IntoResponse, Redirect, Response};
 use axum::routing::get;
+use netsplit_core::untrusted;
+use netsplit_learn::{lessons, playground};
+use netsplit_report::layout::{TABLE_SCRIPT, content_security_policy};
 use tokio::net::TcpListener;
 
 use super::cache::RunCache;
 use super::filter::RunFilter;
-use super::index;
-use super::regenerate;
 use super::resolve::resolve_under;
 use super::runs::{REPORT_FILE, Runs};
-use crate::report::layout::{TABLE_SCRIPT, content_security_policy};
-use crate::untrusted;
-use netsplit_learn::{lessons, playground};
+use super::{index, regenerate};
 
 /// Binds to `port` on the loopback interface, and returns the listener and its address. Port 0 selects any free port.
 pub async fn listen(port: u16) -> io::Result<(TcpListener, SocketAddr)> {
@@ -101,7 +99,7 @@ fn not_found() -> Response {
 
 pub(super) fn html_response(bytes: Vec<u8>, allow_forms: bool) -> Response {
     let scripts = [
-        crate::report::SCRIPTS,
+        netsplit_report::SCRIPTS,
         &[TABLE_SCRIPT, netsplit_learn::matrix::page::SCRIPT, lessons::SCRIPT, playground::SCRIPT],
     ]
     .concat();

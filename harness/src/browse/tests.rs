@@ -3,15 +3,16 @@
 use std::path::Path;
 use std::time::Duration;
 
+use netsplit_core::capsule::Capsule;
+use netsplit_core::judge::Overall;
+use netsplit_core::pipeline::Trial;
+use netsplit_core::plan::Config;
+use netsplit_core::plan::case::Case;
+use netsplit_core::registry::Registry;
+
 use super::filter::RunFilter;
 use super::runs::Runs;
 use super::{index, serve};
-use crate::capsule::Capsule;
-use crate::judge::Overall;
-use crate::pipeline::Trial;
-use crate::plan::Config;
-use crate::plan::case::Case;
-use crate::registry::Registry;
 
 /// Executes a short run and writes its output as `netsplit run` does.
 fn write_run(root: &Path, dir: &str, system: &str) {

@@ -5,10 +5,10 @@ use std::ops::Range;
 use std::path::Path;
 
 use clap::Arg;
+use netsplit_core::plan::seeds;
 use netsplit_core::system_name::SystemName;
 
 use super::{CliError, config, cpu_count, warn};
-use crate::plan::seeds;
 
 /// The end of the seeds of a measurement. It derives a thousand plans from each seed.
 const MAX_MEASURED_SEED: u64 = 10_u64.pow(16);

@@ -5,18 +5,18 @@ use std::collections::BTreeMap;
 use std::path::PathBuf;
 use std::time::{Duration, Instant};
 
-use netsplit_core::pipeline::Analysis;
+use netsplit_core::capsule;
+use netsplit_core::judge::signature::Signature;
+use netsplit_core::pipeline::{Analysis, Trial};
 use netsplit_core::run_files::ReportRequest;
-use netsplit_core::shrink::READABLE_OPERATIONS;
+use netsplit_core::shrink::{
+    Options, READABLE_OPERATIONS, ShrinkError, ShrinkResult, Size, search_limits, shrink_within, work,
+};
 use serde_json::{Value, json};
 
 use super::run::Batch;
 use super::shrink_progress::with_progress;
 use super::{CliError, interrupt, write_error};
-use crate::capsule;
-use crate::judge::signature::Signature;
-use crate::pipeline::Trial;
-use crate::shrink::{Options, ShrinkError, ShrinkResult, Size, search_limits, shrink_within, work};
 
 /// The total wall-clock time for shrinking failures of real programs. Simulated systems have a work limit for each
 /// failure instead.

@@ -1,13 +1,14 @@
 //! `netsplit bench`: measures simulation speed on this machine, breaks down the CPU time, and shows how it scales with
 //! cluster size.
 
+use netsplit_core::plan::Config;
+use netsplit_core::registry::Registry;
+use netsplit_learn::speed::SpeedStats;
+use netsplit_report::table::Table;
+
 use super::CliError;
 use super::output::print_info;
 use super::planted_bugs::emit_json_rows;
-use crate::plan::Config;
-use crate::registry::Registry;
-use netsplit_learn::speed::SpeedStats;
-use netsplit_report::table::Table;
 
 /// Arguments of `bench`.
 #[derive(clap::Args)]

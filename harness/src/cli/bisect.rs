@@ -3,15 +3,15 @@
 use std::path::{Path, PathBuf};
 use std::process::{Command, Output, Stdio};
 
-use super::output::{print_important, print_info};
-use super::{CliError, interrupt, replay, run_path};
-use crate::capsule::capsule_path;
-use crate::pipeline::Trial;
-use crate::registry::Registry;
-use crate::untrusted;
 use netsplit_campaign::findings::outcome::Outcome;
 use netsplit_campaign::output::next_steps;
-use netsplit_campaign::regressions;
+use netsplit_core::capsule::capsule_path;
+use netsplit_core::pipeline::Trial;
+use netsplit_core::registry::Registry;
+use netsplit_core::{regressions, untrusted};
+
+use super::output::{print_important, print_info};
+use super::{CliError, interrupt, replay, run_path};
 
 const EXAMPLES: &str = "\
 Examples:
@@ -220,7 +220,7 @@ fn save_regression_test(path: &Path, capsule_copy: &Path, registry: &Registry) -
     let (capsule, case) = replay::load_scenario(path, registry)?;
     let mut trial = Trial::run(case).map_err(CliError::internal)?;
     // A test that was recorded as valid would also fail for a similar bug.
-    trial.results.overall = crate::judge::Overall::Invalid;
+    trial.results.overall = netsplit_core::judge::Overall::Invalid;
     if trial.signatures().is_empty()
         && capsule.bug.is_none()
         && regressions::recorded_signature(path, &capsule).is_none()

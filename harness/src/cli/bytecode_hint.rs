@@ -7,8 +7,9 @@ use std::collections::BTreeMap;
 use std::path::{Path, PathBuf};
 use std::sync::atomic::{AtomicBool, Ordering};
 
+use netsplit_core::untrusted::shell_quote;
+
 use super::output::warn;
-use crate::untrusted::shell_quote;
 
 /// The number of source files that one run must read. Programs also read a few sources to print stack traces.
 const MIN_SOURCE_FILES: usize = 100;

@@ -7,15 +7,19 @@ use clap::builder::{PossibleValue, PossibleValuesParser};
 use netsplit_checker::compact::HistorySize;
 use netsplit_checker::formats::{Format, Imported};
 use netsplit_checker::history::lint;
-use netsplit_checker::judge::inference;
-use netsplit_checker::judge::{self, Interpretation, JudgeError, Judgement};
+use netsplit_checker::judge::{self, Interpretation, JudgeError, Judgement, inference};
 use netsplit_checker::linearizable::{Engine, is_disagreement};
 use netsplit_checker::models::{Options, UnknownModel};
 use netsplit_checker::txn::Model;
 use netsplit_checker::{Actor, Cause, Checker, History, Kind, Verdict};
 use netsplit_core::judge::decide::Untested;
 use netsplit_core::judge::stored::{Label, StoredRun};
+use netsplit_core::judge::{overall_verdict, worst_exit_code};
 use netsplit_core::model;
+use netsplit_core::registry::Registry;
+use netsplit_core::suggestions::{closest_names, did_you_mean};
+use netsplit_core::text::format_count;
+use serde_json::json;
 
 use super::evidence::require_evidence;
 use super::model_choice::{self, Choice};
@@ -23,11 +27,6 @@ use super::output::{self, print_important, print_info, warn};
 use super::search_flags::SearchFlags;
 use super::summary::warn_of_omissions;
 use super::{CliError, consistency_model, fast_path, history_source, limits, netsplit_run};
-use crate::judge::{overall_verdict, worst_exit_code};
-use crate::registry::Registry;
-use crate::report::format_count;
-use crate::suggestions::{closest_names, did_you_mean};
-use serde_json::json;
 
 /// Arguments of `check`.
 #[derive(clap::Args)]

@@ -7,7 +7,12 @@ use std::process::{Child, Command, Stdio};
 use std::time::Instant;
 
 use netsplit_core::config::{NO_REPLAY_REASON, ProgramCluster};
+use netsplit_core::pipeline::Trial;
+use netsplit_core::plan::Plan;
+use netsplit_core::plan::case::Case;
 use netsplit_core::recording::content_digest::render_contents;
+use netsplit_core::recording::transcript::{Difference, render_transcript};
+use netsplit_core::registry::Registry;
 use serde_json::json;
 
 use super::arguments::{JobsArgument, SeedArguments};
@@ -16,12 +21,7 @@ use super::output::{self, print_info};
 use super::perturbed_host::PerturbedHost;
 use super::progress_bar::progress_bar;
 use super::{CliError, interrupt};
-use crate::capsule::transcript::{Difference, render_transcript};
 use crate::cli::programs::run_pinned_to_cpu;
-use crate::pipeline::Trial;
-use crate::plan::Plan;
-use crate::plan::case::Case;
-use crate::registry::Registry;
 
 /// The name of the hidden subcommand that each of the two child processes runs.
 pub(super) const RECORD_COMMAND: &str = "record";

@@ -10,19 +10,9 @@ use std::fs;
 use std::path::{Path, PathBuf};
 use std::time::Duration;
 
+use netsplit_campaign::jobs::JobsError;
 use netsplit_checker::History;
 use netsplit_checker::formats::{self, Format};
-
-use super::arguments::{JobsArgument, OpenArgument, SeedArguments, SystemArguments, with_default};
-use super::planted_bugs::emit_json_rows;
-use super::saved_results;
-use super::{CliError, interrupt, output, prepare_output_dir, prepare_runs_dir, print_info, write_error, write_file};
-use crate::pipeline::Trial;
-use crate::registry::Registry;
-use crate::rerun_command::Launcher;
-use crate::untrusted::shell_quote;
-use latency::Latency;
-use netsplit_campaign::jobs::JobsError;
 use netsplit_compare::experiment::example::dir_name;
 use netsplit_compare::experiment::{Experiment, MeasureError};
 use netsplit_compare::inputs::{NamedSituation, Regions, Settings};
@@ -33,7 +23,19 @@ use netsplit_compare::study::{
 use netsplit_compare::table::{Profile, Scorecard};
 use netsplit_core::exhaustive::SearchError;
 use netsplit_core::judge::assessment::DISAGREEMENT;
+use netsplit_core::pipeline::Trial;
+use netsplit_core::registry::Registry;
+use netsplit_core::rerun_command::Launcher;
+use netsplit_core::untrusted::shell_quote;
 use netsplit_report::table::Table;
+
+use super::arguments::{JobsArgument, OpenArgument, SeedArguments, SystemArguments, with_default};
+use super::planted_bugs::emit_json_rows;
+use super::{
+    CliError, interrupt, output, prepare_output_dir, prepare_runs_dir, print_info, saved_results, write_error,
+    write_file,
+};
+use latency::Latency;
 use progress::with_progress;
 use systems::Column;
 
@@ -395,7 +397,7 @@ fn jobs_error(error: JobsError<MeasureError>, subject: &str) -> CliError {
 
 /// Writes a run on which the two checkers disagree, and returns the error that names its directory.
 fn keep_disputed_run(trial: &Trial, out_dir: &Path) -> CliError {
-    let dir = out_dir.join(crate::capsule::run_dir_name(&trial.case));
+    let dir = out_dir.join(netsplit_core::capsule::run_dir_name(&trial.case));
     match trial.write(&dir, None) {
         Ok(()) => CliError::internal(format!("{DISAGREEMENT} with the files in {}", dir.display())),
         Err(error) => write_error(&dir, &error),

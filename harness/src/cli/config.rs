@@ -11,23 +11,21 @@ use std::time::Duration;
 use netsplit_core::exhaustive::placements::choose_families;
 use netsplit_core::exhaustive::{Search, SearchError};
 use netsplit_core::model::{self, Model};
+use netsplit_core::plan::case::Case;
 use netsplit_core::plan::default_mix::Given;
+use netsplit_core::plan::schedule::{self, ScheduleError, ScheduleFile};
+use netsplit_core::plan::{BadConfig, Config, LinkLatency, MANUAL_NEMESIS, Plan, RedisKind, default_mix, seeds};
+use netsplit_core::registry::Registry;
+use netsplit_core::rerun_command::Launcher;
 use netsplit_core::selection::Selection;
+use netsplit_core::text::format_count;
+use netsplit_core::untrusted;
 use netsplit_nemesis::NONE;
 use netsplit_nemesis::hooks::THRESHOLDS;
-use netsplit_systems::system::System;
+use netsplit_runtime::system::System;
 
 use super::CliError;
 use super::programs::{with_measured_startup, with_observed_timeouts};
-use crate::plan::case::Case;
-use crate::plan::default_mix;
-use crate::plan::schedule::{self, ScheduleError, ScheduleFile};
-use crate::plan::seeds;
-use crate::plan::{BadConfig, Config, LinkLatency, MANUAL_NEMESIS, Plan, RedisKind};
-use crate::registry::Registry;
-use crate::report::format_count;
-use crate::rerun_command::Launcher;
-use crate::untrusted;
 pub(super) use start_date::DateArgument;
 
 /// The maximum size of a fault schedule file.

@@ -1,12 +1,12 @@
 //! Prints the crashes of real programs, with their backtraces and core dumps.
 
+use netsplit_core::capsule::LOG_FILE;
+use netsplit_core::judge::Overall;
+use netsplit_core::pipeline::Trial;
 use netsplit_core::recording::Recording;
 use netsplit_diagnosis::records::crashes::{MAX_FRAMES, describe, gdb_command};
 
 use super::output::{print_important, print_important_verbatim};
-use crate::capsule::LOG_FILE;
-use crate::judge::Overall;
-use crate::pipeline::Trial;
 
 /// The number of frames that `netsplit run` prints for each seed.
 const MAX_FRAMES_PER_SEED: usize = 8;

@@ -5,16 +5,16 @@ use std::process::{Command, Stdio};
 use std::time::Duration;
 
 use netsplit_core::config::built_in::BuiltInServer;
+use netsplit_core::plan::Config;
+use netsplit_core::plan::case::Case;
+use netsplit_core::registry::Registry;
+use netsplit_core::simulate::redis_server;
 use netsplit_host::simulate::processes::probe_engine;
 use netsplit_platform::Platform;
 use serde_json::json;
 
 use super::output::{self, print_info};
 use super::{CliError, EXIT_HARNESS_FAILURE, check_determinism, cpu_count};
-use crate::plan::Config;
-use crate::plan::case::Case;
-use crate::registry::Registry;
-use crate::simulate::redis_server;
 
 /// The browser executables that the report tests search for.
 const BROWSERS: [&str; 4] = ["chromium", "chromium-browser", "google-chrome", "google-chrome-stable"];

@@ -6,21 +6,20 @@ use std::time::Duration;
 
 use console::Term;
 use netsplit_checker::formats::{self, Format};
-
-use super::arguments::OpenArgument;
-use super::ignored_flags;
-use super::output::{self, is_json, print, warn};
-use super::replay::ProgramConsent;
-use super::{CliError, history_source, run_path};
-use crate::capsule::capsule_path;
-use crate::judge::{Results, check_run};
-use crate::pipeline::Trial;
-use crate::registry::Registry;
-use crate::rerun_command::Launcher;
-use crate::simulate::{self, Recording};
-use crate::untrusted;
+use netsplit_core::capsule::capsule_path;
+use netsplit_core::judge::{Results, check_run};
+use netsplit_core::pipeline::Trial;
+use netsplit_core::recording::Recording;
+use netsplit_core::registry::Registry;
+use netsplit_core::rerun_command::Launcher;
+use netsplit_core::{simulate, untrusted};
 use netsplit_report::{SavedRun, TerminalOptions};
 use serde_json::json;
+
+use super::arguments::OpenArgument;
+use super::output::{self, is_json, print, warn};
+use super::replay::ProgramConsent;
+use super::{CliError, history_source, ignored_flags, run_path};
 
 /// Arguments of `explain`.
 #[derive(clap::Args)]
@@ -91,7 +90,7 @@ pub(super) fn load_trial(path: &Path, registry: &Registry) -> Result<Trial, CliE
         let command = Launcher::current().command("replay");
         warn(&format!("warning: this run differs from its capsule; use `{command}` to see the first difference"));
     }
-    if let Some(signature) = netsplit_campaign::regressions::recorded_signature(&capsule_path, &capsule) {
+    if let Some(signature) = netsplit_core::regressions::recorded_signature(&capsule_path, &capsule) {
         results.put_first(&signature);
     }
     Ok(Trial { case, recording, results })

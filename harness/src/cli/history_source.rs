@@ -6,9 +6,9 @@ use std::io::{self, BufRead, BufReader, ErrorKind};
 use std::path::{Path, PathBuf};
 
 use netsplit_checker::formats::TestResult;
+use netsplit_core::capsule::resolve_latest;
 
 use super::CliError;
-use crate::capsule::resolve_latest;
 
 /// The names that a history has in a run directory, in order of preference.
 const HISTORY_FILES: [&str; 6] =

@@ -8,10 +8,10 @@ use std::sync::{Mutex, MutexGuard};
 
 use clap::parser::ValueSource;
 use clap::{Arg, ArgMatches, Command};
+use netsplit_core::registry::Registry;
 use netsplit_core::system_name::SystemName;
 
 use super::output;
-use crate::registry::Registry;
 
 /// The end of the warning about `--nodes` for a name such as `quorum:nodes=3`.
 pub(super) const NODES_IN_NAME: &str = "to a system whose name sets the number of nodes";

@@ -19,7 +19,7 @@ pub(super) struct Arguments {
     #[arg(long = "max-memory", value_name = "BYTES", value_parser = parse_bytes)]
     memory: Option<u64>,
     /// Maximum time to search for a valid order of operations. If the search times out, the verdict is inconclusive
-    #[arg(long = "max-time", value_name = "TIME", default_value = "1m", value_parser = crate::real_duration::parse)]
+    #[arg(long = "max-time", value_name = "TIME", default_value = "1m", value_parser = netsplit_core::real_duration::parse)]
     time: Duration,
     /// Maximum size of a single line or operation in the history file
     #[arg(long = "max-line", value_name = "BYTES", default_value = "256M", value_parser = parse_bytes)]

@@ -7,22 +7,20 @@ use std::iter;
 use clap::ValueEnum;
 use netsplit_checker::judge;
 use netsplit_core::config::plugin::built_in_servers;
-use netsplit_core::judge::claims::actual_claims;
-use netsplit_core::judge::claims::is_trade_off;
+use netsplit_core::judge::claims::{actual_claims, is_trade_off};
 use netsplit_core::model::{MODELS, Model};
+use netsplit_core::registry::Registry;
+use netsplit_core::rerun_command::Launcher;
 use netsplit_core::system_name::SystemName;
 use netsplit_core::variant::{declared_parameters, describe_values};
 use netsplit_nemesis::Nemesis;
 use netsplit_runtime::system::parameters::Parameter;
-use netsplit_systems::system::{BASELINE_FAULTS, Claim, System};
+use netsplit_runtime::system::{BASELINE_FAULTS, Claim, System};
 use netsplit_workloads::Workload;
 use serde_json::json;
 
-use super::ignored_flags;
 use super::output::{self, print_info};
-use super::{CliError, wrap};
-use crate::registry::Registry;
-use crate::rerun_command::Launcher;
+use super::{CliError, ignored_flags, wrap};
 
 /// Arguments of `list`.
 #[derive(clap::Args)]

@@ -12,13 +12,13 @@ use netsplit_checker::Verdict;
 use netsplit_checker::judge::{self, JudgeError, Judgement};
 use netsplit_checker::models::{Options, UnknownModel};
 use netsplit_checker::txn::Model;
+use netsplit_core::untrusted;
 use serde::Deserialize;
+use serde_json::json;
 
 use super::CliError;
 use super::check::{check_file, model_usage_error};
 use super::output::{self, print_info, print_verbatim};
-use crate::untrusted;
-use serde_json::json;
 
 /// A row of the manifest. Other columns are ignored.
 #[derive(Deserialize)]

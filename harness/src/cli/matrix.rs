@@ -14,24 +14,24 @@ use netsplit_campaign::jobs::JobsError;
 use netsplit_campaign::specification::cell::RunSize;
 use netsplit_core::config::ProgramCluster;
 use netsplit_core::output_dir;
+use netsplit_core::plan::LinkLatency;
+use netsplit_core::registry::Registry;
 use netsplit_learn::lessons;
 use netsplit_learn::matrix::design_table::Designs;
 use netsplit_learn::matrix::row::MatrixRow;
 use netsplit_learn::matrix::{Scope, counterexamples, describe, literature, messages, page, stored};
 use netsplit_learn::servers::describe as of_servers;
 use netsplit_report::table::Table;
-use settings::{SavedScope, ScopeFlags};
 
 use super::arguments::{JobsArgument, OpenArgument, SeedArguments, SystemArguments, with_default};
 use super::config::config_path;
-use super::ignored_flags;
 use super::output::print_verbatim;
 use super::progress_bar::with_bar;
-use super::saved_results;
-use super::{CliError, interrupt, prepare_output_dir, print_info, write_error, write_file};
+use super::{
+    CliError, ignored_flags, interrupt, prepare_output_dir, print_info, saved_results, write_error, write_file,
+};
 use crate::browse::index;
-use crate::plan::LinkLatency;
-use crate::registry::Registry;
+use settings::{SavedScope, ScopeFlags};
 
 const EXAMPLES: &str = "\
 For a short comparison of a few systems, use `netsplit compare`.
@@ -112,7 +112,7 @@ pub(super) struct Arguments {
     only: Vec<String>,
     /// With --servers, the CPU time to spend on each server. The time is divided equally among three steps: searching
     /// for the bug, shrinking the failing run, and testing a safer configuration of the server
-    #[arg(long, value_name = "TIME", default_value = "5m", value_parser = crate::real_duration::parse, requires = "servers")]
+    #[arg(long, value_name = "TIME", default_value = "5m", value_parser = netsplit_core::real_duration::parse, requires = "servers")]
     budget: Duration,
     /// Output directory [default: results; results/quick with --quick; results/partial if results has a matrix with
     /// other options]

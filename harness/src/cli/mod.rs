@@ -66,11 +66,12 @@ use netsplit_campaign::execution::worker;
 use netsplit_campaign::jobs::JobsError;
 use netsplit_campaign::{CampaignError, SweepError};
 use netsplit_checker::Evidence;
+use netsplit_core::judge::{EXIT_HARNESS_FAILURE, worst_exit_code};
+use netsplit_core::notice;
+use netsplit_core::plan::BadConfig;
+use netsplit_core::registry::{Registry, UnknownNameError};
 
-use crate::judge::{EXIT_HARNESS_FAILURE, worst_exit_code};
-use crate::plan::BadConfig;
-use crate::registry::{Registry, UnknownNameError};
-use crate::{browse, notice};
+use crate::browse;
 use out_dir::{prepare_indexed_runs_dir, prepare_output_dir, prepare_runs_dir, write_error, write_file};
 use output::{print_important, print_info, warn};
 

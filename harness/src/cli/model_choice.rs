@@ -11,9 +11,9 @@ use netsplit_checker::judge::{self, Interpretation, inference};
 use netsplit_checker::objects::availability::Availability;
 use netsplit_checker::objects::total_queue::TotalQueue;
 use netsplit_checker::txn::Model as Level;
+use netsplit_core::untrusted::sanitize;
 
 use super::history_source;
-use crate::untrusted::sanitize;
 
 /// Maps keywords in Maelstrom workload names and Jepsen test names to models. The first entry whose keyword occurs in
 /// the name applies.

@@ -7,9 +7,13 @@ use std::path::{Path, PathBuf};
 use netsplit_checker::judge::Judgement;
 use netsplit_checker::linearizable::is_disagreement;
 use netsplit_checker::{History, Verdict};
+use netsplit_core::capsule::Capsule;
 use netsplit_core::judge::assessment::DISAGREEMENT;
 use netsplit_core::judge::decide::Untested;
 use netsplit_core::judge::stored::{StoredRun, StoredVerdict};
+use netsplit_core::judge::{CheckerResult, Overall};
+use netsplit_core::plan::case::Case;
+use netsplit_core::registry::Registry;
 use netsplit_report::assessment_text;
 
 use super::CliError;
@@ -17,10 +21,6 @@ use super::check::{Notes, history_size, report_verdict};
 use super::output::print_info;
 use super::search_flags::SearchFlags;
 use super::summary::print_rows;
-use crate::capsule::Capsule;
-use crate::judge::{CheckerResult, Overall};
-use crate::plan::case::Case;
-use crate::registry::Registry;
 
 /// The names under which a run stores its history. A user may have compressed the file.
 const HISTORY_FILES: [&str; 4] = ["history.jsonl", "history.csv", "history.jsonl.gz", "history.csv.gz"];

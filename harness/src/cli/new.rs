@@ -3,11 +3,11 @@
 use std::path::{Path, PathBuf};
 
 use netsplit_campaign::exercises::Exercise;
+use netsplit_core::registry::Registry;
 
 use super::dependency::{Dependency, SOURCE_FLAG};
 use super::output::print_verbatim;
 use super::{CliError, print_info};
-use crate::registry::Registry;
 
 /// Arguments of `new`.
 #[derive(clap::Args)]
@@ -198,7 +198,7 @@ fn create_exercise(exercise: Exercise, name: &str) -> Result<u8, CliError> {
         write_file(&dir.join(path), text)?;
     }
     print_info(&format!("created {name}: read its README.md, and write your code in stages.py"));
-    print_verbatim(&format!("check   cd {} && netsplit grade", crate::untrusted::shell_quote(name)));
+    print_verbatim(&format!("check   cd {} && netsplit grade", netsplit_core::untrusted::shell_quote(name)));
     Ok(0)
 }
 

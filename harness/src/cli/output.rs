@@ -18,12 +18,12 @@ use std::sync::atomic::{AtomicBool, Ordering};
 
 use console::{Style, Term};
 use netsplit_checker::escape;
+use netsplit_core::judge::Overall;
+use netsplit_core::untrusted::{escape_for_terminal, truncate_and_escape};
+use netsplit_report::verdict_style;
 use serde::Serialize;
 
 use super::{CliError, interrupt, wrap};
-use crate::judge::Overall;
-use crate::report::verdict_style;
-use crate::untrusted::{escape_for_terminal, truncate_and_escape};
 
 /// The line width to use when the output is not a terminal.
 pub(super) const DEFAULT_COLUMNS: usize = 80;

@@ -1,13 +1,14 @@
 //! `netsplit plan`: prints the plan for a seed without running it.
 
+use netsplit_core::plan::case::Case;
+use netsplit_core::plan::schedule::{self, ScheduleFile};
+use netsplit_core::registry::Registry;
+use netsplit_core::text::format_count;
+use netsplit_core::untrusted::escape_for_terminal;
+
 use super::CliError;
 use super::config::PlanArguments;
 use super::output::{is_json, print, print_json};
-use crate::plan::case::Case;
-use crate::plan::schedule::{self, ScheduleFile};
-use crate::registry::Registry;
-use crate::report::format_count;
-use crate::untrusted::escape_for_terminal;
 
 /// Arguments of `plan`.
 #[derive(clap::Args)]

@@ -7,19 +7,17 @@ use std::ops::Range;
 use std::path::{Path, PathBuf};
 
 use indicatif::ProgressBar;
+use netsplit_campaign::SweepError;
+use netsplit_campaign::jobs::{Jobs, JobsError};
+use netsplit_core::registry::Registry;
+use netsplit_learn::planted_bugs::bugs::{BUGS, Bug};
+use netsplit_learn::planted_bugs::{self, SignaturesByCell, describe};
+use netsplit_report::table::Table;
 
 use super::arguments::{JobsArgument, SeedArguments, SystemArguments, with_default};
 use super::output::{self, print_info, print_verbatim};
 use super::progress_bar::with_bar;
-use super::saved_results;
-use super::{CliError, interrupt, prepare_output_dir, write_file};
-use crate::registry::Registry;
-use netsplit_campaign::SweepError;
-use netsplit_campaign::jobs::{Jobs, JobsError};
-use netsplit_learn::planted_bugs::bugs::{BUGS, Bug};
-use netsplit_learn::planted_bugs::describe;
-use netsplit_learn::planted_bugs::{self, SignaturesByCell};
-use netsplit_report::table::Table;
+use super::{CliError, interrupt, prepare_output_dir, saved_results, write_file};
 
 const EXAMPLES: &str = "Examples:
   Test each buggy variant with 12 seeds, without shrinking failures:

@@ -2,13 +2,13 @@
 
 use std::path::PathBuf;
 
+use netsplit_core::capsule::capsule_path;
+use netsplit_core::registry::Registry;
 use netsplit_learn::playground::Playground;
 
 use super::arguments::OpenArgument;
 use super::{CliError, run_path, view};
 use crate::browse;
-use crate::capsule::capsule_path;
-use crate::registry::Registry;
 
 /// Arguments of `playground`.
 #[derive(clap::Args)]

@@ -4,12 +4,12 @@ use std::fmt::Write;
 use std::path::{Path, PathBuf};
 
 use netsplit_core::capsule::{LOG_FILE, Provenance};
+use netsplit_core::recording::Recording;
+use netsplit_core::recording::transcript::Difference;
 use netsplit_core::untrusted::{self, escape_for_file};
 use netsplit_host::project::choose_project;
 
 use super::CliError;
-use crate::capsule::transcript::Difference;
-use crate::recording::Recording;
 
 /// The maximum size of a saved log that is compared with the log of a replay.
 const MAX_LOG_BYTES: u64 = 256 << 20;

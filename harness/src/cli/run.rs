@@ -25,6 +25,13 @@ pub(super) use self::seed::FinishedRun;
 use self::seed::SeedError;
 use self::seed_output::{Layout, print_node_logs, print_run};
 pub(super) use self::seed_output::{format_scenario, format_size};
+use netsplit_core::judge::Overall;
+use netsplit_core::judge::signature::Signature;
+use netsplit_core::plan::RedisKind;
+use netsplit_core::plan::case::Case;
+use netsplit_core::registry::Registry;
+use netsplit_core::simulate::redis_server;
+
 use super::arguments::{FailFastArgument, JobsArgument, OpenArgument, SeedArguments, with_default};
 use super::config::{PlanArguments, PlanSource};
 use super::output::{is_verbose, print_info, print_verbatim, warn};
@@ -36,12 +43,6 @@ use super::{
     CliError, EXIT_HARNESS_FAILURE, auto_shrink, interrupt, prepare_indexed_runs_dir, worst_exit_code, write_error,
 };
 use crate::cli::programs::require_engine;
-use crate::judge::Overall;
-use crate::judge::signature::Signature;
-use crate::plan::RedisKind;
-use crate::plan::case::Case;
-use crate::registry::Registry;
-use crate::simulate::redis_server;
 
 const EXAMPLES: &str = "\
 Examples:

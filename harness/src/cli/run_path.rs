@@ -3,8 +3,9 @@
 
 use std::path::{Path, PathBuf};
 
+use netsplit_core::capsule::resolve_latest;
+
 use super::CliError;
-use crate::capsule::resolve_latest;
 
 /// The default output directory of `netsplit run`.
 pub(super) const DEFAULT_RUNS_DIR: &str = "results/runs";

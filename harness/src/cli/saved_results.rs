@@ -1,19 +1,18 @@
 //! Keeps the results that a command would replace without regenerating them.
 
 use std::collections::BTreeSet;
-use std::fs;
-use std::io;
 use std::path::{Path, PathBuf};
+use std::{fs, io};
 
 use netsplit_campaign::execution::directory::{self, RUNS_FILE};
 use netsplit_core::capsule::{self, OutputFiles, RUN_FILES};
+use netsplit_core::judge::Overall;
+use netsplit_core::untrusted;
 use netsplit_report::table::{Row, Table};
 use serde::Deserialize;
 use serde::de::IgnoredAny;
 
 use super::{CliError, warn, write_error};
-use crate::judge::Overall;
-use crate::untrusted;
 
 const FAILURES: [Overall; 2] = [Overall::Invalid, Overall::Liveness];
 

@@ -9,15 +9,14 @@ use std::path::{Path, PathBuf};
 use std::process::{Command, Stdio};
 use std::sync::Arc;
 
-use netsplit_systems::system::System;
+use netsplit_core::recording::log::log_filter;
+use netsplit_core::registry::Registry;
+use netsplit_runtime::system::System;
 use tracing_subscriber::fmt::MakeWriter;
 use tracing_subscriber::layer::SubscriberExt;
 use tracing_subscriber::util::SubscriberInitExt;
 
-use super::ignored_flags;
-use super::{CliError, print_info};
-use crate::recording::log::log_filter;
-use crate::registry::Registry;
+use super::{CliError, ignored_flags, print_info};
 use crate::serve::layout::Layout;
 use crate::serve::{node, redis};
 

@@ -3,9 +3,13 @@
 use std::path::PathBuf;
 use std::time::Duration;
 
-use super::arguments::{JobsArgument, OpenArgument};
+use netsplit_core::registry::Registry;
+use netsplit_core::rerun_command::Launcher;
 use netsplit_core::run_files::ReportRequest;
+use netsplit_core::shrink::{ShrinkResult, Size, search_limits, work};
+use netsplit_core::{capsule, real_duration};
 
+use super::arguments::{JobsArgument, OpenArgument};
 use super::auto_shrink::{ShrunkRun, now, shrink_with_progress};
 use super::output::{self, print_info, print_verbatim};
 use super::replay::{
@@ -14,11 +18,6 @@ use super::replay::{
 use super::shrink_progress::with_progress;
 use super::summary::print_summary;
 use super::{CliError, interrupt, run_path};
-use crate::capsule;
-use crate::real_duration;
-use crate::registry::Registry;
-use crate::rerun_command::Launcher;
-use crate::shrink::{ShrinkResult, Size, search_limits, work};
 
 /// The default time budget for real programs.
 const REAL_PROGRAM_BUDGET: Duration = Duration::from_mins(5);
@@ -72,7 +71,7 @@ pub(super) fn shrink(arguments: &Arguments, registry: &Registry) -> Result<u8, C
         comparison => comparison?,
     }
     let signatures = trial.signatures();
-    let recorded_signature = netsplit_campaign::regressions::recorded_signature(&path, &capsule);
+    let recorded_signature = netsplit_core::regressions::recorded_signature(&path, &capsule);
     let Some(signature) =
         recorded_signature.filter(|recorded| signatures.contains(recorded)).or(signatures.into_iter().next())
     else {

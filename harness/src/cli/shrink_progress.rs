@@ -6,12 +6,12 @@ use std::thread;
 use std::time::{Duration, Instant};
 
 use indicatif::ProgressBar;
+use netsplit_core::shrink::Size;
+use netsplit_core::text::format_count;
 
 use super::auto_shrink::now;
 use super::output::print_progress;
 use super::progress_bar::style;
-use crate::report::format_count;
-use crate::shrink::Size;
 
 /// The interval between two lines when standard error is not a terminal.
 const LINE_INTERVAL: Duration = Duration::from_secs(15);

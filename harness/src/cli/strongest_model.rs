@@ -8,12 +8,12 @@ use netsplit_checker::judge::{self, Interpretation};
 use netsplit_checker::linearizable::{Limits, Options};
 use netsplit_checker::registers::hierarchy::{ModelVerdict, ModelVerdicts};
 use netsplit_checker::{Cause, Verdict};
+use netsplit_core::judge::overall_verdict;
+use serde_json::json;
 
 use super::CliError;
 use super::check::Notes;
 use super::output::{self, print_info};
-use crate::judge::overall_verdict;
-use serde_json::json;
 
 /// The data type that every consistency model in the table applies to.
 const DATA_MODEL: &str = "register";

@@ -5,26 +5,24 @@ use std::ops::Range;
 use std::path::Path;
 
 use netsplit_checker::Evidence;
+use netsplit_core::capsule;
 use netsplit_core::config::NO_REPLAY_REASON;
 use netsplit_core::judge::assessment::Assessment;
 use netsplit_core::judge::decide::Untested;
-use netsplit_core::pipeline::Analysis;
+use netsplit_core::judge::{CheckerResult, Overall};
+use netsplit_core::pipeline::{Analysis, Trial};
+use netsplit_core::plan::case::Case;
+use netsplit_core::rerun_command::Launcher;
 use netsplit_diagnosis::guesses;
 use netsplit_diagnosis::violation_time::ViolationTime;
 use netsplit_nemesis::NONE;
-use netsplit_report::{assessment_text, format_count};
+use netsplit_report::{Report, assessment_text, format_count};
 use serde_json::json;
 
 use super::auto_shrink::ShrunkRun;
 use super::output::{self, print_important, print_info, print_verbatim};
 use super::run::FinishedRun;
 use super::{print_evidence, print_steps, run_path};
-use crate::capsule;
-use crate::judge::{CheckerResult, Overall};
-use crate::pipeline::Trial;
-use crate::plan::case::Case;
-use crate::report::Report;
-use crate::rerun_command::Launcher;
 
 /// The results of a batch, for printing the final summary.
 pub(super) struct Summary<'a> {
@@ -208,7 +206,7 @@ pub(super) fn print_rows(rows: &[(String, String)]) {
 
 /// Prints a shrunk failure with its symptom, cause and fix.
 fn print_failure(ShrunkRun { original_size: size_before, shrunk, analysis, .. }: &ShrunkRun) {
-    let size_after = crate::shrink::Size::from_plan(&shrunk.trial.case);
+    let size_after = netsplit_core::shrink::Size::from_plan(&shrunk.trial.case);
     let size_change = size_after
         .describe_change_from(size_before)
         .map(|size_change| format!(", shrunk {size_change}"))

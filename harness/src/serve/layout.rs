@@ -6,8 +6,8 @@ use std::sync::Arc;
 
 #[doc(hidden)]
 pub use crate::compat::in_serve_layout::*;
-use netsplit_systems::net::AddressBook;
-use netsplit_systems::node::{HTTP_PORT, PEER_PORT, REDIS_HOST, REDIS_PORT};
+use netsplit_runtime::net::AddressBook;
+use netsplit_runtime::node::{HTTP_PORT, PEER_PORT, REDIS_HOST, REDIS_PORT};
 
 /// The offset from a node's client port to its peer port. With more nodes than this, the two port ranges would overlap.
 const PEER_PORT_OFFSET: u16 = 100;

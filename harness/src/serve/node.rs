@@ -7,13 +7,13 @@ use std::path::{Path, PathBuf};
 use std::sync::Arc;
 use std::time::{Duration, SystemTime};
 
+use netsplit_runtime::net::Net;
+use netsplit_runtime::node::Node;
 use netsplit_runtime::node::clock::Clock;
 use netsplit_runtime::node::disk::Disk;
+use netsplit_runtime::node::monitor::InvariantMonitor;
 use netsplit_runtime::node::rng::labeled_rng;
-use netsplit_systems::net::Net;
-use netsplit_systems::node::Node;
-use netsplit_systems::node::monitor::InvariantMonitor;
-use netsplit_systems::system::System;
+use netsplit_runtime::system::System;
 use tokio::runtime::Builder;
 use tokio::task::LocalSet;
 
@@ -22,8 +22,8 @@ use super::layout::Layout;
 use super::requests;
 #[doc(hidden)]
 pub use crate::compat::in_serve_node::*;
-use crate::registry::Registry;
-use crate::simulate::panics;
+use netsplit_core::registry::Registry;
+use netsplit_core::simulate::panics;
 
 /// The reason that a node stopped or failed to start.
 #[derive(Debug, thiserror::Error)]

@@ -10,7 +10,7 @@ use std::time::Duration;
 #[doc(hidden)]
 pub use crate::compat::in_serve_redis::*;
 use netsplit_runtime::redis::AppendFsync;
-use netsplit_systems::system::FsyncPolicy;
+use netsplit_runtime::system::FsyncPolicy;
 use redis::{Client, Connection, ConnectionAddr, IntoConnectionInfo, RedisResult};
 
 /// The timeout for connecting to a Redis server and for each of its responses.

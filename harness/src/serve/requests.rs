@@ -1,6 +1,6 @@
 //! Example requests for the operations that a system supports, ready to paste into a shell.
 
-use netsplit_systems::system::{Offer, System};
+use netsplit_runtime::system::{Offer, System};
 
 use super::layout::Layout;
 
@@ -50,8 +50,9 @@ const EXAMPLE_REQUESTS: &[(Offer, &[&str])] = &[
 
 #[cfg(test)]
 mod tests {
+    use netsplit_systems::catalog::SYSTEMS;
+
     use super::*;
-    use crate::registry::SYSTEMS;
 
     #[test]
     fn every_system_has_example_requests() {

@@ -16,17 +16,16 @@ use netsplit_campaign::specification::shard::{Shard, gitlab_matrix_job};
 use netsplit_campaign::specification::spec::{Cell, Spec};
 use netsplit_core::model::Model;
 use netsplit_core::plan::default_mix::campaign_nemeses;
+use netsplit_core::registry::Registry;
+use netsplit_core::suggestions::find_line_with_string;
 use netsplit_core::system_name::SystemName;
+use netsplit_core::text::format_count;
+use netsplit_core::untrusted;
 use netsplit_workloads::quiet::covers_whole_api;
 
 use super::arguments::{FailFastArgument, JobsArgument};
 use super::config::{DateArgument, ModelArgument, resolve_registry};
-use super::ignored_flags;
-use super::{CliError, interrupt, print_info};
-use crate::registry::Registry;
-use crate::report::format_count;
-use crate::suggestions::find_line_with_string;
-use crate::untrusted;
+use super::{CliError, ignored_flags, interrupt, print_info};
 use progress::Progress;
 
 const EXAMPLES: &str = "\
@@ -95,7 +94,7 @@ pub(super) struct Arguments {
     #[command(flatten)]
     options: CampaignOptions,
     /// Run only this seed
-    #[arg(long, value_name = "N", value_parser = crate::plan::seeds::parse, conflicts_with = "seeds")]
+    #[arg(long, value_name = "N", value_parser = netsplit_core::plan::seeds::parse, conflicts_with = "seeds")]
     seed: Option<Range<u64>>,
     #[command(flatten)]
     model: ModelArgument,

@@ -4,14 +4,6 @@ use std::fs;
 use std::io::Write;
 use std::path::{Path, PathBuf};
 
-use tempfile::TempDir;
-
-use crate::cli::arguments::OpenArgument;
-use crate::cli::ignored_flags;
-use crate::cli::output::{self, print_important, print_important_verbatim, print_info, print_verbatim};
-use crate::cli::{CliError, write_error};
-use crate::report::format_count;
-use crate::rerun_command::Launcher;
 use netsplit_campaign::CampaignError;
 use netsplit_campaign::execution::directory::PAGE_FILE;
 use netsplit_campaign::findings::assessments::Assessments;
@@ -19,9 +11,16 @@ use netsplit_campaign::findings::outcome::Outcome;
 use netsplit_campaign::findings::triggers::OtherTriggers;
 use netsplit_campaign::output::github::Artifact;
 use netsplit_campaign::output::{github, next_steps, summary};
-use netsplit_campaign::regressions::RegressionStatus;
 use netsplit_campaign::run::Event;
+use netsplit_core::regressions::RegressionStatus;
+use netsplit_core::rerun_command::Launcher;
+use netsplit_core::text::format_count;
 use netsplit_report::table::Table;
+use tempfile::TempDir;
+
+use crate::cli::arguments::OpenArgument;
+use crate::cli::output::{self, print_important, print_important_verbatim, print_info, print_verbatim};
+use crate::cli::{CliError, ignored_flags, write_error};
 
 /// Options for reporting a campaign, in addition to its output directory and the terminal.
 #[derive(Clone, Debug, clap::Args)]

@@ -5,13 +5,13 @@ use std::collections::BTreeSet;
 use std::time::{Duration, Instant};
 
 use indicatif::ProgressBar;
+use netsplit_campaign::execution::record::{RunOutcome, RunRecord};
+use netsplit_campaign::specification::spec::Spec;
+use netsplit_core::text::format_count;
 
 use super::super::print_info;
 use crate::cli::auto_shrink::now;
 use crate::cli::progress_bar::style;
-use crate::report::format_count;
-use netsplit_campaign::execution::record::{RunOutcome, RunRecord};
-use netsplit_campaign::specification::spec::Spec;
 
 /// The interval between status lines when the output is not a terminal.
 const STATUS_INTERVAL: Duration = Duration::from_mins(1);

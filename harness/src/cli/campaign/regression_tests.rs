@@ -2,11 +2,12 @@
 
 use std::path::{Path, PathBuf};
 
-use super::super::{CliError, print_info};
-use crate::registry::Registry;
-use crate::report::format_count;
 use netsplit_campaign::findings::known_issues::{self, KnownIssue};
-use netsplit_campaign::regressions::{self, DEFAULT_DIR, RegressionStatus};
+use netsplit_core::registry::Registry;
+use netsplit_core::regressions::{self, DEFAULT_DIR, RegressionStatus};
+use netsplit_core::text::format_count;
+
+use super::super::{CliError, print_info};
 
 /// Returns the regression test directory, or `None` if no directory was specified and the default directory does not
 /// exist.

@@ -3,12 +3,12 @@
 use std::path::{Path, PathBuf};
 
 use netsplit_campaign::specification::options::CampaignOptions;
+use netsplit_core::registry::Registry;
+use netsplit_core::untrusted;
 
 use crate::cli::CliError;
 use crate::cli::arguments::split_systems;
 use crate::cli::config::config_path;
-use crate::registry::Registry;
-use crate::untrusted;
 
 const MAX_CONFIG_BYTES: u64 = 1 << 20;
 

@@ -4,7 +4,7 @@ use std::fmt;
 use std::str::FromStr;
 use std::time::Duration;
 
-use crate::plan::LinkLatency;
+use netsplit_core::plan::LinkLatency;
 
 const MAX_MS: u64 = 500;
 

@@ -6,18 +6,17 @@ use netsplit_compare::experiment::Experiment;
 use netsplit_compare::inputs::{ComparedSystem, Settings};
 use netsplit_compare::study::{Study, expand_lists};
 use netsplit_core::config::built_in::BuiltInServer;
+use netsplit_core::registry::Registry;
 use netsplit_core::system_name::SystemName;
+use netsplit_core::untrusted::shell_quote;
 use netsplit_core::variant::parse_value;
 use netsplit_runtime::system::Offer;
 use netsplit_runtime::system::parameters::{NODES, Value};
 
 use super::Arguments;
-use crate::cli::CliError;
 use crate::cli::config::resolve_registry;
-use crate::cli::ignored_flags;
 use crate::cli::programs::with_observed_timeouts;
-use crate::registry::Registry;
-use crate::untrusted::shell_quote;
+use crate::cli::{CliError, ignored_flags};
 
 const DEFAULT_SYSTEMS: [&str; 5] = ["ping-pong", "redis", "quorum", "raft", "crdt"];
 

@@ -2,13 +2,13 @@
 
 use std::ops::Range;
 
+use netsplit_core::plan::case::Case;
+use netsplit_core::plan::{Config, default_mix};
 use netsplit_report::formatting::format_list;
 use sha2::{Digest, Sha256};
 
 use super::PlanSource;
 use crate::cli::run::{format_scenario, format_size};
-use crate::plan::case::Case;
-use crate::plan::{Config, default_mix};
 
 impl PlanSource {
     /// Returns a line such as `redis · register · partition+crash · seed 0`, and a line about the seed's choices.

@@ -4,10 +4,11 @@
 use std::ops::Range;
 use std::time::Duration;
 
+use netsplit_core::plan::Config;
+use netsplit_core::plan::case::Case;
+
 use super::PlanSource;
 use crate::cli::{ignored_flags, output};
-use crate::plan::Config;
-use crate::plan::case::Case;
 
 /// The maximum number of seeds whose plans are compared.
 const MAX_COMPARED_SEEDS: usize = 64;

@@ -1,9 +1,10 @@
 //! Chooses the date on which real programs start. Like the seed, it can change a whole run.
 
+use netsplit_core::date;
+use netsplit_core::registry::Registry;
+
 use super::needs_programs;
 use crate::cli::CliError;
-use crate::date;
-use crate::registry::Registry;
 
 const BUILT_IN_DATE: &str = "2027-01-02";
 

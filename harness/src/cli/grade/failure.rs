@@ -3,13 +3,13 @@
 use std::path::Path;
 
 use netsplit_campaign::exercises::{Scenario, StageResult, StageStatus};
+use netsplit_core::pipeline::Trial;
+use netsplit_report::Report;
 use textwrap::{Options, WordSplitter, wrap};
 
 use super::exception;
 use crate::cli::explain;
 use crate::cli::output::{self, print_important};
-use crate::pipeline::Trial;
-use crate::report::Report;
 
 /// The line width if the output is not a terminal.
 const DEFAULT_COLUMNS: usize = 120;

@@ -9,18 +9,17 @@ use std::path::{Path, PathBuf};
 use netsplit_campaign::exercises::{Exercise, Stage, StageResult, StageStatus, render_junit};
 use netsplit_campaign::run::{Campaign, RunOptions};
 use netsplit_core::config::find_installed_program;
-use netsplit_core::output_dir;
+use netsplit_core::judge::EXIT_HARNESS_FAILURE;
+use netsplit_core::pipeline::Trial;
+use netsplit_core::registry::Registry;
+use netsplit_core::suggestions::unknown_name_message;
+use netsplit_core::{output_dir, untrusted};
 use serde_json::json;
 
 use super::arguments::{JobsArgument, SeedArguments, with_default};
 use super::config::resolve_registry;
 use super::{CliError, cpu_count, explain, interrupt, output, prepare_output_dir, print_info, write_error, write_file};
 use crate::cli::programs::is_engine_unavailable;
-use crate::judge::EXIT_HARNESS_FAILURE;
-use crate::pipeline::Trial;
-use crate::registry::Registry;
-use crate::suggestions::unknown_name_message;
-use crate::untrusted;
 
 /// The number of runs for shrinking the failure whose report is printed.
 const SHRINK_CANDIDATES: usize = 12;
@@ -82,7 +81,7 @@ pub(super) fn grade(arguments: &Arguments, registry: &Registry) -> Result<u8, Cl
         student_config.insert("real_time".to_owned(), true.into());
         announce_real_time(&stages);
     } else {
-        output::print_progress(&format!("Testing {}", crate::report::format_count(stages.len(), "stage")));
+        output::print_progress(&format!("Testing {}", netsplit_core::text::format_count(stages.len(), "stage")));
     }
 
     let has_failed = |result: &StageResult| matches!(result.status, StageStatus::Failed(_));

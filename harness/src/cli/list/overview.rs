@@ -1,9 +1,10 @@
 //! The first screen of `netsplit list`: the main systems and the common faults.
 
+use netsplit_core::registry::Registry;
+use netsplit_core::rerun_command::Launcher;
+
 use super::{print_columns, summarize};
 use crate::cli::output::{print_info, print_verbatim};
-use crate::registry::Registry;
-use crate::rerun_command::Launcher;
 
 const MAIN_SYSTEMS: [&str; 7] = ["ping-pong", "redis", "quorum", "raft", "crdt", "redis-cache", "redis-failover"];
 

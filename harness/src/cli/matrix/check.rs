@@ -5,24 +5,26 @@
 use std::collections::BTreeSet;
 use std::path::Path;
 
-use super::settings::SavedScope;
-use super::{Arguments, GALLERY_CSV_FILE, GALLERY_README_FILE};
-use crate::browse::index;
-use crate::capsule;
-use crate::cli::output::print_important;
-use crate::cli::progress_bar::with_bar;
-use crate::cli::replay::rerun;
-use crate::cli::{CliError, print_info, write_error, write_file};
-use crate::judge::signature::Signature;
-use crate::registry::Registry;
-use crate::report::{Frequency, format_count};
-use crate::shrink::with_experiments;
 use netsplit_campaign::specification::cell::Cell;
+use netsplit_core::capsule;
+use netsplit_core::judge::signature::Signature;
+use netsplit_core::pipeline::Frequency;
+use netsplit_core::registry::Registry;
+use netsplit_core::shrink::with_experiments;
+use netsplit_core::text::format_count;
 use netsplit_learn::lessons;
 use netsplit_learn::matrix::aggregate::Aggregate;
 use netsplit_learn::matrix::row::MatrixRow;
 use netsplit_learn::matrix::{Scope, counterexamples, messages, stored};
 use netsplit_report::table::{Row, Table};
+
+use super::settings::SavedScope;
+use super::{Arguments, GALLERY_CSV_FILE, GALLERY_README_FILE};
+use crate::browse::index;
+use crate::cli::output::print_important;
+use crate::cli::progress_bar::with_bar;
+use crate::cli::replay::rerun;
+use crate::cli::{CliError, print_info, write_error, write_file};
 
 /// The saved comparison files.
 struct SavedResults {

@@ -1,6 +1,7 @@
 //! Measures a new matrix. All runs finish before the first file changes, so an interrupt leaves the saved results whole.
 
 use netsplit_core::output_dir::Claim;
+use netsplit_core::registry::Registry;
 use netsplit_learn::matrix::counterexamples::{self, Counterexample, GALLERY_DIR};
 use netsplit_learn::matrix::gallery::{self, ShrunkExample};
 use netsplit_learn::matrix::row::MatrixRow;
@@ -11,7 +12,6 @@ use super::settings::{self, ScopeFlags};
 use super::{Arguments, GALLERY_CSV_FILE, GALLERY_README_FILE};
 use crate::cli::progress_bar::with_bar;
 use crate::cli::{CliError, prepare_output_dir, saved_results, write_error, write_file};
-use crate::registry::Registry;
 
 /// The maximum number of shrink candidates to try for each counterexample, in a full comparison and with `--quick`.
 const MAX_SHRINK_CANDIDATES: (usize, usize) = (2000, 16);

@@ -4,6 +4,7 @@ use std::path::Path;
 
 use netsplit_core::capsule;
 use netsplit_core::config::built_in::BuiltInServer;
+use netsplit_core::registry::Registry;
 use netsplit_learn::servers::describe::{self, PAGE_FILE, TABLE_FILE};
 use netsplit_learn::servers::{self, Budget, ServerResult};
 use netsplit_report::table::Table;
@@ -12,7 +13,6 @@ use super::{Arguments, check};
 use crate::cli::planted_bugs::emit_json_rows;
 use crate::cli::programs::require_engine;
 use crate::cli::{CliError, interrupt, prepare_output_dir, prepare_runs_dir, print_info, write_error, write_file};
-use crate::registry::Registry;
 
 /// The default maximum number of seeds for each server configuration.
 const DEFAULT_MAX_SEEDS: u64 = 50;

@@ -5,15 +5,14 @@ use std::path::{Path, PathBuf};
 
 use clap::{Args, FromArgMatches};
 use netsplit_campaign::specification::cell::RunSize;
+use netsplit_core::plan::LinkLatency;
+use netsplit_core::untrusted::shell_quote;
 use netsplit_learn::matrix::{Scope, describe};
 use serde::{Deserialize, Serialize};
 
 use super::check::read_text;
 use super::{Arguments, MAX_SEEDS};
-use crate::cli::ignored_flags;
-use crate::cli::{CliError, write_file};
-use crate::plan::LinkLatency;
-use crate::untrusted::shell_quote;
+use crate::cli::{CliError, ignored_flags, write_file};
 
 pub(super) const FILE: &str = "matrix.json";
 
@@ -175,8 +174,9 @@ fn parse_arguments(command: &str) -> Result<Arguments, CliError> {
 
 #[cfg(test)]
 mod tests {
+    use netsplit_core::registry::Registry;
+
     use super::*;
-    use crate::registry::Registry;
 
     #[test]
     fn the_saved_command_keeps_a_quoted_path_in_one_argument() {

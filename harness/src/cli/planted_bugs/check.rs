@@ -3,14 +3,15 @@
 
 use std::path::Path;
 
-use super::{Arguments, CSV_FILE};
-use crate::cli::progress_bar::with_bar;
-use crate::cli::{CliError, print_important, print_info};
-use crate::registry::Registry;
 use netsplit_campaign::SweepError;
+use netsplit_core::registry::Registry;
 use netsplit_learn::planted_bugs::bugs::Bug;
 use netsplit_learn::planted_bugs::describe;
 use netsplit_report::table::Table;
+
+use super::{Arguments, CSV_FILE};
+use crate::cli::progress_bar::with_bar;
+use crate::cli::{CliError, print_important, print_info};
 
 /// Returns exit code 1 if any row is out of date.
 pub(super) fn check(arguments: &Arguments, bugs: &[Bug], registry: &Registry) -> Result<u8, CliError> {

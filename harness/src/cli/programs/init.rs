@@ -9,13 +9,13 @@ mod runtimes;
 use std::io::Write as _;
 use std::path::{Path, PathBuf};
 
+use netsplit_core::untrusted::shell_quote;
 use netsplit_programs::application::compose::{self, ComposeServices, LikelyFix, LocalProgram, override_header};
 use netsplit_programs::application::images;
 
 use crate::cli::config::start_date;
 use crate::cli::output::print_verbatim;
 use crate::cli::{CliError, doctor, print_info};
-use crate::untrusted::shell_quote;
 
 const CONFIG_FILE_NAME: &str = "netsplit.toml";
 

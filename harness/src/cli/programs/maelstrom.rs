@@ -3,19 +3,18 @@
 use std::path::PathBuf;
 use std::time::Duration;
 
-use netsplit_core::plan::to_millis;
+use netsplit_core::config::maelstrom::Maelstrom;
+use netsplit_core::config::maelstrom::options::{LatencyDistribution, Topology, WorkloadKind};
+use netsplit_core::config::template::Template;
+use netsplit_core::plan::{Config, to_millis};
+use netsplit_core::registry::Registry;
 use netsplit_host::simulate::processes::require_engine;
+use netsplit_programs::maelstrom::program;
 
-use crate::cli::CliError;
 use crate::cli::arguments::{FailFastArgument, JobsArgument, OpenArgument, SeedArguments};
 use crate::cli::config::PlanSource;
-use crate::cli::ignored_flags;
 use crate::cli::run::Batch;
-use crate::cluster::template::Template;
-use crate::maelstrom::options::{LatencyDistribution, Topology, WorkloadKind};
-use crate::maelstrom::{Maelstrom, program};
-use crate::plan::Config;
-use crate::registry::Registry;
+use crate::cli::{CliError, ignored_flags};
 
 const EXAMPLES: &str = "\
 Examples:

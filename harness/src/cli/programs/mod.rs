@@ -15,9 +15,10 @@ use netsplit_programs::application::images;
 
 pub(super) use self::init::{Arguments as InitArguments, create_config, init};
 pub(super) use self::maelstrom::{Arguments as MaelstromArguments, maelstrom, parse_availability};
+use netsplit_core::registry::Registry;
+use netsplit_core::simulate::ProgramError;
+
 use super::{CliError, print_info};
-use crate::registry::Registry;
-use crate::simulate::ProgramError;
 
 /// Fails if the platform does not support the engine.
 pub(super) fn require_engine() -> Result<(), CliError> {

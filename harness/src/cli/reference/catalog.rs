@@ -3,15 +3,15 @@
 
 use netsplit_checker::judge;
 use netsplit_core::judge::claims::is_trade_off;
+use netsplit_core::registry::Registry;
 use netsplit_core::variant::{declared_parameters, describe_values};
 use netsplit_learn::planted_bugs::bugs::BUGS;
 use netsplit_nemesis::Nemesis;
 use netsplit_nemesis::family::Family;
 use netsplit_runtime::system::parameters::{Design, Parameter};
-use netsplit_systems::system::{BASELINE_FAULTS, Claim, System};
+use netsplit_runtime::system::{BASELINE_FAULTS, Claim, System};
 
 use super::{bullets, check_page, code_list, group, read};
-use crate::registry::Registry;
 
 const PAGE: &str = "docs/catalog.md";
 

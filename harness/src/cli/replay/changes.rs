@@ -6,11 +6,11 @@ use netsplit_core::config::ProgramCluster;
 use netsplit_core::config::nodes::CLIENT_FACING_PREFIX;
 use netsplit_core::config::plugin::program_support;
 use netsplit_core::config::template::Template;
+use netsplit_core::plan::Plan;
+use netsplit_core::plan::case::Case;
 
 use crate::cli::config::{config_path, resolve_registry};
 use crate::cli::{CliError, output};
-use crate::plan::Plan;
-use crate::plan::case::Case;
 
 /// The flags that change the programs of a replay.
 #[derive(clap::Args)]

@@ -3,11 +3,11 @@
 use std::path::PathBuf;
 use std::time::Duration;
 
+use netsplit_core::plan::case::Case;
+use netsplit_core::real_duration;
 use netsplit_diagnosis::debug_options::{DebugOptions, StopAction};
 
 use crate::cli::CliError;
-use crate::plan::case::Case;
-use crate::real_duration;
 
 /// The value of `--until`.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]

@@ -2,10 +2,10 @@
 
 use std::path::Path;
 
-use crate::capsule::Capsule;
-use crate::judge::{Overall, Signature};
-use crate::pipeline::Trial;
-use netsplit_campaign::regressions::recorded_signature;
+use netsplit_core::capsule::Capsule;
+use netsplit_core::judge::{Overall, Signature};
+use netsplit_core::pipeline::Trial;
+use netsplit_core::regressions::recorded_signature;
 
 /// The relation between the failure of a recorded run and the result of its replay.
 #[derive(Clone, Debug, PartialEq, Eq)]

@@ -1,6 +1,7 @@
 //! The flags of `netsplit replay` that start gdb, and `--until crash`.
 
 use netsplit_core::config::find_installed_program;
+use netsplit_core::plan::case::Case;
 use netsplit_core::simulate;
 use netsplit_diagnosis::debug_options::{DebugOptions, GdbOptions};
 use netsplit_diagnosis::records::crashes::GDB_INSTALL_HINT;
@@ -8,7 +9,6 @@ use netsplit_diagnosis::records::crashes::GDB_INSTALL_HINT;
 use super::debug_flags::find_program_node;
 use crate::cli::CliError;
 use crate::cli::output::print_progress;
-use crate::plan::case::Case;
 
 /// The flags that select a process for gdb.
 #[derive(clap::Args)]

@@ -5,8 +5,14 @@
 use std::path::Path;
 use std::time::Duration;
 
-use netsplit_campaign::regressions;
+use netsplit_core::capsule::{Capsule, LOG_FILE};
 use netsplit_core::config::NO_REPLAY_REASON;
+use netsplit_core::judge::check_run;
+use netsplit_core::pipeline::Trial;
+use netsplit_core::plan::case::Case;
+use netsplit_core::recording::Recording;
+use netsplit_core::registry::Registry;
+use netsplit_core::regressions;
 use netsplit_diagnosis::debug_options::{DebugError, DebugOptions, DebugOutput, StopAction};
 use serde_json::json;
 
@@ -14,16 +20,10 @@ use super::debug_flags::Until;
 use super::failure::FailureStatus;
 use super::out_dir::OutDir;
 use super::{Arguments, require_runnable, stop};
-use crate::capsule::{Capsule, LOG_FILE};
 use crate::cli::CliError;
 use crate::cli::output::{self, print_important, print_info, print_progress};
 use crate::cli::programs::run_with_debugging;
 use crate::cli::summary::print_summary;
-use crate::judge::check_run;
-use crate::pipeline::Trial;
-use crate::plan::case::Case;
-use crate::recording::Recording;
-use crate::registry::Registry;
 
 /// Replays the capsule at `path`, and returns the exit code of the verdict or of the action at the stop.
 pub(super) fn replay(path: &Path, arguments: &Arguments, registry: &Registry) -> Result<u8, CliError> {

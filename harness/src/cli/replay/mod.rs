@@ -12,28 +12,27 @@ mod stop;
 use std::fs;
 use std::path::{Path, PathBuf};
 
-use netsplit_campaign::regressions::{self, RegressionStatus};
+use netsplit_core::capsule::{self, Capsule, CapsuleError, capsule_path};
 use netsplit_core::config::{NO_REPLAY_REASON, PROGRAMS_FORMAT};
+use netsplit_core::judge::Overall;
 use netsplit_core::judge::stored::Label;
+use netsplit_core::pipeline::Trial;
+use netsplit_core::plan::RedisKind;
+use netsplit_core::plan::case::Case;
+use netsplit_core::recording::transcript::Difference;
+use netsplit_core::recording::{Recording, digest};
+use netsplit_core::registry::Registry;
+use netsplit_core::regressions::{self, RegressionStatus};
+use netsplit_core::simulate::redis_server;
 use netsplit_host::project;
 use netsplit_runtime::behavior::Behavior;
 use netsplit_runtime::catalog::FlawedVariant;
 use serde_json::json;
 
-use super::ignored_flags;
 use super::output::{self, print_info, print_verbatim, warn};
 use super::run::format_scenario;
-use super::{CliError, portability, run_path};
-use crate::capsule::transcript::Difference;
-use crate::capsule::{self, Capsule, CapsuleError, capsule_path, digest};
+use super::{CliError, ignored_flags, portability, run_path};
 use crate::cli::programs::{require_engine, require_installed};
-use crate::judge::Overall;
-use crate::pipeline::Trial;
-use crate::plan::RedisKind;
-use crate::plan::case::Case;
-use crate::recording::Recording;
-use crate::registry::Registry;
-use crate::simulate::redis_server;
 
 /// Arguments of `replay`.
 #[derive(clap::Args)]

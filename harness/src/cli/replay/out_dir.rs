@@ -6,11 +6,11 @@ use netsplit_checker::formats::{self, Format};
 use netsplit_core::capsule::{LOG_FILE, RUN_FILES};
 use netsplit_core::config::ProgramCluster;
 use netsplit_core::output_dir::{self, Claim};
+use netsplit_core::pipeline::Trial;
+use netsplit_core::recording::Recording;
 use netsplit_diagnosis::debug_options::DebugOptions;
 
 use crate::cli::{CliError, prepare_output_dir, write_error};
-use crate::pipeline::Trial;
-use crate::recording::Recording;
 
 const HISTORY_FILE: &str = "history.jsonl";
 

@@ -3,17 +3,17 @@
 use std::path::Path;
 use std::sync::atomic::{AtomicUsize, Ordering};
 
-use netsplit_campaign::regressions::{self, RegressionStatus};
+use netsplit_core::capsule::Capsule;
+use netsplit_core::pipeline::Trial;
+use netsplit_core::registry::Registry;
+use netsplit_core::regressions::{self, RegressionStatus};
+use netsplit_core::text::format_count;
 use serde_json::json;
 
 use super::{Arguments, load_scenario, print_result};
-use crate::capsule::Capsule;
 use crate::cli::output::{self, print_important, print_info};
 use crate::cli::shrink_progress::with_progress;
 use crate::cli::{CliError, cpu_count, print_evidence};
-use crate::pipeline::Trial;
-use crate::registry::Registry;
-use crate::report::format_count;
 
 /// Applies the scenario at `path` to the current config, and returns the exit code.
 pub(super) fn run(path: &Path, arguments: &Arguments, registry: &Registry) -> Result<u8, CliError> {

@@ -6,18 +6,18 @@ use std::collections::BTreeMap;
 use std::path::Path;
 use std::time::Duration;
 
-use netsplit_campaign::regressions::recorded_signature;
+use netsplit_core::capsule::Capsule;
+use netsplit_core::pipeline::Trial;
+use netsplit_core::plan::case::Case;
+use netsplit_core::recording::Recording;
+use netsplit_core::regressions::recorded_signature;
 use netsplit_diagnosis::debug_options::GdbOptions;
 use netsplit_diagnosis::violation_time::{EarlierEvent, ViolationTime};
 use netsplit_runtime::node::monitor::states::StateChange;
 
 use super::failure::FailureStatus;
-use crate::capsule::Capsule;
 use crate::cli::CliError;
 use crate::cli::output::{print_info, print_progress};
-use crate::pipeline::Trial;
-use crate::plan::case::Case;
-use crate::recording::Recording;
 
 /// The maximum number of stored values that are printed for each node.
 const MAX_PRINTED_VALUES: usize = 8;

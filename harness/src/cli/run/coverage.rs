@@ -1,11 +1,11 @@
 //! Prints what a range of seeds has not tested.
 
+use netsplit_core::judge::coverage::Coverage;
 use netsplit_core::judge::scenario_coverage::{RunCoverage, ScenarioCoverage};
 use netsplit_diagnosis::checks::goals::{Goals, describe_miss, describe_unreached_marks};
 
 use super::FinishedRun;
 use crate::cli::output::{is_verbose, print_info, warn};
-use crate::judge::coverage::Coverage;
 
 /// The maximum number of missed coverage targets to list.
 const MAX_LISTED_TARGETS: usize = 12;

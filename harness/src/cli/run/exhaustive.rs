@@ -3,7 +3,10 @@
 use netsplit_campaign::jobs::JobsError;
 use netsplit_core::exhaustive::placements::{FAMILIES, supported_families};
 use netsplit_core::exhaustive::{self, Attempt, Search, SearchError};
+use netsplit_core::judge::Overall;
 use netsplit_core::judge::assessment::{Assessment, DISAGREEMENT};
+use netsplit_core::pipeline::Trial;
+use netsplit_core::plan::case::Case;
 use netsplit_nemesis::Fault;
 use netsplit_report::formatting::{format_duration, format_list};
 use netsplit_report::{assessment_text, format_count};
@@ -15,9 +18,6 @@ use crate::cli::output::{self, print_important, print_info};
 use crate::cli::progress_bar::with_bar;
 use crate::cli::summary::{Summary, print_rows};
 use crate::cli::{CliError, auto_shrink, interrupt, prepare_indexed_runs_dir, update_index};
-use crate::judge::Overall;
-use crate::pipeline::Trial;
-use crate::plan::case::Case;
 
 /// The result of one run, or the worst result among the runs of one placement.
 struct AttemptResult<'s> {

@@ -1,5 +1,6 @@
 //! The additional output for a run of real programs.
 
+use netsplit_core::pipeline::Trial;
 use netsplit_diagnosis::activity::Activity;
 use netsplit_diagnosis::checks::describe;
 use netsplit_diagnosis::checks::goals::Goals;
@@ -8,7 +9,6 @@ use netsplit_diagnosis::{guesses, recovery, server_errors};
 use super::seed_output::describe_seed_settings;
 use crate::cli::config::PlanSource;
 use crate::cli::{bytecode_hint, crashes};
-use crate::pipeline::Trial;
 
 /// What a run shows about its programs and their rules.
 pub(in crate::cli) struct ProgramNotes {

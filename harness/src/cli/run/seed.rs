@@ -5,22 +5,21 @@ use std::path::{Path, PathBuf};
 use std::time::Duration;
 
 use netsplit_campaign::execution::record::{RunOutcome, RunSummary};
+use netsplit_core::capsule::{self, OutputFiles};
 use netsplit_core::judge::assessment::Assessment;
-use netsplit_core::pipeline::{self, Analysis, RunError, SavedTrial};
+use netsplit_core::judge::coverage::Coverage;
+use netsplit_core::judge::misconfiguration_hint::misconfiguration_hint;
+use netsplit_core::judge::{Overall, Results};
+use netsplit_core::pipeline::{self, Analysis, RunError, SavedTrial, Trial};
+use netsplit_core::plan::case::Case;
+use netsplit_core::simulate::{ProgramError, SimulationError, UnfinishedRun};
+use netsplit_core::untrusted::escape_for_terminal;
 
 use super::Batch;
 use super::program_notes::ProgramNotes;
-use crate::capsule::{self, OutputFiles};
 use crate::cli::saved_results::keep_failing_run;
 use crate::cli::write_error;
-use crate::judge::coverage::Coverage;
-use crate::judge::misconfiguration_hint::misconfiguration_hint;
-use crate::judge::{Overall, Results};
-use crate::pipeline::Trial;
-use crate::plan::case::Case;
-use crate::report::Report;
-use crate::simulate::{ProgramError, SimulationError, UnfinishedRun};
-use crate::untrusted::escape_for_terminal;
+use netsplit_report::Report;
 
 /// The maximum batch size for which every run keeps all of its files. In a larger batch, valid runs keep only the files
 /// needed to regenerate the rest.

@@ -1,20 +1,19 @@
 //! Prints the result of one seed.
 
-use netsplit_core::plan::to_millis;
+use netsplit_core::judge::signature::Signature;
+use netsplit_core::judge::{Overall, total_operations};
+use netsplit_core::plan::case::Case;
+use netsplit_core::plan::{Config, to_millis};
+use netsplit_core::recording::log;
+use netsplit_core::untrusted::sanitize;
 use netsplit_nemesis::hooks::THRESHOLDS;
-use netsplit_report::{assessment_text, format_count};
+use netsplit_report::formatting::format_duration;
+use netsplit_report::{Report, assessment_text, format_count};
 use serde_json::json;
 
 use super::FinishedRun;
 use crate::cli::output::{self, is_verbose, print_important, print_info, print_verbatim};
 use crate::cli::print_evidence;
-use crate::judge::signature::Signature;
-use crate::judge::{Overall, total_operations};
-use crate::plan::Config;
-use crate::plan::case::Case;
-use crate::recording::log;
-use crate::report::formatting::format_duration;
-use crate::untrusted::sanitize;
 
 /// How much the output says about each run.
 #[derive(Clone, Copy, PartialEq, Eq)]

@@ -12,10 +12,12 @@ use std::time::Duration;
 
 use futures::StreamExt;
 use futures::stream::FuturesUnordered;
+use netsplit_core::simulate::redis_server;
+use netsplit_core::text::format_count;
 use netsplit_core::variant::Variant;
+use netsplit_runtime::node::REDIS_HOST;
 use netsplit_runtime::redis::AppendFsync;
-use netsplit_systems::node::REDIS_HOST;
-use netsplit_systems::system::System;
+use netsplit_runtime::system::System;
 use tempfile::TempDir;
 use tokio::io::{AsyncBufReadExt, BufReader};
 use tokio::net::TcpStream;
@@ -25,11 +27,9 @@ use tokio::time::{Instant, sleep, timeout, timeout_at};
 use super::{Arguments, GUARD_COMMAND, describe, host_data_dir, stop};
 use crate::cli::output::print_verbatim;
 use crate::cli::{CliError, print_info, warn};
-use crate::report::format_count;
 use crate::serve::layout::{Layout, free_port};
 use crate::serve::redis;
 use crate::serve::requests::example_requests;
-use crate::simulate::redis_server;
 
 /// How long to wait for a child to start accepting connections.
 const STARTUP_TIMEOUT: Duration = Duration::from_secs(10);

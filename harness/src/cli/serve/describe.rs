@@ -2,10 +2,10 @@
 
 use std::path::Path;
 
-use netsplit_systems::system::System;
+use netsplit_core::untrusted::shell_quote;
+use netsplit_runtime::system::System;
 
 use crate::serve::layout::Layout;
-use crate::untrusted::shell_quote;
 
 /// Returns the command that restarts a node. The caller appends the node's name.
 pub(super) fn restart_command(system: &System, layout: &Layout, data_dir: &Path, cookie: &str) -> String {

@@ -2,10 +2,9 @@
 
 use std::collections::BTreeSet;
 
+use netsplit_core::config::ProgramCluster;
+use netsplit_core::untrusted::shell_quote;
 use netsplit_programs::application::images;
-
-use crate::cluster::ProgramCluster;
-use crate::untrusted::shell_quote;
 
 /// Programs that a command can name, and the packages that contain them.
 const PROGRAM_PACKAGES: [(&str, &str); 11] = [

@@ -3,9 +3,9 @@
 use std::path::Path;
 
 use netsplit_core::commits;
+use netsplit_core::untrusted::shell_quote;
 
 use crate::cli::dependency::Dependency;
-use crate::untrusted::shell_quote;
 
 const ADVICE: &str =
     "the pipeline must install netsplit from a Git URL or from a directory in this repository; pass --netsplit URL";

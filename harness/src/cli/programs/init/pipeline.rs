@@ -3,15 +3,15 @@
 use std::collections::BTreeSet;
 use std::path::{Path, PathBuf};
 
+use netsplit_core::untrusted::shell_quote;
 use netsplit_programs::application::compose::{self, ComposeServices};
+use netsplit_programs::config;
 
 use super::needs::Needs;
 use super::pinned_source::PinnedSource;
 use super::runtimes::RUNTIMES;
 use super::write_new_file;
 use crate::cli::{CliError, print_info, write_error};
-use crate::cluster;
-use crate::untrusted::shell_quote;
 
 const SCRIPT_FILE: &str = ".ci/netsplit";
 
@@ -65,7 +65,7 @@ impl Pipeline {
     }
 
     pub(super) fn write(&self, config_file: &Path) -> Result<(), CliError> {
-        let config = cluster::read(config_file).map_err(CliError::usage)?;
+        let config = config::read(config_file).map_err(CliError::usage)?;
         let project_dir = config.config_dir().canonicalize().map_err(CliError::internal)?;
         let relative_dir = project_dir
             .strip_prefix(&self.root)
