@@ -22,9 +22,9 @@ use netsplit_core::text::format_count;
 use serde_json::json;
 
 use super::evidence::require_evidence;
+use super::history_source::file_error;
 use super::model_choice::{self, Choice};
 use super::output::{self, print_important, print_info, warn};
-use super::search_flags::SearchFlags;
 use super::summary::warn_of_omissions;
 use super::{CliError, consistency_model, fast_path, history_source, limits, netsplit_run};
 
@@ -133,11 +133,26 @@ pub(super) fn check(arguments: &Arguments, registry: &Registry) -> Result<u8, Cl
         };
     };
     let history_path = history_source::resolve_history_file(input_path);
+    let request = CheckRequest {
+        path: &history_path,
+        init: arguments.init.as_deref(),
+        format: arguments.history_format(),
+        options,
+    };
     with_notes(&history_path, |notes| {
-        let exit_code = check_history(arguments, &history_path, registry, options, notes)?;
+        let exit_code = check_history(arguments, request, registry, notes)?;
         notes.warn_of(history_source::differing_test_result(&history_path, exit_code).filter(|_| !arguments.ladder));
         Ok(exit_code)
     })
+}
+
+/// A history file, with the flags that say how to read and check it.
+#[derive(Clone, Copy)]
+pub(super) struct CheckRequest<'a> {
+    pub(super) path: &'a Path,
+    pub(super) init: Option<&'a str>,
+    pub(super) format: Option<Format>,
+    pub(super) options: Options,
 }
 
 /// The guesses and warnings about one history, each as one line.
@@ -159,7 +174,7 @@ impl Notes {
 }
 
 /// Runs `check`, and prints its notes afterward, so that the verdict comes first.
-pub(super) fn with_notes<T>(path: &Path, check: impl FnOnce(&mut Notes) -> T) -> T {
+fn with_notes<T>(path: &Path, check: impl FnOnce(&mut Notes) -> T) -> T {
     let mut notes = Notes::default();
     let result = check(&mut notes);
     for line in notes.0 {
@@ -170,16 +185,14 @@ pub(super) fn with_notes<T>(path: &Path, check: impl FnOnce(&mut Notes) -> T) ->
 
 fn check_history(
     arguments: &Arguments,
-    path: &Path,
+    request: CheckRequest<'_>,
     registry: &Registry,
-    options: Options,
     notes: &mut Notes,
 ) -> Result<u8, CliError> {
-    let init = arguments.init.as_deref();
-    let format = arguments.history_format();
+    let CheckRequest { path, init, .. } = request;
     if arguments.ladder {
-        search_flags(options).warn_of_engine(notes);
-        return super::strongest_model::check(path, init, format, options.limits, notes);
+        request.warn_of_engine(notes);
+        return super::strongest_model::check(request, notes);
     }
 
     let guarantee = arguments.model.as_deref().and_then(|word| model::parse(word).ok());
@@ -189,16 +202,16 @@ fn check_history(
 
     if let Some(model) = data_type {
         judge::validate_model(model, init).map_err(|error| model_usage_error(&error))?;
-        search_flags(options).warn_if_unused_by(model, notes);
+        request.warn_if_unused_by(model, notes);
         notes.warn_of(model_choice::level_hint(model, &model_choice::test_options(path, false)));
         if guarantee.is_none()
-            && let Some((judgement, size)) = fast_path::try_check(path, model, init, format, options, notes)
+            && let Some((judgement, size)) = fast_path::try_check(request, model, notes)
         {
             return Ok(report_verdict(path, model, &judgement, Untested::default(), size));
         }
     }
 
-    let imported_history = read_history(path, format, data_type, notes)?;
+    let imported_history = read_history(request, data_type, notes)?;
     let history = &imported_history.history;
 
     // A data type or an initial value replaces the checkers of the original run.
@@ -207,52 +220,44 @@ fn check_history(
         && let Some(run) =
             StoredRun::new(netsplit_run::find_case(path, registry), Label::read(history), guarantee, registry)
     {
-        return netsplit_run::check(path, &run, history, search_flags(options), notes);
+        return netsplit_run::check(request, &run, history, notes);
     }
 
     match (data_type, guarantee) {
         (Some(model), _) => {
             validate_operations(path, model, history)?;
-            check_and_report(path, &imported_history, model, init, options, notes)
+            check_and_report(request, &imported_history, model, notes)
         }
-        (None, Some(guarantee)) => check_guarantee(path, &imported_history, guarantee, init, options, notes),
-        (None, None) => check_inferred_models(path, &imported_history, init, options, notes),
+        (None, Some(guarantee)) => check_guarantee(request, &imported_history, guarantee, notes),
+        (None, None) => check_inferred_models(request, &imported_history, notes),
     }
-}
-
-fn search_flags(options: Options) -> SearchFlags {
-    SearchFlags { engine: options.engine, limits: options.limits }
 }
 
 /// Checks a history against a model of `netsplit run`, for the data type that its operations suggest.
 fn check_guarantee(
-    path: &Path,
+    request: CheckRequest<'_>,
     imported_history: &Imported,
     guarantee: model::Model,
-    init: Option<&str>,
-    options: Options,
     notes: &mut Notes,
 ) -> Result<u8, CliError> {
-    let flags = search_flags(options);
     let Some(model) = guarantee.level().and_then(|level| consistency_model::find_model(level, imported_history)) else {
-        return consistency_model::check_final_reads(path, guarantee, imported_history, init, flags, notes);
+        return consistency_model::check_final_reads(request, guarantee, imported_history, notes);
     };
 
     notes.add(format!("using the model `{model}` for {}, because the operations match it", guarantee.name()));
-    flags.warn_if_unused_by(&model, notes);
-    validate_format(path, imported_history, &model)?;
+    request.warn_if_unused_by(&model, notes);
+    validate_format(request.path, imported_history, &model)?;
 
-    check_and_report(path, imported_history, &model, init, options, notes)
+    check_and_report(request, imported_history, &model, notes)
 }
 
 /// Checks a history without `--model`, and returns the exit code of the most severe verdict.
 fn check_inferred_models(
-    path: &Path,
+    request: CheckRequest<'_>,
     imported_history: &Imported,
-    init: Option<&str>,
-    options: Options,
     notes: &mut Notes,
 ) -> Result<u8, CliError> {
+    let CheckRequest { path, init, .. } = request;
     let history = &imported_history.history;
     let test_options = model_choice::test_options(path, imported_history.format == Format::JepsenLog);
     let Some(Choice { models, init: logged_init, availability, notes: choice_notes }) =
@@ -266,14 +271,14 @@ fn check_inferred_models(
     if let (None, Some(logged_init)) = (init, &logged_init) {
         notes.add(format!("using --init '{logged_init}' because the log requests that"));
     }
-    let init = init.or(logged_init.as_deref());
+    let request = CheckRequest { init: init.or(logged_init.as_deref()), ..request };
 
     let mut exit_codes = Vec::new();
     for model in &models {
-        search_flags(options).warn_if_unused_by(model, notes);
+        request.warn_if_unused_by(model, notes);
         validate_format(path, imported_history, model)?;
         validate_operations(path, model, history)?;
-        exit_codes.push(check_and_report(path, imported_history, model, init, options, notes)?);
+        exit_codes.push(check_and_report(request, imported_history, model, notes)?);
     }
     if let Some(checker) = availability {
         notes.add("also checking availability because the log requests it; use --model to skip that".to_owned());
@@ -290,15 +295,13 @@ fn check_inferred_models(
 
 /// Checks an imported history against `model`, prints the verdict and returns the exit code.
 fn check_and_report(
-    path: &Path,
+    request: CheckRequest<'_>,
     imported_history: &Imported,
     model: &str,
-    init: Option<&str>,
-    options: Options,
     notes: &mut Notes,
 ) -> Result<u8, CliError> {
-    let (judgement, untested) = check_imported(path, imported_history, model, init, options, notes)?;
-    Ok(report_verdict(path, model, &judgement, untested, history_size(&imported_history.history)))
+    let (judgement, untested) = check_imported(request, imported_history, model, notes)?;
+    Ok(report_verdict(request.path, model, &judgement, untested, history_size(&imported_history.history)))
 }
 
 /// Prints the verdict and returns the exit code.
@@ -330,7 +333,7 @@ fn no_model_error(path: &Path, history: &History) -> CliError {
         ),
         _ => "cannot infer the model from the operations; choose one with --model".to_owned(),
     };
-    CliError::usage(format!("{}: {message}{suggestion}", history_source::display_path(path)))
+    file_error(path, message + &suggestion)
 }
 
 /// Returns an error if the history has an operation that the model does not support, and some other model supports
@@ -342,36 +345,30 @@ pub(super) fn validate_operations(path: &Path, model: &str, history: &History) -
     if alternatives.is_empty() {
         return Ok(());
     }
-    let (path, unknown_op) = (history_source::display_path(path), unknown_op.escape_debug());
+    let unknown_op = unknown_op.escape_debug();
     let alternatives = alternatives.join(", ");
-    Err(CliError::usage(format!(
-        "{path}: `{model}` has no operation `{unknown_op}`; the operations in this history fit {alternatives}"
-    )))
+    Err(file_error(
+        path,
+        format!("`{model}` has no operation `{unknown_op}`; the operations in this history fit {alternatives}"),
+    ))
 }
 
 /// Reads, lints and checks a history file.
-pub(super) fn check_file(
-    path: &Path,
-    model: &str,
-    init: Option<&str>,
-    format: Option<Format>,
-    options: Options,
-) -> Result<Judgement, CliError> {
-    with_notes(path, |notes| {
-        let imported_history = read_history(path, format, Some(model), notes)?;
-        Ok(check_imported(path, &imported_history, model, init, options, notes)?.0)
+pub(super) fn check_file(request: CheckRequest<'_>, model: &str) -> Result<Judgement, CliError> {
+    with_notes(request.path, |notes| {
+        let imported_history = read_history(request, Some(model), notes)?;
+        Ok(check_imported(request, &imported_history, model, notes)?.0)
     })
 }
 
 /// Checks an imported history against `model`.
 fn check_imported(
-    path: &Path,
+    request: CheckRequest<'_>,
     imported_history: &Imported,
     model: &str,
-    init: Option<&str>,
-    options: Options,
     notes: &mut Notes,
 ) -> Result<(Judgement, Untested), CliError> {
+    let CheckRequest { path, init, options, .. } = request;
     let options = Options { final_from: imported_history.final_from, ..options };
     let interpretation = Interpretation::new(model, init, &imported_history.history);
     let mut judgement = interpretation.judge(options).map_err(|error| model_usage_error(&error))?;
@@ -411,20 +408,18 @@ fn check_imported(
 ///
 /// Fails if the model requires matched invocations and completions, or real-time order, and the history lacks them.
 pub(super) fn read_history(
-    path: &Path,
-    format: Option<Format>,
+    request: CheckRequest<'_>,
     model: Option<&str>,
     notes: &mut Notes,
 ) -> Result<Imported, CliError> {
-    let file_error =
-        |error: &dyn std::fmt::Display| CliError::usage(format!("{}: {error}", history_source::display_path(path)));
+    let CheckRequest { path, format, .. } = request;
     let mut imported_history =
         limits::read(history_source::open(path)?, format).map_err(|error| match error.conversion_script() {
             Some(script) => {
-                let base_error = file_error(&error.to_string().trim_end_matches(&script).trim_end());
+                let base_error = file_error(path, error.to_string().trim_end_matches(&script).trim_end());
                 CliError { message: format!("{}\n{script}", base_error.message), ..base_error }
             }
-            None => file_error(&error),
+            None => file_error(path, error),
         })?;
     if netsplit_run::find_capsule(path).is_none() && Label::read(&imported_history.history).is_none() {
         imported_history.interpret_as_third_party();
@@ -440,7 +435,7 @@ pub(super) fn read_history(
         lint::first_mismatched_completion(&imported_history.history)
     };
     if let Some(error) = error {
-        return Err(file_error(&format!("malformed history: {error}")));
+        return Err(file_error(path, format!("malformed history: {error}")));
     }
     notes.warn_of(&imported_history.warnings);
     notes.warn_of(judge::missing_reads(&imported_history.history));
@@ -454,12 +449,12 @@ fn validate_format(path: &Path, imported_history: &Imported, model: &str) -> Res
     if imported_history.real_time || !judge::needs_real_time(model) {
         return Ok(());
     }
-    Err(CliError::usage(format!(
-        "{}: the history has no timestamps for its invocations, but `{model}` depends on real time; choose a level \
+    let message = format!(
+        "the history has no timestamps for its invocations, but `{model}` depends on real time; choose a level \
          that does not, such as `{}`",
-        history_source::display_path(path),
         model_choice::without_real_time(model)
-    )))
+    );
+    Err(file_error(path, message))
 }
 
 /// Converts an invalid model, level or initial value to a usage error. Suggests similar names where possible.

@@ -1,8 +1,6 @@
 //! Applies a word of `netsplit run --model`, such as `linearizable`, to a history from another tool. The word names a
 //! consistency model, so the data type has to come from the operations.
 
-use std::path::Path;
-
 use netsplit_checker::facts::{Facts, Schema};
 use netsplit_checker::formats::Imported;
 use netsplit_checker::judge::{self, Interpretation, inference};
@@ -19,9 +17,8 @@ use netsplit_report::assessment_text::describe_lost_writes;
 use netsplit_runtime::system::Level;
 use netsplit_workloads::ConsistencyGuarantee;
 
-use super::check::{Notes, model_usage_error};
+use super::check::{CheckRequest, Notes, model_usage_error};
 use super::evidence::decide_imported;
-use super::search_flags::SearchFlags;
 use super::summary::print_rows;
 use super::{CliError, history_source, netsplit_run};
 
@@ -54,17 +51,14 @@ pub(super) fn find_model(level: Level, imported: &Imported) -> Option<String> {
 
 /// Checks a history for a model that depends on its final reads, and returns the exit code.
 pub(super) fn check_final_reads(
-    path: &Path,
+    request: CheckRequest<'_>,
     model: Model,
     imported: &Imported,
-    init: Option<&str>,
-    flags: SearchFlags,
     notes: &mut Notes,
 ) -> Result<u8, CliError> {
-    let error = |reason: &str| {
-        let path = history_source::display_path(path);
-        CliError::usage(format!("{path}: cannot check for {}, because {reason}", model.name()))
-    };
+    let CheckRequest { path, init, .. } = request;
+    let error =
+        |reason: &str| history_source::file_error(path, format!("cannot check for {}, because {reason}", model.name()));
 
     let data_types = match model {
         Model::Durable | Model::Consistency(Level::Eventual) => &DATA_TYPES[..],
@@ -100,7 +94,7 @@ pub(super) fn check_final_reads(
     }
     let facts = interpretation.facts(Some(final_from));
     let mut checker = checker_for(model, data_type, &facts.schema, final_from);
-    flags.apply(checker.as_mut_slice(), notes);
+    request.configure(checker.as_mut_slice(), notes);
 
     let mut verdict = catch_panic(|| match &checker {
         Some(checker) => checker.check(facts.history),

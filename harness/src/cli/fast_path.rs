@@ -11,30 +11,20 @@ use netsplit_checker::history::compact::HistorySize;
 use netsplit_checker::judge::compact;
 use netsplit_checker::judge::{self, Judgement};
 use netsplit_checker::linearizable::Engine;
-use netsplit_checker::models::Options;
 use netsplit_checker::txn::Model;
 
-use super::check::Notes;
+use super::check::{CheckRequest, Notes};
 use super::limits::configured_read_limits;
 
 /// Checks a history file, and returns the verdict and the history's size.
 ///
 /// Returns `None` if the fast path does not apply. The caller must then read the file again with
 /// [`read_history`](super::check::read_history).
-pub(super) fn try_check(
-    path: &Path,
-    model: &str,
-    init: Option<&str>,
-    format: Option<Format>,
-    options: Options,
-    notes: &mut Notes,
-) -> Option<(Judgement, HistorySize)> {
-    if let Some(judgement) = try_check_appends(path, model, init, format, options) {
+pub(super) fn try_check(request: CheckRequest<'_>, model: &str, notes: &mut Notes) -> Option<(Judgement, HistorySize)> {
+    if let Some(judgement) = try_check_appends(request, model).or_else(|| try_check_sessions(request, model, notes)) {
         return Some(judgement);
     }
-    if let Some(judgement) = try_check_sessions(path, model, init, format, notes) {
-        return Some(judgement);
-    }
+    let CheckRequest { path, init, format, options } = request;
     if options.engine != Engine::Own || !compact::supports_model(model) {
         return None;
     }
@@ -52,13 +42,8 @@ pub(super) fn try_check(
 
 /// The fast path for list-append transactions. If some transactions conflict, only the operations on the affected lists
 /// are read again and checked in full.
-fn try_check_appends(
-    path: &Path,
-    model: &str,
-    init: Option<&str>,
-    format: Option<Format>,
-    options: Options,
-) -> Option<(Judgement, HistorySize)> {
+fn try_check_appends(request: CheckRequest<'_>, model: &str) -> Option<(Judgement, HistorySize)> {
+    let CheckRequest { path, init, format, options } = request;
     let (kind, level) = model.split_once('/').map_or((model, None), |(kind, level)| (kind, Some(level)));
     if kind != "list-append" || init.is_some() || level.is_some_and(|level| Model::from_name(level).is_none()) {
         return None;
@@ -78,13 +63,8 @@ fn try_check_appends(
 }
 
 /// The fast path for sessions of reads and writes.
-fn try_check_sessions(
-    path: &Path,
-    model: &str,
-    init: Option<&str>,
-    format: Option<Format>,
-    notes: &mut Notes,
-) -> Option<(Judgement, HistorySize)> {
+fn try_check_sessions(request: CheckRequest<'_>, model: &str, notes: &mut Notes) -> Option<(Judgement, HistorySize)> {
+    let CheckRequest { path, init, format, .. } = request;
     if !model.starts_with("rw-register(session)/") {
         return None;
     }

@@ -72,6 +72,11 @@ pub(super) fn display_path(path: &Path) -> String {
     if path == Path::new(STANDARD_INPUT) { "standard input".to_owned() } else { path.display().to_string() }
 }
 
+/// Returns a usage error about the history at `path`.
+pub(super) fn file_error(path: &Path, reason: impl std::fmt::Display) -> CliError {
+    CliError::usage(format!("{}: {reason}", display_path(path)))
+}
+
 /// Opens the file, or standard input for `-`.
 pub(super) fn open(path: &Path) -> Result<Box<dyn BufRead>, CliError> {
     if path == Path::new(STANDARD_INPUT) {

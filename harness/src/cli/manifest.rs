@@ -17,7 +17,7 @@ use serde::Deserialize;
 use serde_json::json;
 
 use super::CliError;
-use super::check::{check_file, model_usage_error};
+use super::check::{CheckRequest, check_file, model_usage_error};
 use super::output::{self, print_info, print_verbatim};
 
 /// A row of the manifest. Other columns are ignored.
@@ -151,7 +151,8 @@ fn check_row(dir: &Path, row: &ManifestRow, options: Options) -> Result<(RowOutc
     if file.exists() && !file.is_file() {
         return Err(CliError::in_file(&file, "not a regular file"));
     }
-    let check_model = |model: &str| check_file(&file, model, init.as_deref(), format, options);
+    let check_model =
+        |model: &str| check_file(CheckRequest { path: &file, init: init.as_deref(), format, options }, model);
     let judgement = match check_model(&row.model) {
         Ok(judgement) => with_extra_levels(judgement, row, check_model)?,
         // A malformed history counts as a disagreement. A missing file is an error in the manifest.

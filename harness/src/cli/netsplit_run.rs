@@ -17,9 +17,8 @@ use netsplit_core::registry::Registry;
 use netsplit_report::assessment_text;
 
 use super::CliError;
-use super::check::{Notes, history_size, report_verdict};
+use super::check::{CheckRequest, Notes, history_size, report_verdict};
 use super::output::print_info;
-use super::search_flags::SearchFlags;
 use super::summary::print_rows;
 
 /// The names under which a run stores its history. A user may have compressed the file.
@@ -38,10 +37,9 @@ pub(super) fn find_case(history_path: &Path, registry: &Registry) -> Option<Case
 
 /// Checks the history as its run was checked, and returns the exit code.
 pub(super) fn check(
-    path: &Path,
+    request: CheckRequest<'_>,
     run: &StoredRun,
     history: &History,
-    flags: SearchFlags,
     notes: &mut Notes,
 ) -> Result<u8, CliError> {
     notes.add(format!(
@@ -52,13 +50,13 @@ pub(super) fn check(
     ));
 
     let StoredVerdict { overall, verdicts, vacuous, assessment, .. } =
-        run.judge(history, |checkers| flags.apply(checkers, notes));
+        run.judge(history, |checkers| request.configure(checkers, notes));
     let mut untested = assessment.untested;
     for CheckerResult { checker, mut verdict } in verdicts {
         if overall == Overall::Vacuous && verdict == Verdict::VALID {
             verdict = Verdict::Valid { vacuous: vacuous.clone() };
         }
-        report(path, &checker, verdict, std::mem::take(&mut untested), history)?;
+        report(request.path, &checker, verdict, std::mem::take(&mut untested), history)?;
     }
 
     print_rows(&assessment_text::rows(&assessment));

@@ -3,23 +3,16 @@
 use netsplit_checker::linearizable::{self, Engine};
 use netsplit_checker::{Checker, Limits, judge};
 
-use super::check::Notes;
+use super::check::{CheckRequest, Notes};
 
-/// The values of `--engine` and `--max-time`.
-#[derive(Clone, Copy)]
-pub(super) struct SearchFlags {
-    pub(super) engine: Engine,
-    pub(super) limits: Limits,
-}
-
-impl SearchFlags {
+impl CheckRequest<'_> {
     /// Configures `checkers`, and warns about a flag that none of them uses.
-    pub(super) fn apply(self, checkers: &mut [Box<dyn Checker>], notes: &mut Notes) {
+    pub(super) fn configure(self, checkers: &mut [Box<dyn Checker>], notes: &mut Notes) {
         let mut uses_engine = false;
         let mut uses_limits = false;
         for checker in checkers {
-            uses_engine |= checker.set_engine(self.engine);
-            uses_limits |= checker.set_limits(self.limits);
+            uses_engine |= checker.set_engine(self.options.engine);
+            uses_limits |= checker.set_limits(self.options.limits);
         }
 
         if !uses_engine {
@@ -43,13 +36,13 @@ impl SearchFlags {
 
     /// Warns if an engine was chosen.
     pub(super) fn warn_of_engine(self, notes: &mut Notes) {
-        if self.engine != Engine::default() {
+        if self.options.engine != Engine::default() {
             notes.warn_of(["--engine has no effect, because this check does not search for a linearization"]);
         }
     }
 
     fn warn_of_time_limit(self, notes: &mut Notes) {
-        if self.limits.time != Limits::default().time {
+        if self.options.limits.time != Limits::default().time {
             notes.warn_of(["--max-time has no effect, because this check has no search that it could limit"]);
         }
     }

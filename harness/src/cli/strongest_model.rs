@@ -1,18 +1,15 @@
 //! `netsplit check --ladder`: prints a table of the consistency models that a register history satisfies, and names the
 //! strongest.
 
-use std::path::Path;
-
-use netsplit_checker::formats::Format;
 use netsplit_checker::judge::{self, Interpretation};
-use netsplit_checker::linearizable::{Limits, Options};
+use netsplit_checker::linearizable::Options;
 use netsplit_checker::registers::hierarchy::{ModelVerdict, ModelVerdicts};
 use netsplit_checker::{Cause, Verdict};
 use netsplit_core::judge::overall_verdict;
 use serde_json::json;
 
 use super::CliError;
-use super::check::Notes;
+use super::check::{CheckRequest, Notes};
 use super::output::{self, print_info};
 
 /// The data type that every consistency model in the table applies to.
@@ -22,19 +19,14 @@ const DATA_MODEL: &str = "register";
 ///
 /// Returns exit code 2 if a model above the strongest proven model is undecided, 1 if every model is violated, and 0
 /// otherwise.
-pub(super) fn check(
-    path: &Path,
-    init: Option<&str>,
-    format: Option<Format>,
-    limits: Limits,
-    notes: &mut Notes,
-) -> Result<u8, CliError> {
+pub(super) fn check(request: CheckRequest<'_>, notes: &mut Notes) -> Result<u8, CliError> {
+    let CheckRequest { path, init, options, .. } = request;
     let initial_value = judge::parse_initial_value(init).map_err(|error| super::check::model_usage_error(&error))?;
-    let history = super::check::read_history(path, format, Some(DATA_MODEL), notes)?.history;
+    let history = super::check::read_history(request, Some(DATA_MODEL), notes)?.history;
     super::check::validate_operations(path, DATA_MODEL, &history)?;
 
     let interpretation = Interpretation::new(DATA_MODEL, init, &history);
-    let mut model_results = ModelVerdicts::from_history(interpretation.history(), &initial_value, &limits);
+    let mut model_results = ModelVerdicts::from_history(interpretation.history(), &initial_value, &options.limits);
     if let Some(reason) = interpretation.unreadable_operation() {
         for model_result in &mut model_results.rungs {
             model_result.verdict = Verdict::Unknown(Cause::Undecided(reason.clone()));
