@@ -2,6 +2,7 @@
 //! this data, and both require that each value is inserted once.
 
 use std::cmp::Reverse;
+use std::collections::BTreeMap;
 use std::ops::Range;
 
 use hashbrown::HashMap;
@@ -11,7 +12,7 @@ use crate::Value;
 use crate::hash::BuildWordHasher;
 
 /// The effect of a call on the contents of the queue or stack.
-pub(super) enum Effect<'a> {
+pub(crate) enum Effect<'a> {
     /// The call inserted this value, or may have inserted it.
     Insert(&'a Value),
     /// The call removed this value.
@@ -42,6 +43,20 @@ pub(super) struct Lifecycles {
     pub(super) empty_removes: Vec<usize>,
     /// The pending removals, which may have removed any value.
     pub(super) pending_removes: Vec<usize>,
+}
+
+/// Groups the positions of the calls that insert and remove each value. Returns no groups if a removal is pending,
+/// because it may have removed any value.
+pub(crate) fn group_by_value<O, R>(calls: &[Call<O, R>], effect_of: fn(&Call<O, R>) -> Effect<'_>) -> Vec<Vec<usize>> {
+    let mut calls_by_value: BTreeMap<&Value, Vec<usize>> = BTreeMap::new();
+    for (call_index, call) in calls.iter().enumerate() {
+        match effect_of(call) {
+            Effect::Insert(value) | Effect::Remove(value) => calls_by_value.entry(value).or_default().push(call_index),
+            _ if call.ret_value.is_none() => return Vec::new(),
+            _ => {}
+        }
+    }
+    calls_by_value.into_values().collect()
 }
 
 /// Returns the calls of a small set of values whose intervals together cover `span`. Each entry of `presences` has an

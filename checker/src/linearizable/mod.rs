@@ -18,7 +18,7 @@ mod cross_check;
 mod evidence;
 mod general;
 mod grow_set;
-mod lifecycles;
+pub(crate) mod lifecycles;
 mod linear_pass;
 mod near_linear;
 mod objects;

@@ -17,9 +17,9 @@
 //! dequeue, with the earliest deadline going to the earliest dequeue. If the resulting history is legal, so is the
 //! original. Otherwise the general engine decides.
 
-use super::lifecycles::{Effect, Lifecycle, Lifecycles, covering_calls};
+use super::lifecycles::{Lifecycle, Lifecycles, covering_calls};
 use super::{Call, Decision};
-use crate::models::queue::{QueueOp, QueueRet};
+use crate::models::queue::{QueueOp, QueueRet, effect_of};
 
 type QueueCall = Call<QueueOp, QueueRet>;
 
@@ -100,15 +100,6 @@ fn resolve_pending_dequeues(
     }
     resolved_calls.retain(|call| call.op != QueueOp::Dequeue || call.ret_value.is_some());
     resolved_calls
-}
-
-fn effect_of(call: &QueueCall) -> Effect<'_> {
-    match (&call.op, &call.ret_value) {
-        (QueueOp::Enqueue(value), _) => Effect::Insert(value),
-        (QueueOp::Dequeue, Some(QueueRet::Value(value))) => Effect::Remove(value),
-        (QueueOp::Dequeue, Some(QueueRet::Empty)) => Effect::Empty,
-        (QueueOp::Dequeue, _) => Effect::PendingRemove,
-    }
 }
 
 impl PresenceInterval {

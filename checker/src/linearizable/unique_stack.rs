@@ -20,10 +20,10 @@
 
 use std::ops::Range;
 
-use super::lifecycles::{Effect, Lifecycle, Lifecycles, covering_calls};
+use super::lifecycles::{Lifecycle, Lifecycles, covering_calls};
 use super::segment_tree::{MIN_HEIGHT, MaxSegmentTree};
 use super::{Call, Decision, PENDING};
-use crate::models::stack::{StackOp, StackRet};
+use crate::models::stack::{StackOp, StackRet, effect_of};
 
 type StackCall = Call<StackOp, StackRet>;
 
@@ -39,15 +39,6 @@ pub(crate) fn decide(calls: &[StackCall]) -> Option<Decision> {
         None => Some(Decision::Linearizable),
         Some(_) if !lifecycles.pending_removes.is_empty() => None,
         violation => violation,
-    }
-}
-
-fn effect_of(call: &StackCall) -> Effect<'_> {
-    match (&call.op, &call.ret_value) {
-        (StackOp::Push(value), _) => Effect::Insert(value),
-        (StackOp::Pop, Some(StackRet::Value(value))) => Effect::Remove(value),
-        (StackOp::Pop, Some(StackRet::Empty)) => Effect::Empty,
-        (StackOp::Pop, _) => Effect::PendingRemove,
     }
 }
 

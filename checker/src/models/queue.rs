@@ -1,10 +1,12 @@
 //! A queue with `enqueue` and `dequeue` operations. A dequeue returns the oldest value, or any value if the queue is
 //! unordered.
 
-use std::collections::{BTreeMap, BTreeSet};
+use std::collections::BTreeSet;
 use std::sync::Arc;
 
 use super::{Calls, DecodedOp, KnownObject, Model, Specification, Undecodable};
+use crate::linearizable::Call;
+use crate::linearizable::lifecycles::{Effect, group_by_value};
 use crate::{Operation, Value};
 
 /// The contents of a queue. Values are stored oldest first, or sorted if the queue is unordered.
@@ -40,6 +42,15 @@ impl QueueRet {
             QueueRet::Value(value) => Some(value),
             QueueRet::Done | QueueRet::Empty => None,
         }
+    }
+}
+
+pub(crate) fn effect_of(call: &Call<QueueOp, QueueRet>) -> Effect<'_> {
+    match (&call.op, &call.ret_value) {
+        (QueueOp::Enqueue(value), _) => Effect::Insert(value),
+        (QueueOp::Dequeue, Some(QueueRet::Value(value))) => Effect::Remove(value),
+        (QueueOp::Dequeue, Some(QueueRet::Empty)) => Effect::Empty,
+        (QueueOp::Dequeue, _) => Effect::PendingRemove,
     }
 }
 
@@ -159,19 +170,7 @@ impl Specification for QueueSpec {
         calls.iter().map(|call| call.is_pending() && is_skippable(&call.op)).collect()
     }
 
-    /// Groups the enqueues and dequeues of each value. Returns no groups if there is a pending dequeue, because it may
-    /// have removed any value.
     fn bundles(&self, calls: &Calls<Queue>) -> Vec<Vec<usize>> {
-        let mut calls_by_value: BTreeMap<&Value, Vec<usize>> = BTreeMap::new();
-        for (call_index, call) in calls.iter().enumerate() {
-            match (&call.op, &call.ret_value) {
-                (QueueOp::Enqueue(value), _) | (QueueOp::Dequeue, Some(QueueRet::Value(value))) => {
-                    calls_by_value.entry(value).or_default().push(call_index);
-                }
-                (QueueOp::Dequeue, None) => return Vec::new(),
-                _ => {}
-            }
-        }
-        calls_by_value.into_values().collect()
+        group_by_value(calls, effect_of)
     }
 }

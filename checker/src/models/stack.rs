@@ -1,9 +1,11 @@
 //! A stack with `push` and `pop` operations. A pop returns the most recently pushed value.
 
-use std::collections::{BTreeMap, BTreeSet};
+use std::collections::BTreeSet;
 use std::sync::Arc;
 
 use super::{Calls, DecodedOp, KnownObject, Model, Specification, Undecodable};
+use crate::linearizable::Call;
+use crate::linearizable::lifecycles::{Effect, group_by_value};
 use crate::{Operation, Value};
 
 /// The contents of a stack, with the top value last.
@@ -36,6 +38,15 @@ impl StackRet {
             StackRet::Value(value) => Some(value),
             StackRet::Done | StackRet::Empty => None,
         }
+    }
+}
+
+pub(crate) fn effect_of(call: &Call<StackOp, StackRet>) -> Effect<'_> {
+    match (&call.op, &call.ret_value) {
+        (StackOp::Push(value), _) => Effect::Insert(value),
+        (StackOp::Pop, Some(StackRet::Value(value))) => Effect::Remove(value),
+        (StackOp::Pop, Some(StackRet::Empty)) => Effect::Empty,
+        (StackOp::Pop, _) => Effect::PendingRemove,
     }
 }
 
@@ -134,19 +145,7 @@ impl Specification for StackSpec {
         calls.iter().map(|call| call.is_pending() && is_skippable(&call.op)).collect()
     }
 
-    /// Groups the pushes and pops of each value. Returns no groups if there is a pending pop, because it may have
-    /// removed any value.
     fn bundles(&self, calls: &Calls<Stack>) -> Vec<Vec<usize>> {
-        let mut calls_by_value: BTreeMap<&Value, Vec<usize>> = BTreeMap::new();
-        for (call_index, call) in calls.iter().enumerate() {
-            match (&call.op, &call.ret_value) {
-                (StackOp::Push(value), _) | (StackOp::Pop, Some(StackRet::Value(value))) => {
-                    calls_by_value.entry(value).or_default().push(call_index);
-                }
-                (StackOp::Pop, None) => return Vec::new(),
-                _ => {}
-            }
-        }
-        calls_by_value.into_values().collect()
+        group_by_value(calls, effect_of)
     }
 }
