@@ -10,7 +10,7 @@ use rand::Rng;
 use rand_chacha::ChaCha8Rng;
 
 use crate::lasting::with_lasting_writes;
-use crate::op::{KeyRotation, generate_scripts};
+use crate::op::KeyRotation;
 use crate::register::REGISTER;
 use crate::{Op, Script, Workload, WorkloadShape};
 
@@ -30,10 +30,8 @@ const ALIAS_ROTATION: KeyRotation = KeyRotation { active_keys: 2, ops_per_key: 2
 const URLS_PER_ALIAS: usize = 3;
 
 fn generate(rng: &mut ChaCha8Rng, shape: &WorkloadShape) -> Vec<Script> {
-    let mut op_count = 0;
-    generate_scripts(rng, shape, |rng| {
-        let alias = format!("a{}", ALIAS_ROTATION.next_key(rng, op_count));
-        op_count += 1;
+    ALIAS_ROTATION.generate(rng, shape, |rng, key_index, _| {
+        let alias = format!("a{key_index}");
         let url_for = |url_number: usize| format!("https://example.com/{alias}/{}", url_number % URLS_PER_ALIAS);
         let url_index = rng.random_range(0..URLS_PER_ALIAS);
         match rng.random_range(0..100) {

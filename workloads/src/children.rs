@@ -13,7 +13,7 @@ use netsplit_runtime::system::Offer;
 use rand::Rng;
 use rand_chacha::ChaCha8Rng;
 
-use crate::op::{KeyRotation, generate_scripts, keys};
+use crate::op::{KeyRotation, keys};
 use crate::ping::u64_to_value;
 use crate::{Invocation, Op, Script, Workload, WorkloadShape, over_http, unknown_operation};
 
@@ -38,10 +38,8 @@ pub const CHILDREN: Workload = Workload {
 const CHILD_ROTATION: KeyRotation = KeyRotation { active_keys: 4, ops_per_key: 150 };
 
 fn generate(rng: &mut ChaCha8Rng, shape: &WorkloadShape) -> Vec<Script> {
-    let mut op_count = 0;
-    generate_scripts(rng, shape, |rng| {
-        let child = format!("c{}", CHILD_ROTATION.next_key(rng, op_count));
-        op_count += 1;
+    CHILD_ROTATION.generate(rng, shape, |rng, key_index, op_count| {
+        let child = format!("c{key_index}");
         match rng.random_range(0..100) {
             0..70 => Op::new("add", [op_count]).with_key(&child),
             70..95 => Op::on(&child, "read", &[]),

@@ -15,7 +15,7 @@ use netsplit_runtime::system::Offer;
 use rand::Rng;
 use rand_chacha::ChaCha8Rng;
 
-use crate::op::{DEFAULT_ROTATION, generate_scripts, generate_scripts_with_bursts, read_all_keys};
+use crate::op::{DEFAULT_ROTATION, generate_scripts_with_bursts, read_all_keys};
 use crate::ping::u64_to_value;
 use crate::retarget::{initial_url, setup};
 use crate::{
@@ -46,10 +46,8 @@ pub const COUNTER_RETARGET: Workload = Workload {
 };
 
 fn generate(rng: &mut ChaCha8Rng, shape: &WorkloadShape) -> Vec<Script> {
-    let mut op_count = 0;
-    generate_scripts(rng, shape, |rng| {
-        let key = short_code(&initial_url(DEFAULT_ROTATION.next_key(rng, op_count)));
-        op_count += 1;
+    DEFAULT_ROTATION.generate(rng, shape, |rng, key_index, _| {
+        let key = short_code(&initial_url(key_index));
         Op::on(&key, if rng.random_range(0..100) < 60 { "increment" } else { "read" }, &[])
     })
 }

@@ -9,7 +9,7 @@ use rand::Rng;
 use rand_chacha::ChaCha8Rng;
 
 use crate::lasting::with_lasting_writes;
-use crate::op::{KeyRotation, generate_scripts};
+use crate::op::KeyRotation;
 use crate::register::REGISTER;
 use crate::{Op, Script, Workload, WorkloadShape};
 
@@ -27,10 +27,8 @@ pub const LIFECYCLE: Workload = Workload {
 const ALIAS_ROTATION: KeyRotation = KeyRotation { active_keys: 3, ops_per_key: 20 };
 
 fn generate(rng: &mut ChaCha8Rng, shape: &WorkloadShape) -> Vec<Script> {
-    let mut op_count = 0;
-    generate_scripts(rng, shape, |rng| {
-        let alias = format!("l{}", ALIAS_ROTATION.next_key(rng, op_count));
-        op_count += 1;
+    ALIAS_ROTATION.generate(rng, shape, |rng, key_index, op_count| {
+        let alias = format!("l{key_index}");
         let url = format!("https://example.com/{alias}/{op_count}");
         match rng.random_range(0..100) {
             0..40 => Op::on(&alias, "read", &[]),

@@ -14,7 +14,7 @@ use netsplit_runtime::system::Offer;
 use rand::Rng;
 use rand_chacha::ChaCha8Rng;
 
-use crate::op::{KeyRotation, generate_scripts, keys, read_all_keys};
+use crate::op::{KeyRotation, keys, read_all_keys};
 use crate::ping::u64_to_value;
 use crate::register::write_response_to_value;
 use crate::retarget::{WITHOUT_CLICK, initial_url};
@@ -49,10 +49,8 @@ const USED_LINKS: usize = 12;
 const WITHOUT_CACHE: &str = "no-cache";
 
 fn generate(rng: &mut ChaCha8Rng, shape: &WorkloadShape) -> Vec<Script> {
-    let mut op_count = 0;
-    generate_scripts(rng, shape, |rng| {
-        let url = format!("https://example.com/link/{}", ROTATION.next_key(rng, op_count));
-        op_count += 1;
+    ROTATION.generate(rng, shape, |rng, key_index, op_count| {
+        let url = format!("https://example.com/link/{key_index}");
 
         let code = short_code(&url);
         let new_url = format!("{url}/{op_count}");

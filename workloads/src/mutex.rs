@@ -12,7 +12,7 @@ use netsplit_runtime::net::Net;
 use netsplit_runtime::system::Offer;
 use rand_chacha::ChaCha8Rng;
 
-use crate::op::{DEFAULT_ROTATION, generate_scripts};
+use crate::op::DEFAULT_ROTATION;
 use crate::{Client, Op, PlannedOp, Script, Workload, WorkloadShape};
 
 /// The operations that this workload requires: `acquire` and `release` on a key. Both carry the same number, which is
@@ -36,11 +36,9 @@ pub const fn mutex(client: fn(Net, Duration) -> Box<dyn Client>) -> Workload {
 }
 
 fn generate(rng: &mut ChaCha8Rng, shape: &WorkloadShape) -> Vec<Script> {
-    let mut op_count = 0;
-    let acquisitions = generate_scripts(rng, &WorkloadShape { rate: shape.rate.div_ceil(2), ..shape.clone() }, |rng| {
-        let key = format!("l{}", DEFAULT_ROTATION.next_key(rng, op_count));
-        op_count += 1;
-        Op::new("acquire", [op_count]).with_key(&key)
+    let half_rate = WorkloadShape { rate: shape.rate.div_ceil(2), ..shape.clone() };
+    let acquisitions = DEFAULT_ROTATION.generate(rng, &half_rate, |_, key_index, op_count| {
+        Op::new("acquire", [op_count]).with_key(&format!("l{key_index}"))
     });
     let with_release = |acquire_op: PlannedOp| {
         let mut release_op = acquire_op.clone();

@@ -14,7 +14,7 @@ use netsplit_runtime::system::{Level, Offer};
 use rand::Rng;
 use rand_chacha::ChaCha8Rng;
 
-use crate::op::{KeyRotation, generate_scripts, read_all_keys};
+use crate::op::{KeyRotation, read_all_keys};
 use crate::presence::FATAL_EVENTS;
 use crate::{ConsistencyGuarantee, Invocation, Op, Script, Workload, WorkloadShape, over_http, unknown_operation};
 
@@ -35,10 +35,8 @@ pub const NAMES: Workload = Workload {
 const NAME_ROTATION: KeyRotation = KeyRotation { active_keys: 5, ops_per_key: 100 };
 
 fn generate(rng: &mut ChaCha8Rng, shape: &WorkloadShape) -> Vec<Script> {
-    let mut op_count = 0;
-    generate_scripts(rng, shape, |rng| {
-        let name = format!("name{}", NAME_ROTATION.next_key(rng, op_count));
-        op_count += 1;
+    NAME_ROTATION.generate(rng, shape, |rng, key_index, op_count| {
+        let name = format!("name{key_index}");
         if rng.random_range(0..100) < 30 {
             Op::on(&name, "claim", &[&format!("p{op_count}")])
         } else {

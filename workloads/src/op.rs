@@ -135,6 +135,22 @@ impl KeyRotation {
     pub(crate) fn next_key(&self, rng: &mut ChaCha8Rng, op_count: usize) -> usize {
         op_count / (self.active_keys * self.ops_per_key) * self.active_keys + rng.random_range(0..self.active_keys)
     }
+
+    /// Like [`generate_scripts`], but also passes `make_op` the index of the operation's key and the number of the
+    /// operation, starting at 1.
+    pub(crate) fn generate(
+        &self,
+        rng: &mut ChaCha8Rng,
+        shape: &WorkloadShape,
+        mut make_op: impl FnMut(&mut ChaCha8Rng, usize, usize) -> Op,
+    ) -> Vec<Script> {
+        let mut op_count = 0;
+        generate_scripts(rng, shape, |rng| {
+            let key_index = self.next_key(rng, op_count);
+            op_count += 1;
+            make_op(rng, key_index, op_count)
+        })
+    }
 }
 
 /// The number of operations in a normal batch.

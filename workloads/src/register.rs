@@ -16,7 +16,7 @@ use rand::Rng;
 use rand_chacha::ChaCha8Rng;
 
 use crate::lasting::with_lasting_writes;
-use crate::op::{DEFAULT_ROTATION, generate_scripts, read_all_keys};
+use crate::op::{DEFAULT_ROTATION, read_all_keys};
 use crate::retarget::WITHOUT_CLICK;
 use crate::{Invocation, Op, Script, Workload, WorkloadShape, over_http, unknown_operation};
 
@@ -35,11 +35,9 @@ pub const REGISTER: Workload = Workload {
 
 /// Generates the operations on the links for which the clients compete.
 pub fn generate(rng: &mut ChaCha8Rng, shape: &WorkloadShape) -> Vec<Script> {
-    let mut op_count = 0;
     let mut write_state_by_key: BTreeMap<String, (usize, String)> = BTreeMap::new();
-    generate_scripts(rng, shape, |rng| {
-        let key = format!("k{}", DEFAULT_ROTATION.next_key(rng, op_count));
-        op_count += 1;
+    DEFAULT_ROTATION.generate(rng, shape, |rng, key_index, _| {
+        let key = format!("k{key_index}");
         let Some((write_count, target)) = write_state_by_key.get_mut(&key) else {
             let url = target_url(&key, 0);
             write_state_by_key.insert(key.clone(), (0, url.clone()));

@@ -16,7 +16,7 @@ use rand::Rng;
 use rand_chacha::ChaCha8Rng;
 
 use crate::lasting::{is_lasting, with_lasting_writes};
-use crate::op::{DEFAULT_ROTATION, create_link_ops, generate_scripts, in_planned_order, read_all_keys};
+use crate::op::{DEFAULT_ROTATION, create_link_ops, in_planned_order, read_all_keys};
 use crate::register::invoke;
 use crate::{Op, Script, Workload, WorkloadShape, over_http};
 
@@ -45,10 +45,7 @@ const CREATES_PERCENT: u32 = 4;
 
 /// Generates the operations on the links for which the clients compete.
 pub fn generate(rng: &mut ChaCha8Rng, shape: &WorkloadShape) -> Vec<Script> {
-    let mut op_count = 0;
-    generate_scripts(rng, shape, |rng| {
-        let link_index = DEFAULT_ROTATION.next_key(rng, op_count);
-        op_count += 1;
+    DEFAULT_ROTATION.generate(rng, shape, |rng, link_index, op_count| {
         let key = short_code(&initial_url(link_index));
         let random_percent = rng.random_range(0..100);
         if random_percent < READS_PERCENT {

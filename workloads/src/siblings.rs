@@ -15,7 +15,7 @@ use netsplit_runtime::system::Offer;
 use rand::Rng;
 use rand_chacha::ChaCha8Rng;
 
-use crate::op::{KeyRotation, generate_scripts, read_all_keys};
+use crate::op::{KeyRotation, read_all_keys};
 use crate::register::write_response_to_value;
 use crate::{Invocation, Op, Script, Workload, WorkloadShape, over_http, unknown_operation};
 
@@ -38,10 +38,8 @@ pub const SIBLINGS: Workload = Workload {
 const ALIAS_ROTATION: KeyRotation = KeyRotation { active_keys: 3, ops_per_key: 16 };
 
 fn generate(rng: &mut ChaCha8Rng, shape: &WorkloadShape) -> Vec<Script> {
-    let mut op_count = 0;
-    generate_scripts(rng, shape, |rng| {
-        let alias = format!("s{}", ALIAS_ROTATION.next_key(rng, op_count));
-        op_count += 1;
+    ALIAS_ROTATION.generate(rng, shape, |rng, key_index, op_count| {
+        let alias = format!("s{key_index}");
         if rng.random_range(0..100) < 80 {
             Op::on(&alias, "add", &[&format!("https://example.com/{alias}/{op_count}")])
         } else {
