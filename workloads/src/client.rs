@@ -5,9 +5,8 @@ use std::time::Duration;
 
 use futures::future::LocalBoxFuture;
 use netsplit_checker::Value;
-use netsplit_runtime::net::Net;
 use netsplit_runtime::net::call::CallError;
-use netsplit_runtime::net::http;
+use netsplit_runtime::net::{Net, http};
 
 use crate::Op;
 #[doc(hidden)]

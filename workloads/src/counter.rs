@@ -7,8 +7,7 @@ use std::sync::Arc;
 
 use futures::FutureExt;
 use netsplit_checker::{Checker, Value};
-use netsplit_runtime::clients::shortener::LinkClient;
-use netsplit_runtime::clients::shortener::short_code;
+use netsplit_runtime::clients::shortener::{LinkClient, short_code};
 use netsplit_runtime::net::call::CallError;
 use netsplit_runtime::net::http::Client;
 use netsplit_runtime::system::Offer;

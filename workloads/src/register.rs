@@ -7,8 +7,7 @@ use std::sync::Arc;
 
 use futures::FutureExt;
 use netsplit_checker::{Value, models};
-use netsplit_runtime::clients::shortener::LinkClient;
-use netsplit_runtime::clients::shortener::WriteResult;
+use netsplit_runtime::clients::shortener::{LinkClient, WriteResult};
 use netsplit_runtime::net::call::CallError;
 use netsplit_runtime::net::http::Client;
 use netsplit_runtime::system::Offer;

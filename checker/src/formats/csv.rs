@@ -17,8 +17,7 @@ use super::native::{FIELDS, Fields, kind_name};
 use super::records::Record;
 use super::spreadsheet::RoundingDetector;
 use super::table::{self, Header};
-use super::{FormatError, ReadResult};
-use super::{columns, native, times};
+use super::{FormatError, ReadResult, columns, native, times};
 use crate::{Actor, Event, History, Value, escape};
 
 /// Reads a CSV file with netsplit's header or any other header.

@@ -11,12 +11,11 @@
 use std::collections::BTreeMap;
 
 use super::cursor::{Cursor, ParseError, ReadContext, decode_utf8, to_format_error};
-use super::edn_value;
 use super::fields::Fields;
 use super::input::{Input, cut_off_error};
 use super::native::parse_kind;
 use super::third_party::Importer;
-use super::{FormatError, ReadResult};
+use super::{FormatError, ReadResult, edn_value};
 use crate::{Kind, Value};
 
 /// The fields of a log line that describes an operation.

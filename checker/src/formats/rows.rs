@@ -5,14 +5,13 @@
 use super::columns::{self, Column, OutcomeColumn};
 use super::cursor::ReadContext;
 use super::fields::Fields;
-use super::names;
 use super::never_returned::is_end_of_time;
 use super::outcomes::ReportedOutcome;
 use super::responses::{self, ResponseKind};
 use super::result_words::{self, ResultWords};
 use super::steps::StepRow;
 use super::third_party::Importer;
-use super::write_results;
+use super::{names, write_results};
 use crate::excerpt::{describe_value, truncate_for_display};
 use crate::judge::inference::is_counter_update;
 use crate::{Kind, Value};

@@ -9,8 +9,7 @@ use super::records::Record;
 use super::rows::Row;
 use super::spreadsheet::RoundingDetector;
 use super::third_party::Importer;
-use super::{FormatError, ReadResult};
-use super::{edn_value, jsonl};
+use super::{FormatError, ReadResult, edn_value, jsonl};
 use crate::Value;
 use crate::excerpt::truncate_for_display;
 

@@ -18,8 +18,9 @@ use super::outcomes::{StatusCodeDetector, parse_bool};
 use super::result_words::{AmbiguousRead, ResultWords};
 use super::steps::{MergedTransaction, TransactionTable};
 use super::times::TimestampParser;
-use super::{FormatError, ReadResult};
-use super::{clients, columns, completions, conditions, names, native, never_returned, write_results};
+use super::{
+    FormatError, ReadResult, clients, columns, completions, conditions, names, native, never_returned, write_results,
+};
 use crate::excerpt::describe_value;
 use crate::{Actor, Event, History, Kind, Value};
 

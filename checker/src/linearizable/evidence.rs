@@ -14,8 +14,7 @@ use super::call::DecodedCalls;
 use super::general::{self, DeadEnd, SearchResult};
 use crate::Evidence;
 use crate::limits::{Budget, Limits};
-use crate::models::{Call, PENDING};
-use crate::models::{Calls, Model, Specification};
+use crate::models::{Call, Calls, Model, PENDING, Specification};
 
 /// The maximum number of searches in one minimization.
 const MAX_ATTEMPTS: usize = 2_000;

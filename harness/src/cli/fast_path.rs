@@ -8,8 +8,7 @@ use std::path::Path;
 use netsplit_checker::Verdict;
 use netsplit_checker::formats::{self, Format};
 use netsplit_checker::history::compact::HistorySize;
-use netsplit_checker::judge::compact;
-use netsplit_checker::judge::{self, Judgement};
+use netsplit_checker::judge::{self, Judgement, compact};
 use netsplit_checker::linearizable::Engine;
 use netsplit_checker::txn::Model;
 

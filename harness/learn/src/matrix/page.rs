@@ -16,8 +16,7 @@ use super::stored::to_table;
 pub use crate::compat::in_comparison_page::*;
 use crate::report::layout::{Page, TABLE_SCRIPT, render_inline_code};
 use netsplit_compare::side_by_side::Summary;
-use netsplit_report::table::Table;
-use netsplit_report::table::sortable;
+use netsplit_report::table::{Table, sortable};
 
 static STYLE: LazyLock<String> = LazyLock::new(|| [Summary::STYLE, include_str!("page.css")].concat());
 /// The script that dims the chart dots of filtered rows and highlights the dots of the row under the pointer.

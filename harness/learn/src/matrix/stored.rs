@@ -9,8 +9,7 @@ use super::row::{MatrixRow, Sighting};
 #[doc(hidden)]
 pub use crate::compat::in_comparison_stored::*;
 use crate::matrix::service_stats::{ServiceFigures, SuccessRate};
-use netsplit_compare::statistics::to_ms;
-use netsplit_compare::statistics::{Ratio, fraction, to_u64};
+use netsplit_compare::statistics::{Ratio, fraction, to_ms, to_u64};
 use netsplit_compare::wording::cell::format_number;
 use netsplit_report::table::{Row, Table, format_or_empty};
 

@@ -6,8 +6,7 @@ use netsplit_runtime::net::message_log::{Message, MessageEvent};
 use netsplit_runtime::net::message_text;
 
 use super::workloads::VALUE_BASE;
-use crate::recording::Recording;
-use crate::recording::format_timestamp;
+use crate::recording::{Recording, format_timestamp};
 
 /// The maximum message size that is recorded in full, in bytes. Longer messages are truncated.
 const MAX_RECORDED_BYTES: u32 = 400;

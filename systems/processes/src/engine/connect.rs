@@ -10,12 +10,11 @@ use nix::sys::socket::sockopt::SocketError;
 use nix::sys::socket::{AddressFamily, MsgFlags, SockFlag, SockType, UnixAddr, connect, getsockopt, send, socket};
 
 use crate::Error;
-use crate::engine::Engine;
-use crate::engine::arch;
 use crate::engine::connections::{ConnectionState, Sockets};
 use crate::engine::sockets::ports::SocketState;
 use crate::engine::tasks::{ResumeAction, Wait};
 use crate::engine::vfs::to_errno;
+use crate::engine::{Engine, arch};
 use crate::event::{End, Refusal};
 use crate::program::NodeId;
 

@@ -11,10 +11,9 @@ use nix::libc;
 use nix::unistd::Pid;
 use syscalls::Sysno as S;
 
-use crate::engine::Engine;
-use crate::engine::arch;
 use crate::engine::memory::Memory;
 use crate::engine::tasks::{ProcessId, ResumeAction, Thread, ThreadId, Wait};
+use crate::engine::{Engine, arch};
 
 /// Kernel-internal error codes for an interrupted call, which programs never see. The kernel restarts the call if the
 /// handler has `SA_RESTART` (`ERESTARTSYS`), if there is no handler (`ERESTARTNOHAND`), or always (`ERESTARTNOINTR`).

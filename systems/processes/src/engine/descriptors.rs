@@ -19,10 +19,9 @@ use nix::libc;
 use nix::unistd::{Pid, Whence, lseek};
 
 use crate::Error;
-use crate::engine::Engine;
-use crate::engine::arch;
 use crate::engine::calls::{Call, CallError};
 use crate::engine::sys::{self, CHANNEL_FD, ResumeMode};
+use crate::engine::{Engine, arch};
 
 /// Cached information about one of a program's file descriptors.
 #[derive(Clone, Debug)]

@@ -3,9 +3,8 @@
 use std::net::Ipv4Addr;
 
 use crate::Error;
-use crate::engine::Engine;
-use crate::engine::sys;
 use crate::engine::tasks::ProcessId;
+use crate::engine::{Engine, sys};
 use crate::program::NodeId;
 
 impl Engine {

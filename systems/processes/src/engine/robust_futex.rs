@@ -6,12 +6,11 @@
 use nix::errno::Errno;
 use nix::libc::{self, FUTEX_OWNER_DIED, FUTEX_TID_MASK, FUTEX_WAITERS};
 
-use crate::engine::Engine;
 use crate::engine::calls::{Action, Call, CallError};
 use crate::engine::futex::FutexLocation;
 use crate::engine::memory::Memory;
-use crate::engine::sys;
 use crate::engine::tasks::{ProcessId, ResumeAction, ThreadId, Wait};
+use crate::engine::{Engine, sys};
 
 /// The maximum number of robust list entries to visit. The kernel has the same limit.
 const ROBUST_LIST_LIMIT: usize = 2048;

@@ -12,15 +12,14 @@ use nix::sys::ptrace;
 use syscalls::Sysno as S;
 
 use crate::Error;
-use crate::engine::Engine;
 use crate::engine::arch::CLOCK_CODE_ADDRESS;
 use crate::engine::calls::{Action, Call, CallError};
 use crate::engine::delivery::{SignalStatus, signal_bit};
 use crate::engine::seccomp_filters::strictest_result;
 use crate::engine::siginfo::Siginfo;
 use crate::engine::start::poke;
-use crate::engine::sys;
 use crate::engine::tasks::Process;
+use crate::engine::{Engine, sys};
 
 /// The BPF opcode that returns a constant.
 const BPF_RETURN_CONSTANT: u16 = (libc::BPF_RET | libc::BPF_K) as u16;

@@ -9,13 +9,11 @@ use nix::unistd::Pid;
 use syscalls::Sysno as S;
 
 use crate::Error;
-use crate::engine::Engine;
-use crate::engine::arch;
 use crate::engine::calls::{Action, Call, CallError};
 use crate::engine::delivery::{SignalStatus, signal_bit};
 use crate::engine::siginfo::Siginfo;
-use crate::engine::sys;
 use crate::engine::tasks::{ExitAction, Process, ProcessId, ThreadId, Wait};
+use crate::engine::{Engine, arch, sys};
 
 impl Engine {
     pub(crate) fn handle_signal(&mut self, call: &Call) -> Result<Action, CallError> {

@@ -18,17 +18,16 @@ use seccompiler::{
 };
 
 use crate::Error;
-use crate::engine::Engine;
 use crate::engine::arch::{self, CLOCK_CODE_ADDRESS, CLOCK_PAGE_ADDRESS, SYSCALL_INSTRUCTION};
 use crate::engine::direct_calls::stub_filter_prefix;
 use crate::engine::dispatch::PASSTHROUGH_SYSCALLS;
 use crate::engine::memory::Memory;
-use crate::engine::portable;
 use crate::engine::stdio::StdioPipes;
 use crate::engine::sys::{
     self, CLOCK_PAGE_FD, ExecImage, Exit, ResumeMode, SpawnConfig, StopReason, UNTRACED_EXIT_FLAG,
 };
 use crate::engine::tasks::{Process, ProcessId, Thread, ThreadId};
+use crate::engine::{Engine, portable};
 use crate::program::{NodeId, Program};
 
 impl Engine {

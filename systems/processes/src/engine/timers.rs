@@ -8,15 +8,14 @@ use nix::errno::Errno;
 use nix::libc;
 use syscalls::Sysno as S;
 
-use crate::engine::Engine;
 use crate::engine::calls::{Action, Call, CallError};
 use crate::engine::clock::is_wall_clock;
 use crate::engine::event_files::{EventFile, drain_eventfd};
 use crate::engine::memory::Memory;
 use crate::engine::siginfo::Siginfo;
-use crate::engine::sys;
 use crate::engine::tasks::ProcessId;
 use crate::engine::time::TIMER_SLACK;
+use crate::engine::{Engine, sys};
 use crate::program::NodeId;
 
 /// The timer IDs reserved for `setitimer`: -1 for real time (shared with `alarm`), and -2 and -3 for CPU time. POSIX

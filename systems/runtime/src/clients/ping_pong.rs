@@ -7,8 +7,7 @@ use hyper::Method;
 use serde::de::DeserializeOwned;
 
 use crate::net::call::CallError;
-use crate::net::http;
-use crate::net::json;
+use crate::net::{http, json};
 
 /// A client for the ping-pong API that wraps an HTTP client.
 #[derive(Debug)]

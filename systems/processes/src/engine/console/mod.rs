@@ -18,11 +18,10 @@ use nix::poll::PollFlags;
 use nix::sys::stat::fstat;
 
 use crate::Error;
-use crate::engine::Engine;
 use crate::engine::calls::{Action, Call, CallError};
 use crate::engine::descriptors::DescriptorKind;
-use crate::engine::sys;
 use crate::engine::tasks::{ProcessId, Thread, Wait, WatchedFd};
+use crate::engine::{Engine, sys};
 use crate::exec::ConsoleState;
 use crate::program::{NodeId, Program};
 use streams::{FileId, Streams};

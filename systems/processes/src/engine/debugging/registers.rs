@@ -5,11 +5,10 @@ use nix::libc;
 use nix::unistd::Pid;
 
 use super::image::word_at;
-use crate::engine::Engine;
 use crate::engine::arch::{CLOCK_CODE, CLOCK_CODE_ADDRESS};
 use crate::engine::memory::Memory;
-use crate::engine::sys;
 use crate::engine::tasks::{ProcessId, Thread};
+use crate::engine::{Engine, sys};
 
 /// The sizes of `user_regs_struct` and `user_fpregs_struct`.
 const GENERAL_BYTES: usize = 216;

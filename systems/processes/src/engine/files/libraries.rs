@@ -3,11 +3,10 @@
 //! The library gets random numbers from CPU instructions that the engine cannot intercept. Programs load a patched copy
 //! that does not detect those instructions, and so falls back to the kernel.
 
-use std::fs;
-use std::io;
 use std::ops::Range;
 use std::os::unix::fs::MetadataExt;
 use std::path::{Path, PathBuf};
+use std::{fs, io};
 
 use nix::sys::statvfs::{FsFlags, statvfs};
 

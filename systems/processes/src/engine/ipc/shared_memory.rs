@@ -8,10 +8,9 @@ use nix::errno::Errno;
 use nix::libc;
 use syscalls::Sysno as S;
 
-use crate::engine::Engine;
 use crate::engine::calls::{Action, Call, CallError};
-use crate::engine::sys;
 use crate::engine::tasks::ExitAction;
+use crate::engine::{Engine, sys};
 
 /// The mode bit (`SHM_DEST`) of a segment that is destroyed after its last detach.
 const SHM_DEST: u32 = 0o1000;

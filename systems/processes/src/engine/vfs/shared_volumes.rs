@@ -3,10 +3,9 @@
 //! All volumes are below one mount point, whose private layer is the same for every node that uses a volume. That layer
 //! is not part of any node's disk, so storage faults do not affect it.
 
-use std::fs;
-use std::io;
 use std::os::unix::fs::{MetadataExt, symlink};
 use std::path::{Component, Path, PathBuf};
+use std::{fs, io};
 
 use nix::errno::Errno;
 

@@ -6,12 +6,11 @@ use std::fs;
 use super::connection::{MAX_PACKET_BYTES, from_hex, parse_numbers, to_hex};
 use super::watchpoints::{self, Watchpoint};
 use super::{Stop, Target};
-use crate::engine::Engine;
 use crate::engine::debugging::image::{self, LinkMap};
 use crate::engine::debugging::registers::RegisterFile;
 use crate::engine::memory::Memory;
-use crate::engine::sys;
 use crate::engine::tasks::Thread;
+use crate::engine::{Engine, sys};
 
 const FEATURES: &str = "QStartNoAckMode+;swbreak+;exec-events+;vContSupported+;qXfer:features:read+;qXfer:auxv:read+;\
                         qXfer:threads:read+;qXfer:libraries-svr4:read+;qXfer:siginfo:read+";
