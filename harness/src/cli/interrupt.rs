@@ -7,7 +7,7 @@ use std::io;
 use std::ops::Range;
 use std::sync::atomic::{AtomicBool, Ordering};
 
-use netsplit_campaign::jobs::Jobs;
+use netsplit_campaign::jobs::{Jobs, JobsError};
 #[cfg(unix)]
 use tokio::signal::unix::{SignalKind, signal};
 
@@ -112,7 +112,13 @@ pub(super) fn skipped_seeds_error(skipped_seeds: &Range<u64>) -> CliError {
     ))
 }
 
-/// Returns the error for an interrupted command that writes its output only after all runs finish.
-pub(super) fn nothing_written_error(completed_runs: u64, total_runs: u64) -> CliError {
-    CliError::interrupted(format!("interrupted after {completed_runs} of {total_runs} runs; nothing was written"))
+/// Returns the error of a command that writes its output only after all runs finish. `convert` converts the error of a
+/// run that failed.
+pub(super) fn jobs_error<E>(error: JobsError<E>, convert: fn(E) -> CliError) -> CliError {
+    match error {
+        JobsError::Stopped { done, all } => {
+            CliError::interrupted(format!("interrupted after {done} of {all} runs; nothing was written"))
+        }
+        JobsError::Failed(error) => convert(error),
+    }
 }

@@ -10,7 +10,6 @@ use std::path::{Path, PathBuf};
 use std::time::Duration;
 
 use clap::Args;
-use netsplit_campaign::jobs::JobsError;
 use netsplit_campaign::specification::cell::RunSize;
 use netsplit_core::config::ProgramCluster;
 use netsplit_core::output_dir;
@@ -351,10 +350,7 @@ fn generate_pages(
     let rows = stored::parse_rows(csv_table);
     let designs =
         with_bar(arguments.jobs.count(), |jobs, _| Designs::measure_from(arguments.seeds().start, &rows, scope, jobs));
-    let designs = designs.map_err(|error| match error {
-        JobsError::Stopped { done, all } => interrupt::nothing_written_error(done, all),
-        JobsError::Failed(error) => CliError::internal(error),
-    })?;
+    let designs = designs.map_err(|error| interrupt::jobs_error(error, CliError::internal))?;
     let servers_table = check::read_optional_table(out_dir, of_servers::TABLE_FILE)?;
     let has_analyses = out_dir.join(page::ANALYSES_PATH).is_file();
     let mut pages = vec![

@@ -251,10 +251,7 @@ impl From<SweepError> for CliError {
 
 impl From<JobsError<SweepError>> for CliError {
     fn from(jobs_error: JobsError<SweepError>) -> CliError {
-        match jobs_error {
-            JobsError::Stopped { done, all } => interrupt::nothing_written_error(done, all),
-            JobsError::Failed(error) => error.into(),
-        }
+        interrupt::jobs_error(jobs_error, CliError::from)
     }
 }
 

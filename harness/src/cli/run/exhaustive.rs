@@ -1,6 +1,5 @@
 //! `netsplit run --exhaustive`: tries every placement of one fault, and reports a run that fails.
 
-use netsplit_campaign::jobs::JobsError;
 use netsplit_core::exhaustive::placements::{FAMILIES, supported_families};
 use netsplit_core::exhaustive::{self, Attempt, Search, SearchError};
 use netsplit_core::judge::Overall;
@@ -39,10 +38,7 @@ impl Batch<'_> {
 
         let runs =
             with_bar(self.jobs.count(), |jobs, _| jobs.try_map(&search.attempts(), |attempt| run(&search, *attempt)));
-        let runs = runs.map_err(|error| match error {
-            JobsError::Stopped { done, all } => interrupt::nothing_written_error(done, all),
-            JobsError::Failed(error) => to_cli_error(error),
-        })?;
+        let runs = runs.map_err(|error| interrupt::jobs_error(error, to_cli_error))?;
 
         // `max_by_key` returns the last maximum, and the first run is the simplest.
         let severity = |run: &&AttemptResult<'_>| (run.assessment.porcupine.disagreed, run.verdict);
