@@ -33,8 +33,6 @@ pub struct Options {
 #[derive(Clone, Debug, Default)]
 #[non_exhaustive]
 pub struct Project {
-    /// The directory of the first Compose file.
-    pub directory: PathBuf,
     /// The active services, keyed by name.
     pub services: BTreeMap<String, Service>,
     /// The services that are skipped or that belong to no active profile.
@@ -80,12 +78,7 @@ impl Project {
                 Location::of_file(first_file).diagnostic("the file has no services; add the key `services`")
             })?;
         other_secrets.extend(secret_files(&document, &mut session)?);
-        let mut project = Project {
-            directory: directory.to_owned(),
-            external_values: secret_values(&document)?,
-            other_secrets,
-            ..Project::default()
-        };
+        let mut project = Project { external_values: secret_values(&document)?, other_secrets, ..Project::default() };
         project.read_services(&document, &profiles, &options.skipped_services, &mut session)?;
         project.check_dependencies(&options.skipped_services)?;
         project.resolve_references()?;
