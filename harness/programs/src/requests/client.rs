@@ -63,6 +63,11 @@ impl HttpResponse {
     pub(crate) fn header(&self, name: &str) -> Option<&str> {
         self.headers.get(name)?.to_str().ok()
     }
+
+    /// Returns the `Location` header if the response is a redirect.
+    pub(crate) fn redirect_location(&self) -> Option<&str> {
+        self.header("location").filter(|_| (300..400).contains(&self.status))
+    }
 }
 
 /// The cookies and the values that `[setup]`, `[client_setup]` and `[values]` provide to a request.

@@ -34,7 +34,7 @@ fn classify_status(response: &HttpResponse, interpreter: &ResponseInterpreter<'_
 
 /// Returns the target of `response` if it is a redirect.
 pub(crate) fn redirect_target(response: &HttpResponse) -> Option<RedirectTarget> {
-    response.header("location").filter(|_| (300..400).contains(&response.status)).map(RedirectTarget::parse)
+    response.redirect_location().map(RedirectTarget::parse)
 }
 
 /// Decides the outcome of a request from its response.

@@ -299,7 +299,7 @@ impl LinkClient {
             && let Some(response) = attempt.http_response()
         {
             let captured_url = result.as_ref().ok().and_then(|values| values.get(URL)).map(to_plain_text);
-            let target = captured_url.as_deref().or(redirect_location(response)).and_then(find_target);
+            let target = captured_url.as_deref().or(response.redirect_location()).and_then(find_target);
             if let Some(target) = target.filter(|target| self.state.links.sent_targets.borrow().contains(target)) {
                 return Ok(Some(target.as_str().into()));
             }
@@ -316,7 +316,7 @@ impl LinkClient {
 
     fn shows_missing_link(&self, response: &HttpResponse, is_listed: bool) -> bool {
         let listing = (ResponseClass::None, &self.config.none.texts[..], &self.config.none.statuses[..]);
-        let texts = [redirect_location(response).unwrap_or_default(), &response.text()];
+        let texts = [response.redirect_location().unwrap_or_default(), &response.text()];
         find_listed(&[listing], Some(response.status), &texts).is_some()
             || !is_listed && MISSING_STATUSES.contains(&response.status.into())
     }
@@ -393,14 +393,10 @@ impl LinkClient {
     fn describe_with(&self, key: &str, advice: &str) -> String {
         let record = &self.actions.record;
         let response = self.actions.last_attempt.as_ref().and_then(Attempt::http_response);
-        let response = match response.and_then(redirect_location) {
+        let response = match response.and_then(HttpResponse::redirect_location) {
             Some(location) => format!("a redirect to {}", excerpt(location)),
             None => record.display_response().unwrap_or_default(),
         };
         format!("`links.{key}`: {} -> {response}. {advice}", record.display_request())
     }
-}
-
-fn redirect_location(response: &HttpResponse) -> Option<&str> {
-    response.header("location").filter(|_| (300..400).contains(&response.status))
 }
