@@ -50,7 +50,7 @@ impl Budget {
     }
 
     /// Returns the remaining time.
-    pub(crate) fn time_left(&self) -> Duration {
+    fn time_left(&self) -> Duration {
         self.limits.time.saturating_sub(self.start_time.elapsed())
     }
 

@@ -249,7 +249,7 @@ fn json_number_is_integer(token: &str) -> Option<bool> {
 }
 
 /// Parses the string at the cursor.
-pub(super) fn parse_string<'t>(cursor: &mut Cursor<'t, '_>) -> Result<Cow<'t, str>, ParseError> {
+fn parse_string<'t>(cursor: &mut Cursor<'t, '_>) -> Result<Cow<'t, str>, ParseError> {
     if cursor.peek() != Some(b'"') {
         return cursor.fail(format!("expected `\"`, found {}", cursor.describe_next()));
     }

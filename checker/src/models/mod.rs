@@ -244,7 +244,7 @@ impl Undecodable {
         }
     }
 
-    pub(crate) fn wrong_shape(operation: &Operation<'_>, value: &Value, expected: &'static str) -> Undecodable {
+    fn wrong_shape(operation: &Operation<'_>, value: &Value, expected: &'static str) -> Undecodable {
         let index = operation.index();
         Undecodable::Shape { index, f: operation.f().escape_debug().to_string(), value: value.to_string(), expected }
     }

@@ -230,7 +230,7 @@ impl Access<'_> {
 
     /// Returns whether the observed and written values fully describe the access. That is not true of a delete, or of a
     /// create that may have found its own value. Both constrain the previous value without identifying it.
-    pub(crate) fn is_fully_described_by_values(&self) -> bool {
+    fn is_fully_described_by_values(&self) -> bool {
         match (&self.op, &self.ret) {
             (_, Some(RegisterRet::Refused(_))) => true,
             (RegisterOp::Create(_), _) => self.found_empty,

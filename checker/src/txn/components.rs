@@ -170,7 +170,7 @@ pub(crate) struct PartiallyOrderedSubhistory {
 
 impl PartiallyOrderedSubhistory {
     /// Returns the number of possible version orders, or `None` if there are too many to try.
-    pub(crate) fn order_count(&self) -> Option<usize> {
+    fn order_count(&self) -> Option<usize> {
         let txn_count = self.subhistory.reads.len();
         let steps_per_order = (txn_count * txn_count * txn_count.div_ceil(64)).max(1);
         let order_count = self.unordered_writers.iter().try_fold(1_usize, |order_count, (_, writers)| {

@@ -217,7 +217,7 @@ impl CycleSearch<'_> {
 }
 
 /// Returns the anomaly that `cycle` represents, if any.
-pub(crate) fn classify_cycle(cycle: &[Dependency]) -> Option<Anomaly> {
+fn classify_cycle(cycle: &[Dependency]) -> Option<Anomaly> {
     let has_kind = |kind| cycle.iter().any(|step| step.kind == kind);
     let scope = match (has_kind(REALTIME), has_kind(PROCESS)) {
         (true, _) => Scope::Realtime,

@@ -42,7 +42,7 @@ impl GraphBuilder {
     }
 
     /// Adds an auxiliary node and returns its number.
-    pub(crate) fn add_auxiliary_node(&mut self) -> u32 {
+    fn add_auxiliary_node(&mut self) -> u32 {
         self.node_count += 1;
         self.node_count - 1
     }
@@ -183,7 +183,7 @@ impl Graph {
     }
 
     /// Returns the number of states in the traversal `traversal`.
-    pub(crate) fn state_count(&self, traversal: Traversal) -> usize {
+    fn state_count(&self, traversal: Traversal) -> usize {
         self.node_count() * if traversal.no_adjacent_rw { 2 } else { 1 }
     }
 

@@ -247,12 +247,7 @@ fn external_reads(txns: &Txns, writes: &Writes, txn: u32) -> Result<Vec<Read>, B
 }
 
 /// Builds the evidence for a violation of `level`.
-pub(crate) fn violation_evidence(
-    level: Model,
-    summary: String,
-    operations: Vec<u64>,
-    mut steps: Vec<String>,
-) -> Evidence {
+fn violation_evidence(level: Model, summary: String, operations: Vec<u64>, mut steps: Vec<String>) -> Evidence {
     if steps.is_empty() {
         steps.push(summary.clone());
     }

@@ -321,7 +321,7 @@ impl PlanSource {
     }
 
     /// Returns whether the number of nodes depends on the seed.
-    pub(super) fn has_varied_nodes(&self) -> bool {
+    fn has_varied_nodes(&self) -> bool {
         self.given.nemesis.is_none()
             && self.given.nodes.is_none()
             && default_mix::example_nodes(&self.registry, self.system.name, 0).is_some()

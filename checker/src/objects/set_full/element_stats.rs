@@ -63,7 +63,7 @@ impl ElementStats {
 
     /// Records that the read with this rank returned the element. Ranks must ascend, and all adds must already be
     /// recorded.
-    pub(super) fn record_present(&mut self, rank: u32, read: Span) {
+    fn record_present(&mut self, rank: u32, read: Span) {
         if self.last_present_rank == rank {
             self.first_duplicate_rank = self.first_duplicate_rank.min(rank);
             return;

@@ -63,7 +63,7 @@ pub(super) enum HostFault {
 }
 
 impl HostFault {
-    pub(super) const ALL: [HostFault; 4] = [HostFault::Crash, HostFault::PowerOff, HostFault::Slow, HostFault::Skew];
+    const ALL: [HostFault; 4] = [HostFault::Crash, HostFault::PowerOff, HostFault::Slow, HostFault::Skew];
 
     pub(super) fn name(self) -> &'static str {
         match self {
@@ -74,7 +74,7 @@ impl HostFault {
         }
     }
 
-    pub(super) fn stops_host(self) -> bool {
+    fn stops_host(self) -> bool {
         matches!(self, HostFault::Crash | HostFault::PowerOff)
     }
 }

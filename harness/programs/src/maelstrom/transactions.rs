@@ -41,7 +41,7 @@ impl KeyPool {
         rng.random_range(0..count).min(rng.random_range(0..count))
     }
 
-    pub(super) fn pick_read_key(&self, rng: &mut ChaCha8Rng) -> usize {
+    fn pick_read_key(&self, rng: &mut ChaCha8Rng) -> usize {
         self.active_keys[self.random_index(rng)].0
     }
 

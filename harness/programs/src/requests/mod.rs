@@ -196,7 +196,7 @@ impl MessageTemplate {
 }
 
 /// Rejects the keys that have no meaning for the kind of request that `request_key` selects, such as `post` or `run`.
-pub(crate) fn reject_unused_keys(keys: &RequestKeys, request_key: &str) -> Result<(), KeyError> {
+fn reject_unused_keys(keys: &RequestKeys, request_key: &str) -> Result<(), KeyError> {
     let (is_database, is_request) = (["sql", "redis"].contains(&request_key), keys.has_request());
     let is_http = is_request && !is_database;
     let optional_keys = [

@@ -130,7 +130,7 @@ impl HttpResponse {
 
     /// Returns the target of a redirect that only corrects the URL, if the request never arrived there. The client
     /// cannot follow a redirect to HTTPS, and it turns a redirected `POST` into a `GET`.
-    pub(crate) fn find_missed_url(&self) -> Option<Url> {
+    fn find_missed_url(&self) -> Option<Url> {
         self.chain().find_map(|response| {
             let (url, location) = (response.url()?, response.location()?);
             let needs_https =

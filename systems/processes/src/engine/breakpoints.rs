@@ -52,7 +52,7 @@ impl Engine {
 
     /// Returns whether the thread was trapped by a breakpoint. The address alone is not enough, because single-stepping
     /// a jump can also stop just after a breakpoint.
-    pub(crate) fn is_after_breakpoint(&self, thread_id: ThreadId, registers: &Registers) -> bool {
+    fn is_after_breakpoint(&self, thread_id: ThreadId, registers: &Registers) -> bool {
         let Thread { process, tid, .. } = self.tasks.threads[&thread_id];
         self.breakpoints.contains_key(&(self.tasks.memory_owner(process), registers.rip.wrapping_sub(1)))
             && ptrace::getsiginfo(tid).is_ok_and(|signal| signal.si_code == libc::SI_KERNEL)

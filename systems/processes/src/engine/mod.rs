@@ -334,13 +334,13 @@ impl Engine {
     }
 
     /// Returns the error for a process that has exceeded a resource limit.
-    pub(crate) fn limit_error(&self, process: ProcessId, description: String) -> Error {
+    fn limit_error(&self, process: ProcessId, description: String) -> Error {
         let (node, program) = self.node_and_program_names(process);
         Error::Excess { node, program, excess: description }
     }
 
     /// Returns an error if a node has exceeded its thread limit.
-    pub(crate) fn check_threads(&self, node: NodeId, process: ProcessId) -> Result<(), Error> {
+    fn check_threads(&self, node: NodeId, process: ProcessId) -> Result<(), Error> {
         let max_threads = self.limits.threads;
         if self.tasks.node_threads(node).count() > max_threads {
             return Err(self.limit_error(process, format!("has more than {max_threads} threads")));
@@ -349,7 +349,7 @@ impl Engine {
     }
 
     /// Returns an error if the watchdog has killed a program.
-    pub(crate) fn check_watchdog(&self) -> Result<(), Error> {
+    fn check_watchdog(&self) -> Result<(), Error> {
         match self.watchdog.take_violation() {
             None => Ok(()),
             Some((offender, excess)) => {
@@ -360,7 +360,7 @@ impl Engine {
     }
 
     /// Returns the error for a program that died during an injected system call.
-    pub(crate) fn died_in_call_error(&self) -> CallError {
+    fn died_in_call_error(&self) -> CallError {
         match self.check_watchdog() {
             Err(error) => error.into(),
             Ok(()) => nix::errno::Errno::ESRCH.into(),

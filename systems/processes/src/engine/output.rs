@@ -13,7 +13,7 @@ use crate::engine::vfs::ResolvedPath;
 use crate::program::NodeId;
 
 /// The log's file name in the node's directory.
-pub(crate) const LOG_FILE_NAME: &str = "log";
+const LOG_FILE_NAME: &str = "log";
 
 /// The log's path as programs would see it.
 pub(crate) const VISIBLE_LOG_PATH: &str = "/node/log";

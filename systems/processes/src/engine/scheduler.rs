@@ -101,7 +101,7 @@ impl Engine {
     }
 
     /// Removes a thread from all wait queues and returns the wait that it was blocked on.
-    pub(crate) fn clear_wait(&mut self, id: ThreadId) -> Option<Wait> {
+    fn clear_wait(&mut self, id: ThreadId) -> Option<Wait> {
         let thread = self.thread(id);
         (thread.wait_sigmask, thread.awaited_signals, thread.wall_deadline) = (None, 0, None);
         thread.spin_inputs.clear();

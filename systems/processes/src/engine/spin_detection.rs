@@ -46,7 +46,7 @@ const CONFIRMATION_ITERATIONS: usize = 16;
 const REPEATED_PREEMPTION_INTERVAL: Duration = Duration::from_secs(1);
 
 /// The unsupported feature that is reported at a node's first preemption.
-pub(crate) const PREEMPTION_FEATURE: &str =
+const PREEMPTION_FEATURE: &str =
     "deterministic preemption of a long computation without system calls (this run may not replay)";
 
 /// The search for a loop covers at most this many times [`MAX_LOOP_INSTRUCTIONS`] instructions.

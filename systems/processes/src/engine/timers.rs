@@ -20,7 +20,7 @@ use crate::program::NodeId;
 
 /// The timer IDs reserved for `setitimer`: -1 for real time (shared with `alarm`), and -2 and -3 for CPU time. POSIX
 /// timer IDs start at 0.
-pub(crate) const ITIMER_IDS: std::ops::Range<i32> = -3..0;
+const ITIMER_IDS: std::ops::Range<i32> = -3..0;
 const ITIMER_REAL_ID: i32 = -1;
 
 /// The timer ID of a timerfd is this base plus its descriptor number.

@@ -17,7 +17,7 @@ const MAX_RECORDS: usize = 1_000_000;
 pub struct MessageId(NonZeroU32);
 
 impl MessageId {
-    pub(super) fn from_position(position: usize) -> MessageId {
+    fn from_position(position: usize) -> MessageId {
         let position = u32::try_from(position).expect("the messages are limited");
         MessageId(NonZeroU32::MIN.saturating_add(position))
     }

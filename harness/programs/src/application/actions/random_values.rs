@@ -116,7 +116,7 @@ pub(super) fn select<T>(items: &[T], random_number: u64) -> &T {
 }
 
 /// Generates a version 4 UUID (RFC 9562, section 5.4).
-pub(super) fn generate_uuid(rng: &mut ChaCha8Rng) -> String {
+fn generate_uuid(rng: &mut ChaCha8Rng) -> String {
     let bits = rng.random::<u128>() & !(0xF << 76 | 0b11 << 62) | 4 << 76 | 0b10 << 62;
     let hex = format!("{bits:032x}");
     [&hex[..8], &hex[8..12], &hex[12..16], &hex[16..20], &hex[20..]].join("-")

@@ -6,7 +6,7 @@ use crate::requests::integer_range::IntegerRange;
 use crate::requests::values::to_plain_text;
 
 /// The maximum number of keys of one check.
-pub(super) const MAX_KEYS: usize = 1000;
+const MAX_KEYS: usize = 1000;
 
 /// Expands an inclusive range such as `1..3`, or text that contains one, such as `sku-{1..3}`.
 pub(super) fn expand_range(text: &str) -> Result<Vec<Json>, String> {

@@ -73,7 +73,7 @@ impl Socket {
     }
 
     /// Returns whether the socket's bound address matches the destination `destination`.
-    pub(crate) fn matches_destination(&self, destination: SocketAddr) -> bool {
+    fn matches_destination(&self, destination: SocketAddr) -> bool {
         self.bound_address().is_some_and(|address| {
             address.port() == destination.port() && self.receives_traffic_for(address.ip(), destination.ip())
         })

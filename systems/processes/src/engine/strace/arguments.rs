@@ -14,7 +14,7 @@ use super::structures;
 use crate::engine::memory::Memory;
 
 /// The number of bytes that are printed of a buffer.
-pub(super) const MAX_BUFFER_BYTES: u64 = 256;
+const MAX_BUFFER_BYTES: u64 = 256;
 
 /// A system call that a thread has entered.
 #[derive(Clone, Copy, Debug)]

@@ -10,7 +10,7 @@ use nix::unistd::Pid;
 use crate::engine::tasks::Thread;
 
 /// The number of address registers.
-pub(super) const MAX_WATCHPOINTS: usize = 4;
+const MAX_WATCHPOINTS: usize = 4;
 
 const STATUS_REGISTER: usize = 6;
 const CONTROL_REGISTER: usize = 7;
