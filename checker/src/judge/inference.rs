@@ -139,6 +139,7 @@ fn replace_aliases<'h>(operations: &[&str], history: &'h History) -> Cow<'h, His
 }
 
 /// A summary of a history's operations and value shapes, used to infer its model.
+#[derive(Default)]
 #[expect(clippy::struct_excessive_bools, reason = "each flag records an independent property of the reads")]
 struct HistoryProfile<'h> {
     op_names: Vec<&'h str>,
@@ -167,15 +168,7 @@ const TXN_SAMPLE_SIZE: usize = 1000;
 
 impl<'h> HistoryProfile<'h> {
     fn from_history(history: &'h History) -> HistoryProfile<'h> {
-        let mut profile = HistoryProfile {
-            op_names: Vec::new(),
-            step_names: BTreeSet::new(),
-            has_list_read: false,
-            has_map_read: false,
-            has_int_read: false,
-            has_list_argument: false,
-            only_returns_ints: true,
-        };
+        let mut profile = HistoryProfile { only_returns_ints: true, ..HistoryProfile::default() };
         let mut sampled_txns = 0;
         let has_tuples = tuples::has_keyed_reads(history) || tuples::counts_by_key(history);
         for event in history.client_events() {

@@ -15,7 +15,7 @@ use crate::engine::sockets::inbox::Message;
 use crate::engine::sockets::options::SocketOptions;
 
 /// The locations of a message's data buffers and peer address in the program's memory.
-#[derive(Debug)]
+#[derive(Debug, Default)]
 pub(crate) struct MessageBuffers {
     /// The address and length of each buffer.
     iovecs: Vec<(u64, usize)>,
@@ -73,14 +73,7 @@ impl MessageBuffers {
     }
 
     fn without_address(iovecs: Vec<(u64, usize)>) -> MessageBuffers {
-        MessageBuffers {
-            iovecs,
-            peer_address_ptr: 0,
-            peer_address_len: 0,
-            peer_address_len_ptr: 0,
-            msghdr_address: None,
-            has_control: false,
-        }
+        MessageBuffers { iovecs, ..MessageBuffers::default() }
     }
 
     /// Reads the buffer locations from the `msghdr` at address `msghdr_ptr`.
