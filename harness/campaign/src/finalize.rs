@@ -178,7 +178,14 @@ impl Finalizer<'_> {
         let other_checkout = self.code.source_difference(&Code::from_git(spec));
         let repairs = tempfile::tempdir().map_err(|error| CampaignError::Files(std::env::temp_dir(), error))?;
         if other_checkout.is_none() {
-            let shrinker = FindingShrinker { dir: repairs.path(), shard_dirs: &[], parallelism: 1, ..shrinker };
+            let earlier_spec = baseline.with_earlier_size(spec);
+            let shrinker = FindingShrinker {
+                spec: &earlier_spec,
+                dir: repairs.path(),
+                shard_dirs: &[],
+                parallelism: 1,
+                ..shrinker
+            };
             baseline.repair(spec, repairs.path(), |run, batch_size| {
                 shrinker.load_or_shrink(run, "findings", batch_size).ok().filter(|finding| finding.shrunk.is_some())
             });

@@ -14,6 +14,7 @@ use super::worker::WORKER_SUBCOMMAND;
 use crate::capsule;
 use crate::config::ProgramCluster;
 use crate::counterexamples;
+use crate::judge::signature::Signature;
 use crate::pipeline::Trial;
 use crate::plan::case::Case;
 use crate::registry::Registry;
@@ -146,6 +147,13 @@ fn shrink_run(request: &ShrinkRequest, registry: &Registry) -> Result<ShrinkSumm
     let case = generate_case(&request.draw, registry)?;
     let fault_free_case = if request.without_faults { record::without_faults(&case) } else { None };
     let trial = Trial::run(fault_free_case.unwrap_or(case)).map_err(|error| error.to_string())?;
+    // A recording of a passing run would make the finding look fixed.
+    let Signature { checker, anomaly, .. } = &request.signature;
+    let has_failed = trial.signatures().iter().any(|own| (&own.checker, &own.anomaly) == (checker, anomaly));
+    if !has_failed && !trial.case.is_nondeterministic() {
+        return Err("the run did not fail again".to_owned());
+    }
+
     let original_size = Size::from_plan(&trial.case);
     let start_time = now();
     let heartbeat_and_check_timeout = || {

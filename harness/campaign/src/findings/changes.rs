@@ -218,6 +218,11 @@ impl EarlierCampaign {
         self.dirs.insert(0, dir.to_owned());
     }
 
+    /// Returns `spec` with this campaign's run size, so that an earlier seed generates the same run.
+    pub(crate) fn with_earlier_size(&self, spec: &Spec) -> Spec {
+        Spec { size: self.spec.as_ref().unwrap_or(spec).size, ..spec.clone() }
+    }
+
     /// Returns whether a campaign has the same runs as this one.
     pub(crate) fn is_repeated_by(&self, spec: &Spec, code: &Code) -> bool {
         let identity = |spec: &Spec| (spec.netsplit.clone(), spec.cluster.as_ref().map(|cluster| cluster.date.clone()));
