@@ -277,19 +277,19 @@ fn the_majority_of_etcd_is_fully_available_if_it_has_the_leader() {
 #[test]
 fn each_report_describes_its_own_anomaly_and_a_cause_that_fits_it() {
     let (dir, _) = compare("crdt raft-no-fsync tables --nemeses clock-step --seeds 1 --nodes 3");
-    // The steps of a cause are indented below its first line.
-    let line = |name: &str, start: &str| {
+    let has_line = |name: &str, start: &str, expected: &str| {
         let report = std::fs::read_to_string(dir.path().join(name).join("report.md")).unwrap();
-        report.replace("\n  ", " ").lines().find(|line| line.starts_with(start)).unwrap().to_owned()
+        assert!(report.lines().any(|line| line.starts_with(start) && line.contains(expected)), "{name}: {report}");
     };
     for (name, start, expected) in [
-        ("crdt-lost", "- **Cause**", "but kept"),
-        ("tables-lost", "- **Cause**", "replaced its tables with those of"),
-        ("tables-double-claim", "- **Cause**", "found no value"),
+        ("crdt-lost", "- **Cause**", "lost to the older write"),
+        ("crdt-lost", " ", "but kept"),
+        ("tables-lost", " ", "replaced its tables with those of"),
+        ("tables-double-claim", "- **Cause**", "which lacked it"),
         ("raft-no-fsync-committed-entry-removed", "# ", "removed a committed entry"),
         ("raft-no-fsync-two-entries-at-one-index", "# ", "two different entries"),
     ] {
-        assert!(line(name, start).contains(expected), "{name}: {}", line(name, start));
+        has_line(name, start, expected);
     }
 }
 

@@ -39,9 +39,43 @@ fn a_replica_receives_a_write_before_it_replaces_it_at_the_same_instant() {
     let arguments = "run crdt:gossip=100ms --workload crowd --nemesis clock-step --nodes 2 --duration 6s --model durable \
                      --seed 61 --no-shrink";
     let report = stored_report(1, &arguments.split(' ').collect::<Vec<_>>(), "results/runs/latest");
-    let (_, summary) = report.split_once("**Cause**").expect(&report);
-    let (cause, _) = summary.split_once("\n- ").expect(summary);
+    let (_, summary) = report.split_once("**Cause**, in order:").expect(&report);
+    let (cause, _) = summary.split_once("\n## ").expect(summary);
     assert!(cause.find("for &#35;170").expect(cause) < cause.find("for &#35;171").expect(cause), "{cause}");
+}
+
+#[test]
+fn a_cause_blames_the_operation_and_the_delay_that_mattered() {
+    for (arguments, expected) in [
+        (
+            "quorum:r=1:w=1 --model linearizable --workload crowd --nemesis slow-disk --seed 7730 --duration 5s",
+            "and its disk was slow",
+        ),
+        (
+            "crdt --model linearizable --workload lifecycle --nemesis crash --seed 7720 --duration 5s",
+            "delete #2 consulted",
+        ),
+        ("crdt-resurrects --workload lifecycle --seed 7170 --duration 10s", "Cause Delete #"),
+    ] {
+        let output = failure_output(arguments);
+        assert!(output.contains(expected), "{output}");
+    }
+}
+
+#[test]
+fn a_gossip_is_labeled_with_the_value_that_its_receiver_lacked() {
+    let dir = tempfile::tempdir().unwrap();
+    let arguments = "run crdt --model linearizable --workload claim --nemesis none --seed 7700 --duration 5s --out o";
+    run_expecting_exit(1, netsplit().args(arguments.split(' ')).current_dir(&dir));
+    let figure = fs::read_to_string(dir.path().join("o/crdt-claim-none-7700-shrunk/figure.svg")).unwrap();
+    assert!(figure.contains(">gossip A<") && !figure.contains(">gossip B<"), "{figure}");
+}
+
+#[test]
+fn every_failed_seed_is_labeled_with_its_anomaly() {
+    let output =
+        failure_output("redis-everysec --workload set --nemesis blackout --seeds 0..5 --duration 3s --no-shrink");
+    assert_eq!(output.matches(" invalid Lost write ").count(), 5, "{output}");
 }
 
 #[test]

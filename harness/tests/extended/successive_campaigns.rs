@@ -310,6 +310,27 @@ fn a_finding_survives_damage_to_its_night() {
 }
 
 #[test]
+fn a_truncated_night_is_a_baseline_that_may_have_lost_findings() {
+    let work_dir = tempfile::tempdir().unwrap();
+    run_campaign(work_dir.path(), &[&FAILING_NIGHT[..], &["--seeds", "5..6"]].concat(), 1);
+    fs::remove_dir_all(work_dir.path().join("c/findings")).unwrap();
+    for name in ["results.json", "runs.jsonl"] {
+        fs::write(work_dir.path().join("c").join(name), "").unwrap();
+    }
+
+    let arguments = ["--systems", "redis", "--nemeses", "none", "--seeds", "0..1", "--since", "c", "--out", "next"];
+    assert!(run_campaign(work_dir.path(), &arguments, 2).contains("may be lost"));
+}
+
+#[test]
+fn a_run_that_cannot_fit_the_memory_limit_is_refused() {
+    let work_dir = tempfile::tempdir().unwrap();
+    let arguments = ["campaign", "quorum", "--duration", "30m", "--memory", "100"];
+    let output = run_expecting_exit(64, program::netsplit().current_dir(&work_dir).args(arguments));
+    assert!(output.combined_output().contains("raise --memory"));
+}
+
+#[test]
 fn a_merged_summary_names_what_was_not_tested() {
     let work_dir = tempfile::tempdir().unwrap();
     run_campaign(work_dir.path(), &[&FAILING_NIGHT[..], &["--seeds", "0..2"]].concat(), 1);

@@ -10,7 +10,7 @@ pub const LATEST_FORMAT: u32 = 12;
 macro_rules! behaviors {
     ($($format:literal => { $($(#[$doc:meta])* $name:ident,)* })*) => {
         /// Something that the plans of older formats lack.
-                #[derive(Clone, Copy, Debug, PartialEq, Eq)]
+        #[derive(Clone, Copy, Debug, PartialEq, Eq)]
         #[non_exhaustive]
         pub enum Behavior {
             $($($(#[$doc])* $name,)*)*
@@ -35,8 +35,6 @@ behaviors! {
         MountedProject,
         /// The clients of real programs behave as `ClientVersion::Current`.
         CurrentClients,
-        /// `crdt` has its present gossip messages. Builds that wrote format 4 had either these or older ones.
-        CurrentGossip,
     }
     6 => {
         /// Programs do not see the host's resource limits, CPU features and file metadata.
@@ -73,6 +71,8 @@ behaviors! {
     10 => {
         /// Simulated nodes have the TCP of Linux instead of turmoil's.
         Kernels,
+        /// `crdt` is known to have its present gossip messages.
+        CurrentGossip,
         /// A node of `raft` compacts its log.
         RaftSnapshots,
         /// A sentinel does not wait for a peer that has missed a ping.

@@ -62,7 +62,7 @@ pub(super) const LESSON: Lesson = Lesson {
             opening_text: "In this run, n2 contacts the leader before it answers a read.",
             notes: &[(
                 "n2 answers Ann: pizza.",
-                "The leader first checked with the followers that it is still the leader. Every read now needs these extra messages.",
+                "The leader first replicated the read to the followers, which confirms that it is still the leader. Every read now needs these extra messages.",
             )],
             questions: &[],
         },

@@ -8,7 +8,7 @@ use netsplit_core::recording::log;
 use netsplit_core::untrusted::sanitize;
 use netsplit_nemesis::hooks::THRESHOLDS;
 use netsplit_report::formatting::format_duration;
-use netsplit_report::{Report, assessment_text, format_count};
+use netsplit_report::{assessment_text, format_count};
 use serde_json::json;
 
 use super::FinishedRun;
