@@ -132,7 +132,7 @@ fn each_module_of_the_core_uses_only_earlier_modules() {
 #[test]
 fn module_imports_have_no_cycles() {
     let facade_imports = import_graph(".");
-    assert!(facade_imports["cli"].contains("plan"), "{facade_imports:?}");
+    assert!(facade_imports["cli"].contains("serve"), "{facade_imports:?}");
     for mut remaining_modules in [
         facade_imports,
         import_graph("programs"),
