@@ -60,7 +60,8 @@ pub(crate) fn missed_own_writes(
         let follows_own_write =
             is_write(previous) && is_acknowledged(previous) && previous.invocation.key == operation.invocation.key;
         if follows_own_write && operation.f() == "read" && operation.is_ok() {
-            missed.record(is_stale(previous, operation));
+            // A read that returns its own write can still miss a rival's.
+            missed.record(operation.response() != Some(&previous.invocation.value) && is_stale(previous, operation));
         }
     }
     missed
@@ -196,6 +197,19 @@ mod tests {
             let mean = estimates.iter().map(|estimate| estimate.value).sum::<f64>() / 100.0;
             assert!(covering >= 90 && (mean - truth).abs() < 0.1 * truth, "{covering} cover {truth}, mean {mean}");
         }
+    }
+
+    #[test]
+    fn a_stale_read_that_returns_its_own_write_has_not_missed_it() {
+        let hits = |returned| {
+            let text = format!(
+                "{{:process 0 :type :invoke :f :write :value 1}} {{:process 0 :type :ok :f :write :value 1}}
+                 {{:process 0 :type :invoke :f :read :value nil}} {{:process 0 :type :ok :f :read :value {returned}}}"
+            );
+            let history = netsplit_checker::formats::read(text.as_bytes(), None).unwrap().history;
+            missed_own_writes(&history.operations().unwrap(), |_, _| true).hits
+        };
+        assert_eq!([hits("1"), hits("nil")], [0, 1]);
     }
 
     #[test]
