@@ -135,7 +135,9 @@ impl Control {
         if find_violation(context, evidence).is_none()
             && !own_results.all(|result| run.could_have_failed(&result.verdict))
         {
-            return Control::run(context, with_evidence(context, trial.case.clone())?);
+            // The added writes can make an operation fail that succeeds without them.
+            let control = Control::run(context, with_evidence(context, trial.case.clone())?)?;
+            return Some(Control { price: price.min(control.price), ..control });
         }
 
         let is_guaranteed = run.assess(results).basis(checker).is_binding();

@@ -9,8 +9,10 @@ use crate::facts::control::Price;
 /// Returns the line, or `None` if no experiment has looked for a fix.
 pub(crate) fn fix_line(context: &ReportContext<'_>) -> Option<String> {
     let was_searched = Attribution::is_possible(context) && context.case.settings().has_known_design;
-    let no_fix = was_searched
-        .then(|| "No setting and no design in the catalog removed the violation in an experiment.".to_owned());
+    let no_fix = was_searched.then(|| {
+        let property = guarantee::for_run(context).name;
+        format!("The experiments found no setting or related design that guarantees {property} in this situation.")
+    });
     context.attribution().map(|attribution| describe_fix(context, attribution)).or(no_fix)
 }
 

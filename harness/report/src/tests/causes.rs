@@ -5,7 +5,7 @@ use std::collections::BTreeMap;
 use crate::Report;
 use crate::facts::account::{self, FactKind};
 use crate::facts::context::ReportContext;
-use crate::facts::control::Control;
+use crate::facts::control::{Control, Price};
 use crate::facts::message_trace::host_name;
 use crate::judge::Overall;
 use crate::pipeline::Trial;
@@ -66,6 +66,21 @@ fn no_change_in_the_gallery_happens_without_the_message_that_its_account_blames(
 fn run_plan(name: &str) -> Trial {
     let plans: BTreeMap<String, Plan> = serde_json::from_str(include_str!("cause_plans.json")).unwrap();
     Trial::run(Case::from_plan(plans[name].clone(), &Registry::builtin()).unwrap()).unwrap()
+}
+
+#[test]
+fn a_replica_for_which_another_stood_in_was_not_consulted() {
+    let Trial { case, recording, results } = &run_plan("late-reply");
+    let cause = Report { case, recording, results, replay: "", frequency: None }.cause().unwrap();
+    assert!(cause.contains("read #5 consulted n1, which lacked it"), "{cause}");
+}
+
+#[test]
+fn a_fix_is_not_charged_for_the_writes_that_its_control_added() {
+    let Trial { case, recording, results } = &run_plan("write-after-blackout");
+    let context = ReportContext::new(&Report { case, recording, results, replay: "", frequency: None });
+    let control = Control::run(&context, case.on_variant("quorum").unwrap()).unwrap();
+    assert_eq!(control.price, Price::Nothing);
 }
 
 #[test]

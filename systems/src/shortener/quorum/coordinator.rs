@@ -81,27 +81,29 @@ impl Coordinator {
         });
 
         let mut senders = Vec::new();
+        let mut authors = Vec::new();
         let mut replies = Vec::new();
         while !quorum.is_met_by(&senders) {
-            let Some((sender, reply)) = reply_rx.recv().await else {
+            let Some((sender, (author, reply))) = reply_rx.recv().await else {
                 let error = NoQuorumError { replied: quorum.count(&senders), needed: quorum.size() };
                 tracing::debug!("has no quorum: {error}");
                 return Err(error);
             };
             senders.push(sender);
+            authors.push(author);
             replies.push(reply);
         }
         tracing::debug!("has a quorum: {}", senders.join(", "));
 
         if let Request::Query(code) = request {
-            StateLog::new(&self.node_id, &self.monitor).report_quorum_read(code, senders.clone());
+            StateLog::new(&self.node_id, &self.monitor).report_quorum_read(code, authors);
         }
         Ok(senders.into_iter().zip(replies).collect())
     }
 
     /// Sends a request to one replica. If the replica fails and hints are enabled, this node keeps a hint, and in a
-    /// sloppy quorum it replies on the replica's behalf. Returns `None` if there is no reply.
-    async fn call_replica(&self, replica_id: &Arc<str>, request: Request) -> Option<Reply> {
+    /// sloppy quorum it replies on the replica's behalf. Returns the node that replied, and its reply.
+    async fn call_replica(&self, replica_id: &Arc<str>, request: Request) -> Option<(Arc<str>, Reply)> {
         let reply = if *replica_id == self.node_id {
             Some(self.replica.handle_request(request.clone()).await)
         } else {
@@ -126,10 +128,10 @@ impl Coordinator {
             (Some(Reply::Failed) | None, Some(hints)) => {
                 let reply = hints.reply_on_behalf_of(replica_id, request).await?;
                 self.monitor.report_step(&self.node_id, ProtocolStep::StoodIn(replica_id.clone()));
-                Some(reply)
+                Some((self.node_id.clone(), reply))
             }
             (Some(Reply::Failed), None) => None,
-            (reply, _) => reply,
+            (reply, _) => Some((replica_id.clone(), reply?)),
         }
     }
 

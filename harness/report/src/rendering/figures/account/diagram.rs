@@ -353,7 +353,7 @@ impl Builder<'_, '_> {
                 let is_drawn = self.messages.iter().any(|drawn| drawn.position == message.position);
                 let is_foreign = sender == CLIENTS && !is_drawn;
                 if is_foreign || self.x_of(sender).is_none() || (!is_drawn && self.messages.len() >= MAX_ARROWS) {
-                    return Some(format!("from {sender}"));
+                    return Some(format!("after a message from {sender}"));
                 }
                 self.messages.extend((!is_drawn).then_some(message));
                 None
