@@ -194,6 +194,20 @@ impl Oracle<'_, '_> {
         if is_logged || matches!(write, Write::Entry(..)) { Some(is_logged) } else { self.has_value(write, host, at) }
     }
 
+    /// Returns whether a host holds the value of an update that started after `write` was acknowledged.
+    fn holds_later_write(&self, write: &Write, host: &str, at: Duration) -> bool {
+        let operations = &self.context.operations;
+        let own = operations.iter().find(|own| Some(own.index()) == write.operation() && own.is_ok());
+        own.is_some_and(|own| {
+            let updates =
+                operations.iter().filter(|other| other.f() == "write" && other.invocation.key == own.invocation.key);
+            updates.filter(|other| own.completed_at < Some(other.invoked_at)).any(|other| {
+                let value = other.invocation.value.to_string().replace('"', "");
+                self.has_value(&Write::Value(other.index(), value), host, at) == Some(true)
+            })
+        })
+    }
+
     /// Returns the first claim about the deciding event that the recording contradicts.
     fn check_miss(&self, account: &Account<'_>, miss: &Miss) -> Result<(), &'static str> {
         let require = |is_true: bool, claim| if is_true { Ok(()) } else { Err(claim) };
@@ -225,6 +239,9 @@ impl Oracle<'_, '_> {
         let mut later_times = later_times.collect::<BTreeSet<_>>().into_iter().chain([self.context.end]);
         let is_gone = |at| hosts.iter().all(|host| self.has_write(&miss.write, host, at) != Some(true));
         require(!loss.is_final || later_times.all(is_gone), "no host had the write again")?;
+
+        let is_updated = |host: &String| self.holds_later_write(&miss.write, host, loss.at);
+        require(!loss.hosts.iter().any(is_updated), "the loss was not an update that a client sent later")?;
 
         let rejections = &self.context.recording.contents.annotations.storage.rejections;
         let gave_it_up = |host: &String| {

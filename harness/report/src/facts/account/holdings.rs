@@ -9,7 +9,7 @@ use netsplit_runtime::causes::Parents;
 
 use super::operations::is_read;
 use super::{Fact, FactKind, Scene};
-use crate::facts::replicas::{Durability, FOREVER, Replica, ValueCopy, items};
+use crate::facts::replicas::{Durability, FOREVER, Outage, Replica, ValueCopy, items};
 
 /// A write whose copies can be followed. Each number is the index of its operation, unless it says otherwise.
 #[derive(Clone, Debug, PartialEq, Eq)]
@@ -44,6 +44,18 @@ impl Holding<'_, '_> {
             Some(states) => states.start < state_count && state_count <= states.end && event.at <= self.period.end,
             None => self.period.contains(&event.at),
         }
+    }
+
+    /// Returns the value that had the write, and the value that replaced it.
+    pub(super) fn values(&self) -> Option<(&StoredValue, &StoredValue)> {
+        let value_at =
+            |index| self.replica.copies.iter().find(|copy| copy.states.start == index).map(|copy| &copy.value);
+        self.states.as_ref().and_then(|states| value_at(states.start).zip(value_at(states.end)))
+    }
+
+    /// Returns the outage that ended the period.
+    pub(super) fn outage(&self) -> Option<&Outage> {
+        self.replica.outages.iter().find(|outage| [outage.period.start, outage.loaded_at].contains(&self.period.end))
     }
 
     pub(super) fn last_durability(&self) -> Durability {

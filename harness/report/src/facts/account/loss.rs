@@ -2,9 +2,11 @@
 
 use std::time::Duration;
 
+use netsplit_checker::Operation;
 use netsplit_runtime::annotations::storage::StoredValue;
 
 use super::holdings::{Holding, Write, hosts};
+use super::operations::{MissedWrite, precedes, seen_value, text};
 use super::{Fact, FactKind, Miss, Scene};
 use crate::facts::replicas::{Durability, FOREVER};
 
@@ -68,9 +70,37 @@ pub(super) struct LossSearch<'a, 's, 'r> {
 }
 
 impl LossSearch<'_, '_, '_> {
-    /// Returns whether every host reports its values, and none had the write after the lookups.
+    /// Returns whether a client replaced the write with `update`, which the observer missed too. That is not a loss.
+    fn is_successor(&self, update: &Operation<'_>) -> bool {
+        self.scene.missed.as_ref().is_some_and(|MissedWrite { write, observer, .. }| {
+            let seen_write = seen_value(observer).and_then(|seen| self.scene.context.writer_of(&text(seen)));
+            update.invocation.key == write.invocation.key
+                && !precedes(update, write)
+                && update.index() != observer.index()
+                && seen_write.is_none_or(|seen| seen.index() < update.index())
+        })
+    }
+
+    fn is_from_successor(&self, value: &StoredValue) -> bool {
+        self.scene.context.writer_of(&value.text).is_some_and(|update| self.is_successor(update))
+    }
+
+    /// Returns whether a holding ended with the value or the delete of a successor.
+    fn is_superseded(&self, holding: &Holding<'_, '_>) -> bool {
+        let end = holding.period.end;
+        let is_delete = |own: &&Operation<'_>| own.f() == "delete" && own.invocation.time <= end && end < FOREVER;
+        match holding.values() {
+            Some((_, next)) => self.is_from_successor(next),
+            None if holding.outage().is_some() => false,
+            None => self.scene.context.operations.iter().filter(is_delete).any(|delete| self.is_successor(delete)),
+        }
+    }
+
+    /// Returns whether every host reports its values, and none had the write or its successor after the lookups.
     fn is_gone(&self) -> bool {
-        let is_over = |holding: &Holding<'_, '_>| self.lookups.iter().any(|lookup| holding.period.end <= lookup.at);
+        let is_over = |holding: &Holding<'_, '_>| {
+            !self.is_superseded(holding) && self.lookups.iter().any(|lookup| holding.period.end <= lookup.at)
+        };
         self.holdings.iter().all(is_over) && self.scene.replicas.iter().all(|replica| replica.is_reporting)
     }
 
@@ -117,14 +147,11 @@ impl LossSearch<'_, '_, '_> {
             })
         };
         let ended = self.holdings.iter().filter(|own| own.period.end < limit && !own.is_cached && !is_regained(own));
-        let ended = ended.filter(|own| self.matters(&own.replica.name, own.period.end));
+        let ended = ended.filter(|own| !self.is_superseded(own) && self.matters(&own.replica.name, own.period.end));
         let last = ended.clone().max_by_key(|holding| holding.period.end)?;
-        let (replica, end) = (last.replica, last.period.end);
+        let (outage, end) = (last.outage(), last.period.end);
 
-        let copy_at = |index| replica.copies.iter().find(|copy| copy.states.start == index).map(|copy| &copy.value);
-        let values = last.states.as_ref().and_then(|states| copy_at(states.start).zip(copy_at(states.end)));
-        let outage = replica.outages.iter().find(|outage| end == outage.period.start || end == outage.loaded_at);
-        let kind = match (outage, values) {
+        let kind = match (outage, last.values()) {
             (Some(outage), _) => LossKind::Stopped {
                 family: outage.family,
                 durability: last.last_durability(),
@@ -144,7 +171,10 @@ impl LossSearch<'_, '_, '_> {
 
     /// Returns the first refusal of the write, and all hosts that refused it.
     pub(super) fn rejected(&self) -> Option<Loss> {
-        let is_refusal = |fact: &&Fact| self.write.is_refused_in(fact) && self.matters(&fact.hosts[0], fact.at);
+        let is_refusal = |fact: &&Fact| {
+            let is_late = matches!(&fact.kind, FactKind::Rejected { kept, .. } if self.is_from_successor(kept));
+            self.write.is_refused_in(fact) && !is_late && self.matters(&fact.hosts[0], fact.at)
+        };
         let first = self.facts.iter().find(is_refusal)?;
         let FactKind::Rejected { offered: own, kept } = &first.kind else { return None };
         let refusals = self.facts.iter().filter(|fact| is_refusal(fact) && fact.kind == first.kind);
