@@ -57,6 +57,11 @@ pub(crate) trait Anomaly: Debug + Send + Sync {
     fn supporting_operations(&self) -> Vec<u64> {
         Vec::new()
     }
+
+    /// Returns two conditional writes that both took effect, although only one of them could.
+    fn rivals(&self) -> Option<[u64; 2]> {
+        None
+    }
 }
 
 /// The headline of a finding, in two parts that go before and after the name of the system.
@@ -123,6 +128,12 @@ impl Finding {
     /// failed write whose value was read.
     pub fn supporting_operations(&self) -> Vec<u64> {
         self.anomaly.supporting_operations()
+    }
+
+    /// Returns two conditional writes that both took effect, although only one of them could.
+    #[doc(hidden)]
+    pub fn rivals(&self) -> Option<[u64; 2]> {
+        self.anomaly.rivals()
     }
 
     /// Returns whether the finding only says that no order of the operations is valid.

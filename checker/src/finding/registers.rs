@@ -117,6 +117,13 @@ impl Anomaly for RegisterAnomaly {
         }
     }
 
+    fn rivals(&self) -> Option<[u64; 2]> {
+        let (RegisterAnomaly::DoubleClaim(winners) | RegisterAnomaly::DoubleCas { winners, .. }) = self else {
+            return None;
+        };
+        Some(winners.each_ref().map(|winner| winner.write.index))
+    }
+
     fn title(&self, context: &Context<'_>) -> Title {
         match self {
             RegisterAnomaly::Stale { read, .. } if read.written_value().is_some() => {

@@ -1,6 +1,7 @@
 //! Tests that reports explain the cause of each counterexample in the gallery.
 
 use std::collections::BTreeMap;
+use std::time::Duration;
 
 use crate::Report;
 use crate::facts::account::{self, FactKind};
@@ -9,8 +10,8 @@ use crate::facts::control::{Control, Price};
 use crate::facts::message_trace::host_name;
 use crate::judge::Overall;
 use crate::pipeline::Trial;
-use crate::plan::Plan;
 use crate::plan::case::Case;
+use crate::plan::{Config, Plan};
 use crate::recording::Recording;
 use crate::registry::Registry;
 use crate::tests::failing_run::find_failing_run;
@@ -61,6 +62,29 @@ fn no_change_in_the_gallery_happens_without_the_message_that_its_account_blames(
         experiment_count += verdicts.len();
     }
     assert!(experiment_count > 2 * GALLERY.len(), "only {experiment_count} changes have a cause");
+}
+
+#[test]
+fn the_cause_of_a_double_claim_in_a_whole_run_is_about_the_claims() {
+    // The claims of seed 0 race. In seed 1, a read also misses the first claim.
+    for (seed, missing_claim) in [(0, "claim #8 consulted n4"), (1, "claim #34 consulted n3")] {
+        let config = Config {
+            system: "crdt@linearizable".into(),
+            workload: "lifecycle".into(),
+            nemesis: "partition".into(),
+            time_limit: Duration::from_secs(12),
+            rate: 15,
+            ..Config::default()
+        };
+        let Trial { case, recording, results } =
+            &Trial::run(Case::generate(seed, &config, &Registry::builtin()).unwrap()).unwrap();
+        let report = Report { case, recording, results, replay: "", frequency: None };
+        let context = ReportContext::new(&report);
+        super::statements::account_oracle::check(&context, &context.account().unwrap()).unwrap();
+
+        let cause = report.cause().unwrap();
+        assert!(report.markdown().contains("Double claim") && cause.contains(missing_claim), "{cause}");
+    }
 }
 
 fn run_plan(name: &str) -> Trial {

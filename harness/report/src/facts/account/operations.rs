@@ -47,8 +47,9 @@ impl<'r> MissedWrite<'r> {
         }
 
         let culprit = context.operation(evidence.culprit?)?;
-        if evidence.anomaly == "lost-update" {
-            return MissedWrite::between_updates(&operations);
+        let rivals = typed_finding(context, evidence).and_then(Finding::rivals);
+        if rivals.is_some() || evidence.anomaly == "lost-update" {
+            return MissedWrite::between_updates(&operations, rivals);
         }
 
         let seen = seen_value(culprit)?;
@@ -128,8 +129,10 @@ impl<'r> MissedWrite<'r> {
     }
 
     /// Finds two conditional writes that both replaced the same value. The later write missed the earlier write.
-    fn between_updates(operations: &[&Operation<'r>]) -> Option<MissedWrite<'r>> {
-        let updates: Vec<_> = operations.iter().filter(|update| written_value(update).is_some()).collect();
+    /// `rivals` are their indexes, if the finding names them.
+    fn between_updates(operations: &[&Operation<'r>], rivals: Option<[u64; 2]>) -> Option<MissedWrite<'r>> {
+        let is_rival = |update: &Operation<'_>| rivals.is_none_or(|rivals| rivals.contains(&update.index()));
+        let updates: Vec<_> = operations.iter().filter(|own| written_value(own).is_some() && is_rival(own)).collect();
         updates.iter().enumerate().find_map(|(position, write)| {
             let expected = expected_value(write)?;
             let observer = updates[position + 1..].iter().find(|other| expected_value(other) == Some(expected))?;
