@@ -83,6 +83,9 @@ impl Writer<'_, '_> {
         match proof.as_ref().map(|proof| (&proof.kind, self.name(proof.operation))) {
             Some((FactKind::Committed(_), _)) => format!("{write} was committed when {holders} had it, and {lookup}"),
             Some((FactKind::Read, read)) => format!("{read} found {write} when {holders} had it, and then {lookup}"),
+            Some(_) if self.miss.is_superseded && self.miss.holders.is_empty() => {
+                format!("{write} was acknowledged after a concurrent write had won over it, and {lookup}")
+            }
             Some(_) => format!("{write} was acknowledged when {holders} had it, and {lookup}"),
             None if self.miss.holders.is_empty() => {
                 format!("{observer} consulted {consulted} before any host had stored {write}")

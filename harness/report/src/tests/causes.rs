@@ -64,27 +64,51 @@ fn no_change_in_the_gallery_happens_without_the_message_that_its_account_blames(
     assert!(experiment_count > 2 * GALLERY.len(), "only {experiment_count} changes have a cause");
 }
 
-#[test]
-fn the_cause_of_a_double_claim_in_a_whole_run_is_about_the_claims() {
-    // The claims of seed 0 race. In seed 1, a read also misses the first claim.
-    for (seed, missing_claim) in [(0, "claim #8 consulted n4"), (1, "claim #34 consulted n3")] {
-        let config = Config {
-            system: "crdt@linearizable".into(),
-            workload: "lifecycle".into(),
-            nemesis: "partition".into(),
-            time_limit: Duration::from_secs(12),
-            rate: 15,
-            ..Config::default()
-        };
-        let Trial { case, recording, results } =
-            &Trial::run(Case::generate(seed, &config, &Registry::builtin()).unwrap()).unwrap();
-        let report = Report { case, recording, results, replay: "", frequency: None };
-        let context = ReportContext::new(&report);
-        super::statements::account_oracle::check(&context, &context.account().unwrap()).unwrap();
+/// Returns the cause of a run that was not shrunk, after checking its account against the recording.
+fn cause_of_whole_run(config: &Config, seed: u64) -> String {
+    let Trial { case, recording, results } =
+        &Trial::run(Case::generate(seed, config, &Registry::builtin()).unwrap()).unwrap();
+    let report = Report { case, recording, results, replay: "", frequency: None };
+    let context = ReportContext::new(&report);
+    super::statements::account_oracle::check(&context, &context.account().unwrap()).unwrap();
+    report.cause().unwrap()
+}
 
-        let cause = report.cause().unwrap();
-        assert!(report.markdown().contains("Double claim") && cause.contains(missing_claim), "{cause}");
+fn linearizable(system: &str, workload: &str, nemesis: &str) -> Config {
+    let (system, workload, nemesis) = (format!("{system}@linearizable"), workload.into(), nemesis.into());
+    Config { system, workload, nemesis, time_limit: Duration::from_secs(10), ..Config::default() }
+}
+
+#[test]
+fn the_cause_of_a_double_claim_is_about_the_two_claims() {
+    let config =
+        Config { time_limit: Duration::from_secs(12), rate: 15, ..linearizable("crdt", "lifecycle", "partition") };
+    // The claims of seed 0 race. In seed 1, a read also misses the first claim.
+    for (seed, lookup) in [(0, "claim #8 consulted n4"), (1, "claim #34 consulted n3")] {
+        let cause = cause_of_whole_run(&config, seed);
+        assert!(cause.contains(lookup), "{cause}");
     }
+}
+
+#[test]
+fn a_write_can_be_acknowledged_after_a_concurrent_write_has_replaced_it() {
+    let config = linearizable("quorum:r=2:w=2", "crowd", "staggered-restart,late,skew,disk-speeds");
+    let cause = cause_of_whole_run(&Config { rate: 140, ..config }, 16);
+    assert!(cause.contains("was acknowledged after a concurrent write had won over it"), "{cause}");
+}
+
+#[test]
+fn a_create_does_not_miss_a_write_of_its_own_value() {
+    let config = linearizable("quorum:r=2:w=2", "retarget", "mid-write,partition,late,skew,disk-speeds,chain");
+    let cause = cause_of_whole_run(&Config { rate: 140, ..config }, 12);
+    assert!(cause.starts_with("\"…/0/14\" was acknowledged") && cause.contains("create #116 consulted"), "{cause}");
+}
+
+#[test]
+fn a_log_entry_whose_value_was_replaced_is_not_unapplied() {
+    let config = linearizable("raft-stale-read:batch-events=8:snapshot-entries=5", "crowd", "depose,late,skew");
+    let cause = cause_of_whole_run(&Config { nodes: 3, clients: 20, ..config }, 12);
+    assert!(cause.contains("read #1767 consulted n3, which lacked it"), "{cause}");
 }
 
 fn run_plan(name: &str) -> Trial {

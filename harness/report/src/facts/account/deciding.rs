@@ -32,6 +32,8 @@ pub struct Miss {
     pub(crate) arrival: Option<Arrival>,
     /// Whether a consulted host had the write in its log.
     pub(crate) is_unapplied: bool,
+    /// Whether a host had preferred a client's next update to the write at the time of the proof.
+    pub(crate) is_superseded: bool,
     /// Whether a host had the write when the run ended.
     pub(crate) survives: bool,
 }
@@ -81,7 +83,15 @@ impl Miss {
         let proof = find_proof(scene, facts, write, &holdings, first_lookup);
         let moment = proof.unwrap_or(first_lookup);
 
-        let found: Vec<_> = holdings.iter().filter(|holding| holding.is_found_by(lookups)).collect();
+        // A log keeps an entry after the host has applied it, and after the host has replaced its value.
+        let is_applied = |entry: &Holding<'_, '_>| {
+            let mut values =
+                holdings.iter().filter(|own| own.states.is_some() && own.replica.name == entry.replica.name);
+            entry.states.is_none()
+                && values.any(|own| entry.period.contains(&own.period.start) && own.period.end < first_lookup.at)
+        };
+        let found: Vec<_> =
+            holdings.iter().filter(|holding| holding.is_found_by(lookups) && !is_applied(holding)).collect();
         let search = LossSearch { scene, facts, write, holdings: &holdings, lookups };
         let loss = match found.iter().find(|holding| holding.states.is_some() || matches!(write, Write::Entry(..))) {
             Some(holding) => Some(search.outvoted(holding)?),
@@ -96,6 +106,7 @@ impl Miss {
             loss,
             arrival: search.arrival(),
             is_unapplied: !found.is_empty(),
+            is_superseded: search.is_superseded_by(moment.at),
             survives: search.survives(),
         })
     }

@@ -96,6 +96,19 @@ impl LossSearch<'_, '_, '_> {
         }
     }
 
+    fn keeps_successor(&self, fact: &Fact) -> bool {
+        matches!(&fact.kind, FactKind::Rejected { kept, .. } if self.is_from_successor(kept))
+    }
+
+    /// Returns whether a host had preferred a successor to the write by the time `at`.
+    pub(super) fn is_superseded_by(&self, at: Duration) -> bool {
+        self.holdings.iter().any(|holding| holding.period.end <= at && self.is_superseded(holding))
+            || self
+                .facts
+                .iter()
+                .any(|fact| fact.at <= at && self.write.is_refused_in(fact) && self.keeps_successor(fact))
+    }
+
     /// Returns whether every host reports its values, and none had the write or its successor after the lookups.
     fn is_gone(&self) -> bool {
         let is_over = |holding: &Holding<'_, '_>| {
@@ -172,8 +185,7 @@ impl LossSearch<'_, '_, '_> {
     /// Returns the first refusal of the write, and all hosts that refused it.
     pub(super) fn rejected(&self) -> Option<Loss> {
         let is_refusal = |fact: &&Fact| {
-            let is_late = matches!(&fact.kind, FactKind::Rejected { kept, .. } if self.is_from_successor(kept));
-            self.write.is_refused_in(fact) && !is_late && self.matters(&fact.hosts[0], fact.at)
+            self.write.is_refused_in(fact) && !self.keeps_successor(fact) && self.matters(&fact.hosts[0], fact.at)
         };
         let first = self.facts.iter().find(is_refusal)?;
         let FactKind::Rejected { offered: own, kept } = &first.kind else { return None };

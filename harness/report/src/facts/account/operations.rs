@@ -63,9 +63,11 @@ impl<'r> MissedWrite<'r> {
             seen.is_nil()
                 && operations.iter().any(|other| other.f() == "delete" && !only_observes(other) && is_between(other))
         };
+        // A create also succeeds if it finds its own value.
+        let repeats = |value: &str| culprit.f() == "create" && written_value(culprit).is_some_and(|own| own == value);
         let candidates =
             operations.iter().filter(|write| !is_replaced(write) && !may_be_deleted(write)).filter_map(|&write| {
-                let value = written_value(write).filter(|value| !includes(seen, value))?;
+                let value = written_value(write).filter(|value| !includes(seen, value) && !repeats(value))?;
                 let witness = find_witness(&operations, write, &value).filter(|witness| precedes(witness, culprit))?;
                 Some(MissedWrite {
                     write: *write,
