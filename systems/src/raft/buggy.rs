@@ -96,7 +96,7 @@ pub(crate) const RAFT_REPLY_BEFORE_COMMIT_FLAW: Flaw = Flaw {
     variant: &RAFT_REPLY_BEFORE_COMMIT,
     kind: FlawKind::Bug,
     correct_system: "raft",
-    description: "the leader responds to a read or a write before a majority has stored the command",
+    description: "the leader responds before a majority has stored the request",
     source: source_file!("raft/node.rs"),
     triggers: &[
         Trigger { workload: "register", nemesis: "partition,crash", anomalies: bugs::STALE_READS },

@@ -1,5 +1,6 @@
 //! Selects the events that lead to the deciding event, joins the same event on several hosts, and limits the number of events.
 
+use super::scene::client_key;
 use super::{Fact, FactKind, Miss, Scene};
 
 const MAX_FACTS: usize = 12;
@@ -32,10 +33,11 @@ pub(super) fn abridge(scene: &Scene<'_, '_>, miss: Option<&Miss>, mut facts: Vec
 /// Returns whether an event helps to explain a miss. The way of other values to other hosts does not.
 fn leads_to(scene: &Scene<'_, '_>, miss: &Miss, fact: &Fact) -> bool {
     let is_involved = |host: &String| miss.involves(host) || scene.operations.iter().any(|own| own.node() == host);
-    match fact.kind {
+    let is_missed = |key| scene.missed.as_ref().is_none_or(|missed| missed.key == client_key(key));
+    match &fact.kind {
         _ if fact.is_deciding => true,
         // The outcome of a race is in the changes of both writes.
-        FactKind::Changed { .. } if miss.proof.is_none() && fact.operation.is_some() => true,
+        FactKind::Changed { key, .. } if miss.proof.is_none() && fact.operation.is_some() && is_missed(key) => true,
         FactKind::Changed { .. } | FactKind::Rejected { .. } | FactKind::Logged(_) | FactKind::Unlogged(_) => {
             miss.involves(&fact.hosts[0]) && fact.at <= miss.time()
         }
