@@ -186,8 +186,11 @@ impl Oracle<'_, '_> {
         let entries = &self.context.recording.contents.annotations.storage.log_entries;
         let is_own = |entry: &LogEntry| match write {
             Write::Entry(index, term) => (entry.index, entry.term) == (*index, *term),
+            // A cluster that forgets its term uses an index and a term twice.
             _ => entries.iter().any(|own| {
-                (own.index, own.term) == (entry.index, entry.term) && own.parents.operation == write.operation()
+                (own.index, own.term) == (entry.index, entry.term)
+                    && own.values().eq(entry.values())
+                    && own.parents.operation == write.operation()
             }),
         };
         let is_logged = self.log(host, at).into_iter().any(is_own);
@@ -245,7 +248,9 @@ impl Oracle<'_, '_> {
 
         let rejections = &self.context.recording.contents.annotations.storage.rejections;
         let gave_it_up = |host: &String| {
+            let is_stored = |change: &StateChange| matches!((change, &miss.write), (StateChange::Holds(_, Some(text)), Write::Value(_, own)) if has_word(text, own));
             may_be(true, host, loss.at)
+                || self.reports(host, loss.at, loss.at).any(is_stored)
                 || rejections.iter().any(|rejection| *rejection.node == **host)
                 || miss.lookups.iter().any(|lookup| lookup.at == loss.at && lookup.hosts.contains(host))
         };
