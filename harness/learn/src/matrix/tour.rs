@@ -32,14 +32,14 @@ pub(super) const STOPS: [Stop; 9] = [
     },
     Stop {
         system: "redis-failover",
-        anomaly: "stale-read",
+        anomaly: "lost",
         lesson: "A failover discards a write that is not replicated",
         search: None,
     },
     Stop {
         system: "quorum-weak",
         anomaly: "stale-read",
-        lesson: "A read misses a write if the quorums do not overlap",
+        lesson: "A request misses a write if the quorums do not overlap",
         search: None,
     },
     Stop { system: "quorum-lww", anomaly: "stale-read", lesson: "A fast clock lets an older write win", search: None },

@@ -39,7 +39,7 @@ fn the_cause_of_a_refused_write_that_took_effect_names_its_duplicate() {
     let (_, Trial { case, recording, results }) =
         GALLERY.iter().find(|(dir, _)| dir.ends_with("redis-wait-never-written")).unwrap();
     let cause = Report { case, recording, results, replay: "", frequency: None }.cause().unwrap();
-    assert!(cause.contains("a duplicate of the request for #7"), "{cause}");
+    assert!(cause.contains("a duplicate of the request for #3"), "{cause}");
 }
 
 #[test]

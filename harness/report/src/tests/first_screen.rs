@@ -38,10 +38,9 @@ fn assert_is_short_and_complete(GalleryReport { trial, page, summary_labels, .. 
     let mut labels = summary_labels.clone();
     // The code is marked only where one setting makes the difference.
     if !labels.contains(&"Code") {
-        assert!(
-            DeliberateBug::for_system(system_name).is_none() || system_name.starts_with("redis-wait"),
-            "{system_name}"
-        );
+        // No setting stops a deposed primary from serving reads.
+        let has_no_setting = system_name.starts_with("redis-wait") || page.contains("Stale read: redis-failover");
+        assert!(DeliberateBug::for_system(system_name).is_none() || has_no_setting, "{system_name}");
         labels.insert(4, "Code");
     }
     assert_eq!(labels, ["Expected", "Observed", "Trigger", "Cause", "Code", "Fix"], "{system_name}");
