@@ -74,8 +74,10 @@ impl LossSearch<'_, '_, '_> {
     fn is_successor(&self, update: &Operation<'_>) -> bool {
         self.scene.missed.as_ref().is_some_and(|MissedWrite { write, observer, .. }| {
             let seen_write = seen_value(observer).and_then(|seen| self.scene.context.writer_of(&text(seen)));
+            // If a checker has counted the write as lost, a concurrent update is where that loss began.
+            let follows = if self.scene.anomaly == "lost" { precedes(write, update) } else { !precedes(update, write) };
             update.invocation.key == write.invocation.key
-                && !precedes(update, write)
+                && follows
                 && update.index() != observer.index()
                 && seen_write.is_none_or(|seen| seen.index() < update.index())
         })
