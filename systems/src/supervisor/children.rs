@@ -38,15 +38,11 @@ pub(super) struct PersistentChild {
 }
 
 impl PersistentChild {
-    /// Describes the child for run reports, as in `a backup with jobs 1, 2`.
+    /// Describes the child for run reports, as in `a backup with jobs [1, 2]`.
     fn describe(&self) -> String {
         let kind = if self.runs { "an instance" } else { "a backup" };
         let jobs: Vec<String> = self.done.iter().map(u64::to_string).collect();
-        match jobs.as_slice() {
-            [] => format!("{kind} (no jobs)"),
-            [job] => format!("{kind} with job {job}"),
-            _ => format!("{kind} with jobs {}", jobs.join(", ")),
-        }
+        format!("{kind} with jobs [{}]", jobs.join(", "))
     }
 }
 

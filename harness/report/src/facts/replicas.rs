@@ -315,7 +315,8 @@ pub(crate) fn overlaps(period: &Range<Duration>, window: &RangeInclusive<Duratio
     period.start <= *window.end() && *window.start() < period.end
 }
 
-/// Returns the elements of a reported list, such as `[1, 2]`. Any other value is its only element.
+/// Returns the elements of a reported list, such as `[1, 2]` or `jobs [1, 2]`. Any other value is its only element.
 pub(crate) fn items(value: &StoredValue) -> impl Iterator<Item = &str> {
-    value.text.trim_matches(['[', ']']).split(", ")
+    let list = value.text.strip_suffix(']').and_then(|text| text.split_once('['));
+    list.map_or(value.text.as_str(), |(_, items)| items).split(", ")
 }

@@ -23,13 +23,14 @@ pub(super) fn outages(scene: &Scene<'_, '_>) -> Vec<Fact> {
             }
 
             let restart = restart_time(replica, outage.loaded_at).filter(|at| scene.period.contains(at));
+            let ends_last_copy = replica.copies_at(last_moment).any(|copy| replica.copy_after(copy).is_none());
             if restart.is_some_and(|at| has_lost_state(scene, replica, last_moment, at)) {
                 facts.push(Fact { states: scene.states(replica, last_moment), ..stop });
                 facts.extend(restart.map(|at| Fact {
                     states: scene.states(replica, at),
                     ..Fact::new(at, &replica.name, FactKind::Restarted)
                 }));
-            } else if scene.context.is_small() || restart.is_none() || scene.violation.is_some() {
+            } else if scene.context.is_small() || restart.is_none() || scene.violation.is_some() || ends_last_copy {
                 facts.push(stop);
             }
         }
