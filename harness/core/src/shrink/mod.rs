@@ -281,6 +281,12 @@ impl<'a> Search<'a> {
         &self.trial.case.plan
     }
 
+    /// Returns the size of the plan without its length, which the passes that move events change in both directions.
+    #[doc(hidden)]
+    pub fn item_counts(&self) -> Size {
+        Size { length: Duration::ZERO, ..Size::from_plan(self.plan()) }
+    }
+
     /// Accepts the first of `candidates` that reproduces the failure, and returns its index.
     pub fn try_candidates(
         &mut self,

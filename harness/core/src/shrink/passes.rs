@@ -1,14 +1,13 @@
 //! The shrinking passes. The passes remove the most expensive parts of a plan first.
 
 use std::collections::{BTreeMap, BTreeSet};
-use std::time::Duration;
 
 use netsplit_checker::{Actor, Event, Evidence, Kind};
 use netsplit_nemesis::NONE;
 use netsplit_workloads::{Op, Workload};
 
 use super::ddmin::ddmin;
-use super::{READABLE_OPERATIONS, Search, Size, actions, heuristics, nodes, times};
+use super::{READABLE_OPERATIONS, Search, actions, heuristics, nodes, times};
 use crate::judge::claims::is_trade_off;
 use crate::pipeline::Trial;
 use crate::plan::{Plan, to_millis};
@@ -48,19 +47,18 @@ const LENGTH_UNIT_MS: u64 = 100;
 
 /// Repeats the passes until a round removes nothing or a limit is reached.
 pub(crate) fn run_until_minimal(search: &mut Search<'_>) -> Result<(), SimulationError> {
-    let count_items = |search: &Search<'_>| Size { length: Duration::ZERO, ..Size::from_plan(search.plan()) };
     let mut tidy_counts = None;
     while !search.oracle.is_exhausted() {
         for pass in PASSES {
             pass(search)?;
         }
-        if tidy_counts == Some(count_items(search)) {
+        if tidy_counts == Some(search.item_counts()) {
             break;
         }
 
         // The new times can make more items removable, so another round follows.
         times::tidy_up(search)?;
-        tidy_counts = Some(count_items(search));
+        tidy_counts = Some(search.item_counts());
     }
     Ok(())
 }

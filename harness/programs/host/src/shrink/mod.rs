@@ -24,7 +24,7 @@ use netsplit_core::plan::Plan;
 use netsplit_core::shrink::passes::{
     Pass, remove_clients, remove_faults, remove_final_reads, remove_operations, trim_end,
 };
-use netsplit_core::shrink::{Search, Size, nodes, times};
+use netsplit_core::shrink::{Search, nodes, times};
 use netsplit_core::simulate::SimulationError;
 
 use crate::shrink::same_violation::SameViolation;
@@ -105,7 +105,7 @@ fn run_passes(search: &mut Search<'_>) -> Result<bool, SimulationError> {
         }
     }
     loop {
-        let size_before = Size::from_plan(search.plan());
+        let size_before = search.item_counts();
         if application::is_small(search.plan()) {
             run_round(search, SMALL_APPLICATION_PASSES, |_| false)?;
         } else {
@@ -114,7 +114,7 @@ fn run_passes(search: &mut Search<'_>) -> Result<bool, SimulationError> {
         if short_waits::is_confirmation_due(search) {
             return Ok(false);
         }
-        if Size::from_plan(search.plan()) == size_before || search.oracle.is_exhausted() {
+        if search.item_counts() == size_before || search.oracle.is_exhausted() {
             return Ok(true);
         }
     }
