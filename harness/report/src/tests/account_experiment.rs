@@ -38,7 +38,7 @@ pub(crate) fn check(context: &ReportContext<'_>, account: &Account<'_>) -> Resul
         let original_changes = changes(context.recording, effect);
         let remaining_changes = changes(&simulate::run_without_message(context.case, effect.message), effect);
 
-        // Two concurrent reads can cache one value, but an account says which read did.
+        // Two concurrent reads can cache one value, but an account specifies the read.
         let identify = |(value, parents): &(Option<String>, Parents)| (value.clone(), parents.operation);
         let is_repeated = original_changes.iter().map(identify).eq(remaining_changes.iter().map(identify));
         if !original_changes.is_empty() && !is_repeated {
