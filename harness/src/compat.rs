@@ -19,6 +19,8 @@ pub use netsplit_report::table as sheet;
 #[doc(hidden)]
 pub use netsplit_testing::{direct, explore};
 
+use crate::browse::runs::Runs;
+use crate::serve::layout::{Layout, LayoutError};
 #[doc(hidden)]
 pub use crate::{capsule as store, cli as program, pipeline as trial};
 
@@ -159,29 +161,29 @@ pub(crate) mod in_serve_redis {
     };
 }
 
-impl crate::browse::runs::Runs {
+impl Runs {
     #[doc(hidden)]
-    pub fn below(root: &std::path::Path, below: &[&str]) -> std::io::Result<crate::browse::runs::Runs> {
+    pub fn below(root: &std::path::Path, below: &[&str]) -> std::io::Result<Runs> {
         Self::scan(root, below)
     }
 }
 
 #[doc(hidden)]
-impl crate::serve::layout::Layout {
+impl Layout {
     pub fn names(&self) -> Vec<std::sync::Arc<str>> {
         self.node_names()
     }
 
-    pub fn free(nodes: u16) -> Result<crate::serve::layout::Layout, crate::serve::layout::LayoutError> {
+    pub fn free(nodes: u16) -> Result<Layout, LayoutError> {
         Self::on_free_ports(nodes)
     }
 
     #[must_use]
-    pub fn on(self, redis: Option<std::net::SocketAddr>) -> crate::serve::layout::Layout {
+    pub fn on(self, redis: Option<std::net::SocketAddr>) -> Layout {
         self.with_redis(redis)
     }
 
-    pub fn must_be_free(&self) -> Result<(), crate::serve::layout::LayoutError> {
+    pub fn must_be_free(&self) -> Result<(), LayoutError> {
         self.check_ports_free()
     }
 

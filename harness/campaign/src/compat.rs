@@ -21,13 +21,12 @@ use crate::registry::{Registry, UnknownNameError};
 use crate::regressions::RegressionStatus;
 use crate::run::{Campaign, Event};
 use crate::specification::canary::CanaryResult;
-use crate::specification::cell::{Cell, RunParams, RunSize};
 use crate::specification::options::CampaignOptions;
 use crate::specification::scenarios::{ScenarioSelection, SelectedScenarios};
 use crate::specification::shard::Shard;
-use crate::specification::spec::Spec;
+use crate::specification::spec::{Cell, RunParams, RunSize, Spec};
 use crate::specification::tasks::Task;
-use crate::{CampaignError, SweepError};
+use crate::{Result, SweepError};
 
 /// Old names of items in `crate::findings::known_issues`.
 pub(crate) mod in_accepted {
@@ -292,11 +291,7 @@ impl Shard {
 
 #[doc(hidden)]
 impl Spec {
-    pub fn of(
-        options: CampaignOptions,
-        shard: Shard,
-        registry: &Registry,
-    ) -> Result<(Spec, Vec<String>), CampaignError> {
+    pub fn of(options: CampaignOptions, shard: Shard, registry: &Registry) -> Result<(Spec, Vec<String>)> {
         Self::from_options(options, shard, registry)
     }
 
@@ -379,7 +374,7 @@ impl Campaign {
         baseline: Option<&Path>,
         jobs: &Jobs<'_>,
         on_event: &mut dyn FnMut(Event<'_>),
-    ) -> Result<Outcome, CampaignError> {
+    ) -> Result<Outcome> {
         self.run_with_baseline(baseline, jobs, on_event)
     }
 }

@@ -6,7 +6,7 @@ use std::time::Duration;
 
 #[doc(hidden)]
 pub use crate::compat::in_counterexamples::*;
-use crate::judge::signature::Signature;
+use crate::judge::Signature;
 use crate::pipeline::Trial;
 use crate::shrink::{Options, ShrinkError, ShrinkResult, shrink};
 

@@ -6,7 +6,6 @@ use std::sync::atomic::{AtomicBool, Ordering};
 
 use netsplit_diagnosis::checks::goals::describe_unreached_marks;
 
-use crate::CampaignError;
 use crate::event::Event;
 use crate::execution::clock::BudgetClock;
 use crate::execution::directory::{self, FINDING_FILE, JOURNAL_FILE, RESULTS_FILE, RUNS_FILE, write_atomic};
@@ -28,7 +27,7 @@ use crate::output::{coverage, github, junit, page, summary};
 use crate::plan::to_millis;
 use crate::regressions::{Regression, RegressionStatus};
 use crate::specification::spec::{RunParams, Spec};
-use crate::untrusted;
+use crate::{CampaignError, Result, untrusted};
 
 const REPETITION_WARNING: &str =
     "this campaign repeats the seeds of the previous one on the same code; choose new ones with `--seeds`";
@@ -63,7 +62,7 @@ impl Finalizer<'_> {
         mut known_bugs: KnownBugs,
         mut gaps: MissingParts,
         on_event: &mut dyn FnMut(Event<'_>),
-    ) -> Result<Outcome, CampaignError> {
+    ) -> Result<Outcome> {
         let Finalizer { spec, dir, jobs, .. } = self;
         let journal_path = dir.join(JOURNAL_FILE);
         let (should_stop, search_abandoned) = (|| (jobs.stop)() || self.clock.is_expired(), AtomicBool::new(false));
@@ -114,8 +113,8 @@ impl Finalizer<'_> {
         let is_repetition = baseline.as_ref().is_some_and(|earlier| earlier.is_repeated_by(spec, &self.code));
         let changes = baseline
             .as_mut()
-            .map(|baseline| self.recheck(baseline, shrinker, known_issues, &mut all_findings, on_event));
-        let changes = changes.transpose()?;
+            .map(|baseline| self.recheck(baseline, shrinker, known_issues, &mut all_findings, on_event))
+            .transpose()?;
         if (jobs.stop)() && changes.as_ref().is_some_and(|diff| !diff.unclear.is_empty()) {
             search_abandoned.store(true, Ordering::Relaxed);
         }
@@ -173,7 +172,7 @@ impl Finalizer<'_> {
         known_issues: &[KnownIssue],
         findings: &mut Vec<Finding>,
         on_event: &mut dyn FnMut(Event<'_>),
-    ) -> Result<CampaignDiff, CampaignError> {
+    ) -> Result<CampaignDiff> {
         let Finalizer { spec, dir, jobs, .. } = *self;
         let other_checkout = self.code.source_difference(&Code::from_git(spec));
         let repairs = tempfile::tempdir().map_err(|error| CampaignError::Files(std::env::temp_dir(), error))?;
@@ -215,7 +214,7 @@ fn write_summaries(
     outcome: &Outcome,
     triggers: &triggers::OtherTriggers,
     assessments: &Assessments,
-) -> Result<(), CampaignError> {
+) -> Result<()> {
     let issues_dir = dir.join("issues");
     for (issue, number) in github::issues_with_triggers(outcome, triggers, usize::MAX).iter().zip(1..) {
         directory::create_dir(&issues_dir)?;
@@ -229,7 +228,7 @@ fn write_summaries(
 }
 
 /// The file name of the human-readable summary.
-pub(super) const SUMMARY_FILE: &str = "summary.md";
+const SUMMARY_FILE: &str = "summary.md";
 
 /// Shrinks the first run of each finding.
 struct FindingShrinker<'a> {
@@ -247,12 +246,7 @@ struct FindingShrinker<'a> {
 impl FindingShrinker<'_> {
     /// Returns the finding for a pending run, reusing a saved result if there is one. `batch_size` is the number of
     /// searches that share the time budget.
-    fn load_or_shrink(
-        &self,
-        pending: &PendingFinding,
-        parent: &str,
-        batch_size: usize,
-    ) -> Result<Finding, CampaignError> {
+    fn load_or_shrink(&self, pending: &PendingFinding, parent: &str, batch_size: usize) -> Result<Finding> {
         let dir_name = format!("{parent}/{}", pending.dir_name());
         let finding_dir = self.dir.join(&dir_name);
         if let Some(finding) = load_saved_finding(&finding_dir, pending) {
@@ -307,7 +301,7 @@ impl FindingShrinker<'_> {
             match self.pool.send(&request, false) {
                 Ok(Reply::Shrunk(shrunk)) => Ok(shrunk),
                 Ok(Reply::Failed(reason)) => Err(reason),
-                Ok(unexpected_reply) => Err(format!("unexpected response from a worker process: {unexpected_reply:?}")),
+                Ok(reply) => Err(reply.describe_unexpected()),
                 Err(worker_error) => {
                     let was_interrupted = worker_error == WorkerError::Stopped && (self.is_interrupted)();
                     self.search_abandoned.fetch_or(was_interrupted, Ordering::Relaxed);

@@ -78,6 +78,8 @@ pub enum CampaignError {
     Stopped(String),
 }
 
+type Result<T, E = CampaignError> = std::result::Result<T, E>;
+
 impl CampaignError {
     /// Returns the error for a file or a directory that cannot be used.
     fn at(path: &Path, reason: impl Display) -> CampaignError {

@@ -4,7 +4,6 @@
 use std::collections::BTreeSet;
 use std::path::{Path, PathBuf};
 
-use crate::CampaignError;
 use crate::event::Event;
 use crate::execution::clock::BudgetClock;
 use crate::execution::directory::{self, JOURNAL_FILE, RESULTS_FILE, SPEC_FILE};
@@ -20,7 +19,7 @@ use crate::jobs::Jobs;
 use crate::regressions::Regression;
 use crate::specification::shard::Shard;
 use crate::specification::spec::Spec;
-use crate::untrusted;
+use crate::{CampaignError, Result, untrusted};
 
 /// Merges `shard_dirs` into the directory `output_dir`. `known_issues` lists the known issues.
 ///
@@ -34,7 +33,7 @@ pub fn merge(
     baseline: Option<&Path>,
     jobs: &Jobs<'_>,
     on_event: &mut dyn FnMut(Event<'_>),
-) -> Result<Outcome, CampaignError> {
+) -> Result<Outcome> {
     let mut usable_shards = Vec::new();
     for shard in shard_dirs {
         match spec_error(shard) {
@@ -90,7 +89,7 @@ pub fn merge(
 }
 
 /// Returns the identity of the code that all shards tested.
-fn read_code(dirs: &[PathBuf]) -> Result<Code, CampaignError> {
+fn read_code(dirs: &[PathBuf]) -> Result<Code> {
     let code = dirs.first().map(|dir| Code::read(dir)).unwrap_or_default();
     for dir in dirs {
         if let Some(difference) = code.source_difference(&Code::read(dir)) {
@@ -105,10 +104,7 @@ fn read_code(dirs: &[PathBuf]) -> Result<Code, CampaignError> {
 }
 
 fn is_same_path(path: &Path, other: &Path) -> bool {
-    match (path.canonicalize(), other.canonicalize()) {
-        (Ok(path), Ok(other)) => path == other,
-        _ => false,
-    }
+    path.canonicalize().is_ok_and(|path| other.canonicalize().is_ok_and(|other| path == other))
 }
 
 /// A shard and its directory.
@@ -122,7 +118,7 @@ fn spec_error(dir: &Path) -> Option<String> {
 
 /// Returns the specification of the whole campaign, and the shard in each directory. Fails if a shard is duplicated or
 /// belongs to a different campaign.
-fn read_shards(dirs: &[PathBuf]) -> Result<(Spec, Vec<ShardDir<'_>>), CampaignError> {
+fn read_shards(dirs: &[PathBuf]) -> Result<(Spec, Vec<ShardDir<'_>>)> {
     let Some((first_dir, other_dirs)) = dirs.split_first() else {
         return Err(CampaignError::Unusable("none of these directories contains a campaign".into()));
     };

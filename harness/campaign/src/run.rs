@@ -4,7 +4,6 @@ use std::collections::BTreeSet;
 use std::path::{Path, PathBuf};
 use std::sync::atomic::{AtomicBool, Ordering};
 
-use crate::CampaignError;
 pub use crate::event::Event;
 use crate::execution::archives;
 use crate::execution::clock::BudgetClock;
@@ -27,7 +26,7 @@ use crate::regressions::{self, Regression, RegressionStatus};
 use crate::report::format_count;
 use crate::specification::spec::Spec;
 use crate::specification::tasks::Task;
-use crate::{capsule, untrusted};
+use crate::{CampaignError, Result, capsule, untrusted};
 
 /// A campaign's configuration and output directory.
 ///
@@ -97,7 +96,7 @@ impl Campaign {
     ///
     /// The runs execute in worker processes, which are new instances of the current executable. Its `main` function
     /// must therefore be `netsplit::main`, or start by calling [`crate::execution::serve::serve_if_worker`].
-    pub fn run(&self, jobs: &Jobs<'_>, on_event: &mut dyn FnMut(Event<'_>)) -> Result<Outcome, CampaignError> {
+    pub fn run(&self, jobs: &Jobs<'_>, on_event: &mut dyn FnMut(Event<'_>)) -> Result<Outcome> {
         self.run_with_baseline(None, jobs, on_event)
     }
 
@@ -108,7 +107,7 @@ impl Campaign {
         baseline: Option<&Path>,
         jobs: &Jobs<'_>,
         on_event: &mut dyn FnMut(Event<'_>),
-    ) -> Result<Outcome, CampaignError> {
+    ) -> Result<Outcome> {
         self.run_with_options(
             &RunOptions { baseline: baseline.map(Path::to_owned), ..RunOptions::default() },
             jobs,
@@ -122,7 +121,7 @@ impl Campaign {
         options: &RunOptions,
         jobs: &Jobs<'_>,
         on_event: &mut dyn FnMut(Event<'_>),
-    ) -> Result<Outcome, CampaignError> {
+    ) -> Result<Outcome> {
         let Campaign { spec, folder: dir, .. } = self;
         let baseline = options.baseline.as_deref().map(EarlierCampaign::read_baseline).transpose()?;
         let clock = BudgetClock::new(spec);
@@ -140,13 +139,12 @@ impl Campaign {
         on_event(Event::Begins(open_journal.completed_runs));
         // Only the first shard replays the regression tests.
         let regressions = self.regressions.as_deref().filter(|_| spec.shard.index() == 1);
-        let regressions = regressions
-            .map(|regressions| run_regression_tests(regressions, spec, &clock, jobs, on_event))
-            .transpose()?;
+        let regressions =
+            regressions.map_or(Ok(Vec::new()), |dir| run_regression_tests(dir, spec, &clock, jobs, on_event))?;
         let (ending, run_count) = execute_runs(self, open_journal, options, &clock, jobs, on_event)?;
         session.ending = ending;
         journal::sort(&dir.join(JOURNAL_FILE))?;
-        let known_bugs = KnownBugs { regressions: regressions.unwrap_or_default(), accepted: self.accepted.clone() };
+        let known_bugs = KnownBugs { regressions, accepted: self.accepted.clone() };
         let finalizer = Finalizer {
             spec,
             code,
@@ -167,7 +165,7 @@ impl Campaign {
     /// Decides whether to continue the campaign in the output directory. Otherwise, it is archived.
     ///
     /// A campaign with other seeds belongs to another night, and a damaged campaign cannot continue.
-    fn should_resume(&self, code: &Code) -> Result<bool, CampaignError> {
+    fn should_resume(&self, code: &Code) -> Result<bool> {
         let Campaign { spec, folder: dir, resume, .. } = self;
         let Ok(saved_spec) = untrusted::read_json::<Spec>(&dir.join(SPEC_FILE)) else { return Ok(false) };
         if !archives::has_campaign(dir) || saved_spec.first_seed != spec.first_seed {
@@ -194,7 +192,7 @@ impl Campaign {
 }
 
 /// Starts a new campaign in `dir`, which has no campaign.
-fn start_campaign(dir: &Path, spec: &Spec, code: &Code) -> Result<OpenJournal, CampaignError> {
+fn start_campaign(dir: &Path, spec: &Spec, code: &Code) -> Result<OpenJournal> {
     let journal = OpenJournal::create(&dir.join(JOURNAL_FILE), spec)?;
     directory::write_atomic(dir, CODE_FILE, &code.to_json())?;
     directory::write_spec(dir, spec)?;
@@ -202,7 +200,7 @@ fn start_campaign(dir: &Path, spec: &Spec, code: &Code) -> Result<OpenJournal, C
 }
 
 /// Resumes the interrupted campaign in `dir`.
-fn resume_campaign(dir: &Path, spec: &Spec, code: &Code) -> Result<OpenJournal, CampaignError> {
+fn resume_campaign(dir: &Path, spec: &Spec, code: &Code) -> Result<OpenJournal> {
     let saved_spec = directory::read_spec(dir)?;
     if let Some(difference) = Code::read(dir).difference(code) {
         return Err(CampaignError::Unusable(format!(
@@ -233,7 +231,7 @@ fn run_regression_tests(
     clock: &BudgetClock,
     jobs: &Jobs<'_>,
     on_event: &mut dyn FnMut(Event<'_>),
-) -> Result<Vec<Regression>, CampaignError> {
+) -> Result<Vec<Regression>> {
     let files = regressions::list_capsules(dir).map_err(|error| CampaignError::at(dir, error))?;
     let should_stop = || (jobs.stop)() || clock.should_stop_regressions();
     let pool = Pool::new(spec.limits, &should_stop);
@@ -308,7 +306,7 @@ fn execute_runs(
     clock: &BudgetClock,
     jobs: &Jobs<'_>,
     on_event: &mut dyn FnMut(Event<'_>),
-) -> Result<(Ending, u64), CampaignError> {
+) -> Result<(Ending, u64)> {
     let should_stop = || (jobs.stop)() || clock.is_expired();
     let pool = Pool::new(spec.limits, &should_stop);
     // When resuming, assume that the earlier runs may have had findings.

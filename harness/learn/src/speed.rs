@@ -59,8 +59,7 @@ impl SpeedStats {
             speed.drawing += planned_at.duration_since(start);
             speed.simulating += simulated_at.duration_since(planned_at);
             speed.judging += checked_at.duration_since(simulated_at);
-            let operation_counts = &results.stats.overall;
-            speed.operations += total_operations(operation_counts);
+            speed.operations += total_operations(&results.stats.overall);
             speed.messages += results.messages;
             speed.simulated += results.simulated;
         }

@@ -50,18 +50,14 @@ impl RunCache {
 
     /// Returns the summary of the run in `dir`. Reads the run's files only if they have changed since they were cached.
     pub(super) fn get_or_read(&mut self, dir: &Path, name: &str) -> Result<Run, String> {
-        let stamps = file_stamp(&dir.join("capsule.json"))
-            .and_then(|capsule_stamp| Ok([capsule_stamp, file_stamp(&dir.join("results.json"))?]));
-        let cached_entry = self
-            .previous_entries
-            .get(name)
-            .filter(|entry| stamps.as_ref().is_ok_and(|current_stamps| entry.files == *current_stamps));
+        let stamps = file_stamp(&dir.join("capsule.json")).zip(file_stamp(&dir.join("results.json"))).map(Into::into);
+        let cached_entry = self.previous_entries.get(name).filter(|entry| stamps == Some(entry.files));
         let run = match cached_entry {
             Some(entry) => Run { files: runs::existing_files(dir), ..entry.run.clone() },
             None => runs::read_run(dir, name)?,
         };
-        if let Ok(current_stamps) = stamps {
-            self.current_entries.insert(name.to_owned(), CacheEntry { files: current_stamps, run: run.clone() });
+        if let Some(files) = stamps {
+            self.current_entries.insert(name.to_owned(), CacheEntry { files, run: run.clone() });
         }
         Ok(run)
     }
@@ -76,8 +72,8 @@ impl RunCache {
     }
 }
 
-fn file_stamp(file: &Path) -> io::Result<FileStamp> {
-    let metadata = fs::metadata(file)?;
+fn file_stamp(file: &Path) -> Option<FileStamp> {
+    let metadata = fs::metadata(file).ok()?;
     // No run has a modification time before the Unix epoch, so the fallback value does not matter.
-    Ok((metadata.modified()?.duration_since(UNIX_EPOCH).unwrap_or_default(), metadata.len()))
+    Some((metadata.modified().ok()?.duration_since(UNIX_EPOCH).unwrap_or_default(), metadata.len()))
 }

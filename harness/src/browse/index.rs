@@ -194,7 +194,7 @@ fn render_collapsed_groups(runs: &[&Run]) -> Markup {
             @let group: Vec<_> = runs.iter().filter(|run| run.nemesis == nemesis).collect();
             details {
                 summary { (group.len()) " more runs that failed to recover from " (nemesis) " faults" }
-                ul { @for run in group { li { a href=(format!("{}/{REPORT_FILE}", encode_path(&run.folder))) { (run.system) } ", " (run.workload) } } }
+                ul { @for run in group { li { a href=(file_url(run, REPORT_FILE)) { (run.system) } ", " (run.workload) } } }
             }
         }
     }
@@ -266,17 +266,21 @@ fn render_row(run: &Run, is_hidden: bool) -> Markup {
     let anomalies: Vec<String> =
         run.anomalies.iter().map(|anomaly| anomaly.replace(char::is_whitespace, "-")).collect();
     // The file links are in the last column, which a narrow window hides, so the first cell also links to the report.
-    let report_url = format!("{}/{REPORT_FILE}", encode_path(&run.folder));
-    let report_url = run.files.contains(&REPORT_FILE).then_some(report_url.as_str());
+    let report_url = run.files.contains(&REPORT_FILE).then(|| file_url(run, REPORT_FILE));
     html! {
         tr hidden[is_hidden] class=(run.verdict.as_str()) data-system=(run.system) data-workload=(run.workload)
             data-nemesis=(run.nemesis) data-verdict=(run.verdict.as_str()) data-anomaly=(anomalies.join(" ")) {
-            (sortable::render_cells(COLUMNS, run, report_url))
+            (sortable::render_cells(COLUMNS, run, report_url.as_deref()))
             td.files { @for (file, link_text) in LINKED_FILES.iter().filter(|(file, _)| run.files.contains(file)) {
-                a href=(format!("{}/{file}", encode_path(&run.folder))) download[*file == "capsule.json"] { (link_text) } " "
-            } }
+                a href=(file_url(run, file)) download[*file == "capsule.json"] { (link_text) } " "
+                }
+            }
         }
     }
+}
+
+fn file_url(run: &Run, file: &str) -> String {
+    format!("{}/{file}", encode_path(&run.folder))
 }
 
 /// Converts a directory path to a relative URL. Special characters are percent-encoded, so that a name cannot be read

@@ -32,7 +32,7 @@ pub(crate) async fn serve(listener: TcpListener, playground: Playground) -> io::
     let download = route(|playground, fields| playground.capsule(fields).map(attachment));
     let router = Router::new()
         .route("/", route(main_page))
-        .route("/report", route(|playground, fields| Ok(html_response(playground.report(fields)?.into_bytes(), false))))
+        .route("/report", route(|playground, fields| Ok(html_response(playground.report(fields)?, false))))
         .route("/capsule.json", download)
         .route("/history.jsonl", route(|playground, fields| playground.history(fields).map(attachment)))
         .fallback(|| async { (StatusCode::NOT_FOUND, "There is no such page. The playground starts at /.\n") })
@@ -44,7 +44,7 @@ pub(crate) async fn serve(listener: TcpListener, playground: Playground) -> io::
 fn main_page(playground: &Playground, fields: &Fields) -> Result<Response, BadRequest> {
     Ok(match playground.respond(fields)? {
         Reply::Redirect(address) => Redirect::to(&address).into_response(),
-        Reply::Page(page) => html_response(page.into_bytes(), true),
+        Reply::Page(page) => html_response(page, true),
     })
 }
 
@@ -75,7 +75,7 @@ async fn simulate(server: Arc<Server>, fields: Fields, handler: Handler) -> Resp
     });
     match task.await {
         Ok(Ok(response)) => response,
-        Ok(Err(error)) => (StatusCode::BAD_REQUEST, html_response(error.to_html().into_bytes(), true)).into_response(),
+        Ok(Err(error)) => (StatusCode::BAD_REQUEST, html_response(error.to_html(), true)).into_response(),
         Err(error) => {
             (StatusCode::INTERNAL_SERVER_ERROR, format!("This is a bug in netsplit: {error}\n")).into_response()
         }

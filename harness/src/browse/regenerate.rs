@@ -24,25 +24,24 @@ pub(super) async fn regenerate_report(dir: &Path) -> Result<Vec<u8>, String> {
     // A run creates its own tokio runtime, and runtimes cannot be nested, so the replay needs a separate thread.
     std::thread::spawn(move || {
         let _guard = REPLAY_LOCK.lock().unwrap_or_else(PoisonError::into_inner);
-        sender.send(replay_and_render(&dir))
+        sender.send(replay_and_render(&dir).map_err(|error| {
+            format!(
+                "{}: {error}. Try `replay` with the program that recorded this run.",
+                dir.join("capsule.json").display()
+            )
+        }))
     });
     receiver.await.unwrap_or_else(|_| Err("cannot generate the report: the replay did not finish".to_owned()))
 }
 
-fn replay_and_render(dir: &Path) -> Result<Vec<u8>, String> {
-    let capsule_path = dir.join("capsule.json");
-    let replay_error = |error: &dyn std::fmt::Display| {
-        format!("{}: {error}. Try `replay` with the program that recorded this run.", capsule_path.display())
-    };
-    let (capsule, case) = Capsule::read(&capsule_path, &Registry::builtin()).map_err(|error| replay_error(&error))?;
-    let trial = Trial::run(case).map_err(|error| replay_error(&error))?;
+fn replay_and_render(dir: &Path) -> Result<Vec<u8>, Box<dyn std::error::Error>> {
+    let (capsule, case) = Capsule::read(&dir.join("capsule.json"), &Registry::builtin())?;
+    let trial = Trial::run(case)?;
     if trial.results.digest != capsule.digest {
-        return Err(replay_error(&"the replay differs from the recorded run"));
+        return Err("the replay differs from the recorded run".into());
     }
-    let files = trial.files(dir, capsule.redis_version.as_deref(), None).map_err(|error| replay_error(&error))?;
-    files
-        .into_iter()
-        .find(|(name, _)| *name == REPORT_FILE)
-        .map(|(_, page)| page)
-        .ok_or_else(|| replay_error(&"the replay produced no report"))
+
+    let files = trial.files(dir, capsule.redis_version.as_deref(), None)?;
+    let (_, page) = files.into_iter().find(|(name, _)| *name == REPORT_FILE).ok_or("the replay produced no report")?;
+    Ok(page)
 }

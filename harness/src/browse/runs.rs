@@ -141,7 +141,7 @@ struct Plan {
 pub(super) fn read_run(dir: &Path, name: &str) -> Result<Run, String> {
     let Capsule { verdict, plan } = read_json(&dir.join("capsule.json"))?;
     let results: Results = read_json(&dir.join("results.json"))?;
-    let mut anomalies: Vec<String> = Vec::new();
+    let mut anomalies = Vec::new();
     let stuck_anomalies = results.stuck.iter().map(|_| "stuck");
     for anomaly in results.evidence().map(|(_, evidence)| evidence.anomaly.as_str()).chain(stuck_anomalies) {
         let anomaly = sanitize_name(anomaly);

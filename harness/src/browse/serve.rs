@@ -59,7 +59,7 @@ async fn serve_index(State(root): RootDirState, Query(filter): Query<RunFilter>)
         }
     }
     filter.sort(&mut runs.all);
-    html_response(index::render_page(&root, &runs, Some(&filter)).into_bytes(), true)
+    html_response(index::render_page(&root, &runs, Some(&filter)), true)
 }
 
 /// Serves a file. A request for a run directory is redirected to the run's report.
@@ -97,7 +97,7 @@ fn not_found() -> Response {
     (StatusCode::NOT_FOUND, "not found\n").into_response()
 }
 
-pub(super) fn html_response(bytes: Vec<u8>, allow_forms: bool) -> Response {
+pub(super) fn html_response(page: impl IntoResponse, allow_forms: bool) -> Response {
     let scripts = [
         netsplit_report::SCRIPTS,
         &[TABLE_SCRIPT, netsplit_learn::matrix::page::SCRIPT, lessons::SCRIPT, playground::SCRIPT],
@@ -110,7 +110,7 @@ pub(super) fn html_response(bytes: Vec<u8>, allow_forms: bool) -> Response {
             format!("{}; frame-ancestors 'none'", content_security_policy(&scripts, allow_forms)),
         ),
     ];
-    (headers, bytes).into_response()
+    (headers, page).into_response()
 }
 
 /// Sets the content type from the file extension. Files of unknown type are served as downloads.

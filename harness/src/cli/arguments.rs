@@ -8,7 +8,7 @@ use clap::Arg;
 use netsplit_core::plan::seeds;
 use netsplit_core::system_name::SystemName;
 
-use super::{CliError, config, cpu_count, warn};
+use super::{CliError, Result, config, cpu_count, warn};
 
 /// The end of the seeds of a measurement. It derives a thousand plans from each seed.
 const MAX_MEASURED_SEED: u64 = 10_u64.pow(16);
@@ -98,7 +98,7 @@ impl SeedArguments {
     }
 
     /// Fails unless [`SeedArguments::for_measurements`] returns from 1 to `max_count` usable seeds.
-    pub(super) fn validate(&self, max_count: u64) -> Result<(), CliError> {
+    pub(super) fn validate(&self, max_count: u64) -> Result<()> {
         let Range { start, end } = self.for_measurements().unwrap_or(0..1);
         if !(1..=max_count).contains(&(end - start)) {
             return Err(CliError::usage(format!("--seeds must select from 1 to {max_count} seeds, as in `0..10`")));

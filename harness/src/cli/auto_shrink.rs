@@ -6,7 +6,7 @@ use std::path::PathBuf;
 use std::time::{Duration, Instant};
 
 use netsplit_core::capsule;
-use netsplit_core::judge::signature::Signature;
+use netsplit_core::judge::Signature;
 use netsplit_core::pipeline::{Analysis, Trial};
 use netsplit_core::run_files::ReportRequest;
 use netsplit_core::shrink::{
@@ -14,9 +14,9 @@ use netsplit_core::shrink::{
 };
 use serde_json::{Value, json};
 
-use super::run::Batch;
+use super::run::{Batch, FinishedRun};
 use super::shrink_progress::with_progress;
-use super::{CliError, interrupt, write_error};
+use super::{Result, interrupt, write_error};
 
 /// The total wall-clock time for shrinking failures of real programs. Simulated systems have a work limit for each
 /// failure instead.
@@ -39,11 +39,10 @@ pub(super) struct ShrunkRun {
 
 /// Returns one shrunk run for each kind of finding, starting with the most severe and then the smallest. A run that
 /// cannot be shrunk is omitted from the result, but its finding is still valid.
-pub(super) fn shrink_each_finding<'r>(
-    runs: impl Iterator<Item = &'r Trial>,
-    batch: &Batch<'_>,
-) -> Result<Vec<ShrunkRun>, CliError> {
-    let mut runs: Vec<&Trial> = runs.filter(|trial| !trial.case.is_nondeterministic()).collect();
+pub(super) fn shrink_each_finding(finished_runs: &[FinishedRun], batch: &Batch<'_>) -> Result<Vec<ShrunkRun>> {
+    let failures = finished_runs.iter().filter_map(|run| run.failure.as_ref()).map(|(trial, _)| trial);
+    let mut runs: Vec<&Trial> =
+        failures.filter(|trial| batch.shrink_failures && !trial.case.is_nondeterministic()).collect();
     runs.sort_by_key(|trial| Reverse(trial.results.overall));
     let deadline = now() + REAL_PROGRAM_BUDGET;
 
@@ -110,16 +109,16 @@ pub(super) fn shrink_with_progress(
 impl ShrunkRun {
     /// Returns the JSON summary of the shrunk run.
     pub(super) fn to_json(&self) -> Value {
-        let ShrunkRun { original_size: size_before, shrunk, dir, .. } = self;
+        let ShrunkRun { original_size, shrunk, dir, .. } = self;
         json!({
-            "signature": shrunk.signature.to_string(), "before": size_before.to_json(),
+            "signature": shrunk.signature.to_string(), "before": original_size.to_json(),
             "after": Size::from_plan(&shrunk.trial.case).to_json(), "is_minimal": shrunk.is_minimal, "runs": shrunk.runs,
             "folder": dir,
         })
     }
 }
 
-#[expect(clippy::disallowed_methods, reason = "budgets and run rates are measured in real time")]
+#[expect(clippy::disallowed_methods, reason = "budgets, run rates and delays are measured in real time")]
 pub(super) fn now() -> Instant {
     Instant::now()
 }

@@ -6,9 +6,9 @@ use netsplit_core::registry::Registry;
 use netsplit_learn::speed::SpeedStats;
 use netsplit_report::table::Table;
 
-use super::CliError;
-use super::output::print_info;
-use super::planted_bugs::emit_json_rows;
+use super::config::first_system_config;
+use super::output::{emit_json_rows, print_info};
+use super::{CliError, Result};
 
 /// Arguments of `bench`.
 #[derive(clap::Args)]
@@ -53,10 +53,8 @@ const COLUMNS: [&str; 11] = [
 ];
 
 /// Benchmarks the first registered system with the default settings at each cluster size.
-pub(super) fn bench(arguments: &Arguments, registry: &Registry) -> Result<u8, CliError> {
-    let Some(config) = Config::for_first_system(registry) else {
-        return Err(CliError::usage("no system is registered"));
-    };
+pub(super) fn bench(arguments: &Arguments, registry: &Registry) -> Result<u8> {
+    let config = first_system_config(registry)?;
     let measure = |node_count: usize, run_count: u32| {
         SpeedStats::measure(&Config { nodes: node_count, ..config.clone() }, run_count, registry)
             .map_err(CliError::usage)
@@ -78,8 +76,9 @@ pub(super) fn bench(arguments: &Arguments, registry: &Registry) -> Result<u8, Cl
     ));
     for row in &table.rows {
         print_info("");
-        let cells = LABELS.iter().zip(row);
-        cells.for_each(|(name, value)| print_info(&format!("  {name:<34}{value:>10}")));
+        for (name, value) in LABELS.iter().zip(row) {
+            print_info(&format!("  {name:<34}{value:>10}"));
+        }
     }
     print_info("");
     print_info("Simulator overhead is the CPU time needed to simulate the same hosts while they are idle.");

@@ -9,9 +9,10 @@ use netsplit_core::capsule::capsule_path;
 use netsplit_core::pipeline::Trial;
 use netsplit_core::registry::Registry;
 use netsplit_core::{regressions, untrusted};
+use serde_json::json;
 
-use super::output::{print_important, print_info};
-use super::{CliError, interrupt, replay, run_path};
+use super::output::{emit_json, print_important, print_info};
+use super::{CliError, Result, interrupt, replay, run_path};
 
 const EXAMPLES: &str = "\
 Examples:
@@ -34,7 +35,6 @@ Exit codes:
 #[command(after_help = EXAMPLES)]
 pub(super) struct Arguments {
     /// Run directory or capsule (replay file) that reproduces the bug [default: the latest run]
-    #[arg(value_name = "RUN")]
     run: Option<PathBuf>,
     /// A commit without the bug [default: the commit of the last campaign without the failure, if RUN is a campaign's
     /// finding]
@@ -48,7 +48,7 @@ pub(super) struct Arguments {
     build: String,
 }
 
-pub(super) fn bisect(arguments: &Arguments, registry: &Registry) -> Result<u8, CliError> {
+pub(super) fn bisect(arguments: &Arguments, registry: &Registry) -> Result<u8> {
     let path = capsule_path(&run_path::resolve(arguments.run.as_deref())?);
     let good_commit = match &arguments.good {
         Some(good_commit) => good_commit.clone(),
@@ -75,7 +75,7 @@ pub(super) fn bisect(arguments: &Arguments, registry: &Registry) -> Result<u8, C
     }
     match conclusion? {
         Conclusion::Found(commit) => {
-            super::output::emit_json("bisect", &serde_json::json!({ "commit": commit }));
+            emit_json("bisect", &json!({ "commit": commit }));
             print_important(&git_stdout(&[
                 "show",
                 "--no-patch",
@@ -85,7 +85,7 @@ pub(super) fn bisect(arguments: &Arguments, registry: &Registry) -> Result<u8, C
             Ok(0)
         }
         Conclusion::Unknown(reason) => {
-            super::output::emit_json("bisect", &serde_json::json!({ "commit": null, "reason": reason }));
+            emit_json("bisect", &json!({ "commit": null, "reason": reason }));
             print_important(&format!("cannot determine the first bad commit, because {reason}"));
             Ok(2)
         }
@@ -124,7 +124,7 @@ struct Tester<'a> {
 }
 
 impl Tester<'_> {
-    fn test(&self, commit: &str) -> Result<Mark, CliError> {
+    fn test(&self, commit: &str) -> Result<Mark> {
         git_stdout(&["checkout", "--quiet", "--detach", commit])?;
         let exit_code =
             |command: &mut Command| command.stdin(Stdio::null()).stdout(Stdio::null()).status().ok()?.code();
@@ -142,7 +142,7 @@ impl Tester<'_> {
 }
 
 /// Bisects the range. Both ends are tested too, because a wrong assumption would blame an innocent commit.
-fn search(tester: &Tester<'_>, good_commit: &str, bad_commit: &str) -> Result<Conclusion, CliError> {
+fn search(tester: &Tester<'_>, good_commit: &str, bad_commit: &str) -> Result<Conclusion> {
     if tester.test(bad_commit)? != Mark::Bad {
         return Ok(Conclusion::Unknown("the bad commit could not be built or did not show the failure".into()));
     }
@@ -193,7 +193,7 @@ fn search(tester: &Tester<'_>, good_commit: &str, bad_commit: &str) -> Result<Co
 
 /// Tests ever older ancestors of `bad_commit`, and returns the first one that passes. A rare bug can be older than the
 /// last campaign that missed it.
-fn find_good_ancestor(tester: &Tester<'_>, bad_commit: &str) -> Result<Option<String>, CliError> {
+fn find_good_ancestor(tester: &Tester<'_>, bad_commit: &str) -> Result<Option<String>> {
     let history = git_stdout(&["rev-list", "--first-parent", "--abbrev-commit", bad_commit])?;
     let oldest = history.lines().count() - 1;
 
@@ -216,9 +216,9 @@ fn find_good_ancestor(tester: &Tester<'_>, bad_commit: &str) -> Result<Option<St
 
 /// Replays the run at `path` and saves it to `capsule_copy` as a regression test. Fails if the run has no current or
 /// recorded bug.
-fn save_regression_test(path: &Path, capsule_copy: &Path, registry: &Registry) -> Result<(), CliError> {
+fn save_regression_test(path: &Path, capsule_copy: &Path, registry: &Registry) -> Result<()> {
     let (capsule, case) = replay::load_scenario(path, registry)?;
-    let mut trial = Trial::run(case).map_err(CliError::internal)?;
+    let mut trial = Trial::run(case)?;
     // A test that was recorded as valid would also fail for a similar bug.
     trial.results.overall = netsplit_core::judge::Overall::Invalid;
     if trial.signatures().is_empty()
@@ -230,14 +230,15 @@ fn save_regression_test(path: &Path, capsule_copy: &Path, registry: &Registry) -
             path.display()
         )));
     }
-    let result = regressions::save(capsule_copy, path, capsule, &trial);
-    result.map(drop).map_err(|error| CliError::internal(format!("{}: {error}", capsule_copy.display())))
+    regressions::save(capsule_copy, path, capsule, &trial)
+        .map(drop)
+        .map_err(|error| CliError::internal(format!("{}: {error}", capsule_copy.display())))
 }
 
 /// Returns the commit of the last good night, if the run at `path` is a finding of a campaign.
 fn last_good_commit(path: &Path) -> Option<String> {
     let campaign_dir = path.parent()?.parent()?.parent()?;
-    let finding_dir_name = path.parent()?.file_name()?.to_string_lossy().into_owned();
+    let finding_dir_name = path.parent()?.file_name()?.display();
     let outcome: Outcome = untrusted::read_json(&campaign_dir.join("results.json")).ok()?;
     let is_run_dir = |dir: &String| dir.ends_with(&format!("/{finding_dir_name}"));
     let finding = outcome.findings.iter().find(|finding| finding.folder.as_ref().is_some_and(is_run_dir))?;
@@ -245,7 +246,7 @@ fn last_good_commit(path: &Path) -> Option<String> {
 }
 
 /// Resolves a revision name to a full commit hash.
-fn resolve_commit(name: &str) -> Result<String, CliError> {
+fn resolve_commit(name: &str) -> Result<String> {
     let output = git(&["rev-parse", "--verify", "--quiet", "--end-of-options", &format!("{name}^{{commit}}")])?;
     let commit = String::from_utf8_lossy(&output.stdout).trim().to_owned();
     if output.status.success() {
@@ -255,16 +256,16 @@ fn resolve_commit(name: &str) -> Result<String, CliError> {
 }
 
 /// Runs git and returns its standard output. Fails if git exits with a nonzero status.
-fn git_stdout(arguments: &[&str]) -> Result<String, CliError> {
+fn git_stdout(arguments: &[&str]) -> Result<String> {
     let output = git(arguments)?;
     if output.status.success() {
         return Ok(String::from_utf8_lossy(&output.stdout).trim_end().to_owned());
     }
-    let (command_line, stderr) = (arguments.join(" "), String::from_utf8_lossy(&output.stderr).trim_end().to_owned());
-    Err(CliError::internal(format!("git {command_line}: {stderr}")))
+    let stderr = String::from_utf8_lossy(&output.stderr);
+    Err(CliError::internal(format!("git {}: {}", arguments.join(" "), stderr.trim_end())))
 }
 
-fn git(arguments: &[&str]) -> Result<Output, CliError> {
+fn git(arguments: &[&str]) -> Result<Output> {
     Command::new("git").args(arguments).output().map_err(|error| {
         CliError::usage(format!("cannot run git: {error}; check that git is installed and on the PATH"))
     })

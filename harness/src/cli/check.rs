@@ -26,7 +26,7 @@ use super::history_source::file_error;
 use super::model_choice::{self, Choice};
 use super::output::{self, print_important, print_info, warn};
 use super::summary::warn_of_omissions;
-use super::{CliError, consistency_model, fast_path, history_source, limits, netsplit_run};
+use super::{CliError, Result, consistency_model, fast_path, history_source, limits, netsplit_run};
 
 /// Arguments of `check`.
 #[derive(clap::Args)]
@@ -87,10 +87,12 @@ impl Arguments {
 
 /// Returns the parser for `--format`. History formats are accepted for compatibility, but hidden from the help.
 fn format_parser() -> PossibleValuesParser {
-    let history_formats = Format::ALL.map(Format::name);
     let is_history_only = |name: &&str| !output::FORMATS.contains(name);
-    let hidden_values =
-        history_formats.into_iter().filter(is_history_only).map(|name| PossibleValue::new(name).hide(true));
+    let hidden_values = Format::ALL
+        .map(Format::name)
+        .into_iter()
+        .filter(is_history_only)
+        .map(|name| PossibleValue::new(name).hide(true));
     PossibleValuesParser::new(output::FORMATS.into_iter().map(PossibleValue::new).chain(hidden_values))
 }
 
@@ -119,18 +121,15 @@ impl From<EngineArg> for Engine {
     }
 }
 
-pub(super) fn check(arguments: &Arguments, registry: &Registry) -> Result<u8, CliError> {
+pub(super) fn check(arguments: &Arguments, registry: &Registry) -> Result<u8> {
     let options = Options { engine: arguments.engine.into(), limits: arguments.limits.install(), ..Options::default() };
     let Some(input_path) = arguments.history.as_deref() else {
-        return match &arguments.manifest {
-            Some(manifest) => {
-                if arguments.history_format().is_some() {
-                    warn("warning: --input-format has no effect with --manifest; use the column `format`");
-                }
-                super::manifest::check(manifest, options)
-            }
-            None => Err(CliError::usage("`check` needs a history file or --manifest")),
-        };
+        let manifest =
+            arguments.manifest.as_ref().ok_or_else(|| CliError::usage("`check` needs a history file or --manifest"))?;
+        if arguments.history_format().is_some() {
+            warn("warning: --input-format has no effect with --manifest; use the column `format`");
+        }
+        return super::manifest::check(manifest, options);
     };
     let history_path = history_source::resolve_history_file(input_path);
     let request = CheckRequest {
@@ -188,7 +187,7 @@ fn check_history(
     request: CheckRequest<'_>,
     registry: &Registry,
     notes: &mut Notes,
-) -> Result<u8, CliError> {
+) -> Result<u8> {
     let CheckRequest { path, init, .. } = request;
     if arguments.ladder {
         request.warn_of_engine(notes);
@@ -239,7 +238,7 @@ fn check_guarantee(
     imported_history: &Imported,
     guarantee: model::Model,
     notes: &mut Notes,
-) -> Result<u8, CliError> {
+) -> Result<u8> {
     let Some(model) = guarantee.level().and_then(|level| consistency_model::find_model(level, imported_history)) else {
         return consistency_model::check_final_reads(request, guarantee, imported_history, notes);
     };
@@ -252,11 +251,7 @@ fn check_guarantee(
 }
 
 /// Checks a history without `--model`, and returns the exit code of the most severe verdict.
-fn check_inferred_models(
-    request: CheckRequest<'_>,
-    imported_history: &Imported,
-    notes: &mut Notes,
-) -> Result<u8, CliError> {
+fn check_inferred_models(request: CheckRequest<'_>, imported_history: &Imported, notes: &mut Notes) -> Result<u8> {
     let CheckRequest { path, init, .. } = request;
     let history = &imported_history.history;
     let test_options = model_choice::test_options(path, imported_history.format == Format::JepsenLog);
@@ -299,7 +294,7 @@ fn check_and_report(
     imported_history: &Imported,
     model: &str,
     notes: &mut Notes,
-) -> Result<u8, CliError> {
+) -> Result<u8> {
     let (judgement, untested) = check_imported(request, imported_history, model, notes)?;
     Ok(report_verdict(request.path, model, &judgement, untested, history_size(&imported_history.history)))
 }
@@ -338,7 +333,7 @@ fn no_model_error(path: &Path, history: &History) -> CliError {
 
 /// Returns an error if the history has an operation that the model does not support, and some other model supports
 /// every operation.
-pub(super) fn validate_operations(path: &Path, model: &str, history: &History) -> Result<(), CliError> {
+pub(super) fn validate_operations(path: &Path, model: &str, history: &History) -> Result<()> {
     let Some(unknown_op) = inference::unknown_operation(model, history) else { return Ok(()) };
     let alternatives: Vec<String> =
         inference::matching_models(history).iter().map(|model| format!("`{model}`")).collect();
@@ -354,7 +349,7 @@ pub(super) fn validate_operations(path: &Path, model: &str, history: &History) -
 }
 
 /// Reads, lints and checks a history file.
-pub(super) fn check_file(request: CheckRequest<'_>, model: &str) -> Result<Judgement, CliError> {
+pub(super) fn check_file(request: CheckRequest<'_>, model: &str) -> Result<Judgement> {
     with_notes(request.path, |notes| {
         let imported_history = read_history(request, Some(model), notes)?;
         Ok(check_imported(request, &imported_history, model, notes)?.0)
@@ -367,7 +362,7 @@ fn check_imported(
     imported_history: &Imported,
     model: &str,
     notes: &mut Notes,
-) -> Result<(Judgement, Untested), CliError> {
+) -> Result<(Judgement, Untested)> {
     let CheckRequest { path, init, options, .. } = request;
     let options = Options { final_from: imported_history.final_from, ..options };
     let interpretation = Interpretation::new(model, init, &imported_history.history);
@@ -383,9 +378,9 @@ fn check_imported(
     };
     // In a history that is ordered by timestamps, clock skew can look like a violation. The verdict is inconclusive if
     // adjusting the clocks makes the history valid.
-    if let Some(reason) = Some(&imported_history.history)
-        .filter(|_| imported_history.by_time && judgement.verdict.is_invalid())
-        .and_then(|history| judge::clocks::explain_by_clock_skew(history, is_valid))
+    if imported_history.by_time
+        && judgement.verdict.is_invalid()
+        && let Some(reason) = judge::clocks::explain_by_clock_skew(&imported_history.history, is_valid)
     {
         judgement.verdict = Verdict::Unknown(Cause::Undecided(reason));
     }
@@ -407,11 +402,7 @@ fn check_imported(
 /// Reads and lints a history file.
 ///
 /// Fails if the model requires matched invocations and completions, or real-time order, and the history lacks them.
-pub(super) fn read_history(
-    request: CheckRequest<'_>,
-    model: Option<&str>,
-    notes: &mut Notes,
-) -> Result<Imported, CliError> {
+pub(super) fn read_history(request: CheckRequest<'_>, model: Option<&str>, notes: &mut Notes) -> Result<Imported> {
     let CheckRequest { path, format, .. } = request;
     let mut imported_history =
         limits::read(history_source::open(path)?, format).map_err(|error| match error.conversion_script() {
@@ -445,7 +436,7 @@ pub(super) fn read_history(
 }
 
 /// Returns an error if the model depends on real time but the history's format has no timestamps.
-fn validate_format(path: &Path, imported_history: &Imported, model: &str) -> Result<(), CliError> {
+fn validate_format(path: &Path, imported_history: &Imported, model: &str) -> Result<()> {
     if imported_history.real_time || !judge::needs_real_time(model) {
         return Ok(());
     }

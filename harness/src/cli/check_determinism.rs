@@ -4,7 +4,6 @@
 use std::io::{Read, Write};
 use std::path::Path;
 use std::process::{Child, Command, Stdio};
-use std::time::Instant;
 
 use netsplit_core::config::{NO_REPLAY_REASON, ProgramCluster};
 use netsplit_core::pipeline::Trial;
@@ -13,15 +12,16 @@ use netsplit_core::plan::case::Case;
 use netsplit_core::recording::content_digest::render_contents;
 use netsplit_core::recording::transcript::{Difference, render_transcript};
 use netsplit_core::registry::Registry;
+use netsplit_processes::run_pinned_to_cpu;
 use serde_json::json;
 
 use super::arguments::{JobsArgument, SeedArguments};
+use super::auto_shrink::now;
 use super::config::PlanArguments;
 use super::output::{self, print_info};
 use super::perturbed_host::PerturbedHost;
 use super::progress_bar::progress_bar;
-use super::{CliError, interrupt};
-use crate::cli::programs::run_pinned_to_cpu;
+use super::{CliError, Result, interrupt};
 
 /// The name of the hidden subcommand that each of the two child processes runs.
 pub(super) const RECORD_COMMAND: &str = "record";
@@ -45,7 +45,7 @@ pub(super) struct Arguments {
 
 /// Returns exit code 0 if every seed is deterministic. A difference is an internal error, caused either by netsplit or
 /// by a system that has its own source of randomness.
-pub(super) fn check_determinism(arguments: &Arguments, registry: &Registry) -> Result<u8, CliError> {
+pub(super) fn check_determinism(arguments: &Arguments, registry: &Registry) -> Result<u8> {
     interrupt::install_handlers("stopping after the current runs finish");
     let seeds = arguments.seeds.for_tests();
     let source = arguments.plan.plan_source(registry)?;
@@ -61,10 +61,7 @@ pub(super) fn check_determinism(arguments: &Arguments, registry: &Registry) -> R
     let jobs = interrupt::jobs(arguments.jobs.count());
     jobs.for_each_ordered(
         seeds.clone(),
-        |seed| {
-            let case = source.generate_case(seed)?;
-            run_twice(&case)
-        },
+        |seed| run_twice(&source.generate_case(seed)?.plan),
         |seed, result| {
             bar.inc(1);
             match result {
@@ -112,10 +109,9 @@ pub(super) fn describe_difference(difference: &Difference) -> String {
 
 /// Runs the plan in two processes, and returns either the number of matching transcript lines or the first difference.
 /// The second process runs under different host conditions (see [`PerturbedHost`]).
-#[expect(clippy::disallowed_methods, reason = "the second process must start at a different real time")]
-pub(super) fn run_twice(plan: &Plan) -> Result<Result<usize, Difference>, CliError> {
+pub(super) fn run_twice(plan: &Plan) -> Result<Result<usize, Difference>> {
     let plan = serde_json::to_vec(plan).expect("plans serialize to JSON");
-    let started_at = Instant::now();
+    let started_at = now();
     let first_transcript = wait_for_transcript(run_pinned_to_cpu(0, || spawn_recorder(&plan, None))?)?;
     let perturbed_host = PerturbedHost::start_after(started_at).map_err(CliError::internal)?;
     let second_transcript =
@@ -125,24 +121,23 @@ pub(super) fn run_twice(plan: &Plan) -> Result<Result<usize, Difference>, CliErr
 }
 
 /// Spawns a child process that runs the plan. If `temp_dir` is set, it becomes the child's `TMPDIR`.
-fn spawn_recorder(plan: &[u8], temp_dir: Option<&Path>) -> Result<Child, CliError> {
+fn spawn_recorder(plan: &[u8], temp_dir: Option<&Path>) -> Result<Child> {
     let spawn_error = |error| CliError::internal(format!("cannot start a netsplit subprocess: {error}"));
-    let netsplit_exe = std::env::current_exe().map_err(spawn_error)?;
-    let mut command = Command::new(netsplit_exe);
-    command
+    let mut child = Command::new(std::env::current_exe().map_err(spawn_error)?)
         .envs(temp_dir.map(|temp_dir| ("TMPDIR", temp_dir)))
         .arg(RECORD_COMMAND)
         .stdin(Stdio::piped())
         .stdout(Stdio::piped())
-        .stderr(Stdio::piped());
-    let mut child = command.spawn().map_err(spawn_error)?;
+        .stderr(Stdio::piped())
+        .spawn()
+        .map_err(spawn_error)?;
     // Dropping stdin closes the pipe. This write cannot deadlock, because the child reads the whole plan before it
     // prints anything.
     child.stdin.take().expect("stdin is piped").write_all(plan).map_err(spawn_error)?;
     Ok(child)
 }
 
-fn wait_for_transcript(child: Child) -> Result<String, CliError> {
+fn wait_for_transcript(child: Child) -> Result<String> {
     let output = child.wait_with_output().map_err(CliError::internal)?;
     if output.status.success() {
         return Ok(String::from_utf8_lossy(&output.stdout).into_owned());
@@ -153,7 +148,7 @@ fn wait_for_transcript(child: Child) -> Result<String, CliError> {
 
 /// The entry point of the child process. Runs the plan from standard input and prints the run's transcript,
 /// an empty line, and the contents of the run's messages and program output.
-pub(super) fn record_transcript(registry: &Registry) -> Result<u8, CliError> {
+pub(super) fn record_transcript(registry: &Registry) -> Result<u8> {
     let mut bytes = Vec::new();
     std::io::stdin().take(MAX_PLAN_BYTES).read_to_end(&mut bytes).map_err(CliError::internal)?;
     let plan: Plan =
@@ -161,9 +156,8 @@ pub(super) fn record_transcript(registry: &Registry) -> Result<u8, CliError> {
     // The plan comes from the parent process, so its programs are trusted.
     plan.cluster.iter().for_each(ProgramCluster::allow);
     let case = Case::from_plan(plan, registry)?;
-    let trial = Trial::run(case).map_err(CliError::internal)?;
+    let trial = Trial::run(case)?;
     let text = render_transcript(&trial.recording) + "\n" + &render_contents(&trial.recording);
-    let write_result = std::io::stdout().write_all(text.as_bytes());
-    write_result.map_err(CliError::internal)?;
+    std::io::stdout().write_all(text.as_bytes()).map_err(CliError::internal)?;
     Ok(0)
 }

@@ -30,9 +30,9 @@ use netsplit_core::untrusted::shell_quote;
 use netsplit_report::table::Table;
 
 use super::arguments::{JobsArgument, OpenArgument, SeedArguments, SystemArguments, with_default};
-use super::planted_bugs::emit_json_rows;
+use super::output::{emit_json, emit_json_rows};
 use super::{
-    CliError, interrupt, output, prepare_output_dir, prepare_runs_dir, print_info, saved_results, write_error,
+    CliError, Result, interrupt, output, prepare_output_dir, prepare_runs_dir, print_info, saved_results, write_error,
     write_file,
 };
 use latency::Latency;
@@ -113,14 +113,13 @@ pub(super) struct Arguments {
 }
 
 impl Arguments {
-    fn settings(&self, study: &Study, columns: &[Column], registry: &Registry) -> Result<Settings, CliError> {
-        let canonical_name = |name: &str| {
+    fn settings(&self, study: &Study, columns: &[Column], registry: &Registry) -> Result<Settings> {
+        let canonical_name = |name: &String| {
             let nemeses = registry.parse_nemesis_list(name)?;
             Ok(nemeses.iter().map(|nemesis| nemesis.name).collect::<Vec<_>>().join("+"))
         };
-        let names = [&self.nemeses, &study.nemeses].into_iter().find(|names| !names.is_empty());
-        let nemeses: Vec<String> =
-            names.into_iter().flatten().map(|name| canonical_name(name)).collect::<Result<_, CliError>>()?;
+        let names = if self.nemeses.is_empty() { &study.nemeses } else { &self.nemeses };
+        let nemeses: Vec<String> = names.iter().map(canonical_name).collect::<Result<_, CliError>>()?;
         let mut situations = study.situations.clone();
         situations.extend(nemeses.iter().map(|name| NamedSituation::of_nemesis(name)));
 
@@ -174,7 +173,7 @@ impl Arguments {
     }
 }
 
-pub(super) fn compare(arguments: &Arguments, registry: &Registry) -> Result<u8, CliError> {
+pub(super) fn compare(arguments: &Arguments, registry: &Registry) -> Result<u8> {
     arguments.seeds.validate(MAX_SEEDS)?;
     let comparison = Comparison::plan(arguments, registry)?;
 
@@ -209,7 +208,7 @@ struct Comparison<'a> {
 }
 
 impl<'a> Comparison<'a> {
-    fn plan(arguments: &'a Arguments, registry: &Registry) -> Result<Comparison<'a>, CliError> {
+    fn plan(arguments: &'a Arguments, registry: &Registry) -> Result<Comparison<'a>> {
         let study = match &arguments.study {
             Some(path) => Study::read(path).map_err(CliError::usage)?,
             None => Study::default(),
@@ -236,7 +235,7 @@ impl<'a> Comparison<'a> {
     }
 
     /// Creates the output directory. Fails if the results would replace a file of the user.
-    fn prepare_output(&self) -> Result<(), CliError> {
+    fn prepare_output(&self) -> Result<()> {
         let out_dir = &self.arguments.out;
         prepare_output_dir(out_dir, &[&[RUNS_DIR][..], &TABLE_FILES].concat())?;
 
@@ -245,7 +244,7 @@ impl<'a> Comparison<'a> {
     }
 
     /// Runs the experiments, and saves all histories in `runs_dir`.
-    fn measure(&self, jobs: usize, runs_dir: &Path) -> Result<Vec<Profile>, CliError> {
+    fn measure(&self, jobs: usize, runs_dir: &Path) -> Result<Vec<Profile>> {
         let mut profiles = Vec::new();
         for (column, experiment) in self.experiments.iter().enumerate() {
             let label = experiment.label();
@@ -264,7 +263,7 @@ impl<'a> Comparison<'a> {
     }
 
     /// Decides about each design. If all miss a requirement, looks for a repair.
-    fn decide(&self, profiles: &[Profile], jobs: usize) -> Result<Vec<Decision>, CliError> {
+    fn decide(&self, profiles: &[Profile], jobs: usize) -> Result<Vec<Decision>> {
         let requirements = &self.study.requirements;
         let mut decisions = study::decide(&profiles.iter().map(Scorecard::new).collect::<Vec<_>>(), requirements);
 
@@ -300,21 +299,23 @@ impl<'a> Comparison<'a> {
         Outcome { profiles, anomalies, cards, decisions, results_table, metrics_table, changes }
     }
 
-    fn write_files(&self, outcome: &Outcome) -> Result<(), CliError> {
+    fn write_files(&self, outcome: &Outcome) -> Result<()> {
         let command = self.arguments.rerun_command();
-        let page = side_by_side::render_html(&outcome.profiles, &self.settings, &outcome.conclusions(), &command);
-        let markdown =
-            side_by_side::render_markdown(&outcome.profiles, &self.settings, &outcome.conclusions(), &command);
+        let Outcome { profiles, results_table, metrics_table, .. } = outcome;
+        // The contents are in the order of `TABLE_FILES`.
+        let contents = [
+            side_by_side::render_html(profiles, &self.settings, &outcome.conclusions(), &command),
+            side_by_side::render_markdown(profiles, &self.settings, &outcome.conclusions(), &command),
+            results_table.csv(),
+            metrics_table.csv(),
+            side_by_side::staleness_table(profiles).csv(),
+        ];
 
         let out_dir = &self.arguments.out;
-        if saved_results::has_other_system(&out_dir.join(RESULTS_FILE), &outcome.results_table) {
+        if saved_results::has_other_system(&out_dir.join(RESULTS_FILE), results_table) {
             saved_results::keep_tables(out_dir, "comparison", &TABLE_FILES)?;
         }
-        write_file(&out_dir.join(PAGE_FILE), &page)?;
-        write_file(&out_dir.join(MARKDOWN_FILE), &markdown)?;
-        write_file(&out_dir.join(RESULTS_FILE), &outcome.results_table.csv())?;
-        write_file(&out_dir.join(METRICS_FILE), &outcome.metrics_table.csv())?;
-        write_file(&out_dir.join(STALENESS_FILE), &side_by_side::staleness_table(&outcome.profiles).csv())
+        TABLE_FILES.iter().zip(&contents).try_for_each(|(name, text)| write_file(&out_dir.join(name), text))
     }
 
     /// Prints the outcome as JSON or as text, depending on the output mode.
@@ -324,10 +325,10 @@ impl<'a> Comparison<'a> {
             emit_json_rows("metric", &outcome.metrics_table);
         }
         for decision in &outcome.decisions {
-            output::emit_json("decision", decision);
+            emit_json("decision", decision);
         }
         for change in outcome.changed_figures() {
-            output::emit_json("change", change);
+            emit_json("change", change);
         }
 
         terminal::print_results(&outcome.profiles, &self.settings, &outcome.conclusions(), self.arguments.detailed);
@@ -405,7 +406,7 @@ fn keep_disputed_run(trial: &Trial, out_dir: &Path) -> CliError {
 }
 
 /// Moves the histories from `staging_dir` to the output directory, and lists them in a table.
-fn save_runs(profiles: &[Profile], staging_dir: &Path, out_dir: &Path) -> Result<(), CliError> {
+fn save_runs(profiles: &[Profile], staging_dir: &Path, out_dir: &Path) -> Result<()> {
     let table = side_by_side::runs_table(profiles, &|column, run| history_file(column, profiles[column].label(), run));
     let runs_dir = out_dir.join(RUNS_DIR);
     replace_runs(&runs_dir, staging_dir, &table.csv()).map_err(|error| write_error(&runs_dir, &error))

@@ -8,6 +8,7 @@ pub(super) mod start_date;
 use std::path::{Path, PathBuf};
 use std::time::Duration;
 
+use netsplit_core::config::built_in::BuiltInServer;
 use netsplit_core::exhaustive::placements::choose_families;
 use netsplit_core::exhaustive::{Search, SearchError};
 use netsplit_core::model::{self, Model};
@@ -24,8 +25,9 @@ use netsplit_nemesis::NONE;
 use netsplit_nemesis::hooks::THRESHOLDS;
 use netsplit_runtime::system::System;
 
-use super::CliError;
+use super::output::print_progress;
 use super::programs::{with_measured_startup, with_observed_timeouts};
+use super::{CliError, Result};
 pub(super) use start_date::DateArgument;
 
 /// The maximum size of a fault schedule file.
@@ -126,10 +128,10 @@ pub(super) struct PlanSource {
 
 impl PlanArguments {
     /// Builds the plan generator. Fails if a name is unknown or if the schedule file cannot be read.
-    pub(super) fn plan_source(&self, registry: &Registry) -> Result<PlanSource, CliError> {
+    pub(super) fn plan_source(&self, registry: &Registry) -> Result<PlanSource> {
         let registry = resolve_registry(self.config_file().as_deref(), self.system_name(), registry)?;
         if self.config_file().is_none() && self.system_name().is_none() && Path::new("netsplit.toml").is_file() {
-            super::output::print_progress(
+            print_progress(
                 "note: this command does not use netsplit.toml; to test your own programs, pass that file as an argument",
             );
         }
@@ -178,7 +180,7 @@ impl PlanArguments {
     }
 
     /// Adds the flags for real programs, and what a probe observes, to the registry's config. Rust nodes have no config.
-    fn complete_cluster(&self, registry: Registry) -> Result<Registry, CliError> {
+    fn complete_cluster(&self, registry: Registry) -> Result<Registry> {
         let registry = self.date.apply(registry)?;
         let Some(mut cluster) = registry.cluster().cloned() else {
             return if self.real_time { Err(needs_programs("--real-time")) } else { Ok(registry) };
@@ -208,12 +210,12 @@ impl PlanArguments {
     }
 
     /// Returns the specified system, or the first registered system by default.
-    fn system(&self, registry: &Registry) -> Result<&'static System, CliError> {
+    fn system(&self, registry: &Registry) -> Result<&'static System> {
         let Some(name) = self.system_name() else {
             return registry.systems().first().copied().ok_or_else(|| CliError::usage("no system is registered"));
         };
 
-        registry.system(name).map_err(CliError::usage)
+        Ok(registry.system(name)?)
     }
 }
 
@@ -236,10 +238,9 @@ pub(super) fn resolve_registry(
     config_file: Option<&Path>,
     system_name: Option<&str>,
     registry: &Registry,
-) -> Result<Registry, CliError> {
+) -> Result<Registry> {
     let Some(file) = config_file else {
-        let builtin_server = registry.builtin_servers().iter().find(|server| Some(server.name) == system_name);
-        return Ok(match builtin_server {
+        return Ok(match system_name.and_then(|name| find_server(name, registry)) {
             Some(server) => {
                 registry.with_cluster(&server.cluster().with_default_date(&start_date::for_built_in_server()?))
             }
@@ -248,7 +249,7 @@ pub(super) fn resolve_registry(
     };
     let (config_file, warnings) = netsplit_programs::config::read_with_warnings(file).map_err(CliError::usage)?;
     for warning in warnings {
-        super::output::print_progress(&format!("note: {warning}"));
+        print_progress(&format!("note: {warning}"));
     }
     config_file.allow();
     Ok(registry.with_cluster(&config_file.with_default_date(&start_date::for_config()?)))
@@ -256,6 +257,16 @@ pub(super) fn resolve_registry(
 
 fn needs_programs(flag: &str) -> CliError {
     CliError::usage(format!("`{flag}` applies only to real programs; use it with a config file or a built-in server"))
+}
+
+/// Returns the default config of the first registered system.
+pub(super) fn first_system_config(registry: &Registry) -> Result<Config> {
+    Config::for_first_system(registry).ok_or_else(|| CliError::usage("no system is registered"))
+}
+
+/// Returns the built-in server with exactly this name.
+pub(super) fn find_server(name: &str, registry: &Registry) -> Option<&'static BuiltInServer> {
+    registry.builtin_servers().iter().find(|server| server.name == name)
 }
 
 /// Describes how the operations of a plan with setup actions are divided. The history has the operations of all phases,
@@ -270,7 +281,7 @@ fn describe_action_phases(plan: &Plan) -> Option<String> {
 
 impl PlanSource {
     /// Creates a source that uses `config` for every seed. Names in `config` are looked up in `registry`.
-    pub(super) fn from_config(config: Config, registry: &Registry) -> Result<PlanSource, CliError> {
+    pub(super) fn from_config(config: Config, registry: &Registry) -> Result<PlanSource> {
         let system = registry.system(&config.system)?;
         let given = Given::from(&config);
         let registry = registry.clone();
@@ -278,14 +289,14 @@ impl PlanSource {
     }
 
     /// Replaces the random faults with the schedule in the file at `path`, if a path is given.
-    pub(super) fn with_schedule(self, path: Option<&Path>) -> Result<PlanSource, CliError> {
+    pub(super) fn with_schedule(self, path: Option<&Path>) -> Result<PlanSource> {
         let Some(path) = path else { return Ok(self) };
         let text = untrusted::read_text(path, MAX_SCHEDULE_BYTES).map_err(|error| CliError::in_file(path, error))?;
         self.with_schedule_text(&text, &path.display().to_string(), |error| error.to_string())
     }
 
     /// Replaces the random faults with the values of `--fault`, if there are any.
-    fn with_inline_faults(self, faults: &[String]) -> Result<PlanSource, CliError> {
+    fn with_inline_faults(self, faults: &[String]) -> Result<PlanSource> {
         if faults.is_empty() {
             return Ok(self);
         }
@@ -299,7 +310,7 @@ impl PlanSource {
         text: &str,
         origin: &str,
         describe: impl Fn(ScheduleError) -> String,
-    ) -> Result<PlanSource, CliError> {
+    ) -> Result<PlanSource> {
         let invalid = |reason: String| CliError::usage(format!("{origin}: {reason}"));
         self.given.nemesis = Some(NONE.name.into());
         let case = self.generate_case(0)?;

@@ -20,7 +20,7 @@ use netsplit_workloads::ConsistencyGuarantee;
 use super::check::{CheckRequest, Notes, model_usage_error};
 use super::evidence::decide_imported;
 use super::summary::print_rows;
-use super::{CliError, history_source, netsplit_run};
+use super::{Result, history_source, netsplit_run};
 
 /// The data type of the weaker consistency models.
 const REGISTER: &str = "cas-register";
@@ -55,7 +55,7 @@ pub(super) fn check_final_reads(
     model: Model,
     imported: &Imported,
     notes: &mut Notes,
-) -> Result<u8, CliError> {
+) -> Result<u8> {
     let CheckRequest { path, init, .. } = request;
     let error =
         |reason: &str| history_source::file_error(path, format!("cannot check for {}, because {reason}", model.name()));

@@ -85,14 +85,20 @@ impl fmt::Display for Dependency {
 
 /// Returns a path dependency on `dir` if it contains the manifest of the `netsplit` crate.
 fn from_checkout(dir: &Path) -> Option<Dependency> {
-    let manifest = std::fs::read_to_string(dir.join("Cargo.toml")).ok()?;
-    let name = manifest.parse::<toml::Table>().ok()?.get("package")?.get("name")?.as_str()?.to_owned();
-    (name == "netsplit").then(|| dir.canonicalize().ok().map(Dependency::Path)).flatten()
+    let manifest = read_toml(&dir.join("Cargo.toml"))?;
+    if manifest.get("package")?.get("name")?.as_str()? != "netsplit" {
+        return None;
+    }
+    dir.canonicalize().ok().map(Dependency::Path)
+}
+
+fn read_toml(path: &Path) -> Option<toml::Table> {
+    std::fs::read_to_string(path).ok()?.parse().ok()
 }
 
 /// Returns the source that `cargo install` recorded for netsplit in `.crates.toml` under the install `root`.
 fn from_install_root(root: &Path) -> Option<Dependency> {
-    let install_records = std::fs::read_to_string(root.join(".crates.toml")).ok()?.parse::<toml::Table>().ok()?;
+    let install_records = read_toml(&root.join(".crates.toml"))?;
     install_records.get("v1")?.as_table()?.keys().find_map(|package_id| parse_package_source(package_id))
 }
 

@@ -13,8 +13,9 @@ use netsplit_host::simulate::processes::probe_engine;
 use netsplit_platform::Platform;
 use serde_json::json;
 
+use super::config::{first_system_config, resolve_registry};
 use super::output::{self, print_info};
-use super::{CliError, EXIT_HARNESS_FAILURE, check_determinism, cpu_count};
+use super::{EXIT_HARNESS_FAILURE, Result, check_determinism, cpu_count};
 
 /// The browser executables that the report tests search for.
 const BROWSERS: [&str; 4] = ["chromium", "chromium-browser", "google-chrome", "google-chrome-stable"];
@@ -35,16 +36,17 @@ pub(super) struct Arguments {
 
 /// Returns exit code 0 if netsplit works, even if optional features are missing. Returns 70 if the determinism check
 /// fails.
-pub(super) fn doctor(arguments: &Arguments, registry: &Registry) -> Result<u8, CliError> {
+pub(super) fn doctor(arguments: &Arguments, registry: &Registry) -> Result<u8> {
     print_check(
         "platform",
         &format!("{}: simulated systems, `check`, reports and campaigns work", Platform::current()),
     );
     let engine_probe = probe_engine();
-    match &engine_probe {
-        Ok(()) => print_check("real programs", "supported: a test program ran under ptrace"),
-        Err(error) => print_check("real programs", &format!("unavailable: {error}")),
-    }
+    let engine_status = match &engine_probe {
+        Ok(()) => "supported: a test program ran under ptrace",
+        Err(error) => &format!("unavailable: {error}"),
+    };
+    print_check("real programs", engine_status);
     print_check("cores", &format!("{} (the default for `--jobs`)", cpu_count()));
     match redis_server::installed_version() {
         Ok(version) => {
@@ -66,12 +68,10 @@ pub(super) fn doctor(arguments: &Arguments, registry: &Registry) -> Result<u8, C
         None => print_check("browser", "not found; needed only by netsplit's own tests"),
     }
     let config_file = arguments.file.as_deref().or(arguments.config.as_deref());
-    let registry = super::config::resolve_registry(config_file, None, registry)?;
+    let registry = resolve_registry(config_file, None, registry)?;
     super::programs::require_server_installed(&registry)?;
     let registry = &super::programs::with_observed_timeouts(registry);
-    let Some(mut config) = Config::for_first_system(registry) else {
-        return Err(CliError::usage("no system is registered"));
-    };
+    let mut config = first_system_config(registry)?;
     if let Some(cluster) = registry.cluster() {
         print_check("config", &format!("runs {}", cluster.all_nodes().join(", ")));
         config = Config { nemesis: "none".into(), ..config.with_default_load(0, registry) };

@@ -19,7 +19,7 @@ use serde_json::json;
 use super::arguments::OpenArgument;
 use super::output::{self, is_json, print, warn};
 use super::replay::ProgramConsent;
-use super::{CliError, history_source, ignored_flags, run_path};
+use super::{CliError, Result, history_source, ignored_flags, run_path};
 
 /// Arguments of `explain`.
 #[derive(clap::Args)]
@@ -40,7 +40,7 @@ pub(super) struct Arguments {
 }
 
 /// Prints the report and returns the exit code of the run's verdict.
-pub(super) fn explain(arguments: &Arguments, registry: &Registry) -> Result<u8, CliError> {
+pub(super) fn explain(arguments: &Arguments, registry: &Registry) -> Result<u8> {
     let path = &run_path::resolve_preferring_shrunk(arguments.run.as_deref())?;
     let to_hint = |error| history_hint(path).unwrap_or(error);
     arguments.consent.apply(&capsule_path(path), registry).map_err(to_hint)?;
@@ -76,12 +76,12 @@ fn history_hint(path: &Path) -> Option<CliError> {
 }
 
 /// Loads the run of a run directory or a capsule, with its recorded finding first.
-pub(super) fn load_trial(path: &Path, registry: &Registry) -> Result<Trial, CliError> {
+pub(super) fn load_trial(path: &Path, registry: &Registry) -> Result<Trial> {
     let capsule_path = capsule_path(path);
     let (capsule, case) = super::replay::read_for_run(&capsule_path, registry)?;
     let replay = || {
         super::replay::require_runnable(&capsule_path, &capsule, &case)?;
-        let recording = simulate::run(&case).map_err(CliError::internal)?;
+        let recording = simulate::run(&case)?;
         let results = check_run(&case, &recording);
         Ok((recording, results))
     };
@@ -104,7 +104,7 @@ pub(super) fn emit_report(path: &Path, trial: &Trial) {
 }
 
 /// Prints the report of a run directory or a capsule, and returns the exit code of its verdict.
-fn print_report(path: &Path, width: Option<u16>, registry: &Registry) -> Result<u8, CliError> {
+fn print_report(path: &Path, width: Option<u16>, registry: &Registry) -> Result<u8> {
     let trial = load_trial(path, registry)?;
     emit_report(path, &trial);
 
@@ -123,10 +123,7 @@ const MAX_RUN_DURATION: Duration = Duration::from_secs(1 << 32);
 
 /// Loads the run in `dir`. The saved files do not include network messages, so the run is replayed. If the replay fails
 /// or differs, for example because another version recorded the run, the saved files are used instead.
-fn load_run_dir(
-    dir: &Path,
-    replay: impl FnOnce() -> Result<(Recording, Results), CliError>,
-) -> Result<(Recording, Results), CliError> {
+fn load_run_dir(dir: &Path, replay: impl FnOnce() -> Result<(Recording, Results)>) -> Result<(Recording, Results)> {
     let (recording, results) = read_saved_run(dir)?;
     let reason = match replay() {
         Ok((full_recording, replayed)) if replayed.digest == results.digest => {
@@ -140,7 +137,7 @@ fn load_run_dir(
 }
 
 /// Reads a run from its saved files, which contain everything except network messages and node logs.
-fn read_saved_run(dir: &Path) -> Result<(Recording, Results), CliError> {
+fn read_saved_run(dir: &Path) -> Result<(Recording, Results)> {
     let results_path = dir.join("results.json");
     let results: Results =
         untrusted::read_json(&results_path).map_err(|error| CliError::in_file(&results_path, error))?;

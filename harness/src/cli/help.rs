@@ -1,7 +1,5 @@
 //! The layout of `netsplit --help`. clap cannot group subcommands under headings, so this module renders that list.
 
-use std::fmt::Write;
-
 use clap::Command;
 
 /// The headings of the command list, each with its commands in display order.
@@ -62,16 +60,15 @@ fn list_commands(root: &Command, groups: &[(&str, &[&str])]) -> String {
     let literal_style = *root.get_styles().get_literal();
     let width = groups.iter().flat_map(|(_, names)| *names).map(|name| name.len()).max().unwrap_or_default();
 
-    let mut list = String::new();
+    let mut lines = Vec::new();
     for (heading, names) in groups {
-        write!(list, "\n{header_style}{heading}:{header_style:#}\n").expect("writing to a string cannot fail");
+        lines.push(format!("\n{header_style}{heading}:{header_style:#}\n"));
         for name in *names {
             let about = root.find_subcommand(name).and_then(Command::get_about).expect("commands have a summary");
-            writeln!(list, "  {literal_style}{name:<width$}{literal_style:#}  {about}")
-                .expect("writing to a string cannot fail");
+            lines.push(format!("  {literal_style}{name:<width$}{literal_style:#}  {about}\n"));
         }
     }
-    list
+    lines.concat()
 }
 
 #[cfg(test)]

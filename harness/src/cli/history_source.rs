@@ -8,7 +8,7 @@ use std::path::{Path, PathBuf};
 use netsplit_checker::formats::TestResult;
 use netsplit_core::capsule::resolve_latest;
 
-use super::CliError;
+use super::{CliError, Result};
 
 /// The names that a history has in a run directory, in order of preference.
 const HISTORY_FILES: [&str; 6] =
@@ -78,7 +78,7 @@ pub(super) fn file_error(path: &Path, reason: impl std::fmt::Display) -> CliErro
 }
 
 /// Opens the file, or standard input for `-`.
-pub(super) fn open(path: &Path) -> Result<Box<dyn BufRead>, CliError> {
+pub(super) fn open(path: &Path) -> Result<Box<dyn BufRead>> {
     if path == Path::new(STANDARD_INPUT) {
         return Ok(Box::new(io::stdin().lock()));
     }

@@ -76,10 +76,7 @@ pub(super) fn read(reader: impl BufRead, format: Option<Format>) -> Result<Impor
 fn default_memory_limit() -> u64 {
     let available_bytes =
         fs::read_to_string("/proc/meminfo").ok().and_then(|text| parse_proc_bytes(&text, "MemAvailable:"));
-    let bounds = [
-        available_bytes.map(|available_bytes| available_bytes / 2),
-        remaining_address_space().map(|remaining| remaining / 3),
-    ];
+    let bounds = [available_bytes.map(|bytes| bytes / 2), remaining_address_space().map(|bytes| bytes / 3)];
     bounds.into_iter().flatten().min().unwrap_or(DEFAULT_MEMORY_BYTES)
 }
 

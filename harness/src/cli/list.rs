@@ -15,12 +15,13 @@ use netsplit_core::system_name::SystemName;
 use netsplit_core::variant::{declared_parameters, describe_values};
 use netsplit_nemesis::Nemesis;
 use netsplit_runtime::system::parameters::Parameter;
-use netsplit_runtime::system::{BASELINE_FAULTS, Claim, System};
+use netsplit_runtime::system::{BASELINE_FAULTS, Claim, Offer, System};
 use netsplit_workloads::Workload;
 use serde_json::json;
 
+use super::config::find_server;
 use super::output::{self, print_info};
-use super::{CliError, ignored_flags, wrap};
+use super::{CliError, Result, ignored_flags, wrap};
 
 /// Arguments of `list`.
 #[derive(clap::Args)]
@@ -50,7 +51,7 @@ enum Category {
     All,
 }
 
-pub(super) fn list(arguments: &Arguments, registry: &Registry) -> Result<u8, CliError> {
+pub(super) fn list(arguments: &Arguments, registry: &Registry) -> Result<u8> {
     if output::is_json() {
         ignored_flags::warn(&["CATEGORY", "SYSTEM"], "to JSON output, which lists everything");
     }
@@ -100,14 +101,14 @@ fn print_category(selected: Category, registry: &Registry) {
         for system in registry.buggy_variants() {
             print_row(system.name, &summarize(system));
         }
-    }
-    if is_selected(Category::Systems) && !registry.builtin_servers().is_empty() {
-        print_info("");
-        print_info("Built-in servers (real programs that must be installed separately):");
-        for server in registry.builtin_servers() {
-            let install_hint = server.install_hint().map(|hint| format!(". {hint}"));
-            let description = format!("{}; gives up {}", server.about, server.gives_up);
-            print_row(server.name, &format!("{description}{}", install_hint.unwrap_or_default()));
+        if !registry.builtin_servers().is_empty() {
+            print_info("");
+            print_info("Built-in servers (real programs that must be installed separately):");
+            for server in registry.builtin_servers() {
+                let install_hint = server.install_hint().map(|hint| format!(". {hint}"));
+                let description = format!("{}; gives up {}", server.about, server.gives_up);
+                print_row(server.name, &format!("{description}{}", install_hint.unwrap_or_default()));
+            }
         }
     }
     if is_selected(Category::Workloads) {
@@ -140,10 +141,10 @@ fn print_category(selected: Category, registry: &Registry) {
 }
 
 /// Prints the details of each named system.
-fn print_system_details(names: &[String], registry: &Registry) -> Result<(), CliError> {
+fn print_system_details(names: &[String], registry: &Registry) -> Result<()> {
     let systems: Vec<&System> = names
         .iter()
-        .map(|name| match registry.builtin_servers().iter().find(|server| server.name == name) {
+        .map(|name| match find_server(name, registry) {
             Some(server) => Ok(server.cluster().system()),
             None => registry.system(name),
         })
@@ -165,7 +166,6 @@ fn print_system_details(names: &[String], registry: &Registry) -> Result<(), Cli
 fn to_json(registry: &Registry) -> serde_json::Value {
     let claim =
         |claim: &Claim| json!({ "level": claim.level.description(), "under": claim.under, "weakened": claim.weakened });
-    let offers_to_json = |system: &System| system.offers.iter().map(|offer| offer.description()).collect::<Vec<_>>();
     let parameter = |parameter: Parameter| {
         let Parameter { name, about, default, .. } = parameter;
         json!({ "name": name, "about": about, "values": describe_values(&parameter), "default": default })
@@ -173,12 +173,13 @@ fn to_json(registry: &Registry) -> serde_json::Value {
     let system = |system: &&System| {
         json!({
             "name": system.name, "about": system.about, "gives_up": system.gives_up, "source": system.source,
-            "offers": offers_to_json(system), "claims": system.claims.iter().map(claim).collect::<Vec<_>>(),
+            "offers": offer_names(system.offers), "claims": system.claims.iter().map(claim).collect::<Vec<_>>(),
             "parameters": parameters_of(system, registry).into_iter().map(parameter).collect::<Vec<_>>(),
             "preset_for": registry.preset(system.name),
         })
     };
-    let workload_to_json = |entry: &&Workload| json!({ "name": entry.name, "about": entry.about, "needs": entry.needs.iter().map(|requirement| requirement.description()).collect::<Vec<_>>() });
+    let workload_to_json =
+        |entry: &&Workload| json!({ "name": entry.name, "about": entry.about, "needs": offer_names(entry.needs) });
     let nemesis_to_json =
         |entry: &&Nemesis| json!({ "name": entry.name, "about": entry.about, "families": entry.families });
     json!({
@@ -216,7 +217,7 @@ fn print_system(system: &System, registry: &Registry) {
         }
     }
     print_property("gives up", system.gives_up);
-    print_property("supports", &system.offers.iter().map(|offer| offer.description()).collect::<Vec<_>>().join(", "));
+    print_property("supports", &offer_names(system.offers).join(", "));
     if let Some(fsync) = registry.variant(system.name, None).ok().and_then(|variant| variant.appendfsync()) {
         print_property("storage", &format!("Redis, appendfsync {}", fsync.as_str()));
     }
@@ -285,6 +286,10 @@ fn format_anomalies(system: &System) -> String {
         }
     }
     names.join(", ")
+}
+
+fn offer_names(offers: &[Offer]) -> Vec<&'static str> {
+    offers.iter().map(|offer| offer.description()).collect()
 }
 
 /// Prints a labeled property of a system.

@@ -16,9 +16,9 @@ use netsplit_core::untrusted;
 use serde::Deserialize;
 use serde_json::json;
 
-use super::CliError;
 use super::check::{CheckRequest, check_file, model_usage_error};
 use super::output::{self, print_info, print_verbatim};
+use super::{CliError, Result};
 
 /// A row of the manifest. Other columns are ignored.
 #[derive(Deserialize)]
@@ -57,7 +57,7 @@ const EXIT_VACUOUS: u8 = 2;
 
 /// Checks every row. Returns exit code 0 only if at least one row was scored and every scored row has the expected
 /// verdict.
-pub(super) fn check(manifest_path: &Path, options: Options) -> Result<u8, CliError> {
+pub(super) fn check(manifest_path: &Path, options: Options) -> Result<u8> {
     let manifest_error = |error: &dyn std::fmt::Display| CliError::in_file(manifest_path, error);
     if manifest_path.is_dir() {
         return Err(manifest_error(&"expected a manifest file, but this is a directory"));
@@ -132,7 +132,7 @@ fn parse_table(text: &str) -> csv::Result<(StringRecord, Vec<StringRecord>)> {
 }
 
 /// Checks one row. Returns the outcome and a description of the actual and expected verdicts.
-fn check_row(dir: &Path, row: &ManifestRow, options: Options) -> Result<(RowOutcome, String), CliError> {
+fn check_row(dir: &Path, row: &ManifestRow, options: Options) -> Result<(RowOutcome, String)> {
     if matches!(judge::validate_model(&row.model, None), Err(JudgeError::Model(UnknownModel::Name(_)))) {
         return Ok((RowOutcome::NotSupported, format!("expected {}", row.expected)));
     }
@@ -143,16 +143,15 @@ fn check_row(dir: &Path, row: &ManifestRow, options: Options) -> Result<(RowOutc
             VERDICT_NAMES.join(", ")
         )));
     }
-    let non_empty = |text: &str| (!text.is_empty()).then(|| text.to_owned());
-    let (init, file) = (non_empty(&row.init), dir.join(&row.file));
-    judge::validate_model(&row.model, init.as_deref()).map_err(|error| model_usage_error(&error))?;
-    let format = non_empty(&row.format).map(|format| format.parse()).transpose().map_err(CliError::usage)?;
+    let file = dir.join(&row.file);
+    let init = Some(row.init.as_str()).filter(|init| !init.is_empty());
+    judge::validate_model(&row.model, init).map_err(|error| model_usage_error(&error))?;
+    let format = (!row.format.is_empty()).then(|| row.format.parse()).transpose().map_err(CliError::usage)?;
     // Reading a named pipe could block forever.
     if file.exists() && !file.is_file() {
         return Err(CliError::in_file(&file, "not a regular file"));
     }
-    let check_model =
-        |model: &str| check_file(CheckRequest { path: &file, init: init.as_deref(), format, options }, model);
+    let check_model = |model: &str| check_file(CheckRequest { path: &file, init, format, options }, model);
     let judgement = match check_model(&row.model) {
         Ok(judgement) => with_extra_levels(judgement, row, check_model)?,
         // A malformed history counts as a disagreement. A missing file is an error in the manifest.
@@ -181,8 +180,8 @@ fn check_row(dir: &Path, row: &ManifestRow, options: Options) -> Result<(RowOutc
 fn with_extra_levels(
     mut judgement: Judgement,
     row: &ManifestRow,
-    check_model: impl Fn(&str) -> Result<Judgement, CliError>,
-) -> Result<Judgement, CliError> {
+    check_model: impl Fn(&str) -> Result<Judgement>,
+) -> Result<Judgement> {
     let (data_model, _) = row.model.split_once('/').unwrap_or((&row.model, ""));
     // Levels that depend on real time are skipped.
     let is_missing = |level: &&str| {
@@ -202,7 +201,7 @@ fn with_extra_levels(
 
 /// Describes each isolation level whose verdict differs from the expected verdict in `expected_levels_json`, a JSON
 /// object.
-fn differing_levels(expected_levels_json: &str, judgement: &Judgement) -> Result<Vec<String>, CliError> {
+fn differing_levels(expected_levels_json: &str, judgement: &Judgement) -> Result<Vec<String>> {
     if expected_levels_json.is_empty() {
         return Ok(Vec::new());
     }

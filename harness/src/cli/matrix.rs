@@ -15,19 +15,20 @@ use netsplit_core::config::ProgramCluster;
 use netsplit_core::output_dir;
 use netsplit_core::plan::LinkLatency;
 use netsplit_core::registry::Registry;
-use netsplit_learn::lessons;
+use netsplit_learn::lessons::{self, LESSONS_DIR};
+use netsplit_learn::matrix::counterexamples::GALLERY_DIR;
 use netsplit_learn::matrix::design_table::Designs;
 use netsplit_learn::matrix::row::MatrixRow;
-use netsplit_learn::matrix::{Scope, counterexamples, describe, literature, messages, page, stored};
+use netsplit_learn::matrix::{Scope, describe, literature, messages, page, stored};
 use netsplit_learn::servers::describe as of_servers;
 use netsplit_report::table::Table;
 
 use super::arguments::{JobsArgument, OpenArgument, SeedArguments, SystemArguments, with_default};
 use super::config::config_path;
-use super::output::print_verbatim;
+use super::output::{emit_json_rows, print_verbatim};
 use super::progress_bar::with_bar;
 use super::{
-    CliError, ignored_flags, interrupt, prepare_output_dir, print_info, saved_results, write_error, write_file,
+    CliError, Result, ignored_flags, interrupt, prepare_output_dir, print_info, saved_results, write_error, write_file,
 };
 use crate::browse::index;
 use settings::{SavedScope, ScopeFlags};
@@ -52,7 +53,7 @@ The exit code is 0 if the files were written, and 1 if --check found a differenc
 const MAX_SEEDS: u64 = 100_000;
 
 /// The fault families that `--quick` uses.
-const QUICK_NEMESES: &str = "none,partition,crash,power-loss";
+const QUICK_NEMESES: [&str; 4] = ["none", "partition", "crash", "power-loss"];
 
 /// The gallery's index as CSV.
 const GALLERY_CSV_FILE: &str = "gallery/gallery.csv";
@@ -122,12 +123,12 @@ pub(super) struct Arguments {
 }
 
 impl Arguments {
-    fn scope(&self, registry: &Registry) -> Result<Scope, CliError> {
+    fn scope(&self, registry: &Registry) -> Result<Scope> {
         let systems = self.systems.names().iter().map(|name| registry.system(name)).collect::<Result<Vec<_>, _>>()?;
-        let nemeses: Vec<String> = match self.nemeses.as_slice() {
-            [] if self.quick => QUICK_NEMESES.split(',').map(str::to_owned).collect(),
-            [] => registry.comparison_nemeses().iter().map(|nemesis| nemesis.name.to_owned()).collect(),
-            explicit_names => explicit_names.iter().map(|name| name.trim().to_owned()).collect(),
+        let nemeses: Vec<&str> = match self.nemeses.as_slice() {
+            [] if self.quick => QUICK_NEMESES.into(),
+            [] => registry.comparison_nemeses().iter().map(|nemesis| nemesis.name).collect(),
+            explicit_names => explicit_names.iter().map(|name| name.trim()).collect(),
         };
         let nemeses = nemeses.iter().map(|names| registry.normalize_nemeses(names)).collect::<Result<_, _>>()?;
         let config = self.cluster.as_deref().map(netsplit_programs::config::read_with_warnings).transpose();
@@ -140,8 +141,7 @@ impl Arguments {
         let (length_secs, rate) = if self.quick { (5, 30) } else { (15, 50) };
         let default_size = RunSize::with_length(Duration::from_secs(length_secs));
         Ok(Scope {
-            registry: custom_system
-                .map_or_else(|| registry.clone(), |custom_system| registry.clone().with_system(custom_system)),
+            registry: custom_system.map_or_else(|| registry.clone(), |system| registry.clone().with_system(system)),
             systems: custom_system.into_iter().chain(systems).collect(),
             nemeses,
             seeds: self.seeds().end - self.seeds().start,
@@ -155,7 +155,7 @@ impl Arguments {
     }
 
     /// Moves the path of a config file from the list of systems to its own field.
-    fn with_config_apart(&self) -> Result<Arguments, CliError> {
+    fn with_config_apart(&self) -> Result<Arguments> {
         let mut names = self.systems.names();
         let mut paths: Vec<PathBuf> =
             names.iter().filter_map(|name| config_path(name)).chain(self.cluster.clone()).collect();
@@ -190,15 +190,15 @@ impl Arguments {
         let out_dir = self.out_dir();
         let measures_all = self.measures_all();
         let writes_gallery = !(self.lessons || self.servers || self.messages);
-        let has_lessons = out_dir.join(lessons::LESSONS_DIR).is_dir();
+        let has_lessons = out_dir.join(LESSONS_DIR).is_dir();
         if self.lessons || measures_all && !self.quick || writes_gallery && !measures_all && has_lessons {
-            names.push(lessons::LESSONS_DIR);
+            names.push(LESSONS_DIR);
         }
         if self.lessons || writes_gallery {
             names.push(index::FILE);
         }
         if writes_gallery {
-            names.push(counterexamples::GALLERY_DIR);
+            names.push(GALLERY_DIR);
         }
         if writes_gallery && !self.render_only {
             names.push("matrix.csv");
@@ -268,7 +268,7 @@ impl Arguments {
     }
 }
 
-pub(super) fn matrix(arguments: &Arguments, registry: &Registry) -> Result<u8, CliError> {
+pub(super) fn matrix(arguments: &Arguments, registry: &Registry) -> Result<u8> {
     interrupt::install_handlers("stopping after the current runs; no table will be written");
     arguments.seeds.validate(MAX_SEEDS)?;
     arguments.warn_about_ignored_flags();
@@ -296,7 +296,7 @@ pub(super) fn matrix(arguments: &Arguments, registry: &Registry) -> Result<u8, C
     Ok(exit_code)
 }
 
-fn update_saved_matrix(arguments: &Arguments, registry: &Registry) -> Result<u8, CliError> {
+fn update_saved_matrix(arguments: &Arguments, registry: &Registry) -> Result<u8> {
     output_dir::require_replaceable(arguments.out_dir(), &arguments.output_names()).map_err(CliError::usage)?;
     if arguments.render_only {
         let arguments = Arguments { systems: SystemArguments::default(), nemeses: Vec::new(), ..arguments.clone() };
@@ -318,7 +318,7 @@ fn update_saved_matrix(arguments: &Arguments, registry: &Registry) -> Result<u8,
     Ok(0)
 }
 
-fn measure_messages(arguments: &Arguments, registry: &Registry) -> Result<u8, CliError> {
+fn measure_messages(arguments: &Arguments, registry: &Registry) -> Result<u8> {
     let out_dir = arguments.out_dir();
     let saved_scope = SavedScope::read(out_dir)?;
     let scope = saved_scope.apply_to(arguments)?.scope(registry)?;
@@ -345,7 +345,7 @@ fn generate_pages(
     message_counts: &Table,
     command: &str,
     scope: &Scope,
-) -> Result<Vec<(&'static str, String)>, CliError> {
+) -> Result<Vec<(&'static str, String)>> {
     let out_dir = arguments.out_dir();
     let rows = stored::parse_rows(csv_table);
     let designs =
@@ -364,22 +364,22 @@ fn generate_pages(
 }
 
 /// Writes the lessons that the index links to, and deletes the earlier lessons.
-fn write_lessons(out_dir: &Path, registry: &Registry) -> Result<(), CliError> {
+fn write_lessons(out_dir: &Path, registry: &Registry) -> Result<()> {
     let files = lessons::generate_files(registry).map_err(CliError::internal)?;
-    let dir = out_dir.join(lessons::LESSONS_DIR);
+    let dir = out_dir.join(LESSONS_DIR);
     let result = output_dir::claim_and_clear(&dir).and_then(|claim| {
-        files.iter().try_for_each(|(name, text)| claim.write(&format!("{}/{name}", lessons::LESSONS_DIR), text))
+        files.iter().try_for_each(|(name, text)| claim.write(&format!("{LESSONS_DIR}/{name}"), text))
     });
     result.map_err(|error| write_error(&dir, &error))
 }
 
-fn write_index(out_dir: &Path) -> Result<(), CliError> {
-    index::write(out_dir, &[counterexamples::GALLERY_DIR])
-        .map_err(|error| write_error(&out_dir.join(index::FILE), &error))
+fn write_index(out_dir: &Path) -> Result<()> {
+    index::write(out_dir, &[GALLERY_DIR]).map_err(|error| write_error(&out_dir.join(index::FILE), &error))
 }
 
 fn print_summary(rows: &[MatrixRow], out_dir: &Path) {
-    super::planted_bugs::emit_json_rows("matrix", &stored::to_table(rows));
+    let table = stored::to_table(rows);
+    emit_json_rows("matrix", &table);
     describe::short_table(rows).to_plain_text().lines().for_each(print_verbatim);
     print_info("");
     if rows.iter().any(|row| !row.has_claim()) {
@@ -387,11 +387,8 @@ fn print_summary(rows: &[MatrixRow], out_dir: &Path) {
     }
     let violated_count = rows.iter().filter(|row| row.violates_claim()).count();
     print_info(&format!("Rows with a violated guarantee: {violated_count} of {}", rows.len()));
-    for published_result in literature::check_expectations(&stored::to_table(rows))
-        .iter()
-        .filter(|published_result| !published_result.is_met())
-    {
-        print_info(&format!("Unconfirmed published result: {}", published_result.describe()));
+    for result in literature::check_expectations(&table).iter().filter(|result| !result.is_met()) {
+        print_info(&format!("Unconfirmed published result: {}", result.describe()));
     }
     print_info(&format!("Charts  {}", out_dir.join("matrix.html").display()));
     print_info(&format!("Tables  {}, {}", out_dir.join("matrix.md").display(), out_dir.join("matrix.csv").display()));

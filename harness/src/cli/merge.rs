@@ -6,7 +6,7 @@ use std::path::PathBuf;
 use super::arguments::JobsArgument;
 use super::campaign::outputs::{self, ReportingOptions};
 use super::campaign::regression_tests;
-use super::{CliError, interrupt};
+use super::{Result, interrupt};
 use netsplit_campaign::merge;
 
 const EXAMPLES: &str = "\
@@ -41,7 +41,7 @@ pub(super) struct Arguments {
     telling: ReportingOptions,
 }
 
-pub(super) fn merge(arguments: &Arguments) -> Result<u8, CliError> {
+pub(super) fn merge(arguments: &Arguments) -> Result<u8> {
     let out_dir = &arguments.out;
     let baseline = arguments.telling.resolve_baseline()?;
     interrupt::install_handlers("stopping and saving partial results");

@@ -63,13 +63,15 @@ use std::process::ExitCode;
 
 use clap::{CommandFactory, FromArgMatches, Parser, Subcommand};
 use netsplit_campaign::execution::worker;
-use netsplit_campaign::jobs::JobsError;
+use netsplit_campaign::jobs::{Jobs, JobsError};
 use netsplit_campaign::{CampaignError, SweepError};
 use netsplit_checker::Evidence;
 use netsplit_core::judge::{EXIT_HARNESS_FAILURE, worst_exit_code};
 use netsplit_core::notice;
 use netsplit_core::plan::BadConfig;
 use netsplit_core::registry::{Registry, UnknownNameError};
+use netsplit_core::simulate::SimulationError;
+use tokio::runtime::{Builder, Runtime};
 
 use crate::browse;
 use out_dir::{prepare_indexed_runs_dir, prepare_output_dir, prepare_runs_dir, write_error, write_file};
@@ -206,6 +208,8 @@ struct CliError {
     message: String,
 }
 
+type Result<T, E = CliError> = std::result::Result<T, E>;
+
 impl CliError {
     /// Creates a usage error. Newlines are escaped, so the message stays on one line even if it quotes untrusted names.
     fn usage(message: impl std::fmt::Display) -> CliError {
@@ -237,6 +241,12 @@ impl From<BadConfig> for CliError {
 impl From<UnknownNameError> for CliError {
     fn from(error: UnknownNameError) -> CliError {
         CliError::usage(error)
+    }
+}
+
+impl From<SimulationError> for CliError {
+    fn from(error: SimulationError) -> CliError {
+        CliError::internal(error)
     }
 }
 
@@ -292,7 +302,7 @@ fn run_command(registry: &Registry) -> ExitCode {
         Err(error) => return usage::report_parse_error(&error, &command),
     };
     arguments.output.apply();
-    notice::set_listener(output::warn);
+    notice::set_listener(warn);
     spellings::print_notes(&matches);
     ignored_flags::record(&command, &matches);
     ignored_flags::warn_about_verbosity(matches.subcommand_name().unwrap_or_default());
@@ -348,12 +358,16 @@ const MAX_EVIDENCE_STEPS: usize = 20;
 
 /// Prints a violation and its evidence in the terminal.
 fn print_evidence(evidence: &Evidence) {
-    let key_suffix = if evidence.key.is_empty() { String::new() } else { format!(" on {}", evidence.key) };
-    output::print_indented(&format!("  {}{key_suffix}: {}", evidence.anomaly, evidence.summary));
+    output::print_indented(&format!("  {}: {}", name_anomaly(evidence), evidence.summary));
     print_steps(evidence);
     if !evidence.legal.is_empty() {
         output::print_indented(&format!("    allowed results: {}", evidence.legal.join(", ")));
     }
+}
+
+/// Returns the name of the anomaly, followed by its key if it has one.
+fn name_anomaly(Evidence { anomaly, key, .. }: &Evidence) -> String {
+    if key.is_empty() { anomaly.clone() } else { format!("{anomaly} on {key}") }
 }
 
 /// Prints the first steps of the evidence.
@@ -371,11 +385,16 @@ fn print_steps(evidence: &Evidence) {
 
 /// Returns the number of CPU cores, which is the default number of parallel runs.
 fn cpu_count() -> usize {
-    std::thread::available_parallelism().map_or(1, usize::from)
+    Jobs::quiet().at_a_time
+}
+
+/// Creates the runtime of a command that serves real sockets.
+fn new_runtime() -> Result<Runtime> {
+    Builder::new_current_thread().enable_all().build().map_err(CliError::internal)
 }
 
 /// Updates the index page of the runs in `dir`.
-fn update_index(dir: &Path) -> Result<(), CliError> {
+fn update_index(dir: &Path) -> Result<()> {
     if saved_results::has_campaign(dir) {
         warn(&format!("note: index.html and runs.csv in {} still describe the campaign there", dir.display()));
         return Ok(());

@@ -16,10 +16,9 @@ use netsplit_core::plan::case::Case;
 use netsplit_core::registry::Registry;
 use netsplit_report::assessment_text;
 
-use super::CliError;
 use super::check::{CheckRequest, Notes, history_size, report_verdict};
-use super::output::print_info;
 use super::summary::print_rows;
+use super::{CliError, Result, print_info};
 
 /// The names under which a run stores its history. A user may have compressed the file.
 const HISTORY_FILES: [&str; 4] = ["history.jsonl", "history.csv", "history.jsonl.gz", "history.csv.gz"];
@@ -36,12 +35,7 @@ pub(super) fn find_case(history_path: &Path, registry: &Registry) -> Option<Case
 }
 
 /// Checks the history as its run was checked, and returns the exit code.
-pub(super) fn check(
-    request: CheckRequest<'_>,
-    run: &StoredRun,
-    history: &History,
-    notes: &mut Notes,
-) -> Result<u8, CliError> {
+pub(super) fn check(request: CheckRequest<'_>, run: &StoredRun, history: &History, notes: &mut Notes) -> Result<u8> {
     notes.add(format!(
         "using the checkers of the original run (system `{:.200}`, workload `{}`) for {}; use --model to override",
         run.case.system_name().escape_debug().to_string(),
@@ -73,7 +67,7 @@ pub(super) fn report(
     verdict: Verdict,
     untested: Untested,
     history: &History,
-) -> Result<u8, CliError> {
+) -> Result<u8> {
     if is_disagreement(&verdict) {
         return Err(CliError::internal(format!("{}: {DISAGREEMENT} with this history", path.display())));
     }

@@ -7,7 +7,7 @@ use netsplit_core::registry::Registry;
 
 use super::dependency::{Dependency, SOURCE_FLAG};
 use super::output::print_verbatim;
-use super::{CliError, print_info};
+use super::{CliError, Result, print_info};
 
 /// Arguments of `new`.
 #[derive(clap::Args)]
@@ -118,7 +118,7 @@ const REGISTER_FILES: &[(&str, &str)] = &[
     (".github/workflows/netsplit.yml", include_str!("../../template/workflow.yml")),
 ];
 
-pub(super) fn new(arguments: &Arguments) -> Result<u8, CliError> {
+pub(super) fn new(arguments: &Arguments) -> Result<u8> {
     if let Some(file) = &arguments.compose {
         return super::programs::create_config(Some(file));
     }
@@ -129,9 +129,9 @@ pub(super) fn new(arguments: &Arguments) -> Result<u8, CliError> {
     if arguments.design { create_design(name, arguments) } else { create_register(name, arguments) }
 }
 
-fn create_design(name: &str, arguments: &Arguments) -> Result<u8, CliError> {
+fn create_design(name: &str, arguments: &Arguments) -> Result<u8> {
     let registry = Registry::builtin();
-    if registry.system(name).is_ok() || registry.builtin_servers().iter().any(|server| server.name == name) {
+    if registry.system(name).is_ok() || super::config::find_server(name, &registry).is_some() {
         return Err(CliError::usage(format!("`{name}` is a built-in system; choose another name")));
     }
 
@@ -140,7 +140,7 @@ fn create_design(name: &str, arguments: &Arguments) -> Result<u8, CliError> {
     Ok(0)
 }
 
-fn create_register(name: &str, arguments: &Arguments) -> Result<u8, CliError> {
+fn create_register(name: &str, arguments: &Arguments) -> Result<u8> {
     let about = "a replicated register with a deliberate bug, and a test that finds the bug";
     create_crate(name, arguments, REGISTER_FILES, about)?;
     print_verbatim(&format!("test    cd {name} && cargo test -- --nocapture"));
@@ -149,7 +149,7 @@ fn create_register(name: &str, arguments: &Arguments) -> Result<u8, CliError> {
 }
 
 /// Writes a crate, and prints `about` and the source of its netsplit dependency.
-fn create_crate(name: &str, arguments: &Arguments, files: &[(&str, &str)], about: &str) -> Result<(), CliError> {
+fn create_crate(name: &str, arguments: &Arguments, files: &[(&str, &str)], about: &str) -> Result<()> {
     let is_valid_name = name.starts_with(|c: char| c.is_ascii_lowercase())
         && name.bytes().all(|byte| byte.is_ascii_lowercase() || byte.is_ascii_digit() || b"-_".contains(&byte));
     if RESERVED_NAMES.contains(&name) {
@@ -162,11 +162,8 @@ fn create_crate(name: &str, arguments: &Arguments, files: &[(&str, &str)], about
         )));
     }
 
-    let dependency = match &arguments.netsplit {
-        Some(source) => Dependency::parse(source),
-        None => Dependency::detect(),
-    }
-    .map_err(CliError::usage)?;
+    let dependency =
+        arguments.netsplit.as_deref().map_or_else(Dependency::detect, Dependency::parse).map_err(CliError::usage)?;
 
     let dir = create_project_dir(name)?;
     for (path, text) in files.iter().chain(COMMON_FILES) {
@@ -191,7 +188,7 @@ macro_rules! starter_files {
     };
 }
 
-fn create_exercise(exercise: Exercise, name: &str) -> Result<u8, CliError> {
+fn create_exercise(exercise: Exercise, name: &str) -> Result<u8> {
     let dir = create_project_dir(name)?;
     let files = if exercise == Exercise::Shortener { starter_files!("shortener") } else { starter_files!("ping-pong") };
     for (path, text) in files {
@@ -203,7 +200,7 @@ fn create_exercise(exercise: Exercise, name: &str) -> Result<u8, CliError> {
 }
 
 /// Creates a directory that did not exist, so that no file in it can belong to the user.
-fn create_project_dir(name: &str) -> Result<&Path, CliError> {
+fn create_project_dir(name: &str) -> Result<&Path> {
     let dir = Path::new(name);
     if dir.file_name().is_none() {
         return Err(CliError::usage(format!("`{name}` is not a name for a new directory; choose another name")));
@@ -225,7 +222,7 @@ fn render_template(text: &str, name: &str, dependency: &Dependency) -> String {
         .replace(&TEMPLATE_CRATE_NAME.replace('-', "_"), &name.replace('-', "_"))
 }
 
-fn write_file(path: &Path, text: &str) -> Result<(), CliError> {
+fn write_file(path: &Path, text: &str) -> Result<()> {
     let dir = path.parent().expect("the path has a parent directory");
     std::fs::create_dir_all(dir)
         .and_then(|()| std::fs::write(path, text))

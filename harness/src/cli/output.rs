@@ -12,6 +12,7 @@
 //!
 //! In both formats, errors go to standard error as text, and the exit codes are the same.
 
+use std::collections::BTreeMap;
 use std::io::{ErrorKind, Write};
 use std::sync::OnceLock;
 use std::sync::atomic::{AtomicBool, Ordering};
@@ -20,10 +21,11 @@ use console::{Style, Term};
 use netsplit_checker::escape;
 use netsplit_core::judge::Overall;
 use netsplit_core::untrusted::{escape_for_terminal, truncate_and_escape};
+use netsplit_report::table::Table;
 use netsplit_report::verdict_style;
 use serde::Serialize;
 
-use super::{CliError, interrupt, wrap};
+use super::{CliError, Result, interrupt, wrap};
 
 /// The line width to use when the output is not a terminal.
 pub(super) const DEFAULT_COLUMNS: usize = 80;
@@ -229,7 +231,7 @@ fn write_line(line: &str) {
 static STDOUT_ERROR: OnceLock<String> = OnceLock::new();
 
 /// Returns `exit_code`, or an error if an earlier write to standard output failed.
-pub(super) fn check_stdout(exit_code: u8) -> Result<u8, CliError> {
+pub(super) fn check_stdout(exit_code: u8) -> Result<u8> {
     match STDOUT_ERROR.get() {
         None => Ok(exit_code),
         Some(error) => Err(CliError::internal(format!("cannot write to standard output: {error}"))),
@@ -271,6 +273,21 @@ pub(super) fn emit_json(kind: &str, body: &impl Serialize) {
     }
     if is_json() {
         print_json(&serde_json::to_string(&Document { kind, body }).expect("output documents have string keys"));
+    }
+}
+
+/// In JSON mode, prints each table row as a document whose keys are the CSV column names.
+pub(super) fn emit_json_rows(kind: &str, table: &Table) {
+    for row in &table.rows {
+        emit_json(kind, &table.head.iter().zip(row).collect::<BTreeMap<_, _>>());
+    }
+}
+
+/// Prints the differences that `--check` found, as text or as JSON.
+pub(super) fn print_differences(differences: &[String]) {
+    emit_json("differences", &serde_json::json!({ "differences": differences }));
+    for difference in differences {
+        print_important(difference);
     }
 }
 

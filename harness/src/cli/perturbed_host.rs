@@ -8,9 +8,10 @@ use std::thread::{self, JoinHandle, sleep};
 use std::time::{Duration, Instant};
 use std::{fs, io};
 
+use netsplit_processes::run_pinned_to_cpu;
 use tempfile::TempDir;
 
-use crate::cli::programs::run_pinned_to_cpu;
+use super::auto_shrink::now;
 
 /// The minimum delay between the starts of the two runs. Programs might not observe a difference of less than one
 /// second.
@@ -59,10 +60,9 @@ impl Drop for PerturbedHost {
 }
 
 /// Alternates between spinning and sleeping until `stop_flag` is set.
-#[expect(clippy::disallowed_methods, reason = "this thread runs no simulation")]
 fn generate_load(stop_flag: &AtomicBool) {
     while !stop_flag.load(Ordering::Relaxed) {
-        let spin_start = Instant::now();
+        let spin_start = now();
         while spin_start.elapsed() < LOAD_INTERVAL {
             std::hint::spin_loop();
         }

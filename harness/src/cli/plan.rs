@@ -6,7 +6,7 @@ use netsplit_core::registry::Registry;
 use netsplit_core::text::format_count;
 use netsplit_core::untrusted::escape_for_terminal;
 
-use super::CliError;
+use super::Result;
 use super::config::PlanArguments;
 use super::output::{is_json, print, print_json};
 
@@ -28,7 +28,7 @@ pub(super) struct Arguments {
 }
 
 /// Prints the faults as a schedule file for `netsplit run --schedule`, or the complete plan with `--json`.
-pub(super) fn plan(arguments: &Arguments, registry: &Registry) -> Result<u8, CliError> {
+pub(super) fn plan(arguments: &Arguments, registry: &Registry) -> Result<u8> {
     let source = arguments.plan.plan_source(registry)?;
     let case = source.generate_case(arguments.seed)?;
     source.warn_about_ignored_flags(&case, arguments.seed..arguments.seed.saturating_add(1));

@@ -2,7 +2,6 @@
 
 mod check;
 
-use std::collections::BTreeMap;
 use std::ops::Range;
 use std::path::{Path, PathBuf};
 
@@ -15,9 +14,9 @@ use netsplit_learn::planted_bugs::{self, SignaturesByCell, describe};
 use netsplit_report::table::Table;
 
 use super::arguments::{JobsArgument, SeedArguments, SystemArguments, with_default};
-use super::output::{self, print_info, print_verbatim};
+use super::output::{emit_json_rows, print_info, print_verbatim};
 use super::progress_bar::with_bar;
-use super::{CliError, interrupt, prepare_output_dir, saved_results, write_file};
+use super::{CliError, Result, interrupt, prepare_output_dir, saved_results, write_file};
 
 const EXAMPLES: &str = "Examples:
   Test each buggy variant with 12 seeds, without shrinking failures:
@@ -103,7 +102,7 @@ impl Arguments {
 
 /// Tests the buggy variants one at a time. Each row is saved as soon as it is complete, because a full run takes an
 /// hour or more and may be interrupted.
-pub(super) fn planted_bugs(arguments: &Arguments, registry: &Registry) -> Result<u8, CliError> {
+pub(super) fn planted_bugs(arguments: &Arguments, registry: &Registry) -> Result<u8> {
     arguments.seeds.validate(MAX_SEEDS)?;
     let selected_bugs = select_bugs(&arguments.bugs.names())?;
     interrupt::install_handlers("stopping after the current runs; completed rows are saved");
@@ -141,7 +140,7 @@ pub(super) fn planted_bugs(arguments: &Arguments, registry: &Registry) -> Result
 }
 
 /// Returns the bugs with the given names, or all bugs if `names` is empty.
-fn select_bugs(names: &[String]) -> Result<Vec<Bug>, CliError> {
+fn select_bugs(names: &[String]) -> Result<Vec<Bug>> {
     let mut known_names: Vec<&str> = BUGS.iter().map(|bug| bug.system).collect();
     known_names.dedup();
     if let Some(name) = names.iter().find(|name| !known_names.contains(&name.as_str())) {
@@ -185,13 +184,6 @@ fn to_cli_error(error: JobsError<SweepError>, completed_bugs: usize, total_bugs:
         "interrupted after {completed_bugs} of {total_bugs} bugs; the completed rows are in {}",
         out_dir.join(CSV_FILE).display()
     ))
-}
-
-/// In JSON mode, prints each table row as a document whose keys are the CSV column names.
-pub(super) fn emit_json_rows(kind: &str, table: &Table) {
-    for row in &table.rows {
-        output::emit_json(kind, &table.head.iter().zip(row).collect::<BTreeMap<_, _>>());
-    }
 }
 
 fn print_summary(new_rows: &Table, skip_reasons: &[String], out_dir: &Path) {

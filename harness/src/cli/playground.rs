@@ -7,7 +7,7 @@ use netsplit_core::registry::Registry;
 use netsplit_learn::playground::Playground;
 
 use super::arguments::OpenArgument;
-use super::{CliError, run_path, view};
+use super::{CliError, Result, run_path, view};
 use crate::browse;
 
 /// Arguments of `playground`.
@@ -23,7 +23,7 @@ pub(super) struct Arguments {
 }
 
 /// Serves the playground until the process is interrupted.
-pub(super) fn playground(arguments: &Arguments, registry: &Registry) -> Result<u8, CliError> {
+pub(super) fn playground(arguments: &Arguments, registry: &Registry) -> Result<u8> {
     let read_run = |path: &PathBuf| {
         let path = capsule_path(&run_path::resolve(Some(path))?);
         super::replay::read_capsule(&path, registry).map(|(_, case)| case)

@@ -18,15 +18,14 @@ use netsplit_campaign::output::runs_table::RunsTable;
 use netsplit_campaign::specification::cell::Cell;
 use netsplit_core::capsule::run_dir_name_for;
 use netsplit_core::deployment::Server;
-use netsplit_core::judge::assessment::{Assessment, DISAGREEMENT};
+use netsplit_core::judge::assessment::Assessment;
 
 use self::coverage::{report_coverage, report_goals, report_scenarios};
 pub(super) use self::seed::FinishedRun;
 use self::seed::SeedError;
 use self::seed_output::{Layout, print_node_logs, print_run};
 pub(super) use self::seed_output::{format_scenario, format_size};
-use netsplit_core::judge::Overall;
-use netsplit_core::judge::signature::Signature;
+use netsplit_core::judge::{Overall, Signature};
 use netsplit_core::plan::RedisKind;
 use netsplit_core::plan::case::Case;
 use netsplit_core::registry::Registry;
@@ -35,14 +34,14 @@ use netsplit_core::simulate::redis_server;
 use super::arguments::{FailFastArgument, JobsArgument, OpenArgument, SeedArguments, with_default};
 use super::config::{PlanArguments, PlanSource};
 use super::output::{is_verbose, print_info, print_verbatim, warn};
-use super::programs::require_server_installed;
+use super::programs::{require_engine, require_server_installed};
 use super::progress_bar::progress_bar;
 use super::saved_results::{has_campaign, is_failure, keep_failing_rows};
 use super::summary::Summary;
 use super::{
-    CliError, EXIT_HARNESS_FAILURE, auto_shrink, interrupt, prepare_indexed_runs_dir, worst_exit_code, write_error,
+    CliError, EXIT_HARNESS_FAILURE, Result, auto_shrink, interrupt, prepare_indexed_runs_dir, worst_exit_code,
+    write_error,
 };
-use crate::cli::programs::require_engine;
 
 const EXAMPLES: &str = "\
 Examples:
@@ -84,33 +83,25 @@ pub(super) struct Arguments {
     jobs: JobsArgument,
     /// Require the selected faults to affect every possible target (such as each host or network link) in at least one
     /// run, and some run to reach each `sometimes!` mark. If either is missed, exit with code 2 (inconclusive)
-    #[arg(help_heading = "Run options", long = "require-coverage", alias = "require")]
+    #[arg(long = "require-coverage", alias = "require")]
     require: bool,
     /// Try every placement of one partition, crash, power loss, pause or clock step, instead of random faults
     #[arg(
-        help_heading = "Run options",
         long,
         conflicts_with_all = ["seeds", "schedule", "fault", "time_limit", "clients", "rate", "beyond", "core", "require"]
     )]
     exhaustive: bool,
     /// Report failures without shrinking them
-    #[arg(help_heading = "Run options", long)]
+    #[arg(long)]
     no_shrink: bool,
     /// Output directory. Each run gets its own subdirectory
-    #[arg(
-        help_heading = "Run options",
-        short,
-        long,
-        alias = "output",
-        value_name = "DIR",
-        default_value = "results/runs"
-    )]
+    #[arg(short, long, alias = "output", value_name = "DIR", default_value = "results/runs")]
     out: PathBuf,
     #[command(flatten)]
     open: OpenArgument,
 }
 
-pub(super) fn run(arguments: &Arguments, registry: &Registry) -> Result<u8, CliError> {
+pub(super) fn run(arguments: &Arguments, registry: &Registry) -> Result<u8> {
     let mut source = arguments.plan.plan_source(registry)?;
     if arguments.exhaustive {
         source.fix_size();
@@ -138,7 +129,7 @@ pub(super) fn run(arguments: &Arguments, registry: &Registry) -> Result<u8, CliE
 }
 
 /// Returns the version of the installed Redis server, if `--redis server` asks for it.
-fn real_redis_version(case: &Case) -> Result<Option<String>, CliError> {
+fn real_redis_version(case: &Case) -> Result<Option<String>> {
     if case.redis == RedisKind::Embedded {
         return Ok(None);
     }
@@ -176,7 +167,7 @@ pub(super) struct Batch<'a> {
 
 impl Batch<'_> {
     /// Runs, checks and saves every seed, prints the results, and returns the exit code.
-    pub(super) fn run(&self) -> Result<u8, CliError> {
+    pub(super) fn run(&self) -> Result<u8> {
         let first_case = self.source.generate_case(self.seeds.start)?;
         prepare_indexed_runs_dir(self.out_dir, |name| self.may_write(name))?;
         interrupt::install_handlers("stopping after the current runs finish");
@@ -186,9 +177,7 @@ impl Batch<'_> {
         // Seeds start in order, and every started seed is completed, so the skipped seeds are the end of the range.
         let skipped_seeds = self.seeds.start + (finished_runs.len() + error_count) as u64..self.seeds.end;
 
-        let runs_to_shrink: &[FinishedRun] = if self.shrink_failures { &finished_runs } else { &[] };
-        let trials = runs_to_shrink.iter().filter_map(|run| run.failure.as_ref()).map(|(trial, _)| trial);
-        let shrunk_runs = auto_shrink::shrink_each_finding(trials, self)?;
+        let shrunk_runs = auto_shrink::shrink_each_finding(&finished_runs, self)?;
 
         let summary = Summary {
             finished_runs: &finished_runs,
@@ -211,21 +200,17 @@ impl Batch<'_> {
         if interrupt::stop_requested() && !skipped_seeds.is_empty() {
             return Err(interrupt::skipped_seeds_error(&skipped_seeds));
         }
-        if let Some(run) = finished_runs.iter().find(|run| run.assessment.porcupine.disagreed > 0) {
-            return Err(CliError::internal(format!("{DISAGREEMENT} with the files in {}", run.dir.display())));
-        }
+        finished_runs.iter().try_for_each(FinishedRun::require_agreement)?;
         if error_count > 0 {
             return Ok(EXIT_HARNESS_FAILURE);
         }
 
-        let mut verdicts: Vec<Overall> = finished_runs.iter().map(|run| run.results.overall).collect();
-        if misses_coverage || misses_goals {
-            verdicts.push(Overall::Vacuous);
-        }
-        Ok(worst_exit_code(verdicts.into_iter().map(Overall::exit_code)))
+        let verdicts = finished_runs.iter().map(|run| run.results.overall);
+        let coverage_verdict = (misses_coverage || misses_goals).then_some(Overall::Vacuous);
+        Ok(worst_exit_code(verdicts.chain(coverage_verdict).map(Overall::exit_code)))
     }
 
-    fn write_table(&self, table: RunsTable) -> Result<(), CliError> {
+    fn write_table(&self, table: RunsTable) -> Result<()> {
         let path = self.out_dir.join(RUNS_FILE);
         if self.seed_count() <= 1 || has_campaign(self.out_dir) {
             return Ok(());
@@ -333,7 +318,7 @@ impl Batch<'_> {
             result
         };
         let should_stop = || interrupt::stop_requested() || self.fail_fast && has_failed.load(Ordering::Relaxed);
-        let jobs = Jobs { at_a_time: self.jobs.count(), stop: &should_stop, progress: &|_, _| () };
+        let jobs = Jobs { stop: &should_stop, ..interrupt::jobs(self.jobs.count()) };
         jobs.for_each_ordered(self.seeds.clone(), run_seed, handle_result);
 
         bar.finish_and_clear();

@@ -5,14 +5,14 @@ use std::path::{Path, PathBuf};
 
 use netsplit_core::capsule::resolve_latest;
 
-use super::CliError;
+use super::{CliError, Result};
 
 /// The default output directory of `netsplit run`.
 pub(super) const DEFAULT_RUNS_DIR: &str = "results/runs";
 
 /// Returns the path of the run directory or capsule. A path that exists neither as given nor in [`DEFAULT_RUNS_DIR`] is
 /// returned unchanged, so that the caller reports the error when it reads the path.
-pub(super) fn resolve(run_arg: Option<&Path>) -> Result<PathBuf, CliError> {
+pub(super) fn resolve(run_arg: Option<&Path>) -> Result<PathBuf> {
     let runs_dir = Path::new(DEFAULT_RUNS_DIR);
     let Some(run_arg) = run_arg else {
         return latest_run_in(runs_dir).ok_or_else(|| {
@@ -34,7 +34,7 @@ fn latest_run_in(dir: &Path) -> Option<PathBuf> {
 }
 
 /// Like [`resolve`], but prefers the shrunk version of a latest run that the user did not name.
-pub(super) fn resolve_preferring_shrunk(run_arg: Option<&Path>) -> Result<PathBuf, CliError> {
+pub(super) fn resolve_preferring_shrunk(run_arg: Option<&Path>) -> Result<PathBuf> {
     let path = resolve(run_arg)?;
     let is_implied = run_arg.is_none_or(|dir| latest_run_in(dir).is_some());
     let shrunk_dir = if is_implied { find_shrunk(&path) } else { None };

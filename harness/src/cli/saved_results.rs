@@ -12,7 +12,7 @@ use netsplit_report::table::{Row, Table};
 use serde::Deserialize;
 use serde::de::IgnoredAny;
 
-use super::{CliError, warn, write_error};
+use super::{Result, warn, write_error};
 
 const FAILURES: [Overall; 2] = [Overall::Invalid, Overall::Liveness];
 
@@ -26,7 +26,7 @@ pub(super) fn partial_results_dir() -> PathBuf {
 }
 
 /// Copies the files `names` of `dir` to a new directory in `dir/earlier`.
-pub(super) fn keep_tables(dir: &Path, kind: &str, names: &[&str]) -> Result<(), CliError> {
+pub(super) fn keep_tables(dir: &Path, kind: &str, names: &[&str]) -> Result<()> {
     let copy_dir = unused_path(&dir.join("earlier").join(kind));
     for name in names.iter().filter(|name| dir.join(name).is_file()) {
         let copy = copy_dir.join(name);
@@ -54,7 +54,7 @@ fn has_lost_row(path: &Path, new_table: &Table, key: &[&str], is_important: impl
 }
 
 /// Keeps the table of runs in `dir` if it lists a failing run that `new_table` does not repeat.
-pub(super) fn keep_failing_rows(dir: &Path, new_table: &Table) -> Result<(), CliError> {
+pub(super) fn keep_failing_rows(dir: &Path, new_table: &Table) -> Result<()> {
     let is_failing = |row: &Row<'_>| FAILURES.iter().any(|verdict| verdict.label() == row.text("verdict"));
     if has_lost_row(&dir.join(RUNS_FILE), new_table, &["system", "workload", "nemesis", "seed"], is_failing) {
         keep_tables(dir, "range", &[RUNS_FILE])?;

@@ -12,11 +12,10 @@ use std::sync::Arc;
 use netsplit_core::recording::log::log_filter;
 use netsplit_core::registry::Registry;
 use netsplit_runtime::system::System;
-use tracing_subscriber::fmt::MakeWriter;
 use tracing_subscriber::layer::SubscriberExt;
 use tracing_subscriber::util::SubscriberInitExt;
 
-use super::{CliError, ignored_flags, print_info};
+use super::{CliError, Result, ignored_flags, print_info};
 use crate::serve::layout::Layout;
 use crate::serve::{node, redis};
 
@@ -60,7 +59,7 @@ pub(super) struct Arguments {
 
 /// Returns exit code 0 after Ctrl-C. Returns 70 if the cluster cannot start, or if the node selected with `--node`
 /// stops.
-pub(super) fn serve(arguments: &Arguments, registry: &Registry) -> Result<u8, CliError> {
+pub(super) fn serve(arguments: &Arguments, registry: &Registry) -> Result<u8> {
     let given_nodes = registry.variant(&arguments.system, None)?.node_count();
     let nodes = given_nodes.and_then(|nodes| u16::try_from(nodes).ok()).unwrap_or(arguments.nodes);
     ignored_flags::warn_about_nodes(registry, [arguments.system.as_str()], Some(arguments.nodes.into()));
@@ -77,10 +76,12 @@ pub(super) fn serve(arguments: &Arguments, registry: &Registry) -> Result<u8, Cl
         (None, _) => None,
     };
     if let Some(data_dir) = &arguments.data {
-        let create_dir_error_message = |error| {
-            format!("cannot create directory {}: {error}; choose another directory with --data", data_dir.display())
-        };
-        std::fs::create_dir_all(data_dir).map_err(|error| CliError::usage(create_dir_error_message(error)))?;
+        std::fs::create_dir_all(data_dir).map_err(|error| {
+            CliError::usage(format!(
+                "cannot create directory {}: {error}; choose another directory with --data",
+                data_dir.display()
+            ))
+        })?;
     }
     match &arguments.node {
         None => cluster::run(arguments, &variant, redis_addr),
@@ -110,7 +111,7 @@ fn run_single_node(
     system: &System,
     name: &str,
     layout: &Layout,
-) -> Result<u8, CliError> {
+) -> Result<u8> {
     let node_names = layout.node_names();
     let Some(name) = node_names.iter().find(|candidate| candidate.as_ref() == name) else {
         let last_node = &node_names[node_names.len() - 1];
@@ -140,26 +141,19 @@ fn run_single_node(
 
 /// Sends the node's tracing events to standard error, one per line, prefixed with the node's name.
 fn log_to_standard_error(name: &Arc<str>) {
-    let subscriber = tracing_subscriber::fmt()
+    let name = name.clone();
+    tracing_subscriber::fmt()
         .without_time()
         .with_target(false)
         .with_ansi(false)
-        .with_writer(PrefixedStderr(name.clone()))
+        .with_writer(move || PrefixedStderr(name.clone()))
         .finish()
-        .with(log_filter());
-    subscriber.init();
+        .with(log_filter())
+        .init();
 }
 
 /// A writer that prefixes each line with a node's name and writes it to standard error.
 struct PrefixedStderr(Arc<str>);
-
-impl<'a> MakeWriter<'a> for PrefixedStderr {
-    type Writer = PrefixedStderr;
-
-    fn make_writer(&'a self) -> PrefixedStderr {
-        PrefixedStderr(self.0.clone())
-    }
-}
 
 impl io::Write for PrefixedStderr {
     /// The tracing subscriber passes one complete line to each call.
@@ -188,14 +182,13 @@ pub(super) struct GuardArguments {
 
 /// Runs a program, prints its PID, and kills it when standard input closes. The program therefore cannot outlive the
 /// process that started the guard, however that process dies.
-pub(super) fn guard(arguments: &GuardArguments) -> Result<u8, CliError> {
+pub(super) fn guard(arguments: &GuardArguments) -> Result<u8> {
     let (program, args) = arguments.command.split_first().expect("the arguments are required");
     let program_error = |error: io::Error| CliError::internal(format!("{}: {error}", program.display()));
     let mut child =
         Command::new(program).args(args).stdin(Stdio::null()).stdout(Stdio::null()).spawn().map_err(program_error)?;
     print_info(&child.id().to_string());
-    let runtime = tokio::runtime::Builder::new_current_thread().enable_all().build().map_err(CliError::internal)?;
-    let was_stop_requested = runtime.block_on(async {
+    let was_stop_requested = super::new_runtime()?.block_on(async {
         let mut shutdown = std::pin::pin!(stop::wait_for_shutdown(true));
         while child.try_wait().map_err(program_error)?.is_none() {
             if tokio::time::timeout(stop::POLL_INTERVAL, &mut shutdown).await.is_ok() {

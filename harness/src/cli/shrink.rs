@@ -17,7 +17,7 @@ use super::replay::{
 };
 use super::shrink_progress::with_progress;
 use super::summary::print_summary;
-use super::{CliError, interrupt, run_path};
+use super::{CliError, Result, interrupt, run_path};
 
 /// The default time budget for real programs.
 const REAL_PROGRAM_BUDGET: Duration = Duration::from_mins(5);
@@ -30,7 +30,6 @@ const REAL_PROGRAM_BUDGET: Duration = Duration::from_mins(5);
 pub(super) struct Arguments {
     /// A run directory, the name of a run in results/runs, or a capsule (replay file) [default: the latest run, or its
     /// shrunk version if there is one]
-    #[arg(value_name = "RUN")]
     run: Option<PathBuf>,
     /// Maximum wall-clock time. When the time is up, netsplit saves the smallest failing run found so far [default:
     /// 300s for real programs, and a deterministic work limit for simulated systems]
@@ -54,7 +53,7 @@ fn parse_budget(text: &str) -> Result<Duration, String> {
 }
 
 /// Returns the exit code of the shrunk run's verdict, or 130 if shrinking was interrupted.
-pub(super) fn shrink(arguments: &Arguments, registry: &Registry) -> Result<u8, CliError> {
+pub(super) fn shrink(arguments: &Arguments, registry: &Registry) -> Result<u8> {
     interrupt::install_handlers("stopping and saving the smallest run found so far");
     let path = capsule::capsule_path(&run_path::resolve_preferring_shrunk(arguments.run.as_deref())?);
     let out_dir = &arguments.out.clone().unwrap_or_else(|| run_path::derived_runs_dir(&path));

@@ -8,8 +8,8 @@ use netsplit_checker::{Cause, Verdict};
 use netsplit_core::judge::overall_verdict;
 use serde_json::json;
 
-use super::CliError;
-use super::check::{CheckRequest, Notes};
+use super::Result;
+use super::check::{CheckRequest, Notes, model_usage_error, read_history, validate_operations};
 use super::output::{self, print_info};
 
 /// The data type that every consistency model in the table applies to.
@@ -19,11 +19,11 @@ const DATA_MODEL: &str = "register";
 ///
 /// Returns exit code 2 if a model above the strongest proven model is undecided, 1 if every model is violated, and 0
 /// otherwise.
-pub(super) fn check(request: CheckRequest<'_>, notes: &mut Notes) -> Result<u8, CliError> {
+pub(super) fn check(request: CheckRequest<'_>, notes: &mut Notes) -> Result<u8> {
     let CheckRequest { path, init, options, .. } = request;
-    let initial_value = judge::parse_initial_value(init).map_err(|error| super::check::model_usage_error(&error))?;
-    let history = super::check::read_history(request, Some(DATA_MODEL), notes)?.history;
-    super::check::validate_operations(path, DATA_MODEL, &history)?;
+    let initial_value = judge::parse_initial_value(init).map_err(|error| model_usage_error(&error))?;
+    let history = read_history(request, Some(DATA_MODEL), notes)?.history;
+    validate_operations(path, DATA_MODEL, &history)?;
 
     let interpretation = Interpretation::new(DATA_MODEL, init, &history);
     let mut model_results = ModelVerdicts::from_history(interpretation.history(), &initial_value, &options.limits);
@@ -49,10 +49,7 @@ pub(super) fn check(request: CheckRequest<'_>, notes: &mut Notes) -> Result<u8, 
         );
     }
     print_info("");
-    match model_results.strongest_model() {
-        Some(strongest_model) => print_info(&format!("strongest model that holds: {strongest_model}")),
-        None => print_info("strongest model that holds: none"),
-    }
+    print_info(&format!("strongest model that holds: {}", model_results.strongest_model().unwrap_or("none")));
     super::summary::warn_of_omissions(&untested);
 
     Ok(match (model_results.strongest_model(), model_results.undecided_models().is_empty()) {
@@ -83,13 +80,12 @@ fn explain_verdict(model_result: &ModelVerdict) -> String {
         }
     };
     match &model_result.follows_from {
-        Some(_) if matches!(model_result.verdict, Verdict::Valid { vacuous: Some(_) }) => reason,
-        Some(implying_model) => {
+        Some(implying_model) if !matches!(model_result.verdict, Verdict::Valid { vacuous: Some(_) }) => {
             format!(
                 "because {implying_model} {}",
                 if model_result.verdict.is_invalid() { "is violated" } else { "holds" }
             )
         }
-        None => reason,
+        _ => reason,
     }
 }

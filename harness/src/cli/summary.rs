@@ -4,7 +4,7 @@ use std::collections::{BTreeMap, BTreeSet};
 use std::ops::Range;
 use std::path::Path;
 
-use netsplit_checker::Evidence;
+use netsplit_checker::{Evidence, Verdict};
 use netsplit_core::capsule;
 use netsplit_core::config::NO_REPLAY_REASON;
 use netsplit_core::judge::assessment::Assessment;
@@ -63,19 +63,19 @@ impl Summary<'_> {
     pub(super) fn print_worst_run(&self) {
         let Some((worst_run, dir)) = self.worst_run().zip(self.shown_dir()) else { return };
         for CheckerResult { checker, verdict } in &worst_run.results.verdicts {
-            if let netsplit_checker::Verdict::Unknown(cause) = verdict {
+            if let Verdict::Unknown(cause) = verdict {
                 print_info(&format!("the {checker} checker could not decide: {cause}"));
             }
         }
-        let (leading_failures, other_failures) = self.shrunk_runs.split_at(self.shrunk_runs.len().min(1));
-        if let Some(primary_failure) = leading_failures.first() {
+        let primary_failure = self.shrunk_runs.first();
+        if let Some(primary_failure) = primary_failure {
             print_failure(primary_failure);
         } else if let Some((trial, analysis)) = &worst_run.failure {
             print_important(&format!("seed {}:\n", worst_run.case.seed));
             print_summary(trial, analysis, trial.results.evidence().next().map(|(_, evidence)| evidence));
         }
         let worst_trial = worst_run.failure.as_ref().map(|(trial, _)| trial);
-        let shown_trial = leading_failures.first().map(|failure| &failure.shrunk.trial).or(worst_trial);
+        let shown_trial = primary_failure.map(|failure| &failure.shrunk.trial).or(worst_trial);
         self.print_other_guesses(shown_trial);
         if shown_trial.is_some() {
             print_info("");
@@ -88,22 +88,16 @@ impl Summary<'_> {
         if let Some(trial) = shown_trial {
             print_debug_command(trial, dir);
         }
-        if let Some(primary_failure) = leading_failures.first() {
-            let original_run =
-                self.finished_runs.iter().find(|run| run.case.seed == primary_failure.shrunk.trial.case.seed);
-            if let Some(original_run) = original_run {
-                print_verbatim(&format!(
-                    "full    {} (before shrinking)",
-                    original_run.dir.join("report.html").display()
-                ));
-            }
+        if let Some(ShrunkRun { shrunk, .. }) = primary_failure
+            && let Some(original_run) = self.finished_runs.iter().find(|run| run.case.seed == shrunk.trial.case.seed)
+        {
+            print_verbatim(&format!("full    {} (before shrinking)", original_run.dir.join("report.html").display()));
         }
-        for other_failure in other_failures {
-            let (signature, report_path) = (&other_failure.shrunk.signature, other_failure.dir.join("report.html"));
-            print_verbatim(&format!("also    {signature}: {}", report_path.display()));
+        for ShrunkRun { shrunk, dir, .. } in self.shrunk_runs.iter().skip(1) {
+            print_verbatim(&format!("also    {}: {}", shrunk.signature, dir.join("report.html").display()));
         }
         if worst_run.results.evidence().next().is_some() {
-            print_next_steps(worst_run, leading_failures.first());
+            print_next_steps(worst_run, primary_failure);
         }
     }
 
@@ -205,10 +199,10 @@ pub(super) fn print_rows(rows: &[(String, String)]) {
 }
 
 /// Prints a shrunk failure with its symptom, cause and fix.
-fn print_failure(ShrunkRun { original_size: size_before, shrunk, analysis, .. }: &ShrunkRun) {
+fn print_failure(ShrunkRun { original_size, shrunk, analysis, .. }: &ShrunkRun) {
     let size_after = netsplit_core::shrink::Size::from_plan(&shrunk.trial.case);
     let size_change = size_after
-        .describe_change_from(size_before)
+        .describe_change_from(original_size)
         .map(|size_change| format!(", shrunk {size_change}"))
         .unwrap_or_default();
     print_important(&format!("Seed {}{size_change} (signature {}):\n", shrunk.trial.case.seed, shrunk.signature));

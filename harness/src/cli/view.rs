@@ -7,7 +7,7 @@ use serde_json::json;
 use tokio::net::TcpListener;
 
 use super::arguments::OpenArgument;
-use super::{CliError, print_info};
+use super::{CliError, Result, print_info};
 use crate::browse::serve;
 
 /// Arguments of `view`.
@@ -24,14 +24,13 @@ pub(super) struct Arguments {
 }
 
 /// Serves the directory until the process is interrupted.
-pub(super) fn view(arguments: &Arguments) -> Result<u8, CliError> {
+pub(super) fn view(arguments: &Arguments) -> Result<u8> {
     let dir = &arguments.folder;
     if !dir.is_dir() {
-        let message = format!(
+        return Err(CliError::usage(format!(
             "{} is not a directory; pass a results directory, or create one with `netsplit run`",
             dir.display()
-        );
-        return Err(CliError::usage(message));
+        )));
     }
     let subject = format!("Serving {}", dir.display());
     serve_on(arguments.port, "/", &subject, arguments.open, |listener| serve::serve(listener, dir.clone()))
@@ -44,9 +43,8 @@ pub(super) fn serve_on(
     subject: &str,
     open: OpenArgument,
     server: impl AsyncFnOnce(TcpListener) -> io::Result<()>,
-) -> Result<u8, CliError> {
-    let runtime = tokio::runtime::Builder::new_current_thread().enable_all().build().map_err(CliError::internal)?;
-    runtime.block_on(async {
+) -> Result<u8> {
+    super::new_runtime()?.block_on(async {
         let listen_error =
             |error| CliError::usage(format!("cannot listen on port {port}: {error}; use --port 0 to pick a free port"));
         let (listener, address) = serve::listen(port).await.map_err(listen_error)?;

@@ -1,7 +1,6 @@
 //! Runs one node in this process, with a real network, clock and disk, and with an RNG that is seeded by the operating
 //! system.
 
-use std::future::Future;
 use std::hash::{BuildHasher, Hasher};
 use std::path::{Path, PathBuf};
 use std::sync::Arc;

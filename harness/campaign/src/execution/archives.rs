@@ -11,7 +11,7 @@ use netsplit_core::output_dir;
 
 use super::directory::{JOURNAL_FILE, OTHER_ENTRIES, RESULTS_FILE, RUNS_FILE, SPEC_FILE};
 use super::journal;
-use crate::CampaignError;
+use crate::{CampaignError, Result};
 
 /// The subdirectory that contains the archived campaigns.
 const ARCHIVE_DIR: &str = "earlier";
@@ -33,12 +33,12 @@ fn has_files(dir: &Path) -> bool {
 ///
 /// If the process was killed during an earlier move, this completes that move. [`SPEC_FILE`] is moved last, so that an
 /// incomplete move can be detected.
-pub(crate) fn archive(dir: &Path) -> Result<(), CampaignError> {
+pub(crate) fn archive(dir: &Path) -> Result<()> {
     if !has_files(dir) {
         return Ok(());
     }
-    if dir.join(ARCHIVE_DIR).symlink_metadata().is_ok_and(|metadata| !metadata.is_dir()) {
-        let path = dir.join(ARCHIVE_DIR);
+    let path = dir.join(ARCHIVE_DIR);
+    if path.symlink_metadata().is_ok_and(|metadata| !metadata.is_dir()) {
         return Err(CampaignError::Unusable(format!("{} is not a directory; move it", path.display())));
     }
     let destination = incomplete_archive(dir).unwrap_or_else(|| next_archive_dir(dir));
@@ -98,7 +98,7 @@ fn list_archives(dir: &Path) -> Vec<(u64, PathBuf)> {
         let is_date = date.is_empty() || humantime::parse_rfc3339(&format!("{date}T00:00:00Z")).is_ok();
         is_date.then_some((number.parse().ok()?, entry.path()))
     });
-    let mut archives: Vec<(u64, PathBuf)> = numbered_dirs.collect();
+    let mut archives: Vec<_> = numbered_dirs.collect();
     archives.sort();
     archives
 }

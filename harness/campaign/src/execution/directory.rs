@@ -6,12 +6,10 @@ use std::path::{Path, PathBuf};
 
 use netsplit_core::output_dir::Claim;
 
-use crate::CampaignError;
-use crate::capsule;
 #[doc(hidden)]
 pub use crate::compat::in_folder::*;
 use crate::specification::spec::{FILE_TYPE, Spec};
-use crate::untrusted;
+use crate::{CampaignError, Result, capsule, untrusted};
 
 /// The file that holds the campaign's specification.
 pub(crate) const SPEC_FILE: &str = "campaign.json";
@@ -50,23 +48,21 @@ pub(crate) const OTHER_ENTRIES: [&str; 10] = [
 
 /// Returns the default output directory for a campaign.
 pub fn default_dir(spec: &Spec) -> PathBuf {
-    let shard_suffix = if spec.shard.is_partial() {
-        format!("-shard-{}-of-{}", spec.shard.index(), spec.shard.count())
-    } else {
-        String::new()
-    };
-    Path::new("results/campaigns").join(format!("{}-{}{shard_suffix}", spec.name, spec.first_seed))
+    let Spec { name, first_seed, shard, .. } = spec;
+    let shard_suffix =
+        if shard.is_partial() { format!("-shard-{}-of-{}", shard.index(), shard.count()) } else { String::new() };
+    Path::new("results/campaigns").join(format!("{name}-{first_seed}{shard_suffix}"))
 }
 
 /// Claims the files of a campaign in `dir`. Fails if the user has a file with one of their names.
-pub(crate) fn claim(dir: &Path) -> Result<Claim, CampaignError> {
+pub(crate) fn claim(dir: &Path) -> Result<Claim> {
     let names = [&OTHER_ENTRIES[..], &[RESULTS_FILE, SPEC_FILE]].concat();
     let claim = Claim::new(dir, &names).map_err(|error| CampaignError::Files(dir.to_owned(), error))?;
     Ok(claim.without_checksum(JOURNAL_FILE))
 }
 
 /// Reads the campaign specification in `dir`. Fails if it is missing, invalid or from an incompatible version.
-pub fn read_spec(dir: &Path) -> Result<Spec, CampaignError> {
+pub fn read_spec(dir: &Path) -> Result<Spec> {
     let path = dir.join(SPEC_FILE);
     let spec: Spec = untrusted::read_json(&path).map_err(|error| match error.kind() {
         ErrorKind::NotFound => {
@@ -90,24 +86,24 @@ pub fn read_spec(dir: &Path) -> Result<Spec, CampaignError> {
 }
 
 /// Creates an output directory, if it does not exist.
-pub(crate) fn create_dir(dir: &Path) -> Result<(), CampaignError> {
+pub(crate) fn create_dir(dir: &Path) -> Result<()> {
     capsule::create_output_dir(dir).map_err(CampaignError::Unusable)
 }
 
 /// Atomically writes a file that the campaign has [claimed](claim).
-pub(crate) fn write_atomic(dir: &Path, name: &str, text: &str) -> Result<(), CampaignError> {
+pub(crate) fn write_atomic(dir: &Path, name: &str, text: &str) -> Result<()> {
     let path = dir.join(name);
     capsule::write_atomically(&path, text).map_err(|error| CampaignError::Files(path, error))
 }
 
 /// Writes the specification to [`SPEC_FILE`].
-pub(crate) fn write_spec(dir: &Path, spec: &Spec) -> Result<(), CampaignError> {
+pub(crate) fn write_spec(dir: &Path, spec: &Spec) -> Result<()> {
     let json = serde_json::to_string_pretty(&spec.to_stored()).expect("a campaign spec serializes to JSON");
     write_atomic(dir, SPEC_FILE, &(json + "\n"))
 }
 
 /// Copies the regular files of one directory to another, without recursing.
-pub(crate) fn copy_files(from: &Path, to: &Path) -> Result<(), CampaignError> {
+pub(crate) fn copy_files(from: &Path, to: &Path) -> Result<()> {
     let result = fs::create_dir_all(to).and_then(|()| {
         for entry in fs::read_dir(from)? {
             let entry = entry?;

@@ -18,6 +18,8 @@ use crate::specification::run_order::RunOrder;
 use crate::specification::spec::Spec;
 use crate::untrusted::{self, sanitize};
 
+type Result<T, E = JournalError> = std::result::Result<T, E>;
+
 /// The maximum length of a line. It is far larger than the record of a run with all of its anomalies.
 const MAX_LINE_BYTES: u64 = 16 << 20;
 
@@ -47,7 +49,7 @@ pub(crate) struct OpenJournal {
 }
 
 impl OpenJournal {
-    pub(crate) fn create(path: &Path, spec: &Spec) -> Result<OpenJournal, JournalError> {
+    pub(crate) fn create(path: &Path, spec: &Spec) -> Result<OpenJournal> {
         let journal = Journal::create(path)?;
         Ok(OpenJournal { journal, completed_runs: 0, completed_canary_runs: 0, remaining: RunOrder::new(spec) })
     }
@@ -55,7 +57,7 @@ impl OpenJournal {
 
 impl Journal {
     /// Creates an empty journal.
-    pub fn create(path: &Path) -> Result<Journal, JournalError> {
+    pub fn create(path: &Path) -> Result<Journal> {
         let file = File::create(path).map_err(|error| JournalError::Io(path.into(), error))?;
         Ok(Journal { file })
     }
@@ -64,14 +66,14 @@ impl Journal {
     ///
     /// Returns the journal, the number of runs in it, and the lowest run number that may be missing. Fails if a
     /// complete line is not a run of this campaign.
-    pub fn resume(path: &Path, spec: &Spec) -> Result<(Journal, u64, u64), JournalError> {
+    pub fn resume(path: &Path, spec: &Spec) -> Result<(Journal, u64, u64)> {
         let OpenJournal { journal, completed_runs, completed_canary_runs, remaining } = Journal::reopen(path, spec)?;
         let next_canary_run = remaining.canary.into_iter().find(|number| spec.shard.owns(*number));
         Ok((journal, completed_runs + completed_canary_runs, next_canary_run.unwrap_or(remaining.scenarios.start)))
     }
 
     /// Like [`Self::resume`], but counts the canary separately.
-    pub(crate) fn reopen(path: &Path, spec: &Spec) -> Result<OpenJournal, JournalError> {
+    pub(crate) fn reopen(path: &Path, spec: &Spec) -> Result<OpenJournal> {
         let io_error = |error| JournalError::Io(path.into(), error);
         let mut remaining = RunOrder::new(spec);
         let mut valid_bytes = 0;
@@ -116,14 +118,12 @@ fn encode_line(record: &AssessedRecord) -> String {
 }
 
 /// Returns an iterator over the finished runs. The records are streamed, because they may not all fit in memory.
-pub fn records(path: &Path) -> Result<impl Iterator<Item = Result<RunRecord, JournalError>>, JournalError> {
+pub fn records(path: &Path) -> Result<impl Iterator<Item = Result<RunRecord>>> {
     Ok(assessed_records(path)?.map(|entry| Ok(entry?.record)))
 }
 
 /// Like [`records`], but includes the assessments.
-pub(crate) fn assessed_records(
-    path: &Path,
-) -> Result<impl Iterator<Item = Result<AssessedRecord, JournalError>>, JournalError> {
+pub(crate) fn assessed_records(path: &Path) -> Result<impl Iterator<Item = Result<AssessedRecord>>> {
     let owned_path = path.to_owned();
     Ok(read_lines(path)?.map(move |line| {
         let (line, line_number) = line?;
@@ -148,7 +148,7 @@ pub(crate) fn salvage(path: &Path, mut visit: impl FnMut(RunRecord)) -> Option<J
     first_error.or(result.err())
 }
 
-fn parse_line(path: &Path, line: &str, line_number: u64) -> Result<AssessedRecord, JournalError> {
+fn parse_line(path: &Path, line: &str, line_number: u64) -> Result<AssessedRecord> {
     let line_error = |reason: String| JournalError::Line(path.into(), line_number, reason);
     let entry: AssessedRecord =
         serde_json::from_slice(line.as_bytes()).map_err(|error| line_error(sanitize(&error.to_string(), 500)))?;
@@ -161,7 +161,7 @@ fn parse_line(path: &Path, line: &str, line_number: u64) -> Result<AssessedRecor
     }
 }
 
-fn read_lines(path: &Path) -> Result<impl Iterator<Item = Result<(String, u64), JournalError>>, JournalError> {
+fn read_lines(path: &Path) -> Result<impl Iterator<Item = Result<(String, u64)>>> {
     let io_error = |error| JournalError::Io(path.to_owned(), error);
     let mut reader = BufReader::new(untrusted::open(path).map_err(io_error)?);
     let (path, mut line_number) = (path.to_owned(), 0);
@@ -181,7 +181,7 @@ fn read_lines(path: &Path) -> Result<impl Iterator<Item = Result<(String, u64), 
 }
 
 /// Sorts a journal by run number, which moves the canary runs to the front. The file is replaced atomically.
-pub(crate) fn sort(path: &Path) -> Result<(), JournalError> {
+pub(crate) fn sort(path: &Path) -> Result<()> {
     let mut canary_lines = String::new();
     let mut lines = String::new();
     for line in read_lines(path)? {
@@ -193,15 +193,14 @@ pub(crate) fn sort(path: &Path) -> Result<(), JournalError> {
         }
     }
 
-    lines.insert_str(0, &canary_lines);
-    crate::capsule::write_atomically(path, lines.as_str()).map_err(|error| JournalError::Io(path.into(), error))
+    crate::capsule::write_atomically(path, canary_lines + &lines).map_err(|error| JournalError::Io(path.into(), error))
 }
 
 /// A record and its line number.
 type NumberedRecord = (AssessedRecord, u64);
 
 /// Streams the records in the order of their run numbers, even if the campaign was killed before it sorted its journal.
-fn sorted_records(path: &Path) -> Result<impl Iterator<Item = Result<NumberedRecord, JournalError>>, JournalError> {
+fn sorted_records(path: &Path) -> Result<impl Iterator<Item = Result<NumberedRecord>>> {
     let read =
         || assessed_records(path).map(|entries| entries.zip(1..).map(|(entry, line)| entry.map(|entry| (entry, line))));
     let is_canary = |(entry, _): &NumberedRecord| entry.record.canary;
@@ -215,17 +214,11 @@ fn sorted_records(path: &Path) -> Result<impl Iterator<Item = Result<NumberedRec
 ///
 /// A truncated or unreadable journal contributes the runs before the damage, and its error is included in the returned
 /// list. Fails if a run appears twice.
-pub fn merge_journals(source_paths: &[PathBuf], output_path: &Path) -> Result<Vec<JournalError>, JournalError> {
+pub fn merge_journals(source_paths: &[PathBuf], output_path: &Path) -> Result<Vec<JournalError>> {
     let io_error = |error| JournalError::Io(output_path.to_owned(), error);
     let mut read_errors = Vec::new();
     let mut record_or_note_error =
-        |next_result: Option<Result<NumberedRecord, JournalError>>| match next_result.transpose() {
-            Ok(record) => record,
-            Err(error) => {
-                read_errors.push(error);
-                None
-            }
-        };
+        |next_result: Option<Result<NumberedRecord>>| next_result?.map_err(|error| read_errors.push(error)).ok();
     let mut sources = Vec::new();
     for path in source_paths {
         match sorted_records(path) {

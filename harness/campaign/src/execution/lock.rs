@@ -5,7 +5,7 @@ use std::fs::{File, TryLockError};
 use std::path::Path;
 
 use super::directory;
-use crate::CampaignError;
+use crate::{CampaignError, Result};
 
 /// The name of the lock file. It is never deleted, because two campaigns that started during the deletion could each
 /// lock a different file.
@@ -13,7 +13,7 @@ const LOCK_FILE: &str = "campaign.lock";
 
 /// Locks `dir` against other campaigns until the returned file is dropped, and creates the directory if necessary. The
 /// operating system releases the lock when this process exits for any reason.
-pub(crate) fn lock_dir(dir: &Path) -> Result<File, CampaignError> {
+pub(crate) fn lock_dir(dir: &Path) -> Result<File> {
     directory::create_dir(dir)?;
     let path = dir.join(LOCK_FILE);
     // Opening a named pipe could block forever.

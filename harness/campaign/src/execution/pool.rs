@@ -8,7 +8,7 @@ use netsplit_core::deployment::Deployment;
 use super::protocol::{Reply, Request, Response};
 use super::record::{AssessedRecord, RunOutcome, RunRecord};
 use super::worker::{Worker, WorkerError};
-use crate::judge::signature::Signature;
+use crate::judge::Signature;
 use crate::regressions::{self, Regression, RegressionStatus};
 use crate::specification::spec::{Limits, RunParams};
 use crate::specification::tasks::Task;
@@ -65,9 +65,7 @@ impl Pool<'_> {
     fn send_replay(&self, file: &Path, request: &Request) -> Regression {
         let (status, reason) = match self.send(request, false) {
             Ok(Reply::Kept(status)) => return status,
-            Ok(unexpected_reply) => {
-                (RegressionStatus::Stale, format!("unexpected response from a worker process: {unexpected_reply:?}"))
-            }
+            Ok(reply) => (RegressionStatus::Stale, reply.describe_unexpected()),
             Err(error @ WorkerError::Stopped) => (RegressionStatus::Unreached, error.to_string()),
             Err(error) => (RegressionStatus::Stale, error.to_string()),
         };
@@ -86,9 +84,7 @@ impl Pool<'_> {
         let outcome = match response.map(|response| response.reply) {
             Ok(Reply::Ran(summary)) => RunOutcome::Judged(summary),
             Ok(Reply::Failed(reason)) => RunOutcome::NotRun { why: reason },
-            Ok(unexpected_reply) => {
-                RunOutcome::NotRun { why: format!("unexpected response from a worker process: {unexpected_reply:?}") }
-            }
+            Ok(reply) => RunOutcome::NotRun { why: reply.describe_unexpected() },
             Err(WorkerError::Stopped) => return None,
             Err(WorkerError::Hung) => RunOutcome::Hung { seconds: self.limits.seconds },
             Err(WorkerError::OutOfMemory) => RunOutcome::OutOfMemory { memory_mib: self.limits.memory_mib },
@@ -112,17 +108,16 @@ impl Pool<'_> {
         if (self.should_stop)() {
             return Err(WorkerError::Stopped);
         }
-        let idle_worker =
-            if fresh_worker { None } else { self.idle_workers.lock().expect("the lock is not poisoned").pop() };
-        let (mut worker, run_count) = if let Some(worker) = idle_worker {
-            worker
-        } else {
-            let start_result = Worker::start(self.limits);
-            (start_result.map_err(|error| WorkerError::Ended(format!("cannot start a worker process: {error}")))?, 0)
+        let idle_workers = || self.idle_workers.lock().expect("the lock is not poisoned");
+        let start_error = |error| WorkerError::Ended(format!("cannot start a worker process: {error}"));
+        let idle_worker = if fresh_worker { None } else { idle_workers().pop() };
+        let (mut worker, run_count) = match idle_worker {
+            Some(worker) => worker,
+            None => (Worker::start(self.limits).map_err(start_error)?, 0),
         };
         let response = worker.exchange(request, self.should_stop)?;
         if !fresh_worker && run_count + 1 < MAX_RUNS_PER_WORKER {
-            self.idle_workers.lock().expect("the lock is not poisoned").push((worker, run_count + 1));
+            idle_workers().push((worker, run_count + 1));
         }
         Ok(response)
     }

@@ -13,7 +13,7 @@ use serde::{Deserialize, Serialize};
 use super::record::RunSummary;
 #[doc(hidden)]
 pub use crate::compat::in_protocol::*;
-use crate::judge::signature::Signature;
+use crate::judge::Signature;
 use crate::plan::to_millis;
 use crate::regressions::Regression;
 use crate::shrink::Size;
@@ -123,6 +123,13 @@ pub(crate) struct Response {
     pub(crate) reply: Reply,
     pub(crate) assessment: Option<Assessment>,
     pub(crate) coverage: RunCoverage,
+}
+
+impl Reply {
+    /// Returns the error message for a reply that does not fit its request.
+    pub(crate) fn describe_unexpected(&self) -> String {
+        format!("unexpected response from a worker process: {self:?}")
+    }
 }
 
 impl From<Reply> for Response {

@@ -14,8 +14,7 @@ use serde::{Deserialize, Serialize};
 
 #[doc(hidden)]
 pub use crate::compat::in_record::*;
-use crate::judge::signature::Signature;
-use crate::judge::{Overall, total_operations};
+use crate::judge::{Overall, Signature, total_operations};
 use crate::pipeline::Trial;
 use crate::plan::case::Case;
 use crate::plan::{Plan, to_millis};

@@ -11,17 +11,19 @@ use super::clock::now;
 use super::protocol::{self, Reply, Request, Response, ShrinkRequest, ShrinkSummary};
 use super::record::{self, RunSummary};
 use super::worker::WORKER_SUBCOMMAND;
-use crate::capsule;
 use crate::config::ProgramCluster;
-use crate::counterexamples;
-use crate::judge::signature::Signature;
+use crate::judge::Signature;
 use crate::pipeline::Trial;
+use crate::plan::BadConfig;
 use crate::plan::case::Case;
 use crate::registry::Registry;
-use crate::regressions;
-use crate::shrink::Size;
+use crate::shrink::{ShrinkResult, Size};
 use crate::specification::canary;
 use crate::specification::spec::RunParams;
+
+/// The result of a request. The parent process receives the error as a message.
+type RequestResult<T> = Result<T, Box<dyn std::error::Error>>;
+use crate::{capsule, counterexamples, regressions};
 
 /// If a campaign started this process as a worker, serves the campaign's requests and never returns. Otherwise does
 /// nothing.
@@ -42,11 +44,9 @@ pub fn serve(registry: &Registry) -> ! {
     ignore_sigterm();
     let (sender, requests) = mpsc::channel();
     std::thread::spawn(move || {
-        for line in io::stdin().lines() {
-            let Ok(line) = line else { break };
-            if let Some(request) = protocol::parse_request(&line)
-                && sender.send(request).is_err()
-            {
+        let lines = io::stdin().lines().map_while(Result::ok);
+        for request in lines.filter_map(|line| protocol::parse_request(&line)) {
+            if sender.send(request).is_err() {
                 break;
             }
         }
@@ -54,15 +54,15 @@ pub fn serve(registry: &Registry) -> ! {
         std::process::exit(0);
     });
     for request in requests {
-        send(&respond(request, registry).unwrap_or_else(|reason| Reply::Failed(reason).into()));
+        send(&respond(request, registry).unwrap_or_else(|error| Reply::Failed(error.to_string()).into()));
     }
     std::process::exit(0);
 }
 
-fn respond(request: Request, registry: &Registry) -> Result<Response, String> {
+fn respond(request: Request, registry: &Registry) -> RequestResult<Response> {
     let reply = match request {
         Request::Run(run_params) => return run_and_summarize(generate_case(&run_params, registry)?),
-        Request::Canary(seed) => Reply::Ran(RunSummary::from_trial(&run_case(canary::test_case(seed))?)),
+        Request::Canary(seed) => Reply::Ran(RunSummary::from_trial(&Trial::outline(canary::test_case(seed))?)),
         Request::Shrink(shrink_request) => Reply::Shrunk(shrink_run(&shrink_request, registry)?),
         Request::Replay(file, jobs) => Reply::Kept(regressions::replay(&file, registry, jobs, &send_heartbeat)),
         Request::ReplayFor(file, signature, jobs) => {
@@ -94,25 +94,21 @@ fn send(response: &Response) {
     }
 }
 
-fn generate_case(run_params: &RunParams, registry: &Registry) -> Result<Case, String> {
+fn generate_case(run_params: &RunParams, registry: &Registry) -> Result<Case, BadConfig> {
     // The parent process chose these programs, so they are allowed to run.
     run_params.cluster.iter().for_each(ProgramCluster::allow);
-    run_params.generate_case(registry).map_err(|error| error.to_string())
-}
-
-fn run_case(case: Case) -> Result<Trial, String> {
-    Trial::outline(case).map_err(|error| error.to_string())
+    run_params.generate_case(registry)
 }
 
 /// Executes a run and returns its summary.
 ///
 /// A run with findings is repeated without faults. A bug that needs no fault is distinct from a bug that needs one, and
 /// the faults would hide that distinction.
-fn run_and_summarize(case: Case) -> Result<Response, String> {
-    let trial = run_case(case)?;
+fn run_and_summarize(case: Case) -> RequestResult<Response> {
+    let trial = Trial::outline(case)?;
     let assessment = trial.assess();
     if assessment.porcupine.disagreed > 0 {
-        return Err(keep_disputed_run(&trial));
+        return Err(keep_disputed_run(&trial).into());
     }
 
     let mut summary = RunSummary::from_trial(&trial);
@@ -120,7 +116,7 @@ fn run_and_summarize(case: Case) -> Result<Response, String> {
         && let Some(fault_free_case) = record::without_faults(&trial.case)
     {
         send_heartbeat();
-        let fault_free_signatures = run_case(fault_free_case).as_ref().map(Trial::signatures).unwrap_or_default();
+        let fault_free_signatures = Trial::outline(fault_free_case).as_ref().map(Trial::signatures).unwrap_or_default();
         for finding in &mut summary.found {
             finding.without_faults = fault_free_signatures.contains(&finding.signature(trial.case.system.name));
         }
@@ -143,15 +139,15 @@ fn keep_disputed_run(trial: &Trial) -> String {
     }
 }
 
-fn shrink_run(request: &ShrinkRequest, registry: &Registry) -> Result<ShrinkSummary, String> {
+fn shrink_run(request: &ShrinkRequest, registry: &Registry) -> RequestResult<ShrinkSummary> {
     let case = generate_case(&request.draw, registry)?;
     let fault_free_case = if request.without_faults { record::without_faults(&case) } else { None };
-    let trial = Trial::run(fault_free_case.unwrap_or(case)).map_err(|error| error.to_string())?;
+    let trial = Trial::run(fault_free_case.unwrap_or(case))?;
     // A recording of a passing run would make the finding look fixed.
-    let Signature { checker, anomaly, .. } = &request.signature;
+    let signature @ Signature { checker, anomaly, .. } = &request.signature;
     let has_failed = trial.signatures().iter().any(|own| (&own.checker, &own.anomaly) == (checker, anomaly));
     if !has_failed && !trial.case.is_nondeterministic() {
-        return Err("the run did not fail again".to_owned());
+        return Err("the run did not fail again".into());
     }
 
     let original_size = Size::from_plan(&trial.case);
@@ -160,20 +156,20 @@ fn shrink_run(request: &ShrinkRequest, registry: &Registry) -> Result<ShrinkSumm
         send_heartbeat();
         request.most_ms.is_some_and(|timeout_ms| start_time.elapsed() >= Duration::from_millis(timeout_ms))
     };
-    let shrunk = counterexamples::shrink_bounded(trial, &request.signature, request.most, &heartbeat_and_check_timeout);
-    let mut shrunk = shrunk.map_err(|error| error.to_string())?;
-    shrunk.trial.results.put_first(&request.signature);
-    let files = shrunk.trial.files(&request.name, None, None);
-    let write_result = files.and_then(|files| capsule::write_run_dir(&request.folder, &files));
+    let ShrinkResult { mut trial, is_minimal, .. } =
+        counterexamples::shrink_bounded(trial, signature, request.most, &heartbeat_and_check_timeout)?;
+    trial.results.put_first(signature);
+
+    let write_result =
+        trial.files(&request.name, None, None).and_then(|files| capsule::write_run_dir(&request.folder, &files));
     write_result.map_err(|error| format!("cannot write {}: {error}", request.folder.display()))?;
-    let signature = &request.signature;
-    let evidence = shrunk.trial.results.evidence_of(signature);
-    let liveness_summary = || shrunk.trial.results.stuck.first().map(ToString::to_string).unwrap_or_default();
+    let evidence = trial.results.evidence_of(signature);
+    let liveness_summary = || trial.results.stuck.first().map(ToString::to_string).unwrap_or_default();
     Ok(ShrinkSummary {
-        families: record::fault_families(&shrunk.trial.case),
-        culprit: record::culprit_function(&shrunk.trial, signature),
-        sizes: (original_size.into(), Size::from_plan(&shrunk.trial.case).into()),
-        is_minimal: shrunk.is_minimal,
+        families: record::fault_families(&trial.case),
+        culprit: record::culprit_function(&trial, signature),
+        sizes: (original_size.into(), Size::from_plan(&trial.case).into()),
+        is_minimal,
         summary: truncate_text(&evidence.map_or_else(liveness_summary, |evidence| evidence.summary.clone())),
         steps: evidence
             .iter()

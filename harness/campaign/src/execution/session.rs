@@ -7,7 +7,7 @@ use serde::{Deserialize, Serialize};
 
 use super::directory::{self, JOURNAL_FILE, SESSION_FILE};
 use crate::specification::spec::Spec;
-use crate::{CampaignError, untrusted};
+use crate::{Result, untrusted};
 
 /// The limit on a message about a skipped scenario. The file may be a download.
 const MAX_MESSAGE_CHARS: usize = 500;
@@ -47,7 +47,7 @@ impl Session {
         Some(Session { skipped, ..session })
     }
 
-    pub(crate) fn write(&self, dir: &Path) -> Result<(), CampaignError> {
+    pub(crate) fn write(&self, dir: &Path) -> Result<()> {
         directory::write_atomic(dir, SESSION_FILE, &untrusted::pretty_json(self))
     }
 

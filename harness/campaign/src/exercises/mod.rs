@@ -7,18 +7,17 @@ use std::path::PathBuf;
 use std::time::Duration;
 
 use netsplit_core::config::application::Api;
-use netsplit_core::judge::signature::Signature;
+use netsplit_core::judge::Signature;
 use netsplit_core::output_dir::GENERATED_CONFIG_HEADER;
 use toml::{Table, Value};
 
-use crate::CampaignError;
+use crate::Result;
 use crate::findings::outcome::Outcome;
 use crate::output::junit::{Suite, TestCase, TestStatus, render_suites};
 use crate::registry::Registry;
-use crate::specification::cell::Cell;
 use crate::specification::options::CampaignOptions;
 use crate::specification::shard::Shard;
-use crate::specification::spec::Spec;
+use crate::specification::spec::{Cell, Spec};
 use stages::{PING_PONG_STAGES, SHORTENER_STAGES};
 pub use stages::{Rule, Scenario};
 
@@ -134,7 +133,7 @@ impl Stage {
     }
 
     /// Returns the campaign for the cluster in `registry`. Shrinking tries at most `candidates` runs for each finding.
-    pub fn campaign(&self, registry: &Registry, seeds: u64, candidates: usize) -> Result<Spec, CampaignError> {
+    pub fn campaign(&self, registry: &Registry, seeds: u64, candidates: usize) -> Result<Spec> {
         let cluster = registry.cluster().expect("a stage has a config");
         let host_count = u32::try_from(cluster.nodes + cluster.also.len()).expect("a stage has few hosts");
         let Scenario { workload, nemesis, .. } = self.scenarios[0];

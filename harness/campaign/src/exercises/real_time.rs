@@ -9,9 +9,9 @@ use netsplit_core::pipeline::Trial;
 use netsplit_core::simulate::{ProgramError, SimulationError};
 
 use super::{Stage, StageResult, StageStatus};
-use crate::CampaignError;
 use crate::jobs::{Jobs, JobsError};
 use crate::registry::Registry;
+use crate::{CampaignError, Result};
 
 /// The directory of the failed run, inside the directory of its stage.
 const FAILED_RUN_DIR: &str = "failed-run";
@@ -38,7 +38,7 @@ impl Stage {
         seeds: Range<u64>,
         dir: &Path,
         jobs: &Jobs<'_>,
-    ) -> Result<(StageResult, Option<Trial>), CampaignError> {
+    ) -> Result<(StageResult, Option<Trial>)> {
         let spec = self.campaign(registry, seeds.end - seeds.start, 0)?;
         let cases = seeds
             .flat_map(|seed| spec.cells.iter().map(move |cell| (cell, seed)))
@@ -70,7 +70,7 @@ impl Stage {
         Ok((StageResult::without_run(self, status), None))
     }
 
-    fn save_failure(&'static self, trial: &Trial, dir: &Path) -> Result<StageResult, CampaignError> {
+    fn save_failure(&'static self, trial: &Trial, dir: &Path) -> Result<StageResult> {
         let run_dir = dir.join(FAILED_RUN_DIR);
         trial.write(&run_dir, None).map_err(|error| CampaignError::Files(run_dir, error))?;
 

@@ -22,10 +22,9 @@ pub use crate::compat::in_since::*;
 use crate::execution::archives;
 use crate::execution::directory::{self, JOURNAL_FILE, RESULTS_FILE, SPEC_FILE, TRIGGERS_FILE};
 use crate::regressions::{Regression, RegressionStatus};
-use crate::report::{format_count, formatting::format_list};
+use crate::report::formatting::{format_count, format_list};
 use crate::specification::spec::{Cell, Spec};
-use crate::untrusted;
-use crate::{CampaignError, capsule, commits};
+use crate::{CampaignError, Result, capsule, commits, untrusted};
 
 /// The maximum number of campaigns kept in the history.
 const MAX_HISTORY_LEN: usize = 30;
@@ -54,10 +53,9 @@ pub struct EarlierCampaign {
 
 impl EarlierCampaign {
     /// Reads a campaign from its directory or from its `results.json`. The files are untrusted.
-    pub(crate) fn read(path: &Path) -> Result<EarlierCampaign, CampaignError> {
+    pub(crate) fn read(path: &Path) -> Result<EarlierCampaign> {
         let file = if path.is_dir() { path.join(RESULTS_FILE) } else { path.to_owned() };
-        let outcome: Result<Outcome, _> = untrusted::read_json(&file);
-        let outcome = outcome.map_err(|error| {
+        let outcome = untrusted::read_json(&file).map_err(|error| {
             CampaignError::at(&file, format!("{error}; pass the output directory of a finished campaign"))
         })?;
         let Outcome { campaign, date, commit, mut findings, since, nights, .. } = outcome;
@@ -81,7 +79,7 @@ impl EarlierCampaign {
     }
 
     /// Like [`Self::read`], but also accepts the directory of an unfinished or damaged campaign.
-    pub(crate) fn read_baseline(path: &Path) -> Result<EarlierCampaign, CampaignError> {
+    pub(crate) fn read_baseline(path: &Path) -> Result<EarlierCampaign> {
         EarlierCampaign::read(path).or_else(|error| {
             let has_journal = path.join(JOURNAL_FILE).exists();
             has_journal.then(|| EarlierCampaign::from_series(None, &with_archives(path))).flatten().ok_or(error)
@@ -258,7 +256,7 @@ impl EarlierCampaign {
         is_conclusive: bool,
         findings: &mut Vec<Finding>,
         mut replay: impl FnMut(&Path, &Finding) -> Regression,
-    ) -> Result<CampaignDiff, CampaignError> {
+    ) -> Result<CampaignDiff> {
         let netsplit = self.spec.as_ref().unwrap_or(spec).netsplit.clone();
         let mut diff =
             CampaignDiff { date: self.date.clone(), commit: self.commit.clone(), netsplit, ..CampaignDiff::default() };
@@ -394,7 +392,7 @@ fn titles_by_signature<'a>(triggers: impl IntoIterator<Item = &'a Finding>) -> V
 
 /// Names the systems and the seeds of a campaign, as in ` of raft and redis with seeds 0..8`.
 fn describe_scope(spec: &Spec) -> String {
-    let systems: BTreeSet<String> = spec.cells.iter().map(|cell| cell.system.clone()).collect();
+    let systems: BTreeSet<_> = spec.cells.iter().map(|cell| &cell.system).collect();
     format!(" of {} with seeds {}", format_list(&Vec::from_iter(systems)), spec.format_seeds())
 }
 
@@ -424,9 +422,9 @@ fn sibling_campaigns(dir: &Path, spec: &Spec) -> Vec<PathBuf> {
 }
 
 /// Carries an earlier finding over to the campaign in `dir`, and copies the finding's files if it has any.
-fn carry_over_finding(finding: &Finding, source_dir: Option<&Path>, dir: &Path) -> Result<Finding, CampaignError> {
+fn carry_over_finding(finding: &Finding, source_dir: Option<&Path>, dir: &Path) -> Result<Finding> {
     let Some(source_dir) = source_dir else { return Ok(Finding { folder: None, runs: 0, ..finding.clone() }) };
-    let name = source_dir.file_name().map(|name| name.to_string_lossy().into_owned()).unwrap_or_default();
+    let name = source_dir.file_name().unwrap_or_default().to_string_lossy();
     let name = format!("findings/earlier-{}", name.strip_prefix("earlier-").unwrap_or(&name));
     directory::copy_files(source_dir, &dir.join(&name))?;
     Ok(Finding { folder: Some(name), runs: 0, ..finding.clone() })

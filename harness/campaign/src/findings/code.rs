@@ -12,8 +12,7 @@ use crate::config::{ProgramCluster, ProgramDigests, describe_program_changes, fi
 use crate::deployment::Deployment;
 use crate::execution::directory::{self, CODE_FILE, RESULTS_FILE};
 use crate::registry::Registry;
-use crate::specification::cell::{Cell, RunParams, RunSize};
-use crate::specification::spec::Spec;
+use crate::specification::spec::{Cell, RunParams, RunSize, Spec};
 use crate::{commits, untrusted};
 
 /// The identity of the code under test, as stored in [`CODE_FILE`].

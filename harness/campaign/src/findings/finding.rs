@@ -5,7 +5,7 @@ use std::collections::{BTreeMap, BTreeSet};
 use serde::{Deserialize, Serialize};
 
 use crate::execution::protocol::ShrinkSummary;
-use crate::judge::signature::Signature;
+use crate::judge::Signature;
 use crate::report::format_count;
 use crate::specification::spec::Cell;
 

@@ -13,7 +13,7 @@ use super::finding::{Finding, FirstRun};
 use super::known_issues::KnownIssue;
 use crate::execution::journal::{self, JournalError};
 use crate::execution::record::{RunFinding, RunOutcome, RunRecord};
-use crate::judge::signature::Signature;
+use crate::judge::Signature;
 
 /// The number of runs that are shrunk for one signature. Further runs keep all of their faults as their trigger.
 pub(super) const MAX_SHRUNK_RUNS: usize = 4;

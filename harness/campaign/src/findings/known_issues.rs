@@ -16,13 +16,10 @@ use std::path::Path;
 use serde::{Deserialize, Serialize};
 
 use super::finding::{Finding, FirstRun};
-use crate::CampaignError;
-use crate::builtin;
 #[doc(hidden)]
 pub use crate::compat::in_accepted::*;
-use crate::date;
 use crate::suggestions::{find_line_with_string, resolve_fault_alias, unknown_name_message};
-use crate::untrusted;
+use crate::{CampaignError, Result, builtin, date, untrusted};
 
 /// The default known-issues file, which is read if it exists.
 pub const DEFAULT_FILE: &str = "netsplit-accepted.toml";
@@ -84,7 +81,7 @@ struct KnownIssuesFile {
 }
 
 /// Reads the known issues from the file at `path`.
-pub fn read(path: &Path) -> Result<Vec<KnownIssue>, CampaignError> {
+pub fn read(path: &Path) -> Result<Vec<KnownIssue>> {
     let text = untrusted::read_text(path, MAX_FILE_BYTES).map_err(|error| CampaignError::at(path, error))?;
     parse(&text).map_err(|error| CampaignError::at(path, error))
 }

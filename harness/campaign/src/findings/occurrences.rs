@@ -7,7 +7,7 @@ use super::finding::Finding;
 use super::outcome::Outcome;
 use crate::execution::journal::{self, JournalError};
 use crate::execution::record::{RunOutcome, RunRecord};
-use crate::judge::signature::Signature;
+use crate::judge::Signature;
 use crate::specification::spec::Cell;
 
 /// The signatures of each scenario's failed runs, with the fault families of those runs.

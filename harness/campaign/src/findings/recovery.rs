@@ -8,7 +8,7 @@ use super::finding::Finding;
 use super::grouping::{MAX_SHRUNK_RUNS, PendingFinding};
 use super::tally::Tally;
 use crate::execution::directory::{FINDING_FILE, JOURNAL_FILE, RESULTS_FILE};
-use crate::execution::journal::{self};
+use crate::execution::journal;
 use crate::execution::session::Session;
 use crate::untrusted;
 

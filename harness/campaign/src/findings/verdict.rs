@@ -5,8 +5,9 @@
 use netsplit_diagnosis::checks::goals::describe_miss;
 use netsplit_diagnosis::records::node_errors::CRASH_ERROR_KIND;
 
+use super::FirstRun;
 use super::known_issues::KnownIssueState;
-use super::outcome::Outcome;
+use super::outcome::{CellOutcome, DeterminismCheck, Outcome, UnfinishedRuns};
 use crate::judge::worst_exit_code;
 use crate::regressions::RegressionStatus;
 use crate::report::format_count;
@@ -89,27 +90,18 @@ fn errors(outcome: &Outcome) -> Vec<Reason> {
         };
         reasons.push((70, format!("the canary self-check failed, so {risk}: {}", canary.to_canary())));
     }
-    if let Some(first_mismatch) = outcome.again.differ.first() {
-        let (mismatch_count, rerun_count) = (outcome.again.differing, outcome.again.runs);
-        let message = format!(
-            "{mismatch_count} of {rerun_count} repeated runs were not deterministic (first: {}, seed {})",
-            first_mismatch.cell, first_mismatch.seed
-        );
+    let DeterminismCheck { runs, differ, differing } = &outcome.again;
+    if let Some(FirstRun { cell, seed, .. }) = differ.first() {
+        let message =
+            format!("{differing} of {runs} repeated runs were not deterministic (first: {cell}, seed {seed})");
         let command = Launcher::current().command("check-determinism");
         reasons.push((70, format!("{message}; run `{command}` on that scenario to see the first difference")));
     }
-    for entry in &outcome.unfinished {
-        let first_run = &entry.first;
-        let unfinished_text =
-            format!("{} of {} did not finish", format_count(entry.runs, "run"), first_run.cell.system);
-        reasons.push((
-            70,
-            format!("{unfinished_text} (first: {}, seed {}): {}", first_run.cell, first_run.seed, entry.why),
-        ));
+    for UnfinishedRuns { runs, first: FirstRun { cell, seed, .. }, why, .. } in &outcome.unfinished {
+        let unfinished_text = format!("{} of {} did not finish", format_count(*runs, "run"), cell.system);
+        reasons.push((70, format!("{unfinished_text} (first: {cell}, seed {seed}): {why}")));
     }
-    for entry in outcome.regressions.iter().filter(|entry| entry.kept == RegressionStatus::Stale) {
-        reasons.push((70, format!("regression test {} cannot run: {}", entry.file, entry.why)));
-    }
+    reasons.extend(regression_reasons(outcome, RegressionStatus::Stale, 70, "cannot run"));
     reasons
 }
 
@@ -139,31 +131,29 @@ fn violations(outcome: &Outcome) -> Vec<Reason> {
             format!("{}: {frequency}{expired_note}{uncovered_note}", finding.title()),
         )
     });
-    let failed_regressions = outcome.regressions.iter().filter(|entry| entry.kept == RegressionStatus::Broken);
-    finding_reasons
-        .chain(failed_regressions.map(|entry| (1, format!("regression test {} failed: {}", entry.file, entry.why))))
-        .collect()
+    finding_reasons.chain(regression_reasons(outcome, RegressionStatus::Broken, 1, "failed")).collect()
+}
+
+/// Returns a reason with `exit_code` for each regression test that has `status`.
+fn regression_reasons(outcome: &Outcome, status: RegressionStatus, exit_code: u8, problem: &str) -> Vec<Reason> {
+    let tests = outcome.regressions.iter().filter(|test| test.kept == status);
+    tests.map(|test| (exit_code, format!("regression test {} {problem}: {}", test.file, test.why))).collect()
 }
 
 /// Returns the reasons why the campaign is inconclusive.
 fn inconclusive_reasons(outcome: &Outcome) -> Vec<Reason> {
     let mut reasons = Vec::new();
-    for cell in &outcome.cells {
-        if cell.runs.is_vacuous() {
-            reasons.push((2, format!("no run of {} could have detected a failure", cell.cell)));
+    for CellOutcome { cell, runs, .. } in &outcome.cells {
+        if runs.is_vacuous() {
+            reasons.push((2, format!("no run of {cell} could have detected a failure")));
         }
-        if cell.runs.unknown > 0 {
-            let (undecided_runs, total_runs) = (cell.runs.unknown, cell.runs.runs());
-            reasons.push((
-                2,
-                format!("a checker could not decide in {undecided_runs} of {total_runs} runs of {}", cell.cell),
-            ));
+        if runs.unknown > 0 {
+            reasons
+                .push((2, format!("a checker could not decide in {} of {} runs of {cell}", runs.unknown, runs.runs())));
         }
     }
     reasons.extend(outcome.never_observed.iter().map(|name| (2, describe_miss(name))));
-    for test in outcome.regressions.iter().filter(|test| test.kept == RegressionStatus::Unreached) {
-        reasons.push((2, format!("regression test {} is inconclusive: {}", test.file, test.why)));
-    }
+    reasons.extend(regression_reasons(outcome, RegressionStatus::Unreached, 2, "is inconclusive"));
     for change in outcome.since.iter().flat_map(|diff| &diff.unclear) {
         let finding = &change.finding;
         reasons.push((

@@ -13,9 +13,9 @@ pub use crate::compat::in_junit::*;
 use crate::execution::session::Session;
 use crate::findings::known_issues::KnownIssueReport;
 use crate::findings::occurrences::Occurrences;
-use crate::findings::outcome::{CampaignDiff, CellOutcome, Outcome, UnfinishedRuns};
+use crate::findings::outcome::{CampaignDiff, CellOutcome, DeterminismCheck, Outcome, UnfinishedRuns};
 use crate::findings::{Finding, FirstRun};
-use crate::regressions::RegressionStatus;
+use crate::regressions::{Regression, RegressionStatus};
 use crate::report::format_count;
 use crate::specification::spec::Spec;
 use crate::untrusted::escape_for_file;
@@ -126,14 +126,17 @@ fn system_suite(outcome: &Outcome, system: &str, occurrences: &Occurrences) -> S
 
 /// Builds the test case for a scenario. A finding is described in the scenario where it first occurred. Later scenarios
 /// with the same finding also fail, and refer to that description.
-fn scenario_case(outcome: &Outcome, cell: &CellOutcome, occurrences: &Occurrences) -> TestCase {
-    let first_seen_here = |finding: &&Finding| finding.first.cell == cell.cell;
+fn scenario_case(
+    outcome: &Outcome,
+    CellOutcome { cell, runs: tally, .. }: &CellOutcome,
+    occurrences: &Occurrences,
+) -> TestCase {
+    let first_seen_here = |finding: &&Finding| finding.first.cell == *cell;
     let new_findings: Vec<&Finding> = outcome.new_findings().filter(first_seen_here).collect();
-    let findings = occurrences.findings_in(&cell.cell, outcome).into_iter();
+    let findings = occurrences.findings_in(cell, outcome).into_iter();
     let known_issues: Option<Vec<&KnownIssueReport>> =
         findings.map(|finding| outcome.known_issue_for(finding)).collect();
-    let tally = &cell.runs;
-    let unfinished_group = outcome.unfinished.iter().find(|entry| entry.first.cell == cell.cell);
+    let unfinished_group = outcome.unfinished.iter().find(|entry| entry.first.cell == *cell);
     let status = if let Some(first) = new_findings.first() {
         let mut lines = vec![describe_finding(first, outcome)];
         lines
@@ -142,8 +145,10 @@ fn scenario_case(outcome: &Outcome, cell: &CellOutcome, occurrences: &Occurrence
     } else if let (Some([first, ..]), true) = (known_issues.as_deref(), tally.failed_runs() > 0) {
         TestStatus::Skipped(first.describe())
     } else if tally.failed_runs() > 0 {
-        let message = tally.describe();
-        TestStatus::Failure(message, "The finding is described under an earlier test case of this system.".into())
+        TestStatus::Failure(
+            tally.describe(),
+            "The finding is described under an earlier test case of this system.".into(),
+        )
     } else if let Some(entry) = unfinished_group {
         unfinished_status(entry)
     } else if tally.runs_without_verdict() > 0 {
@@ -165,7 +170,7 @@ fn scenario_case(outcome: &Outcome, cell: &CellOutcome, occurrences: &Occurrence
         TestStatus::Passed
     };
     TestCase {
-        name: format!("{} under {}", cell.cell.workload, cell.cell.nemesis),
+        name: format!("{} under {}", cell.workload, cell.nemesis),
         output: tally.describe(),
         status,
         elapsed_ms: 0,
@@ -199,12 +204,12 @@ fn self_check_suite(outcome: &Outcome) -> Suite {
         TestStatus::Error("the canary self-check failed".into(), canary.to_string())
     };
 
-    let repeated_runs = &outcome.again;
-    let determinism_status = match repeated_runs.differ.first() {
+    let DeterminismCheck { runs, differ, differing } = &outcome.again;
+    let determinism_status = match differ.first() {
         None => TestStatus::Passed,
-        Some(first_mismatch) => TestStatus::Error(
-            format!("{} of {} repeated runs were not deterministic", repeated_runs.differing, repeated_runs.runs),
-            format!("First occurrence: {}, seed {}", first_mismatch.cell, first_mismatch.seed),
+        Some(FirstRun { cell, seed, .. }) => TestStatus::Error(
+            format!("{differing} of {runs} repeated runs were not deterministic"),
+            format!("First occurrence: {cell}, seed {seed}"),
         ),
     };
 
@@ -212,7 +217,7 @@ fn self_check_suite(outcome: &Outcome) -> Suite {
         TestCase { name: "canary".into(), output: canary.to_string(), status: canary_status, elapsed_ms: 0 },
         TestCase {
             name: "determinism".into(),
-            output: format!("{} repeated in a second process", format_count(repeated_runs.runs, "run")),
+            output: format!("{} repeated in a second process", format_count(*runs, "run")),
             status: determinism_status,
             elapsed_ms: 0,
         },
@@ -255,16 +260,16 @@ fn self_check_suite(outcome: &Outcome) -> Suite {
         cases.push(TestCase::new("completeness".into(), status));
     }
 
-    cases.extend(outcome.regressions.iter().map(|entry| {
-        let status = match entry.kept {
+    for Regression { file, kept, why } in &outcome.regressions {
+        let status = match kept {
             RegressionStatus::Same | RegressionStatus::Differs => TestStatus::Passed,
-            RegressionStatus::Unreached | RegressionStatus::Skipped => TestStatus::Skipped(entry.why.clone()),
-            RegressionStatus::Broken => TestStatus::Failure("the bug reproduces".into(), entry.why.clone()),
-            RegressionStatus::Stale => TestStatus::Error("the regression test cannot run".into(), entry.why.clone()),
+            RegressionStatus::Unreached | RegressionStatus::Skipped => TestStatus::Skipped(why.clone()),
+            RegressionStatus::Broken => TestStatus::Failure("the bug reproduces".into(), why.clone()),
+            RegressionStatus::Stale => TestStatus::Error("the regression test cannot run".into(), why.clone()),
         };
-        let output = if entry.kept == RegressionStatus::Differs { entry.why.clone() } else { String::new() };
-        TestCase { name: format!("regression test {}", entry.file), output, status, elapsed_ms: 0 }
-    }));
+        let output = if *kept == RegressionStatus::Differs { why.clone() } else { String::new() };
+        cases.push(TestCase { name: format!("regression test {file}"), output, status, elapsed_ms: 0 });
+    }
     Suite { name: "netsplit".into(), cases }
 }
 

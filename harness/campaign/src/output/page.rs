@@ -79,8 +79,9 @@ pub(crate) fn render(
 }
 
 fn render_finding(finding: &Finding, outcome: &Outcome, triggers: &OtherTriggers) -> Markup {
-    let ongoing = outcome.since.iter().flat_map(|diff| &diff.still).find(|change| change.finding == finding.title());
-    let new = outcome.since.iter().flat_map(|diff| &diff.new).find(|change| change.finding == finding.title());
+    let title = finding.title();
+    let ongoing = outcome.since.iter().flat_map(|diff| &diff.still).find(|change| change.finding == title);
+    let new = outcome.since.iter().flat_map(|diff| &diff.new).find(|change| change.finding == title);
     let fix_date = new.and_then(|change| change.since.as_ref());
     let status = match (ongoing, fix_date) {
         (Some(_), _) => "ongoing",

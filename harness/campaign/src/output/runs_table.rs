@@ -10,11 +10,11 @@ use netsplit_core::notice;
 use netsplit_core::output_dir::{self, Conflict};
 use netsplit_core::registry::WORKLOADS;
 use netsplit_core::system_name::SystemName;
-use netsplit_report::table::Table;
+use netsplit_report::table::{Table, format_or_empty};
 use netsplit_runtime::system::Offer;
 use netsplit_workloads::Workload;
 
-use crate::CampaignError;
+use crate::Result;
 use crate::execution::directory::{JOURNAL_FILE, RUNS_FILE};
 use crate::execution::journal;
 use crate::execution::record::{AssessedRecord, RunOutcome, RunSummary};
@@ -51,7 +51,7 @@ impl Default for RunsTable {
 
 impl RunsTable {
     /// Lists the runs of the campaign in `dir`, without those of the canary.
-    pub(crate) fn from_journal(dir: &Path) -> Result<RunsTable, CampaignError> {
+    pub(crate) fn from_journal(dir: &Path) -> Result<RunsTable> {
         let mut table = RunsTable::default();
         for entry in journal::assessed_records(&dir.join(JOURNAL_FILE))? {
             let AssessedRecord { record, assessment, .. } = entry?;
@@ -107,8 +107,8 @@ fn result_cells(workload: &str, summary: &RunSummary, assessment: &Assessment) -
         summary.overall.label().to_owned(),
         assessment.guarantees().join("; "),
         Vec::from_iter(anomalies).join("; "),
-        read_counts.map(|counts| counts.stale_reads.to_string()).unwrap_or_default(),
-        assessment.lost_write_count().map(|count| count.to_string()).unwrap_or_default(),
+        format_or_empty(read_counts.map(|counts| counts.stale_reads)),
+        format_or_empty(assessment.lost_write_count()),
         summary.operations.to_string(),
         summary.answered.to_string(),
         summary.faults.to_string(),

@@ -9,12 +9,11 @@ use super::next_steps::{self, SuspectRange, abbreviate_commit};
 #[doc(hidden)]
 pub use crate::compat::in_summary::*;
 use crate::execution::protocol::PlanSize;
-use crate::findings::Finding;
 use crate::findings::assessments::{self, Assessments};
 use crate::findings::known_issues::KnownIssueState;
 use crate::findings::outcome::{FindingChange, Outcome};
 use crate::findings::triggers::{OtherTriggers, describe_trigger};
-use crate::findings::verdict;
+use crate::findings::{Finding, verdict};
 use crate::regressions::RegressionStatus;
 use crate::report::{escaped_for_markdown, format_count};
 use crate::specification::spec::DEFAULT_NAME;
@@ -97,9 +96,7 @@ pub fn summary_lines(outcome: &Outcome) -> Vec<String> {
 
 fn summary_entries(outcome: &Outcome) -> Vec<Entry> {
     let tally = &outcome.runs;
-    let count_with_status = |count_with_status: RegressionStatus| {
-        outcome.regressions.iter().filter(|regression| regression.kept == count_with_status).count()
-    };
+    let count_with_status = |status| outcome.regressions.iter().filter(|regression| regression.kept == status).count();
     let mut lines = vec![
         ("result", tally.describe()),
         ("canary", outcome.canary.to_canary().to_string()),
@@ -116,17 +113,17 @@ fn summary_entries(outcome: &Outcome) -> Vec<Entry> {
         let total = format_count(outcome.regressions.len(), "regression test");
         let (failed_count, unrunnable_count) =
             (count_with_status(RegressionStatus::Broken), count_with_status(RegressionStatus::Stale));
-        let mut line = format!("{total}: {failed_count} failed, {unrunnable_count} could not run");
+        let mut parts = vec![format!("{total}: {failed_count} failed, {unrunnable_count} could not run")];
         for (status, label) in [
             (RegressionStatus::Unreached, "inconclusive"),
             (RegressionStatus::Differs, "passed with a changed trace"),
             (RegressionStatus::Skipped, "skipped"),
         ] {
             if count_with_status(status) > 0 {
-                write!(line, ", {} {label}", count_with_status(status)).expect(WRITE_CANNOT_FAIL);
+                parts.push(format!("{} {label}", count_with_status(status)));
             }
         }
-        lines.push(("replayed", line));
+        lines.push(("replayed", parts.join(", ")));
     }
     lines.push((
         "total",
@@ -136,7 +133,7 @@ fn summary_entries(outcome: &Outcome) -> Vec<Entry> {
             tally.messages,
             format_count(tally.faults, "fault"),
             tally.effective,
-            humantime::format_duration(Duration::from_secs(tally.simulated_ms / 1000)),
+            format_simulated_time(tally.simulated_ms),
         ),
     ));
     lines
@@ -155,9 +152,10 @@ fn change_entries(outcome: &Outcome) -> Vec<Entry> {
     let baseline = format!(" since {}{commit}, netsplit {}", diff.date, diff.netsplit);
     let format_line = |label: &'static str, baseline: &str, changes: &[FindingChange], date_prefix: &str| {
         let descriptions: Vec<String> = changes.iter().map(|change| describe_change(change, date_prefix)).collect();
-        let count_text = if descriptions.is_empty() { "none".to_owned() } else { descriptions.len().to_string() };
-        let colon = if descriptions.is_empty() { "" } else { ": " };
-        (label, format!("{count_text}{baseline}{colon}{}", descriptions.join("; ")))
+        match descriptions.len() {
+            0 => (label, format!("none{baseline}")),
+            count => (label, format!("{count}{baseline}: {}", descriptions.join("; "))),
+        }
     };
     let mut lines = vec![
         format_line("new", &baseline, &diff.new, "reappeared after a fix on"),
@@ -176,7 +174,7 @@ fn change_entries(outcome: &Outcome) -> Vec<Entry> {
 
 fn describe_change(change: &FindingChange, date_prefix: &str) -> String {
     let date_suffix = change.since.as_ref().map(|date| format!(" ({date_prefix} {date})")).unwrap_or_default();
-    let reason_suffix = change.why.as_ref().map(|reason_suffix| format!(": {reason_suffix}")).unwrap_or_default();
+    let reason_suffix = change.why.as_ref().map(|reason| format!(": {reason}")).unwrap_or_default();
     format!("{}{date_suffix}{reason_suffix}", change.finding)
 }
 
@@ -184,7 +182,7 @@ fn describe_change(change: &FindingChange, date_prefix: &str) -> String {
 pub(crate) fn history_table(outcome: &Outcome) -> Table {
     let mut table = Table::new(&["date", "commit", "verdict", "runs", "simulated time", "findings", "new", "fixed"]);
     for entry in outcome.nights.iter().rev() {
-        let simulated_time = humantime::format_duration(Duration::from_secs(entry.simulated_ms / 1000)).to_string();
+        let simulated_time = format_simulated_time(entry.simulated_ms);
         let counts = [entry.findings, entry.new.len() as u64, entry.gone.len() as u64].map(|number| number.to_string());
         let commit = entry.commit.as_deref().map(abbreviate_commit).unwrap_or_default();
         let leading_cells = [&entry.date, commit, verdict::display_name(&entry.verdict)].map(str::to_owned);
@@ -266,6 +264,10 @@ fn write_assessments(outcome: &Outcome, assessments: &Assessments, text: &mut St
 
 fn list_item(text: &str) -> String {
     format!("- {}\n", escaped_for_markdown(text))
+}
+
+fn format_simulated_time(ms: u64) -> String {
+    humantime::format_duration(Duration::from_secs(ms / 1000)).to_string()
 }
 
 /// Formats entries as a Markdown list with bold labels, followed by a blank line. Returns an empty string if there are

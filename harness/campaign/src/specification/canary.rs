@@ -27,7 +27,7 @@ pub const DEFAULT_RUNS: u64 = 1000;
 /// Returns the parameters of the canary run for `seed`. The node resends requests that may already have executed, so a
 /// redirect is counted twice if the node pauses at the wrong moment.
 pub fn run_params(seed: u64) -> RunParams {
-    let cell = Cell { system: "redis-resend".into(), workload: "counter".into(), nemesis: "pause".into() };
+    let cell = Cell::new("redis-resend", "counter", "pause");
     RunParams {
         cell,
         size: RunSize { nodes: 3, clients: 2, length_ms: 1000, rate: 2, ..RunSize::default() },

@@ -205,9 +205,7 @@ fn deserialize_canary_runs<'de, D: Deserializer<'de>>(deserializer: D) -> Result
 }
 
 fn check_range<E: serde::de::Error>(number: u64, range: &RangeInclusive<u64>) -> Result<Option<u64>, E> {
-    let (min, max) = (range.start(), range.end());
-    let range_error = || E::custom(format!("{number} is not in {min}..={max}"));
-    range.contains(&number).then_some(Some(number)).ok_or_else(range_error)
+    if range.contains(&number) { Ok(Some(number)) } else { Err(E::custom(format!("{number} is not in {range:?}"))) }
 }
 
 #[cfg(test)]

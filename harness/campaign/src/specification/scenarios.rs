@@ -47,7 +47,8 @@ impl ScenarioSelection {
         nodes: Option<usize>,
         model: Option<Model>,
     ) -> Result<SelectedScenarios, UnknownNameError> {
-        let workloads = look_up_all(&self.workloads, |name| registry.workload(name))?;
+        let requested_workloads: Vec<_> =
+            self.workloads.iter().map(|name| registry.workload(name.trim())).collect::<Result<_, _>>()?;
         let requested_nemeses: Vec<String> =
             self.nemeses.iter().map(|names| registry.normalize_nemeses(names)).collect::<Result<_, _>>()?;
         let is_correct = |system: &&&System| !system.claims.iter().any(|claim| claim.weakened);
@@ -69,9 +70,10 @@ impl ScenarioSelection {
                 nemeses.retain(|nemesis| is_included(nemesis));
             }
 
-            let workloads = workloads
-                .clone()
-                .unwrap_or_else(|| default_mix::workloads_for_model(registry, system, selection.model));
+            let mut workloads = requested_workloads.clone();
+            if workloads.is_empty() {
+                workloads = default_mix::workloads_for_model(registry, system, selection.model);
+            }
             if workloads.is_empty() || nemeses.is_empty() {
                 scenarios.left_out.push(format!("no default workload or fault applies to `{name}`"));
             }
@@ -119,15 +121,6 @@ impl SelectedScenarios {
             self.cells.push(cell);
         }
     }
-}
-
-/// Looks up each name. Returns `None` if `names` is empty.
-fn look_up_all<T>(
-    names: &[String],
-    look_up: impl Fn(&str) -> Result<&'static T, UnknownNameError>,
-) -> Result<Option<Vec<&'static T>>, UnknownNameError> {
-    let entries: Vec<&T> = names.iter().map(|name| look_up(name.trim())).collect::<Result<_, _>>()?;
-    Ok((!entries.is_empty()).then_some(entries))
 }
 
 #[cfg(test)]

@@ -127,8 +127,8 @@ impl Shard {
         for (index_var, total_var, first_index) in
             SCHEDULER_VARS.into_iter().filter(|(index_var, ..)| !(is_matrix_job && *index_var == GITLAB_VARS.0))
         {
-            let (Some(job_index), job_count) = (get_env(index_var), get_env(total_var)) else { continue };
-            let Some(job_count) = job_count.or_else(|| get_env("NETSPLIT_SHARD_TOTAL")) else {
+            let Some(job_index) = get_env(index_var) else { continue };
+            let Some(job_count) = get_env(total_var).or_else(|| get_env("NETSPLIT_SHARD_TOTAL")) else {
                 // GitLab always sets both variables. For a Kubernetes indexed job, the user must pass the total.
                 return Err(format!(
                     "{index_var} is set, but {total_var} is not; set {total_var} to the number of shards, or pass --shard"

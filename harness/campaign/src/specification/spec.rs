@@ -11,12 +11,12 @@ use super::options::{CampaignOptions, Seeds};
 use super::scenarios::ScenarioSelection;
 use super::shard::Shard;
 use super::{canary, seed_load};
-use crate::CampaignError;
 #[doc(hidden)]
 pub use crate::compat::in_spec::*;
 use crate::config::ProgramCluster;
 use crate::plan::{Config, default_mix, to_millis};
 use crate::registry::Registry;
+use crate::{CampaignError, Result};
 
 /// The most operations that fit in one MiB of a worker's memory. Most systems need twice as much.
 const MAX_OPERATIONS_PER_MIB: u64 = 512;
@@ -88,11 +88,7 @@ pub struct Spec {
 impl Spec {
     /// Builds the configuration from the user's options and the defaults. Also returns a message for each requested
     /// combination that was skipped.
-    pub fn from_options(
-        options: CampaignOptions,
-        shard: Shard,
-        registry: &Registry,
-    ) -> Result<(Spec, Vec<String>), CampaignError> {
+    pub fn from_options(options: CampaignOptions, shard: Shard, registry: &Registry) -> Result<(Spec, Vec<String>)> {
         Spec::with_model(options, None, shard, registry)
     }
 
@@ -103,7 +99,7 @@ impl Spec {
         model: Option<Model>,
         shard: Shard,
         registry: &Registry,
-    ) -> Result<(Spec, Vec<String>), CampaignError> {
+    ) -> Result<(Spec, Vec<String>)> {
         let config_error = |error: &dyn fmt::Display| CampaignError::Unusable(error.to_string());
         let requested_selection = ScenarioSelection {
             systems: options.systems,
@@ -278,7 +274,7 @@ fn in_turns(cells: Vec<Cell>) -> Vec<Cell> {
 }
 
 /// Checks that a campaign name is usable as a directory name, and returns it.
-fn validate_name(name: &str) -> Result<String, CampaignError> {
+fn validate_name(name: &str) -> Result<String> {
     let is_allowed = |c: char| c.is_ascii_alphanumeric() || c == '-' || c == '_';
     if !name.is_empty() && name.len() <= 64 && name.chars().all(is_allowed) {
         return Ok(name.to_owned());

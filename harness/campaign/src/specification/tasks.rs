@@ -37,7 +37,6 @@ impl Spec {
             let params = canary::run_params(self.first_seed.checked_add(number)?);
             return self.shard.owns(number).then_some(Task { number, cell: None, draw: params, again: false });
         };
-        let should_rerun = is_rerun(index);
         let cell_count = self.cells.len() as u64;
         let (round, cell_index) = (index / cell_count, index % cell_count);
         // Adding `round` rotates the cells across the shards. Every shard therefore runs every cell, even if the cell
@@ -48,7 +47,7 @@ impl Spec {
         let cell_index = usize::try_from(cell_index).expect("the index fits in usize");
         let seed = self.first_seed.checked_add(round)?.wrapping_add(self.seed_offset(cell_index));
         let params = self.run_params(&self.cells[cell_index], seed);
-        Some(Task { number, cell: Some(cell_index), draw: params, again: should_rerun })
+        Some(Task { number, cell: Some(cell_index), draw: params, again: is_rerun(index) })
     }
 
     /// Returns the tasks that take the place of `task` if it tests nothing, in the order in which to try them.

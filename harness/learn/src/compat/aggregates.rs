@@ -7,7 +7,7 @@ use netsplit_campaign::jobs::{Jobs, JobsError};
 use netsplit_report::table::Table;
 use netsplit_report::table::sortable::Column;
 
-use crate::judge::signature::Signature;
+use crate::judge::Signature;
 use crate::matrix::aggregate::Aggregate;
 use crate::matrix::describe::{self, DETAILED_COLUMNS};
 use crate::matrix::design_table::Designs;

@@ -3,6 +3,26 @@
 mod aggregates;
 mod from_seed_zero;
 
+use std::time::Duration;
+
+use netsplit_campaign::SweepError;
+use netsplit_campaign::specification::cell::{Cell, RunParams};
+use netsplit_checker::Verdict;
+use netsplit_core::pipeline::Trial;
+use netsplit_core::plan::Config;
+use netsplit_core::shrink::ShrinkResult;
+
+use crate::judge::Signature;
+use crate::matrix::Scope;
+use crate::matrix::aggregate::Aggregate;
+use crate::matrix::counterexamples::Counterexample;
+use crate::matrix::measure::Measurement;
+use crate::matrix::model_results::{ModelResults, ModelStatus};
+use crate::planted_bugs::bugs::Bug;
+use crate::planted_bugs::{BugResult, ExampleSize, MedianExampleSize, SignaturesByCell};
+use crate::registry::{Registry, UnknownNameError};
+use crate::speed::SpeedStats;
+
 /// Old names of items in `crate::matrix`.
 pub(crate) mod in_comparison {
     pub use crate::matrix::{REGISTER_WORKLOADS as REGISTERS, SET_WORKLOAD as SET};
@@ -100,7 +120,7 @@ pub(crate) mod in_servers_describe {
 }
 
 #[doc(hidden)]
-impl crate::matrix::aggregate::Aggregate {
+impl Aggregate {
     pub fn is_broken(&self) -> bool {
         self.violates_claim()
     }
@@ -109,88 +129,77 @@ impl crate::matrix::aggregate::Aggregate {
         self.counterexample_dir()
     }
 
-    pub fn latency(&self, percent: usize) -> Option<std::time::Duration> {
+    pub fn latency(&self, percent: usize) -> Option<Duration> {
         self.latency_percentile(percent)
     }
 }
 
 #[doc(hidden)]
-impl crate::matrix::counterexamples::Counterexample {
+impl Counterexample {
     pub fn name(&self) -> String {
         self.dir_name()
     }
 
     pub fn smallest(
         &self,
-        scope: &crate::matrix::Scope,
+        scope: &Scope,
         max_candidates: usize,
         should_stop: &(dyn Fn() -> bool + Sync),
-    ) -> Result<netsplit_core::shrink::ShrinkResult, netsplit_campaign::SweepError> {
+    ) -> Result<ShrinkResult, SweepError> {
         self.shrink(scope, max_candidates, should_stop)
     }
 }
 
-impl crate::matrix::measure::Measurement {
+impl Measurement {
     #[doc(hidden)]
-    pub fn of(trial: &netsplit_core::pipeline::Trial) -> crate::matrix::measure::Measurement {
+    pub fn of(trial: &Trial) -> Measurement {
         Self::from_trial(trial)
     }
 }
 
-impl crate::matrix::Scope {
+impl Scope {
     #[doc(hidden)]
-    pub fn draw(
-        &self,
-        cell: &netsplit_campaign::specification::cell::Cell,
-        seed: u64,
-    ) -> netsplit_campaign::specification::cell::RunParams {
+    pub fn draw(&self, cell: &Cell, seed: u64) -> RunParams {
         self.run_params(cell, seed)
     }
 }
 
-impl crate::matrix::model_results::ModelStatus {
+impl ModelStatus {
     #[doc(hidden)]
-    pub fn of(verdict: &netsplit_checker::Verdict) -> crate::matrix::model_results::ModelStatus {
+    pub fn of(verdict: &Verdict) -> ModelStatus {
         Self::from_verdict(verdict)
     }
 }
 
 #[doc(hidden)]
-impl crate::matrix::model_results::ModelResults {
+impl ModelResults {
     pub fn height(&self) -> Option<u8> {
         self.strongest_rank()
     }
 
-    pub fn described(text: &str) -> crate::matrix::model_results::ModelResults {
+    pub fn described(text: &str) -> ModelResults {
         Self::parse(text)
     }
 }
 
 #[doc(hidden)]
-impl crate::planted_bugs::bugs::Bug {
-    pub fn known(&self, registry: &crate::registry::Registry) -> Result<(), crate::registry::UnknownNameError> {
+impl Bug {
+    pub fn known(&self, registry: &Registry) -> Result<(), UnknownNameError> {
         self.check_registered(registry)
     }
 
-    pub fn shows(&self, signature: &crate::judge::signature::Signature) -> bool {
+    pub fn shows(&self, signature: &Signature) -> bool {
         self.is_detected_by(signature)
     }
 
-    pub fn first(
-        &self,
-        last_seed: u64,
-        registry: &crate::registry::Registry,
-    ) -> Result<Option<(u64, crate::judge::signature::Signature)>, netsplit_campaign::SweepError> {
+    pub fn first(&self, last_seed: u64, registry: &Registry) -> Result<Option<(u64, Signature)>, SweepError> {
         self.first_detection(last_seed, registry)
     }
 }
 
 #[doc(hidden)]
-impl crate::planted_bugs::BugResult {
-    pub fn of(
-        bug: crate::planted_bugs::bugs::Bug,
-        runs: &crate::planted_bugs::SignaturesByCell,
-    ) -> crate::planted_bugs::BugResult {
+impl BugResult {
+    pub fn of(bug: Bug, runs: &SignaturesByCell) -> BugResult {
         Self::from_runs(bug, runs)
     }
 
@@ -200,8 +209,8 @@ impl crate::planted_bugs::BugResult {
 }
 
 #[doc(hidden)]
-impl crate::planted_bugs::MedianExampleSize {
-    pub fn of(examples: &[crate::planted_bugs::ExampleSize]) -> Option<crate::planted_bugs::MedianExampleSize> {
+impl MedianExampleSize {
+    pub fn of(examples: &[ExampleSize]) -> Option<MedianExampleSize> {
         Self::from_examples(examples)
     }
 
@@ -211,16 +220,12 @@ impl crate::planted_bugs::MedianExampleSize {
 }
 
 #[doc(hidden)]
-impl crate::speed::SpeedStats {
-    pub fn cpu(&self) -> std::time::Duration {
+impl SpeedStats {
+    pub fn cpu(&self) -> Duration {
         self.total_cpu_time()
     }
 
-    pub fn of(
-        config: &netsplit_core::plan::Config,
-        runs: u32,
-        registry: &netsplit_core::registry::Registry,
-    ) -> Result<crate::speed::SpeedStats, netsplit_campaign::SweepError> {
+    pub fn of(config: &Config, runs: u32, registry: &Registry) -> Result<SpeedStats, SweepError> {
         Self::measure(config, runs, registry)
     }
 

@@ -4,7 +4,7 @@ use netsplit_checker::{Operation, Outcome};
 
 use super::events::Event;
 use super::lesson::Lesson;
-use super::playback::{HostView, StoredValue, to_millis};
+use super::playback::{HostView, HostViews, StoredValue, to_millis};
 use crate::report::context::ReportContext;
 use crate::report::message_trace::{TracedMessage, host_name};
 
@@ -34,7 +34,7 @@ pub(super) fn operation_for_message<'s, 'a>(
 /// Returns the label of an operation's request (if `is_request`) or response. The label is either an index into the
 /// lesson's values or a short text.
 pub(super) fn message_label(lesson: &Lesson, operation: &Operation<'_>, is_request: bool) -> (Option<usize>, String) {
-    let text_label = |text_label: &str| (None, text_label.to_owned());
+    let text_label = |text: &str| (None, text.to_owned());
     match (operation.f(), operation.outcome()) {
         (f @ ("read" | "delete" | "swap"), _) if is_request => text_label(f),
         _ if is_request => (lesson.written_value(&operation.invocation.value), String::new()),
@@ -91,7 +91,7 @@ pub(super) fn operation_events(lesson: &Lesson, context: &ReportContext<'_>, ope
 }
 
 /// Returns each client's name and its views. Each view is paired with its start time in milliseconds.
-pub(super) fn client_views(lesson: &Lesson, context: &ReportContext<'_>) -> Vec<(String, Vec<(u64, HostView)>)> {
+pub(super) fn client_views(lesson: &Lesson, context: &ReportContext<'_>) -> Vec<HostViews> {
     let views_of_client = |client: &&'static str| {
         let client_ops =
             context.operations.iter().filter(|operation| client_name(lesson, context, operation.process()) == *client);
@@ -102,8 +102,7 @@ pub(super) fn client_views(lesson: &Lesson, context: &ReportContext<'_>) -> Vec<
 
 /// Returns the client's view while `operation` is pending and, if it completed, the view that shows its outcome.
 fn operation_views(lesson: &Lesson, operation: &Operation<'_>) -> Vec<(u64, HostView)> {
-    let make_view =
-        |role: &str, held_values| HostView { role: role.to_owned(), holds: held_values, ..HostView::default() };
+    let make_view = |role: &str, holds| HostView { role: role.to_owned(), holds, ..HostView::default() };
     let value = lesson.written_value(&operation.invocation.value);
     let value = value.map(|value| StoredValue { value, ..StoredValue::default() }).into_iter().collect();
     let activity = match operation.f() {
@@ -115,10 +114,10 @@ fn operation_views(lesson: &Lesson, operation: &Operation<'_>) -> Vec<(u64, Host
     let timed_request_view = (to_millis(operation.invocation.time), make_view(activity, value));
     let Some(completion) = operation.completion else { return vec![timed_request_view] };
     let outcome_view = match (operation.f(), operation.outcome()) {
-        ("read", Outcome::Ok(_)) => match response_values(lesson, operation) {
-            no_values if no_values.is_empty() => make_view("got no lunch", no_values),
-            values => make_view("got", values),
-        },
+        ("read", Outcome::Ok(_)) => {
+            let values = response_values(lesson, operation);
+            make_view(if values.is_empty() { "got no lunch" } else { "got" }, values)
+        }
         (_, Outcome::Ok(_)) => make_view("acknowledged", Vec::new()),
         (_, Outcome::Fail) => make_view("rejected", Vec::new()),
         _ => make_view("result unknown", Vec::new()),

@@ -51,7 +51,7 @@ fn host_position(lesson: &Lesson, name: &str) -> Position {
 
 /// Returns each pair of hosts that exchange at least one message in this run.
 fn connected_pairs(playback: &Playback) -> Vec<(&str, &str)> {
-    let host_index_pair = |message: &'_ Message| -> (usize, usize) {
+    let host_index_pair = |message: &Message| {
         let host_index = |name: &str| playback.hosts.iter().position(|(host, _)| host == name).unwrap_or_default();
         let (from, to) = (host_index(&message.from), host_index(&message.to));
         (from.min(to), from.max(to))
@@ -63,7 +63,7 @@ fn connected_pairs(playback: &Playback) -> Vec<(&str, &str)> {
 /// Returns the endpoints of the line that represents a partition. The line is horizontal or vertical, and lies halfway
 /// between the centers of the two sides.
 fn partition_line(lesson: &Lesson, partition: &Partition) -> (Position, Position) {
-    let center_of = |side: &Vec<String>| -> Position {
+    let center_of = |side: &[String]| {
         let positions: Vec<Position> = side.iter().map(|name| host_position(lesson, name)).collect();
         let host_count = to_f64(positions.len().max(1) as u64);
         (

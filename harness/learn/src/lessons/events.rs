@@ -9,10 +9,10 @@ use netsplit_nemesis::{Fault, Skew};
 use super::clients;
 use super::lesson::Lesson;
 use super::messages::Message;
-use super::playback::{HostView, to_millis};
+use super::playback::{HostView, HostViews, to_millis};
 use crate::recording::log;
 use crate::report::context::ReportContext;
-use crate::report::formatting;
+use crate::report::formatting::{format_duration, format_list};
 
 /// Identical changes or messages on several nodes are merged into one event if they happen within this many
 /// milliseconds.
@@ -32,8 +32,8 @@ pub(super) struct Event {
 
 impl Event {
     /// Creates an event that is not the response to a read.
-    pub(super) fn new(at_ms: u64, sentence: String) -> Event {
-        Event { at: at_ms, says: sentence, read: None }
+    pub(super) fn new(at: u64, says: String) -> Event {
+        Event { at, says, read: None }
     }
 }
 
@@ -55,7 +55,7 @@ struct StateChange<'a> {
 pub(super) fn collect_events(
     lesson: &Lesson,
     context: &ReportContext<'_>,
-    hosts: &[(String, Vec<(u64, HostView)>)],
+    hosts: &[HostViews],
     messages: &[Message],
 ) -> Vec<Event> {
     let mut events = fault_events(context);
@@ -104,10 +104,7 @@ fn message_events(lesson: &Lesson, messages: &[Message]) -> Vec<Event> {
     }
     let group_to_event = |(arrival_ms, from, to, label): (u64, Vec<&str>, Vec<&str>, &str)| {
         let verb = if from.len() == 1 { "tells" } else { "tell" };
-        Event::new(
-            arrival_ms,
-            format!("{} {verb} {}: {label}.", formatting::format_list(&from), formatting::format_list(&to)),
-        )
+        Event::new(arrival_ms, format!("{} {verb} {}: {label}.", format_list(&from), format_list(&to)))
     };
     groups.into_iter().map(group_to_event).collect()
 }
@@ -128,12 +125,12 @@ fn fault_events(context: &ReportContext<'_>) -> Vec<Event> {
     for step in &context.case.schedule {
         let (start_text, end_text) = match &step.fault {
             Fault::Cut { sides, .. } => {
-                let sides: Vec<String> = sides.iter().map(|side| formatting::format_list(side)).collect();
+                let sides: Vec<String> = sides.iter().map(|side| format_list(side)).collect();
                 (format!("A partition begins: {}.", sides.join(" cannot reach ")), "The partition heals.")
             }
             Fault::Skew { clock: Skew::Jump(offset_ms), .. } => {
-                let nodes = formatting::format_list(&crate::report::message_trace::target_hosts(context, step));
-                let offset = formatting::format_duration(Duration::from_millis(offset_ms.unsigned_abs()));
+                let nodes = format_list(&crate::report::message_trace::target_hosts(context, step));
+                let offset = format_duration(Duration::from_millis(offset_ms.unsigned_abs()));
                 let direction = if *offset_ms < 0 { "behind" } else { "ahead" };
                 (format!("The clock of {nodes} is now {offset} {direction}."), "The clock is accurate again.")
             }
@@ -145,10 +142,9 @@ fn fault_events(context: &ReportContext<'_>) -> Vec<Event> {
 }
 
 /// Returns the state changes of all nodes. Identical changes that happen at about the same time are merged.
-fn collect_state_changes<'a>(lesson: &Lesson, hosts: &'a [(String, Vec<(u64, HostView)>)]) -> Vec<StateChange<'a>> {
-    let is_node = |name: &str| !lesson.clients.contains(&name);
+fn collect_state_changes<'a>(lesson: &Lesson, hosts: &'a [HostViews]) -> Vec<StateChange<'a>> {
     let mut transitions: Vec<(u64, &str, &HostView, &HostView)> = Vec::new();
-    for (name, views) in hosts.iter().filter(|(name, _)| is_node(name)) {
+    for (name, views) in hosts.iter().filter(|(name, _)| !lesson.clients.contains(&name.as_str())) {
         transitions.extend(views.windows(2).map(|pair| (pair[1].0, name.as_str(), &pair[0].1, &pair[1].1)));
     }
     transitions.sort_by_key(|(at_ms, name, ..)| (*at_ms, *name));
@@ -184,7 +180,7 @@ fn describe_role_change(change: &StateChange<'_>) -> Option<String> {
         [_] => "is now a",
         _ => "each become a",
     };
-    Some(format!("{} {verb} {role}.", formatting::format_list(&change.nodes)))
+    Some(format!("{} {verb} {role}.", format_list(&change.nodes)))
 }
 
 /// Describes a change of the stored values, such as `n1 replaces soup with pizza.` Returns `None` if the values are
@@ -195,7 +191,7 @@ fn describe_value_change(lesson: &Lesson, change: &StateChange<'_>) -> Option<St
         return None;
     }
     let verb = |singular_form: &'static str, plural| if change.nodes.len() == 1 { singular_form } else { plural };
-    let nodes = formatting::format_list(&change.nodes);
+    let nodes = format_list(&change.nodes);
     Some(match (before.as_slice(), after.as_slice()) {
         (_, []) => format!("{nodes} {} {}.", verb("deletes", "delete"), lesson.format_values(before)),
         ([], _) => format!("{nodes} {} {}.", verb("stores", "store"), lesson.format_values(after)),

@@ -27,9 +27,9 @@ pub(super) struct Choice {
 
 impl Choice {
     /// Creates a choice whose reply states whether the choice is correct, followed by the explanation.
-    fn new(text: &str, is_correct: bool, explanation: &str) -> Choice {
-        let reply = format!("{} {explanation}", if is_correct { "Correct." } else { "Incorrect." });
-        Choice { text: text.to_owned(), reply, is_right: is_correct, explanation: explanation.to_owned() }
+    fn new(text: &str, is_right: bool, explanation: &str) -> Choice {
+        let reply = format!("{} {explanation}", if is_right { "Correct." } else { "Incorrect." });
+        Choice { text: text.to_owned(), reply, is_right, explanation: explanation.to_owned() }
     }
 }
 
@@ -66,11 +66,10 @@ impl LessonRun {
         lesson: &Lesson,
         scenario: &'static RunScript,
         registry: &Registry,
-    ) -> Result<LessonRun, String> {
-        let plan: Plan = serde_json::from_str(lesson.plan_json).map_err(|error| error.to_string())?;
-        let case =
-            Case::from_plan(apply_variation(plan, &scenario.variation), registry).map_err(|error| error.to_string())?;
-        let trial = Trial::run(case).map_err(|error| error.to_string())?;
+    ) -> Result<LessonRun, Box<dyn std::error::Error>> {
+        let plan: Plan = serde_json::from_str(lesson.plan_json)?;
+        let case = Case::from_plan(apply_variation(plan, &scenario.variation), registry)?;
+        let trial = Trial::run(case)?;
         let report = Report::of_trial(&trial);
         let context = ReportContext::new(&report);
         let playback = Playback::new(lesson, &context);

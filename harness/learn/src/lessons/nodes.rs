@@ -7,7 +7,7 @@ use netsplit_report::replicas::{FOREVER, Replica};
 use netsplit_runtime::node::REDIS_HOST;
 
 use super::lesson::Lesson;
-use super::playback::{HostView, StoredValue, display_name, to_millis};
+use super::playback::{HostView, HostViews, StoredValue, display_name, to_millis};
 use crate::report::context::ReportContext;
 use crate::report::message_trace::{TracedMessage, host_name};
 
@@ -21,7 +21,7 @@ pub(super) fn node_views(
     lesson: &Lesson,
     context: &ReportContext<'_>,
     messages: &[TracedMessage<'_>],
-) -> Vec<(String, Vec<(u64, HostView)>)> {
+) -> Vec<HostViews> {
     let redis = context.case.system.redis.map(|_| REDIS_HOST);
     let names = context.case.nodes.iter().map(String::as_str).chain(redis);
     let views_of_node = |name| match reported_views(lesson, context, name) {

@@ -39,6 +39,9 @@ pub(crate) struct HostView {
     pub(crate) holds: Vec<StoredValue>,
 }
 
+/// The name of a host, and each of its views with the time in milliseconds at which the view starts.
+pub(super) type HostViews = (String, Vec<(u64, HostView)>);
+
 /// A network partition: a period in which two groups of nodes cannot reach each other.
 #[derive(Clone, Debug)]
 pub(super) struct Partition {
@@ -56,7 +59,7 @@ pub(super) struct Playback {
     pub(super) end_ms: u64,
     /// Each host's name and its views, each paired with its start time. The first view is the state when playback
     /// starts.
-    pub(super) hosts: Vec<(String, Vec<(u64, HostView)>)>,
+    pub(super) hosts: Vec<HostViews>,
     pub(super) messages: Vec<Message>,
     pub(super) partitions: Vec<Partition>,
     pub(super) events: Vec<Event>,
@@ -92,14 +95,11 @@ impl Playback {
 
     /// Returns the view of the host `name` at time `at_ms`.
     pub(super) fn view_at(&self, name: &str, at_ms: u64) -> &HostView {
-        let views = self.hosts.iter().find(|(host, _)| host == name).map(|(_, views)| views);
-        let views = views.expect("a lesson names only hosts that are in its run");
-        views
-            .iter()
-            .rev()
-            .find(|(view_start_ms, _)| *view_start_ms <= at_ms)
-            .map(|(_, view)| view)
-            .expect("the first view starts with the lesson")
+        let (_, views) =
+            self.hosts.iter().find(|(host, _)| host == name).expect("a lesson names only hosts that are in its run");
+        let (_, view) =
+            views.iter().rfind(|(start_ms, _)| *start_ms <= at_ms).expect("the first view starts with the lesson");
+        view
     }
 }
 

@@ -7,7 +7,7 @@ use netsplit_runtime::system::Level;
 use super::measure::{Measurement, Ratio, ServiceStats};
 use super::model_results::ModelResults;
 use super::row::MatrixRow;
-use crate::judge::signature::Signature;
+use crate::judge::Signature;
 use netsplit_compare::statistics::percentile;
 
 /// The combined measurements of one system under one nemesis.

@@ -5,7 +5,7 @@ use super::tour::{STOPS, Stop};
 use super::{Scope, SweepError};
 #[doc(hidden)]
 pub use crate::compat::in_comparison_counterexamples::*;
-use crate::judge::signature::Signature;
+use crate::judge::Signature;
 use crate::planted_bugs::bugs::{BUGS, Bug};
 use crate::registry::Registry;
 use crate::report::Frequency;

@@ -4,7 +4,7 @@ use std::time::Duration;
 
 use netsplit_runtime::system::Level;
 
-use super::design_table::Designs;
+use super::design_table::{Designs, FOOTNOTE};
 use super::literature::check_expectations;
 use super::measure::Ratio;
 use super::partition_sides;
@@ -15,8 +15,7 @@ pub use crate::compat::in_comparison_describe::*;
 use crate::matrix::service_stats::SuccessRate;
 use crate::report::escaped_for_markdown;
 use netsplit_compare::metrics::freshness;
-pub use netsplit_compare::statistics::fraction;
-pub use netsplit_compare::statistics::to_ms;
+pub use netsplit_compare::statistics::{fraction, to_ms};
 use netsplit_compare::wording::cell::TableCell;
 use netsplit_report::table::Table;
 use netsplit_report::table::sortable::Column;
@@ -179,16 +178,14 @@ pub(crate) fn detailed_table(rows: &[MatrixRow]) -> Table {
     let mut table = Table::from_columns(DETAILED_COLUMNS, rows);
     table.head.push("Counterexample".to_owned());
     for (cells, row) in table.rows.iter_mut().zip(rows) {
-        let unlinked_anomaly = || if row.anomaly().is_some() { escaped_anomaly(row) } else { placeholder() };
-        let link = row.counterexample_dir();
-        let link = link.map_or_else(unlinked_anomaly, |link| format!("[{}]({link}/report.md)", escaped_anomaly(row)));
-        cells.push(link);
+        let text = counterexample_link(row).or_else(|| row.anomaly().map(escaped_for_markdown));
+        cells.push(text.unwrap_or_else(placeholder));
     }
     table
 }
 
-fn escaped_anomaly(row: &MatrixRow) -> String {
-    row.anomaly().map(escaped_for_markdown).unwrap_or_default()
+fn counterexample_link(row: &MatrixRow) -> Option<String> {
+    Some(format!("[{}]({}/report.md)", escaped_for_markdown(row.anomaly()?), row.counterexample_dir()?))
 }
 
 /// The text that precedes the generating command in `matrix.md`, now and in pages that version 0.2.0 wrote.
@@ -234,9 +231,7 @@ fn guarantees_table(rows: &[MatrixRow]) -> Table {
         }
         let strongest_level = tolerated_rows.iter().filter_map(|row| row.claim).map(|(level, _)| level).min();
         let is_buggy = tolerated_rows.iter().any(|row| row.claim.is_some_and(|(_, is_overclaimed)| is_overclaimed));
-        let link = tolerated_rows
-            .iter()
-            .find_map(|row| Some(format!("[{}]({}/report.md)", escaped_anomaly(row), row.counterexample_dir()?)));
+        let link = tolerated_rows.iter().copied().find_map(counterexample_link);
         table.rows.push(vec![
             rows[0].system.clone(),
             format_claim(strongest_level.map(|level| (level, is_buggy))),
@@ -256,12 +251,12 @@ pub fn markdown_page(rows: &[MatrixRow], designs: &Designs, command: &str) -> St
          for every combination are in [matrix.html](matrix.html) and [matrix.csv](matrix.csv).\n\n{}{command}`.\n",
         COMMAND_PREFIXES[0]
     )];
-    let Designs { summary: designs, footnote: note } = designs;
+    let designs = &designs.summary;
     if !designs.is_empty() {
         let methods: Vec<String> =
             designs.methods().map(|(name, method)| format!("- **{name}.** {method}\n")).collect();
         let table = designs.table_by_metric().markdown();
-        sections.push(format!("## Choosing a design\n\n{table}\n{note}\n\n{}", methods.concat()));
+        sections.push(format!("## Choosing a design\n\n{table}\n{FOOTNOTE}\n\n{}", methods.concat()));
     }
     sections.push(format!(
         "## Guarantees by system\n\nEach row covers only the fault families that the system claims to tolerate. Buggy \

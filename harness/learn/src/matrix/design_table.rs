@@ -95,10 +95,13 @@ fn lost_after_disk_loss(row: Option<&MatrixRow>) -> TableCell {
     }
 }
 
+/// The note below the table of designs.
+pub(super) const FOOTNOTE: &str = "The figures are those of `netsplit compare`, for netsplit's own implementations of these designs. \
+     “No” means that the design cannot provide the feature. “Not implemented” means that it could.";
+
 /// The table of designs, followed by the user's own systems.
 pub struct Designs {
     pub(crate) summary: Summary,
-    pub(super) footnote: String,
 }
 
 impl Designs {
@@ -133,9 +136,7 @@ impl Designs {
             systems.iter().map(|system| design_of(system).map_or(TableCell::NOT_MEASURED, |design| design.choose_if));
         summary.add_row("Choose it if", "", advice.map(TableCell::plain));
 
-        let footnote = "The figures are those of `netsplit compare`, for netsplit's own implementations of these designs. \
-            “No” means that the design cannot provide the feature. “Not implemented” means that it could.";
-        Ok(Designs { summary, footnote: footnote.to_owned() })
+        Ok(Designs { summary })
     }
 
     /// Measures the designs with one seed and the default cluster. The table is empty if a system cannot run.
@@ -148,7 +149,7 @@ impl Designs {
             size: RunSize::default(),
             cluster: None,
         };
-        let no_designs = |_| Designs { summary: overview(&[]), footnote: String::new() };
+        let no_designs = |_| Designs { summary: overview(&[]) };
         Designs::for_rows(rows, &scope, &Jobs::quiet()).unwrap_or_else(no_designs)
     }
 }

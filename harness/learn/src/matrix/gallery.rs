@@ -31,7 +31,7 @@ pub fn find_examples(
     for bug in bugs {
         let runs = signatures_by_seed(bug.cells()[0].clone())?;
         let is_new = |candidate: &Counterexample| {
-            !examples.iter().any(|existing: &Counterexample| existing.signature.anomaly == candidate.signature.anomaly)
+            !examples.iter().any(|existing| existing.signature.anomaly == candidate.signature.anomaly)
         };
         if let Some(example) = counterexamples::from_bug_runs(&bug, &runs).filter(is_new) {
             examples.push(Counterexample { seed: first_seed + example.seed, ..example });

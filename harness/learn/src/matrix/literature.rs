@@ -60,10 +60,8 @@ fn both_sides_available(row: &Row<'_>) -> bool {
 }
 
 fn minority_is_less_available(row: &Row<'_>) -> bool {
-    match (row.number("available_minority"), row.number("available_majority")) {
-        (Some(minority), Some(majority)) => minority < majority,
-        _ => true,
-    }
+    let shares = row.number("available_minority").zip(row.number("available_majority"));
+    shares.is_none_or(|(minority, majority)| minority < majority)
 }
 
 /// The published claims that the comparison is checked against.

@@ -5,15 +5,13 @@ use std::time::Duration;
 use netsplit_checker::linearizable::Limits;
 use netsplit_checker::registers::hierarchy::ModelVerdicts;
 use netsplit_checker::{History, Value, Verdict};
-use netsplit_core::judge::Run;
 use netsplit_runtime::system::Level;
 
 use super::model_results::{ModelResult, ModelStatus};
+pub use super::service_stats::ServiceStats;
 #[doc(hidden)]
 pub use crate::compat::in_comparison_measure::*;
-use crate::judge::convergence;
-use crate::judge::signature::Signature;
-pub use crate::matrix::service_stats::ServiceStats;
+use crate::judge::{Run, Signature, convergence};
 use crate::pipeline::Trial;
 use crate::plan::Plan;
 use netsplit_compare::metrics::freshness::Freshness;

@@ -8,7 +8,7 @@ use netsplit_campaign::specification::cell::{Cell, RunParams, RunSize};
 use netsplit_systems::catalog::FLAWS;
 use netsplit_systems::system::bugs::Trigger;
 
-use crate::judge::signature::Signature;
+use crate::judge::Signature;
 use crate::registry::{Registry, UnknownNameError};
 
 /// The length of a run's main phase. Shorter runs miss bugs that need several faults.

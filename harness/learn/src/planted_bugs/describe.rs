@@ -9,6 +9,7 @@ use super::bugs::{BUGS, Bug};
 use super::{BugResult, ExampleSize, MAX_MEDIAN_FAULTS, MAX_MEDIAN_OPERATIONS, MedianExampleSize};
 #[doc(hidden)]
 pub use crate::compat::in_planted_bugs_describe::*;
+use crate::report::{escaped_for_markdown, format_count};
 use netsplit_campaign::statistics::wilson_interval;
 use netsplit_report::table::{Row, Table, format_or_empty};
 
@@ -190,7 +191,7 @@ pub fn summary_lines(table: &Table) -> Vec<String> {
         (table.rows.len(), count_rows("found", true), count_rows("alarms", false));
     let detected_count = row_count - missed_count;
     let variants: BTreeSet<&str> = table.rows().map(|row| row.text("bug")).collect();
-    let bug_count_text = crate::report::format_count(variants.len(), "bug");
+    let bug_count_text = format_count(variants.len(), "bug");
     // A variant has several rows if it is tested with several workloads.
     let subject =
         if variants.len() == row_count { bug_count_text } else { format!("{row_count} tests of {bug_count_text}") };
@@ -202,8 +203,8 @@ pub fn summary_lines(table: &Table) -> Vec<String> {
         format!(
             "The median smallest example has {} and {}, which {} the target of at most {MAX_MEDIAN_FAULTS} faults and \
              {MAX_MEDIAN_OPERATIONS} operations. {} of {} examples are minimal.",
-            crate::report::format_count(medians.faults, "fault"),
-            crate::report::format_count(medians.operations, "operation"),
+            format_count(medians.faults, "fault"),
+            format_count(medians.operations, "operation"),
             if medians.meet_targets() { "meets" } else { "misses" },
             medians.minimal,
             medians.witnesses
@@ -231,9 +232,7 @@ pub fn render_markdown(table: &Table, skip_messages: &[String]) -> String {
     );
     if !skip_messages.is_empty() {
         text.push_str("\nNot run:\n\n");
-        text.extend(
-            skip_messages.iter().map(|message| format!("- {}\n", crate::report::escaped_for_markdown(message))),
-        );
+        text.extend(skip_messages.iter().map(|message| format!("- {}\n", escaped_for_markdown(message))));
     }
     text
 }

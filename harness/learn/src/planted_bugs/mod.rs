@@ -18,7 +18,7 @@ use std::ops::Range;
 
 #[doc(hidden)]
 pub use crate::compat::in_planted_bugs::*;
-use crate::judge::signature::Signature;
+use crate::judge::Signature;
 use crate::registry::Registry;
 use crate::shrink::Size;
 use bugs::{Bug, run_params};
@@ -82,8 +82,7 @@ impl BugResult {
         let detections: Vec<Option<Signature>> =
             buggy_runs.iter().map(|signatures| bug.find_detection(signatures)).collect();
         let first_finding = |detections: &[Option<Signature>]| {
-            let mut by_seed = detections.iter().enumerate();
-            by_seed.find_map(|(seed, signature)| signature.clone().map(|signature| (seed as u64, signature)))
+            (0..).zip(detections).find_map(|(seed, signature)| Some((seed, signature.clone()?)))
         };
         let hits: Vec<bool> = detections.iter().map(Option::is_some).collect();
         let false_positives: Vec<Option<Signature>> =

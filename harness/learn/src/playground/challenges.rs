@@ -2,7 +2,7 @@
 
 use super::run::DesignRun;
 use super::scenario::PageState;
-use super::{BadRequest, Playground, plan};
+use super::{Playground, Result, plan};
 use netsplit_compare::metrics::anomaly::{Anomaly, DUPLICATE_ALIAS, LOST_WRITE, STALE_READ};
 
 pub(super) struct Challenge {
@@ -36,7 +36,7 @@ impl Challenge {
         playground: &Playground,
         scenario: &PageState,
         step_count: usize,
-    ) -> Result<bool, BadRequest> {
+    ) -> Result<bool> {
         let beginning = scenario.with_steps(scenario.steps.iter().take(step_count).cloned().collect());
         if beginning.requests().next().is_none() {
             return Ok(false);

@@ -5,10 +5,10 @@ use netsplit_runtime::clients::shortener::short_code;
 use super::run::DesignRun;
 use super::scenario::{PageState, Query};
 use super::step::{Action, HostFault, Step};
-use super::{BadRequest, Playground, urls};
+use super::{BadRequest, Playground, Result, urls};
 
 /// Returns the scenario after the click.
-pub(super) fn apply(playground: &Playground, command: &str, query: Query<'_>) -> Result<PageState, BadRequest> {
+pub(super) fn apply(playground: &Playground, command: &str, query: Query<'_>) -> Result<PageState> {
     let mut scenario = PageState::parse(playground, query)?;
     match command {
         "choose" => choose_designs(playground, &mut scenario, query)?,
@@ -25,7 +25,7 @@ pub(super) fn apply(playground: &Playground, command: &str, query: Query<'_>) ->
 }
 
 /// Notes in the scenario that its steps solve the challenge, so that the challenge stays solved after further steps.
-fn remember_solution(playground: &Playground, scenario: &mut PageState) -> Result<(), BadRequest> {
+fn remember_solution(playground: &Playground, scenario: &mut PageState) -> Result<()> {
     if let Some(challenge) = scenario.challenge
         && scenario.solved_after.is_none()
         && challenge.is_solved_after(playground, scenario, scenario.steps.len())?
@@ -36,7 +36,7 @@ fn remember_solution(playground: &Playground, scenario: &mut PageState) -> Resul
 }
 
 /// Reads an action. Its arguments are part of the command, as in `crash.n1`, or else in the other fields.
-fn read_action(command: &str, query: Query<'_>) -> Result<Action, BadRequest> {
+fn read_action(command: &str, query: Query<'_>) -> Result<Action> {
     if command.contains('.') {
         return Action::from_words(&command.split('.').collect::<Vec<_>>());
     }
@@ -67,7 +67,7 @@ fn read_action(command: &str, query: Query<'_>) -> Result<Action, BadRequest> {
 }
 
 /// Refuses a fault or a repair that would change nothing.
-fn check_has_effect(scenario: &PageState, action: &Action) -> Result<(), BadRequest> {
+fn check_has_effect(scenario: &PageState, action: &Action) -> Result<()> {
     let reason = match action {
         Action::Restart(host) if !scenario.is_down(host) => {
             format!("{host} is running. Crash it or power it off first.")
@@ -79,7 +79,7 @@ fn check_has_effect(scenario: &PageState, action: &Action) -> Result<(), BadRequ
     Err(BadRequest::new(reason))
 }
 
-fn choose_designs(playground: &Playground, scenario: &mut PageState, query: Query<'_>) -> Result<(), BadRequest> {
+fn choose_designs(playground: &Playground, scenario: &mut PageState, query: Query<'_>) -> Result<()> {
     let chosen = |field, parameters_field| {
         let design = query.get(field)?;
         // Students also separate the parameters with spaces or commas.
@@ -103,7 +103,7 @@ fn choose_designs(playground: &Playground, scenario: &mut PageState, query: Quer
 }
 
 /// Replaces the steps with the solution of the challenge. Each step waits for the previous one, as it does for a student.
-fn solve(playground: &Playground, scenario: &mut PageState) -> Result<(), BadRequest> {
+fn solve(playground: &Playground, scenario: &mut PageState) -> Result<()> {
     let challenge = scenario.challenge.ok_or_else(|| BadRequest::new("Choose a challenge first."))?;
     scenario.steps.clear();
     scenario.solved_after = None;

@@ -55,6 +55,8 @@ use scenario::{PageState, Query};
 #[error("{0}")]
 pub struct BadRequest(String);
 
+type Result<T, E = BadRequest> = std::result::Result<T, E>;
+
 impl BadRequest {
     fn new(message: impl std::fmt::Display) -> BadRequest {
         BadRequest(netsplit_core::untrusted::sanitize(&message.to_string(), 600))
@@ -83,7 +85,7 @@ pub struct Playground {
 
 impl Playground {
     /// Creates a playground. Returns an error if `saved_run` has real programs or is too large.
-    pub fn new(registry: &Registry, saved_run: Option<Case>) -> Result<Playground, BadRequest> {
+    pub fn new(registry: &Registry, saved_run: Option<Case>) -> Result<Playground> {
         if saved_run.as_ref().is_some_and(|case| !case.fits_playground()) {
             return Err(BadRequest::new(
                 "the playground opens only runs of simulated systems with at most 7 nodes, 100 steps and 2 minutes; use \
@@ -109,7 +111,7 @@ impl Playground {
     }
 
     /// Shows the scenario of `query`, or applies the click that it describes.
-    pub fn respond(&self, query: &[(String, String)]) -> Result<Reply, BadRequest> {
+    pub fn respond(&self, query: &[(String, String)]) -> Result<Reply> {
         let query = Query(query);
         if let Some(command) = query.get("do") {
             return command::apply(self, command, query).map(|scenario| Reply::Redirect(scenario.address("/")));
@@ -126,19 +128,19 @@ impl Playground {
     }
 
     /// Renders the ordinary report of one design, starting with the anomaly that `query` selects.
-    pub fn report(&self, query: &[(String, String)]) -> Result<String, BadRequest> {
+    pub fn report(&self, query: &[(String, String)]) -> Result<String> {
         let anomaly = Query(query).number("anomaly")?;
         Ok(self.selected_run(query)?.report(anomaly))
     }
 
     /// Returns the capsule of one design, as JSON.
-    pub fn capsule(&self, query: &[(String, String)]) -> Result<Vec<u8>, BadRequest> {
+    pub fn capsule(&self, query: &[(String, String)]) -> Result<Vec<u8>> {
         let trial = self.selected_run(query)?.trial;
         Ok(serde_json::to_vec_pretty(&Capsule::new(&trial.case, &trial.results, None)).expect("a capsule serializes"))
     }
 
     /// Returns the history of one design, as JSON Lines.
-    pub fn history(&self, query: &[(String, String)]) -> Result<Vec<u8>, BadRequest> {
+    pub fn history(&self, query: &[(String, String)]) -> Result<Vec<u8>> {
         let mut bytes = Vec::new();
         let DesignRun { trial, assessment, .. } = self.selected_run(query)?;
         let history = Label::attach(&trial.recording.history, &trial.case, &trial.results, &assessment);
@@ -146,7 +148,7 @@ impl Playground {
         Ok(bytes)
     }
 
-    fn selected_run(&self, query: &[(String, String)]) -> Result<DesignRun, BadRequest> {
+    fn selected_run(&self, query: &[(String, String)]) -> Result<DesignRun> {
         let scenario = PageState::parse(self, Query(query))?;
         let index = Query(query).number("design")?.unwrap_or_default();
         let case = plan::cases(self, &scenario)?.into_iter().nth(index);

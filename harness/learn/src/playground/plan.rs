@@ -12,7 +12,7 @@ use netsplit_workloads::{Op, PlannedOp};
 
 use super::scenario::{PageState, SavedRun};
 use super::step::{Action, HostFault, Step, WAIT_MS};
-use super::{BadRequest, Playground};
+use super::{BadRequest, Playground, Result};
 use crate::plan::case::Case;
 use crate::plan::{Config, LinkLatency, MANUAL_NEMESIS, Plan};
 
@@ -20,7 +20,7 @@ pub(super) const SLOW_MS: u64 = 200;
 pub(super) const SKEW_MS: i64 = 5000;
 
 /// Returns one case for each design. Their main phases end at the same time.
-pub(super) fn cases(playground: &Playground, scenario: &PageState) -> Result<Vec<Case>, BadRequest> {
+pub(super) fn cases(playground: &Playground, scenario: &PageState) -> Result<Vec<Case>> {
     let cases = scenario.systems.iter().map(|system| without_steps(playground, scenario, system));
     let cases: Vec<Case> = cases.collect::<Result<_, _>>()?;
     let Some(last_step) = scenario.steps.last() else { return Ok(cases) };
@@ -29,7 +29,7 @@ pub(super) fn cases(playground: &Playground, scenario: &PageState) -> Result<Vec
     cases.iter().map(|case| case.with_plan(add_steps(case, scenario, length_ms)).map_err(BadRequest::new)).collect()
 }
 
-fn without_steps(playground: &Playground, scenario: &PageState, system: &System) -> Result<Case, BadRequest> {
+fn without_steps(playground: &Playground, scenario: &PageState, system: &System) -> Result<Case> {
     let slowest_ms = LinkLatency::default().most_ms;
     let config = Config {
         system: system.name.into(),

@@ -4,15 +4,14 @@ use std::collections::BTreeSet;
 
 use netsplit_checker::data::DataType;
 use netsplit_checker::{Operation, Value};
-use netsplit_core::judge::Run;
 use netsplit_core::judge::assessment::{Assessment, Basis};
 use netsplit_core::simulate::run_unless_canceled;
 use netsplit_runtime::system::Level;
 
 use super::scenario::PageState;
 use super::step::{Action, WAIT_MS};
-use super::{BadRequest, Playground, plan};
-use crate::judge::check_run;
+use super::{BadRequest, Playground, Result, plan};
+use crate::judge::{Run, check_run};
 use crate::lessons::playback::to_millis;
 use crate::pipeline::Trial;
 use crate::plan::case::Case;
@@ -37,11 +36,11 @@ pub(super) struct DesignRun {
 }
 
 impl DesignRun {
-    pub(super) fn all(playground: &Playground, scenario: &PageState) -> Result<Vec<DesignRun>, BadRequest> {
+    pub(super) fn all(playground: &Playground, scenario: &PageState) -> Result<Vec<DesignRun>> {
         plan::cases(playground, scenario)?.into_iter().map(|case| DesignRun::new(playground, case)).collect()
     }
 
-    pub(super) fn new(playground: &Playground, case: Case) -> Result<DesignRun, BadRequest> {
+    pub(super) fn new(playground: &Playground, case: Case) -> Result<DesignRun> {
         let recording = run_unless_canceled(&case, &playground.cancel_flag).map_err(BadRequest::new)?;
         let recording = recording.ok_or_else(|| BadRequest::new("The request was canceled."))?;
         let results = check_run(&case, &recording);

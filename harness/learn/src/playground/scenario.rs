@@ -11,7 +11,7 @@ use netsplit_workloads::retarget::RETARGET;
 
 use super::challenges::{CHALLENGES, Challenge};
 use super::step::{Action, Request, Step};
-use super::{BadRequest, Playground};
+use super::{BadRequest, Playground, Result};
 use crate::plan::Plan;
 
 pub(super) const MAX_NODES: usize = 7;
@@ -40,7 +40,7 @@ impl<'a> Query<'a> {
         self.all(name).next()
     }
 
-    pub(super) fn number<T: std::str::FromStr>(self, name: &'a str) -> Result<Option<T>, BadRequest> {
+    pub(super) fn number<T: std::str::FromStr>(self, name: &'a str) -> Result<Option<T>> {
         let parse =
             |text: &str| text.parse().map_err(|_| BadRequest::new(format_args!("“{name}” must be a whole number.")));
         self.get(name).map(parse).transpose()
@@ -70,7 +70,7 @@ pub(super) struct SavedRun {
 }
 
 impl PageState {
-    pub(super) fn parse(playground: &Playground, query: Query<'_>) -> Result<PageState, BadRequest> {
+    pub(super) fn parse(playground: &Playground, query: Query<'_>) -> Result<PageState> {
         let challenge = query.get("challenge").map(find_challenge).transpose()?;
         let saved = query.get("saved").map(|removed| SavedRun::parse(playground, removed)).transpose()?;
         let saved_plan = saved.as_ref().map(|saved| &saved.plan);
@@ -95,7 +95,7 @@ impl PageState {
     }
 
     /// Checks the limits, and that every design can perform every step.
-    pub(super) fn validate(&self, playground: &Playground) -> Result<(), BadRequest> {
+    pub(super) fn validate(&self, playground: &Playground) -> Result<()> {
         if !(1..=MAX_NODES).contains(&self.node_count) {
             return Err(BadRequest::new(format_args!("The playground has room for 1 to {MAX_NODES} nodes.")));
         }
@@ -123,7 +123,7 @@ impl PageState {
         Ok(())
     }
 
-    fn check_action(&self, action: &Action, workload: &Workload) -> Result<(), BadRequest> {
+    fn check_action(&self, action: &Action, workload: &Workload) -> Result<()> {
         let needed_workload = action.request().map(|request| if request.is_for_ping_pong() { PING } else { RETARGET });
         if needed_workload.is_some_and(|needed| needed.name != workload.name) {
             return Err(BadRequest::new(format_args!("This design has no request “{}”.", action.to_words()[0])));
@@ -139,7 +139,7 @@ impl PageState {
         }
     }
 
-    pub(super) fn workload<'p>(&self, playground: &'p Playground) -> Result<&'p Workload, BadRequest> {
+    pub(super) fn workload<'p>(&self, playground: &'p Playground) -> Result<&'p Workload> {
         let default = if self.is_ping_pong() { PING.name } else { RETARGET.name };
         let name = self.saved.as_ref().map_or(default, |saved| &saved.plan.workload);
         playground.registry.workload(name).map_err(BadRequest::new)
@@ -231,7 +231,7 @@ impl PageState {
 
 impl SavedRun {
     /// Reads `all`, followed by the positions that are removed.
-    fn parse(playground: &Playground, text: &str) -> Result<SavedRun, BadRequest> {
+    fn parse(playground: &Playground, text: &str) -> Result<SavedRun> {
         let plan = playground.saved_run.clone().ok_or_else(|| {
             BadRequest::new("This address changes a saved run. Start `netsplit playground RUN` with that run.")
         })?;
@@ -244,7 +244,7 @@ impl SavedRun {
 const FIRST_FORMAT: u32 = 9;
 
 /// Reads the format of an address. Steps without a format were made for the last format before this field existed.
-fn parse_format(query: Query<'_>) -> Result<u32, BadRequest> {
+fn parse_format(query: Query<'_>) -> Result<u32> {
     if query.get("steps").is_none() {
         return Ok(LATEST_FORMAT);
     }
@@ -256,7 +256,7 @@ fn parse_format(query: Query<'_>) -> Result<u32, BadRequest> {
     Ok(format)
 }
 
-fn find_challenge(name: &str) -> Result<&'static Challenge, BadRequest> {
+fn find_challenge(name: &str) -> Result<&'static Challenge> {
     let challenge = CHALLENGES.iter().find(|challenge| challenge.name == name);
     challenge.ok_or_else(|| BadRequest::new(format_args!("There is no challenge “{name}”.")))
 }

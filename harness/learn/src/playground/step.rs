@@ -7,7 +7,7 @@ use std::str::FromStr;
 use netsplit_runtime::clients::shortener::short_code;
 use netsplit_workloads::Op;
 
-use super::{BadRequest, urls};
+use super::{BadRequest, Result, urls};
 
 /// A longer word would not fit into a host of the diagram.
 pub(super) const MAX_WORD_CHARS: usize = 10;
@@ -114,7 +114,7 @@ impl Request {
 
 impl Action {
     /// Reads an action from its name and its arguments.
-    pub(super) fn from_words(words: &[&str]) -> Result<Action, BadRequest> {
+    pub(super) fn from_words(words: &[&str]) -> Result<Action> {
         let is_word = |word: &&str| {
             (1..=MAX_WORD_CHARS).contains(&word.len())
                 && word.bytes().all(|byte| byte.is_ascii_alphanumeric() || b"-_".contains(&byte))
@@ -149,6 +149,7 @@ impl Action {
     }
 
     pub(super) fn to_words(&self) -> Vec<&str> {
+        let with_hosts = |name| [name].into_iter().chain(self.hosts().into_iter().map(String::as_str)).collect();
         match self {
             Action::Request { node, request } => match request {
                 Request::Create { page } => vec!["create", node, page],
@@ -158,10 +159,10 @@ impl Action {
                 Request::Ping => vec!["ping", node],
                 Request::Count { producer } => vec!["count", node, producer],
             },
-            Action::Partition(hosts) => ["partition"].into_iter().chain(hosts.iter().map(String::as_str)).collect(),
+            Action::Partition(_) => with_hosts("partition"),
             Action::Reconnect => vec!["reconnect"],
-            Action::CutLink(ends) => ["cut-link"].into_iter().chain(ends.iter().map(String::as_str)).collect(),
-            Action::HealLink(ends) => ["heal-link"].into_iter().chain(ends.iter().map(String::as_str)).collect(),
+            Action::CutLink(_) => with_hosts("cut-link"),
+            Action::HealLink(_) => with_hosts("heal-link"),
             Action::Heal => vec!["heal"],
             Action::Fault { host, kind } => vec![kind.name(), host],
             Action::Restart(host) => vec!["restart", host],
@@ -205,7 +206,7 @@ impl Action {
 impl FromStr for Step {
     type Err = BadRequest;
 
-    fn from_str(text: &str) -> Result<Step, BadRequest> {
+    fn from_str(text: &str) -> Result<Step> {
         let words: Vec<&str> = text.split('.').collect();
         let no_time =
             |_| BadRequest::new(format_args!("The step “{text}” does not start with a time in milliseconds."));

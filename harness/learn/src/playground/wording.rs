@@ -2,6 +2,7 @@
 
 use netsplit_checker::{Operation, Outcome, Value};
 use netsplit_core::judge::assessment::AnomalyClass;
+use netsplit_core::untrusted::sanitize;
 use netsplit_workloads::Op;
 
 use super::faults::ActiveFault;
@@ -10,7 +11,7 @@ use super::run::{DesignRun, NOT_LINEARIZABLE};
 use super::step::{Action, HostFault};
 use super::urls::to_pages;
 use crate::lessons::playback::display_name;
-use crate::report::formatting::{self, format_list};
+use crate::report::formatting::{format_count, format_list, format_result};
 use netsplit_compare::metrics::anomaly::{Anomaly, DUPLICATE_ALIAS, LOST_WRITE, STALE_READ};
 use netsplit_compare::metrics::is_acknowledged;
 
@@ -29,16 +30,13 @@ pub(super) fn describe_action(action: &Action) -> String {
         Action::CutLink(_) => format!("Cut the network link between {hosts}"),
         Action::HealLink(_) => format!("Repair the network link between {hosts}"),
         Action::Heal => "Heal the network and the clocks".to_owned(),
-        Action::Fault { host, kind } => {
-            let host = display_name(host);
-            match kind {
-                HostFault::Crash => format!("Crash {host}"),
-                HostFault::PowerOff => format!("Power off {host}"),
-                HostFault::Slow => format!("Slow the network links of {host} by {SLOW_MS} ms"),
-                HostFault::Skew => format!("Set the clock of {host} {} s ahead", SKEW_MS / 1000),
-            }
-        }
-        Action::Restart(host) => format!("Restart {}", display_name(host)),
+        Action::Fault { kind, .. } => match kind {
+            HostFault::Crash => format!("Crash {hosts}"),
+            HostFault::PowerOff => format!("Power off {hosts}"),
+            HostFault::Slow => format!("Slow the network links of {hosts} by {SLOW_MS} ms"),
+            HostFault::Skew => format!("Set the clock of {hosts} {} s ahead", SKEW_MS / 1000),
+        },
+        Action::Restart(_) => format!("Restart {hosts}"),
         Action::Wait => "Wait one second".to_owned(),
     }
 }
@@ -57,12 +55,12 @@ pub(super) fn describe_request(function: &str, key: &Value, argument: &Value, is
         "create" => format!("create the link {key} to {argument}"),
         "write" => format!("update {key} to {argument}"),
         "claim" => format!("claim the alias {key} for {argument}"),
-        _ => netsplit_core::untrusted::sanitize(&format!("{function} {key} {argument}"), 120),
+        _ => sanitize(&format!("{function} {key} {argument}"), 120),
     }
 }
 
 pub(super) fn describe_response(operation: &Operation<'_>) -> String {
-    let details = to_pages(&formatting::format_result(operation).unwrap_or_default());
+    let details = to_pages(&format_result(operation).unwrap_or_default());
     match operation.outcome() {
         Outcome::Ok(Value::Nil) if operation.f() == "read" => "not found".to_owned(),
         Outcome::Ok(value) => match value.as_refused() {
@@ -83,7 +81,7 @@ pub(super) fn abbreviate_response(operation: &Operation<'_>) -> String {
         Outcome::Ok(value) if value.as_refused().is_some() => "rejected".to_owned(),
         Outcome::Ok(_) if operation.f() != "read" => "ok".to_owned(),
         Outcome::Info if operation.f() != "read" => "unclear".to_owned(),
-        _ => netsplit_core::untrusted::sanitize(&describe_response(operation), 16),
+        _ => sanitize(&describe_response(operation), 16),
     }
 }
 
@@ -115,7 +113,7 @@ fn describe_lost_pings(run: &DesignRun, anomaly: &Anomaly) -> String {
     format!(
         "{} acknowledged {}, but the highest count in the final reads is {}.",
         anomaly.key.as_ref().and_then(Value::as_text).unwrap_or("A node"),
-        formatting::format_count(ping_count as u64, "ping"),
+        format_count(ping_count, "ping"),
         final_counts.max().unwrap_or_default()
     )
 }
@@ -131,7 +129,7 @@ pub(super) fn describe_keys(run: &DesignRun, anomaly: &Anomaly) -> String {
 pub(super) fn describe_healing(run: &DesignRun, faults: &[ActiveFault<'_>]) -> Option<String> {
     let end_ms = run.trial.case.length_ms;
     let count = faults.iter().filter(|fault| fault.period_ms.end >= end_ms).count();
-    let faults = formatting::format_count(count, "fault");
+    let faults = format_count(count, "fault");
     (count > 0).then(|| format!("At {}, after your last step, netsplit healed {faults} by itself.", seconds(end_ms)))
 }
 

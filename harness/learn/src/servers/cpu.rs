@@ -7,21 +7,9 @@ use std::time::Duration;
 /// The unit of the CPU times that Linux reports to user space, which is always 1/100 of a second.
 const CLOCK_TICK: Duration = Duration::from_millis(10);
 
-/// A snapshot of the CPU time used so far.
-#[derive(Clone, Copy)]
-pub(super) struct CpuInstant(Duration);
-
-impl CpuInstant {
-    pub(super) fn now() -> CpuInstant {
-        CpuInstant(
-            fs::read_to_string("/proc/self/stat").ok().and_then(|stat| parse_cpu_time(&stat)).unwrap_or_default(),
-        )
-    }
-
-    /// Returns the CPU time used since this snapshot.
-    pub(super) fn elapsed(self) -> Duration {
-        CpuInstant::now().0.saturating_sub(self.0)
-    }
+/// Returns the CPU time used so far.
+pub(super) fn used_time() -> Duration {
+    fs::read_to_string("/proc/self/stat").ok().and_then(|stat| parse_cpu_time(&stat)).unwrap_or_default()
 }
 
 /// Sums fields 14 to 17 of `/proc/self/stat` (see `proc(5)`). Parsing starts after field 2, the program name, which may

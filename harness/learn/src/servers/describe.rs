@@ -43,8 +43,8 @@ pub fn single_row_table(result: &ServerResult) -> Table {
         .chain(COST_COLUMNS.into_iter().zip(costs.clone()))
         .map(|(name, cell)| (name.to_owned(), cell));
     let stronger_cells = run_cells("holds_", stronger_setting.as_ref().map(|(_, runs)| runs));
-    let (headings, cells) = server_cells.chain(run_cells("", Some(runs))).chain(stronger_cells).unzip();
-    Table { head: headings, rows: vec![cells] }
+    let (head, cells) = server_cells.chain(run_cells("", Some(runs))).chain(stronger_cells).unzip();
+    Table { head, rows: vec![cells] }
 }
 
 fn run_cells(prefix: &str, runs: Option<&SeedResults>) -> [(String, String); 6] {
@@ -158,12 +158,13 @@ pub(crate) fn render_html(table: &Table) -> Markup {
 
 impl ServerRow<'_> {
     fn render_html_row(&self) -> Markup {
+        let cells =
+            RESULT_HEADINGS.iter().zip(self.result_cells()).chain(costs::HEADINGS.iter().zip(self.cost_cells()));
         html! {
             tr {
                 th scope="row" { (self.display_name()) }
                 @for (name, source) in SOURCE_HEADINGS.iter().zip(self.sources()) { td data-name=(name) { a href=(source.link) { (render_inline_code(source.says)) } } }
-                @for (name, cell) in RESULT_HEADINGS.iter().zip(self.result_cells()) { td data-name=(name) { (cell) } }
-                @for (name, cell) in costs::HEADINGS.iter().zip(self.cost_cells()) { td data-name=(name) { (cell) } }
+                @for (name, cell) in cells { td data-name=(name) { (cell) } }
             }
         }
     }

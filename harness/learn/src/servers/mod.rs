@@ -22,8 +22,7 @@ use netsplit_core::config::plugin::built_in_servers;
 
 #[doc(hidden)]
 pub use crate::compat::in_servers::*;
-use crate::judge::Overall;
-use crate::judge::signature::Signature;
+use crate::judge::{Overall, Signature};
 use crate::pipeline::Trial;
 use crate::plan::case::Case;
 use crate::plan::default_mix::choose_workload_and_nemeses;
@@ -31,7 +30,6 @@ use crate::plan::{BadConfig, Config};
 use crate::registry::Registry;
 use crate::shrink::{Options, ShrinkResult, shrink};
 use crate::{costs, date};
-use cpu::CpuInstant;
 
 /// The combined results of consecutive seeds, starting at seed 0.
 #[derive(Clone, Debug, Default)]
@@ -130,10 +128,10 @@ fn run_seeds(
     is_relevant: impl Fn(&Signature) -> bool,
     is_done: impl Fn(&SeedResults) -> bool,
 ) -> Result<SeedResults, SweepError> {
-    let (mut runs, start_time) = (SeedResults::default(), CpuInstant::now());
+    let (mut runs, start_time) = (SeedResults::default(), cpu::used_time());
     while !is_done(&runs) {
         let trial = Trial::run(generate_case(runs.made, registry)?);
-        runs.cpu = start_time.elapsed();
+        runs.cpu = cpu::used_time().saturating_sub(start_time);
         let trial = match trial {
             Ok(trial) => trial,
             Err(reason) => return Ok(SeedResults { not_run: Some(reason.to_string()), ..runs }),
@@ -168,8 +166,8 @@ fn query_version(server: &BuiltInServer) -> String {
 
 fn find_version_number(output: &str) -> &str {
     let words = output.split(|c: char| !(c.is_ascii_alphanumeric() || c == '.'));
-    let numbers = words.map(|word| word.trim_start_matches(|c: char| !c.is_ascii_digit()).trim_end_matches('.'));
-    numbers.into_iter().find(|word| word.contains('.')).unwrap_or_default()
+    let mut numbers = words.map(|word| word.trim_start_matches(|c: char| !c.is_ascii_digit()).trim_end_matches('.'));
+    numbers.find(|word| word.contains('.')).unwrap_or_default()
 }
 
 #[cfg(test)]

@@ -10,7 +10,7 @@ use std::path::PathBuf;
 
 use netsplit_campaign::CampaignError;
 use netsplit_campaign::execution::directory;
-use netsplit_campaign::run::{Campaign, Event};
+use netsplit_campaign::run::{Campaign, Event, RunOptions};
 use netsplit_campaign::specification::options::CampaignOptions;
 use netsplit_campaign::specification::shard::{Shard, gitlab_matrix_job};
 use netsplit_campaign::specification::spec::{Cell, Spec};
@@ -24,8 +24,8 @@ use netsplit_core::untrusted;
 use netsplit_workloads::quiet::covers_whole_api;
 
 use super::arguments::{FailFastArgument, JobsArgument};
-use super::config::{DateArgument, ModelArgument, resolve_registry};
-use super::{CliError, ignored_flags, interrupt, print_info};
+use super::config::{DateArgument, ModelArgument, find_server, resolve_registry};
+use super::{CliError, Result, ignored_flags, interrupt, print_info, programs, warn};
 use progress::Progress;
 
 const EXAMPLES: &str = "\
@@ -128,7 +128,7 @@ pub(super) struct Arguments {
     renew: bool,
 }
 
-pub(super) fn campaign(arguments: &Arguments, registry: &Registry) -> Result<u8, CliError> {
+pub(super) fn campaign(arguments: &Arguments, registry: &Registry) -> Result<u8> {
     let (options, model) = campaign_options(arguments, registry)?;
     let parallelism = arguments.jobs.count();
     let regressions_dir = regression_tests::resolve_dir(options.regressions.as_deref())?;
@@ -138,7 +138,7 @@ pub(super) fn campaign(arguments: &Arguments, registry: &Registry) -> Result<u8,
         return regression_tests::renew(regressions_dir.as_deref(), registry, parallelism);
     }
     if options.cluster.is_none() && std::path::Path::new("netsplit.toml").is_file() {
-        super::output::warn(
+        warn(
             "note: this campaign does not use netsplit.toml; to test your own programs, pass that file as an argument",
         );
     }
@@ -146,11 +146,11 @@ pub(super) fn campaign(arguments: &Arguments, registry: &Registry) -> Result<u8,
     let registry = arguments.date.apply(registry)?;
     // The regression tests read the config again in worker processes.
     registry.cluster().inspect(|cluster| cluster.allow_persistently());
-    let registry = &super::programs::with_observed_timeouts(registry);
+    let registry = &programs::with_observed_timeouts(registry);
     let has_default_canary = options.canary_runs.is_none();
     let has_default_faults = options.nemeses.is_empty();
     let (mut spec, skipped_scenarios) = Spec::with_model(options, model, resolve_shard(arguments.shard)?, registry)?;
-    super::programs::require_server_installed(registry)?;
+    programs::require_server_installed(registry)?;
     // Remember the config file, so that the commands printed by the campaign are allowed to run its programs.
     registry.cluster().inspect(|cluster| cluster.allow_persistently());
     warn_about_ignored_flags(&spec, registry);
@@ -183,7 +183,7 @@ pub(super) fn campaign(arguments: &Arguments, registry: &Registry) -> Result<u8,
     let baseline = arguments.telling.resolve_baseline()?;
     interrupt::install_handlers("stopping and saving partial results");
     let jobs = interrupt::jobs(parallelism);
-    let mut run_options = netsplit_campaign::run::RunOptions::default();
+    let mut run_options = RunOptions::default();
     run_options.baseline = baseline.as_ref().map(|baseline| baseline.dir.clone());
     run_options.ignore_sometimes = arguments.ignore_sometimes;
     run_options.require_coverage = arguments.require_coverage;
@@ -201,30 +201,29 @@ pub(super) fn campaign(arguments: &Arguments, registry: &Registry) -> Result<u8,
             progress = None;
             outputs::print_event(event);
         }
-        other_event => outputs::print_event(other_event),
+        _ => outputs::print_event(event),
     });
     drop(progress);
     if let Err(CampaignError::Stopped(_)) = &outcome {
         outputs::publish_summary(&campaign.folder)?;
     }
-    let outcome = outcome?;
-    outputs::report_outcome(&outcome, &campaign.folder, &arguments.telling)
+    outputs::report_outcome(&outcome?, &campaign.folder, &arguments.telling)
 }
 
 /// Continues with the faults and the cluster size of `saved`, if it has the same systems and workloads. Earlier releases
 /// had other default faults, and one size for all seeds.
 fn restore_default_scenarios(spec: &mut Spec, saved: &Spec, registry: &Registry, has_default_faults: bool) {
+    let has_workload_of = |spec: &Spec, cell: &Cell| {
+        spec.cells.iter().any(|other| other.system == cell.system && other.workload == cell.workload)
+    };
     let was_default = |cell: &Cell| {
         let system = registry.system(SystemName::parse(&cell.system).variant);
         has_default_faults
             && system.is_ok_and(|system| campaign_nemeses(system).contains(&cell.nemesis))
-            && spec.cells.iter().any(|other| other.system == cell.system && other.workload == cell.workload)
+            && has_workload_of(spec, cell)
     };
     let is_subset = saved.cells.iter().all(|cell| spec.cells.contains(cell) || was_default(cell));
-    let has_all_workloads = spec
-        .cells
-        .iter()
-        .all(|cell| saved.cells.iter().any(|other| other.system == cell.system && other.workload == cell.workload));
+    let has_all_workloads = spec.cells.iter().all(|cell| has_workload_of(saved, cell));
     if !is_subset || !has_all_workloads {
         return;
     }
@@ -249,7 +248,7 @@ fn warn_about_ignored_flags(spec: &Spec, registry: &Registry) {
 const MAX_CAMPAIGN_FILE_BYTES: u64 = 64 << 10;
 
 /// Merges the command-line flags with the campaign file. The flags take precedence.
-fn campaign_options(arguments: &Arguments, registry: &Registry) -> Result<(CampaignOptions, Option<Model>), CliError> {
+fn campaign_options(arguments: &Arguments, registry: &Registry) -> Result<(CampaignOptions, Option<Model>)> {
     let mut cli_options = arguments.options.clone();
     cli_options.seeds = cli_options.seeds.or(arguments.seed.clone().map(Into::into));
     let Some(path) = &targets::apply(&arguments.targets, &mut cli_options, registry)? else {
@@ -272,7 +271,7 @@ fn campaign_options(arguments: &Arguments, registry: &Registry) -> Result<(Campa
 
 /// Reports an unknown nemesis, system or workload with its line in the campaign file `text`.
 fn check_names(options: &CampaignOptions, text: &str, registry: &Registry) -> Result<(), String> {
-    let is_server = |name: &String| registry.builtin_servers().iter().any(|server| server.name == name);
+    let is_server = |name: &String| find_server(name, registry).is_some();
     let mut name_errors: Vec<_> =
         options.nemeses.iter().map(|name| (name, registry.parse_nemesis_list(name).err())).collect();
     // A real program has its own system and workloads, which are not in this registry.
@@ -292,7 +291,7 @@ fn single_system(systems: &[String]) -> Option<&str> {
 }
 
 /// Returns the shard from `--shard`, or else from the CI environment variables. The default is the whole campaign.
-fn resolve_shard(flag: Option<Shard>) -> Result<Shard, CliError> {
+fn resolve_shard(flag: Option<Shard>) -> Result<Shard> {
     if let Some(shard) = flag {
         return Ok(shard);
     }

@@ -7,7 +7,7 @@ use std::path::{Path, PathBuf};
 use netsplit_campaign::CampaignError;
 use netsplit_campaign::execution::directory::PAGE_FILE;
 use netsplit_campaign::findings::assessments::Assessments;
-use netsplit_campaign::findings::outcome::Outcome;
+use netsplit_campaign::findings::outcome::{FindingChange, Outcome, UnfinishedRuns};
 use netsplit_campaign::findings::triggers::OtherTriggers;
 use netsplit_campaign::output::github::Artifact;
 use netsplit_campaign::output::{github, next_steps, summary};
@@ -20,7 +20,7 @@ use tempfile::TempDir;
 
 use crate::cli::arguments::OpenArgument;
 use crate::cli::output::{self, print_important, print_important_verbatim, print_info, print_verbatim};
-use crate::cli::{CliError, ignored_flags, write_error};
+use crate::cli::{CliError, Result, ignored_flags, write_error};
 
 /// Options for reporting a campaign, in addition to its output directory and the terminal.
 #[derive(Clone, Debug, clap::Args)]
@@ -54,7 +54,7 @@ pub(in crate::cli) struct Baseline {
 
 impl ReportingOptions {
     /// Resolves `--since` to a local directory. If the argument is a URL, downloads the artifact first.
-    pub(in crate::cli) fn resolve_baseline(&self) -> Result<Option<Baseline>, CliError> {
+    pub(in crate::cli) fn resolve_baseline(&self) -> Result<Option<Baseline>> {
         let Some(location) = &self.since else { return Ok(None) };
         let url =
             location.to_str().filter(|location| location.starts_with("http://") || location.starts_with("https://"));
@@ -87,10 +87,7 @@ pub(in crate::cli) fn print_event(event: Event<'_>) {
             match replay.kept {
                 RegressionStatus::Same => print_info(&format!("passed   {}", file.display())),
                 RegressionStatus::Differs => print_info(&line),
-                RegressionStatus::Unreached
-                | RegressionStatus::Broken
-                | RegressionStatus::Stale
-                | RegressionStatus::Skipped => print_important(&line),
+                _ => print_important(&line),
             }
         }
         Event::LeftOut(dir, reason) => print_important(&format!("skipped  {}: {reason}", dir.display())),
@@ -100,11 +97,7 @@ pub(in crate::cli) fn print_event(event: Event<'_>) {
 }
 
 /// Reports the campaign's outcome to the terminal and, where applicable, to GitHub. Returns the exit code.
-pub(in crate::cli) fn report_outcome(
-    outcome: &Outcome,
-    dir: &Path,
-    options: &ReportingOptions,
-) -> Result<u8, CliError> {
+pub(in crate::cli) fn report_outcome(outcome: &Outcome, dir: &Path, options: &ReportingOptions) -> Result<u8> {
     let assessments = Assessments::read(dir).map_err(CampaignError::from)?;
     output::emit_json("campaign", &assessments.with_outcome(outcome));
     print_info("");
@@ -126,36 +119,25 @@ pub(in crate::cli) fn report_outcome(
     let triggers = OtherTriggers::read(dir);
     for finding in outcome.new_findings() {
         print_important(&format!("finding  {}: {}", finding.title(), finding.describe_frequency()));
-        if let Some(other_triggers) = triggers.describe(finding, outcome) {
-            print_important(&format!("         {other_triggers}"));
-        }
         let violation_summary =
             finding.shrunk.as_ref().map(|shrunk| shrunk.summary.as_str()).filter(|summary| !summary.is_empty());
-        if let Some(summary) = violation_summary {
-            print_important(&format!("         {summary}"));
+        for detail in triggers.describe(finding, outcome).as_deref().into_iter().chain(violation_summary) {
+            print_important(&format!("         {detail}"));
         }
         for finding_dir in finding.folder.iter().map(|name| dir.join(name)) {
-            print_important_verbatim(&format!(
-                "         {}",
-                Launcher::current().replay_command(&finding_dir.join("capsule.json"))
-            ));
-            if let Some(debug_command) = next_steps::debug_command(finding, &finding_dir, outcome) {
-                print_important_verbatim(&format!("         {debug_command}"));
-            }
-            if let Some(bisect_command) = next_steps::bisect_command(finding, &finding_dir, outcome) {
-                print_important_verbatim(&format!("         {bisect_command}"));
+            let commands = [
+                Some(Launcher::current().replay_command(&finding_dir.join("capsule.json"))),
+                next_steps::debug_command(finding, &finding_dir, outcome),
+                next_steps::bisect_command(finding, &finding_dir, outcome),
+            ];
+            for command in commands.into_iter().flatten() {
+                print_important_verbatim(&format!("         {command}"));
             }
         }
     }
-    for unfinished_group in &outcome.unfinished {
-        print_important(&format!(
-            "{:<8} {}: {}: {}",
-            unfinished_group.kind,
-            unfinished_group.first.cell,
-            format_count(unfinished_group.runs, "run"),
-            unfinished_group.why
-        ));
-        print_important_verbatim(&format!("         {}", unfinished_group.command));
+    for UnfinishedRuns { kind, runs, first, why, command } in &outcome.unfinished {
+        print_important(&format!("{kind:<8} {}: {}: {why}", first.cell, format_count(*runs, "run")));
+        print_important_verbatim(&format!("         {command}"));
     }
     print_verbatim(&format!("summary  {}", dir.join("summary.md").display()));
     print_verbatim(&format!("page     {}", dir.join(PAGE_FILE).display()));
@@ -197,7 +179,7 @@ fn without_zero_columns(mut table: Table) -> Table {
     table
 }
 
-fn sync_issues(outcome: &Outcome, triggers: &OtherTriggers, options: &ReportingOptions) -> Result<(), CliError> {
+fn sync_issues(outcome: &Outcome, triggers: &OtherTriggers, options: &ReportingOptions) -> Result<()> {
     let update_error = |error| {
         CliError::internal(format!("cannot update GitHub issues: {error}; use --dry-run to print them instead"))
     };
@@ -205,15 +187,15 @@ fn sync_issues(outcome: &Outcome, triggers: &OtherTriggers, options: &ReportingO
     let close_comment = format!(
         "Closed by netsplit. The failure no longer reproduces{commit_suffix}, either in the recorded run or in variations of it."
     );
-    for fixed_finding in outcome.since.iter().flat_map(|comparison| &comparison.gone) {
+    for FindingChange { finding: title, .. } in outcome.since.iter().flat_map(|comparison| &comparison.gone) {
         // One issue covers all triggers of a signature.
-        if outcome.new_findings().any(|finding| fixed_finding.finding.starts_with(&format!("{} ", finding.signature))) {
+        if outcome.new_findings().any(|finding| title.starts_with(&format!("{} ", finding.signature))) {
             continue;
         }
         if options.dry_run {
-            print_important(&format!("\nissue    would close: netsplit: {}", fixed_finding.finding));
-        } else if github::close_issue(&fixed_finding.finding, &close_comment).map_err(update_error)? {
-            print_info(&format!("issue    closed: netsplit: {}", fixed_finding.finding));
+            print_important(&format!("\nissue    would close: netsplit: {title}"));
+        } else if github::close_issue(title, &close_comment).map_err(update_error)? {
+            print_info(&format!("issue    closed: netsplit: {title}"));
         }
     }
     for issue in github::issues_with_triggers(outcome, triggers, options.most_issues) {
@@ -236,7 +218,7 @@ fn sync_issues(outcome: &Outcome, triggers: &OtherTriggers, options: &ReportingO
 }
 
 /// Appends the campaign's summary to the GitHub Actions job summary. Does nothing outside GitHub Actions.
-pub(super) fn publish_summary(dir: &Path) -> Result<(), CliError> {
+pub(super) fn publish_summary(dir: &Path) -> Result<()> {
     let Some(path) = std::env::var_os("GITHUB_STEP_SUMMARY") else { return Ok(()) };
     let Ok(markdown) = fs::read_to_string(dir.join("summary.md")) else { return Ok(()) };
 

@@ -9,8 +9,8 @@ use netsplit_campaign::execution::record::{RunOutcome, RunRecord};
 use netsplit_campaign::specification::spec::Spec;
 use netsplit_core::text::format_count;
 
-use super::super::print_info;
 use crate::cli::auto_shrink::now;
+use crate::cli::print_info;
 use crate::cli::progress_bar::style;
 
 /// The interval between status lines when the output is not a terminal.
@@ -34,11 +34,12 @@ impl Progress {
     /// Creates the progress display for a campaign that has already completed `completed_runs` runs.
     pub(super) fn new(spec: &Spec, completed_runs: u64) -> Progress {
         // If the number of runs is unbounded, the bar measures elapsed time instead.
-        let bar_length = spec.shard_scenario_runs().or(spec.budget_seconds).unwrap_or(0);
+        let total_runs = spec.shard_scenario_runs();
+        let bar_length = total_runs.or(spec.budget_seconds).unwrap_or(0);
         let bar = ProgressBar::new(bar_length).with_style(style("{bar:30} {msg}"));
         Progress {
             bar,
-            total_runs: spec.shard_scenario_runs(),
+            total_runs,
             time_budget: spec.budget_seconds.map(Duration::from_secs),
             started_at: now(),
             last_status_at: now(),

@@ -6,9 +6,9 @@ use netsplit_campaign::specification::options::CampaignOptions;
 use netsplit_core::registry::Registry;
 use netsplit_core::untrusted;
 
-use crate::cli::CliError;
 use crate::cli::arguments::split_systems;
 use crate::cli::config::config_path;
+use crate::cli::{CliError, Result};
 
 const MAX_CONFIG_BYTES: u64 = 1 << 20;
 
@@ -17,7 +17,7 @@ pub(super) fn apply(
     arguments: &[PathBuf],
     options: &mut CampaignOptions,
     registry: &Registry,
-) -> Result<Option<PathBuf>, CliError> {
+) -> Result<Option<PathBuf>> {
     let mut campaign_file = None;
     for argument in arguments {
         let Some(path) = file_path(argument, registry) else {

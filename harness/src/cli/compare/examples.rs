@@ -15,7 +15,7 @@ use serde_json::json;
 
 use super::jobs_error;
 use super::progress::with_progress;
-use crate::cli::{CliError, interrupt, output, write_error, write_file};
+use crate::cli::{Result, interrupt, output, write_error, write_file};
 
 /// An anomaly and its shrunk run.
 pub(super) struct ShrunkAnomaly<'a> {
@@ -25,7 +25,7 @@ pub(super) struct ShrunkAnomaly<'a> {
 }
 
 /// Shrinks one occurrence of each anomaly of each system.
-pub(super) fn shrink_all(profiles: &[Profile], jobs: usize) -> Result<Vec<ShrunkAnomaly<'_>>, CliError> {
+pub(super) fn shrink_all(profiles: &[Profile], jobs: usize) -> Result<Vec<ShrunkAnomaly<'_>>> {
     let anomalies: Vec<(&Profile, Occurrence<'_>)> = profiles
         .iter()
         .flat_map(|profile| profile.anomalies().into_iter().map(move |first| (profile, first)))
@@ -54,10 +54,7 @@ pub(super) fn may_write(path: &Path, labels: &[&str]) -> bool {
 }
 
 /// Writes the files of each anomaly. With `--format json`, this also prints each anomaly.
-pub(super) fn write_all(
-    shrunk_anomalies: &[ShrunkAnomaly<'_>],
-    out_dir: &Path,
-) -> Result<Vec<ListedAnomaly>, CliError> {
+pub(super) fn write_all(shrunk_anomalies: &[ShrunkAnomaly<'_>], out_dir: &Path) -> Result<Vec<ListedAnomaly>> {
     let mut base_names: Vec<String> = Vec::new();
     let mut listed_anomalies = Vec::new();
     for ShrunkAnomaly { profile, occurrence, example } in shrunk_anomalies {
@@ -92,10 +89,12 @@ pub(super) fn write_all(
 }
 
 /// Writes the run of an example to `dir`, and returns the command that shows the anomaly.
-fn write_example(Example { trial, .. }: &Example, dir: &Path) -> Result<String, CliError> {
+fn write_example(Example { trial, .. }: &Example, dir: &Path) -> Result<String> {
     trial.case.plan.cluster.iter().for_each(ProgramCluster::allow_persistently);
-    let files = trial.files(dir, None, None);
-    files.and_then(|files| capsule::write_run_dir(dir, &files)).map_err(|error| write_error(dir, &error))?;
+    trial
+        .files(dir, None, None)
+        .and_then(|files| capsule::write_run_dir(dir, &files))
+        .map_err(|error| write_error(dir, &error))?;
 
     // Released scripts pass this copy to `netsplit check`.
     if trial.case.model().is_some() {
@@ -104,6 +103,6 @@ fn write_example(Example { trial, .. }: &Example, dir: &Path) -> Result<String, 
         write_file(&dir.with_extension("jsonl"), &String::from_utf8_lossy(&history))?;
     }
 
-    let launcher = Launcher::for_system(trial.case.system.name);
-    Ok(launcher.command(&format!("explain {}", shell_quote(&dir.to_string_lossy()))))
+    Ok(Launcher::for_system(trial.case.system.name)
+        .command(&format!("explain {}", shell_quote(&dir.to_string_lossy()))))
 }

@@ -14,9 +14,9 @@ use netsplit_runtime::system::Offer;
 use netsplit_runtime::system::parameters::{NODES, Value};
 
 use super::Arguments;
-use crate::cli::config::resolve_registry;
+use crate::cli::config::{find_server, resolve_registry};
 use crate::cli::programs::with_observed_timeouts;
-use crate::cli::{CliError, ignored_flags};
+use crate::cli::{CliError, Result, ignored_flags};
 
 const DEFAULT_SYSTEMS: [&str; 5] = ["ping-pong", "redis", "quorum", "raft", "crdt"];
 
@@ -38,7 +38,7 @@ impl Column {
         self.system.registry.cluster().is_some_and(|cluster| !cluster.has_command_nodes())
     }
 
-    pub(super) fn plan(&self, first_seed: u64, settings: &Settings) -> Result<Experiment, CliError> {
+    pub(super) fn plan(&self, first_seed: u64, settings: &Settings) -> Result<Experiment> {
         let common_nodes = settings.nodes.filter(|_| !self.has_fixed_nodes());
         let settings = Settings { nodes: self.nodes.or(common_nodes), ..settings.clone() };
         Experiment::plan(first_seed, self.system.clone(), &settings)
@@ -57,7 +57,7 @@ struct Source<'a> {
 
 /// Looks up the systems. If none is specified, returns the user's own shorteners and the default systems, or all systems
 /// of a registry that lacks the defaults.
-pub(super) fn resolve(arguments: &Arguments, study: &Study, registry: &Registry) -> Result<Vec<Column>, CliError> {
+pub(super) fn resolve(arguments: &Arguments, study: &Study, registry: &Registry) -> Result<Vec<Column>> {
     let plain = |name: &str| Source { name: name.to_owned(), label: None, dir: Path::new(""), location: String::new() };
     let defaults = if arguments.study.is_some() { &DEFAULT_STUDY_SYSTEMS[..] } else { &DEFAULT_SYSTEMS };
     let given = arguments.systems.lists();
@@ -135,7 +135,7 @@ pub(super) fn warn_about_ignored_flags(columns: &[Column], study: &Study, settin
 
 /// Splits lists such as `raft,crdt`, and expands lists of values such as `quorum:w=1,2`. A stray parameter stays with the name
 /// before it, so that the error shows both.
-fn split_lists<'a>(lists: Vec<Source<'a>>, registry: &Registry) -> Result<Vec<Source<'a>>, CliError> {
+fn split_lists<'a>(lists: Vec<Source<'a>>, registry: &Registry) -> Result<Vec<Source<'a>>> {
     let mut sources = Vec::new();
     for Source { name: list, label, dir, location } in lists {
         let mut names: Vec<String> = Vec::new();
@@ -169,15 +169,13 @@ fn is_value(text: &str, previous: &str, registry: &Registry) -> bool {
     let parameter = assignment.rsplit(':').next().unwrap_or_default();
 
     let fits = registry.system(&format!("{}:{parameter}={word}", SystemName::parse(previous).base)).is_ok();
-    let is_system =
-        registry.system(word).is_ok() || registry.builtin_servers().iter().any(|server| server.name == word);
+    let is_system = registry.system(word).is_ok() || find_server(word, registry).is_some();
     !word.contains('=') && (fits || !is_system)
 }
 
 /// Splits off the parameters. A path without an equals sign has none, although it can have a colon.
 fn split_parameters(name: &str) -> (&str, Option<&str>) {
-    let before_value = name.split_once('=').map(|(before_value, _)| before_value);
-    match before_value.and_then(|before_value| before_value.rfind(':')) {
+    match name.split_once('=').and_then(|(before_value, _)| before_value.rfind(':')) {
         Some(colon) => (&name[..colon], Some(&name[colon + 1..])),
         None => (name, None),
     }
@@ -188,7 +186,7 @@ fn is_config_path(name: &str) -> bool {
     split_parameters(name).0.contains(['.', '/', '\\'])
 }
 
-fn resolve_one(Source { name, dir, location, .. }: &Source<'_>, registry: &Registry) -> Result<Column, CliError> {
+fn resolve_one(Source { name, dir, location, .. }: &Source<'_>, registry: &Registry) -> Result<Column> {
     let location = location.clone();
     let (program, parameters) = split_parameters(name);
     let config_path = is_config_path(name).then(|| dir.join(program));
@@ -196,8 +194,7 @@ fn resolve_one(Source { name, dir, location, .. }: &Source<'_>, registry: &Regis
         let path = shell_quote(&path.to_string_lossy());
         return Err(CliError::usage(format!("{path} is a study, not a config; run `netsplit compare --study {path}`")));
     }
-    let builtin_server =
-        registry.builtin_servers().iter().find(|server| server.name == SystemName::parse(program).base);
+    let builtin_server = find_server(SystemName::parse(program).base, registry);
     if config_path.is_none() && builtin_server.is_none() {
         let system = registry.system(name)?;
         let system = ComparedSystem { label: system.name.to_owned(), system, registry: registry.clone() };

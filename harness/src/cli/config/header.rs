@@ -8,6 +8,7 @@ use netsplit_report::formatting::format_list;
 use sha2::{Digest, Sha256};
 
 use super::PlanSource;
+use super::ignored::PLAN_FLAGS;
 use crate::cli::run::{format_scenario, format_size};
 
 impl PlanSource {
@@ -18,13 +19,15 @@ impl PlanSource {
         let is_varied = |flag: &str| !is_single && choices.iter().any(|(name, _)| *name == flag);
 
         let size = if is_varied("--nodes") { String::new() } else { format_size(first_case) };
+        let workload = &first_case.plan.workload;
+        let faults = first_case.nemesis.replace(',', "+");
         let scenario = match (is_varied("--nodes"), is_varied("--workload"), is_varied("--nemesis")) {
             (true, true, _) => "size, workload and faults vary by seed".to_owned(),
-            (true, ..) => format!("{} · size and faults vary by seed", first_case.plan.workload),
+            (true, ..) => format!("{workload} · size and faults vary by seed"),
             (_, true, true) => "workload and faults vary by seed".to_owned(),
-            (_, true, _) => format!("workload varies by seed · {}", first_case.nemesis.replace(',', "+")),
-            (.., true) => format!("{} · faults vary by seed", first_case.plan.workload),
-            _ if is_single => format!("{} · {}", first_case.plan.workload, first_case.nemesis.replace(',', "+")),
+            (_, true, _) => format!("workload varies by seed · {faults}"),
+            (.., true) => format!("{workload} · faults vary by seed"),
+            _ if is_single => format!("{workload} · {faults}"),
             _ => format_scenario(first_case),
         };
         let mut parts = vec![format!("{}{size}", first_case.system.name), scenario];
@@ -39,14 +42,8 @@ impl PlanSource {
         if is_single || first_case.cluster.is_none() {
             let mut config =
                 Config { nodes: Config::default_nodes(&self.registry), ..self.config_for_seed(seeds.start) };
-            if is_varied("--duration") {
-                config.time_limit = Config::default().time_limit;
-            }
-            if is_varied("--clients") {
-                config.clients = Config::default().clients;
-            }
-            if is_varied("--rate") {
-                config.rate = Config::default().rate;
+            for flag in PLAN_FLAGS.iter().filter(|flag| is_varied(flag.name)) {
+                (flag.reset)(&mut config);
             }
             parts.extend(config.non_default_flags(&self.registry).strip_prefix(' ').map(str::to_owned));
         }

@@ -14,15 +14,15 @@ use crate::cli::{ignored_flags, output};
 const MAX_COMPARED_SEEDS: usize = 64;
 
 /// A flag that sets a field of [`Config`].
-struct PlanFlag {
-    name: &'static str,
+pub(super) struct PlanFlag {
+    pub(super) name: &'static str,
     /// Gives the field its default value.
-    reset: fn(&mut Config),
+    pub(super) reset: fn(&mut Config),
     /// The end of the warning.
     context: &'static str,
 }
 
-const PLAN_FLAGS: [PlanFlag; 6] = [
+pub(super) const PLAN_FLAGS: [PlanFlag; 6] = [
     PlanFlag {
         name: "--clients",
         reset: |config| config.clients = Config::default().clients,

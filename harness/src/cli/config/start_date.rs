@@ -4,7 +4,7 @@ use netsplit_core::date;
 use netsplit_core::registry::Registry;
 
 use super::needs_programs;
-use crate::cli::CliError;
+use crate::cli::{CliError, Result};
 
 const BUILT_IN_DATE: &str = "2027-01-02";
 
@@ -18,7 +18,7 @@ pub(in crate::cli) struct DateArgument {
 
 impl DateArgument {
     /// Replaces the date in the registry's config.
-    pub(in crate::cli) fn apply(&self, registry: Registry) -> Result<Registry, CliError> {
+    pub(in crate::cli) fn apply(&self, registry: Registry) -> Result<Registry> {
         if self.date.is_none() {
             return Ok(registry);
         }
@@ -30,15 +30,15 @@ impl DateArgument {
 }
 
 /// Returns the date for a config that has none. Its programs may have certificates that are valid only now.
-pub(in crate::cli) fn for_config() -> Result<String, CliError> {
+pub(in crate::cli) fn for_config() -> Result<String> {
     Ok(from_environment()?.unwrap_or_else(date::today))
 }
 
-pub(super) fn for_built_in_server() -> Result<String, CliError> {
+pub(super) fn for_built_in_server() -> Result<String> {
     Ok(from_environment()?.unwrap_or_else(|| BUILT_IN_DATE.to_owned()))
 }
 
-fn from_environment() -> Result<Option<String>, CliError> {
+fn from_environment() -> Result<Option<String>> {
     let value = std::env::var_os("NETSPLIT_DATE").filter(|value| !value.is_empty());
     let date = value.map(|value| parse(&value.to_string_lossy())).transpose();
     date.map_err(|problem| CliError::usage(format!("NETSPLIT_DATE: {problem}")))

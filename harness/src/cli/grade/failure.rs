@@ -55,8 +55,9 @@ pub(super) fn print(result: &StageResult, trial: Option<&Trial>, config: &Path, 
     print_clipped("Reread", &format!("README.md, {passage}"), 1);
 
     if let Some((run_dir, trial)) = result.run_dir.as_ref().zip(trial) {
-        explain::emit_report(&stage_dir.join(run_dir), trial);
-        print_important(&format!("Report    {}", stage_dir.join(run_dir).join("report.html").display()));
+        let dir = stage_dir.join(run_dir);
+        explain::emit_report(&dir, trial);
+        print_important(&format!("Report    {}", dir.join("report.html").display()));
     }
 }
 

@@ -18,8 +18,10 @@ use serde_json::json;
 
 use super::arguments::{JobsArgument, SeedArguments, with_default};
 use super::config::resolve_registry;
-use super::{CliError, cpu_count, explain, interrupt, output, prepare_output_dir, print_info, write_error, write_file};
-use crate::cli::programs::is_engine_unavailable;
+use super::programs::{is_engine_unavailable, require_server_installed};
+use super::{
+    CliError, Result, cpu_count, explain, interrupt, output, prepare_output_dir, print_info, write_error, write_file,
+};
 
 /// The number of runs for shrinking the failure whose report is printed.
 const SHRINK_CANDIDATES: usize = 12;
@@ -58,7 +60,7 @@ pub(super) struct Arguments {
     out: PathBuf,
 }
 
-pub(super) fn grade(arguments: &Arguments, registry: &Registry) -> Result<u8, CliError> {
+pub(super) fn grade(arguments: &Arguments, registry: &Registry) -> Result<u8> {
     arguments.seeds.validate(MAX_SEEDS)?;
     let path = &arguments.config;
     let student_registry = resolve_registry(Some(path), None, registry)?;
@@ -132,7 +134,7 @@ fn announce_real_time(stages: &[&Stage]) {
     output::print_important(&format!("Unchecked: {}", unchecked.join(", ")));
 }
 
-fn select_stages(exercise: Exercise, requested: &[String]) -> Result<Vec<&'static Stage>, CliError> {
+fn select_stages(exercise: Exercise, requested: &[String]) -> Result<Vec<&'static Stage>> {
     let names: Vec<&str> = exercise.stages().iter().map(|stage| stage.name).collect();
     if let Some(unknown) = requested.iter().find(|name| !names.contains(&name.as_str())) {
         return Err(CliError::usage(unknown_name_message(("stage", "stages"), unknown, &names)));
@@ -148,13 +150,13 @@ fn run_stage(
     config: &Path,
     is_explained: bool,
     registry: &Registry,
-) -> Result<(StageResult, Option<Trial>), CliError> {
+) -> Result<(StageResult, Option<Trial>)> {
     if let Some(program) = stage.needed_program.filter(|program| find_installed_program(program).is_none()) {
         return Ok((StageResult::not_run(stage, format!("`{program}` is not installed")), None));
     }
 
     let registry = resolve_registry(Some(config), None, registry)?;
-    super::programs::require_server_installed(&registry)?;
+    require_server_installed(&registry)?;
     // The runs happen in worker processes.
     registry.cluster().inspect(|cluster| cluster.allow_persistently());
 

@@ -7,13 +7,14 @@ use std::path::Path;
 
 use netsplit_campaign::specification::cell::Cell;
 use netsplit_core::capsule;
-use netsplit_core::judge::signature::Signature;
+use netsplit_core::judge::Signature;
 use netsplit_core::pipeline::Frequency;
 use netsplit_core::registry::Registry;
 use netsplit_core::shrink::with_experiments;
 use netsplit_core::text::format_count;
-use netsplit_learn::lessons;
+use netsplit_learn::lessons::{self, LESSONS_DIR};
 use netsplit_learn::matrix::aggregate::Aggregate;
+use netsplit_learn::matrix::counterexamples::GALLERY_DIR;
 use netsplit_learn::matrix::row::MatrixRow;
 use netsplit_learn::matrix::{Scope, counterexamples, messages, stored};
 use netsplit_report::table::{Row, Table};
@@ -21,10 +22,10 @@ use netsplit_report::table::{Row, Table};
 use super::settings::SavedScope;
 use super::{Arguments, GALLERY_CSV_FILE, GALLERY_README_FILE};
 use crate::browse::index;
-use crate::cli::output::print_important;
+use crate::cli::output::{print_differences, print_important};
 use crate::cli::progress_bar::with_bar;
 use crate::cli::replay::rerun;
-use crate::cli::{CliError, print_info, write_error, write_file};
+use crate::cli::{CliError, Result, print_info, write_error, write_file};
 
 /// The saved comparison files.
 struct SavedResults {
@@ -35,7 +36,7 @@ struct SavedResults {
 }
 
 /// Verifies the saved results, measuring `sample_size` rows again. Returns exit code 1 if anything differs.
-pub(super) fn check(arguments: &Arguments, registry: &Registry, sample_size: usize) -> Result<u8, CliError> {
+pub(super) fn check(arguments: &Arguments, registry: &Registry, sample_size: usize) -> Result<u8> {
     let out_dir = arguments.out_dir();
     let saved_scope = SavedScope::read(out_dir)?;
     let arguments = &saved_scope.apply_to(arguments)?;
@@ -54,19 +55,14 @@ pub(super) fn check(arguments: &Arguments, registry: &Registry, sample_size: usi
     differences.extend(saved_results.diff_gallery(scope, out_dir)?);
     differences.extend(diff_lessons(out_dir, registry)?);
     differences.extend(saved_results.diff_pages(arguments, scope)?);
-    crate::cli::output::emit_json("differences", &serde_json::json!({ "differences": differences }));
-    for difference in &differences {
-        print_important(difference);
-    }
+    print_differences(&differences);
     if differences.is_empty() {
-        let (row_count, counterexample_count_text) = (
-            saved_results.matrix_table.rows.len(),
-            format_count(saved_results.gallery_table.rows.len(), "counterexample"),
-        );
+        let row_count = saved_results.matrix_table.rows.len();
         let sampled_count = sample_indexes(row_count, sample_size).len();
         print_info(&format!(
-            "{}: up to date (checked {sampled_count} of {row_count} rows and {counterexample_count_text})",
-            out_dir.display()
+            "{}: up to date (checked {sampled_count} of {row_count} rows and {})",
+            out_dir.display(),
+            format_count(saved_results.gallery_table.rows.len(), "counterexample")
         ));
         return Ok(0);
     }
@@ -79,7 +75,7 @@ pub(super) fn check(arguments: &Arguments, registry: &Registry, sample_size: usi
 }
 
 /// Measures the rows of the systems and the faults in `--only` again, and regenerates the pages.
-pub(super) fn measure_again(arguments: &Arguments, registry: &Registry) -> Result<u8, CliError> {
+pub(super) fn measure_again(arguments: &Arguments, registry: &Registry) -> Result<u8> {
     let out_dir = arguments.out_dir();
     let saved_scope = SavedScope::read(out_dir)?;
     let saved_arguments = saved_scope.apply_to(arguments)?;
@@ -112,19 +108,19 @@ pub(super) fn measure_again(arguments: &Arguments, registry: &Registry) -> Resul
 
 /// Replays every saved counterexample and regenerates its files and the result pages, without searching for new
 /// counterexamples.
-pub(super) fn regenerate(arguments: &Arguments, registry: &Registry) -> Result<u8, CliError> {
+pub(super) fn regenerate(arguments: &Arguments, registry: &Registry) -> Result<u8> {
     let out_dir = arguments.out_dir();
     let gallery_table = read_table(out_dir, GALLERY_CSV_FILE)?;
     let scope = render_pages(arguments, registry)?;
     let first_seed = SavedScope::read(out_dir)?.apply_to(arguments)?.seeds().start;
     for row in gallery_table.rows() {
         let name = row.text("exhibit");
-        let dir = out_dir.join(counterexamples::GALLERY_DIR).join(name);
+        let dir = out_dir.join(GALLERY_DIR).join(name);
         let files = regenerate_counterexample(row, &scope, first_seed, &dir)?;
         capsule::write_run_dir(&dir, &files).map_err(|error| write_error(&dir, &error))?;
     }
     write_file(&out_dir.join(GALLERY_README_FILE), &counterexamples::render_markdown(&gallery_table, &scope.registry))?;
-    if out_dir.join(lessons::LESSONS_DIR).is_dir() {
+    if out_dir.join(LESSONS_DIR).is_dir() {
         super::write_lessons(out_dir, registry)?;
     }
     super::write_index(out_dir)?;
@@ -137,7 +133,7 @@ pub(super) fn regenerate(arguments: &Arguments, registry: &Registry) -> Result<u
 }
 
 /// Renders the pages from the saved tables, and returns the scope that produced those tables.
-pub(super) fn render_pages(arguments: &Arguments, registry: &Registry) -> Result<Scope, CliError> {
+pub(super) fn render_pages(arguments: &Arguments, registry: &Registry) -> Result<Scope> {
     let out_dir = arguments.out_dir();
     let saved_scope = SavedScope::read(out_dir)?;
     let arguments = &Arguments { out: Some(out_dir.to_owned()), ..saved_scope.apply_to(arguments)? };
@@ -157,7 +153,7 @@ fn regenerate_counterexample(
     scope: &Scope,
     first_seed: u64,
     dir: &Path,
-) -> Result<Vec<(&'static str, Vec<u8>)>, CliError> {
+) -> Result<Vec<(&'static str, Vec<u8>)>> {
     let (_, trial) = rerun(&dir.join("capsule.json"), &scope.registry)?;
     let [system, checker, anomaly] = ["system", "checker", "anomaly"].map(|column| row.text(column).to_owned());
     let trial = with_experiments(trial, &Signature { system, checker, anomaly }).map_err(CliError::internal)?;
@@ -171,7 +167,7 @@ fn regenerate_counterexample(
 }
 
 /// Measures the message counts of the smallest cluster size again, and returns the differences from the saved table.
-fn diff_message_counts(scope: &Scope, out_dir: &Path, jobs: usize) -> Result<Vec<String>, CliError> {
+fn diff_message_counts(scope: &Scope, out_dir: &Path, jobs: usize) -> Result<Vec<String>> {
     let saved_counts = read_optional_table(out_dir, messages::CSV_FILE)?;
     if saved_counts.rows.is_empty() {
         return Ok(Vec::new());
@@ -185,35 +181,37 @@ fn diff_message_counts(scope: &Scope, out_dir: &Path, jobs: usize) -> Result<Vec
 
 /// Regenerates the lessons and returns the differences from the saved files. A missing lessons directory is not
 /// reported here, because the index check detects it.
-fn diff_lessons(out_dir: &Path, registry: &Registry) -> Result<Vec<String>, CliError> {
-    let dir = out_dir.join(lessons::LESSONS_DIR);
+fn diff_lessons(out_dir: &Path, registry: &Registry) -> Result<Vec<String>> {
+    let dir = out_dir.join(LESSONS_DIR);
     if !dir.is_dir() {
         return Ok(Vec::new());
     }
     let files = lessons::generate_files(registry).map_err(CliError::internal)?;
-    let is_outdated = |(name, current_text): &&(String, String)| {
-        !std::fs::read(dir.join(name)).is_ok_and(|saved_bytes| saved_bytes == current_text.as_bytes())
-    };
-    let differences = files.iter().filter(is_outdated);
+    let differences = files.iter().filter(|(name, text)| is_outdated(&dir.join(name), text.as_bytes()));
     Ok(differences
-        .map(|(name, _)| format!("{}/{name}: out of date; run `netsplit matrix --lessons`", lessons::LESSONS_DIR))
+        .map(|(name, _)| format!("{LESSONS_DIR}/{name}: out of date; run `netsplit matrix --lessons`"))
         .collect())
 }
 
-pub(super) fn read_text(out_dir: &Path, name: &str) -> Result<String, CliError> {
+pub(super) fn read_text(out_dir: &Path, name: &str) -> Result<String> {
     let path = out_dir.join(name);
     let file_error =
         |error| CliError::usage(format!("{}: {error}; run `netsplit matrix` to generate it", path.display()));
     std::fs::read_to_string(&path).map_err(file_error)
 }
 
-pub(super) fn read_table(out_dir: &Path, name: &str) -> Result<Table, CliError> {
+pub(super) fn read_table(out_dir: &Path, name: &str) -> Result<Table> {
     Table::from_csv(&read_text(out_dir, name)?).map_err(|error| CliError::in_file(&out_dir.join(name), error))
 }
 
 /// Like [`read_table`], but returns an empty table if the file does not exist.
-pub(super) fn read_optional_table(out_dir: &Path, name: &str) -> Result<Table, CliError> {
+pub(super) fn read_optional_table(out_dir: &Path, name: &str) -> Result<Table> {
     if out_dir.join(name).is_file() { read_table(out_dir, name) } else { Ok(Table::default()) }
+}
+
+/// Returns whether the file is unreadable or differs from `current_bytes`.
+fn is_outdated(path: &Path, current_bytes: &[u8]) -> bool {
+    !std::fs::read(path).is_ok_and(|bytes| bytes == current_bytes)
 }
 
 /// Returns up to `sample_size` evenly spaced indexes in `0..total`.
@@ -250,7 +248,7 @@ impl SavedResults {
     }
 
     /// Measures a sample of the rows again and returns the differences.
-    fn diff_sampled_rows(&self, scope: &Scope, sample_size: usize, jobs: usize) -> Result<Vec<String>, CliError> {
+    fn diff_sampled_rows(&self, scope: &Scope, sample_size: usize, jobs: usize) -> Result<Vec<String>> {
         let indexes = sample_indexes(self.matrix_table.rows.len(), sample_size);
         let row_keys: Vec<(&str, &str)> =
             self.matrix_table.rows().map(|row| (row.text("system"), row.text("nemesis"))).collect();
@@ -276,25 +274,21 @@ impl SavedResults {
         differences
     }
 
-    fn diff_gallery(&self, scope: &Scope, out_dir: &Path) -> Result<Vec<String>, CliError> {
+    fn diff_gallery(&self, scope: &Scope, out_dir: &Path) -> Result<Vec<String>> {
         let mut differences = Vec::new();
         for row in self.gallery_table.rows() {
             let name = row.text("exhibit");
-            let dir = out_dir.join(counterexamples::GALLERY_DIR).join(name);
-            let is_outdated = |(file, bytes): &&(&str, Vec<u8>)| {
-                !std::fs::read(dir.join(file)).is_ok_and(|saved_bytes| saved_bytes == *bytes)
-            };
+            let dir = out_dir.join(GALLERY_DIR).join(name);
             let files = regenerate_counterexample(row, scope, self.first_seed, &dir)?;
-            differences.extend(
-                files.iter().filter(is_outdated).map(|(file, _)| format!("gallery/{name}/{file}: out of date")),
-            );
+            let outdated_files = files.iter().filter(|(file, bytes)| is_outdated(&dir.join(file), bytes));
+            differences.extend(outdated_files.map(|(file, _)| format!("gallery/{name}/{file}: out of date")));
         }
         Ok(differences)
     }
 
     /// Checks that the summary pages match the saved tables, and that every linked counterexample exists. Returns the
     /// differences.
-    fn diff_pages(&self, arguments: &Arguments, scope: &Scope) -> Result<Vec<String>, CliError> {
+    fn diff_pages(&self, arguments: &Arguments, scope: &Scope) -> Result<Vec<String>> {
         let out_dir = arguments.out_dir();
         let mut differences = Vec::new();
         let linked_examples: BTreeSet<&str> = self.matrix_table.rows().map(|row| row.text("counterexample")).collect();
@@ -316,7 +310,7 @@ impl SavedResults {
             differences.push(format!("{GALLERY_README_FILE}: does not match {GALLERY_CSV_FILE}"));
         }
         if read_text(out_dir, index::FILE)?
-            != index::render_html(out_dir, &[counterexamples::GALLERY_DIR]).map_err(CliError::internal)?
+            != index::render_html(out_dir, &[GALLERY_DIR]).map_err(CliError::internal)?
         {
             differences.push(format!("{}: does not match the gallery", index::FILE));
         }

@@ -11,7 +11,7 @@ use netsplit_report::table::Table;
 use super::settings::{self, ScopeFlags};
 use super::{Arguments, GALLERY_CSV_FILE, GALLERY_README_FILE};
 use crate::cli::progress_bar::with_bar;
-use crate::cli::{CliError, prepare_output_dir, saved_results, write_error, write_file};
+use crate::cli::{Result, prepare_output_dir, saved_results, write_error, write_file};
 
 /// The maximum number of shrink candidates to try for each counterexample, in a full comparison and with `--quick`.
 const MAX_SHRINK_CANDIDATES: (usize, usize) = (2000, 16);
@@ -26,7 +26,7 @@ struct Measurements {
     message_counts: Table,
 }
 
-pub(super) fn measure_and_write(arguments: &Arguments, scope: &Scope, registry: &Registry) -> Result<u8, CliError> {
+pub(super) fn measure_and_write(arguments: &Arguments, scope: &Scope, registry: &Registry) -> Result<u8> {
     let out_dir = arguments.out_dir();
     prepare_output_dir(out_dir, &arguments.output_names())?;
 
@@ -52,7 +52,7 @@ pub(super) fn measure_and_write(arguments: &Arguments, scope: &Scope, registry: 
     Ok(0)
 }
 
-fn measure(arguments: &Arguments, scope: &Scope) -> Result<Measurements, CliError> {
+fn measure(arguments: &Arguments, scope: &Scope) -> Result<Measurements> {
     let first_seed = arguments.seeds().start;
     let max_candidates = if arguments.quick { MAX_SHRINK_CANDIDATES.1 } else { MAX_SHRINK_CANDIDATES.0 };
     let gallery_dir = arguments.out_dir().join(GALLERY_DIR);
@@ -81,7 +81,7 @@ fn write_gallery(
     arguments: &Arguments,
     examples: Vec<(Counterexample, ShrunkExample)>,
     registry: &Registry,
-) -> Result<(), CliError> {
+) -> Result<()> {
     let out_dir = arguments.out_dir();
     let claim = Claim::new(out_dir, &[GALLERY_DIR]).map_err(|error| write_error(out_dir, &error))?;
     if !arguments.has_explicit_scope() {

@@ -10,9 +10,11 @@ use netsplit_learn::servers::{self, Budget, ServerResult};
 use netsplit_report::table::Table;
 
 use super::{Arguments, check};
-use crate::cli::planted_bugs::emit_json_rows;
+use crate::cli::output::emit_json_rows;
 use crate::cli::programs::require_engine;
-use crate::cli::{CliError, interrupt, prepare_output_dir, prepare_runs_dir, print_info, write_error, write_file};
+use crate::cli::{
+    CliError, Result, interrupt, prepare_output_dir, prepare_runs_dir, print_info, write_error, write_file,
+};
 
 /// The default maximum number of seeds for each server configuration.
 const DEFAULT_MAX_SEEDS: u64 = 50;
@@ -21,7 +23,7 @@ const DEFAULT_MAX_SEEDS: u64 = 50;
 const RUNS_DIR: &str = "runs";
 
 /// Tests the servers one at a time, and saves each server's row as soon as that server finishes.
-pub(super) fn measure(arguments: &Arguments, registry: &Registry) -> Result<u8, CliError> {
+pub(super) fn measure(arguments: &Arguments, registry: &Registry) -> Result<u8> {
     let (out_dir, selected_servers) = (arguments.out_dir(), select_servers(&arguments.only)?);
     let seeds = arguments.seeds.for_measurements().unwrap_or(0..DEFAULT_MAX_SEEDS);
     if seeds.start > 0 {
@@ -65,7 +67,7 @@ pub(super) fn measure(arguments: &Arguments, registry: &Registry) -> Result<u8, 
 }
 
 /// Writes the failing runs and the shrunk run to the `runs` directory under `out_dir`.
-fn write_runs(result: &ServerResult, out_dir: &Path) -> Result<(), CliError> {
+fn write_runs(result: &ServerResult, out_dir: &Path) -> Result<()> {
     let safer_config_failures = result.holds.iter().flat_map(|(_, runs)| &runs.first);
     let full_runs = result.runs.first.iter().chain(safer_config_failures).map(|(trial, _)| (trial, ""));
     for (trial, suffix) in full_runs.chain(result.smallest.iter().map(|shrunk| (&shrunk.trial, "-shrunk"))) {
@@ -77,7 +79,7 @@ fn write_runs(result: &ServerResult, out_dir: &Path) -> Result<(), CliError> {
 }
 
 /// Returns the servers with the given names, or all servers with a published finding if `names` is empty.
-fn select_servers(names: &[String]) -> Result<Vec<&'static BuiltInServer>, CliError> {
+fn select_servers(names: &[String]) -> Result<Vec<&'static BuiltInServer>> {
     let known_names: Vec<&str> = servers::servers_with_findings().map(|server| server.name).collect();
     if let Some(unknown_name) = names.iter().find(|name| !known_names.contains(&name.as_str())) {
         let unknown_name = unknown_name.escape_debug();

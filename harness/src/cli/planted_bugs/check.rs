@@ -10,11 +10,12 @@ use netsplit_learn::planted_bugs::describe;
 use netsplit_report::table::Table;
 
 use super::{Arguments, CSV_FILE};
+use crate::cli::output::print_differences;
 use crate::cli::progress_bar::with_bar;
-use crate::cli::{CliError, print_important, print_info};
+use crate::cli::{CliError, Result, print_important, print_info};
 
 /// Returns exit code 1 if any row is out of date.
-pub(super) fn check(arguments: &Arguments, bugs: &[Bug], registry: &Registry) -> Result<u8, CliError> {
+pub(super) fn check(arguments: &Arguments, bugs: &[Bug], registry: &Registry) -> Result<u8> {
     let path = arguments.out_dir().join(CSV_FILE);
     let table = read_table(&path)?;
 
@@ -27,10 +28,7 @@ pub(super) fn check(arguments: &Arguments, bugs: &[Bug], registry: &Registry) ->
             Some(format!("{system} ({workload}, {nemesis}): {}", difference?))
         })
         .collect();
-    crate::cli::output::emit_json("differences", &serde_json::json!({ "differences": differences }));
-    for message in &differences {
-        print_important(message);
-    }
+    print_differences(&differences);
     let (row_count, path) = (bugs.len(), path.display());
     match differences.len() {
         0 => print_info(&format!("{path}: up to date")),
@@ -41,7 +39,7 @@ pub(super) fn check(arguments: &Arguments, bugs: &[Bug], registry: &Registry) ->
     Ok(u8::from(!differences.is_empty()))
 }
 
-fn read_table(path: &Path) -> Result<Table, CliError> {
+fn read_table(path: &Path) -> Result<Table> {
     let file_error = |reason: &dyn std::fmt::Display| {
         CliError::usage(format!("{}: {reason}; run `netsplit planted-bugs` to create the table", path.display()))
     };

@@ -15,7 +15,7 @@ use netsplit_programs::application::images;
 
 use crate::cli::config::start_date;
 use crate::cli::output::print_verbatim;
-use crate::cli::{CliError, doctor, print_info};
+use crate::cli::{CliError, Result, doctor, print_info};
 
 const CONFIG_FILE_NAME: &str = "netsplit.toml";
 
@@ -39,7 +39,7 @@ pub(in crate::cli) struct Arguments {
     netsplit: Option<String>,
 }
 
-pub(in crate::cli) fn init(arguments: &Arguments) -> Result<u8, CliError> {
+pub(in crate::cli) fn init(arguments: &Arguments) -> Result<u8> {
     let compose_file = arguments.compose.as_deref();
     let Some(service) = arguments.ci else { return create_config(compose_file) };
     let pipeline = pipeline::Pipeline::new(service, arguments.netsplit.as_deref())?;
@@ -52,7 +52,7 @@ pub(in crate::cli) fn init(arguments: &Arguments) -> Result<u8, CliError> {
 }
 
 /// Writes a config next to `compose_file`, or in the current directory if no file is given.
-pub(in crate::cli) fn create_config(compose_file: Option<&Path>) -> Result<u8, CliError> {
+pub(in crate::cli) fn create_config(compose_file: Option<&Path>) -> Result<u8> {
     if let Some(file) = compose_file.filter(|file| !file.is_file()) {
         return Err(CliError::usage(format!("{} is not a file; give the path of a Compose file", file.display())));
     }
@@ -84,7 +84,7 @@ pub(in crate::cli) fn create_config(compose_file: Option<&Path>) -> Result<u8, C
 }
 
 /// Returns the value of `compose` for the current directory, or `None` if the directory has no Compose file.
-fn find_compose_file() -> Result<Option<String>, CliError> {
+fn find_compose_file() -> Result<Option<String>> {
     let directory = std::env::current_dir().map_err(CliError::internal)?;
     let files = compose::discover_files(&directory).map_err(CliError::usage)?;
     if let Some(first_file) = files.first() {
@@ -108,7 +108,7 @@ fn find_compose_file() -> Result<Option<String>, CliError> {
     Ok(names.pop())
 }
 
-fn write_new_file(path: &Path, text: &str) -> Result<(), CliError> {
+fn write_new_file(path: &Path, text: &str) -> Result<()> {
     std::fs::File::create_new(path)
         .and_then(|mut file| file.write_all(text.as_bytes()))
         .map_err(|error| CliError::internal(format!("cannot write {}: {error}", path.display())))?;

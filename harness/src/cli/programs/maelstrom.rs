@@ -8,13 +8,12 @@ use netsplit_core::config::maelstrom::options::{LatencyDistribution, Topology, W
 use netsplit_core::config::template::Template;
 use netsplit_core::plan::{Config, to_millis};
 use netsplit_core::registry::Registry;
-use netsplit_host::simulate::processes::require_engine;
 use netsplit_programs::maelstrom::program;
 
 use crate::cli::arguments::{FailFastArgument, JobsArgument, OpenArgument, SeedArguments};
 use crate::cli::config::PlanSource;
 use crate::cli::run::Batch;
-use crate::cli::{CliError, ignored_flags};
+use crate::cli::{CliError, Result, ignored_flags};
 
 const EXAMPLES: &str = "\
 Examples:
@@ -104,27 +103,15 @@ struct TestArguments {
     #[command(flatten)]
     fail_fast: FailFastArgument,
     /// Inject the faults listed in this TOML file instead of random faults
-    #[arg(
-        help_heading = "Options that Maelstrom does not have",
-        long,
-        value_name = "FILE",
-        conflicts_with = "nemesis"
-    )]
+    #[arg(long, value_name = "FILE", conflicts_with = "nemesis")]
     schedule: Option<PathBuf>,
     #[command(flatten)]
     jobs: JobsArgument,
     /// Report failures without shrinking them
-    #[arg(help_heading = "Options that Maelstrom does not have", long)]
+    #[arg(long)]
     no_shrink: bool,
     /// Output directory. Each run gets its own subdirectory
-    #[arg(
-        help_heading = "Options that Maelstrom does not have",
-        short,
-        long,
-        alias = "output",
-        value_name = "DIR",
-        default_value = "results/runs"
-    )]
+    #[arg(short, long, alias = "output", value_name = "DIR", default_value = "results/runs")]
     out: PathBuf,
     #[command(flatten)]
     open: OpenArgument,
@@ -189,17 +176,18 @@ pub(in crate::cli) fn parse_availability(text: &str) -> Result<u32, String> {
 }
 
 fn parse_isolation_level(text: &str) -> Result<String, String> {
-    let (name, known_names) = (text.trim(), netsplit_checker::txn::Model::ALL.iter().map(|model| model.name()));
-    if known_names.clone().any(|known_name| known_name == name) {
+    let name = text.trim();
+    let known_names: Vec<_> = netsplit_checker::txn::Model::ALL.iter().map(|model| model.name()).collect();
+    if known_names.contains(&name) {
         return Ok(name.to_owned());
     }
-    Err(format!("expected one of {}", known_names.collect::<Vec<_>>().join(", ")))
+    Err(format!("expected one of {}", known_names.join(", ")))
 }
 
-pub(in crate::cli) fn maelstrom(arguments: &Arguments, registry: &Registry) -> Result<u8, CliError> {
+pub(in crate::cli) fn maelstrom(arguments: &Arguments, registry: &Registry) -> Result<u8> {
     let Command::Test(test_args) = &arguments.command;
     test_args.warn_about_ignored_flags();
-    require_engine().map_err(CliError::internal)?;
+    super::require_engine()?;
     let program = program::validate_executable(&test_args.bin).map_err(CliError::usage)?;
     let command = [vec![program.path], test_args.args.clone()].concat();
     let mut cluster = test_args.options().into_cluster(&command, test_args.node_count);

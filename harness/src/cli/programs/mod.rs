@@ -9,8 +9,6 @@ use netsplit_core::config::ProgramCluster;
 use netsplit_core::config::built_in::BuiltInServer;
 use netsplit_host::simulate::probes::{timeouts, topology};
 use netsplit_host::simulate::processes;
-pub(super) use netsplit_host::simulate::run_with_debugging;
-pub(super) use netsplit_processes::run_pinned_to_cpu;
 use netsplit_programs::application::images;
 
 pub(super) use self::init::{Arguments as InitArguments, create_config, init};
@@ -18,22 +16,25 @@ pub(super) use self::maelstrom::{Arguments as MaelstromArguments, maelstrom, par
 use netsplit_core::registry::Registry;
 use netsplit_core::simulate::ProgramError;
 
-use super::{CliError, print_info};
+use super::{CliError, Result, print_info};
 
 /// Fails if the platform does not support the engine.
-pub(super) fn require_engine() -> Result<(), CliError> {
+pub(super) fn require_engine() -> Result<()> {
     processes::require_engine().map_err(CliError::internal)
 }
 
 /// Like [`require_server_installed`], but prints nothing.
-pub(super) fn require_installed(cluster: &ProgramCluster) -> Result<(), CliError> {
+pub(super) fn require_installed(cluster: &ProgramCluster) -> Result<()> {
     let mut image_names = cluster.application.services.values().filter_map(|service| service.image.as_deref());
     image_names.try_for_each(images::require_installed).map_err(CliError::internal)?;
 
-    match cluster.built_in_server().and_then(BuiltInServer::install_hint) {
-        Some(hint) => Err(CliError::internal(hint)),
-        None => Ok(()),
-    }
+    require_built_in_server(cluster)
+}
+
+/// Returns an error with the installation hint if the cluster is a built-in server that is not installed.
+fn require_built_in_server(cluster: &ProgramCluster) -> Result<()> {
+    let hint = cluster.built_in_server().and_then(BuiltInServer::install_hint);
+    hint.map_or(Ok(()), |hint| Err(CliError::internal(hint)))
 }
 
 /// Fills in the cluster's timeouts and the startup time of its services by observing a run without faults. The timeouts
@@ -62,15 +63,15 @@ pub(super) fn with_measured_startup(registry: Registry) -> Registry {
 
 /// Fails with the install command if a built-in server or the server of an image is not installed. Prints the server
 /// that replaces each image.
-pub(super) fn require_server_installed(registry: &Registry) -> Result<(), CliError> {
-    let services = registry.cluster().into_iter().flat_map(|cluster| cluster.application.services.values());
+pub(super) fn require_server_installed(registry: &Registry) -> Result<()> {
+    let Some(cluster) = registry.cluster() else { return Ok(()) };
+    let services = cluster.application.services.values();
     for image in services.filter_map(|service| service.image.as_deref()).collect::<BTreeSet<_>>() {
         if let Some(server) = images::describe_installed(image).map_err(CliError::internal)? {
             print_info(&format!("{image} runs as {server}"));
         }
     }
-    let hint = registry.cluster().and_then(|cluster| cluster.built_in_server()?.install_hint());
-    hint.map_or(Ok(()), |hint| Err(CliError::internal(hint)))
+    require_built_in_server(cluster)
 }
 
 /// Returns whether this machine can never run the engine. Any other error must not weaken the checks.

@@ -10,7 +10,7 @@ use netsplit_core::plan::Plan;
 use netsplit_core::plan::case::Case;
 
 use crate::cli::config::{config_path, resolve_registry};
-use crate::cli::{CliError, output};
+use crate::cli::{CliError, Result, output};
 
 /// The flags that change the programs of a replay.
 #[derive(clap::Args)]
@@ -52,7 +52,7 @@ impl ChangeFlags {
     }
 
     /// Returns `case` with the requested changes.
-    pub(super) fn apply(&self, mut case: Case) -> Result<Case, CliError> {
+    pub(super) fn apply(&self, mut case: Case) -> Result<Case> {
         if self.is_used() && case.plan.cluster.is_none() {
             return Err(CliError::usage(format!(
                 "--env and --config apply only to real programs, but {} is a simulated system; change its code, \
@@ -61,9 +61,8 @@ impl ChangeFlags {
             )));
         }
         if let Some(file) = &self.config {
-            let registry = case.registry.clone();
             let file = file.to_str().and_then(config_path).unwrap_or_else(|| file.clone());
-            let current_registry = resolve_registry(Some(&file), None, &registry)?;
+            let current_registry = resolve_registry(Some(&file), None, &case.registry)?;
             let current = current_registry.cluster().expect("a config file registers its cluster");
             case = change_cluster(case, |recorded| take_programs(recorded, current, &file))?;
         }
@@ -77,10 +76,7 @@ impl ChangeFlags {
 
 /// Changes the config of a case. The result is approved only if the original was, because it still contains commands
 /// from the capsule.
-fn change_cluster(
-    case: Case,
-    change: impl FnOnce(&mut ProgramCluster) -> Result<(), CliError>,
-) -> Result<Case, CliError> {
+fn change_cluster(case: Case, change: impl FnOnce(&mut ProgramCluster) -> Result<()>) -> Result<Case> {
     let Some(mut cluster) = case.plan.cluster.clone() else { return Ok(case) };
     change(&mut cluster)?;
     // By default, a system is named after its program, which may have changed.
@@ -90,7 +86,7 @@ fn change_cluster(
     if is_approved(&case) {
         cluster.allow();
     }
-    case.with_plan(Plan { cluster: Some(cluster), ..case.plan.clone() }).map_err(CliError::usage)
+    Ok(case.with_plan(Plan { cluster: Some(cluster), ..case.plan.clone() })?)
 }
 
 fn is_approved(case: &Case) -> bool {
@@ -99,7 +95,7 @@ fn is_approved(case: &Case) -> bool {
 
 /// Replaces everything in `recorded` that defines the programs with the settings of `current`, which was read from
 /// `file`.
-fn take_programs(recorded: &mut ProgramCluster, current: &ProgramCluster, file: &Path) -> Result<(), CliError> {
+fn take_programs(recorded: &mut ProgramCluster, current: &ProgramCluster, file: &Path) -> Result<()> {
     if recorded.maelstrom.is_some() {
         return Err(CliError::usage("--config does not apply to a Maelstrom run, which has no config file"));
     }
@@ -176,7 +172,7 @@ fn has_same_test(a: &ProgramCluster, b: &ProgramCluster) -> bool {
         && (&x.always, &x.eventually, &x.sometimes) == (&y.always, &y.eventually, &y.sometimes)
 }
 
-fn set_variable(cluster: &mut ProgramCluster, nodes: &[String], variable: &Variable) -> Result<(), CliError> {
+fn set_variable(cluster: &mut ProgramCluster, nodes: &[String], variable: &Variable) -> Result<()> {
     let Variable { target, name, value } = variable;
     let targets = target.as_ref().map_or_else(|| nodes.to_vec(), |target| cluster.service_nodes(target, nodes));
     if let Some(target) = target.as_ref().filter(|_| targets.is_empty()) {

@@ -7,7 +7,7 @@ use netsplit_core::plan::case::Case;
 use netsplit_core::real_duration;
 use netsplit_diagnosis::debug_options::{DebugOptions, StopAction};
 
-use crate::cli::CliError;
+use crate::cli::{CliError, Result};
 
 /// The value of `--until`.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -21,15 +21,13 @@ pub(super) enum Until {
 }
 
 fn parse_until(text: &str) -> Result<Until, String> {
-    if text == "violation" {
-        return Ok(Until::Violation);
+    match text {
+        "violation" => Ok(Until::Violation),
+        "crash" => Ok(Until::Crash),
+        _ => real_duration::parse(text)
+            .map(Until::Time)
+            .map_err(|_| "expected `violation`, `crash` or a time such as 9.6s".to_owned()),
     }
-    if text == "crash" {
-        return Ok(Until::Crash);
-    }
-    real_duration::parse(text)
-        .map(Until::Time)
-        .map_err(|_| "expected `violation`, `crash` or a time such as 9.6s".to_owned())
 }
 
 /// The flags that inspect a replay.
@@ -69,7 +67,7 @@ impl DebugFlags {
     }
 
     /// Checks the flags against `case`, and converts them to options. The caller sets the time of the stop.
-    pub(super) fn to_options(&self, case: &Case) -> Result<DebugOptions, CliError> {
+    pub(super) fn to_options(&self, case: &Case) -> Result<DebugOptions> {
         let mut options = DebugOptions { out_dir: self.out.clone(), ..DebugOptions::default() };
         if let Some(words) = &self.exec {
             options.stop_action = Some(parse_exec(case, words)?);
@@ -84,7 +82,7 @@ impl DebugFlags {
 }
 
 /// Parses the values of `--exec`. The default node is the first one that receives requests.
-fn parse_exec(case: &Case, words: &[String]) -> Result<StopAction, CliError> {
+fn parse_exec(case: &Case, words: &[String]) -> Result<StopAction> {
     let default_nodes = [case.client_facing_nodes(), case.nodes.clone()].concat();
     let (name, argv) = words.split_first().unwrap_or((&default_nodes[0], &[]));
     let argv = if argv.first().is_some_and(|word| word == "--") { &argv[1..] } else { argv };
@@ -96,7 +94,7 @@ fn parse_exec(case: &Case, words: &[String]) -> Result<StopAction, CliError> {
 
 /// Returns the node that the value `name` of `flag` refers to. The name of a service refers to its first node. Fails
 /// unless the node runs a real program in simulated time.
-pub(super) fn find_program_node(case: &Case, flag: &str, name: &str) -> Result<String, CliError> {
+pub(super) fn find_program_node(case: &Case, flag: &str, name: &str) -> Result<String> {
     let Some(cluster) = &case.plan.cluster else {
         return Err(CliError::usage(format!(
             "{flag} applies only to real programs, but {} is a simulated system; use --out DIR to get its log and files",

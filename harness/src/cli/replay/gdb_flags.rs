@@ -7,8 +7,8 @@ use netsplit_diagnosis::debug_options::{DebugOptions, GdbOptions};
 use netsplit_diagnosis::records::crashes::GDB_INSTALL_HINT;
 
 use super::debug_flags::find_program_node;
-use crate::cli::CliError;
 use crate::cli::output::print_progress;
+use crate::cli::{CliError, Result};
 
 /// The flags that select a process for gdb.
 #[derive(clap::Args)]
@@ -27,7 +27,7 @@ pub(super) struct GdbFlags {
 
 impl GdbFlags {
     /// Checks the flags against `case`, and converts them to options. Returns `None` without `--gdb`.
-    pub(super) fn to_options(&self, case: &Case) -> Result<Option<GdbOptions>, CliError> {
+    pub(super) fn to_options(&self, case: &Case) -> Result<Option<GdbOptions>> {
         let Some(node) = &self.gdb else { return Ok(None) };
         let node = find_program_node(case, "--gdb", node)?;
         if find_installed_program("gdb").is_none() {
@@ -39,9 +39,9 @@ impl GdbFlags {
 
 /// Runs `case` to its end, and sets `options` to stop just before the first crash. With gdb, only the crashes of the
 /// selected node or process count, and gdb starts at the faulting instruction.
-pub(super) fn stop_at_first_crash(case: &Case, options: &mut DebugOptions) -> Result<(), CliError> {
+pub(super) fn stop_at_first_crash(case: &Case, options: &mut DebugOptions) -> Result<()> {
     print_progress("Replaying the whole run to find the crash.");
-    let recording = simulate::run(case).map_err(CliError::internal)?;
+    let recording = simulate::run(case)?;
     let crashes = recording.crashes();
     let Some(index) = crashes.iter().position(|crash| options.gdb.as_ref().is_none_or(|gdb| gdb.selects(crash))) else {
         return Err(CliError::usage(match crashes.first() {

@@ -14,19 +14,19 @@ use netsplit_core::recording::Recording;
 use netsplit_core::registry::Registry;
 use netsplit_core::regressions;
 use netsplit_diagnosis::debug_options::{DebugError, DebugOptions, DebugOutput, StopAction};
+use netsplit_host::simulate::run_with_debugging;
 use serde_json::json;
 
 use super::debug_flags::Until;
 use super::failure::FailureStatus;
 use super::out_dir::OutDir;
 use super::{Arguments, require_runnable, stop};
-use crate::cli::CliError;
 use crate::cli::output::{self, print_important, print_info, print_progress};
-use crate::cli::programs::run_with_debugging;
 use crate::cli::summary::print_summary;
+use crate::cli::{CliError, Result};
 
 /// Replays the capsule at `path`, and returns the exit code of the verdict or of the action at the stop.
-pub(super) fn replay(path: &Path, arguments: &Arguments, registry: &Registry) -> Result<u8, CliError> {
+pub(super) fn replay(path: &Path, arguments: &Arguments, registry: &Registry) -> Result<u8> {
     let (capsule, mut case) = super::read_for_run(path, registry)?;
     if let Some(variation) = arguments.shift {
         case = case.with_plan(regressions::plan_variation(&case, variation))?;
@@ -79,7 +79,7 @@ pub(super) fn replay(path: &Path, arguments: &Arguments, registry: &Registry) ->
 }
 
 /// Runs the case. The log is saved even if the run does not reach its end.
-fn run(case: &Case, options: &DebugOptions, out_dir: Option<&OutDir>) -> Result<(Recording, DebugOutput), CliError> {
+fn run(case: &Case, options: &DebugOptions, out_dir: Option<&OutDir>) -> Result<(Recording, DebugOutput)> {
     let (result, mut debug_output) = run_with_debugging(case, options);
     match (&result, out_dir) {
         (Err(unfinished_run), Some(out_dir)) => out_dir.write_file(LOG_FILE, unfinished_run.log.as_bytes())?,
@@ -97,12 +97,7 @@ fn run(case: &Case, options: &DebugOptions, out_dir: Option<&OutDir>) -> Result<
 }
 
 /// Reports a run that should have stopped at `stop_time`, and returns the exit code.
-fn report_stop(
-    path: &Path,
-    stop_time: Duration,
-    recording: &Recording,
-    debug_output: &DebugOutput,
-) -> Result<u8, CliError> {
+fn report_stop(path: &Path, stop_time: Duration, recording: &Recording, debug_output: &DebugOutput) -> Result<u8> {
     let Some(stopped_at) = debug_output.stopped_at else {
         return Err(CliError::usage(format!(
             "--until {} is after the end of the run, which is at {}",

@@ -30,9 +30,9 @@ use netsplit_runtime::catalog::FlawedVariant;
 use serde_json::json;
 
 use super::output::{self, print_info, print_verbatim, warn};
+use super::programs::{require_engine, require_installed};
 use super::run::format_scenario;
-use super::{CliError, ignored_flags, portability, run_path};
-use crate::cli::programs::{require_engine, require_installed};
+use super::{CliError, Result, ignored_flags, portability, run_path};
 
 /// Arguments of `replay`.
 #[derive(clap::Args)]
@@ -51,7 +51,6 @@ use crate::cli::programs::{require_engine, require_installed};
 pub(super) struct Arguments {
     /// A run directory, the name of a run in results/runs, or a capsule (replay file) [default: the latest run
     /// in results/runs]
-    #[arg(value_name = "RUN")]
     run: Option<PathBuf>,
     /// Save the replayed run to this file as a regression test, creating directories as needed. If you save the file in
     /// netsplit-regressions/, `netsplit campaign` and `cargo test` will run the test
@@ -75,17 +74,28 @@ pub(super) struct Arguments {
 pub(super) struct ProgramConsent {
     /// Allow netsplit to run the programs named in the capsule, with the permissions of your user account. netsplit
     /// remembers this choice. You do not need this flag for programs that you have already run from a config file
-    #[arg(long = "run-programs")]
+    #[arg(long)]
     run_programs: bool,
-    #[command(flatten)]
-    project: portability::ProjectFlag,
+    /// The directory that contains the run's config file, or the root of its checkout [default: search near the capsule
+    /// and the current directory]
+    #[arg(long, value_name = "DIR")]
+    project: Option<PathBuf>,
 }
 
 impl ProgramConsent {
     /// Applies `--project`. If `--run-programs` is set, allows the programs of the capsule at `path` to run, and
     /// remembers that choice.
-    pub(super) fn apply(&self, path: &Path, registry: &Registry) -> Result<(), CliError> {
-        self.project.apply()?;
+    pub(super) fn apply(&self, path: &Path, registry: &Registry) -> Result<()> {
+        if let Some(dir) = &self.project {
+            let canonical_dir = dir.canonicalize().ok().filter(|dir| dir.is_dir()).ok_or_else(|| {
+                CliError::usage(format!(
+                    "--project: {} is not a directory; pass a checkout of the project",
+                    dir.display()
+                ))
+            })?;
+            // The choice applies to every capsule that is read afterward.
+            project::choose_project(canonical_dir);
+        }
         if !self.run_programs && !ignored_flags::is_given("--project") {
             return Ok(());
         }
@@ -106,7 +116,7 @@ impl ProgramConsent {
 ///
 /// A replay that differs from its capsule is an internal error, unless `--keep` is set, the capsule is a regression
 /// test, or a different engine version recorded it.
-pub(super) fn replay(arguments: &Arguments, registry: &Registry) -> Result<u8, CliError> {
+pub(super) fn replay(arguments: &Arguments, registry: &Registry) -> Result<u8> {
     let path = capsule_path(&run_path::resolve(arguments.run.as_deref())?);
     arguments.consent.apply(&path, registry)?;
     arguments.keep.as_deref().map(regression::require_replaceable).transpose()?;
@@ -121,11 +131,11 @@ pub(super) fn replay(arguments: &Arguments, registry: &Registry) -> Result<u8, C
     let is_replayable = !trial.case.is_nondeterministic();
     let comparison = if is_replayable { verify_replay(&path, &capsule, &trial) } else { Ok(()) };
     print_result(&path, &capsule, &trial, comparison.is_ok());
-    if comparison.is_err() && capsule.has_different_engine_version() {
-        print_info(&engine_mismatch_message(&capsule, &trial));
-        return Ok(results.overall.exit_code());
-    }
     if comparison.is_err() {
+        if capsule.has_different_engine_version() {
+            print_info(&engine_mismatch_message(&capsule, &trial));
+            return Ok(results.overall.exit_code());
+        }
         print_info(&failure::FailureStatus::new(&path, &capsule, &trial).describe());
     }
     comparison?;
@@ -139,14 +149,13 @@ pub(super) fn replay(arguments: &Arguments, registry: &Registry) -> Result<u8, C
 
 /// Returns the message for a replay that differs because the capsule was recorded with another version of the engine.
 pub(super) fn engine_mismatch_message(capsule: &Capsule, trial: &Trial) -> String {
-    let (recorded_verdict, current_verdict) = (capsule.verdict, trial.results.overall);
+    let is_same = capsule.verdict == trial.results.overall;
+    let [recorded, current] = [capsule.verdict, trial.results.overall].map(Overall::label);
     let verdict_summary = match trial.signatures().first() {
-        Some(signature) if current_verdict == recorded_verdict => format!("The failure still occurs: {signature}"),
-        None if current_verdict == recorded_verdict => format!("The verdict is still {}.", current_verdict.label()),
-        Some(signature) => {
-            format!("The recorded verdict was {}, but the run now fails with {signature}", recorded_verdict.label())
-        }
-        None => format!("The verdict changed from {} to {}.", recorded_verdict.label(), current_verdict.label()),
+        Some(signature) if is_same => format!("The failure still occurs: {signature}"),
+        None if is_same => format!("The verdict is still {current}."),
+        Some(signature) => format!("The recorded verdict was {recorded}, but the run now fails with {signature}"),
+        None => format!("The verdict changed from {recorded} to {current}."),
     };
     format!(
         "The replay differs because the capsule was recorded with a different version of the engine. {verdict_summary}"
@@ -177,7 +186,7 @@ fn print_result(path: &Path, capsule: &Capsule, trial: &Trial, is_same: bool) {
 }
 
 /// Applies the scenario of a capsule to the current config.
-pub(super) fn load_scenario(path: &Path, registry: &Registry) -> Result<(Capsule, Case), CliError> {
+pub(super) fn load_scenario(path: &Path, registry: &Registry) -> Result<(Capsule, Case)> {
     read_capsule(path, registry)?;
     regressions::load(path, registry).map_err(|error| {
         let message = format!("{}: {error}", path.display());
@@ -189,13 +198,13 @@ pub(super) fn load_scenario(path: &Path, registry: &Registry) -> Result<(Capsule
 }
 
 /// Reads a capsule with the config that it runs: the current one for a regression test, and otherwise the recorded one.
-pub(super) fn read_for_run(path: &Path, registry: &Registry) -> Result<(Capsule, Case), CliError> {
+pub(super) fn read_for_run(path: &Path, registry: &Registry) -> Result<(Capsule, Case)> {
     let (capsule, case) = read_capsule(path, registry)?;
     if capsule.bug.is_some() { load_scenario(path, registry) } else { Ok((capsule, case)) }
 }
 
 /// Reads a capsule. If `path` is not a capsule, the error suggests passing a run directory instead.
-pub(super) fn read_capsule(path: &Path, registry: &Registry) -> Result<(Capsule, Case), CliError> {
+pub(super) fn read_capsule(path: &Path, registry: &Registry) -> Result<(Capsule, Case)> {
     Capsule::read(path, registry).map_err(|error| {
         let has_log = path.with_file_name(capsule::LOG_FILE).is_file();
         let hint = match error {
@@ -208,15 +217,14 @@ pub(super) fn read_capsule(path: &Path, registry: &Registry) -> Result<(Capsule,
 }
 
 /// Reads a capsule and runs it again. Fails if the capsule is invalid or cannot run on this machine.
-pub(super) fn rerun(path: &Path, registry: &Registry) -> Result<(Capsule, Trial), CliError> {
+pub(super) fn rerun(path: &Path, registry: &Registry) -> Result<(Capsule, Trial)> {
     let (capsule, case) = read_for_run(path, registry)?;
     require_runnable(path, &capsule, &case)?;
-    let trial = Trial::run(case).map_err(CliError::internal)?;
-    Ok((capsule, trial))
+    Ok((capsule, Trial::run(case)?))
 }
 
 /// Fails if a server that the run needs is not installed, and warns if the run's programs have changed.
-pub(super) fn require_runnable(path: &Path, capsule: &Capsule, case: &Case) -> Result<(), CliError> {
+pub(super) fn require_runnable(path: &Path, capsule: &Capsule, case: &Case) -> Result<()> {
     if let Some(cluster) = &case.plan.cluster {
         // With `--config`, the run uses another project than the capsule.
         if capsule.plan.cluster.as_ref().is_some_and(|recorded| recorded.file == cluster.file) {
@@ -248,7 +256,7 @@ pub(super) fn require_runnable(path: &Path, capsule: &Capsule, case: &Case) -> R
 }
 
 /// Returns an error if the run cannot be replayed exactly, which shrinking requires.
-pub(super) fn require_replayable(path: &Path, registry: &Registry) -> Result<(), CliError> {
+pub(super) fn require_replayable(path: &Path, registry: &Registry) -> Result<()> {
     let (_, case) = read_capsule(path, registry)?;
     if case.is_nondeterministic() { Err(CliError::in_file(path, NO_REPLAY_REASON)) } else { Ok(()) }
 }
@@ -259,7 +267,7 @@ pub(super) fn matches_capsule(trial: &Trial, capsule: &Capsule) -> bool {
 }
 
 /// Compares a replay with its capsule at `path`. The error describes the first difference.
-pub(super) fn verify_replay(path: &Path, capsule: &Capsule, trial: &Trial) -> Result<(), CliError> {
+pub(super) fn verify_replay(path: &Path, capsule: &Capsule, trial: &Trial) -> Result<()> {
     if matches_capsule(trial, capsule) {
         return portability::verify_contents(path, &trial.recording);
     }
@@ -273,7 +281,7 @@ pub(super) fn verify_replay(path: &Path, capsule: &Capsule, trial: &Trial) -> Re
         return portability::verify_contents(path, &trial.recording);
     }
     if trial.results.digest == capsule.digest {
-        return Err(CliError::internal("the replay differs from the recorded run only in its verdict".to_owned()));
+        return Err(CliError::internal("the replay differs from the recorded run only in its verdict"));
     }
     if trial.results.overall == capsule.verdict && has_revised_protocol(&trial.case) {
         warn(

@@ -10,7 +10,7 @@ use netsplit_core::pipeline::Trial;
 use netsplit_core::recording::Recording;
 use netsplit_diagnosis::debug_options::DebugOptions;
 
-use crate::cli::{CliError, prepare_output_dir, write_error};
+use crate::cli::{CliError, Result, prepare_output_dir, write_error};
 
 const HISTORY_FILE: &str = "history.jsonl";
 
@@ -23,7 +23,7 @@ pub(super) struct OutDir {
 impl OutDir {
     /// Creates the directory, and removes the output of an earlier replay. `debug_names` are the entries that the
     /// simulation will create. Nothing is changed if one of the names belongs to another file.
-    pub(super) fn prepare(path: &Path, debug_names: &[String], capsule_path: &Path) -> Result<OutDir, CliError> {
+    pub(super) fn prepare(path: &Path, debug_names: &[String], capsule_path: &Path) -> Result<OutDir> {
         let mut names = output_dir::own_entries(path);
         names.retain(|name| DebugOptions::is_trace_name(name));
         names.extend(RUN_FILES.map(str::to_owned));
@@ -46,7 +46,7 @@ impl OutDir {
     }
 
     /// Writes the files of a complete run.
-    pub(super) fn write_run(&self, trial: &Trial, redis_version: Option<&str>) -> Result<(), CliError> {
+    pub(super) fn write_run(&self, trial: &Trial, redis_version: Option<&str>) -> Result<()> {
         let files = trial.files(&self.path, redis_version, None).map_err(|error| write_error(&self.path, &error))?;
         files.iter().try_for_each(|(name, bytes)| self.write_file(name, bytes))?;
         trial.case.plan.cluster.iter().for_each(ProgramCluster::allow_persistently);
@@ -54,7 +54,7 @@ impl OutDir {
     }
 
     /// Writes the log and the history of a run that stopped before its end.
-    pub(super) fn write_partial_run(&self, recording: &Recording) -> Result<(), CliError> {
+    pub(super) fn write_partial_run(&self, recording: &Recording) -> Result<()> {
         let mut history = Vec::new();
         formats::write(Format::Jsonl, &recording.history, &mut history)
             .map_err(|error| write_error(&self.path, &error))?;
@@ -62,7 +62,7 @@ impl OutDir {
         self.write_file(LOG_FILE, recording.log_with_crashes().as_bytes())
     }
 
-    pub(super) fn write_file(&self, name: &str, bytes: &[u8]) -> Result<(), CliError> {
+    pub(super) fn write_file(&self, name: &str, bytes: &[u8]) -> Result<()> {
         self.claim.write(name, bytes).map_err(|error| write_error(&self.path.join(name), &error))
     }
 

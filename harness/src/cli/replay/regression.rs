@@ -13,14 +13,14 @@ use serde_json::json;
 use super::{Arguments, load_scenario, print_result};
 use crate::cli::output::{self, print_important, print_info};
 use crate::cli::shrink_progress::with_progress;
-use crate::cli::{CliError, cpu_count, print_evidence};
+use crate::cli::{CliError, Result, cpu_count, print_evidence};
 
 /// Applies the scenario at `path` to the current config, and returns the exit code.
-pub(super) fn run(path: &Path, arguments: &Arguments, registry: &Registry) -> Result<u8, CliError> {
+pub(super) fn run(path: &Path, arguments: &Arguments, registry: &Registry) -> Result<u8> {
     let (mut capsule, case) = load_scenario(path, registry)?;
     if let Some(variation) = arguments.shift {
         let case = case.with_plan(regressions::plan_variation(&case, variation))?;
-        let trial = Trial::run(case).map_err(CliError::internal)?;
+        let trial = Trial::run(case)?;
         print_variation(path, variation, &trial);
         if let Some(file) = &arguments.keep {
             save(file, path, capsule, &trial)?;
@@ -29,7 +29,7 @@ pub(super) fn run(path: &Path, arguments: &Arguments, registry: &Registry) -> Re
     }
     let recorded = capsule.clone();
     if let Some(file) = &arguments.keep {
-        capsule = save(file, path, capsule, &Trial::run(case.clone()).map_err(CliError::internal)?)?;
+        capsule = save(file, path, capsule, &Trial::run(case.clone())?)?;
     }
     let run_count = AtomicUsize::new(0);
     let result = with_progress("running the regression test", |progress| {
@@ -37,8 +37,7 @@ pub(super) fn run(path: &Path, arguments: &Arguments, registry: &Registry) -> Re
             let runs = format_count(run_count.fetch_add(1, Ordering::Relaxed) + 1, "run");
             progress.set_text(format!("running the regression test: {runs}"));
         })
-    })
-    .map_err(CliError::internal)?;
+    })?;
     let results = &result.own.results;
     print_result(path, &recorded, &result.own, super::matches_capsule(&result.own, &recorded));
     let line = format!("{:<8} {}", result.kept.label(), result.explain(arguments.keep.as_deref().unwrap_or(path)));
@@ -67,14 +66,14 @@ fn print_variation(path: &Path, variation: u64, trial: &Trial) {
 }
 
 /// Fails if `file`, the value of `--keep`, exists and is not netsplit's output.
-pub(super) fn require_replaceable(file: &Path) -> Result<(), CliError> {
+pub(super) fn require_replaceable(file: &Path) -> Result<()> {
     let name = file.file_name().unwrap_or_default().to_string_lossy();
     let dir = file.parent().unwrap_or(file);
     netsplit_core::output_dir::require_replaceable(dir, &[name]).map_err(CliError::usage)
 }
 
 /// Saves the run to `file` as a regression test for the bug that the capsule at `source_path` was recorded for.
-fn save(file: &Path, source_path: &Path, capsule: Capsule, trial: &Trial) -> Result<Capsule, CliError> {
+fn save(file: &Path, source_path: &Path, capsule: Capsule, trial: &Trial) -> Result<Capsule> {
     let saved = regressions::save(file, source_path, capsule, trial).map_err(|error| {
         CliError::usage(format!("cannot write {}: {error}; choose another path with --keep", file.display()))
     })?;

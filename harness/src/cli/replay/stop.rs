@@ -16,8 +16,8 @@ use netsplit_diagnosis::violation_time::{EarlierEvent, ViolationTime};
 use netsplit_runtime::node::monitor::states::StateChange;
 
 use super::failure::FailureStatus;
-use crate::cli::CliError;
 use crate::cli::output::{print_info, print_progress};
+use crate::cli::{CliError, Result};
 
 /// The maximum number of stored values that are printed for each node.
 const MAX_PRINTED_VALUES: usize = 8;
@@ -34,9 +34,9 @@ pub(super) fn find_violation(
     capsule: &Capsule,
     case: &Case,
     gdb: Option<&mut GdbOptions>,
-) -> Result<ViolationTime, CliError> {
+) -> Result<ViolationTime> {
     print_progress("Replaying the whole run to find the violation.");
-    let trial = Trial::run(case.clone()).map_err(CliError::internal)?;
+    let trial = Trial::run(case.clone())?;
     let status = FailureStatus::new(path, capsule, &trial);
     let mut violations = ViolationTime::find_all(case, &trial.recording, &trial.results);
     if violations.is_empty() {

@@ -3,7 +3,7 @@
 use netsplit_core::exhaustive::placements::{FAMILIES, supported_families};
 use netsplit_core::exhaustive::{self, Attempt, Search, SearchError};
 use netsplit_core::judge::Overall;
-use netsplit_core::judge::assessment::{Assessment, DISAGREEMENT};
+use netsplit_core::judge::assessment::Assessment;
 use netsplit_core::pipeline::Trial;
 use netsplit_core::plan::case::Case;
 use netsplit_nemesis::Fault;
@@ -16,7 +16,7 @@ use super::{Batch, format_size};
 use crate::cli::output::{self, print_important, print_info};
 use crate::cli::progress_bar::with_bar;
 use crate::cli::summary::{Summary, print_rows};
-use crate::cli::{CliError, auto_shrink, interrupt, prepare_indexed_runs_dir, update_index};
+use crate::cli::{CliError, Result, auto_shrink, interrupt, prepare_indexed_runs_dir, update_index};
 
 /// The result of one run, or the worst result among the runs of one placement.
 struct AttemptResult<'s> {
@@ -28,7 +28,7 @@ struct AttemptResult<'s> {
 
 impl Batch<'_> {
     /// Runs the search with the first seed, prints the results, and returns the exit code.
-    pub(super) fn search(&self, first_case: &Case) -> Result<u8, CliError> {
+    pub(super) fn search(&self, first_case: &Case) -> Result<u8> {
         let search = self.source.search(first_case).map_err(to_cli_error)?;
         prepare_indexed_runs_dir(self.out_dir, |name| {
             name.starts_with(&self.dir_prefix()) && name.contains("-schedule-")
@@ -51,21 +51,19 @@ impl Batch<'_> {
     }
 
     /// Repeats a run that did not pass, saves it and explains it.
-    fn report(&self, case: Case) -> Result<(), CliError> {
+    fn report(&self, case: Case) -> Result<()> {
         let run = self.run_case(case).map_err(|error| CliError::internal(error.into_message()))?;
-        if run.assessment.porcupine.disagreed > 0 {
-            return Err(CliError::internal(format!("{DISAGREEMENT} with the files in {}", run.dir.display())));
-        }
+        run.require_agreement()?;
         if run.failure.is_none() {
             for line in describe_failure(&run) {
                 print_important(&line);
             }
         }
 
-        let failure = run.failure.iter().filter(|_| self.shrink_failures).map(|(trial, _)| trial);
-        let shrunk_runs = auto_shrink::shrink_each_finding(failure, self)?;
+        let finished_runs = std::slice::from_ref(&run);
+        let shrunk_runs = auto_shrink::shrink_each_finding(finished_runs, self)?;
         let summary = Summary {
-            finished_runs: std::slice::from_ref(&run),
+            finished_runs,
             error_count: 0,
             skipped_seeds: &(0..0),
             requested_runs: 1,
@@ -79,7 +77,7 @@ impl Batch<'_> {
 }
 
 fn to_cli_error(error: SearchError) -> CliError {
-    if let SearchError::Plan(error) = error { error.into() } else { CliError::internal(error.to_string()) }
+    if let SearchError::Plan(error) = error { error.into() } else { CliError::internal(error) }
 }
 
 fn run<'s>(search: &Search, attempt: Attempt<'s>) -> Result<AttemptResult<'s>, SearchError> {
@@ -137,14 +135,11 @@ fn print_results(search: &Search, case: &Case, runs: &[AttemptResult<'_>], verdi
 
     let count = format!("{} of one fault", format_count(placements.len(), "placement"));
     let failed_count = placements.iter().filter(|run| run.verdict == verdict).count();
-    let result = match verdict {
-        Overall::Valid => format!("no violation in {count}"),
-        _ if without_fault.verdict == verdict => "even without a fault".to_owned(),
-        _ => format!("in {failed_count} of {count}"),
-    };
+    let label = || assessment_text::verdict(&assessment, verdict);
     let sentence = match verdict {
-        Overall::Valid => format!("valid: {result}"),
-        _ => format!("{} ({result})", assessment_text::verdict(&assessment, verdict)),
+        Overall::Valid => format!("valid: no violation in {count}"),
+        _ if without_fault.verdict == verdict => format!("{} (even without a fault)", label()),
+        _ => format!("{} (in {failed_count} of {count})", label()),
     };
     output::print_verdict(verdict, &sentence);
 

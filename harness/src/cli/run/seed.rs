@@ -6,7 +6,7 @@ use std::time::Duration;
 
 use netsplit_campaign::execution::record::{RunOutcome, RunSummary};
 use netsplit_core::capsule::{self, OutputFiles};
-use netsplit_core::judge::assessment::Assessment;
+use netsplit_core::judge::assessment::{Assessment, DISAGREEMENT};
 use netsplit_core::judge::coverage::Coverage;
 use netsplit_core::judge::misconfiguration_hint::misconfiguration_hint;
 use netsplit_core::judge::{Overall, Results};
@@ -18,7 +18,7 @@ use netsplit_core::untrusted::escape_for_terminal;
 use super::Batch;
 use super::program_notes::ProgramNotes;
 use crate::cli::saved_results::keep_failing_run;
-use crate::cli::write_error;
+use crate::cli::{CliError, Result, write_error};
 use netsplit_report::Report;
 
 /// The maximum batch size for which every run keeps all of its files. In a larger batch, valid runs keep only the files
@@ -61,6 +61,16 @@ pub(in crate::cli) struct FinishedRun {
     /// The complete run, retained only if it is among the first runs with one of its findings. It is used for shrinking
     /// and for the summary.
     pub(in crate::cli) failure: Option<(Trial, Analysis)>,
+}
+
+impl FinishedRun {
+    /// Returns an error if the two engines disagreed about the linearizability of this run.
+    pub(super) fn require_agreement(&self) -> Result<()> {
+        if self.assessment.porcupine.disagreed > 0 {
+            return Err(CliError::internal(format!("{DISAGREEMENT} with the files in {}", self.dir.display())));
+        }
+        Ok(())
+    }
 }
 
 impl Batch<'_> {

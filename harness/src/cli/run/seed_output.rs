@@ -1,7 +1,6 @@
 //! Prints the result of one seed.
 
-use netsplit_core::judge::signature::Signature;
-use netsplit_core::judge::{Overall, total_operations};
+use netsplit_core::judge::{Overall, Signature, total_operations};
 use netsplit_core::plan::case::Case;
 use netsplit_core::plan::{Config, to_millis};
 use netsplit_core::recording::log;
@@ -13,7 +12,7 @@ use serde_json::json;
 
 use super::FinishedRun;
 use crate::cli::output::{self, is_verbose, print_important, print_info, print_verbatim};
-use crate::cli::print_evidence;
+use crate::cli::{name_anomaly, print_evidence};
 
 /// How much the output says about each run.
 #[derive(Clone, Copy, PartialEq, Eq)]
@@ -56,10 +55,10 @@ pub(super) fn print_run(run: &FinishedRun, layout: Layout) {
 /// Prints the log lines of the run's nodes.
 pub(super) fn print_node_logs(run: &FinishedRun) {
     let text = std::fs::read_to_string(run.dir.join("log.txt")).unwrap_or_default();
-    for log::LogLine { time: at, host, text } in
+    for log::LogLine { time, host, text } in
         log::parse_lines(&text).filter(|line| run.case.nodes.iter().any(|node| node == line.host))
     {
-        print_verbatim(&format!("{:>9.3} s {host} {text}", at.as_secs_f64()));
+        print_verbatim(&format!("{:>9.3} s {host} {text}", time.as_secs_f64()));
     }
 }
 
@@ -140,8 +139,7 @@ pub(super) fn describe_failure(run: &FinishedRun) -> Vec<String> {
     let results = &run.results;
     let mut lines = Vec::new();
     if let Some((checker, evidence)) = results.evidence().next() {
-        let key_suffix = if evidence.key.is_empty() { String::new() } else { format!(" on {}", evidence.key) };
-        lines.push(format!("the {checker} checker found an anomaly: {}{key_suffix}", evidence.anomaly));
+        lines.push(format!("the {checker} checker found an anomaly: {}", name_anomaly(evidence)));
     }
     lines.extend(run.notes.crash_lines.iter().cloned());
     if let (Overall::Vacuous, Some(reason)) = (results.overall, &results.vacuous) {

@@ -26,7 +26,7 @@ use tokio::time::{Instant, sleep, timeout, timeout_at};
 
 use super::{Arguments, GUARD_COMMAND, describe, host_data_dir, stop};
 use crate::cli::output::print_verbatim;
-use crate::cli::{CliError, print_info, warn};
+use crate::cli::{CliError, Result, new_runtime, print_info, warn};
 use crate::serve::layout::{Layout, free_port};
 use crate::serve::redis;
 use crate::serve::requests::example_requests;
@@ -62,11 +62,7 @@ struct ChildProcess {
 }
 
 /// Runs the cluster until a stop signal arrives. `external_redis` is the address from `--redis`, if any.
-pub(super) fn run(
-    arguments: &Arguments,
-    variant: &Variant,
-    external_redis: Option<SocketAddr>,
-) -> Result<u8, CliError> {
+pub(super) fn run(arguments: &Arguments, variant: &Variant, external_redis: Option<SocketAddr>) -> Result<u8> {
     let layout = allocate_ports(arguments)?;
     let (data_dir, temp_dir) = if let Some(path) = &arguments.data {
         (std::path::absolute(path).map_err(CliError::internal)?, None)
@@ -76,7 +72,7 @@ pub(super) fn run(
     };
     let mut cluster =
         LocalCluster { arguments, system: variant.system, fsync: variant.appendfsync(), layout, data_dir, temp_dir };
-    let runtime = tokio::runtime::Builder::new_current_thread().enable_all().build().map_err(CliError::internal)?;
+    let runtime = new_runtime()?;
     let result = runtime.block_on(async {
         let mut children = Vec::new();
         let result = tokio::select! {
@@ -94,7 +90,7 @@ pub(super) fn run(
     result.map(|()| 0)
 }
 
-fn allocate_ports(arguments: &Arguments) -> Result<Layout, CliError> {
+fn allocate_ports(arguments: &Arguments) -> Result<Layout> {
     if arguments.port == 0 {
         return Layout::on_free_ports(arguments.nodes).map_err(CliError::internal);
     }
@@ -105,11 +101,7 @@ fn allocate_ports(arguments: &Arguments) -> Result<Layout, CliError> {
 
 impl LocalCluster<'_> {
     /// Starts all processes, and then reports each process that exits. Returns only if startup fails.
-    async fn serve(
-        &mut self,
-        external_redis: Option<SocketAddr>,
-        children: &mut Vec<ChildProcess>,
-    ) -> Result<(), CliError> {
+    async fn serve(&mut self, external_redis: Option<SocketAddr>, children: &mut Vec<ChildProcess>) -> Result<()> {
         if let Some(fsync) = self.fsync {
             let address = match external_redis {
                 Some(address) => check_external_redis(address, fsync)?,
@@ -130,9 +122,9 @@ impl LocalCluster<'_> {
         std::future::pending().await
     }
 
-    fn start_node(&self, name: Arc<str>) -> Result<ChildProcess, CliError> {
+    fn start_node(&self, name: Arc<str>) -> Result<ChildProcess> {
         let LocalCluster { arguments, system, layout, data_dir, .. } = self;
-        let mut command = Command::new(std::env::current_exe().map_err(CliError::internal)?);
+        let mut command = netsplit_command()?;
         command.args(["serve", system.name, "--until-eof", "--node", &name, "--cookie", &arguments.cookie]);
         command.args(["--nodes", &arguments.nodes.to_string(), "--port", &layout.first_port().to_string()]);
         command.arg("--data").arg(data_dir);
@@ -145,7 +137,7 @@ impl LocalCluster<'_> {
     }
 
     /// Starts a private Redis server and returns its address.
-    async fn start_redis(&self, fsync: AppendFsync, children: &mut Vec<ChildProcess>) -> Result<SocketAddr, CliError> {
+    async fn start_redis(&self, fsync: AppendFsync, children: &mut Vec<ChildProcess>) -> Result<SocketAddr> {
         redis_server::installed_version().map_err(|error| {
             let system = self.system.name;
             CliError::internal(format!(
@@ -156,7 +148,7 @@ impl LocalCluster<'_> {
         std::fs::create_dir_all(&dir).map_err(|error| CliError::internal(format!("{}: {error}", dir.display())))?;
         let port = free_port().map_err(CliError::internal)?;
         let server_args = redis::server_args_for(port, &dir, fsync);
-        let mut command = Command::new(std::env::current_exe().map_err(CliError::internal)?);
+        let mut command = netsplit_command()?;
         command.args([GUARD_COMMAND, "redis-server"]).args(&server_args).stdout(Stdio::piped());
         let args = server_args.iter().map(|arg| arg.to_string_lossy().into_owned());
         let restart_command = describe::shell_command(["redis-server".to_owned()].into_iter().chain(args));
@@ -204,7 +196,7 @@ impl LocalCluster<'_> {
 }
 
 /// Checks that an external Redis server responds, and prints a warning if its configuration is insufficient.
-fn check_external_redis(address: SocketAddr, fsync: AppendFsync) -> Result<SocketAddr, CliError> {
+fn check_external_redis(address: SocketAddr, fsync: AppendFsync) -> Result<SocketAddr> {
     if let Some(warning) = redis::probe_for(address, fsync).map_err(CliError::usage)? {
         warn(&format!("redis://{address}: {warning}"));
     }
@@ -214,7 +206,7 @@ fn check_external_redis(address: SocketAddr, fsync: AppendFsync) -> Result<Socke
 
 /// Spawns a child that cannot outlive this process. The child gets its own process group, so that it does not receive
 /// the terminal's Ctrl-C.
-fn spawn_child(name: Arc<str>, command: &mut Command, restart_command: String) -> Result<ChildProcess, CliError> {
+fn spawn_child(name: Arc<str>, command: &mut Command, restart_command: String) -> Result<ChildProcess> {
     #[cfg(unix)]
     command.process_group(0);
     let mut child =
@@ -227,8 +219,12 @@ fn start_error(name: &str, error: &io::Error) -> CliError {
     CliError::internal(format!("cannot start {name}: {error}"))
 }
 
+fn netsplit_command() -> Result<Command> {
+    std::env::current_exe().map(Command::new).map_err(CliError::internal)
+}
+
 /// Polls `is_ready` until the child is ready. Fails if the child exits or the timeout expires.
-async fn wait_until_ready(process: &mut ChildProcess, is_ready: impl AsyncFn() -> bool) -> Result<(), CliError> {
+async fn wait_until_ready(process: &mut ChildProcess, is_ready: impl AsyncFn() -> bool) -> Result<()> {
     let poll_loop = async {
         while !is_ready().await {
             if let Some(status) = process.child.try_wait().map_err(|error| start_error(&process.name, &error))? {
@@ -262,7 +258,7 @@ async fn report_exits(children: &mut [ChildProcess]) {
 }
 
 /// Stops all children by closing their standard input, and kills any that do not exit in time.
-async fn stop_children(mut children: Vec<ChildProcess>) -> Result<(), CliError> {
+async fn stop_children(mut children: Vec<ChildProcess>) -> Result<()> {
     for process in &mut children {
         drop(process.stdin.take());
     }

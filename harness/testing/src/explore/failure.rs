@@ -4,7 +4,7 @@ use std::fmt;
 use std::path::PathBuf;
 
 use netsplit_checker::{Evidence, Verdict};
-use netsplit_core::judge::signature::Signature;
+use netsplit_core::judge::Signature;
 use netsplit_core::pipeline::Trial;
 use netsplit_core::rerun_command::Launcher;
 use netsplit_core::shrink::Size;

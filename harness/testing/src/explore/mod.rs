@@ -28,14 +28,12 @@ use netsplit_workloads::Workload;
 pub use crate::compat::in_explore::*;
 pub use failure::TestFailure;
 use netsplit_core::capsule::{self, Capsule};
-use netsplit_core::judge::Overall;
 use netsplit_core::judge::misconfiguration_hint::misconfiguration_hint;
-use netsplit_core::judge::signature::Signature;
+use netsplit_core::judge::{Overall, Signature};
 use netsplit_core::model;
 use netsplit_core::pipeline::Trial;
-use netsplit_core::plan::Config;
 use netsplit_core::plan::case::Case;
-use netsplit_core::plan::seeds;
+use netsplit_core::plan::{Config, seeds};
 use netsplit_core::recording::EarlyEnd;
 use netsplit_core::registry::Registry;
 use netsplit_core::regressions::{self, RegressionStatus};
@@ -348,9 +346,9 @@ impl Exploration {
     /// Replays a capsule. A failure is saved without shrinking.
     #[track_caller]
     fn replay(&self, path: &std::path::Path) -> ExplorationResult {
-        let read_result = Capsule::read(path, &self.registry);
-        let (capsule, case) = read_result.unwrap_or_else(|error| panic!("{}: {error}", path.display()));
-        let trial = self::run_case(case);
+        let (capsule, case) =
+            Capsule::read(path, &self.registry).unwrap_or_else(|error| panic!("{}: {error}", path.display()));
+        let trial = run_case(case);
         let digest = &trial.results.digest;
         assert!(
             *digest == capsule.digest,
@@ -398,9 +396,9 @@ impl Exploration {
         let anomaly_suffix: String =
             anomaly_suffix.chars().filter(|c| c.is_ascii_alphanumeric() || *c == '-').collect();
         let dir = self.out_dir.join(format!("{}{anomaly_suffix}{suffix}", capsule::run_dir_name(&trial.case)));
-        let write_result = std::fs::create_dir_all(&self.out_dir)
-            .and_then(|()| capsule::write_run_dir(&dir, &trial.files(&dir, None, None)?));
-        write_result.unwrap_or_else(|error| panic!("cannot write {}: {error}", dir.display()));
+        std::fs::create_dir_all(&self.out_dir)
+            .and_then(|()| capsule::write_run_dir(&dir, &trial.files(&dir, None, None)?))
+            .unwrap_or_else(|error| panic!("cannot write {}: {error}", dir.display()));
         let signature = signature.unwrap_or_else(|| Signature {
             system: trial.case.system.name.into(),
             checker: "harness".into(),

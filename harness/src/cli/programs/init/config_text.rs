@@ -1,6 +1,5 @@
 //! Generates the text of a starting config: one action that works as it is, and commented examples.
 
-use std::fmt::Write as _;
 use std::path::Path;
 
 use netsplit_core::config::application::service::{DatabaseProtocol, Service};
@@ -44,7 +43,7 @@ pub(super) fn compose_settings(project: &ComposeServices) -> String {
                 "# This service cannot run here yet.\n# {header}\n# command = \"LOCAL COMMAND\"  # Or: skip = true"
             ),
         };
-        writeln!(text, "\n{table}").expect("writing to a string succeeds");
+        text.extend(["\n", &table, "\n"]);
     }
     text
 }

@@ -11,7 +11,7 @@ use super::needs::Needs;
 use super::pinned_source::PinnedSource;
 use super::runtimes::RUNTIMES;
 use super::write_new_file;
-use crate::cli::{CliError, print_info, write_error};
+use crate::cli::{CliError, Result, print_info, write_error};
 
 const SCRIPT_FILE: &str = ".ci/netsplit";
 
@@ -33,7 +33,7 @@ pub(super) struct Pipeline {
 }
 
 impl Pipeline {
-    pub(super) fn new(service: Service, source: Option<&str>) -> Result<Pipeline, CliError> {
+    pub(super) fn new(service: Service, source: Option<&str>) -> Result<Pipeline> {
         let current_dir = Path::new(".").canonicalize().map_err(CliError::internal)?;
         let root = current_dir.ancestors().find(|dir| dir.join(".git").exists()).unwrap_or(&current_dir).to_owned();
         let gitlab_template = include_str!("../../../../template/application-gitlab.yml");
@@ -64,7 +64,7 @@ impl Pipeline {
         })
     }
 
-    pub(super) fn write(&self, config_file: &Path) -> Result<(), CliError> {
+    pub(super) fn write(&self, config_file: &Path) -> Result<()> {
         let config = config::read(config_file).map_err(CliError::usage)?;
         let project_dir = config.config_dir().canonicalize().map_err(CliError::internal)?;
         let relative_dir = project_dir
