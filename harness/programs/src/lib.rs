@@ -5,6 +5,7 @@
 //! | Module | Purpose |
 //! |---|---|
 //! | [`config`] | Reads and validates config files. |
+//! | `config_types` | Gathers the data types of a config from `netsplit-config`. |
 //! | `requests` | Builds and sends HTTP, SQL and Redis requests, and interprets their responses. |
 //! | [`workloads`] | Implements tables such as `[registers]`, and the protocol of client programs. |
 //! | [`application`] | Implements the services, actions and checks of an application. |
@@ -16,6 +17,7 @@
 pub mod application;
 mod compat;
 pub mod config;
+mod config_types;
 pub mod exec;
 mod executable;
 #[cfg(test)]

@@ -7,7 +7,7 @@ use std::time::Duration;
 use futures::FutureExt;
 use netsplit_runtime::net::Net;
 use netsplit_runtime::net::call::CallError;
-use netsplit_workloads::{Client, Invocation, Op};
+use netsplit_workloads::{Client, Invocation, Op, Workload};
 
 /// A client that fails every operation.
 struct PlaceholderClient;
@@ -21,3 +21,16 @@ impl Client for PlaceholderClient {
 pub(crate) fn placeholder_client(_: Net, _: Duration) -> Box<dyn Client> {
     Box::new(PlaceholderClient)
 }
+
+/// The base of a workload whose scripts, clients and checks come from the config.
+pub(crate) const PLACEHOLDER_WORKLOAD: Workload = Workload {
+    name: "",
+    about: "",
+    needs: &[],
+    generate: |_, shape| vec![Vec::new(); shape.clients],
+    setup: |_| Vec::new(),
+    finale: |_| Vec::new(),
+    client: placeholder_client,
+    checkers: |_| Vec::new(),
+    pure: |_| false,
+};

@@ -3,7 +3,7 @@
 use std::ops::Deref;
 use std::path::Path;
 
-use netsplit_core::config::ProgramCluster;
+use crate::config_types::ProgramCluster;
 
 /// A borrowed [`ProgramCluster`] with the methods that validate it and run its programs.
 ///
@@ -19,6 +19,7 @@ impl Deref for ClusterView<'_> {
 }
 
 /// A semantic error in a config.
+#[derive(Debug)]
 pub(crate) struct ValidationError {
     /// The key path or text that locates the error in the config file.
     pub(crate) search_text: String,
@@ -27,8 +28,8 @@ pub(crate) struct ValidationError {
 }
 
 /// Creates an error that `search_text` locates in the config file.
-pub(crate) fn new_error(search_text: &str, reason: String) -> ValidationError {
-    ValidationError { search_text: search_text.to_owned(), reason }
+pub(crate) fn new_error(search_text: &str, reason: impl Into<String>) -> ValidationError {
+    ValidationError { search_text: search_text.to_owned(), reason: reason.into() }
 }
 
 /// The values of the placeholders that depend on the run.

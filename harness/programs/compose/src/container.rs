@@ -3,6 +3,7 @@
 use std::collections::{BTreeMap, BTreeSet};
 use std::path::Path;
 
+use crate::VolumeSource::{Anonymous, Bind, Content, External, Named, Tmpfs};
 use crate::dockerfile::{self, Image};
 use crate::mounts::is_system_directory;
 use crate::paths::{join_in_container, strip_directory};
@@ -97,23 +98,23 @@ impl Container {
 
     fn add_volume(&mut self, target: &str, source: &VolumeSource, location: &Location) {
         match source {
-            VolumeSource::Bind(path) if !belongs_to_machine(path, target) && path.exists() => {
+            Bind(path) if !belongs_to_machine(path, target) && path.exists() => {
                 self.files.retain(|file, _| strip_directory(file, target).is_none());
                 self.mounts.bind(target, path);
             }
-            VolumeSource::Content(content) => {
+            Content(content) => {
                 self.files.insert(target.to_owned(), content.clone());
             }
-            VolumeSource::Bind(path) if belongs_to_machine(path, target) => self.add_unused(target, location),
-            VolumeSource::External => self.add_unused(target, location),
-            VolumeSource::Bind(path) if path.extension().is_some() => {
+            Bind(path) if belongs_to_machine(path, target) => self.add_unused(target, location),
+            External => self.add_unused(target, location),
+            Bind(path) if path.extension().is_some() => {
                 let output =
                     BuildOutput { local_path: Some(path.clone()), go_package: None, location: location.clone() };
                 self.missing_outputs.insert(target.to_owned(), output);
             }
             // Docker creates a missing bind mount as an empty directory. It fills a new volume with the image's files,
             // so a volume at `/app/node_modules` keeps the installed packages.
-            VolumeSource::Bind(_) | VolumeSource::Named(_) | VolumeSource::Anonymous | VolumeSource::Tmpfs => {
+            Bind(_) | Named(_) | Anonymous | Tmpfs => {
                 self.directories.insert(target.to_owned());
             }
         }

@@ -55,4 +55,5 @@ pub use volumes::{Volume, VolumeSource};
 /// Environment variables, keyed by name.
 pub type Variables = std::collections::BTreeMap<String, String>;
 
-type Result<T, E = Diagnostic> = std::result::Result<T, E>;
+/// The result of reading a project. The error says what is wrong, and where.
+pub type Result<T, E = Diagnostic> = std::result::Result<T, E>;

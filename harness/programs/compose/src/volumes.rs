@@ -3,6 +3,7 @@
 use std::collections::BTreeMap;
 use std::path::PathBuf;
 
+use self::VolumeSource::{Anonymous, Bind, Content, External, Named, Tmpfs};
 use crate::diagnostic::did_you_mean;
 use crate::node::Node;
 use crate::paths::join_in_container;
@@ -43,7 +44,7 @@ pub(crate) fn parse_all(service: &Node, project: &Node, session: &mut Session) -
     };
     for item in service.get_list("tmpfs")? {
         let target = item.text()?.split(':').next().unwrap_or_default();
-        add(item, (target.to_owned(), VolumeSource::Tmpfs));
+        add(item, (target.to_owned(), Tmpfs));
     }
     for item in service.get_list("volumes")? {
         add(
@@ -54,7 +55,7 @@ pub(crate) fn parse_all(service: &Node, project: &Node, session: &mut Session) -
     for (section, directory) in [("configs", "/"), ("secrets", "/run/secrets")] {
         for item in service.get_list(section)? {
             let (target, source) = parse_file_reference(item, section, project)?;
-            if let VolumeSource::Content(content) = &source {
+            if let Content(content) = &source {
                 session.charge(content.len()).map_err(|message| item.error(message))?;
             }
             add(item, (join_in_container(directory, &target), source));
@@ -72,9 +73,9 @@ fn parse_short_form(item: &Node, project: &Node) -> Result<(String, VolumeSource
     if parts.len() > 3 || parts.contains(&"") {
         return Err(item.expected("a volume such as `./data:/data` or `name:/data:ro`"));
     }
-    let [source, target, ..] = parts[..] else { return Ok((text.to_owned(), VolumeSource::Anonymous)) };
+    let [source, target, ..] = parts[..] else { return Ok((text.to_owned(), Anonymous)) };
     let source = if source.starts_with(['.', '/', '~', '\\']) {
-        VolumeSource::Bind(item.resolve_path(&format!("{drive}{source}")))
+        Bind(item.resolve_path(&format!("{drive}{source}")))
     } else {
         named_volume(item, source, project)?
     };
@@ -86,11 +87,11 @@ fn parse_long_form(item: &Node, project: &Node) -> Result<(String, VolumeSource)
     let kind = item.require("type")?;
     let name = item.get_text("source")?.filter(|name| !name.is_empty());
     let source = match (kind.text()?, name) {
-        ("bind", _) => VolumeSource::Bind(item.require("source")?.path()?),
+        ("bind", _) => Bind(item.require("source")?.path()?),
         ("volume", Some(name)) => named_volume(item, &name, project)?,
-        ("tmpfs", _) => VolumeSource::Tmpfs,
-        ("volume", None) => VolumeSource::Anonymous,
-        ("image" | "npipe" | "cluster", _) => VolumeSource::External,
+        ("tmpfs", _) => Tmpfs,
+        ("volume", None) => Anonymous,
+        ("image" | "npipe" | "cluster", _) => External,
         _ => return Err(kind.expected("`bind`, `volume` or `tmpfs`")),
     };
     Ok((item.require("target")?.text()?.to_owned(), source))
@@ -101,9 +102,9 @@ fn named_volume(item: &Node, name: &str, project: &Node) -> Result<VolumeSource>
     if let Some(options) = find_definition(item, "volumes", name, project)?.get("driver_opts")
         && options.get_text("o")?.is_some_and(|flags| flags.split(',').any(|flag| flag == "bind"))
     {
-        return Ok(VolumeSource::Bind(options.require("device")?.path()?));
+        return Ok(Bind(options.require("device")?.path()?));
     }
-    Ok(VolumeSource::Named(name.to_owned()))
+    Ok(Named(name.to_owned()))
 }
 
 /// Parses an item of a service's `secrets` or `configs`.
@@ -116,16 +117,16 @@ fn parse_file_reference(item: &Node, section: &str, project: &Node) -> Result<(S
     };
     let definition = find_definition(item, section, name, project)?;
     let source = if let Some(file) = definition.get("file") {
-        VolumeSource::Bind(file.path()?)
+        Bind(file.path()?)
     } else if let Some(content) = definition.get_text("content")? {
-        VolumeSource::Content(content)
+        Content(content)
     } else if let Some(variable) = definition.get("environment") {
         let variable_name = variable.text()?;
-        VolumeSource::Content(variable.source.variables.get(variable_name).cloned().ok_or_else(|| {
+        Content(variable.source.variables.get(variable_name).cloned().ok_or_else(|| {
             variable.error(format!("the variable `{variable_name}` is not set; set it in `.env` or in your shell"))
         })?)
     } else {
-        VolumeSource::External
+        External
     };
     Ok((item.get_text("target")?.unwrap_or_else(|| name.to_owned()), source))
 }

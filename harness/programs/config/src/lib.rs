@@ -59,7 +59,7 @@ pub use identity::{ProgramDigests, describe_program_changes, file_digest, find_i
 use maelstrom::Maelstrom;
 pub use mounts::Mounts;
 pub use netsplit_runtime::behavior::{Behavior, LATEST_FORMAT};
-use optional_keys::with_optional_keys;
+use optional_keys::{is_unset, with_optional_keys};
 use request::Request;
 use template::{NodeContext, PeerContext, Template};
 use words::Words;
@@ -77,10 +77,10 @@ pub const MAX_NODES: u64 = 128;
 #[serde(deny_unknown_fields)]
 pub struct ProgramCluster {
     /// The path of the config file. netsplit fills this in; it is not written in the file.
-    #[serde(default, skip_serializing_if = "Option::is_none")]
+    #[serde(default, skip_serializing_if = "is_unset")]
     pub file: Option<String>,
     /// The name shown in reports. Defaults to the name of the program.
-    #[serde(default, skip_serializing_if = "Option::is_none")]
+    #[serde(default, skip_serializing_if = "is_unset")]
     pub name: Option<String>,
     /// The number of client-facing nodes, which are named n1, n2, and so on.
     #[serde(default = "three")]
@@ -88,27 +88,27 @@ pub struct ProgramCluster {
     /// The program that each node runs, followed by its arguments.
     pub command: Words<NodeContext>,
     /// A setup command that runs to completion before a node's first start.
-    #[serde(default, skip_serializing_if = "Option::is_none")]
+    #[serde(default, skip_serializing_if = "is_unset")]
     pub prepare: Option<Words<NodeContext>>,
     /// The environment variables of the node's program.
-    #[serde(default, skip_serializing_if = "BTreeMap::is_empty")]
+    #[serde(default, skip_serializing_if = "is_unset")]
     pub environment: BTreeMap<String, Template<NodeContext>>,
     /// Files to create in the node's working directory, keyed by file name.
-    #[serde(default, skip_serializing_if = "BTreeMap::is_empty")]
+    #[serde(default, skip_serializing_if = "is_unset")]
     pub files: BTreeMap<String, Template<NodeContext>>,
     /// Files and directories next to the config file that are copied to each node.
-    #[serde(default, skip_serializing_if = "Vec::is_empty")]
+    #[serde(default, skip_serializing_if = "is_unset")]
     pub copy: Vec<String>,
     /// Host directories in which a node's writes reach the host's file system. A relative path is resolved from the
     /// config file's directory.
-    #[serde(default, skip_serializing_if = "Vec::is_empty")]
+    #[serde(default, skip_serializing_if = "is_unset")]
     pub share: Vec<String>,
     /// Overrides for individual nodes, keyed by node name.
-    #[serde(default, skip_serializing_if = "BTreeMap::is_empty")]
+    #[serde(default, skip_serializing_if = "is_unset")]
     pub node: BTreeMap<String, NodeOverride>,
     /// The `services` key: supporting programs that get no client requests. For example, `[services.guard]` runs on the
     /// nodes guard1, guard2, and so on.
-    #[serde(alias = "services", default, skip_serializing_if = "BTreeMap::is_empty")]
+    #[serde(alias = "services", default, skip_serializing_if = "is_unset")]
     pub also: BTreeMap<String, ExtraNodes>,
     /// The template that formats each node in `{peers}` and `{cluster}`.
     #[serde(default = "host_and_port")]
@@ -121,13 +121,13 @@ pub struct ProgramCluster {
     pub port: u16,
     /// The `health_check` key: the request that succeeds once a node is ready. By default, a node only has to accept
     /// connections.
-    #[serde(alias = "health_check", default, skip_serializing_if = "Option::is_none")]
+    #[serde(alias = "health_check", default, skip_serializing_if = "is_unset")]
     pub ready: Option<Request>,
     /// The `startup_timeout` key: when the main phase begins, in simulated time. Every node must be ready by then.
     #[serde(alias = "startup_timeout", default = "three_seconds", with = "duration")]
     pub start: Duration,
     /// The date that the nodes' clocks show at the start of a run. Defaults to the date of the run.
-    #[serde(default, skip_serializing_if = "Option::is_none", deserialize_with = "crate::date::deserialize_optional")]
+    #[serde(default, skip_serializing_if = "is_unset", deserialize_with = "crate::date::deserialize_optional")]
     pub date: Option<String>,
     /// The `request_timeout` key: how long a client waits for a response.
     #[serde(
@@ -142,66 +142,66 @@ pub struct ProgramCluster {
     pub quiet: Duration,
     /// The request that returns the current leader. Without it, faults that target the leader hit the node that last
     /// acknowledged a write.
-    #[serde(default, skip_serializing_if = "Option::is_none")]
+    #[serde(default, skip_serializing_if = "is_unset")]
     pub leader: Option<Request>,
     /// Requests that each read a number that must never decrease while a node's process is running, keyed by the name
     /// of the number.
-    #[serde(default, skip_serializing_if = "BTreeMap::is_empty")]
+    #[serde(default, skip_serializing_if = "is_unset")]
     pub monotonic: BTreeMap<String, Request>,
     /// The number of operations per second for seed 0. Other seeds pick a random rate around this value. Defaults to
     /// 70.
-    #[serde(default, skip_serializing_if = "Option::is_none")]
+    #[serde(default, skip_serializing_if = "is_unset")]
     pub rate: Option<u32>,
     /// A fixed number of keys to use for the whole run. By default, new keys are introduced throughout the run, as
     /// determined by the seed.
-    #[serde(default, skip_serializing_if = "Option::is_none")]
+    #[serde(default, skip_serializing_if = "is_unset")]
     pub keys: Option<NonZeroU16>,
     /// The times after which the system reacts to a fault, for example with a failover or a lease expiry. Many faults
     /// last slightly longer than one of these timeouts.
     ///
     /// By default, the `netsplit` command detects the timeouts in a run without faults.
-    #[serde(default, skip_serializing_if = "Option::is_none")]
+    #[serde(default, skip_serializing_if = "is_unset")]
     pub timeouts: Option<Vec<Timeout>>,
     /// Whether the programs run in real time, for environments where they cannot be traced. Such runs cannot be
     /// replayed or shrunk, and faults can affect only the network, processes and whole disks.
-    #[serde(default, skip_serializing_if = "std::ops::Not::not")]
+    #[serde(default, skip_serializing_if = "is_unset")]
     pub real_time: bool,
     /// The consistency model that the system guarantees.
     #[serde(default)]
     pub promises: ConsistencyGuarantee,
     /// The fault families under which the guarantee holds. Defaults to the families that every system must tolerate.
-    #[serde(default, skip_serializing_if = "Option::is_none")]
+    #[serde(default, skip_serializing_if = "is_unset")]
     pub tolerates: Option<Vec<String>>,
     /// Where a client retries a request that had no effect. Defaults to any node.
-    #[serde(default, skip_serializing_if = "Option::is_none")]
+    #[serde(default, skip_serializing_if = "is_unset")]
     pub retry: Option<Retry>,
     /// How clients discover the node to send requests to.
-    #[serde(default, skip_serializing_if = "Option::is_none")]
+    #[serde(default, skip_serializing_if = "is_unset")]
     pub discover: Option<Discover>,
     /// A program that performs the client operations, as an alternative to the request tables.
-    #[serde(default, skip_serializing_if = "Option::is_none")]
+    #[serde(default, skip_serializing_if = "is_unset")]
     pub client: Option<ClientProgram>,
     /// The requests that read and write registers.
-    #[serde(default, skip_serializing_if = "Option::is_none")]
+    #[serde(default, skip_serializing_if = "is_unset")]
     pub registers: Option<Registers>,
     /// The requests that add numbers to a set and read the set.
-    #[serde(default, skip_serializing_if = "Option::is_none")]
+    #[serde(default, skip_serializing_if = "is_unset")]
     pub set: Option<Set>,
     /// The requests that increment and read counters.
-    #[serde(default, skip_serializing_if = "Option::is_none")]
+    #[serde(default, skip_serializing_if = "is_unset")]
     pub counter: Option<Counter>,
     /// The requests that append numbers to lists and read the lists.
-    #[serde(default, skip_serializing_if = "Option::is_none")]
+    #[serde(default, skip_serializing_if = "is_unset")]
     pub lists: Option<Lists>,
     /// The requests for transactions on lists.
-    #[serde(default, skip_serializing_if = "Option::is_none")]
+    #[serde(default, skip_serializing_if = "is_unset")]
     pub transactions: Option<Transactions>,
     /// The options for nodes that implement the Maelstrom protocol. If set, clients use that protocol instead of the
     /// request tables above.
-    #[serde(default, skip_serializing_if = "Option::is_none")]
+    #[serde(default, skip_serializing_if = "is_unset")]
     pub maelstrom: Option<Maelstrom>,
     /// The services, actions and checks of an application. A config file has these keys at its top level.
-    #[serde(default, skip_serializing_if = "Application::is_empty")]
+    #[serde(default, skip_serializing_if = "is_unset")]
     pub application: Application,
 }
 
@@ -327,13 +327,13 @@ pub struct ExtraNodes {
     /// The program and its arguments.
     pub command: Words<NodeContext>,
     /// A setup command that runs to completion before each node's first start.
-    #[serde(default, skip_serializing_if = "Option::is_none")]
+    #[serde(default, skip_serializing_if = "is_unset")]
     pub prepare: Option<Words<NodeContext>>,
     /// The environment variables of the program.
-    #[serde(default, skip_serializing_if = "BTreeMap::is_empty")]
+    #[serde(default, skip_serializing_if = "is_unset")]
     pub environment: BTreeMap<String, Template<NodeContext>>,
     /// Files to create in the program's working directory, keyed by file name.
-    #[serde(default, skip_serializing_if = "BTreeMap::is_empty")]
+    #[serde(default, skip_serializing_if = "is_unset")]
     pub files: BTreeMap<String, Template<NodeContext>>,
 }
 

@@ -9,6 +9,7 @@
 use std::collections::BTreeMap;
 use std::sync::LazyLock;
 
+use self::ProtocolCall::{Http, Redis, Sql};
 use crate::request_config::RequestOptions;
 use crate::template::{RequestContext, Template};
 use crate::words::Words;
@@ -98,13 +99,11 @@ impl Request {
             ("PATCH", &self.patch),
             ("DELETE", &self.delete),
         ];
-        let http_calls =
-            methods.into_iter().filter_map(|(method, path)| Some(ProtocolCall::Http(method, path.as_ref()?)));
+        let http_calls = methods.into_iter().filter_map(|(method, path)| Some(Http(method, path.as_ref()?)));
         let sql_calls = [(Dialect::Postgres, &self.sql), (Dialect::Mysql, &self.mysql)];
-        let sql_calls = sql_calls
-            .into_iter()
-            .filter_map(|(dialect, statement)| Some(ProtocolCall::Sql(dialect, statement.as_ref()?)));
-        http_calls.chain(self.redis.as_deref().map(ProtocolCall::Redis)).chain(sql_calls).collect()
+        let sql_calls =
+            sql_calls.into_iter().filter_map(|(dialect, statement)| Some(Sql(dialect, statement.as_ref()?)));
+        http_calls.chain(self.redis.as_deref().map(Redis)).chain(sql_calls).collect()
     }
 
     /// Returns the request's protocol with its path, command or statement. Panics if no protocol field is set.
@@ -139,7 +138,7 @@ impl Request {
 
     /// Returns the dialect and the statement if this is a SQL request.
     pub fn statement(&self) -> Option<(Dialect, &Template<RequestContext>)> {
-        if let ProtocolCall::Sql(dialect, text) = self.call() { Some((dialect, text)) } else { None }
+        if let Sql(dialect, text) = self.call() { Some((dialect, text)) } else { None }
     }
 
     /// Returns whether the request uses `{key}`, either in the data that it sends or in the location of the value.
@@ -155,8 +154,8 @@ impl Request {
     /// Returns every template in the request: the path, command or statement, the body, and the header values.
     pub fn templates(&self) -> impl Iterator<Item = &Template<RequestContext>> {
         let call_templates = self.protocol_calls().into_iter().flat_map(|call| match call {
-            ProtocolCall::Http(_, text) | ProtocolCall::Sql(_, text) => std::slice::from_ref(text).iter(),
-            ProtocolCall::Redis(words) => words.iter(),
+            Http(_, text) | Sql(_, text) => std::slice::from_ref(text).iter(),
+            Redis(words) => words.iter(),
         });
         call_templates.chain(&self.body).chain(self.headers.values())
     }
@@ -170,15 +169,15 @@ impl Request {
     /// it.
     pub fn validate(&self) -> Result<(), String> {
         match self.protocol_calls().as_slice() {
-            [ProtocolCall::Redis(_) | ProtocolCall::Sql(..)] if self.body.is_some() || !self.headers.is_empty() => {
+            [Redis(_) | Sql(..)] if self.body.is_some() || !self.headers.is_empty() => {
                 return Err(
                     "only HTTP has a `body` and `headers`; put the whole command in `redis`, `sql` or `mysql`".into()
                 );
             }
-            [ProtocolCall::Redis(_) | ProtocolCall::Sql(..)] if self.header.is_some() || !self.ok.is_empty() => {
+            [Redis(_) | Sql(..)] if self.header.is_some() || !self.ok.is_empty() => {
                 return Err("only HTTP has `header` and statuses in `ok`; remove them".into());
             }
-            [ProtocolCall::Http(_, path)] if !path.as_str().starts_with('/') => {
+            [Http(_, path)] if !path.as_str().starts_with('/') => {
                 return Err(format!("the path `{}` must begin with `/`", path.as_str()));
             }
             [_] => {}

@@ -108,16 +108,16 @@ impl<P: TemplateContext> Template<P> {
             Segment::Text(text) => text.to_owned(),
             Segment::Placeholder(name) => format!("{{{{{name}}}}}"),
         };
-        Template {
-            text: parse_segments(text).into_iter().map(escape_segment).collect(),
-            context: PhantomData,
-            request_options: None,
-        }
+        Template::unchecked(parse_segments(text).into_iter().map(escape_segment).collect())
+    }
+
+    fn unchecked(text: String) -> Template<P> {
+        Template { text, context: PhantomData, request_options: None }
     }
 
     /// Parses a template. Returns an error that names the first placeholder that is not valid in this context.
     pub fn new(text: impl Into<String>) -> Result<Template<P>, String> {
-        let template = Template { text: text.into(), context: PhantomData, request_options: None };
+        let template = Template::unchecked(text.into());
         let unknown_name = template
             .placeholder_names()
             .find(|name| !(P::NAMES.contains(name) || P::HAS_NODES && looks_like_node_name(name)));
@@ -133,11 +133,7 @@ impl<P: TemplateContext> Template<P> {
 
     /// Parses a string of a config file.
     pub(super) fn from_config(text: String) -> Result<Template<P>, String> {
-        if P::HAS_CONFIG_NAMES {
-            Ok(Template { text, context: PhantomData, request_options: None })
-        } else {
-            Template::new(text)
-        }
+        if P::HAS_CONFIG_NAMES { Ok(Template::unchecked(text)) } else { Template::new(text) }
     }
 
     /// Returns the names of the placeholders in the template.

@@ -85,10 +85,14 @@ pub fn sanitize_excerpt(text: &str, max_chars: usize) -> String {
 
 /// Formats an error in the TOML document `text` as one line. The parser's own message spans several lines.
 pub fn format_toml_error(text: &str, error: &toml::de::Error) -> String {
-    let preceding_text = text.get(..error.span().unwrap_or_default().start).unwrap_or_default();
     let reason = crate::suggestions::explain_toml_syntax_error(text, error)
         .unwrap_or_else(|| crate::suggestions::explain_toml_error(error.message()));
-    format!("line {}: {}", 1 + preceding_text.matches('\n').count(), sanitize(&reason, 500))
+    format!("line {}: {}", line_at(text, error.span().unwrap_or_default().start), sanitize(&reason, 500))
+}
+
+/// Returns the number of the line that contains the byte at `offset`. The first line has the number 1.
+pub fn line_at(text: &str, offset: usize) -> usize {
+    1 + text.get(..offset).unwrap_or_default().matches('\n').count()
 }
 
 /// Escapes everything that a terminal or a CI runner would act on, except line feeds.

@@ -59,10 +59,7 @@ impl ClusterView<'_> {
             return Some(new_error("recovery", format!("the recovery checks do not work {mode}; remove `[recovery]`")));
         }
         if !settings.data_stores.is_empty() && settings.max_data_loss.is_none() {
-            return Some(new_error(
-                "recovery.data_stores",
-                "`data_stores` has no effect without `max_data_loss`".into(),
-            ));
+            return Some(new_error("recovery.data_stores", "`data_stores` has no effect without `max_data_loss`"));
         }
         let min_wait = WAIT_RANGE.0.max(settings.within.unwrap_or_default());
         let ranges = [

@@ -1,8 +1,10 @@
 //! Validates the `fault_commands` and `versions` tables, and decides which application faults a config tolerates.
 
-use netsplit_core::config::ProgramCluster;
 use netsplit_nemesis::family::Family;
 use netsplit_nemesis::program_faults::ORIGINAL_VERSION;
+
+use crate::config_types::ProgramCluster;
+use crate::view::{ValidationError, new_error};
 
 /// The maximum length of the name of a fault command or a version, in bytes.
 const MAX_NAME_BYTES: usize = 64;
@@ -23,12 +25,12 @@ pub(crate) fn implied_families(listed_families: &[&str], is_default: bool) -> Ve
     candidates.filter(|family| is_implied(*family) && !is_listed(*family)).map(Family::name).collect()
 }
 
-/// Returns the key and the description of the first mistake in the `fault_commands` and `versions` tables.
-pub(crate) fn find_error(cluster: &ProgramCluster) -> Option<(String, String)> {
+/// Returns the first mistake in the `fault_commands` and `versions` tables.
+pub(crate) fn find_error(cluster: &ProgramCluster) -> Option<ValidationError> {
     let application = &cluster.application;
     for (name, command) in &application.fault_commands {
         if let Some(reason) = find_entry_error(cluster, name, std::slice::from_ref(&command.service)) {
-            return Some((format!("fault_commands.{name}"), reason));
+            return Some(new_error(&format!("fault_commands.{name}"), reason));
         }
     }
     application.versions.iter().find_map(|(name, version)| {
@@ -48,7 +50,7 @@ pub(crate) fn find_error(cluster: &ProgramCluster) -> Option<(String, String)> {
         } else {
             find_entry_error(cluster, name, &version.services)?
         };
-        Some((format!("versions.{name}"), reason))
+        Some(new_error(&format!("versions.{name}"), reason))
     })
 }
 

@@ -9,10 +9,11 @@ pub mod images;
 pub(crate) mod services;
 pub(crate) mod test_commands;
 
-use netsplit_core::config::application::Application;
 use serde::Deserialize;
 use toml::Spanned;
 use toml::de::{DeTable, DeValue, Deserializer};
+
+use crate::config_types::Application;
 
 /// Removes the application's keys from the top level of a config file, and parses them.
 pub(crate) fn take_keys(document: &mut Spanned<DeTable<'_>>) -> Result<Application, toml::de::Error> {

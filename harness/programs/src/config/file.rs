@@ -4,20 +4,17 @@ use std::collections::{BTreeMap, BTreeSet};
 use std::path::{Path, PathBuf};
 
 use netsplit_checker::txn::Model;
-use netsplit_core::config::ProgramCluster;
-use netsplit_core::config::application::Application;
-use netsplit_core::config::application::service::Service;
-use netsplit_core::config::request_config::Login;
-use netsplit_core::config::template::{NodeContext, Template};
 use serde::Deserialize;
 use toml::de::{DeTable, DeValue, Deserializer, ValueDeserializer};
 
 use crate::application::compose::{self, ComposeServices, Diagnostic};
+use crate::application::{actions, checks, images, services, take_keys, test_commands};
+use crate::config_types::{Application, Login, NodeContext, ProgramCluster, Service, Template};
 use crate::suggestions::{
     NameError, RENAMED_KEYS, explain_toml_error, explain_toml_syntax_error, find_equivalent, find_line_with_string,
     resolve_fault_alias, unknown_name_message,
 };
-use crate::untrusted::{self, sanitize};
+use crate::untrusted::{self, line_at, sanitize};
 use crate::view::ClusterView;
 use crate::workloads::validation::apply_default_login;
 
@@ -78,7 +75,7 @@ pub fn read_with_warnings(path: &Path) -> Result<(ProgramCluster, Vec<Diagnostic
     let mut cluster =
         parse_with(&text, project.services, dir).map_err(|(line, reason)| make_error(Some(line), reason))?;
     cluster.file = Some(path.display().to_string());
-    crate::application::test_commands::discover(&mut cluster)
+    test_commands::discover(&mut cluster)
         .map_err(|reason| make_error(find_key_line(&text, "test_commands"), sanitize(&reason, MAX_REASON_CHARS)))?;
     let services = cluster.also.values_mut().map(|service| (Some(&mut service.command), &mut service.prepare));
     let overrides = cluster.node.values_mut().map(|node| (node.command.as_mut(), &mut node.prepare));
@@ -91,7 +88,7 @@ pub fn read_with_warnings(path: &Path) -> Result<(ProgramCluster, Vec<Diagnostic
     cluster.enable_application_defaults();
     let mut external_values = project.external_values;
     for service in cluster.application.services.values() {
-        external_values.extend(crate::application::images::secrets_from_files(service, dir));
+        external_values.extend(images::secrets_from_files(service, dir));
     }
     cluster.mark_external_values(&external_values);
     Ok((cluster, project.warnings))
@@ -99,11 +96,16 @@ pub fn read_with_warnings(path: &Path) -> Result<(ProgramCluster, Vec<Diagnostic
 
 /// Returns every secret and every value from the environment that the project of a config file has.
 pub(crate) fn read_external_values(path: &Path) -> Option<BTreeSet<(String, String)>> {
-    let project = compose::load(path, &untrusted::read_text(path, MAX_FILE_BYTES).ok()?).ok()?;
+    let project = load_compose_project(path)?;
     let dir = path.parent().unwrap_or(Path::new(""));
     let services = project.services.values();
-    let from_files = services.flat_map(|service| crate::application::images::secrets_from_files(service, dir));
+    let from_files = services.flat_map(|service| images::secrets_from_files(service, dir));
     Some(from_files.chain(project.external_values).chain(project.other_secrets).collect())
+}
+
+/// Loads the Compose project of the config file at `path`. Returns `None` if one of them cannot be read.
+pub(crate) fn load_compose_project(path: &Path) -> Option<ComposeServices> {
+    compose::load(path, &untrusted::read_text(path, MAX_FILE_BYTES).ok()?).ok()
 }
 
 /// Rewrites `word` as a `{here}` path if it names a file in `dir`. Otherwise, returns `word` unchanged.
@@ -126,29 +128,27 @@ fn parse_with(
     compose_services: BTreeMap<String, Service>,
     dir: &Path,
 ) -> Result<ProgramCluster, (usize, String)> {
-    let line_at = |byte_offset: usize| 1 + text.get(..byte_offset).unwrap_or_default().matches('\n').count();
-    let locate = |(offset, reason): (usize, String)| (line_at(offset), sanitize(&reason, MAX_REASON_CHARS));
+    let locate = |(offset, reason): (usize, String)| (line_at(text, offset), sanitize(&reason, MAX_REASON_CHARS));
     let locate_error = |error: toml::de::Error| {
         let reason = explain_toml_syntax_error(text, &error).unwrap_or_else(|| explain_parse_error(error.message()));
         locate((error.span().unwrap_or_default().start, reason))
     };
     let mut table = DeTable::parse(text).map_err(locate_error)?;
     let document = table.get_ref().clone();
-    check_top_level(&document).map_err(|(offset, reason)| (line_at(offset), reason))?;
+    check_top_level(&document).map_err(|(offset, reason)| (line_at(text, offset), reason))?;
     for key in compose::KEYS {
         table.get_mut().remove(key);
     }
     let login = take_login(table.get_mut()).map_err(locate_error)?;
-    let mut application = crate::application::take_keys(&mut table).map_err(locate_error)?;
+    let mut application = take_keys(&mut table).map_err(locate_error)?;
     application.services.extend(compose_services);
-    crate::application::images::config_tables::take_services(table.get_mut(), &mut application.services, dir)
-        .map_err(locate)?;
-    crate::application::services::insert_defaults(&mut table, &document);
+    images::config_tables::take_services(table.get_mut(), &mut application.services, dir).map_err(locate)?;
+    services::insert_defaults(&mut table, &document);
     let mut cluster = ProgramCluster::deserialize(Deserializer::from(table)).map_err(locate_error)?;
     cluster.application = application;
-    crate::application::actions::declare_ports(&mut cluster);
-    crate::application::actions::choose_link_service(&mut cluster);
-    crate::application::services::complete(&mut cluster, &document).map_err(locate)?;
+    actions::declare_ports(&mut cluster);
+    actions::choose_link_service(&mut cluster);
+    services::complete(&mut cluster, &document).map_err(locate)?;
     for family in cluster.tolerates.iter_mut().flatten() {
         *family = resolve_fault_alias(family).to_owned();
     }
@@ -157,20 +157,20 @@ fn parse_with(
     {
         let reason =
             format!("`{}` has no effect, because there is no `redis`, `sql` or `mysql` request", key.get_ref());
-        return Err((line_at(key.span().start), reason));
+        return Err((line_at(text, key.span().start), reason));
     }
     check_consistency_models(&cluster).map_err(|(name, reason)| {
         (find_line_with_string(text, name).unwrap_or(1), sanitize(&reason, MAX_REASON_CHARS))
     })?;
     if let Some(validation_error) =
-        ClusterView(&cluster).validation_error().or_else(|| ClusterView(&cluster).find_unfilled_placeholder())
+        ClusterView(&cluster).find_error().or_else(|| ClusterView(&cluster).find_unfilled_placeholder())
     {
         let path: Vec<String> = validation_error.search_text.split('.').map(str::to_owned).collect();
         let offset = find_key_offset(&document, &path).or_else(|| text.find(&validation_error.search_text));
         return Err(locate((offset.unwrap_or_default(), validation_error.reason)));
     }
-    crate::application::checks::apply_defaults(&mut cluster, &document);
-    crate::application::actions::apply_defaults(&mut cluster, &document);
+    checks::apply_defaults(&mut cluster, &document);
+    actions::apply_defaults(&mut cluster, &document);
     ClusterView(&cluster)
         .validate_requests()
         .map_err(|error| locate((find_key_offset(&document, &error.path).unwrap_or_default(), error.reason)))?;
@@ -225,7 +225,7 @@ fn take_login(table: &mut DeTable<'_>) -> Result<Login, toml::de::Error> {
 /// Returns the line of a top-level key.
 fn find_key_line(text: &str, key: &str) -> Option<usize> {
     let offset = find_key_offset(DeTable::parse(text).ok()?.get_ref(), &[key.to_owned()])?;
-    Some(1 + text.get(..offset)?.matches('\n').count())
+    Some(line_at(text, offset))
 }
 
 /// Returns the byte offset of the key at a TOML path. `path` uses the documented key names, but the file may use the

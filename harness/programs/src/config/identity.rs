@@ -2,8 +2,7 @@
 
 use std::path::Path;
 
-use netsplit_core::config::{ProgramDigests, file_digest, find_installed_program, list_recursively};
-
+use crate::config_types::{ProgramDigests, file_digest, find_installed_program, list_recursively};
 use crate::view::ClusterView;
 
 impl ClusterView<'_> {

@@ -4,9 +4,7 @@
 use std::ops::RangeInclusive;
 use std::time::Duration;
 
-use netsplit_core::config::MAX_NODES;
-use netsplit_core::config::template::{NodeContext, Template};
-
+use crate::config_types::{MAX_NODES, NodeContext, Template};
 use crate::view::{ClusterView, ValidationError, new_error};
 
 const MAX_RATE: u64 = 100_000;

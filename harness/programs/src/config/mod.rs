@@ -40,4 +40,4 @@ mod version_manager;
 pub use netsplit_core::config::NO_REPLAY_REASON;
 
 pub use file::{ConfigFileError, read, read_with_warnings};
-pub(crate) use file::{parse, read_external_values};
+pub(crate) use file::{load_compose_project, parse, read_external_values};

@@ -4,14 +4,13 @@ use std::collections::BTreeMap;
 use std::net::Ipv4Addr;
 use std::path::Path;
 
-use netsplit_core::config::node_program::{CLIENTS_ADDRESS, NodeProgram, listening_address};
-use netsplit_core::config::nodes::split_node_name;
-use netsplit_core::config::template::{NodeContext, Template};
 use netsplit_core::config::words::Words;
-use netsplit_core::config::{ExtraNodes, NodeOverride, PROGRAMS_FORMAT, ProgramCluster};
 use netsplit_nemesis::CLIENTS;
 use netsplit_workloads::Workload;
 
+use crate::config_types::{
+    CLIENTS_ADDRESS, NodeContext, NodeOverride, NodeProgram, Template, listening_address, split_node_name,
+};
 use crate::view::{ClusterView, RunContext};
 use crate::workloads::implements_workload;
 
@@ -35,21 +34,7 @@ fn starts_erlang_vm(program: &str) -> bool {
     is_standard_command || release_dir.is_some_and(|dir| dir.join("releases/start_erl.data").is_file())
 }
 
-/// The templates that define how a program starts.
-struct ProgramTemplates<'c> {
-    command: &'c Words<NodeContext>,
-    prepare: Option<&'c Words<NodeContext>>,
-    environment: &'c BTreeMap<String, Template<NodeContext>>,
-    files: &'c BTreeMap<String, Template<NodeContext>>,
-}
-
 impl ClusterView<'_> {
-    /// Returns the program of each of `nodes` with its placeholders filled in. `{here}` is the config file's directory
-    /// on the host.
-    pub(crate) fn programs(&self, nodes: &[String], seed: u64) -> BTreeMap<String, NodeProgram> {
-        self.programs_for_run(RunContext { nodes, seed, plan_format: PROGRAMS_FORMAT, config_dir: &self.config_dir() })
-    }
-
     pub(crate) fn programs_for_run(&self, run: RunContext<'_>) -> BTreeMap<String, NodeProgram> {
         run.nodes.iter().map(|node| (node.clone(), self.build_program(run, node))).collect()
     }
@@ -58,24 +43,21 @@ impl ClusterView<'_> {
         if let Some(service) = self.service_definition(node) {
             return self.service_program(service, &self.mounts(run.plan_format));
         }
-        let ProgramTemplates { command, prepare, environment, files } = self.templates_for(node);
+        let (command, prepare, environment, files) = match self.also.get(split_node_name(node).0) {
+            Some(service) => (&service.command, &service.prepare, &service.environment, &service.files),
+            None => (&self.command, &self.prepare, &self.environment, &self.files),
+        };
         let no_overrides = NodeOverride::default();
         let overrides = self.node.get(node).unwrap_or(&no_overrides);
-        let expand_template =
-            |template: &Template<NodeContext>| template.expand(|name| self.placeholder_value(run, node, name));
-        let expand_all = |templates: &BTreeMap<String, Template<NodeContext>>,
-                          node_templates: &BTreeMap<String, Template<NodeContext>>| {
-            templates
-                .iter()
-                .chain(node_templates)
-                .map(|(name, entry_template)| (name.clone(), expand_template(entry_template)))
-                .collect()
+        let expand_entry = |(name, template): (&String, &Template<NodeContext>)| {
+            (name.clone(), template.expand(|name| self.placeholder_value(run, node, name)))
         };
         let command = overrides.command.as_ref().unwrap_or(command);
         let managed_program = self.resolve_managed_program(command[0].as_str());
         let host_command = self.expand_command(command, RunContext { config_dir: &self.config_dir(), ..run }, node);
         let command = self.expand_command(command, run, node);
-        let mut environment: BTreeMap<String, String> = expand_all(environment, &overrides.environment);
+        let mut environment: BTreeMap<String, String> =
+            environment.iter().chain(&overrides.environment).map(expand_entry).collect();
         if let Some(dir) = managed_program.as_deref().and_then(Path::parent) {
             environment
                 .entry("PATH".to_owned())
@@ -88,10 +70,10 @@ impl ClusterView<'_> {
             prepare: overrides
                 .prepare
                 .as_ref()
-                .or(prepare)
+                .or(prepare.as_ref())
                 .map(|words| self.expand_command(words, run, node))
                 .unwrap_or_default(),
-            files: expand_all(files, &overrides.files),
+            files: files.iter().chain(&overrides.files).map(expand_entry).collect(),
             command,
             environment,
         }
@@ -132,14 +114,6 @@ impl ClusterView<'_> {
             words[0] = program.display().to_string();
         }
         words
-    }
-
-    fn templates_for(&self, node: &str) -> ProgramTemplates<'_> {
-        if let Some(ExtraNodes { command, prepare, environment, files, .. }) = self.also.get(split_node_name(node).0) {
-            return ProgramTemplates { command, prepare: prepare.as_ref(), environment, files };
-        }
-        let ProgramCluster { command, prepare, environment, files, .. } = self.0;
-        ProgramTemplates { command, prepare: prepare.as_ref(), environment, files }
     }
 
     /// Returns the value of the placeholder `name` for `node`.

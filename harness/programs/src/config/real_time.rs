@@ -2,9 +2,9 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
-use netsplit_core::config::node_program::NodeProgram;
 use netsplit_nemesis::family::Family;
 
+use crate::config_types::NodeProgram;
 use crate::view::ClusterView;
 
 /// Returns whether a fault family needs the engine, which controls clocks, disks, processes and host names.

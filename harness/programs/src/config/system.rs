@@ -4,12 +4,12 @@ use std::collections::BTreeMap;
 use std::path::Path;
 use std::sync::{Mutex, PoisonError};
 
-use netsplit_core::config::template::Template;
 use netsplit_nemesis::interleave::INTERLEAVE;
 use netsplit_runtime::system::description::SystemDescription;
 use netsplit_runtime::system::{BASELINE_FAULTS, Claim, System};
 
 use crate::application::faults::implied_families;
+use crate::config_types::Template;
 use crate::maelstrom::Maelstrom;
 use crate::maelstrom::options::TOLERATED_FAMILIES;
 use crate::view::ClusterView;

@@ -12,13 +12,13 @@ use std::fs;
 use std::path::PathBuf;
 use std::sync::{Mutex, PoisonError};
 
-use netsplit_core::config::application::command::UserCommand;
-use netsplit_core::config::request::Request;
-use netsplit_core::config::request_config::{Login, Matchers, RequestOptions};
-use netsplit_core::config::{ExtraNodes, NodeOverride, ProgramCluster, ProgramsNotAllowedError};
 use serde_json::json;
 use sha2::{Digest, Sha256};
 
+use crate::config_types::{
+    ExtraNodes, Login, Matchers, NodeOverride, ProgramCluster, ProgramsNotAllowedError, Request, RequestOptions,
+    UserCommand,
+};
 use crate::maelstrom::Maelstrom;
 use crate::requests::route::Discover;
 use crate::servers::{BUILT_IN_CLUSTERS, LEGACY_CLUSTERS};
@@ -138,14 +138,19 @@ impl ClusterView<'_> {
             promises: _,
             tolerates: _,
         } = self.0;
-        let hash_input =
+        let mut hash_input =
             json!([self.config_dir(), command, prepare, client, environment, files, node, also, peer, separator, port]);
         // Hash `copy` and `share` only when they are set, so that stored approvals without these keys stay valid.
-        let hash_input = if copy.is_empty() { hash_input } else { json!([hash_input, copy]) };
-        let hash_input = if share.is_empty() { hash_input } else { json!([hash_input, { "share": share }]) };
+        if !copy.is_empty() {
+            hash_input = json!([hash_input, copy]);
+        }
+        if !share.is_empty() {
+            hash_input = json!([hash_input, { "share": share }]);
+        }
         let application = application.without_fault_settings();
-        let hash_input =
-            if application.is_empty() { hash_input } else { json!([hash_input, { "application": application }]) };
+        if !application.is_empty() {
+            hash_input = json!([hash_input, { "application": application }]);
+        }
         format!("{:x}", Sha256::digest(hash_input.to_string()))
     }
 

@@ -1,29 +1,32 @@
 //! Semantic validation of a config that has been parsed successfully. Configs in capsules are also validated, because a
 //! capsule may be untrusted.
 
+use std::collections::BTreeMap;
 use std::path::{Component, Path};
 
-use netsplit_core::config::request::Request;
-use netsplit_core::config::template::{NodeContext, Template};
 use netsplit_nemesis::CLIENTS;
 use netsplit_nemesis::target::LEADER;
 
+use crate::application::{actions, faults};
 use crate::builtin;
+use crate::config_types::{NodeContext, Request, Template};
 use crate::suggestions::unknown_name_message;
 use crate::view::{ClusterView, ValidationError, new_error};
 
+type TemplateTable = BTreeMap<String, Template<NodeContext>>;
+
 impl ClusterView<'_> {
     /// Returns the first validation error, or `None` if the config is valid.
-    pub(crate) fn validation_error(&self) -> Option<ValidationError> {
+    pub(crate) fn find_error(&self) -> Option<ValidationError> {
         // The services come first, because the other checks look up their nodes.
         self.find_service_error()
             .or_else(|| self.find_workload_error())
             .or_else(|| self.find_node_error())
             .or_else(|| self.find_test_command_error())
-            .or_else(|| crate::application::actions::find_error(self))
+            .or_else(|| actions::find_error(self))
             .or_else(|| self.find_env_or_path_error())
             .or_else(|| self.find_fault_family_error())
-            .or_else(|| crate::application::faults::find_error(self.0).map(|(key, reason)| new_error(&key, reason)))
+            .or_else(|| faults::find_error(self))
             .or_else(|| self.find_check_error())
             .or_else(|| self.find_fault_setting_error())
     }
@@ -62,7 +65,7 @@ impl ClusterView<'_> {
         if self.ready.as_ref().is_some_and(Request::has_placeholder) {
             return Some(new_error(
                 "health_check",
-                "`health_check` cannot use placeholders, because it has no key or value".into(),
+                "`health_check` cannot use placeholders, because it has no key or value",
             ));
         }
         let (name, _) = self.monotonic.iter().find(|(_, request)| request.has_key() || request.has_placeholder())?;
@@ -90,7 +93,7 @@ impl ClusterView<'_> {
         if let Err(error) = self.check_limits() {
             return Some(error);
         }
-        let nodes = self.node_names(self.nodes);
+        let nodes = self.all_nodes();
         let unknown_node_message = |name: &str| format!("unknown node `{name}`; valid nodes: {}", nodes.join(", "));
         if let Some(name) = self.node.keys().find(|name| self.service_definition(name).is_some()) {
             let reason = format!("`[node.{name}]` applies only to `command`; change the service `{name}` instead");
@@ -107,19 +110,15 @@ impl ClusterView<'_> {
     }
 
     fn find_env_or_path_error(&self) -> Option<ValidationError> {
-        let node_settings = self.node.values().map(|node| (&node.environment, &node.files));
-        let service_settings = self.also.values().map(|service| (&service.environment, &service.files));
-        let all_settings: Vec<_> =
-            [(&self.environment, &self.files)].into_iter().chain(node_settings).chain(service_settings).collect();
-        let mut variable_names = all_settings.iter().flat_map(|(environment, _)| environment.keys());
+        let mut variable_names = self.template_tables().flat_map(|(environment, _)| environment.keys());
         if let Some(name) = variable_names.find(|name| name.is_empty() || name.contains(['=', '\0'])) {
             return Some(new_error(name, format!("invalid environment variable name `{name}`")));
         }
         let is_inside_node_dir = |name: &str| {
             !name.is_empty() && Path::new(name).components().all(|component| matches!(component, Component::Normal(_)))
         };
-        let name = all_settings
-            .iter()
+        let name = self
+            .template_tables()
             .flat_map(|(_, files)| files.keys())
             .chain(&self.copy)
             .find(|name| !is_inside_node_dir(name))?;
@@ -140,15 +139,15 @@ impl ClusterView<'_> {
 
     /// Returns all templates that are used to start nodes: commands, environment variables and files.
     pub(super) fn node_templates(&self) -> impl Iterator<Item = &Template<NodeContext>> {
-        let override_templates =
-            self.node.values().flat_map(|node| node.environment.values().chain(node.files.values()));
-        let service_templates =
-            self.also.values().flat_map(|service| service.environment.values().chain(service.files.values()));
-        let top_level_templates = self.environment.values().chain(self.files.values());
-        self.all_commands()
-            .flat_map(|words| words.iter())
-            .chain(top_level_templates)
-            .chain(override_templates)
-            .chain(service_templates)
+        let table_templates =
+            self.template_tables().flat_map(|(environment, files)| environment.values().chain(files.values()));
+        self.all_commands().flat_map(|words| words.iter()).chain(table_templates)
+    }
+
+    /// Returns `environment` and `files` for the top level, for each `[node.NAME]` and for each `[services.NAME]`.
+    fn template_tables(&self) -> impl Iterator<Item = (&TemplateTable, &TemplateTable)> {
+        let overrides = self.node.values().map(|node| (&node.environment, &node.files));
+        let services = self.also.values().map(|service| (&service.environment, &service.files));
+        [(&self.environment, &self.files)].into_iter().chain(overrides).chain(services)
     }
 }

@@ -9,9 +9,9 @@ use std::path::{Path, PathBuf};
 use std::process::Command;
 use std::sync::{Mutex, PoisonError};
 
-use netsplit_core::config::find_installed_program;
 use netsplit_platform::between_runs;
 
+use crate::config_types::find_installed_program;
 use crate::untrusted;
 use crate::view::ClusterView;
 

@@ -7,7 +7,7 @@ use netsplit_checker::objects::kafka::Kafka;
 use netsplit_checker::objects::pn_counter::PnCounter;
 use netsplit_checker::objects::set_full::SetFull;
 use netsplit_checker::objects::unique::Unique;
-use netsplit_checker::{Actor, Cause, Checker, Evidence, History, Kind as Event, Value, Verdict};
+use netsplit_checker::{Actor, Cause, Checker, Evidence, History, Kind as Event, Operation, Value, Verdict};
 use netsplit_workloads::ConsistencyGuarantee;
 
 use super::Maelstrom;
@@ -56,9 +56,12 @@ impl Checker for EchoChecker {
         let Ok(operations) = history.operations() else {
             return Verdict::Unknown(Cause::Undecided("the history's invocations and completions do not match".into()));
         };
-        let successes = operations.iter().filter(|operation| operation.is_ok());
         // A response with the wrong value is reported as a protocol error of its node, and never completes as `ok`.
-        if successes.count() == 0 { Verdict::vacuous("no `echo` request succeeded") } else { Verdict::VALID }
+        if operations.iter().any(Operation::is_ok) {
+            Verdict::VALID
+        } else {
+            Verdict::vacuous("no `echo` request succeeded")
+        }
     }
 }
 
@@ -119,11 +122,10 @@ impl Checker for IsolationChecker {
     }
 
     fn check(&self, history: &History) -> Verdict {
-        let check_result = judge(&format!("{}/{}", self.name, self.level), None, history, Options::default());
-        check_result.map_or_else(
-            |error| Verdict::Unknown(Cause::Undecided(error.to_string())),
-            |check_result| check_result.verdict,
-        )
+        match judge(&format!("{}/{}", self.name, self.level), None, history, Options::default()) {
+            Ok(result) => result.verdict,
+            Err(error) => Verdict::Unknown(Cause::Undecided(error.to_string())),
+        }
     }
 }
 

@@ -9,7 +9,7 @@ use netsplit_runtime::net::Net;
 use netsplit_runtime::net::call::CallError;
 use netsplit_runtime::net::datagram::DatagramSocket;
 use netsplit_workloads::{Client, Invocation, Op};
-use serde_json::{Map, Value as Json, json};
+use serde_json::{Value as Json, json};
 use tokio::time::timeout;
 
 use super::address::{self, PORT};
@@ -18,9 +18,6 @@ use super::kafka::Consumer;
 use super::message::{Message, body_type, into_object};
 use super::options::WorkloadKind;
 use super::{Maelstrom, validation};
-
-/// The JSON body of a request or response.
-type Body = Map<String, Json>;
 
 /// Sends requests to nodes and waits for their responses.
 pub(super) struct RpcClient {
@@ -52,6 +49,11 @@ impl Client for MaelstromClient {
     }
 }
 
+/// Converts the result of a request to its value in the history.
+pub(super) fn history_value(result: Json) -> Value {
+    Op::new("", [result]).value()
+}
+
 impl RpcClient {
     async fn invoke(&mut self, node: &Arc<str>, op: &Op) -> Result<Value, CallError> {
         let first_arg = || op.args.first().cloned().unwrap_or_default();
@@ -75,7 +77,7 @@ impl RpcClient {
             }
             Err(error) => return Err(error.into()),
         };
-        let field_value = |field: &str| Op::new("", [body.get(field).cloned().unwrap_or_default()]).value();
+        let field_value = |field: &str| history_value(body[field].clone());
         Ok(match op.f.as_str() {
             "echo" => field_value("echo"),
             "generate" => field_value("id"),
@@ -93,7 +95,7 @@ impl RpcClient {
         node: &Arc<str>,
         request_type: &str,
         request: Json,
-    ) -> Result<Body, RequestError> {
+    ) -> Result<Json, RequestError> {
         let to_not_sent_error = |error: std::io::Error| CallError::NotSent(error.to_string());
         if self.socket.is_none() {
             self.socket = Some(self.net.bind_datagram_socket(0).await.map_err(to_not_sent_error)?);
@@ -103,7 +105,6 @@ impl RpcClient {
         let (client_name, msg_id) = (address::client_name(socket.port()), self.last_msg_id);
         let mut body = into_object(request);
         body.insert("type".into(), request_type.into());
-        let request = body.clone();
         body.insert("msg_id".into(), msg_id.into());
         let message = Message::new(&client_name, node, body);
         let exchange = address::exchange_id(&client_name, msg_id, false);
@@ -119,16 +120,14 @@ impl RpcClient {
         };
         let timeout_error =
             || CallError::Lost(format!("no answer within {}", humantime::format_duration(self.request_timeout)));
-        let mut body = timeout(self.request_timeout, response).await.ok().flatten().ok_or_else(timeout_error)?;
-        body.remove("msg_id");
-        body.remove("in_reply_to");
-        if let Some(invalid_response) = validation::validate(self.workload, &request, &body) {
+        let body = timeout(self.request_timeout, response).await.ok().flatten().ok_or_else(timeout_error)?;
+        if let Some(invalid_response) = validation::validate(self.workload, &message.body, &body) {
             return Err(CallError::Lost(format!("{node} {}", invalid_response.history_text())).into());
         }
         if body_type(&body) == "error" {
             let code = body.get("code").and_then(Json::as_i64).unwrap_or_default();
             return Err(RequestError::from_message(code, body.get("text").and_then(Json::as_str).unwrap_or("no text")));
         }
-        Ok(body)
+        Ok(body.into())
     }
 }

@@ -1,9 +1,9 @@
 //! Builds the command line that reports print for regenerating a Maelstrom run.
 
 use std::fmt::Write;
-use std::time::Duration;
 
 use clap::ValueEnum;
+use netsplit_core::deployment::RunSelection;
 
 use super::Maelstrom;
 
@@ -34,8 +34,7 @@ pub(crate) fn build_command_line(
     options: &Maelstrom,
     argv: &[String],
     node_count: usize,
-    run_size: Option<(Duration, u32, usize)>,
-    (nemesis, seeds): (&str, &str),
+    &RunSelection { load_params, nemesis, seeds }: &RunSelection<'_>,
 ) -> String {
     let (program, arguments) = argv.split_first().expect("a command starts with a program");
     let mut command_line = format!("netsplit maelstrom test -w {} --bin {program}", value_name(&options.workload));
@@ -45,7 +44,7 @@ pub(crate) fn build_command_line(
         }
     };
     push_flag("node-count", node_count.to_string(), node_count == 5);
-    if let Some((time_limit, rate, client_count)) = run_size {
+    if let Some((time_limit, rate, client_count)) = load_params {
         push_flag("time-limit", time_limit.as_secs_f64().to_string(), time_limit.as_secs() == 60);
         push_flag("rate", rate.to_string(), rate == 5);
         push_flag("concurrency", client_count.to_string(), client_count == 2 * node_count);

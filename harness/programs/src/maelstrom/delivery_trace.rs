@@ -17,14 +17,6 @@ const MAX_LISTED_MESSAGES: usize = 3;
 /// The maximum number of characters shown for a message.
 const MAX_MESSAGE_CHARS: usize = 120;
 
-/// If `evidence` describes a lost element, appends steps that show whether the element was delivered to the node.
-pub(crate) fn explain_lost_element(evidence: &mut Evidence, recording: &Recording) {
-    if evidence.anomaly == "lost" {
-        let steps = delivery_steps(evidence, recording).unwrap_or_default();
-        evidence.steps.extend(steps);
-    }
-}
-
 /// Returns the client-written numbers in `value`. They are large enough that other numbers in the run are unlikely to
 /// match.
 pub(crate) fn written_numbers(value: &Value) -> Vec<String> {
@@ -44,7 +36,8 @@ fn contains_number(text: &[u8], number: &[u8]) -> bool {
     text.windows(number.len()).enumerate().any(is_match)
 }
 
-fn delivery_steps(evidence: &Evidence, recording: &Recording) -> Option<Vec<String>> {
+/// Returns steps that show whether the lost element in `evidence` was delivered to the node.
+pub(crate) fn delivery_steps(evidence: &Evidence, recording: &Recording) -> Option<Vec<String>> {
     let evidence_events = || recording.history.events.iter().filter(|event| evidence.operations.contains(&event.index));
     let is_write = |event: &&Event| ["add", "broadcast"].contains(&&*event.f);
     let write_event = evidence_events().find(is_write)?;

@@ -12,7 +12,7 @@ use rand_chacha::ChaCha8Rng;
 use serde_json::{Map, Value as Json, json};
 
 use super::Maelstrom;
-use super::client::RpcClient;
+use super::client::{RpcClient, history_value};
 use super::errors::RequestError;
 use super::transactions::KeyPool;
 
@@ -66,9 +66,8 @@ impl Consumer {
             "assign" => self.assign(rpc, node, op).await,
             "send" => {
                 let micro_op = &op.args[0][0];
-                let response =
-                    Json::Object(rpc.call(node, "send", json!({ "key": micro_op[1], "msg": micro_op[2] })).await?);
-                Ok(Op::new("", [json!([["send", micro_op[1], [response["offset"], micro_op[2]]]])]).value())
+                let response = rpc.call(node, "send", json!({ "key": micro_op[1], "msg": micro_op[2] })).await?;
+                Ok(history_value(json!([["send", micro_op[1], [response["offset"], micro_op[2]]]])))
             }
             _ if op.key.is_some() => poll_all(rpc, node, op.key()).await,
             _ => {
@@ -85,7 +84,7 @@ impl Consumer {
                     self.next_offsets = previous_offsets;
                     return Err(error.into());
                 }
-                Ok(Op::new("", [json!([["poll", messages]])]).value())
+                Ok(history_value(json!([["poll", messages]])))
             }
         }
     }
@@ -93,7 +92,7 @@ impl Consumer {
     /// Assigns the logs in `op` to this consumer. Each log resumes from the consumer's own position if it has one, and
     /// otherwise after the committed offset.
     async fn assign(&mut self, rpc: &mut RpcClient, node: &Arc<str>, op: &Op) -> Result<Value, CallError> {
-        let response = Json::Object(rpc.call(node, "list_committed_offsets", json!({ "keys": op.args })).await?);
+        let response = rpc.call(node, "list_committed_offsets", json!({ "keys": op.args })).await?;
         let offset_after_commit =
             |key: &str| response["offsets"].get(key).and_then(Json::as_i64).map(|offset| offset.saturating_add(1));
         let start_offset =
@@ -104,7 +103,7 @@ impl Consumer {
     }
 
     async fn poll(&mut self, rpc: &mut RpcClient, node: &Arc<str>) -> Result<Map<String, Json>, RequestError> {
-        let response = Json::Object(rpc.call(node, "poll", json!({ "offsets": self.next_offsets })).await?);
+        let response = rpc.call(node, "poll", json!({ "offsets": self.next_offsets })).await?;
         let messages = response["msgs"].as_object().cloned().unwrap_or_default();
         for (key, pairs) in &messages {
             let last_offset = pairs.as_array().and_then(|pairs| pairs.iter().filter_map(|pair| pair[0].as_i64()).max());
@@ -133,7 +132,7 @@ async fn poll_all(rpc: &mut RpcClient, node: &Arc<str>, keys: &str) -> Result<Va
         }
         result => result?,
     }
-    Ok(Op::new("", [json!([["poll", messages_by_key]])]).value())
+    Ok(history_value(json!([["poll", messages_by_key]])))
 }
 
 async fn poll_to_end(

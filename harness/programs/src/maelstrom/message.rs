@@ -6,12 +6,15 @@ use serde_json::{Map, Value as Json, json};
 /// The maximum number of characters of a line that are quoted in an error.
 const MAX_QUOTED_CHARS: usize = 200;
 
+/// The fields of a message's body.
+pub(super) type Body = Map<String, Json>;
+
 /// A Maelstrom protocol message.
 #[derive(Clone, Debug, PartialEq)]
 pub(super) struct Message {
     pub(super) src: String,
     pub(super) dest: String,
-    pub(super) body: Map<String, Json>,
+    pub(super) body: Body,
     /// Whether the message already has the top-level `id` field that Maelstrom adds to every message.
     has_id: bool,
 }
@@ -32,6 +35,11 @@ pub(super) fn quote(text: &str) -> String {
         escaped.push('…');
     }
     format!("`{}`", escaped.replace("\\\"", "\"").replace("\\'", "'"))
+}
+
+/// Quotes the JSON text of `body` for an error message.
+pub(super) fn quote_body(body: &Body) -> String {
+    quote(&json!(body).to_string())
 }
 
 impl Message {
@@ -74,7 +82,7 @@ impl Message {
     }
 
     /// Creates a message from `src` to `dest`.
-    pub(super) fn new(src: &str, dest: &str, body: Map<String, Json>) -> Message {
+    pub(super) fn new(src: &str, dest: &str, body: Body) -> Message {
         Message { src: src.to_owned(), dest: dest.to_owned(), body, has_id: false }
     }
 
@@ -122,12 +130,12 @@ impl Message {
 }
 
 /// Returns the `type` field of a message body, or an empty string if it is missing.
-pub(super) fn body_type(body: &Map<String, Json>) -> &str {
+pub(super) fn body_type(body: &Body) -> &str {
     body.get("type").and_then(Json::as_str).unwrap_or_default()
 }
 
 /// Returns the fields of a JSON object, or an empty map for any other value.
-pub(super) fn into_object(json: Json) -> Map<String, Json> {
+pub(super) fn into_object(json: Json) -> Body {
     match json {
         Json::Object(fields) => fields,
         _ => Map::new(),

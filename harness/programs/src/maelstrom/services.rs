@@ -9,15 +9,13 @@ use netsplit_runtime::net::Net;
 use netsplit_runtime::net::datagram::Exchange;
 use netsplit_runtime::net::message_log::now;
 use netsplit_runtime::node::NodeError;
-use netsplit_runtime::node::rng::labeled_rng;
 use rand::Rng;
 use rand_chacha::ChaCha8Rng;
-use serde_json::{Map, Value as Json, json};
-use turmoil::Sim;
+use serde_json::{Value as Json, json};
 
 use super::Maelstrom;
 use super::address::PORT;
-use super::message::{Message, into_object};
+use super::message::{Body, Message, body_type, into_object};
 use crate::program_output::{MAX_BYTES_PER_SECOND, RateLimit};
 
 /// The host names of the services.
@@ -29,15 +27,12 @@ const MAX_RETAINED_STATES: usize = 32;
 /// The number of replicas of `lww-kv`.
 const LWW_REPLICA_COUNT: usize = 2;
 
-/// Starts each service on its own host. Faults never target these hosts.
-pub(crate) fn start(sim: &mut Sim<'_>, options: &Maelstrom, seed: u64, net: impl Fn(&str) -> Net) {
-    for name in SERVICES {
-        let (net, options) = (net(name), options.clone());
-        sim.host(name, move || serve(name, net.clone(), options.clone(), labeled_rng(seed, name)));
-    }
-}
-
-async fn serve(name: &'static str, net: Net, options: Maelstrom, mut rng: ChaCha8Rng) -> Result<(), NodeError> {
+pub(crate) async fn serve(
+    name: &'static str,
+    net: Net,
+    options: Maelstrom,
+    mut rng: ChaCha8Rng,
+) -> Result<(), NodeError> {
     let socket = net.bind_datagram_socket(PORT).await?;
     let mut service = Service::new(name);
     let mut exchange_number = 0_u16;
@@ -52,7 +47,7 @@ async fn serve(name: &'static str, net: Net, options: Maelstrom, mut rng: ChaCha
             continue;
         }
         let mut body = into_object(service.respond(&mut rng, &request));
-        body.insert("in_reply_to".into(), request.msg_id().map_or(Json::Null, Json::from));
+        body.insert("in_reply_to".into(), request.msg_id().into());
         let reply = Message::new(name, &request.src, body);
         exchange_number = exchange_number.wrapping_add(1);
         let exchange = Exchange { number: exchange_number, is_answer: true };
@@ -159,7 +154,7 @@ impl SequentialStore {
 }
 
 impl LwwReplica {
-    fn respond(&mut self, body: &Map<String, Json>) -> Json {
+    fn respond(&mut self, body: &Body) -> Json {
         let (response, pending_write) = execute_request(&self.values, body, false);
         if let Some((key, value)) = pending_write {
             self.write_times.insert(key.clone(), self.logical_clock);
@@ -181,35 +176,39 @@ impl LwwReplica {
 }
 
 /// Executes a request against `store`. Returns the response, and the entry to write if there is one.
-fn execute_request(store: &Store, body: &Map<String, Json>, allows_create: bool) -> (Json, Option<(String, Rc<Json>)>) {
+fn execute_request(store: &Store, body: &Body, allows_create: bool) -> (Json, Option<(String, Rc<Json>)>) {
     let field = |name: &str| body.get(name).cloned().unwrap_or_default();
     let key = field("key").to_string();
     let current_value = store.get(&key);
-    let missing_key_error = || json!({ "type": "error", "code": 20, "text": "key does not exist" });
     let write_result = |response_type: &str, value_field: &str| {
         (json!({ "type": response_type }), Some((key.clone(), Rc::new(field(value_field)))))
     };
-    match (super::message::body_type(body), current_value) {
+    match (body_type(body), current_value) {
         ("read", Some(stored_value)) => (json!({ "type": "read_ok", "value": **stored_value }), None),
         ("write", _) => write_result("write_ok", "value"),
         ("cas", Some(stored_value)) if **stored_value == field("from") => write_result("cas_ok", "to"),
         ("cas", Some(stored_value)) => {
             let text = format!("current value {stored_value} is not {}", field("from"));
-            (json!({ "type": "error", "code": 22, "text": text }), None)
+            (error_body(22, &text), None)
         }
         ("cas", None) if allows_create && field("create_if_not_exists") == json!(true) => write_result("cas_ok", "to"),
-        ("read" | "cas", None) => (missing_key_error(), None),
+        ("read" | "cas", None) => (error_body(20, "key does not exist"), None),
         _ => (unsupported_error(body), None),
     }
 }
 
-fn unsupported_error(body: &Map<String, Json>) -> Json {
-    let text = format!("this service knows no `{}`", super::message::body_type(body));
-    json!({ "type": "error", "code": 10, "text": text })
+fn unsupported_error(body: &Body) -> Json {
+    error_body(10, &format!("this service knows no `{}`", body_type(body)))
+}
+
+fn error_body(code: i64, text: &str) -> Json {
+    json!({ "type": "error", "code": code, "text": text })
 }
 
 #[cfg(test)]
 mod tests {
+    use netsplit_runtime::node::rng::labeled_rng;
+
     use super::*;
 
     fn call(service: &mut Service, rng: &mut ChaCha8Rng, client: &str, body: Json) -> Json {

@@ -10,7 +10,6 @@ use std::rc::Rc;
 use std::sync::Arc;
 use std::time::Duration;
 
-use futures::FutureExt;
 use futures::future::LocalBoxFuture;
 use netsplit_diagnosis::records::node_errors;
 use netsplit_runtime::net::Net;
@@ -18,12 +17,12 @@ use netsplit_runtime::net::datagram::{DatagramSocket, Exchange};
 use netsplit_runtime::node::NodeError;
 use netsplit_runtime::node::rng::labeled_rng;
 use rand_chacha::ChaCha8Rng;
-use serde_json::{Map, Value as Json, json};
+use serde_json::{Value as Json, json};
 use tokio::task::spawn_local;
 use tokio::time::sleep;
 
 use super::address::{self, INIT_CLIENT, PORT};
-use super::message::{Message, into_object, quote};
+use super::message::{Message, into_object, quote, quote_body};
 use super::options::WorkloadKind;
 use super::{Maelstrom, validation};
 use crate::program_output::{LineBuffer, MAX_LINE_BYTES};
@@ -57,8 +56,9 @@ impl StdioProtocol for MaelstromProtocol {
         input: StdinWriter,
         net: &Net,
     ) -> LocalBoxFuture<'_, Result<Rc<dyn StdioSession>, NodeError>> {
-        let session_future = Session::start(self, input, node_index, net);
-        async move { Ok(Rc::new(session_future.await?) as Rc<dyn StdioSession>) }.boxed_local()
+        Box::pin(
+            async move { Ok(Rc::new(Session::start(self, input, node_index, net).await?) as Rc<dyn StdioSession>) },
+        )
     }
 }
 
@@ -240,17 +240,15 @@ impl Session {
     fn handle_init_response(&self, message: &Message) {
         let Process { protocol, node_name: name, .. } = &*self.0;
         let pending_ack = self.0.state.borrow().pending_ack;
-        let expected_type_and_id = match pending_ack {
+        let (expected_type, expected_id) = match pending_ack {
             PendingAck::Init => ("init_ok", 1),
             PendingAck::Topology => ("topology_ok", 2),
             PendingAck::Nothing => return,
         };
-        if (message.message_type(), message.in_reply_to()) != (expected_type_and_id.0, Some(expected_type_and_id.1)) {
+        if (message.message_type(), message.in_reply_to()) != (expected_type, Some(expected_id)) {
             let text = format!(
-                "sent the response {}, but netsplit expected `{}` with `in_reply_to` {}",
-                quote(&Json::Object(message.body.clone()).to_string()),
-                expected_type_and_id.0,
-                expected_type_and_id.1
+                "sent the response {}, but netsplit expected `{expected_type}` with `in_reply_to` {expected_id}",
+                quote_body(&message.body)
             );
             return node_errors::record(name, "unfit-answer", text);
         }
@@ -276,7 +274,7 @@ impl Session {
         let Some(in_reply_to) = message.in_reply_to() else {
             let text = format!(
                 "sent {} to a client without `in_reply_to`; set `in_reply_to` to the `msg_id` of the request",
-                quote(&Json::Object(message.body.clone()).to_string())
+                quote_body(&message.body)
             );
             return node_errors::record(name, "no-in-reply-to", text);
         };
@@ -287,13 +285,8 @@ impl Session {
         else {
             return;
         };
-        let strip_ids = |body: &Map<String, Json>| {
-            let mut body = body.clone();
-            body.retain(|name, _| !["msg_id", "in_reply_to"].contains(&name.as_str()));
-            body
-        };
         if let Some(invalid_response) =
-            validation::validate(self.0.protocol.options.workload, &strip_ids(&request.body), &strip_ids(&message.body))
+            validation::validate(self.0.protocol.options.workload, &request.body, &message.body)
         {
             node_errors::record(name, "unfit-answer", invalid_response.explanation());
         }

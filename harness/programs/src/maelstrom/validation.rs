@@ -1,9 +1,9 @@
 //! Validates a response against its request: the type, the required fields and, for a transaction, every requested
 //! operation.
 
-use serde_json::{Map, Value as Json};
+use serde_json::Value as Json;
 
-use super::message::{body_type, quote};
+use super::message::{Body, body_type, quote_body};
 use super::options::WorkloadKind;
 
 /// A response that does not match its request.
@@ -14,30 +14,11 @@ pub(super) struct InvalidResponse {
 }
 
 /// The rule of the protocol that a response breaks.
-enum ProtocolViolation {
-    NoErrorCode,
-    WrongType { expected_type: String },
-    WrongEcho,
-    MissingField(RequiredField),
-    WrongLength { requested_count: usize, returned_count: usize },
-    WrongOperation { requested_op: Json, returned_op: Json },
-    UnrequestedKey { key: String },
-    MalformedPairs { key: String },
-    OffsetTooLow { key: String, offset: i64, pair: Json },
-}
-
-/// A field that a response must have.
-#[derive(Clone, Copy)]
-enum RequiredField {
-    Id,
-    Messages,
-    ListValue,
-    IntegerValue,
-    Value,
-    Transaction,
-    Offset,
-    PolledMessages,
-    Offsets,
+struct ProtocolViolation {
+    /// The wording for a report.
+    explanation: String,
+    /// The wording for the history. It is part of the digest, so it must never change.
+    history_text: String,
 }
 
 impl InvalidResponse {
@@ -45,141 +26,77 @@ impl InvalidResponse {
     pub(super) fn explanation(&self) -> String {
         format!(
             "sent the invalid response {} to the request {}: {}",
-            self.response,
-            self.request,
-            self.problem.explanation()
+            self.response, self.request, self.problem.explanation
         )
     }
 
     /// Returns the error that the history records. This text is part of the digest, so it must never change.
     pub(super) fn history_text(&self) -> String {
-        format!("was asked {} and answered {}: {}", self.request, self.response, self.problem.history_text())
+        format!("was asked {} and answered {}: {}", self.request, self.response, self.problem.history_text)
     }
 }
 
-impl ProtocolViolation {
-    fn explanation(&self) -> String {
-        match self {
-            ProtocolViolation::NoErrorCode => "an error must have an integer `code`".into(),
-            ProtocolViolation::WrongType { expected_type: expected } => {
-                format!("the response must have the type `{expected}`")
-            }
-            ProtocolViolation::WrongEcho => "the response must have the same `echo` as the request".into(),
-            ProtocolViolation::MissingField(field) => {
-                let field_description = match field {
-                    RequiredField::Id => "an `id`",
-                    RequiredField::Messages => "a list in `messages`",
-                    RequiredField::ListValue => "a list in `value`",
-                    RequiredField::IntegerValue => "an integer in `value`",
-                    RequiredField::Value => "a `value`",
-                    RequiredField::Transaction => "the completed operations in `txn`",
-                    RequiredField::Offset => "an integer in `offset`",
-                    RequiredField::PolledMessages => "an object in `msgs` that maps keys to [offset, message] pairs",
-                    RequiredField::Offsets => "an object in `offsets` that maps keys to integers",
-                };
-                format!("the response must have {field_description}")
-            }
-            ProtocolViolation::WrongLength { requested_count: requested, returned_count: returned } => {
-                format!("the response must have {requested} operations, but it has {returned}")
-            }
-            ProtocolViolation::WrongOperation { requested_op: requested, returned_op: returned } => {
-                format!("{returned} does not match the operation {requested}")
-            }
-            ProtocolViolation::UnrequestedKey { key } => format!("the request did not include the key `{key}`"),
-            ProtocolViolation::MalformedPairs { key } => {
-                format!("the messages for `{key}` must be a list of [offset, message] pairs")
-            }
-            ProtocolViolation::OffsetTooLow { key, offset, pair } => {
-                format!("the request polled `{key}` from offset {offset}, but {pair} has a lower offset")
-            }
-        }
-    }
-
-    fn history_text(&self) -> String {
-        match self {
-            ProtocolViolation::NoErrorCode => "an error has a `code`, which is a whole number".into(),
-            ProtocolViolation::WrongType { expected_type: expected } => {
-                format!("the type of the answer is `{expected}`")
-            }
-            ProtocolViolation::WrongEcho => "the answer has the same `echo`".into(),
-            ProtocolViolation::MissingField(field) => {
-                let field_description = match field {
-                    RequiredField::Id => "an `id`",
-                    RequiredField::Messages => "`messages`, a list",
-                    RequiredField::ListValue => "a `value`, a list",
-                    RequiredField::IntegerValue => "a `value`, a whole number",
-                    RequiredField::Value => "a `value`",
-                    RequiredField::Transaction => "the `txn`, filled in",
-                    RequiredField::Offset => "an `offset`, a whole number",
-                    RequiredField::PolledMessages => "`msgs`, pairs of an offset and a message by their keys",
-                    RequiredField::Offsets => "`offsets`, whole numbers by their keys",
-                };
-                format!("the answer has {field_description}")
-            }
-            ProtocolViolation::WrongLength { requested_count: requested, returned_count: returned } => {
-                format!("{requested} operations were asked for, and {returned} came back")
-            }
-            ProtocolViolation::WrongOperation { requested_op: requested, returned_op: returned } => {
-                format!("{returned} is no answer to {requested}")
-            }
-            ProtocolViolation::UnrequestedKey { key } => format!("nobody asked for the key `{key}`"),
-            ProtocolViolation::MalformedPairs { key } => {
-                format!("the messages of `{key}` are pairs of an offset and a message")
-            }
-            ProtocolViolation::OffsetTooLow { key, offset, pair } => {
-                format!("`{key}` was asked for from offset {offset} on, and {pair} is before that")
-            }
-        }
-    }
+fn violation(explanation: impl Into<String>, history_text: impl Into<String>) -> ProtocolViolation {
+    ProtocolViolation { explanation: explanation.into(), history_text: history_text.into() }
 }
 
-/// Checks a response against its request, and returns `None` if the response is valid.
-pub(super) fn validate(
-    workload: WorkloadKind,
-    request: &Map<String, Json>,
-    response: &Map<String, Json>,
-) -> Option<InvalidResponse> {
-    let problem = find_problem(workload, request, response)?;
-    let format_body = |body: &Map<String, Json>| quote(&Json::Object(body.clone()).to_string());
-    Some(InvalidResponse { request: format_body(request), response: format_body(response), problem })
+/// Returns the violation for a missing field, given the field's description for a report and for the history.
+fn missing_field(in_report: &str, in_history: &str) -> ProtocolViolation {
+    violation(format!("the response must have {in_report}"), format!("the answer has {in_history}"))
 }
 
-fn find_problem(
-    workload: WorkloadKind,
-    request: &Map<String, Json>,
-    response: &Map<String, Json>,
-) -> Option<ProtocolViolation> {
+/// Checks a response against its request, and returns `None` if the response is valid. Message IDs are ignored.
+pub(super) fn validate(workload: WorkloadKind, request: &Body, response: &Body) -> Option<InvalidResponse> {
+    let [request, response] = [request, response].map(without_ids);
+    let problem = find_problem(workload, &request, &response)?;
+    Some(InvalidResponse { request: quote_body(&request), response: quote_body(&response), problem })
+}
+
+fn without_ids(body: &Body) -> Body {
+    let mut body = body.clone();
+    body.retain(|name, _| !["msg_id", "in_reply_to"].contains(&name.as_str()));
+    body
+}
+
+fn find_problem(workload: WorkloadKind, request: &Body, response: &Body) -> Option<ProtocolViolation> {
     let request_type = body_type(request);
     if body_type(response) == "error" {
         let has_code = response.get("code").is_some_and(Json::is_i64);
-        return (!has_code).then_some(ProtocolViolation::NoErrorCode);
+        return (!has_code).then(|| {
+            violation("an error must have an integer `code`", "an error has a `code`, which is a whole number")
+        });
     }
     let expected_type = format!("{request_type}_ok");
     if body_type(response) != expected_type {
-        return Some(ProtocolViolation::WrongType { expected_type });
+        return Some(violation(
+            format!("the response must have the type `{expected_type}`"),
+            format!("the type of the answer is `{expected_type}`"),
+        ));
     }
     let field = |name: &str| response.get(name);
     let is_integer = |name: &str| field(name).is_some_and(|value| value.is_i64() || value.is_u64());
-    let require = |is_present: bool, required_field: RequiredField| {
-        (!is_present).then_some(ProtocolViolation::MissingField(required_field))
-    };
+    let is_list = |name: &str| field(name).is_some_and(Json::is_array);
+    let require = |is_present: bool, in_report, in_history| (!is_present).then(|| missing_field(in_report, in_history));
     match request_type {
-        "echo" if field("echo") != request.get("echo") => Some(ProtocolViolation::WrongEcho),
-        "generate" => require(field("id").is_some(), RequiredField::Id),
+        "echo" if field("echo") != request.get("echo") => {
+            Some(violation("the response must have the same `echo` as the request", "the answer has the same `echo`"))
+        }
+        "generate" => require(field("id").is_some(), "an `id`", "an `id`"),
         "read" => match workload {
-            WorkloadKind::Broadcast => require(field("messages").is_some_and(Json::is_array), RequiredField::Messages),
-            WorkloadKind::GSet => require(field("value").is_some_and(Json::is_array), RequiredField::ListValue),
+            WorkloadKind::Broadcast => require(is_list("messages"), "a list in `messages`", "`messages`, a list"),
+            WorkloadKind::GSet => require(is_list("value"), "a list in `value`", "a `value`, a list"),
             WorkloadKind::GCounter | WorkloadKind::PnCounter => {
-                require(is_integer("value"), RequiredField::IntegerValue)
+                require(is_integer("value"), "an integer in `value`", "a `value`, a whole number")
             }
-            _ => require(field("value").is_some(), RequiredField::Value),
+            _ => require(field("value").is_some(), "a `value`", "a `value`"),
         },
         "txn" => validate_transaction(workload, request.get("txn")?, field("txn")),
-        "send" => require(is_integer("offset"), RequiredField::Offset),
+        "send" => require(is_integer("offset"), "an integer in `offset`", "an `offset`, a whole number"),
         "poll" => validate_poll(request.get("offsets")?, field("msgs")),
         "list_committed_offsets" => require(
             field("offsets").and_then(Json::as_object).is_some_and(|offsets| offsets.values().all(Json::is_i64)),
-            RequiredField::Offsets,
+            "an object in `offsets` that maps keys to integers",
+            "`offsets`, whole numbers by their keys",
         ),
         _ => None,
     }
@@ -193,14 +110,16 @@ fn validate_transaction(
     returned_ops: Option<&Json>,
 ) -> Option<ProtocolViolation> {
     let Some(Json::Array(returned_ops)) = returned_ops else {
-        return Some(ProtocolViolation::MissingField(RequiredField::Transaction));
+        return Some(missing_field("the completed operations in `txn`", "the `txn`, filled in"));
     };
     let requested_ops = requested_ops.as_array()?;
-    if returned_ops.len() != requested_ops.len() {
-        return Some(ProtocolViolation::WrongLength {
-            requested_count: requested_ops.len(),
-            returned_count: returned_ops.len(),
-        });
+    let requested = requested_ops.len();
+    let returned = returned_ops.len();
+    if returned != requested {
+        return Some(violation(
+            format!("the response must have {requested} operations, but it has {returned}"),
+            format!("{requested} operations were asked for, and {returned} came back"),
+        ));
     }
     let mismatch = requested_ops.iter().zip(returned_ops).find(|(request_step, response_step)| {
         let is_read = request_step[0] == "r";
@@ -214,26 +133,40 @@ fn validate_transaction(
             || response_step[1] != request_step[1]
             || !value_matches
     });
-    mismatch.map(|(request_step, response_step)| ProtocolViolation::WrongOperation {
-        requested_op: request_step.clone(),
-        returned_op: response_step.clone(),
+    mismatch.map(|(requested, returned)| {
+        violation(
+            format!("{returned} does not match the operation {requested}"),
+            format!("{returned} is no answer to {requested}"),
+        )
     })
 }
 
 fn validate_poll(offsets: &Json, messages: Option<&Json>) -> Option<ProtocolViolation> {
     let Some(Json::Object(messages)) = messages else {
-        return Some(ProtocolViolation::MissingField(RequiredField::PolledMessages));
+        return Some(missing_field(
+            "an object in `msgs` that maps keys to [offset, message] pairs",
+            "`msgs`, pairs of an offset and a message by their keys",
+        ));
     };
     for (key, pairs) in messages {
         let Some(offset) = offsets.get(key).and_then(Json::as_i64) else {
-            return Some(ProtocolViolation::UnrequestedKey { key: key.clone() });
+            return Some(violation(
+                format!("the request did not include the key `{key}`"),
+                format!("nobody asked for the key `{key}`"),
+            ));
         };
         let is_pair = |pair: &Json| pair.as_array().is_some_and(|pair| pair.len() == 2 && pair[0].is_i64());
         let Some(pairs) = pairs.as_array().filter(|pairs| pairs.iter().all(is_pair)) else {
-            return Some(ProtocolViolation::MalformedPairs { key: key.clone() });
+            return Some(violation(
+                format!("the messages for `{key}` must be a list of [offset, message] pairs"),
+                format!("the messages of `{key}` are pairs of an offset and a message"),
+            ));
         };
-        if let Some(early_pair) = pairs.iter().find(|pair| pair[0].as_i64() < Some(offset)) {
-            return Some(ProtocolViolation::OffsetTooLow { key: key.clone(), offset, pair: early_pair.clone() });
+        if let Some(pair) = pairs.iter().find(|pair| pair[0].as_i64() < Some(offset)) {
+            return Some(violation(
+                format!("the request polled `{key}` from offset {offset}, but {pair} has a lower offset"),
+                format!("`{key}` was asked for from offset {offset} on, and {pair} is before that"),
+            ));
         }
     }
     None
@@ -248,8 +181,7 @@ mod tests {
 
     fn violation_text(workload: WorkloadKind, request: Json, response: Json) -> String {
         find_problem(workload, &into_object(request), &into_object(response))
-            .as_ref()
-            .map(ProtocolViolation::history_text)
+            .map(|violation| violation.history_text)
             .unwrap_or_default()
     }
 

@@ -1,21 +1,22 @@
 //! Defines the workloads under their Maelstrom names. As in Maelstrom, each client sends all its requests to one node.
 //! Written numbers are unique.
 
-use std::time::Duration;
-
 use clap::ValueEnum;
-use netsplit_checker::Checker;
-use netsplit_runtime::net::Net;
 use netsplit_workloads::objects::registers_with_cas;
 use netsplit_workloads::op::{generate_scripts, keys};
-use netsplit_workloads::{Client, ConsistencyGuarantee, Op, Script, Workload, WorkloadShape};
+use netsplit_workloads::{Op, Script, Workload, WorkloadShape};
 use rand::Rng;
 use rand::seq::IndexedRandom;
 use rand_chacha::ChaCha8Rng;
 use serde_json::json;
 
-use super::options::WorkloadKind;
+use super::checkers::build_checkers;
+use super::client::new_client;
+use super::options::WorkloadKind::{
+    self, Broadcast, Echo, GCounter, GSet, Kafka, LinKv, PnCounter, TxnListAppend, TxnRwRegister, UniqueIds,
+};
 use super::{Maelstrom, kafka, transactions};
+use crate::placeholder_client::PLACEHOLDER_WORKLOAD;
 use crate::recording::error_kinds::ErrorKinds;
 
 /// The base for written numbers. It is large enough that a written number can be recognized inside a message.
@@ -25,23 +26,9 @@ fn read_op() -> Op {
     Op::new("read", [] as [i64; 0])
 }
 
-/// Returns the workload kind with index `KIND`.
-fn kind_from_index<const KIND: usize>() -> WorkloadKind {
-    WorkloadKind::value_variants()[KIND]
-}
-
-/// Generates the client scripts with the default options.
-fn default_scripts<const KIND: usize>(rng: &mut ChaCha8Rng, shape: &WorkloadShape) -> Vec<Script> {
-    generate_client_scripts(&Maelstrom::new(kind_from_index::<KIND>()), rng, shape)
-}
-
-#[expect(clippy::needless_pass_by_value, reason = "a workload's client takes its network")]
-fn default_client<const KIND: usize>(net: Net, request_timeout: Duration) -> Box<dyn Client> {
-    super::client::new_client(&Maelstrom::new(kind_from_index::<KIND>()), &net, request_timeout)
-}
-
-fn default_checkers<const KIND: usize>(guarantee: ConsistencyGuarantee) -> Vec<Box<dyn Checker>> {
-    super::checkers::build_checkers(&Maelstrom::new(kind_from_index::<KIND>()), guarantee, &ErrorKinds::new())
+/// Returns the default options for the workload kind with index `KIND`.
+fn default_options<const KIND: usize>() -> Maelstrom {
+    Maelstrom::new(WorkloadKind::value_variants()[KIND])
 }
 
 /// Defines a workload without setup operations or final reads.
@@ -49,55 +36,44 @@ const fn basic_workload<const KIND: usize>(name: &'static str, about: &'static s
     Workload {
         name,
         about,
-        needs: &[],
-        generate: default_scripts::<KIND>,
-        setup: |_| Vec::new(),
-        finale: |_| Vec::new(),
-        client: default_client::<KIND>,
-        checkers: default_checkers::<KIND>,
+        generate: |rng, shape| generate_client_scripts(&default_options::<KIND>(), rng, shape),
+        client: |net, timeout| new_client(&default_options::<KIND>(), &net, timeout),
+        checkers: |guarantee| build_checkers(&default_options::<KIND>(), guarantee, &ErrorKinds::new()),
         pure: |op| op.f == "read",
+        ..PLACEHOLDER_WORKLOAD
     }
 }
 
-const ECHO: Workload =
-    basic_workload::<{ WorkloadKind::Echo as usize }>("echo", "each response must repeat the value in the request");
+/// Defines a workload that ends with a final read.
+const fn convergent_workload<const KIND: usize>(name: &'static str, about: &'static str) -> Workload {
+    Workload { finale: |_| vec![read_op()], ..basic_workload::<KIND>(name, about) }
+}
 
-const UNIQUE_IDS: Workload = basic_workload::<{ WorkloadKind::UniqueIds as usize }>(
-    "unique-ids",
-    "generated IDs must be unique across all nodes",
+const ECHO: Workload =
+    basic_workload::<{ Echo as usize }>("echo", "each response must repeat the value in the request");
+
+const UNIQUE_IDS: Workload =
+    basic_workload::<{ UniqueIds as usize }>("unique-ids", "generated IDs must be unique across all nodes");
+
+const BROADCAST: Workload = convergent_workload::<{ Broadcast as usize }>(
+    "broadcast",
+    "every broadcast message must eventually reach every node",
 );
 
-const BROADCAST: Workload = Workload {
-    finale: |_| vec![read_op()],
-    ..basic_workload::<{ WorkloadKind::Broadcast as usize }>(
-        "broadcast",
-        "every broadcast message must eventually reach every node",
-    )
-};
+const G_SET: Workload = convergent_workload::<{ GSet as usize }>(
+    "g-set",
+    "every element added to a set must eventually appear on every node",
+);
 
-const G_SET: Workload = Workload {
-    finale: BROADCAST.finale,
-    ..basic_workload::<{ WorkloadKind::GSet as usize }>(
-        "g-set",
-        "every element added to a set must eventually appear on every node",
-    )
-};
+const G_COUNTER: Workload = convergent_workload::<{ GCounter as usize }>(
+    "g-counter",
+    "a grow-only counter; every node must eventually return the sum of all increments",
+);
 
-const G_COUNTER: Workload = Workload {
-    finale: BROADCAST.finale,
-    ..basic_workload::<{ WorkloadKind::GCounter as usize }>(
-        "g-counter",
-        "a grow-only counter; every node must eventually return the sum of all increments",
-    )
-};
-
-const PN_COUNTER: Workload = Workload {
-    finale: BROADCAST.finale,
-    ..basic_workload::<{ WorkloadKind::PnCounter as usize }>(
-        "pn-counter",
-        "a counter with increments and decrements; every node must eventually return their sum",
-    )
-};
+const PN_COUNTER: Workload = convergent_workload::<{ PnCounter as usize }>(
+    "pn-counter",
+    "a counter with increments and decrements; every node must eventually return their sum",
+);
 
 const LIN_KV: Workload = Workload {
     name: "lin-kv",
@@ -105,12 +81,12 @@ const LIN_KV: Workload = Workload {
     needs: &[],
     // A single read is enough to show that a node has recovered.
     finale: |scripts| keys(scripts).last().map(|key| Op::on(key, "read", &[])).into_iter().collect(),
-    ..registers_with_cas(default_client::<{ WorkloadKind::LinKv as usize }>)
+    ..registers_with_cas(|net, timeout| new_client(&Maelstrom::new(LinKv), &net, timeout))
 };
 
 const LIST_APPEND: Workload = Workload {
     pure: transactions::is_read_only,
-    ..basic_workload::<{ WorkloadKind::TxnListAppend as usize }>(
+    ..basic_workload::<{ TxnListAppend as usize }>(
         "txn-list-append",
         "transactions that read lists and append to them, checked for isolation anomalies",
     )
@@ -118,7 +94,7 @@ const LIST_APPEND: Workload = Workload {
 
 const RW_REGISTER: Workload = Workload {
     pure: transactions::is_read_only,
-    ..basic_workload::<{ WorkloadKind::TxnRwRegister as usize }>(
+    ..basic_workload::<{ TxnRwRegister as usize }>(
         "txn-rw-register",
         "transactions that read and write registers, checked for isolation anomalies",
     )
@@ -127,7 +103,7 @@ const RW_REGISTER: Workload = Workload {
 const KAFKA: Workload = Workload {
     finale: kafka::final_polls,
     pure: |op| op.f != "send",
-    ..basic_workload::<{ WorkloadKind::Kafka as usize }>(
+    ..basic_workload::<{ Kafka as usize }>(
         "kafka",
         "clients append messages to logs and poll the logs; no message may be lost, duplicated or skipped",
     )
@@ -136,16 +112,16 @@ const KAFKA: Workload = Workload {
 /// Returns the workload definition for `kind`.
 pub(crate) fn for_kind(kind: WorkloadKind) -> &'static Workload {
     match kind {
-        WorkloadKind::Echo => &ECHO,
-        WorkloadKind::UniqueIds => &UNIQUE_IDS,
-        WorkloadKind::Broadcast => &BROADCAST,
-        WorkloadKind::GSet => &G_SET,
-        WorkloadKind::GCounter => &G_COUNTER,
-        WorkloadKind::PnCounter => &PN_COUNTER,
-        WorkloadKind::LinKv => &LIN_KV,
-        WorkloadKind::TxnListAppend => &LIST_APPEND,
-        WorkloadKind::TxnRwRegister => &RW_REGISTER,
-        WorkloadKind::Kafka => &KAFKA,
+        Echo => &ECHO,
+        UniqueIds => &UNIQUE_IDS,
+        Broadcast => &BROADCAST,
+        GSet => &G_SET,
+        GCounter => &G_COUNTER,
+        PnCounter => &PN_COUNTER,
+        LinKv => &LIN_KV,
+        TxnListAppend => &LIST_APPEND,
+        TxnRwRegister => &RW_REGISTER,
+        Kafka => &KAFKA,
     }
 }
 
@@ -157,32 +133,24 @@ pub(crate) fn generate_client_scripts(options: &Maelstrom, rng: &mut ChaCha8Rng,
         last_value
     };
     let mut scripts = match options.workload {
-        WorkloadKind::Echo => {
-            generate_scripts(rng, shape, |_| Op::new("echo", [format!("Please echo {}", next_value())]))
+        Echo => generate_scripts(rng, shape, |_| Op::new("echo", [format!("Please echo {}", next_value())])),
+        UniqueIds => generate_scripts(rng, shape, |_| Op::new("generate", [] as [i64; 0])),
+        Broadcast => mix_with_reads(rng, shape, |_| Op::new("broadcast", [next_value()])),
+        GSet => mix_with_reads(rng, shape, |_| Op::new("add", [next_value()])),
+        GCounter => mix_with_reads(rng, shape, |rng| Op::new("add", [1, 2, 3, 4].choose(rng).copied())),
+        PnCounter => {
+            mix_with_reads(rng, shape, |rng| Op::new("add", [-4, -3, -2, -1, 1, 2, 3, 4].choose(rng).copied()))
         }
-        WorkloadKind::UniqueIds => generate_scripts(rng, shape, |_| Op::new("generate", [] as [i64; 0])),
-        WorkloadKind::Broadcast => {
-            generate_scripts(
-                rng,
-                shape,
-                |rng| if rng.random() { Op::new("broadcast", [next_value()]) } else { read_op() },
-            )
-        }
-        WorkloadKind::GSet => {
-            generate_scripts(rng, shape, |rng| if rng.random() { Op::new("add", [next_value()]) } else { read_op() })
-        }
-        WorkloadKind::GCounter => counter_scripts(rng, shape, &[1, 2, 3, 4]),
-        WorkloadKind::PnCounter => counter_scripts(rng, shape, &[-4, -3, -2, -1, 1, 2, 3, 4]),
-        WorkloadKind::LinKv => (LIN_KV.generate)(rng, shape),
-        WorkloadKind::TxnListAppend => transactions::generate_txn_scripts(options, rng, shape, "append"),
-        WorkloadKind::TxnRwRegister => transactions::generate_txn_scripts(options, rng, shape, "w"),
-        WorkloadKind::Kafka => kafka::generate_kafka_scripts(options, rng, shape),
+        LinKv => (LIN_KV.generate)(rng, shape),
+        TxnListAppend => transactions::generate_txn_scripts(options, rng, shape, "append"),
+        TxnRwRegister => transactions::generate_txn_scripts(options, rng, shape, "w"),
+        Kafka => kafka::generate_kafka_scripts(options, rng, shape),
     };
     for (client_index, script) in scripts.iter_mut().enumerate() {
         let node = &shape.nodes[client_index % shape.nodes.len()];
         for planned_op in script {
             planned_op.node.clone_from(node);
-            if options.workload == WorkloadKind::LinKv {
+            if options.workload == LinKv {
                 planned_op
                     .op
                     .args
@@ -194,10 +162,11 @@ pub(crate) fn generate_client_scripts(options: &Maelstrom, rng: &mut ChaCha8Rng,
     scripts
 }
 
-fn counter_scripts(rng: &mut ChaCha8Rng, shape: &WorkloadShape, deltas: &[i64]) -> Vec<Script> {
-    generate_scripts(
-        rng,
-        shape,
-        |rng| if rng.random() { Op::new("add", deltas.choose(rng).copied()) } else { read_op() },
-    )
+/// Generates scripts in which each operation is a write or a read, with equal probability.
+fn mix_with_reads(
+    rng: &mut ChaCha8Rng,
+    shape: &WorkloadShape,
+    mut write_op: impl FnMut(&mut ChaCha8Rng) -> Op,
+) -> Vec<Script> {
+    generate_scripts(rng, shape, |rng| if rng.random() { write_op(rng) } else { read_op() })
 }

@@ -4,8 +4,6 @@ use std::collections::{BTreeMap, BTreeSet};
 use std::rc::Rc;
 use std::time::Duration;
 
-use netsplit_core::config::node_program::NodeProgram;
-use netsplit_core::config::{Behavior, Mounts, ProgramsNotAllowedError};
 use netsplit_core::plan::RedisKind;
 use netsplit_core::plan::case::Case;
 use netsplit_runtime::node::clock::START_TIME;
@@ -14,11 +12,12 @@ use netsplit_runtime::redis::AppendFsync;
 use netsplit_runtime::system::FsyncPolicy;
 
 use super::maelstrom::MaelstromNodes;
-use super::programs::ProgramNodes;
+use crate::config_types::{Behavior, Mounts, NodeProgram, ProgramsNotAllowedError};
 use crate::stdio_protocol::StdioProtocol;
 use crate::view::ClusterView;
 
 /// The programs of a run, ready to start.
+#[derive(Default)]
 pub struct InstalledPrograms {
     /// The program of each host that runs a program, keyed by host name.
     pub node_programs: BTreeMap<String, NodeProgram>,
@@ -47,7 +46,7 @@ impl InstalledPrograms {
         };
 
         match &cluster.maelstrom {
-            None => ProgramNodes(ClusterView(cluster)).programs(case).map(Some),
+            None => ClusterView(cluster).installed_programs(case).map(Some),
             Some(options) => MaelstromNodes { cluster, options }.programs(case).map(Some),
         }
     }
@@ -67,13 +66,9 @@ fn redis_server(case: &Case, policy: FsyncPolicy) -> InstalledPrograms {
     let command = command.concat().into_iter().map(str::to_owned).collect();
     InstalledPrograms {
         node_programs: BTreeMap::from([(REDIS_HOST.to_owned(), NodeProgram { command, ..NodeProgram::default() })]),
-        client_commands: Vec::new(),
         port: REDIS_PORT,
-        real_time_ports: None,
         // The nodes compute the deadlines of `EXPIREAT` from their own clocks.
         initial_clock_time: (!is_legacy).then_some(START_TIME),
-        protocol: None,
-        command_search_path: None,
-        mounts: Mounts::default(),
+        ..InstalledPrograms::default()
     }
 }

@@ -4,7 +4,6 @@ use std::rc::Rc;
 use std::time::Duration;
 
 use netsplit_checker::{Checker, Evidence, Value};
-use netsplit_core::config::{ProgramCluster, ProgramsNotAllowedError};
 use netsplit_core::deployment::{
     ClientRun, MIN_RECOVERY_TIME, MessageProtocol, NodeKind, RunSelection, Settings, Timing,
 };
@@ -15,7 +14,7 @@ use netsplit_runtime::node::rng::labeled_rng;
 use netsplit_workloads::{Client, ConsistencyGuarantee, Script, Workload, WorkloadShape};
 use turmoil::Sim;
 
-use super::programs::ProgramNodes;
+use crate::config_types::{ProgramCluster, ProgramsNotAllowedError};
 use crate::maelstrom::nemesis::PARTITION;
 use crate::maelstrom::session::MaelstromProtocol;
 use crate::maelstrom::{Maelstrom, checkers, client, command_line, delivery_trace, services, workloads};
@@ -33,7 +32,7 @@ pub(super) struct MaelstromNodes<'c> {
 
 impl MaelstromNodes<'_> {
     pub(super) fn programs(&self, case: &Case) -> Result<InstalledPrograms, ProgramsNotAllowedError> {
-        let mut installed_programs = self.as_programs().programs(case)?;
+        let mut installed_programs = ClusterView(self.cluster).installed_programs(case)?;
         if case.tick_ms == Maelstrom::SHORT_TICK_MS {
             // With one processor, Go can take up to 20 ms to notice each input line. With two processors, the run takes
             // twice as much host time. Go therefore gets two processors only when the request rate is high.
@@ -43,11 +42,6 @@ impl MaelstromNodes<'_> {
         }
         let protocol = Rc::new(MaelstromProtocol::new(self.options.clone(), &case.nodes, case.seed));
         Ok(InstalledPrograms { protocol: Some(protocol), ..installed_programs })
-    }
-
-    /// Returns the nodes as general programs, which provide the behavior that is not specific to Maelstrom.
-    fn as_programs(&self) -> ProgramNodes<'_> {
-        ProgramNodes(ClusterView(self.cluster))
     }
 }
 
@@ -62,19 +56,19 @@ impl NodeKind for MaelstromNodes<'_> {
             checks_exits: false,
             // The nodes are not required to communicate with each other, so a partition may have no effect.
             requires_effective_fault: false,
-            ..self.as_programs().settings()
+            ..ClusterView(self.cluster).settings()
         }
     }
 
     fn validation_error(&self) -> Option<String> {
-        self.as_programs().validation_error()
+        ClusterView(self.cluster).validation_error()
     }
 
     fn unsupported_reason(&self, family: &str) -> Option<String> {
         if Family::is_program_only(family) || family == Family::Connection.name() {
             return Some(format!("`{family}` faults do not apply to Maelstrom nodes; choose another nemesis or fault"));
         }
-        self.as_programs().unsupported_reason(family)
+        ClusterView(self.cluster).unsupported_reason(family)
     }
 
     fn timing(&self, rate: u32, clients: usize, has_setup: bool) -> Timing {
@@ -86,7 +80,7 @@ impl NodeKind for MaelstromNodes<'_> {
             // Client links have the minimum latency of one tick.
             client_link_ms: Some(tick_ms),
             node_link_ms: Some(self.options.link_latency_ms()),
-            ..self.as_programs().timing(rate, clients, has_setup)
+            ..ClusterView(self.cluster).timing(rate, clients, has_setup)
         }
     }
 
@@ -120,18 +114,15 @@ impl MessageProtocol for MaelstromNodes<'_> {
     fn command_line(&self, selection: &RunSelection<'_>) -> Option<String> {
         let ProgramCluster { file: None, command, nodes, .. } = self.cluster else { return None };
         let words = command.iter().map(|word| shell_quote(&word.expand(|name| format!("{{{name}}}"))));
-        let RunSelection { load_params: size, nemesis, seeds } = selection;
-        Some(command_line::build_command_line(
-            self.options,
-            &words.collect::<Vec<_>>(),
-            *nodes,
-            *size,
-            (nemesis, seeds),
-        ))
+        Some(command_line::build_command_line(self.options, &words.collect::<Vec<_>>(), *nodes, selection))
     }
 
     fn start_services(&self, sim: &mut Sim<'_>, seed: u64, net: &dyn Fn(&str) -> Net) {
-        services::start(sim, self.options, seed, net);
+        // Each service has its own host, which faults never target.
+        for name in services::SERVICES {
+            let (net, options) = (net(name), self.options.clone());
+            sim.host(name, move || services::serve(name, net.clone(), options.clone(), labeled_rng(seed, name)));
+        }
     }
 
     fn node_error(&self, early_exit: &EarlyTermination, timestamp: Duration) -> Option<NodeFailure> {
@@ -141,7 +132,9 @@ impl MessageProtocol for MaelstromNodes<'_> {
     }
 
     fn add_message_details(&self, evidence: &mut Evidence, recording: &Recording) {
-        delivery_trace::explain_lost_element(evidence, recording);
+        if evidence.anomaly == "lost" {
+            evidence.steps.extend(delivery_trace::delivery_steps(evidence, recording).unwrap_or_default());
+        }
     }
 
     fn message_encodings(&self, value: &Value) -> Vec<String> {

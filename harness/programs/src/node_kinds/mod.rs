@@ -16,10 +16,6 @@ use std::path::{Path, PathBuf};
 use std::sync::Arc;
 use std::time::Duration;
 
-use netsplit_core::config::node_program::NodeProgram;
-use netsplit_core::config::plugin::{NumberReader, ProgramSupport};
-use netsplit_core::config::request::Request;
-use netsplit_core::config::{ProgramCluster, ProgramDigests};
 use netsplit_core::deployment::NodeKind;
 use netsplit_diagnosis::records::crashes::format_log_section;
 use netsplit_processes::Engine;
@@ -29,15 +25,19 @@ use netsplit_runtime::system::System;
 use netsplit_workloads::Workload;
 
 use crate::config;
-use crate::view::ClusterView;
+use crate::config_types::{
+    NodeProgram, NumberReader, PROGRAMS_FORMAT, ProgramCluster, ProgramDigests, ProgramSupport, Request,
+};
+use crate::requests::Requester;
+use crate::view::{ClusterView, RunContext};
+use crate::workloads::monotonic::RequestNumberReader;
 pub use installed::InstalledPrograms;
 use maelstrom::MaelstromNodes;
-use programs::ProgramNodes;
 
 /// Returns the kind of a config's nodes.
 pub fn for_cluster(cluster: &ProgramCluster) -> Box<dyn NodeKind + '_> {
     match &cluster.maelstrom {
-        None => Box::new(ProgramNodes(ClusterView(cluster))),
+        None => Box::new(ClusterView(cluster)),
         Some(options) => Box::new(MaelstromNodes { cluster, options }),
     }
 }
@@ -59,12 +59,8 @@ impl ProgramSupport for ProgramSupportImpl {
     }
 
     fn settings_files(&self, cluster: &ProgramCluster) -> Vec<PathBuf> {
-        const MAX_CONFIG_BYTES: u64 = 1 << 20;
-
         let Some(file) = cluster.file.as_deref().map(Path::new) else { return Vec::new() };
-        let text = netsplit_core::untrusted::read_text(file, MAX_CONFIG_BYTES).unwrap_or_default();
-        let project = crate::application::compose::load(file, &text);
-        project.map(|project| Vec::from_iter(project.input_files)).unwrap_or_default()
+        config::load_compose_project(file).map(|project| Vec::from_iter(project.input_files)).unwrap_or_default()
     }
 
     fn has_fixed_addresses(&self) -> bool {
@@ -98,7 +94,8 @@ impl ProgramSupport for ProgramSupportImpl {
     }
 
     fn node_programs(&self, cluster: &ProgramCluster, nodes: &[String], seed: u64) -> BTreeMap<String, NodeProgram> {
-        ClusterView(cluster).programs(nodes, seed)
+        let run = RunContext { nodes, seed, plan_format: PROGRAMS_FORMAT, config_dir: &cluster.config_dir() };
+        ClusterView(cluster).programs_for_run(run)
     }
 
     fn program_digests(&self, cluster: &ProgramCluster) -> ProgramDigests {
@@ -121,6 +118,6 @@ impl ProgramSupport for ProgramSupportImpl {
         request: Request,
         request_timeout: Duration,
     ) -> Box<dyn NumberReader> {
-        Box::new(ClusterView(cluster).number_reader(net, node, request, request_timeout))
+        Box::new(RequestNumberReader { requester: Requester::new(net, cluster.port, request_timeout), node, request })
     }
 }

@@ -11,6 +11,8 @@ use serde::Deserialize;
 use serde::de::IgnoredAny;
 use serde_json::Value as Json;
 
+use self::Position::{AfterBackslash, InInvalidLine, InString, OutsideString};
+
 /// The maximum length of one object.
 const MAX_RECORD_BYTES: usize = 4 << 20;
 
@@ -73,7 +75,7 @@ impl SdkParser {
 
     /// Returns whether the output so far ends between two records.
     pub fn is_idle(&self) -> bool {
-        self.object.is_empty() && self.position == Position::OutsideString
+        self.object.is_empty() && self.position == OutsideString
     }
 
     fn push_byte(&mut self, byte: u8) -> Option<SdkRecord> {
@@ -81,7 +83,7 @@ impl SdkParser {
             let is_incomplete = !std::mem::take(self).object.is_empty();
             return is_incomplete.then(|| SdkRecord::Invalid("a line ends inside a JSON object".into()));
         }
-        if self.position == Position::InInvalidLine || self.object.is_empty() && byte.is_ascii_whitespace() {
+        if self.position == InInvalidLine || self.object.is_empty() && byte.is_ascii_whitespace() {
             return None;
         }
         if self.object.is_empty() && byte != b'{' {
@@ -92,19 +94,19 @@ impl SdkParser {
         }
         self.object.push(byte);
         match (self.position, byte) {
-            (Position::OutsideString, b'{') => self.depth += 1,
-            (Position::OutsideString, b'}') => self.depth -= 1,
-            (Position::OutsideString, b'"') | (Position::AfterBackslash, _) => self.position = Position::InString,
-            (Position::OutsideString, b'N' | b'y') => self.replace_non_finite_number(),
-            (Position::InString, b'"') => self.position = Position::OutsideString,
-            (Position::InString, b'\\') => self.position = Position::AfterBackslash,
+            (OutsideString, b'{') => self.depth += 1,
+            (OutsideString, b'}') => self.depth -= 1,
+            (OutsideString, b'"') | (AfterBackslash, _) => self.position = InString,
+            (OutsideString, b'N' | b'y') => self.replace_non_finite_number(),
+            (InString, b'"') => self.position = OutsideString,
+            (InString, b'\\') => self.position = AfterBackslash,
             _ => {}
         }
         (self.depth == 0).then(|| parse_object(&std::mem::take(&mut self.object)))?
     }
 
     fn skip_line(&mut self, reason: String) -> SdkRecord {
-        *self = SdkParser { position: Position::InInvalidLine, ..SdkParser::default() };
+        *self = SdkParser { position: InInvalidLine, ..SdkParser::default() };
         SdkRecord::Invalid(reason)
     }
 

@@ -10,23 +10,20 @@ use std::time::Duration;
 use axum::http::header::SET_COOKIE;
 use axum::http::{HeaderMap, Method};
 use bytes::Bytes;
-use netsplit_core::config::request_config::Login;
 use netsplit_runtime::net::call::CallError;
 use netsplit_runtime::net::http::Client as HttpClient;
 use netsplit_runtime::net::{Net, message_log};
 use serde_json::Value as Json;
 use url::Url;
 
-use super::conventions::Sender;
-use super::cookies::CookieJar;
 use super::protocol::compression::decode_body;
 use super::protocol::framing::{MAX_RESPONSE_BYTES, WireError};
 use super::protocol::{redis, sql};
 use super::redirects::{Hop, LoginPages};
-use super::route::AttemptError;
-use super::target::ServiceDirectory;
-use super::values::undecodable_response_error;
-use super::{Message, PreparedRequest, Values};
+use super::{
+    AttemptError, CookieJar, Message, PreparedRequest, Sender, ServiceDirectory, Values, undecodable_response_error,
+};
+use crate::config_types::Login;
 
 /// The maximum number of redirects that one request follows.
 const MAX_REDIRECTS: usize = 10;
@@ -218,8 +215,7 @@ impl ServiceClient {
             status: head.status.as_u16(),
             headers: head.headers,
             body,
-            redirects: Vec::new(),
-            leaves_application: false,
+            ..HttpResponse::default()
         })
     }
 }

@@ -4,12 +4,9 @@ use std::fmt::Write;
 use std::sync::Arc;
 use std::time::Duration;
 
-use netsplit_core::config::application::command::UserCommand;
-use netsplit_core::config::application::request::RequestKeys;
-
 use super::template::{Part, RenderError, Template, TemplateParser};
-use super::values::to_plain_text;
-use super::{KeyError, ServiceDirectory, Values, reject_unused_keys, summarize};
+use super::{KeyError, ServiceDirectory, Values, reject_unused_keys, summarize, to_plain_text};
+use crate::config_types::{RequestKeys, UserCommand};
 use crate::exec::ExecRequest;
 use crate::untrusted::shell_quote;
 
@@ -66,8 +63,7 @@ impl CommandTemplate {
                 argument.render(values, str::to_owned)?
             });
         }
-        let request = ExecRequest::new(argv, timeout);
-        Ok(environment.into_iter().fold(request, |request, (name, value)| request.env(name, value)))
+        Ok(ExecRequest { environment: environment.into_iter().collect(), ..ExecRequest::new(argv, timeout) })
     }
 
     pub(crate) fn summary(&self, values: &Values) -> Result<String, RenderError> {

@@ -5,10 +5,10 @@
 
 use std::ops::RangeInclusive;
 
-use netsplit_core::config::{Behavior, ClientVersion};
-
+use self::Sender::{Action, Format4Table, Format6Action, Format9Action, Table};
 use super::outcome::ResponseClass::{self, Ok as Success, Refused, Unknown};
 use super::protocol::sql::Columns;
+use crate::config_types::{Behavior, ClientVersion};
 
 /// The origin of a request, which selects a column of the tables below.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -47,31 +47,31 @@ pub(super) const CONFIGURED_HEADERS: &str = "*";
 
 impl Sender {
     pub(crate) fn for_table(version: ClientVersion) -> Sender {
-        if version == ClientVersion::Current { Sender::Table } else { Sender::Format4Table }
+        if version == ClientVersion::Current { Table } else { Format4Table }
     }
 
     pub(crate) fn for_action(plan_format: u32) -> Sender {
         if Behavior::AnyStatus.is_in(plan_format) {
-            Sender::Action
+            Action
         } else if Behavior::Evidence.is_in(plan_format) {
-            Sender::Format9Action
+            Format9Action
         } else {
-            Sender::Format6Action
+            Format6Action
         }
     }
 
     /// Returns the meaning of a status that the config does not list.
     pub(crate) fn classify_status(self, status: u16) -> ResponseClass {
-        let column = if self == Sender::Action { Sender::Format9Action } else { self } as usize;
+        let column = if self == Action { Format9Action } else { self } as usize;
         STATUSES.iter().find(|(range, _)| range.contains(&status)).map_or(Unknown, |(_, classes)| classes[column])
     }
 
     /// Returns the headers that the client adds where they apply, in the order in which it sends them.
     pub(super) fn header_order(self) -> &'static [&'static str] {
         match self {
-            Sender::Format4Table => &["host", "content-type", CONFIGURED_HEADERS],
-            Sender::Table => &["host", "content-type", "content-length", CONFIGURED_HEADERS, "authorization", "cookie"],
-            Sender::Format6Action | Sender::Format9Action | Sender::Action => &[
+            Format4Table => &["host", "content-type", CONFIGURED_HEADERS],
+            Table => &["host", "content-type", "content-length", CONFIGURED_HEADERS, "authorization", "cookie"],
+            Format6Action | Format9Action | Action => &[
                 CONFIGURED_HEADERS,
                 "content-type",
                 "authorization",
@@ -86,15 +86,15 @@ impl Sender {
 
     pub(super) fn sql_columns(self) -> Columns {
         match self {
-            Sender::Format4Table | Sender::Table => Columns::First,
-            Sender::Format6Action | Sender::Format9Action | Sender::Action => Columns::All,
+            Format4Table | Table => Columns::First,
+            Format6Action | Format9Action | Action => Columns::All,
         }
     }
 
     /// Returns whether the plan has a recent format. Only such a plan lets cookies expire, notices every kind of
     /// lost login, and looks for failures in redirects and in successful responses.
     pub(crate) fn is_current(self) -> bool {
-        matches!(self, Sender::Table | Sender::Format9Action | Sender::Action)
+        matches!(self, Table | Format9Action | Action)
     }
 }
 

@@ -8,8 +8,9 @@ use std::collections::BTreeMap;
 use std::time::Duration;
 
 use cookie::Cookie;
-use netsplit_core::config::Behavior;
 use time::OffsetDateTime;
+
+use crate::config_types::Behavior;
 
 /// The maximum number of cookies per client, and the maximum size of a cookie. Browsers have similar limits.
 const MAX_COOKIES: usize = 200;

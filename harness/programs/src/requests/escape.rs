@@ -7,7 +7,7 @@ use serde_json::Value as Json;
 use super::protocol::sql::Dialect;
 use super::protocol::statements::{SqlState, scan_sql};
 use super::template::{Part, RenderError, Template, Values};
-use super::values::to_plain_text;
+use super::to_plain_text;
 
 /// The characters that are not unreserved (RFC 3986, section 2.3).
 const COMPONENT: &AsciiSet = &NON_ALPHANUMERIC.remove(b'-').remove(b'.').remove(b'_').remove(b'~');

@@ -11,15 +11,13 @@ const MIN_ROUNDED_DIGITS: usize = 16;
 
 /// Returns the bytes as text, or as `\x` and hexadecimal digits if they are not UTF-8.
 pub(crate) fn decode_bytes(bytes: &[u8]) -> String {
-    str::from_utf8(bytes).map_or_else(
-        |_| {
-            bytes.iter().fold(String::from("\\x"), |mut text, byte| {
-                write!(text, "{byte:02x}").expect("writing to a string succeeds");
-                text
-            })
-        },
-        str::to_owned,
-    )
+    if let Ok(text) = str::from_utf8(bytes) {
+        return text.to_owned();
+    }
+    bytes.iter().fold(String::from("\\x"), |mut text, byte| {
+        write!(text, "{byte:02x}").expect("writing to a string succeeds");
+        text
+    })
 }
 
 /// Parses JSON. A number that neither an integer nor a float can hold becomes a string with its digits.

@@ -7,13 +7,12 @@ use base64::Engine as _;
 use base64::engine::general_purpose::STANDARD;
 use bytes::Bytes;
 use http_body_util::Full;
-use netsplit_core::config::application::request::{RequestKeys, split_url};
 use serde_json::Value as Json;
 
 use super::conventions::{CONFIGURED_HEADERS, Sender};
 use super::template::{Part, RenderError, Template, TemplateParser, Values};
-use super::values::to_plain_text;
-use super::{KeyError, escape};
+use super::{KeyError, escape, one_or_many, to_plain_text};
+use crate::config_types::{RequestKeys, split_url};
 
 const JSON_TYPE: &str = "application/json";
 const FORM_TYPE: &str = "application/x-www-form-urlencoded";
@@ -202,7 +201,7 @@ fn parse_fields(
 ) -> Result<Fields, KeyError> {
     let mut fields = Fields::new();
     for (name, value) in table.into_iter().flatten() {
-        for element in value.as_array().map_or(std::slice::from_ref(value), Vec::as_slice) {
+        for element in one_or_many(value) {
             if element.is_object() || element.is_array() {
                 return Err(KeyError::new(key, format!("`{key}.{name}` must be a string, a number or a list of them")));
             }

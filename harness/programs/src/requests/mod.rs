@@ -20,40 +20,54 @@ mod client;
 pub(crate) mod command;
 pub(crate) mod conventions;
 mod cookies;
-pub(crate) mod escape;
-pub(crate) mod exact;
+mod escape;
+mod exact;
 mod http_request;
-pub(crate) mod integer_range;
+mod integer_range;
 pub(crate) mod outcome;
 pub(crate) mod pages;
 pub(crate) mod protocol;
 pub(crate) mod redirects;
-pub(crate) mod requester;
+mod requester;
 pub mod route;
-pub(crate) mod selector;
+mod selector;
 pub(crate) mod table_request;
 mod target;
 pub(crate) mod template;
 #[cfg(test)]
 mod tests;
-pub(crate) mod values;
+mod values;
 
 use std::sync::Arc;
 
-use netsplit_core::config::application::request::{RequestKeys, split_url};
-use netsplit_core::config::application::service::DatabaseProtocol;
-
 pub(crate) use client::{Credentials, HttpResponse, Response, SendError, ServiceClient};
+use command::CommandTemplate;
+pub(crate) use conventions::{Sender, find_listed};
 pub(crate) use cookies::CookieJar;
+pub(crate) use exact::{Decimal, decode_bytes, parse_json};
 use http_request::{HttpRequest, HttpTemplate};
+pub(crate) use integer_range::IntegerRange;
+pub(crate) use outcome::{
+    AttemptResult, RequestPurpose, ResponseClass, ResponseInterpreter, WriteEffect, has_failure_flag,
+    has_graphql_errors, is_affirmative, is_error_envelope, is_html_page, reports_deferral, reports_failure,
+};
+pub(crate) use pages::Page;
+pub(crate) use redirects::{LoginPages, simplify_path};
+pub(crate) use requester::{RequestArgs, Requester};
+pub(crate) use route::{AttemptError, RedirectTarget, Routes};
+pub(crate) use selector::{Pick, Selector};
 pub(crate) use target::ServiceDirectory;
 use target::Target;
-pub(crate) use template::Values;
-use template::{RenderError, Template, TemplateParser};
+use template::Template;
+pub(crate) use template::{RenderError, TemplateParser, Values};
+pub(crate) use values::{
+    decode_counter, decode_list, decode_register, excerpt, excerpt_with_ellipsis, is_absent_value,
+    missing_pointer_error, one_or_many, parse_embedded_json, to_history_value, to_plain_text,
+    undecodable_response_error, unreadable_response_error, unwrap_scalar,
+};
 
+use crate::config_types::{DatabaseProtocol, Login, RequestKeys, UserCommand, split_url};
 use crate::requests::protocol::sql::Dialect;
-use crate::requests::values::excerpt;
-use netsplit_core::config::request_config::Login;
 
 /// The Redis commands that change how a connection treats later commands.
 const STATEFUL_REDIS_COMMANDS: [&str; 8] =
@@ -100,6 +114,39 @@ enum Message {
     Http(HttpRequest),
     Sql(Dialect, Login, String),
     Redis(Login, Vec<String>),
+}
+
+/// What a step of an action or a query of a check does.
+pub(crate) enum Task {
+    Request(Box<RequestTemplate>),
+    Command(CommandTemplate),
+}
+
+impl Task {
+    /// Parses `command`, or the request in `keys` if there is no command.
+    pub(crate) fn parse(
+        command: Option<&UserCommand>,
+        keys: &RequestKeys,
+        directory: &Arc<ServiceDirectory>,
+        parser: &mut TemplateParser,
+    ) -> Result<Task, KeyError> {
+        Ok(match command {
+            Some(command) => Task::Command(CommandTemplate::parse(command, keys, directory, parser)?),
+            None => Task::Request(Box::new(RequestTemplate::parse(keys, directory, parser)?)),
+        })
+    }
+
+    pub(crate) fn request(&self) -> Option<&RequestTemplate> {
+        if let Task::Request(request) = self { Some(request) } else { None }
+    }
+
+    /// Returns the replicas of the task's service. A command without `service` has none.
+    pub(crate) fn nodes(&self) -> &[Arc<str>] {
+        match self {
+            Task::Request(request) => request.nodes(),
+            Task::Command(command) => command.nodes.as_deref().unwrap_or_default(),
+        }
+    }
 }
 
 impl RequestTemplate {

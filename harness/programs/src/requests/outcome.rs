@@ -4,17 +4,18 @@
 //! `info`. The modules in `protocol` classify statuses and error codes. This module applies the config's overrides and
 //! interprets returned values.
 
-use netsplit_core::config::ClientVersion;
-use netsplit_core::config::request::Request;
-use netsplit_runtime::net::call::CallError;
+use netsplit_runtime::net::call::CallError::{self, Lost, Refused};
 use serde_json::Value as Json;
 
+use self::RequestPurpose::{Cas, Read, ReadList, Ready, Write};
+use self::WriteEffect::{Applied, NotApplied, Unknown};
 use super::conventions::{Listing, find_listed};
-use super::route::{AttemptError, RedirectTarget};
 use super::selector::{apply_selector, select_value};
 use super::values::{
     excerpt, is_absent_value, parse_embedded_json, parse_integer, reports_missing_key, to_plain_text, unwrap_scalar,
 };
+use super::{AttemptError, RedirectTarget};
+use crate::config_types::{ClientVersion, Request};
 
 /// The purpose of a request, which determines how its response is interpreted.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -33,7 +34,7 @@ pub(crate) enum RequestPurpose {
 
 impl RequestPurpose {
     pub(crate) fn is_read(self) -> bool {
-        matches!(self, RequestPurpose::Read | RequestPurpose::ReadList)
+        matches!(self, Read | ReadList)
     }
 }
 
@@ -49,9 +50,9 @@ impl WriteEffect {
     /// Converts the effect to the result of a write. `reason` describes the response.
     pub(crate) fn into_result(self, reason: &str) -> AttemptResult {
         match self {
-            WriteEffect::Applied => Ok(None),
-            WriteEffect::NotApplied => Err(CallError::Refused(excerpt(reason)).into()),
-            WriteEffect::Unknown => Err(CallError::Lost(excerpt(reason)).into()),
+            Applied => Ok(None),
+            NotApplied => Err(Refused(excerpt(reason)).into()),
+            Unknown => Err(Lost(excerpt(reason)).into()),
         }
     }
 }
@@ -139,11 +140,11 @@ impl ResponseInterpreter<'_> {
     pub(crate) fn with_overrides(&self, text: &str, default_outcome: impl FnOnce() -> AttemptResult) -> AttemptResult {
         let outcome = match self.configured_class(None, text) {
             Some(ResponseClass::Ok | ResponseClass::None) => Ok(None),
-            Some(ResponseClass::Unknown) => WriteEffect::Unknown.into_result(text),
-            Some(ResponseClass::Refused) => WriteEffect::NotApplied.into_result(text),
+            Some(ResponseClass::Unknown) => Unknown.into_result(text),
+            Some(ResponseClass::Refused) => NotApplied.into_result(text),
             Some(ResponseClass::Unavailable) => match default_outcome() {
                 Err(redirect @ AttemptError::Redirected(..)) => Err(redirect),
-                _ => Err(AttemptError::Misdirected(CallError::Refused(excerpt(text)))),
+                _ => Err(AttemptError::Misdirected(Refused(excerpt(text)))),
             },
             None => default_outcome(),
         };
@@ -163,9 +164,9 @@ impl ResponseInterpreter<'_> {
         match error {
             // A leader's name alone does not prove that the write failed. A leader that is deposed during a write also
             // reports its successor.
-            AttemptError::Final(CallError::Refused(reason))
-            | AttemptError::Misdirected(CallError::Refused(reason))
-            | AttemptError::Unavailable(CallError::Refused(reason) | CallError::Lost(reason))
+            AttemptError::Final(Refused(reason))
+            | AttemptError::Misdirected(Refused(reason))
+            | AttemptError::Unavailable(Refused(reason) | Lost(reason))
                 if host.is_some() =>
             {
                 AttemptError::Redirected(reason, RedirectTarget { host, ..RedirectTarget::default() })
@@ -176,14 +177,13 @@ impl ResponseInterpreter<'_> {
 
     /// Extracts the value from the successful response to a read.
     pub(crate) fn interpret_read(&self, response: Json) -> AttemptResult {
-        let selected_value =
-            select_value(self.request, response.clone(), self.key, self.purpose == RequestPurpose::ReadList);
+        let selected_value = select_value(self.request, response.clone(), self.key, self.purpose == ReadList);
         let has_value =
             self.request.value.is_some() && selected_value.as_ref().is_ok_and(|value| !is_absent_value(value));
         // Some servers report errors, including an absent key, in a successful response.
         match error_text(&parse_embedded_json(response)?).filter(|_| !has_value) {
             Some(error) if reports_missing_key(&error) => Ok(None),
-            Some(error) => Err(CallError::Lost(excerpt(&error)).into()),
+            Some(error) => Err(Lost(excerpt(&error)).into()),
             None => Ok(Some(selected_value?).filter(|value| !value.is_null())),
         }
     }
@@ -194,23 +194,17 @@ impl ResponseInterpreter<'_> {
         let has_selector = self.request.has_selector();
         let is_false = value == false || value.as_str().is_some_and(|text| text.eq_ignore_ascii_case("false"));
         Ok(match self.purpose {
-            RequestPurpose::Ready if value.is_null() || has_selector && (is_false || value == "") => {
-                WriteEffect::NotApplied
-            }
-            RequestPurpose::Ready | RequestPurpose::Read | RequestPurpose::ReadList => WriteEffect::Applied,
-            _ if is_absent_value(&value) && error_text(&parse_embedded_json(response)?).is_some() => {
-                WriteEffect::Unknown
-            }
-            RequestPurpose::Cas if is_absent_value(&value) => WriteEffect::NotApplied,
-            RequestPurpose::Cas if is_affirmative(&value) || value == self.key => WriteEffect::Applied,
-            RequestPurpose::Cas if value.is_object() && !reports_failure(&value) && self.is_all_positive(&value) => {
-                WriteEffect::Applied
-            }
-            RequestPurpose::Cas => WriteEffect::Unknown,
-            RequestPurpose::Write if has_selector && is_false => WriteEffect::NotApplied,
-            RequestPurpose::Write if self.version != ClientVersion::Current && !value.is_null() => WriteEffect::Applied,
-            RequestPurpose::Write if is_absent_value(&value) || reports_failure(&value) => WriteEffect::Unknown,
-            RequestPurpose::Write => WriteEffect::Applied,
+            Ready if value.is_null() || has_selector && (is_false || value == "") => NotApplied,
+            Ready | Read | ReadList => Applied,
+            _ if is_absent_value(&value) && error_text(&parse_embedded_json(response)?).is_some() => Unknown,
+            Cas if is_absent_value(&value) => NotApplied,
+            Cas if is_affirmative(&value) || value == self.key => Applied,
+            Cas if value.is_object() && !reports_failure(&value) && self.is_all_positive(&value) => Applied,
+            Cas => Unknown,
+            Write if has_selector && is_false => NotApplied,
+            Write if self.version != ClientVersion::Current && !value.is_null() => Applied,
+            Write if is_absent_value(&value) || reports_failure(&value) => Unknown,
+            Write => Applied,
         })
     }
 
@@ -229,9 +223,7 @@ impl ResponseInterpreter<'_> {
         }
         let text = to_plain_text(&value);
         match self.write_effect(value)? {
-            WriteEffect::Unknown => {
-                WriteEffect::Unknown.into_result(&format!("the result does not confirm the write: {text}"))
-            }
+            Unknown => Unknown.into_result(&format!("the result does not confirm the write: {text}")),
             effect => effect.into_result(if text == "null" { "nothing" } else { &text }),
         }
     }

@@ -2,10 +2,8 @@
 
 use serde_json::Value as Json;
 
-use crate::requests::exact::parse_json;
-use crate::requests::redirects::path_and_query;
-use crate::requests::selector::{Pick, Selector};
-use crate::requests::{HttpResponse, Values};
+use super::redirects::path_and_query;
+use super::{HttpResponse, Pick, Selector, Values, parse_json};
 
 /// The placeholders with which a query asks for a page.
 pub(crate) const PLACEHOLDERS: [&str; 4] = ["page", "offset", "page0", "page1"];

@@ -7,8 +7,6 @@ use std::rc::Rc;
 use std::sync::Arc;
 use std::time::Duration;
 
-use netsplit_core::config::request::Request;
-use netsplit_core::config::{Behavior, ClientVersion, ConsistencyGuarantee, ProgramCluster};
 use netsplit_core::deployment::ClientRun;
 use netsplit_runtime::net::Net;
 use netsplit_runtime::net::call::CallError;
@@ -16,11 +14,10 @@ use netsplit_workloads::Op;
 use serde_json::Value as Json;
 use tokio::time::{Instant, timeout, timeout_at};
 
-use super::outcome::RequestPurpose;
 use super::route::{AttemptError, RedirectTarget, Retry, Routes};
 use super::table_request::{Connections, Payload, RequestStep};
-use super::values::to_plain_text;
-use super::{Credentials, Values};
+use super::{Credentials, RequestPurpose, Values, to_plain_text};
+use crate::config_types::{Behavior, ClientVersion, ConsistencyGuarantee, ProgramCluster, Request};
 
 /// The maximum number of redirects to follow. Without a limit, two nodes that each consider the other the leader would
 /// bounce a request until it times out.
@@ -69,9 +66,8 @@ pub(crate) struct Requester {
 impl Requester {
     /// Creates a requester without routes, which contacts only the node that the caller specifies.
     pub(crate) fn new(net: &Net, port: u16, request_timeout: Duration) -> Requester {
-        let connections = Connections::new(net.clone(), port, request_timeout);
         Requester {
-            connections,
+            connections: Connections::new(net.clone(), port, request_timeout),
             routes: Rc::default(),
             failover_enabled: true,
             discovered_node: None,

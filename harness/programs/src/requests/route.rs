@@ -9,10 +9,7 @@ use std::sync::Arc;
 pub use netsplit_core::config::clients::{Discover, Retry};
 use netsplit_runtime::net::call::CallError;
 
-use netsplit_core::config::node_program::node_address;
-use netsplit_core::config::nodes::split_node_name;
-use netsplit_core::config::request::Request;
-use netsplit_core::config::{ClientVersion, ProgramCluster};
+use crate::config_types::{ClientVersion, ProgramCluster, Request, node_address, split_node_name};
 
 /// A failed attempt to send a request, classified by whether and where the request can be retried.
 #[derive(Debug, PartialEq, Eq)]

@@ -3,13 +3,12 @@
 use base64::Engine as _;
 use base64::alphabet::{STANDARD, URL_SAFE};
 use base64::engine::{DecodePaddingMode, GeneralPurpose, GeneralPurposeConfig};
-use netsplit_core::config::request::{Request, VALUE_PLACEHOLDER};
 use netsplit_runtime::net::call::CallError;
 use serde_json::Value as Json;
 
-use super::exact::parse_json;
 use super::protocol::framing::MAX_ELEMENTS;
-use super::values::{excerpt, is_absent_value, parse_embedded_json, to_plain_text, unreadable_response_error};
+use super::{excerpt, is_absent_value, parse_embedded_json, parse_json, to_plain_text, unreadable_response_error};
+use crate::config_types::{Request, VALUE_PLACEHOLDER};
 
 /// Returns the selected part of a response, or null if that part is missing. If `is_list` is set, a text pattern
 /// returns all of its matches.

@@ -5,27 +5,24 @@ use std::rc::Rc;
 use std::sync::Arc;
 use std::time::Duration;
 
-use netsplit_core::config::ClientVersion;
-use netsplit_core::config::application::request::RequestKeys;
-use netsplit_core::config::request::{ProtocolCall, Request};
 use netsplit_runtime::net::Net;
-use netsplit_runtime::net::call::CallError;
+use netsplit_runtime::net::call::CallError::{self, Lost, NotSent, Refused};
 use serde_json::Value as Json;
 
-use super::conventions::Sender;
 use super::http_request::HttpTemplate;
-use super::outcome::{AttemptResult, RequestPurpose, ResponseInterpreter};
 use super::pages::{MAX_PAGES, Page, Paging};
 use super::protocol::framing::MAX_ELEMENTS;
 use super::protocol::sql::QueryFailure;
 use super::protocol::{http, redis, sql};
 use super::redirects::Hop;
-use super::requester::RequestArgs;
-use super::route::{AttemptError, RedirectTarget, Routes};
 use super::target::Target;
 use super::template::{Scope, TemplateParser};
-use super::values::{decode_list, excerpt, unreadable_response_error};
-use super::{Credentials, HttpResponse, Message, MessageTemplate, ServiceClient, Values};
+use super::{
+    AttemptError, AttemptResult, Credentials, HttpResponse, Message, MessageTemplate, RedirectTarget, RequestArgs,
+    RequestPurpose, ResponseInterpreter, Routes, Sender, ServiceClient, Values, decode_list, excerpt,
+    unreadable_response_error,
+};
+use crate::config_types::{ClientVersion, ProtocolCall, Request, RequestKeys};
 
 /// A request with its purpose and the values of its placeholders.
 pub(crate) type RequestStep<'q> = (&'q Request, RequestPurpose, RequestArgs<'q>);
@@ -116,7 +113,7 @@ impl Connections {
     fn render(&self, request: &Request, args: RequestArgs<'_>) -> Result<Message, CallError> {
         let message =
             render(request, args, self.credentials.as_ref().map_or(&Values::new(), |credentials| &credentials.values));
-        message.map_err(|reason| CallError::NotSent(format!("invalid request: {reason}")))
+        message.map_err(|reason| NotSent(format!("invalid request: {reason}")))
     }
 
     fn port_for(&self, request: &Request, redirect: &RedirectTarget) -> u16 {
@@ -136,11 +133,11 @@ impl Connections {
         {
             self.is_logged_out.set(true);
             if let Some(page) = login_pages.find_redirect(&response) {
-                return Err(CallError::Lost(format!("redirected to the login page {}", excerpt(&page))));
+                return Err(Lost(format!("redirected to the login page {}", excerpt(&page))));
             }
         }
 
-        let redirect_host = http::redirect_target(&response).and_then(|target| target.host);
+        let redirect_host = response.redirect_location().and_then(|location| RedirectTarget::parse(location).host);
         let leaves_application = self
             .cluster_routes
             .as_ref()
@@ -201,10 +198,7 @@ impl Connections {
             Message::Redis(login, words) => {
                 let client = self.client.redis(port, self.timeout, &login);
                 if redirect.is_ask_redirect {
-                    client
-                        .call(node, &["ASKING".into()])
-                        .await?
-                        .map_err(|error| CallError::Refused(excerpt(&error)))?;
+                    client.call(node, &["ASKING".into()]).await?.map_err(|error| Refused(excerpt(&error)))?;
                 }
                 redis::interpret(&interpreter, &words, client.call(node, &words).await?)
             }
@@ -238,9 +232,7 @@ impl Connections {
                 // The transaction has committed, so a step that reports a failure cannot make the whole transaction
                 // `fail`.
                 let to_indeterminate = |error: AttemptError| match error.into() {
-                    CallError::NotSent(reason) | CallError::Refused(reason) | CallError::Lost(reason) => {
-                        AttemptError::Final(CallError::Lost(reason))
-                    }
+                    NotSent(reason) | Refused(reason) | Lost(reason) => AttemptError::Final(Lost(reason)),
                 };
                 let outcomes = interpreters.iter().zip(results.into_iter().skip(1));
                 let outcomes = outcomes.map(|(interpreter, result)| sql::interpret_result(interpreter, result));
@@ -251,7 +243,7 @@ impl Connections {
                 let is_listed = |step: &&ResponseInterpreter<'_>| step.configured_class(None, &message).is_some();
                 let interpreter = interpreters.iter().find(is_listed).unwrap_or(&interpreters[0]);
                 let outcome = interpreter.with_overrides(&message, || Err(error));
-                Err(outcome.err().unwrap_or(AttemptError::Final(CallError::Lost(message))))
+                Err(outcome.err().unwrap_or(AttemptError::Final(Lost(message))))
             }
         }
     }

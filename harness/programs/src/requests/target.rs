@@ -2,13 +2,8 @@
 
 use std::sync::Arc;
 
-use netsplit_core::config::ProgramCluster;
-use netsplit_core::config::application::lookup::ServiceInfo;
-use netsplit_core::config::application::request::RequestKeys;
-use netsplit_core::config::application::service::DatabaseProtocol;
-use netsplit_core::config::request_config::Login;
-
 use super::KeyError;
+use crate::config_types::{DatabaseProtocol, Login, ProgramCluster, RequestKeys, ServiceInfo};
 
 /// The host names under which a user reaches a published port outside netsplit.
 const LOCAL_HOSTS: [&str; 3] = ["localhost", "127.0.0.1", "0.0.0.0"];

@@ -5,11 +5,10 @@ use std::collections::{BTreeMap, BTreeSet};
 use base64::Engine as _;
 use base64::prelude::BASE64_STANDARD;
 use netsplit_core::config::placeholders::{self, Segment, TripleBraces};
-use netsplit_core::config::template::is_placeholder_name;
 use serde_json::Value as Json;
 
-use super::integer_range::IntegerRange;
-use super::values::to_plain_text;
+use super::{IntegerRange, to_plain_text};
+use crate::config_types::is_placeholder_name;
 
 /// The values of placeholders, keyed by [`Placeholder::key`].
 pub(crate) type Values = BTreeMap<String, Json>;

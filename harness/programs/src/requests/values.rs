@@ -4,12 +4,12 @@
 //! without hiding a write.
 
 use netsplit_checker::Value;
-use netsplit_core::config::application::action_record::MAX_EXCERPT_CHARS;
 use netsplit_runtime::net::call::CallError;
 use serde_json::Value as Json;
 
-use super::exact::parse_json;
+use super::parse_json;
 use super::protocol::framing::{MAX_DEPTH, MAX_ELEMENTS, WireError};
+use crate::config_types::MAX_EXCERPT_CHARS;
 use crate::recording::error_kinds::{ErrorKind, record_error_kind};
 
 /// The spellings of null and false in common languages, and other words for an absent value.
@@ -53,6 +53,11 @@ pub(crate) fn excerpt_with_ellipsis(text: &str) -> String {
 /// Formats a value as text, without quotes around a string.
 pub(crate) fn to_plain_text(json: &Json) -> String {
     json.as_str().map_or_else(|| json.to_string(), str::to_owned)
+}
+
+/// Returns the items of an array. Any other value is the only item.
+pub(crate) fn one_or_many(json: &Json) -> &[Json] {
+    json.as_array().map_or(std::slice::from_ref(json), Vec::as_slice)
 }
 
 /// Parses a string value as JSON, even if it was encoded twice. A string that is not JSON is trimmed, and other values

@@ -1,8 +1,8 @@
 //! Built-in etcd clusters, with linearizable reads and with serializable reads.
 
-use netsplit_runtime::system::description::{FailureMode, STALE_READ_ANOMALIES, SystemDescription};
+use netsplit_runtime::system::description::{FailureMode, STALE_READ_ANOMALIES};
 
-use super::{BuiltInServer, Citation, Server};
+use super::{BuiltInServer, Server, cite, describe};
 
 const API_GUARANTEES_URL: &str = "https://etcd.io/docs/v3.5/learning/api_guarantees/";
 
@@ -15,16 +15,16 @@ pub(super) const ETCD: BuiltInServer = BuiltInServer {
     instead: &[],
     scripts: &[],
     server: Server { name: "etcd", version: &["etcd", "--version"], install: "`apt-get install etcd-server`" },
-    promised: Citation {
-        says: "linearizable; a `serializable` read “may access stale data with respect to quorum”",
-        link: API_GUARANTEES_URL,
-    },
+    promised: cite(
+        "linearizable; a `serializable` read “may access stale data with respect to quorum”",
+        API_GUARANTEES_URL,
+    ),
     published: None,
-    story: SystemDescription {
-        mechanism: "The leader appends every write to the Raft log, and acknowledges the write when a majority has stored it. Before a \
-                    read, the leader confirms its leadership with a majority.",
-        failures: &[],
-    },
+    story: describe(
+        "The leader appends every write to the Raft log, and acknowledges the write when a majority has stored it. Before a \
+         read, the leader confirms its leadership with a majority.",
+        &[],
+    ),
 };
 
 /// etcd with `serializable` reads, which can return stale values.
@@ -36,16 +36,16 @@ pub(super) const SERIALIZABLE_READS: BuiltInServer = BuiltInServer {
         ("\"etcd\"", "\"etcd-serializable\""),
         (r#""{key:base64}"}', value"#, r#""{key:base64}","serializable":true}', value"#),
     ],
-    published: Some(Citation { says: "a `serializable` read may be stale", link: API_GUARANTEES_URL }),
-    story: SystemDescription {
-        mechanism: "A majority commits every write. The member that receives a read serves it from local state.",
-        failures: &[FailureMode {
+    published: Some(cite("a `serializable` read may be stale", API_GUARANTEES_URL)),
+    story: describe(
+        "A majority commits every write. The member that receives a read serves it from local state.",
+        &[FailureMode {
             anomalies: STALE_READ_ANOMALIES,
             steps: &[],
             remedy: "Use linearizable reads, which are the default in etcd. The leader confirms its leadership, and the member waits until it has applied all committed writes.",
             variant: Some("etcd"),
             cost: "Every read needs a round trip to a majority, and reads fail without a majority.",
         }],
-    },
+    ),
     ..ETCD
 };

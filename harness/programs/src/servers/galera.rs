@@ -1,8 +1,8 @@
 //! Built-in `MariaDB` Galera clusters, in which every node accepts writes.
 
-use netsplit_runtime::system::description::{FailureMode, STALE_READ_ANOMALIES, SystemDescription};
+use netsplit_runtime::system::description::{FailureMode, STALE_READ_ANOMALIES};
 
-use super::{BuiltInServer, Citation, Server};
+use super::{BuiltInServer, Server, cite, describe};
 
 /// Galera with `wsrep_sync_wait = 0`, which allows stale reads.
 pub(super) const DEFAULT_CONFIG: BuiltInServer = BuiltInServer {
@@ -17,25 +17,25 @@ pub(super) const DEFAULT_CONFIG: BuiltInServer = BuiltInServer {
         version: &["mariadbd", "--version"],
         install: "`apt-get install mariadb-server galera-4 rsync`",
     },
-    promised: Citation {
-        says: "“transactions are committed on all nodes (or fail on all) before the client receives a success confirmation” (as Jepsen quotes it)",
-        link: "https://jepsen.io/analyses/mariadb-galera-cluster-12.1.2",
-    },
-    published: Some(Citation {
-        says: "stale reads, even without faults",
-        link: "https://jepsen.io/blog/2026-03-16-mariadb-galera-cluster-12.1.2",
-    }),
-    story: SystemDescription {
-        mechanism: "A commit is acknowledged when all nodes have received it and agree on its order. Each node applies the commit \
-                    later, and serves reads from the commits that it has applied.",
-        failures: &[FailureMode {
+    promised: cite(
+        "“transactions are committed on all nodes (or fail on all) before the client receives a success confirmation” (as Jepsen quotes it)",
+        "https://jepsen.io/analyses/mariadb-galera-cluster-12.1.2",
+    ),
+    published: Some(cite(
+        "stale reads, even without faults",
+        "https://jepsen.io/blog/2026-03-16-mariadb-galera-cluster-12.1.2",
+    )),
+    story: describe(
+        "A commit is acknowledged when all nodes have received it and agree on its order. Each node applies the commit \
+         later, and serves reads from the commits that it has applied.",
+        &[FailureMode {
             anomalies: STALE_READ_ANOMALIES,
             steps: &[],
             remedy: "Set `wsrep_sync_wait = 1`, so that a node applies all earlier commits before it serves a read.",
             variant: Some("galera-sync-wait"),
             cost: "Reads wait for writes.",
         }],
-    },
+    ),
 };
 
 /// Galera with `wsrep_sync_wait = 1`, so a node applies all earlier commits before it serves a read.
@@ -45,9 +45,6 @@ pub(super) const SYNC_WAIT: BuiltInServer = BuiltInServer {
     gives_up: "availability without a majority",
     instead: &[("\"galera\"", "\"galera-sync-wait\""), ("wsrep_sync_wait=0", "wsrep_sync_wait=1")],
     published: None,
-    story: SystemDescription {
-        mechanism: "Before a node serves a read, it applies all earlier commits.",
-        failures: &[],
-    },
+    story: describe("Before a node serves a read, it applies all earlier commits.", &[]),
     ..DEFAULT_CONFIG
 };

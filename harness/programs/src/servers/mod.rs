@@ -12,6 +12,8 @@ mod redis;
 mod redis_cluster;
 mod zookeeper;
 
+use netsplit_runtime::system::description::{FailureMode, SystemDescription};
+
 #[doc(hidden)]
 pub use crate::compat::in_cluster_ready_made::*;
 pub use netsplit_core::config::built_in::{BuiltInServer, Citation, Server};
@@ -52,6 +54,16 @@ pub(super) const LEGACY_CLUSTERS: &[BuiltInServer] = &[
     BuiltInServer { text: include_str!("postgres-0.2.0.toml"), ..postgres::SERIALIZABLE },
     BuiltInServer { text: include_str!("postgres-0.2.0.toml"), ..postgres::READ_COMMITTED },
 ];
+
+/// Cites a statement, and the link to its source.
+const fn cite(says: &'static str, link: &'static str) -> Citation {
+    Citation { says, link }
+}
+
+/// Describes how a server works, and the ways in which it can fail.
+const fn describe(mechanism: &'static str, failures: &'static [FailureMode]) -> SystemDescription {
+    SystemDescription { mechanism, failures }
+}
 
 #[cfg(test)]
 mod tests {

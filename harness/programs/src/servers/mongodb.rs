@@ -1,10 +1,8 @@
 //! Built-in `MongoDB` replica sets that cover two write concerns and three read concerns.
 
-use netsplit_runtime::system::description::{
-    FailureMode, LOST_WRITE_ANOMALIES, STALE_READ_ANOMALIES, SystemDescription,
-};
+use netsplit_runtime::system::description::{FailureMode, LOST_WRITE_ANOMALIES, STALE_READ_ANOMALIES};
 
-use super::{BuiltInServer, Citation, Server};
+use super::{BuiltInServer, Server, cite, describe};
 
 /// Write concern `w: 1`. The primary acknowledges a write before it is replicated.
 pub(super) const WRITE_CONCERN_ONE: BuiltInServer = BuiltInServer {
@@ -19,24 +17,24 @@ pub(super) const WRITE_CONCERN_ONE: BuiltInServer = BuiltInServer {
         version: &["mongod", "--version"],
         install: "`micromamba install -c conda-forge mongodb`",
     },
-    promised: Citation {
-        says: "with `w: 1` “Data can be rolled back if the primary steps down”",
-        link: "https://www.mongodb.com/docs/manual/reference/write-concern/",
-    },
-    published: Some(Citation {
-        says: "a partitioned primary rolls back the writes that no other member received",
-        link: "https://www.mongodb.com/docs/manual/core/replica-set-rollbacks/",
-    }),
-    story: SystemDescription {
-        mechanism: "The members elect a primary, which acknowledges each write immediately. The secondaries copy its log asynchronously.",
-        failures: &[FailureMode {
+    promised: cite(
+        "with `w: 1` “Data can be rolled back if the primary steps down”",
+        "https://www.mongodb.com/docs/manual/reference/write-concern/",
+    ),
+    published: Some(cite(
+        "a partitioned primary rolls back the writes that no other member received",
+        "https://www.mongodb.com/docs/manual/core/replica-set-rollbacks/",
+    )),
+    story: describe(
+        "The members elect a primary, which acknowledges each write immediately. The secondaries copy its log asynchronously.",
+        &[FailureMode {
             anomalies: LOST_WRITE_ANOMALIES,
             steps: &[],
             remedy: "Use `w: majority`, so that a write is acknowledged only when a majority of the members has it.",
             variant: Some("mongodb-majority"),
             cost: "Every write needs a round trip to a majority.",
         }],
-    },
+    ),
 };
 
 /// Write concern `majority`. A write is acknowledged once a majority of the members has stored it.
@@ -46,10 +44,10 @@ pub(super) const WRITE_CONCERN_MAJORITY: BuiltInServer = BuiltInServer {
     gives_up: "availability without a majority",
     instead: &[("\"mongodb\"", "\"mongodb-majority\""), ("mongodb.py 1 local", "mongodb.py majority majority")],
     published: None,
-    story: SystemDescription {
-        mechanism: "A write is acknowledged when a majority of the members has journaled it. Every later primary has the write.",
-        failures: &[],
-    },
+    story: describe(
+        "A write is acknowledged when a majority of the members has journaled it. Every later primary has the write.",
+        &[],
+    ),
     ..WRITE_CONCERN_ONE
 };
 
@@ -68,24 +66,24 @@ pub(super) const LOCAL_READS: BuiltInServer = BuiltInServer {
         REQUIRE_LINEARIZABILITY,
         USE_REGISTER_WORKLOAD,
     ],
-    promised: Citation {
-        says: "reads at secondaries “may return stale data”",
-        link: "https://www.mongodb.com/docs/manual/core/read-preference/",
-    },
-    published: Some(Citation {
-        says: "stale reads in 2.6.7, even with `w: majority`",
-        link: "https://aphyr.com/posts/322-jepsen-mongodb-stale-reads",
-    }),
-    story: SystemDescription {
-        mechanism: "A write is acknowledged when a majority of the members has it. The member that receives a read serves it from local state.",
-        failures: &[FailureMode {
+    promised: cite(
+        "reads at secondaries “may return stale data”",
+        "https://www.mongodb.com/docs/manual/core/read-preference/",
+    ),
+    published: Some(cite(
+        "stale reads in 2.6.7, even with `w: majority`",
+        "https://aphyr.com/posts/322-jepsen-mongodb-stale-reads",
+    )),
+    story: describe(
+        "A write is acknowledged when a majority of the members has it. The member that receives a read serves it from local state.",
+        &[FailureMode {
             anomalies: STALE_READ_ANOMALIES,
             steps: &[],
             remedy: "Use read concern `linearizable`. The primary then confirms its role with a majority before it responds.",
             variant: Some("mongodb-linearizable"),
             cost: "Every read needs a round trip to a majority.",
         }],
-    },
+    ),
     ..WRITE_CONCERN_ONE
 };
 
@@ -113,9 +111,6 @@ pub(super) const LINEARIZABLE_READS: BuiltInServer = BuiltInServer {
         REQUIRE_LINEARIZABILITY,
         USE_REGISTER_WORKLOAD,
     ],
-    story: SystemDescription {
-        mechanism: "The primary serves all writes and reads, and confirms each of them with a majority.",
-        failures: &[],
-    },
+    story: describe("The primary serves all writes and reads, and confirms each of them with a majority.", &[]),
     ..WRITE_CONCERN_MAJORITY
 };

@@ -1,8 +1,8 @@
 //! Built-in PostgreSQL configs: a single server at two isolation levels, and a primary with standbys that serve reads.
 
-use netsplit_runtime::system::description::{ANY_CYCLE_ANOMALY, FailureMode, STALE_READ_ANOMALIES, SystemDescription};
+use netsplit_runtime::system::description::{ANY_CYCLE_ANOMALY, FailureMode, STALE_READ_ANOMALIES};
 
-use super::{BuiltInServer, Citation, Server};
+use super::{BuiltInServer, Server, cite, describe};
 
 const ISOLATION_DOCS_URL: &str = "https://www.postgresql.org/docs/15/transaction-iso.html";
 
@@ -19,19 +19,16 @@ pub(super) const SERIALIZABLE: BuiltInServer = BuiltInServer {
         version: &["postgres", "--version"],
         install: "`apt-get install postgresql`, or `micromamba install -c conda-forge postgresql=VERSION`",
     },
-    promised: Citation {
-        says: "`serializable` “emulates serial transaction execution for all committed transactions”",
-        link: ISOLATION_DOCS_URL,
-    },
-    published: Some(Citation {
-        says: "G2-item at `serializable` in 12.3",
-        link: "https://jepsen.io/analyses/postgresql-12.3",
-    }),
-    story: SystemDescription {
-        mechanism: "Every transaction reads from a snapshot. If concurrent transactions cannot be serialized, one of them aborts \
-                    (serializable snapshot isolation). A commit is acknowledged after it is synced to disk.",
-        failures: &[],
-    },
+    promised: cite(
+        "`serializable` “emulates serial transaction execution for all committed transactions”",
+        ISOLATION_DOCS_URL,
+    ),
+    published: Some(cite("G2-item at `serializable` in 12.3", "https://jepsen.io/analyses/postgresql-12.3")),
+    story: describe(
+        "Every transaction reads from a snapshot. If concurrent transactions cannot be serialized, one of them aborts \
+         (serializable snapshot isolation). A commit is acknowledged after it is synced to disk.",
+        &[],
+    ),
 };
 
 /// A single server with read committed isolation. A transaction can see only part of another transaction's writes.
@@ -40,24 +37,21 @@ pub(super) const READ_COMMITTED: BuiltInServer = BuiltInServer {
     about: "`postgres` with its default isolation level, read committed",
     gives_up: "isolation: other transactions can commit between the statements of a transaction",
     instead: &[("\"postgres\"", "\"postgres-read-committed\""), ("'serializable'", "'read committed'")],
-    promised: Citation {
-        says: "at `read committed` “two successive SELECT commands can see different data”",
-        link: ISOLATION_DOCS_URL,
-    },
-    published: Some(Citation {
-        says: "at `read committed`, the default, a transaction can see only a part of another transaction",
-        link: ISOLATION_DOCS_URL,
-    }),
-    story: SystemDescription {
-        mechanism: "Every statement sees the transactions that committed before the statement began. The next statement can see more commits.",
-        failures: &[FailureMode {
+    promised: cite("at `read committed` “two successive SELECT commands can see different data”", ISOLATION_DOCS_URL),
+    published: Some(cite(
+        "at `read committed`, the default, a transaction can see only a part of another transaction",
+        ISOLATION_DOCS_URL,
+    )),
+    story: describe(
+        "Every statement sees the transactions that committed before the statement began. The next statement can see more commits.",
+        &[FailureMode {
             anomalies: &["internal", "fractured-read", "lost-update", "incompatible-order", ANY_CYCLE_ANOMALY],
             steps: &[],
             remedy: "Set `default_transaction_isolation = 'serializable'`.",
             variant: Some("postgres"),
             cost: "Some transactions abort and must be retried.",
         }],
-    },
+    ),
     ..SERIALIZABLE
 };
 
@@ -78,18 +72,12 @@ pub(super) const ASYNC_STANDBYS: BuiltInServer = BuiltInServer {
     about: "a PostgreSQL primary with two asynchronous standbys that serve reads",
     gives_up: "read freshness: a standby that has not applied a write yet returns the previous value",
     text: include_str!("postgres-standby.toml"),
-    promised: Citation {
-        says: "“data on the standby is eventually consistent with the primary”",
-        link: HOT_STANDBY_DOCS_URL,
-    },
-    published: Some(Citation {
-        says: "a commit becomes visible on a standby after a delay",
-        link: HOT_STANDBY_DOCS_URL,
-    }),
-    story: SystemDescription {
-        mechanism: "The primary commits locally, and then sends its log to the standbys. A standby serves reads from the log that it has replayed.",
-        failures: &[STALE_STANDBY],
-    },
+    promised: cite("“data on the standby is eventually consistent with the primary”", HOT_STANDBY_DOCS_URL),
+    published: Some(cite("a commit becomes visible on a standby after a delay", HOT_STANDBY_DOCS_URL)),
+    story: describe(
+        "The primary commits locally, and then sends its log to the standbys. A standby serves reads from the log that it has replayed.",
+        &[STALE_STANDBY],
+    ),
     ..SERIALIZABLE
 };
 
@@ -104,10 +92,10 @@ pub(super) const SYNC_STANDBYS: BuiltInServer = BuiltInServer {
         ("hba_file", "synchronous_commit = remote_apply\nsynchronous_standby_names = 'ANY 2 (*)'\nhba_file"),
     ],
     published: None,
-    story: SystemDescription {
-        mechanism: "The primary acknowledges a commit and makes it visible when both standbys have applied it. On a standby, the commit is visible as soon as that standby applies it.",
-        failures: &[STALE_STANDBY],
-    },
+    story: describe(
+        "The primary acknowledges a commit and makes it visible when both standbys have applied it. On a standby, the commit is visible as soon as that standby applies it.",
+        &[STALE_STANDBY],
+    ),
     ..ASYNC_STANDBYS
 };
 
@@ -118,6 +106,6 @@ pub(super) const PRIMARY_ONLY: BuiltInServer = BuiltInServer {
     gives_up: "availability while the server is down or partitioned",
     instead: &[("name = \"postgres-standby\"", "name = \"postgres-primary\"\nnodes = 1")],
     published: None,
-    story: SystemDescription { mechanism: "One server commits every write and serves every read.", failures: &[] },
+    story: describe("One server commits every write and serves every read.", &[]),
     ..ASYNC_STANDBYS
 };

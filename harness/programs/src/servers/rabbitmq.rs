@@ -1,8 +1,6 @@
 //! The built-in `RabbitMQ` cluster, which uses quorum queues.
 
-use netsplit_runtime::system::description::SystemDescription;
-
-use super::{BuiltInServer, Citation, Server};
+use super::{BuiltInServer, Server, cite, describe};
 
 /// Quorum queues, which confirm a message once a majority of the nodes has stored it.
 pub(super) const QUORUM_QUEUES: BuiltInServer = BuiltInServer {
@@ -17,16 +15,16 @@ pub(super) const QUORUM_QUEUES: BuiltInServer = BuiltInServer {
         version: &["rabbitmqctl", "version"],
         install: "`micromamba install -c conda-forge rabbitmq-server`",
     },
-    promised: Citation {
-        says: "a confirmed message “should not be lost as long as at least a majority” of its nodes is not permanently lost",
-        link: "https://www.rabbitmq.com/docs/quorum-queues",
-    },
-    published: Some(Citation {
-        says: "mirrored queues, which quorum queues have replaced, lost confirmed messages in partitions",
-        link: "https://aphyr.com/posts/315-jepsen-rabbitmq",
-    }),
-    story: SystemDescription {
-        mechanism: "Each queue is a Raft log. A message is confirmed when a majority of the nodes has synced it to disk.",
-        failures: &[],
-    },
+    promised: cite(
+        "a confirmed message “should not be lost as long as at least a majority” of its nodes is not permanently lost",
+        "https://www.rabbitmq.com/docs/quorum-queues",
+    ),
+    published: Some(cite(
+        "mirrored queues, which quorum queues have replaced, lost confirmed messages in partitions",
+        "https://aphyr.com/posts/315-jepsen-rabbitmq",
+    )),
+    story: describe(
+        "Each queue is a Raft log. A message is confirmed when a majority of the nodes has synced it to disk.",
+        &[],
+    ),
 };

@@ -1,11 +1,8 @@
 //! Built-in `ZooKeeper` clusters with three read modes: a plain read, a read after `sync`, and a read after a write.
 
-use netsplit_runtime::system::description::{FailureMode, STALE_READ_ANOMALIES, SystemDescription};
+use netsplit_runtime::system::description::{FailureMode, STALE_READ_ANOMALIES};
 
-use super::{BuiltInServer, Citation, Server};
-
-const WRITE_BEFORE_READ_FIX: &str = "Perform a write before each read, because a write needs a majority. `sync` only contacts the leader, which may have been deposed.";
-const WRITE_BEFORE_READ_COST: &str = "Every read needs a round trip to a majority and an fsync.";
+use super::{BuiltInServer, Server, cite, describe};
 
 const CONSISTENCY_DOCS_URL: &str = "https://zookeeper.apache.org/doc/r3.8.0/zookeeperInternals.html#sc_consistency";
 
@@ -13,9 +10,9 @@ const CONSISTENCY_DOCS_URL: &str = "https://zookeeper.apache.org/doc/r3.8.0/zook
 const STALE_SERVER: FailureMode = FailureMode {
     anomalies: STALE_READ_ANOMALIES,
     steps: &[],
-    remedy: WRITE_BEFORE_READ_FIX,
+    remedy: "Perform a write before each read, because a write needs a majority. `sync` only contacts the leader, which may have been deposed.",
     variant: Some("zookeeper-write-first"),
-    cost: WRITE_BEFORE_READ_COST,
+    cost: "Every read needs a round trip to a majority and an fsync.",
 };
 
 /// Each server serves reads from its local state, so reads can be stale.
@@ -31,16 +28,13 @@ pub(super) const PLAIN_READS: BuiltInServer = BuiltInServer {
         version: &["java", "-cp", "/usr/share/java/zookeeper.jar", "org.apache.zookeeper.version.VersionInfoMain"],
         install: "`apt-get install zookeeper default-jre-headless`",
     },
-    promised: Citation {
-        says: "reads “are not linearizable since they can return potentially stale data”",
-        link: CONSISTENCY_DOCS_URL,
-    },
-    published: Some(Citation { says: "reads may be stale", link: CONSISTENCY_DOCS_URL }),
-    story: SystemDescription {
-        mechanism: "The leader orders all writes, and acknowledges a write when a majority has stored it. The server that receives a \
-                    read serves it from local state.",
-        failures: &[STALE_SERVER],
-    },
+    promised: cite("reads “are not linearizable since they can return potentially stale data”", CONSISTENCY_DOCS_URL),
+    published: Some(cite("reads may be stale", CONSISTENCY_DOCS_URL)),
+    story: describe(
+        "The leader orders all writes, and acknowledges a write when a majority has stored it. The server that receives a \
+         read serves it from local state.",
+        &[STALE_SERVER],
+    ),
 };
 
 /// Clients call `sync` before each read, so the server catches up with the leader before it responds.
@@ -50,11 +44,11 @@ pub(super) const READ_AFTER_SYNC: BuiltInServer = BuiltInServer {
     gives_up: "read freshness on a deposed leader that has not detected the new leader yet",
     instead: &[("\"zookeeper\"", "\"zookeeper-sync\""), ("zookeeper.py plain", "zookeeper.py sync")],
     published: None,
-    story: SystemDescription {
-        mechanism: "A majority commits every write. Before a read, the server catches up with the leader. The leader does not confirm \
-                    its leadership first.",
-        failures: &[STALE_SERVER],
-    },
+    story: describe(
+        "A majority commits every write. Before a read, the server catches up with the leader. The leader does not confirm \
+         its leadership first.",
+        &[STALE_SERVER],
+    ),
     ..PLAIN_READS
 };
 
@@ -65,9 +59,9 @@ pub(super) const READ_AFTER_WRITE: BuiltInServer = BuiltInServer {
     gives_up: "availability without a majority",
     instead: &[("\"zookeeper\"", "\"zookeeper-write-first\""), ("zookeeper.py plain", "zookeeper.py write")],
     published: None,
-    story: SystemDescription {
-        mechanism: "A server acknowledges a write when a majority has stored it and the server has applied all earlier writes. The next read sees those writes.",
-        failures: &[],
-    },
+    story: describe(
+        "A server acknowledges a write when a majority has stored it and the server has applied all earlier writes. The next read sees those writes.",
+        &[],
+    ),
     ..PLAIN_READS
 };

@@ -4,8 +4,6 @@ use std::collections::BTreeSet;
 use std::sync::Arc;
 use std::time::Duration;
 
-use netsplit_core::config::Behavior;
-use netsplit_core::config::application::Application;
 use netsplit_core::deployment::ClientRun;
 use netsplit_runtime::net::Net;
 use netsplit_runtime::net::call::CallError;
@@ -15,8 +13,8 @@ use netsplit_workloads::{Client, Invocation, Op};
 use super::validation::validate_placeholder_names;
 use super::{Registers, RequestTable};
 use crate::application::actions::Login;
-use crate::requests::outcome::RequestPurpose;
-use crate::requests::requester::{RequestArgs, Requester};
+use crate::config_types::{Application, Behavior};
+use crate::requests::Requester;
 use crate::view::ClusterView;
 
 /// Creates a client for an in-process service from the requests that read and write its registers. The requests use the
@@ -62,7 +60,7 @@ struct ClusterClient {
 
 impl ClusterView<'_> {
     /// Creates a client for the named workload.
-    pub(crate) fn create_client(&self, workload: &str, run: &ClientRun<'_>, net: &Net) -> Box<dyn Client> {
+    pub(crate) fn create_table_client(&self, workload: &str, run: &ClientRun<'_>, net: &Net) -> Box<dyn Client> {
         let table = self.request_table(workload).expect("the config of a case defines its workload").clone_boxed();
         let Application { setup, client_setup, values, .. } = &self.application;
         let has_login = Behavior::Evidence.is_in(run.plan_format)
@@ -72,17 +70,6 @@ impl ClusterView<'_> {
             login: has_login.then(|| Login::of_setup(self, run, net).into_next_client()),
             requester: Requester::for_run(self, run, net),
         })
-    }
-
-    /// Checks once whether a node is ready for clients.
-    pub(crate) async fn probe_readiness(&self, net: &Net, node: &Arc<str>, timeout: Duration) -> Result<(), CallError> {
-        match &self.ready {
-            Some(request) => Requester::new(net, self.port, timeout)
-                .send(node, (request, RequestPurpose::Ready, RequestArgs::default()))
-                .await
-                .map(drop),
-            None => net.connect(node, self.port, timeout).await.map(drop),
-        }
     }
 }
 

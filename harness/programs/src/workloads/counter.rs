@@ -3,7 +3,6 @@
 use std::sync::Arc;
 
 use netsplit_checker::Value;
-use netsplit_core::config::request::Request;
 use netsplit_runtime::net::call::CallError;
 use netsplit_workloads::load::KeyDistribution;
 use netsplit_workloads::{Invocation, Op, Workload, objects};
@@ -11,9 +10,8 @@ use serde_json::Value as Json;
 
 use super::validation::{validate_key_placeholder, validate_value_placeholder};
 use super::{Counter, RequestTable, TableAccessors, WorkloadDefinition, placeholder_client, unknown_operation_error};
-use crate::requests::outcome::RequestPurpose;
-use crate::requests::requester::{RequestArgs, Requester};
-use crate::requests::values::decode_counter;
+use crate::config_types::Request;
+use crate::requests::{RequestArgs, RequestPurpose, Requester, decode_counter};
 
 /// The `counter` workload.
 pub(super) static COUNTER: WorkloadDefinition = WorkloadDefinition {
@@ -37,7 +35,7 @@ impl RequestTable for Counter {
 
     fn validate_request(&self, request: &Request, _: RequestPurpose) -> Result<(), String> {
         validate_value_placeholder(request, false)?;
-        validate_key_placeholder(request, self)
+        validate_key_placeholder(request, &self.requests())
     }
 
     fn invoke<'a>(&'a self, requester: &'a mut Requester, node: &'a Arc<str>, op: &'a Op) -> Invocation<'a> {
@@ -51,10 +49,6 @@ impl RequestTable for Counter {
                 _ => Err(unknown_operation_error(op)),
             }
         })
-    }
-
-    fn clone_boxed(&self) -> Box<dyn RequestTable> {
-        Box::new(self.clone())
     }
 }
 

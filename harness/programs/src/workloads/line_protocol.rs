@@ -18,7 +18,7 @@ pub use super::ClientWorkload;
 use super::WorkloadDefinition;
 #[doc(hidden)]
 pub use crate::compat::in_cluster_lines::*;
-use crate::requests::values::excerpt;
+use crate::requests::excerpt;
 
 /// A response from a client program.
 #[derive(Debug, Deserialize)]

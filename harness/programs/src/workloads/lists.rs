@@ -3,17 +3,15 @@
 use std::sync::Arc;
 
 use netsplit_checker::Value;
-use netsplit_core::config::request::Request;
 use netsplit_runtime::net::call::CallError;
 use netsplit_workloads::load::KeyDistribution;
 use netsplit_workloads::{Invocation, Op, Workload, objects};
 use serde_json::{Value as Json, json};
 
-use super::validation::{validate_key_placeholder, validate_value_placeholder};
 use super::{Lists, RequestTable, TableAccessors, WorkloadDefinition, placeholder_client, unknown_operation_error};
-use crate::requests::outcome::RequestPurpose;
-use crate::requests::requester::{RequestArgs, Requester};
-use crate::requests::values::decode_list;
+use crate::config_types::Request;
+use crate::requests::table_request::RequestStep;
+use crate::requests::{RequestArgs, RequestPurpose, Requester, decode_list};
 
 /// The `lists` workload.
 pub(super) static LISTS: WorkloadDefinition = WorkloadDefinition {
@@ -35,21 +33,12 @@ impl RequestTable for Lists {
         vec![("read", RequestPurpose::ReadList, &mut self.read), ("append", RequestPurpose::Write, &mut self.append)]
     }
 
-    fn validate_request(&self, request: &Request, intent: RequestPurpose) -> Result<(), String> {
-        validate_value_placeholder(request, intent == RequestPurpose::Write)?;
-        validate_key_placeholder(request, self)
-    }
-
     fn invoke<'a>(&'a self, requester: &'a mut Requester, node: &'a Arc<str>, op: &'a Op) -> Invocation<'a> {
         Box::pin(async move {
             let step = op.args.first().and_then(TxnStep::from_json).ok_or_else(|| unknown_operation_error(op))?;
             let response = requester.send(node, step.request(&self.append, &self.read)).await?;
             Ok(Op::new(&op.f, [step.to_completed_json(response)?]).value())
         })
-    }
-
-    fn clone_boxed(&self) -> Box<dyn RequestTable> {
-        Box::new(self.clone())
     }
 }
 
@@ -88,11 +77,7 @@ impl<'o> TxnStep<'o> {
     }
 
     /// Returns the request to send for this step, with its intent and placeholder values.
-    pub(super) fn request(
-        &self,
-        append_request: &'o Request,
-        read_request: &'o Request,
-    ) -> (&'o Request, RequestPurpose, RequestArgs<'o>) {
+    pub(super) fn request(&self, append_request: &'o Request, read_request: &'o Request) -> RequestStep<'o> {
         if self.is_append {
             (append_request, RequestPurpose::Write, self.placeholder_values)
         } else {

@@ -8,14 +8,15 @@ use std::collections::BTreeMap;
 use std::sync::Arc;
 
 use netsplit_checker::Value;
-use netsplit_core::config::ClientVersion;
 use netsplit_runtime::net::call::CallError;
 use serde_json::Value as Json;
 
 use super::Set;
-use crate::requests::outcome::{is_affirmative, reports_failure};
-use crate::requests::requester::{RequestArgs, Requester};
-use crate::requests::values::{is_absent_value, missing_pointer_error, to_history_value, unwrap_scalar};
+use crate::config_types::ClientVersion;
+use crate::requests::{
+    RequestArgs, Requester, is_absent_value, is_affirmative, missing_pointer_error, reports_failure, to_history_value,
+    unwrap_scalar,
+};
 
 /// A number that no workload adds. It fits into a 32-bit column.
 const NEVER_ADDED_ELEMENT: i32 = i32::MAX;

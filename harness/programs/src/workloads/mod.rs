@@ -8,20 +8,19 @@
 //! | `client`, `membership` | Translate operations into the requests of a table such as `[registers]`. |
 //! | `validation` | Finds mistakes in these requests. |
 //! | [`line_protocol`] | Defines the JSON Lines protocol for client programs. |
-//! | `leader`, `monotonic` | Query a node for the leader, and for numbers that must never decrease. |
-//! | `load`, `single_object` | Choose the clients, the rate and the keys for a seed. |
+//! | `server`, `single_object` | Choose the load and the keys for a seed, and query a node for its readiness and the leader. |
+//! | `monotonic` | Queries a node for numbers that must never decrease. |
 
 mod client;
 mod counter;
-mod leader;
 pub mod line_protocol;
 mod lists;
-mod load;
 mod lock;
 mod membership;
-mod monotonic;
+pub(crate) mod monotonic;
 mod queue;
 mod registers;
+mod server;
 mod set;
 mod single_object;
 mod transactions;
@@ -30,7 +29,6 @@ pub(crate) mod validation;
 use std::sync::Arc;
 
 use netsplit_checker::Value;
-use netsplit_core::config::application::Api;
 pub use netsplit_core::config::clients::{ClientWorkload, Counter, Lists, Registers, Set, Transactions};
 use netsplit_runtime::net::call::CallError;
 use netsplit_workloads::claim::CLAIM;
@@ -42,16 +40,15 @@ use netsplit_workloads::{Invocation, Op, Script, Workload, WorkloadShape};
 use rand_chacha::ChaCha8Rng;
 use serde_json::Value as Json;
 
-use crate::application::test_commands;
-use crate::requests::outcome::RequestPurpose;
-use crate::requests::requester::Requester;
+use crate::application::{actions, test_commands};
 use crate::view::ClusterView;
 use crate::workloads::line_protocol::ClientProgram;
-use netsplit_core::config::ProgramCluster;
-use netsplit_core::config::request::Request;
 
+use crate::config_types::{Api, ProgramCluster, Request};
 use crate::placeholder_client::placeholder_client;
+use crate::requests::{RequestPurpose, Requester};
 pub use client::by_requests;
+use validation::{validate_key_placeholder, validate_value_placeholder};
 
 /// Generates both the mapping from each [`ClientWorkload`] variant to its definition and the list of all definitions,
 /// so that the two stay in sync.
@@ -104,7 +101,7 @@ struct TableAccessors {
 }
 
 /// A table of the config file, such as `[counter]`, that maps a workload's operations to requests.
-pub(crate) trait RequestTable {
+pub(crate) trait RequestTable: CloneTable {
     /// Returns all requests of the table.
     fn requests(&self) -> Vec<&Request>;
 
@@ -118,13 +115,25 @@ pub(crate) trait RequestTable {
     }
 
     /// Checks one of the table's requests for errors, such as a placeholder that would have no value.
-    fn validate_request(&self, request: &Request, intent: RequestPurpose) -> Result<(), String>;
+    fn validate_request(&self, request: &Request, intent: RequestPurpose) -> Result<(), String> {
+        validate_value_placeholder(request, matches!(intent, RequestPurpose::Write | RequestPurpose::Cas))?;
+        validate_key_placeholder(request, &self.requests())
+    }
 
     /// Performs one operation by sending requests, starting at `node`.
     fn invoke<'a>(&'a self, requester: &'a mut Requester, node: &'a Arc<str>, op: &'a Op) -> Invocation<'a>;
+}
 
+/// Clones a request table whose type is unknown.
+pub(crate) trait CloneTable {
     /// Returns a boxed clone of the table, so that a client can own it.
     fn clone_boxed(&self) -> Box<dyn RequestTable>;
+}
+
+impl<T: RequestTable + Clone + 'static> CloneTable for T {
+    fn clone_boxed(&self) -> Box<dyn RequestTable> {
+        Box::new(self.clone())
+    }
 }
 
 impl WorkloadDefinition {
@@ -149,10 +158,7 @@ fn unknown_operation_error(op: &Op) -> CallError {
 }
 
 /// Calls `visit` with each request table of the config and the name of its workload.
-pub(super) fn visit_request_tables(
-    cluster: &mut ProgramCluster,
-    mut visit: impl FnMut(&'static str, &mut dyn RequestTable),
-) {
+fn visit_request_tables(cluster: &mut ProgramCluster, mut visit: impl FnMut(&'static str, &mut dyn RequestTable)) {
     for definition in DEFINITIONS {
         if let Some(table) = definition.table_accessors.as_ref().and_then(|field| (field.get_mut)(cluster)) {
             visit(definition.workload.name, table);
@@ -183,7 +189,7 @@ impl ClusterView<'_> {
         if let Some(maelstrom) = &self.maelstrom {
             return vec![crate::maelstrom::workloads::for_kind(maelstrom.workload)];
         }
-        let actions = (!self.application.actions.is_empty()).then_some(&crate::application::actions::ACTIONS);
+        let actions = (!self.application.actions.is_empty()).then_some(&actions::ACTIONS);
         let test_commands = self.application.test_commands.as_ref().map(|_| &test_commands::WORKLOAD);
         let other_workloads = self.definitions().map(|definition| &definition.workload);
         actions.into_iter().chain(test_commands).chain(self.example_workloads()).chain(other_workloads).collect()
@@ -192,7 +198,7 @@ impl ClusterView<'_> {
     /// Returns the workloads of the example systems that the config's `[links]` or `api` enables.
     pub(crate) fn example_workloads(&self) -> Vec<&'static Workload> {
         if let Some(links) = &self.application.links {
-            return crate::application::actions::links::workloads(links);
+            return actions::links::workloads(links);
         }
         match self.application.api {
             Some(Api::Shortener) => vec![&RETARGET, &CLAIM, &SET],

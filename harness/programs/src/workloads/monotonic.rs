@@ -1,35 +1,17 @@
 //! Reads per-node numbers that must never decrease, such as a node's term or commit index.
 
 use std::sync::Arc;
-use std::time::Duration;
 
 use futures::future::LocalBoxFuture;
-use netsplit_core::config::plugin::NumberReader;
-use netsplit_core::config::request::Request;
-use netsplit_runtime::net::Net;
 
-use crate::requests::requester::{RequestArgs, Requester};
-use crate::requests::values::{excerpt, to_plain_text};
-use crate::view::ClusterView;
-
-impl ClusterView<'_> {
-    /// Returns a reader that queries only `node` for a number. A failed read returns the reason as an `Err`.
-    pub(crate) fn number_reader(
-        &self,
-        net: &Net,
-        node: Arc<str>,
-        request: Request,
-        timeout: Duration,
-    ) -> RequestNumberReader {
-        RequestNumberReader { requester: Requester::new(net, self.port, timeout), node, request }
-    }
-}
+use crate::config_types::{NumberReader, Request};
+use crate::requests::{RequestArgs, Requester, excerpt, to_plain_text};
 
 /// Reads a number by sending the same request to the same node each time.
 pub(crate) struct RequestNumberReader {
-    requester: Requester,
-    node: Arc<str>,
-    request: Request,
+    pub(crate) requester: Requester,
+    pub(crate) node: Arc<str>,
+    pub(crate) request: Request,
 }
 
 impl NumberReader for RequestNumberReader {

@@ -6,7 +6,7 @@ use netsplit_workloads::{Op, queue};
 use serde_json::Value as Json;
 
 use super::{WorkloadDefinition, placeholder_client};
-use crate::requests::values::{decode_list, decode_register, to_history_value};
+use crate::requests::{decode_list, decode_register, to_history_value};
 
 /// Queues that deliver each number at least once.
 pub(super) static QUEUE: WorkloadDefinition = WorkloadDefinition {

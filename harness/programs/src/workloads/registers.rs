@@ -3,18 +3,16 @@
 use std::sync::Arc;
 
 use netsplit_checker::Value;
-use netsplit_core::config::request::Request;
 use netsplit_runtime::net::call::CallError;
 use netsplit_workloads::load::KeyDistribution;
 use netsplit_workloads::read_write::{self, read_write};
 use netsplit_workloads::{Invocation, Op, Workload, objects};
 use serde_json::Value as Json;
 
-use super::validation::{validate_key_placeholder, validate_value_placeholder};
 use super::{Registers, RequestTable, TableAccessors, WorkloadDefinition, placeholder_client, unknown_operation_error};
-use crate::requests::outcome::RequestPurpose;
-use crate::requests::requester::{RequestArgs, Requester};
-use crate::requests::values::decode_register;
+use crate::config_types::Request;
+use crate::requests::outcome::RequestPurpose::{self, Cas, Read, Write};
+use crate::requests::{RequestArgs, Requester, decode_register};
 
 /// Registers without compare-and-set.
 pub(super) static PLAIN_REGISTERS: WorkloadDefinition = WorkloadDefinition {
@@ -44,15 +42,9 @@ impl RequestTable for Registers {
     }
 
     fn requests_mut(&mut self) -> Vec<(&'static str, RequestPurpose, &mut Request)> {
-        let mut requests =
-            vec![("read", RequestPurpose::Read, &mut self.read), ("write", RequestPurpose::Write, &mut self.write)];
-        requests.extend(self.cas.as_mut().map(|cas| ("cas", RequestPurpose::Cas, cas)));
+        let mut requests = vec![("read", Read, &mut self.read), ("write", Write, &mut self.write)];
+        requests.extend(self.cas.as_mut().map(|cas| ("cas", Cas, cas)));
         requests
-    }
-
-    fn validate_request(&self, request: &Request, intent: RequestPurpose) -> Result<(), String> {
-        validate_value_placeholder(request, matches!(intent, RequestPurpose::Write | RequestPurpose::Cas))?;
-        validate_key_placeholder(request, self)
     }
 
     fn invoke<'a>(&'a self, requester: &'a mut Requester, node: &'a Arc<str>, op: &'a Op) -> Invocation<'a> {
@@ -60,16 +52,12 @@ impl RequestTable for Registers {
             let placeholder_values = RequestArgs::from_op(op);
             let (request, intent) = match (op.f.as_str(), &self.cas) {
                 ("read", _) => return decode_register(requester.read(node, &self.read, placeholder_values).await?),
-                ("write", _) => (&self.write, RequestPurpose::Write),
-                ("cas", Some(cas)) => (cas, RequestPurpose::Cas),
+                ("write", _) => (&self.write, Write),
+                ("cas", Some(cas)) => (cas, Cas),
                 _ => return Err(unknown_operation_error(op)),
             };
             requester.send(node, (request, intent, placeholder_values)).await.map(|_| op.value())
         })
-    }
-
-    fn clone_boxed(&self) -> Box<dyn RequestTable> {
-        Box::new(self.clone())
     }
 }
 

@@ -5,7 +5,6 @@ use std::sync::Arc;
 
 use futures::future::try_join_all;
 use netsplit_checker::Value;
-use netsplit_core::config::request::Request;
 use netsplit_runtime::net::call::CallError;
 use netsplit_workloads::{Invocation, Op, Workload, objects};
 use serde_json::Value as Json;
@@ -13,9 +12,8 @@ use serde_json::Value as Json;
 use super::membership::find_members;
 use super::validation::reject_if;
 use super::{RequestTable, Set, TableAccessors, WorkloadDefinition, placeholder_client, unknown_operation_error};
-use crate::requests::outcome::RequestPurpose;
-use crate::requests::requester::{RequestArgs, Requester};
-use crate::requests::values::{decode_list, to_history_value};
+use crate::config_types::Request;
+use crate::requests::{RequestArgs, RequestPurpose, Requester, decode_list, to_history_value};
 
 /// The `set` workload.
 pub(super) static SET: WorkloadDefinition = WorkloadDefinition {
@@ -74,10 +72,6 @@ impl RequestTable for Set {
                 _ => Err(unknown_operation_error(op)),
             }
         })
-    }
-
-    fn clone_boxed(&self) -> Box<dyn RequestTable> {
-        Box::new(self.clone())
     }
 }
 

@@ -2,7 +2,6 @@
 
 use std::sync::Arc;
 
-use netsplit_core::config::request::Request;
 use netsplit_workloads::append::{self, APPEND};
 use netsplit_workloads::load::KeyDistribution;
 use netsplit_workloads::{Invocation, Op, Workload};
@@ -12,9 +11,9 @@ use super::validation::{reject_if, validate_key_placeholder, validate_value_plac
 use super::{
     RequestTable, TableAccessors, Transactions, WorkloadDefinition, placeholder_client, unknown_operation_error,
 };
-use crate::requests::outcome::RequestPurpose;
+use crate::config_types::Request;
 use crate::requests::protocol::statements::leading_keywords;
-use crate::requests::requester::Requester;
+use crate::requests::{RequestPurpose, Requester};
 
 /// The `transactions` workload.
 pub(super) static TRANSACTIONS: WorkloadDefinition = WorkloadDefinition {
@@ -52,7 +51,7 @@ impl RequestTable for Transactions {
 
     fn validate_request(&self, request: &Request, intent: RequestPurpose) -> Result<(), String> {
         validate_value_placeholder(request, intent == RequestPurpose::Write)?;
-        validate_key_placeholder(request, self)?;
+        validate_key_placeholder(request, &self.requests())?;
         let Some((dialect, statement)) = request.statement() else { return Ok(()) };
         let options = request.options();
         reject_if(
@@ -89,9 +88,5 @@ impl RequestTable for Transactions {
                 .map(|(step, response)| step.to_completed_json(Some(response).filter(|value| !value.is_null())));
             Ok(Op::new(&op.f, completed_steps.collect::<Result<Vec<_>, _>>()?).value())
         })
-    }
-
-    fn clone_boxed(&self) -> Box<dyn RequestTable> {
-        Box::new(self.clone())
     }
 }

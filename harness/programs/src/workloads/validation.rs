@@ -5,14 +5,11 @@
 use std::collections::BTreeSet;
 
 use axum::http::HeaderName;
-use netsplit_core::config::ProgramCluster;
-use netsplit_core::config::request::{ProtocolCall, Request};
-use netsplit_core::config::request_config::{Login, RequestOptions};
-use netsplit_core::config::template::{RequestContext, Template};
 
-use super::{RequestTable, visit_request_tables};
+use super::visit_request_tables;
 use crate::application::actions::shared_value_names;
-use crate::requests::outcome::RequestPurpose;
+use crate::config_types::{Login, ProgramCluster, ProtocolCall, Request, RequestContext, RequestOptions, Template};
+use crate::requests::outcome::RequestPurpose::{self, Cas, Read, Ready};
 use crate::view::ClusterView;
 
 /// A validation error in one request of the config file.
@@ -33,16 +30,16 @@ fn visit_requests(cluster: &mut ProgramCluster, mut visit: impl FnMut(&[&str], R
         }
     });
     if let Some(health_check) = &mut cluster.ready {
-        visit(&["health_check"], RequestPurpose::Ready, health_check);
+        visit(&["health_check"], Ready, health_check);
     }
     if let Some(leader_request) = &mut cluster.leader {
-        visit(&["leader"], RequestPurpose::Read, leader_request);
+        visit(&["leader"], Read, leader_request);
     }
     if let Some(discovery) = &mut cluster.discover {
-        visit(&["discover", "ask"], RequestPurpose::Read, &mut discovery.ask);
+        visit(&["discover", "ask"], Read, &mut discovery.ask);
     }
     for (name, request) in &mut cluster.monotonic {
-        visit(&["monotonic", name], RequestPurpose::Read, request);
+        visit(&["monotonic", name], Read, request);
     }
 }
 
@@ -105,9 +102,9 @@ pub(super) fn validate_value_placeholder(request: &Request, has_value: bool) -> 
 }
 
 /// Rejects a request without `{key}` if another request of its table uses `{key}`.
-pub(super) fn validate_key_placeholder(request: &Request, table: &dyn RequestTable) -> Result<(), String> {
+pub(super) fn validate_key_placeholder(request: &Request, table_requests: &[&Request]) -> Result<(), String> {
     reject_if(
-        !request.has_key() && table.requests().iter().any(|other_request| other_request.has_key()),
+        !request.has_key() && table_requests.iter().any(|other_request| other_request.has_key()),
         "the other requests of this table use `{key}`; use it in all of them or in none",
     )
 }
@@ -129,13 +126,10 @@ fn script_omits_result(script: &str) -> bool {
 fn validate_config_keys(request: &Request, intent: RequestPurpose) -> Result<(), String> {
     let options = request.options();
     reject_if(
-        intent == RequestPurpose::Cas && !request.uses_placeholder("old"),
+        intent == Cas && !request.uses_placeholder("old"),
         "a compare-and-set must send `{old}`, the expected value",
     )?;
-    reject_if(
-        intent != RequestPurpose::Cas && request.uses_placeholder("old"),
-        "only `cas` has an `{old}`; remove the placeholder",
-    )?;
+    reject_if(intent != Cas && request.uses_placeholder("old"), "only `cas` has an `{old}`; remove the placeholder")?;
     reject_if(
         !intent.is_read() && (request.none.is_some() || !options.extra_none.is_empty()),
         "`none` only applies to reads; use `ok`, `refused` or `unknown`",
@@ -181,7 +175,7 @@ fn validate_protocol(request: &Request, intent: RequestPurpose) -> Result<(), St
         ),
     )?;
     reject_if(
-        intent == RequestPurpose::Cas
+        intent == Cas
             && command == "EVAL"
             && command_words.get(1).is_some_and(|script| script_omits_result(script.as_str())),
         "the script must return 1 if it set the value, and 0 if it did not",

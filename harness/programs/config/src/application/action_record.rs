@@ -7,6 +7,8 @@ use netsplit_workloads::Op;
 use serde::{Deserialize, Serialize};
 use serde_json::Value as Json;
 
+use crate::optional_keys::is_unset;
+
 /// The name of the workload that performs a config's actions.
 pub const ACTIONS_WORKLOAD: &str = "actions";
 
@@ -29,10 +31,10 @@ pub struct PlannedAction {
     /// once, like the tabs of a browser.
     pub client: u32,
     /// The generated values, keyed by placeholder.
-    #[serde(default, skip_serializing_if = "BTreeMap::is_empty")]
+    #[serde(default, skip_serializing_if = "is_unset")]
     pub values: BTreeMap<String, Json>,
     /// For each placeholder whose value comes from an earlier action, the number of that action's operation.
-    #[serde(default, skip_serializing_if = "BTreeMap::is_empty")]
+    #[serde(default, skip_serializing_if = "is_unset")]
     pub sources: BTreeMap<String, u32>,
 }
 
@@ -58,43 +60,38 @@ pub struct ActionRecord {
     /// completion shows the last step that was attempted.
     pub request: String,
     /// The id that a `contains` check looks for. An id that is captured from the response is missing until then.
-    #[serde(default, skip_serializing_if = "Option::is_none")]
+    #[serde(default, skip_serializing_if = "is_unset")]
     pub id: Option<String>,
     /// The values that were generated for the action or taken from earlier actions, keyed by placeholder.
-    #[serde(default, skip_serializing_if = "BTreeMap::is_empty")]
+    #[serde(default, skip_serializing_if = "is_unset")]
     pub values: BTreeMap<String, Json>,
     /// The values that were captured from the action's responses.
-    #[serde(default, skip_serializing_if = "BTreeMap::is_empty")]
+    #[serde(default, skip_serializing_if = "is_unset")]
     pub captured: BTreeMap<String, Json>,
     /// The name of a value that could not be captured, because the response did not contain it.
-    #[serde(default, skip_serializing_if = "Option::is_none")]
+    #[serde(default, skip_serializing_if = "is_unset")]
     pub missing_capture: Option<String>,
     /// The HTTP status, or the exit status of a command.
-    #[serde(default, skip_serializing_if = "Option::is_none")]
+    #[serde(default, skip_serializing_if = "is_unset")]
     pub status: Option<i64>,
     /// The beginning of the response, on one line.
-    #[serde(default, skip_serializing_if = "Option::is_none")]
+    #[serde(default, skip_serializing_if = "is_unset")]
     pub response: Option<String>,
     /// Whether the application declined the request.
-    #[serde(default, skip_serializing_if = "std::ops::Not::not")]
+    #[serde(default, skip_serializing_if = "is_unset")]
     pub refused: bool,
     /// Whether the refusal is neither a conflict nor listed in the config, so that it can be a mistake in the config.
-    #[serde(default, skip_serializing_if = "std::ops::Not::not")]
+    #[serde(default, skip_serializing_if = "is_unset")]
     pub unexpected: bool,
     /// Whether the last step lists its unsuccessful response in `refused` or `unknown`.
-    #[serde(default, skip_serializing_if = "std::ops::Not::not")]
+    #[serde(default, skip_serializing_if = "is_unset")]
     pub listed: bool,
     /// The number of times that the last step was sent.
-    #[serde(default, skip_serializing_if = "is_zero")]
+    #[serde(default, skip_serializing_if = "is_unset")]
     pub attempts: u32,
     /// The status and the beginning of the first internal server error that was followed by a retry.
-    #[serde(default, skip_serializing_if = "Option::is_none")]
+    #[serde(default, skip_serializing_if = "is_unset")]
     pub retried_error: Option<(i64, String)>,
-}
-
-#[expect(clippy::trivially_copy_pass_by_ref, reason = "serde passes a reference to the field")]
-fn is_zero(count: &u32) -> bool {
-    *count == 0
 }
 
 impl ActionRecord {

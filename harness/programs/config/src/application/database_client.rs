@@ -1,20 +1,21 @@
 //! Connects the command-line clients of databases to the services of a run, so that `psql` works without arguments.
 
-use super::service::{DatabaseAccess, DatabaseProtocol};
+use super::service::DatabaseAccess;
+use super::service::DatabaseProtocol::{Mysql, Postgres, Redis};
 use crate::ProgramCluster;
 
 /// Returns the command that opens a prompt for the database on `node`. It is empty if the node runs no known database.
 pub fn command(cluster: &ProgramCluster, node: &str) -> Vec<String> {
     let Some(database) = cluster.find_service(node).and_then(|service| service.database) else { return Vec::new() };
     match database.protocol {
-        DatabaseProtocol::Postgres => vec!["psql".into()],
-        DatabaseProtocol::Mysql => {
+        Postgres => vec!["psql".into()],
+        Mysql => {
             let user = database.user.map(|user| format!("--user={user}"));
             let name = database.name.map(|name| format!("--database={name}"));
             ["mysql".to_owned()].into_iter().chain(user).chain(name).collect()
         }
-        DatabaseProtocol::Redis if database.port == 6379 => vec!["redis-cli".into()],
-        DatabaseProtocol::Redis => vec!["redis-cli".into(), "-p".into(), database.port.to_string()],
+        Redis if database.port == 6379 => vec!["redis-cli".into()],
+        Redis => vec!["redis-cli".into(), "-p".into(), database.port.to_string()],
     }
 }
 
@@ -33,7 +34,7 @@ pub fn variables(cluster: &ProgramCluster, nodes: &[String], node: &str) -> Vec<
         let is_image = cluster.service_definition(host).is_some_and(|service| service.image.is_some());
         let (address, port) = (if host == node { "127.0.0.1" } else { host.as_str() }, Some(port.to_string()));
         let values = match protocol {
-            DatabaseProtocol::Postgres => {
+            Postgres => {
                 // The image trusts its Unix socket, so that any user can connect without a password.
                 let address = (host != node || !is_image).then(|| address.to_owned());
                 vec![
@@ -44,10 +45,10 @@ pub fn variables(cluster: &ProgramCluster, nodes: &[String], node: &str) -> Vec<
                     ("PGDATABASE", name),
                 ]
             }
-            DatabaseProtocol::Mysql => {
+            Mysql => {
                 vec![("MYSQL_HOST", Some(address.to_owned())), ("MYSQL_TCP_PORT", port), ("MYSQL_PWD", password)]
             }
-            DatabaseProtocol::Redis => vec![("REDISCLI_AUTH", password)],
+            Redis => vec![("REDISCLI_AUTH", password)],
         };
         variables.extend(values.into_iter().filter_map(|(variable, value)| Some((variable, value?))));
     }

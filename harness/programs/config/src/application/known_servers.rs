@@ -12,25 +12,21 @@ pub(super) struct KnownServer {
 }
 
 const KNOWN_SERVERS: &[KnownServer] = &[
-    KnownServer { names: &["postgres", "postgresql"], default_port: 5432, protocol: Some(DatabaseProtocol::Postgres) },
-    KnownServer {
-        names: &["mysql", "mysqld", "mariadb", "mariadbd"],
-        default_port: 3306,
-        protocol: Some(DatabaseProtocol::Mysql),
-    },
-    KnownServer {
-        names: &["redis", "redis-server", "valkey", "valkey-server"],
-        default_port: 6379,
-        protocol: Some(DatabaseProtocol::Redis),
-    },
-    KnownServer { names: &["mongo", "mongodb", "mongod"], default_port: 27017, protocol: None },
-    KnownServer { names: &["rabbitmq", "rabbitmq-server"], default_port: 5672, protocol: None },
-    KnownServer { names: &["nats", "nats-server"], default_port: 4222, protocol: None },
-    KnownServer { names: &["etcd"], default_port: 2379, protocol: None },
-    KnownServer { names: &["memcached"], default_port: 11211, protocol: None },
-    KnownServer { names: &["beanstalkd"], default_port: 11300, protocol: None },
-    KnownServer { names: &["mosquitto"], default_port: 1883, protocol: None },
+    server(&["postgres", "postgresql"], 5432, Some(DatabaseProtocol::Postgres)),
+    server(&["mysql", "mysqld", "mariadb", "mariadbd"], 3306, Some(DatabaseProtocol::Mysql)),
+    server(&["redis", "redis-server", "valkey", "valkey-server"], 6379, Some(DatabaseProtocol::Redis)),
+    server(&["mongo", "mongodb", "mongod"], 27017, None),
+    server(&["rabbitmq", "rabbitmq-server"], 5672, None),
+    server(&["nats", "nats-server"], 4222, None),
+    server(&["etcd"], 2379, None),
+    server(&["memcached"], 11211, None),
+    server(&["beanstalkd"], 11300, None),
+    server(&["mosquitto"], 1883, None),
 ];
+
+const fn server(names: &'static [&'static str], default_port: u16, protocol: Option<DatabaseProtocol>) -> KnownServer {
+    KnownServer { names, default_port, protocol }
+}
 
 impl KnownServer {
     /// Finds the server that an image reference such as `docker.io/library/redis:7` names.

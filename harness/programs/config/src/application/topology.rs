@@ -1,5 +1,7 @@
 //! Distinguishes applications from replicated servers, and describes which services of an application call each other.
 
+use std::collections::BTreeMap;
+
 use serde::{Deserialize, Serialize};
 
 use super::Application;
@@ -104,8 +106,8 @@ impl Application {
             fault_targets: Vec::new(),
             recovery: None,
             topology: None,
-            external: std::collections::BTreeMap::new(),
-            recorded_search_paths: std::collections::BTreeMap::new(),
+            external: BTreeMap::new(),
+            recorded_search_paths: BTreeMap::new(),
             accelerate_clock_polling: false,
             ..self.clone()
         }

@@ -197,9 +197,9 @@ impl NameError<'_> {
 /// Rewrites a serde error message in TOML terms, and adds a suggestion for an unknown key or value.
 pub fn explain_toml_error(message: &str) -> String {
     match NameError::parse(message) {
-        Some(NameError::UnknownKey { name, valid_names: valid }) => unknown_name_message(("key", "keys"), name, &valid),
-        Some(NameError::UnknownValue { name, valid_names: valid }) => {
-            unknown_name_message(("value", "values"), name, &valid)
+        Some(NameError::UnknownKey { name, valid_names }) => unknown_name_message(("key", "keys"), name, &valid_names),
+        Some(NameError::UnknownValue { name, valid_names }) => {
+            unknown_name_message(("value", "values"), name, &valid_names)
         }
         Some(NameError::MissingKey(name)) => format!("the required key `{name}` is missing"),
         None => message.trim_end().to_owned(),

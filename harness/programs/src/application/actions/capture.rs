@@ -1,11 +1,10 @@
 //! Takes values from a response, as the `capture` key specifies.
 
-use netsplit_core::config::request::VALUE_PLACEHOLDER;
 use serde_json::Value as Json;
 
 use super::outcome::Reply;
-use crate::requests::selector::{Pick, Selector};
-use crate::requests::{CookieJar, Response};
+use crate::config_types::VALUE_PLACEHOLDER;
+use crate::requests::{CookieJar, Pick, Response, Selector};
 
 /// The maximum size of a captured value. A larger value counts as missing.
 const MAX_VALUE_BYTES: usize = 16 << 10;

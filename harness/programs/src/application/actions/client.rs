@@ -10,26 +10,23 @@ use std::time::Duration;
 
 use futures::future::LocalBoxFuture;
 use netsplit_checker::Value;
-use netsplit_core::config::ProgramCluster;
-use netsplit_core::config::application::action_record::{ActionRecord, CLIENT_SETUP, PlannedAction, SETUP};
-use netsplit_core::config::application::actions::MAX_RETRY_DELAY;
 use netsplit_core::deployment::ClientRun;
 use netsplit_diagnosis::records::checks::{Assumption, Subject, record_guess};
-use netsplit_runtime::net::call::CallError;
+use netsplit_runtime::net::call::CallError::{self, Lost, NotSent, Refused};
 use netsplit_runtime::net::{Net, message_log};
 use netsplit_workloads::{Client, Invocation, Op};
 use serde_json::Value as Json;
 use tokio::time::sleep;
 
+use self::Purpose::{Action, Link, Renewal, RepeatedSetup, Setup};
 use super::definition::Definition;
 use super::outcome::{Attempt, Effect, Handling};
 use super::random_values::select;
 use super::run_state::{RunState, SETUP_CLIENT, Session};
-use super::step::{Step, Task};
+use super::step::Step;
+use crate::config_types::{ActionRecord, CLIENT_SETUP, MAX_RETRY_DELAY, PlannedAction, ProgramCluster, SETUP};
 use crate::exec;
-use crate::requests::template::RenderError;
-use crate::requests::values::{excerpt, to_plain_text};
-use crate::requests::{ServiceClient, Values};
+use crate::requests::{RenderError, ServiceClient, Task, Values, excerpt, to_plain_text};
 
 /// The delay before the first retry. It doubles with each further retry.
 const FIRST_RETRY_DELAY: Duration = Duration::from_millis(100);
@@ -109,8 +106,7 @@ impl Client for ActionClient {
     fn can_send(&self, node: &str, op: &Op) -> bool {
         let state = &self.state;
         state.definitions.find(op).is_some_and(|(action, planned)| {
-            let nodes = action.steps.iter().map(Step::nodes).find(|nodes| !nodes.is_empty());
-            nodes.is_none_or(|nodes| nodes.iter().any(|replica| **replica == *node))
+            action.nodes().is_none_or(|nodes| nodes.iter().any(|replica| **replica == *node))
                 && state.pending_setups.borrow().is_empty()
                 && state.values_for(action, &planned).is_some()
         })
@@ -137,7 +133,7 @@ impl Client for ActionClient {
             let state = self.state.clone();
             let definition = state.definitions.find(op);
             let (action, planned) =
-                definition.ok_or_else(|| CallError::NotSent(format!("the config has no action `{}`", op.f)))?;
+                definition.ok_or_else(|| NotSent(format!("the config has no action `{}`", op.f)))?;
             let session = state.session(planned.client);
 
             self.last_node = None;
@@ -146,12 +142,12 @@ impl Client for ActionClient {
                 login_result?;
             } else {
                 self.start_record(action, &planned);
-                login_result.map_err(|error| CallError::NotSent(format!("`[client_setup]` failed: {error}")))?;
-                let purpose = if op.f == SETUP { Purpose::Setup } else { Purpose::Action };
+                login_result.map_err(|error| NotSent(format!("`[client_setup]` failed: {error}")))?;
+                let purpose = if op.f == SETUP { Setup } else { Action };
                 let result = self.perform_with_login(action, &planned, purpose, node).await;
                 match purpose {
-                    Purpose::Setup if result.is_ok() => drop(state.pending_setups.borrow_mut().remove(&planned.number)),
-                    Purpose::Setup => state.has_setup_failed.set(true),
+                    Setup if result.is_ok() => drop(state.pending_setups.borrow_mut().remove(&planned.number)),
+                    Setup => state.has_setup_failed.set(true),
                     _ => {}
                 }
                 state.export(action, &planned, result?);
@@ -208,15 +204,14 @@ impl ActionClient {
         let login_result = self.log_in(&self.state.session(op.client), node).await;
         self.last_node = None;
         self.last_attempt = None;
-        login_result
-            .map_err(|error| CallError::NotSent(format!("the setup failed: {} -> {error}", self.record.request)))?;
+        login_result.map_err(|error| NotSent(format!("the setup failed: {} -> {error}", self.record.request)))?;
 
         if self.initial_values(request, op).is_none() {
             let names = request.imports.iter().map(String::as_str).collect::<Vec<_>>().join("` and `");
-            return Err(CallError::NotSent(format!("`[setup]` did not capture `{names}`; correct its `capture`")));
+            return Err(NotSent(format!("`[setup]` did not capture `{names}`; correct its `capture`")));
         }
         self.start_record(request, op);
-        self.perform_with_login(request, op, Purpose::Link, node).await
+        self.perform_with_login(request, op, Link, node).await
     }
 
     /// Performs an action, and ends the logins that it used if the application rejects them.
@@ -230,7 +225,7 @@ impl ActionClient {
         let sessions = [op.client, SETUP_CLIENT].map(|client| self.state.session(client));
         let generations = sessions.each_ref().map(|session| session.generation.get());
         let result = self.perform(action, op, purpose, node).await;
-        if purpose == Purpose::Setup || !self.shows_logout {
+        if purpose == Setup || !self.shows_logout {
             return result;
         }
 
@@ -265,7 +260,7 @@ impl ActionClient {
             }
             let mut values = result?;
             if let Some(name) = &self.record.missing_capture {
-                return Err(CallError::Lost(format!("the response does not contain `{name}`")));
+                return Err(Lost(format!("the response does not contain `{name}`")));
             }
             values.retain(|name, _| action.exports.contains(name));
             session.values.replace(values);
@@ -295,7 +290,7 @@ impl ActionClient {
             for op in &state.setups {
                 self.start_record(action, op);
                 // After a failure, the next rejected request starts another attempt.
-                let Ok(values) = self.perform(action, op, Purpose::Renewal, node).await else { break };
+                let Ok(values) = self.perform(action, op, Renewal, node).await else { break };
                 state.export(action, op, values);
             }
             session.complete_login();
@@ -312,18 +307,18 @@ impl ActionClient {
         node: &Arc<str>,
     ) -> Result<Values, CallError> {
         let values = self.initial_values(action, op);
-        let mut values = values.ok_or_else(|| CallError::NotSent("a value has not been captured yet".into()))?;
-        if purpose == Purpose::Renewal {
+        let mut values = values.ok_or_else(|| NotSent("a value has not been captured yet".into()))?;
+        if purpose == Renewal {
             values.extend(self.state.exports_of(op));
         }
         self.requests.cookies = Some(self.state.session(op.client).cookies.clone());
         self.shows_logout = false;
         self.state.note_deletion(action, op, &values);
         let mut execution = Execution { action, op, purpose, node, values, may_have_effect: false };
-        let mut has_same_account = purpose == Purpose::RepeatedSetup && self.state.sender.is_current();
+        let mut has_same_account = purpose == RepeatedSetup && self.state.sender.is_current();
         let mut has_logged_in = false;
         for (index, step) in
-            action.steps.iter().enumerate().filter(|(_, step)| purpose != Purpose::Renewal || step.is_part_of_login)
+            action.steps.iter().enumerate().filter(|(_, step)| purpose != Renewal || step.is_part_of_login)
         {
             // An object that the client created after its first login still exists, and must not be replaced.
             let has_captures =
@@ -337,11 +332,7 @@ impl ActionClient {
                 // The application has responded, but it has nothing to offer, such as an empty list of products.
                 let reason = format!("the response does not contain `{name}`");
                 (self.record.refused, self.record.unexpected) = (true, true);
-                return Err(if execution.may_have_effect {
-                    CallError::Lost(reason)
-                } else {
-                    CallError::Refused(reason)
-                });
+                return Err(if execution.may_have_effect { Lost(reason) } else { Refused(reason) });
             }
             let mut attempt = self.send_with_retries(step, &mut execution).await;
             if matches!(attempt.status, Some(404 | 410))
@@ -356,9 +347,9 @@ impl ActionClient {
             let is_last = index + 1 == action.steps.len();
             // A setup continues if its data already exists.
             let is_tolerated = match (attempt.handling, purpose) {
-                (Handling::ExpectedRefusal, Purpose::Setup | Purpose::RepeatedSetup) => true,
-                (Handling::UnexpectedRefusal, Purpose::Setup) => !is_last && self.record.attempts > 1,
-                (Handling::UnexpectedRefusal, Purpose::RepeatedSetup | Purpose::Renewal) => !is_last,
+                (Handling::ExpectedRefusal, Setup | RepeatedSetup) => true,
+                (Handling::UnexpectedRefusal, Setup) => !is_last && self.record.attempts > 1,
+                (Handling::UnexpectedRefusal, RepeatedSetup | Renewal) => !is_last,
                 _ => false,
             };
             if attempt.handling != Handling::Acknowledged && !is_tolerated {
@@ -367,7 +358,7 @@ impl ActionClient {
                 return Err(error);
             }
             // A setup that has failed in this way shows later, when its data or its login is missing.
-            if purpose == Purpose::Action && step.rules.may_be_error_page(&attempt) {
+            if purpose == Action && step.rules.may_be_error_page(&attempt) {
                 record_guess(&Subject::Action(action.name.clone()), Assumption::PageIsSuccess);
             }
             self.capture_values(step, &attempt, &mut execution);
@@ -388,11 +379,11 @@ impl ActionClient {
         let reason = self.record.format_response().unwrap_or_else(|| attempt.description.clone());
         match attempt.effect {
             Effect::None if execution.may_have_effect => {
-                CallError::Lost(format!("{reason} (an earlier request may have taken effect)"))
+                Lost(format!("{reason} (an earlier request may have taken effect)"))
             }
-            Effect::None if self.record.refused || is_current && attempt.reply.is_some() => CallError::Refused(reason),
-            Effect::None => CallError::NotSent(reason),
-            Effect::Applied | Effect::Unknown => CallError::Lost(reason),
+            Effect::None if self.record.refused || is_current && attempt.reply.is_some() => Refused(reason),
+            Effect::None => NotSent(reason),
+            Effect::Applied | Effect::Unknown => Lost(reason),
         }
     }
 
@@ -407,7 +398,7 @@ impl ActionClient {
             {
                 self.record.captured.insert(name.clone(), shorten(&value));
                 execution.values.insert(name.clone(), value);
-            } else if execution.purpose != Purpose::RepeatedSetup || !execution.values.contains_key(name) {
+            } else if execution.purpose != RepeatedSetup || !execution.values.contains_key(name) {
                 self.record.missing_capture.get_or_insert_with(|| name.clone());
             }
         }
@@ -417,9 +408,9 @@ impl ActionClient {
     /// Sends a step until the application handles it or no retries are left. Each retry goes to the next replica.
     async fn send_with_retries(&mut self, step: &Step, execution: &mut Execution<'_>) -> Attempt {
         let is_starting = |state: &RunState| {
-            execution.purpose == Purpose::Setup && message_log::now() + 2 * FIRST_RETRY_DELAY < state.start_time
+            execution.purpose == Setup && message_log::now() + 2 * FIRST_RETRY_DELAY < state.start_time
         };
-        let is_request = matches!(step.task, Task::Request(_));
+        let is_request = step.task.request().is_some();
         self.record.request = step.summary(&execution.values).unwrap_or_default();
         self.record.attempts = 0;
         loop {
@@ -456,7 +447,7 @@ impl ActionClient {
     }
 
     async fn send(&mut self, step: &Step, execution: &Execution<'_>) -> Attempt {
-        let (nodes, timeout) = (step.nodes(), step.timeout.unwrap_or(self.state.default_timeout));
+        let (nodes, timeout) = (step.task.nodes(), step.timeout.unwrap_or(self.state.default_timeout));
         let planned_index = nodes.iter().position(|node| node == execution.node);
         let first_index = planned_index.map_or(u64::from(execution.op.number), |index| index as u64);
         let node = (!nodes.is_empty()).then(|| select(nodes, first_index + u64::from(self.record.attempts)));
@@ -486,7 +477,7 @@ fn render_id(action: &Definition, values: &Values) -> Option<String> {
 
 /// Notes that `session` attempts its setup, and returns the purpose of that attempt.
 fn begin_setup(session: &Session) -> Purpose {
-    if session.has_attempted_setup.replace(true) { Purpose::RepeatedSetup } else { Purpose::Setup }
+    if session.has_attempted_setup.replace(true) { RepeatedSetup } else { Setup }
 }
 
 /// Truncates a long value, such as a token, for the history.

@@ -10,20 +10,15 @@
 use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
 
-use netsplit_core::config::ProgramCluster;
-use netsplit_core::config::application::Application;
-use netsplit_core::config::application::action_record::{CLIENT_SETUP, PlannedAction, SETUP};
-use netsplit_core::config::application::actions::Action;
 use netsplit_workloads::Op;
 use serde_json::Value as Json;
 
-use super::login::{find_login_pages, role_of};
+use super::login::{find_login_pages, role_of, setups};
 use super::random_values::NamedValue;
-use super::step::{Step, Task};
-use crate::requests::integer_range::IntegerRange;
-use crate::requests::redirects::LoginPages;
+use super::step::Step;
+use crate::config_types::{Action, Application, CLIENT_SETUP, PlannedAction, ProgramCluster, SETUP};
 use crate::requests::template::{Placeholder, Source, Template, TemplateParser, is_valid_name};
-use crate::requests::{KeyError, ServiceDirectory, Values};
+use crate::requests::{IntegerRange, KeyError, LoginPages, ServiceDirectory, Values};
 use crate::suggestions::did_you_mean;
 use crate::view::{ClusterView, ValidationError, new_error};
 
@@ -122,24 +117,19 @@ impl Definition {
         given_names: BTreeSet<String>,
         directory: &Arc<ServiceDirectory>,
     ) -> Result<Definition, ValidationError> {
-        let builder = Builder {
-            application: &directory.cluster.application,
-            name: path.strip_prefix("actions.").unwrap_or(path),
-            action,
-            path: path.to_owned(),
-            given_names,
-            definition: Definition::default(),
-        };
-        builder.build(directory)
+        let name = path.strip_prefix("actions.").unwrap_or(path);
+        let application = &directory.cluster.application;
+        Builder { application, name, action, given_names, definition: Definition::default() }.build(path, directory)
     }
 
     /// Returns the placeholders that name the accessed object, such as the placeholders in the path of a URL.
     pub(super) fn object_placeholders(&self) -> impl Iterator<Item = &Placeholder> {
-        let names = self.steps.iter().filter_map(|step| match &step.task {
-            Task::Request(request) => request.object_name(),
-            Task::Command(_) => None,
-        });
-        names.flat_map(Template::placeholders)
+        self.steps.iter().filter_map(|step| step.task.request()?.object_name()).flat_map(Template::placeholders)
+    }
+
+    /// Returns the nodes of the first step that goes to a service.
+    pub(super) fn nodes(&self) -> Option<&[Arc<str>]> {
+        self.steps.iter().map(|step| step.task.nodes()).find(|nodes| !nodes.is_empty())
     }
 }
 
@@ -168,9 +158,16 @@ fn check_top_level(cluster: &ProgramCluster) -> Result<(), ValidationError> {
         return Err(new_error(&format!("actions.{name}"), reason));
     }
     if !actions.is_empty() && actions.values().all(|action| action.weight == Some(0)) {
-        return Err(new_error("actions", "every action has `weight = 0`; give one action a positive weight".into()));
+        return Err(new_error("actions", "every action has `weight = 0`; give one action a positive weight"));
     }
     values.iter().try_for_each(|(name, value)| parse_named_value("values", name, value).map(drop))
+}
+
+/// Returns a function that locates an error in the table at `path`.
+fn locate(path: &str) -> impl Fn(KeyError) -> ValidationError {
+    move |KeyError { key, reason }| {
+        new_error(&if key.is_empty() { path.to_owned() } else { format!("{path}.{key}") }, reason)
+    }
 }
 
 fn check_value_name(path: &str, name: &str) -> Result<(), ValidationError> {
@@ -229,8 +226,7 @@ pub(super) fn constant_values(application: &Application) -> Values {
 
 /// Returns the names of the values that checks and request tables can use.
 pub(crate) fn shared_value_names(application: &Application) -> BTreeSet<String> {
-    let setups = application.setup.iter().chain(&application.client_setup);
-    setups.flat_map(|setup| exported_names(setup)).cloned().chain(constant_values(application).into_keys()).collect()
+    setups(application).flat_map(exported_names).cloned().chain(constant_values(application).into_keys()).collect()
 }
 
 /// Builds the definition of one action.
@@ -238,34 +234,27 @@ struct Builder<'c> {
     application: &'c Application,
     name: &'c str,
     action: &'c Action,
-    /// The location of the action in the config file, such as `actions.checkout`.
-    path: String,
     given_names: BTreeSet<String>,
     definition: Definition,
 }
 
 impl Builder<'_> {
-    fn build(mut self, directory: &Arc<ServiceDirectory>) -> Result<Definition, ValidationError> {
-        let (action, path) = (self.action, self.path.clone());
-        let locate = |path: &str, error: KeyError| {
-            let key_path = if error.key.is_empty() { path.to_owned() } else { format!("{path}.{}", error.key) };
-            new_error(&key_path, error.reason)
-        };
-        self.check_keys().map_err(|error| locate(&path, error))?;
+    fn build(mut self, path: &str, directory: &Arc<ServiceDirectory>) -> Result<Definition, ValidationError> {
+        let action = self.action;
+        self.check_keys().map_err(locate(path))?;
         for (name, value) in &action.values {
             self.add_named_value(name, parse_named_value(&format!("{path}.values"), name, value)?)
                 .map_err(|reason| new_error(&format!("{path}.values.{name}"), reason))?;
         }
         let mut parser = TemplateParser::default();
         for (index, step) in action.all_steps().iter().enumerate() {
-            let path = if action.steps.is_empty() { path.clone() } else { format!("{path}.steps.{index}") };
+            let path = if action.steps.is_empty() { path.to_owned() } else { format!("{path}.steps.{index}") };
             if !action.steps.is_empty() {
-                reject_action_keys(step).map_err(|error| locate(&path, error))?;
+                reject_action_keys(step).map_err(locate(&path))?;
             }
-            let role = role_of(action.all_steps(), index, self.is_setup(), &directory.cluster.application);
-            let parsed_step =
-                Step::parse(step, action, role, directory, &mut parser).map_err(|error| locate(&path, error))?;
-            self.resolve_placeholders(&mut parser).map_err(|error| locate(&path, error))?;
+            let role = role_of(action.all_steps(), index, self.is_setup(), self.application);
+            let parsed_step = Step::parse(step, action, role, directory, &mut parser).map_err(locate(&path))?;
+            self.resolve_placeholders(&mut parser).map_err(locate(&path))?;
             step.capture.keys().try_for_each(|name| check_value_name(&format!("{path}.capture"), name))?;
             self.definition.steps.push(parsed_step);
         }
@@ -273,9 +262,9 @@ impl Builder<'_> {
         if parser.placeholders.iter().any(|(_, placeholder)| placeholder.source != Source::Named) {
             let reason =
                 "a range or a choice in `id` is never sent; name it in `values`, and use the name in both places";
-            return Err(locate(&path, KeyError::new("id", reason)));
+            return Err(new_error(&format!("{path}.id"), reason));
         }
-        self.resolve_placeholders(&mut parser).map_err(|error| locate(&path, error))?;
+        self.resolve_placeholders(&mut parser).map_err(locate(path))?;
         let weight = if self.is_setup() { 0 } else { action.weight.unwrap_or(1) };
         let is_deletion = action.all_steps().iter().any(crate::application::checks::looks_like_deletion);
         Ok(Definition {

@@ -6,9 +6,6 @@
 use std::collections::BTreeMap;
 use std::time::Duration;
 
-use netsplit_core::config::ProgramCluster;
-use netsplit_core::config::application::action_record::{CLIENT_SETUP, PlannedAction, SETUP};
-use netsplit_core::config::nodes::CLIENT_FACING_PREFIX;
 use netsplit_core::deployment::OuterPhases;
 use netsplit_runtime::node::rng::labeled_rng;
 use netsplit_workloads::{Op, PlannedOp, Script, WorkloadShape};
@@ -20,9 +17,9 @@ use super::carried_values::CarriedValues;
 use super::definition::{Definition, Definitions};
 use super::random_values::{RandomNumbers, generate_built_in_values, generate_values, select};
 use super::run_state::SETUP_CLIENT;
-use super::step::{Step, Task};
+use crate::config_types::{CLIENT_FACING_PREFIX, CLIENT_SETUP, PlannedAction, ProgramCluster, SETUP};
 use crate::requests::template::Source;
-use crate::requests::values::to_plain_text;
+use crate::requests::to_plain_text;
 
 /// The number of operations per second for seed 0. A request to an application costs milliseconds of real CPU time.
 const DEFAULT_RATE: u32 = 5;
@@ -99,7 +96,7 @@ pub(crate) fn update_values(old_config: &ProgramCluster, config: &ProgramCluster
 fn parse_definitions(cluster: &ProgramCluster, shape: &WorkloadShape) -> Definitions {
     let command_nodes = cluster.service_nodes(CLIENT_FACING_PREFIX, &shape.nodes);
     let nodes = if command_nodes.is_empty() { cluster.all_nodes() } else { cluster.node_names(command_nodes.len()) };
-    Definitions::parse(cluster, &nodes).ok().expect("the config was validated")
+    Definitions::parse(cluster, &nodes).expect("the config was validated")
 }
 
 /// An operation whose values later operations can use.
@@ -220,7 +217,7 @@ impl<'d> Generator<'d> {
                 retain_object_choices(action, choices);
             }
             // Two commands of one client could use the same files, so they do not run at the same time.
-            let has_command = action.steps.iter().any(|step| matches!(step.task, Task::Command(_)));
+            let has_command = action.steps.iter().any(|step| step.task.request().is_none());
             let client_index = if shares_client && !has_command { script_indices[0] } else { script_index };
             let client = u32::try_from(client_index + 1).unwrap_or(u32::MAX);
             let (op, provider) = self.generate_op(name, client, choices);
@@ -254,8 +251,9 @@ impl<'d> Generator<'d> {
     /// Returns the nodes that an action's operations can be planned for. A command on a machine of its own is
     /// attributed to the first client-facing node.
     fn nodes_for(&self, action: &Definition) -> Vec<String> {
-        let nodes = action.steps.iter().map(Step::nodes).find(|nodes| !nodes.is_empty());
-        nodes.map_or_else(|| self.shape.nodes[..1].to_vec(), |nodes| nodes.iter().map(ToString::to_string).collect())
+        action
+            .nodes()
+            .map_or_else(|| self.shape.nodes[..1].to_vec(), |nodes| nodes.iter().map(ToString::to_string).collect())
     }
 
     fn add_provider(&mut self, provider: Provider<'d>) {

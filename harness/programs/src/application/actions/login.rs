@@ -3,18 +3,14 @@
 use std::collections::BTreeSet;
 use std::rc::Rc;
 
-use netsplit_core::config::ProgramCluster;
-use netsplit_core::config::application::Application;
-use netsplit_core::config::application::actions::Action;
-use netsplit_core::config::application::request::split_url;
 use netsplit_core::deployment::ClientRun;
 use netsplit_runtime::net::Net;
 use netsplit_runtime::net::call::CallError;
 
 use super::client::ActionClient;
 use super::run_state::{RunState, SETUP_CLIENT};
-use crate::requests::redirects::{LoginPages, simplify_path};
-use crate::requests::{Credentials, PreparedRequest};
+use crate::config_types::{Action, Application, ProgramCluster, split_url};
+use crate::requests::{Credentials, LoginPages, PreparedRequest, simplify_path};
 
 /// The endings of the paths that issue a session or a token, apart from login pages.
 const TOKEN_ENDINGS: [&str; 6] = ["session", "sessions", "token", "tokens", "auth", "authenticate"];
@@ -44,6 +40,11 @@ fn is_read(step: &Action) -> bool {
 
 fn has_word(path: &str, words: &[&str]) -> bool {
     words.iter().any(|word| path.contains(word))
+}
+
+/// Returns `[setup]` and `[client_setup]`, if the config has them.
+pub(super) fn setups(application: &Application) -> impl Iterator<Item = &Action> {
+    application.setup.as_deref().into_iter().chain(application.client_setup.as_deref())
 }
 
 /// `login_paths` is the config key, without which the answer is a guess.
@@ -77,7 +78,7 @@ pub(super) fn role_of(steps: &[Action], index: usize, is_setup: bool, applicatio
 }
 
 pub(super) fn find_login_pages(application: &Application) -> LoginPages {
-    let steps = application.setup.iter().chain(&application.client_setup).flat_map(|setup| setup.all_steps());
+    let steps = setups(application).flat_map(Action::all_steps);
     LoginPages(match &application.login_paths {
         Some(paths) => paths.iter().map(|path| simplify_path(split_url(path).1)).collect(),
         None => steps.filter(|step| is_login(step, None) && !is_read(step)).map(path_of).collect(),
@@ -86,9 +87,8 @@ pub(super) fn find_login_pages(application: &Application) -> LoginPages {
 
 /// Returns the paths of the setup requests that seem to log in, or nothing if the config lists them.
 pub(super) fn guess_login_paths(application: &Application) -> Vec<String> {
-    let setups =
-        application.setup.iter().chain(&application.client_setup).filter(|_| application.login_paths.is_none());
-    let steps = setups.flat_map(|setup| setup.all_steps()).filter(|step| is_login(step, None));
+    let setups = setups(application).filter(|_| application.login_paths.is_none());
+    let steps = setups.flat_map(Action::all_steps).filter(|step| is_login(step, None));
     let paths: BTreeSet<String> =
         steps.filter_map(|step| Some(split_url(step.request().urls().next()?.1).1.to_owned())).collect();
     paths.into_iter().collect()

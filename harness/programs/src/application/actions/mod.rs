@@ -26,10 +26,6 @@ mod tests;
 
 use std::time::Duration;
 
-use netsplit_core::config::application::action_record::ACTIONS_WORKLOAD;
-use netsplit_core::config::application::actions::Action;
-use netsplit_core::config::application::request::split_url;
-use netsplit_core::config::application::service::Port;
 use netsplit_workloads::Workload;
 use toml::de::DeTable;
 
@@ -39,9 +35,9 @@ pub(crate) use definition::{BUILT_IN_VALUES, exported_names, shared_value_names}
 pub(crate) use generate::{clients_and_rate, generate_phases, generate_scripts, update_values};
 pub(crate) use login::Login;
 
-use crate::placeholder_client::placeholder_client;
+use crate::config_types::{ACTIONS_WORKLOAD, Action, Port, ProgramCluster, split_url};
+use crate::placeholder_client::PLACEHOLDER_WORKLOAD;
 use crate::view::ValidationError;
-use netsplit_core::config::ProgramCluster;
 
 /// The default of `request_timeout` for actions and links. A web request often makes several calls in sequence.
 const DEFAULT_REQUEST_TIMEOUT: Duration = Duration::from_secs(5);
@@ -51,13 +47,7 @@ const DEFAULT_REQUEST_TIMEOUT: Duration = Duration::from_secs(5);
 pub(crate) static ACTIONS: Workload = Workload {
     name: ACTIONS_WORKLOAD,
     about: "performs the actions that the config file defines",
-    needs: &[],
-    generate: |_, shape| vec![Vec::new(); shape.clients],
-    setup: |_| Vec::new(),
-    finale: |_| Vec::new(),
-    client: placeholder_client,
-    checkers: |_| Vec::new(),
-    pure: |_| false,
+    ..PLACEHOLDER_WORKLOAD
 };
 
 /// Returns the first error in the actions of a config.
@@ -106,7 +96,7 @@ pub(crate) fn apply_defaults(cluster: &mut ProgramCluster, document: &DeTable<'_
     if !document.contains_key("request_timeout") && !document.contains_key("deadline") {
         cluster.deadline = DEFAULT_REQUEST_TIMEOUT;
     }
-    let definitions = Definitions::parse(cluster, &cluster.all_nodes()).ok().expect("the config was validated");
+    let definitions = Definitions::parse(cluster, &cluster.all_nodes()).expect("the config was validated");
     for (name, action) in &mut cluster.application.actions {
         action.id = action.id.take().or_else(|| default_id(&definitions, name));
     }

@@ -4,18 +4,15 @@
 
 use std::borrow::Cow;
 
-use netsplit_core::config::application::action_record::MAX_EXCERPT_CHARS;
-use netsplit_core::config::application::actions::Action;
-use netsplit_core::config::request_config::Matchers;
 use netsplit_runtime::net::call::CallError;
 use serde_json::Value as Json;
 
+use crate::config_types::{Action, MAX_EXCERPT_CHARS, Matchers};
 use crate::exec::{ExecOutput, ExecResult};
-use crate::requests::conventions::{Sender, find_listed};
-use crate::requests::outcome::{ResponseClass, has_failure_flag, has_graphql_errors, is_error_envelope, is_html_page};
-use crate::requests::redirects::LoginPages;
-use crate::requests::values::to_plain_text;
-use crate::requests::{HttpResponse, KeyError, Response, SendError, summarize};
+use crate::requests::{
+    HttpResponse, KeyError, LoginPages, Response, ResponseClass, SendError, Sender, find_listed, has_failure_flag,
+    has_graphql_errors, is_error_envelope, is_html_page, summarize, to_plain_text,
+};
 
 /// The effect of an attempt.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]

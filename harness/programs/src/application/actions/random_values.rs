@@ -2,14 +2,14 @@
 
 use std::collections::BTreeMap;
 
-use netsplit_core::config::application::action_record::PlannedAction;
 use rand::Rng;
 use rand_chacha::ChaCha8Rng;
 use serde_json::Value as Json;
 
 use super::definition::Definition;
-use crate::requests::Values;
+use crate::config_types::PlannedAction;
 use crate::requests::template::{Placeholder, Source, Template, TemplateParser};
+use crate::requests::{Values, one_or_many};
 
 /// An entry of a `values` table, which is a list of equally likely choices.
 pub(super) struct NamedValue(Vec<Choice>);
@@ -24,13 +24,13 @@ enum Choice {
 pub(super) type RandomNumbers = BTreeMap<GeneratorId, u64>;
 
 /// Identifies a generator by the named value that contains it, if any, and by its placeholder, if any.
-pub(super) type GeneratorId = (Option<String>, Option<String>);
+type GeneratorId = (Option<String>, Option<String>);
 
 impl NamedValue {
     /// Parses a constant, a template or a list of them. Returns `None` for an empty list.
     pub(super) fn parse(value: &Json) -> Option<NamedValue> {
         let mut parser = TemplateParser::default();
-        let choices = value.as_array().map_or(std::slice::from_ref(value), Vec::as_slice);
+        let choices = one_or_many(value);
         let parse_choice = |choice: &Json| match choice {
             Json::String(text) => Choice::Text(parser.parse("values", text)),
             constant => Choice::Constant(constant.clone()),

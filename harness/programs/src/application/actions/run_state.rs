@@ -5,8 +5,6 @@ use std::collections::{BTreeMap, BTreeSet, VecDeque};
 use std::rc::Rc;
 use std::time::Duration;
 
-use netsplit_core::config::ProgramCluster;
-use netsplit_core::config::application::action_record::{CLIENT_SETUP, PlannedAction, SETUP};
 use netsplit_core::deployment::ClientRun;
 use netsplit_workloads::{Op, WorkloadShape};
 use tokio::sync::Mutex;
@@ -14,8 +12,8 @@ use tokio::sync::Mutex;
 use super::definition::{Definition, Definitions, constant_values};
 use super::generate::generate_phases;
 use super::links::KnownLinks;
-use crate::requests::conventions::Sender;
-use crate::requests::{CookieJar, Values};
+use crate::config_types::{CLIENT_SETUP, PlannedAction, ProgramCluster, SETUP};
+use crate::requests::{CookieJar, Sender, Values};
 
 /// The client number of the operations of `[setup]`.
 pub(super) const SETUP_CLIENT: u32 = 0;
@@ -120,7 +118,7 @@ impl RunState {
             lent_login_count: Cell::new(0),
             links: KnownLinks::default(),
             constants: constant_values(&cluster.application),
-            definitions: Definitions::parse(cluster, run.nodes).ok().expect("the config was validated"),
+            definitions: Definitions::parse(cluster, run.nodes).expect("the config was validated"),
             start_time: run.start_time,
             default_timeout: run.request_timeout,
             pending_setups: RefCell::new(named(run.setup, SETUP).iter().map(|op| op.number).collect()),

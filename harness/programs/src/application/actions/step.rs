@@ -4,15 +4,11 @@ use std::collections::BTreeMap;
 use std::sync::Arc;
 use std::time::Duration;
 
-use netsplit_core::config::application::actions::Action;
-use netsplit_core::config::application::request::{RequestKeys, split_url};
-
 use super::capture::Capture;
 use super::login::{LoginRole, find_login_pages};
 use super::outcome::OutcomeRules;
-use crate::requests::command::CommandTemplate;
-use crate::requests::template::{RenderError, TemplateParser};
-use crate::requests::{KeyError, RequestTemplate, ServiceDirectory, Values};
+use crate::config_types::{Action, RequestKeys, split_url};
+use crate::requests::{KeyError, RenderError, RequestTemplate, ServiceDirectory, Task, TemplateParser, Values};
 
 const MAX_RETRIES: u32 = 20;
 const MAX_TIMEOUT: Duration = Duration::from_mins(10);
@@ -27,12 +23,6 @@ pub(super) struct Step {
     pub(super) timeout: Option<Duration>,
 }
 
-/// The work that a step does.
-pub(super) enum Task {
-    Request(RequestTemplate),
-    Command(CommandTemplate),
-}
-
 impl Step {
     /// Parses `step`, which takes its default service, headers, retries and timeout from `action`.
     pub(super) fn parse(
@@ -43,13 +33,10 @@ impl Step {
         parser: &mut TemplateParser,
     ) -> Result<Step, KeyError> {
         let keys = inherit_keys(step, action);
-        let task = match &step.run {
-            Some(_) if keys.has_request() => {
-                return Err(KeyError::new("run", "a step is a request or a command; use `steps` to perform both"));
-            }
-            Some(command) => Task::Command(CommandTemplate::parse(command, &keys, directory, parser)?),
-            None => Task::Request(RequestTemplate::parse(&keys, directory, parser)?),
-        };
+        if step.run.is_some() && keys.has_request() {
+            return Err(KeyError::new("run", "a step is a request or a command; use `steps` to perform both"));
+        }
+        let task = Task::parse(step.run.as_ref(), &keys, directory, parser)?;
         let (retries, timeout) =
             (step.retries.or(action.retries), step.timeout.or(action.timeout).map(|period| period.0));
         if retries.is_some_and(|retries| retries > MAX_RETRIES) {
@@ -70,16 +57,8 @@ impl Step {
         Ok(Step { task, captures, rules, is_part_of_login: role.is_part_of_login, retries, timeout })
     }
 
-    /// Returns the replicas that can perform the step. The list is empty for a command on a machine of its own.
-    pub(super) fn nodes(&self) -> &[Arc<str>] {
-        match &self.task {
-            Task::Request(request) => request.nodes(),
-            Task::Command(command) => command.nodes.as_deref().unwrap_or_default(),
-        }
-    }
-
     pub(super) fn is_read_only(&self) -> bool {
-        matches!(&self.task, Task::Request(request) if request.is_read_only())
+        self.task.request().is_some_and(RequestTemplate::is_read_only)
     }
 
     /// Returns a short description of the step with the given values.

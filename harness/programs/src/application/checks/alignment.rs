@@ -6,12 +6,10 @@ use serde_json::Value as Json;
 
 use super::rows::{Rows, Shape, pairs_to_object};
 use super::typed::{canonical, unpack};
-use crate::requests::values::to_plain_text;
+use crate::requests::to_plain_text;
 
 /// Returns the rows of `rows` in the form in which they are compared with `other`.
 pub(super) fn align(rows: &Rows, other: &Rows) -> Vec<Json> {
-    let cells =
-        |names: &[String]| rows.items.iter().map(|row| names.iter().map(|name| row[name].clone()).collect()).collect();
     let other_row = other.items.first().map(unpack).unwrap_or_default();
     match (&rows.shape, &other.shape) {
         // A counter does not exist before its first increment.
@@ -25,14 +23,14 @@ pub(super) fn align(rows: &Rows, other: &Rows) -> Vec<Json> {
         (Shape::Columns(names), Shape::Columns(other_names))
             if BTreeSet::from_iter(names) != BTreeSet::from_iter(other_names) =>
         {
-            cells(names)
+            rows.to_tuples(names)
         }
-        (Shape::Columns(names), Shape::Pairs) if lists_pairs(names, other) => cells(names),
+        (Shape::Columns(names), Shape::Pairs) if lists_pairs(names, other) => rows.to_tuples(names),
         (Shape::Columns(names), Shape::List)
             if other_row.is_array()
                 && other.packed_list().is_none_or(|list| !list.items.iter().any(Json::is_object)) =>
         {
-            cells(names)
+            rows.to_tuples(names)
         }
         (Shape::Pairs, Shape::Columns(names)) if lists_pairs(names, rows) => pairs(rows),
         (Shape::Pairs, _) if other.shape == Shape::Pairs || other_row.is_array() => pairs(rows),

@@ -3,13 +3,13 @@
 use std::cmp::Ordering;
 use std::collections::{BTreeMap, BTreeSet};
 
-use netsplit_core::config::application::checks::{Check, Condition};
 use netsplit_diagnosis::records::checks::{CheckKind, Mismatch, Sample};
 use serde_json::{Number, Value as Json};
 
 use super::rows::{Rows, Shape, pairs_to_object};
 use super::typed::{canonical, canonical_id, unpack};
-use crate::requests::values::{excerpt, excerpt_with_ellipsis, to_plain_text};
+use crate::config_types::{Check, Condition};
+use crate::requests::{excerpt, excerpt_with_ellipsis, one_or_many, to_plain_text};
 
 /// The maximum number of values by which a row is identified.
 const MAX_IDENTIFIERS: usize = 30;
@@ -47,10 +47,7 @@ pub(super) fn find_offense(
             None
         }
         Condition::Equals(expected) => match &rows.shape {
-            Shape::Columns(names) if expected[0].is_array() => {
-                let to_tuple = |row: &Json| names.iter().map(|name| row[name].clone()).collect();
-                equals(&rows.items.iter().map(to_tuple).collect::<Vec<Json>>(), expected)
-            }
+            Shape::Columns(names) if expected[0].is_array() => equals(&rows.to_tuples(names), expected),
             _ => equals(&rows.items, expected),
         },
         Condition::InRange { min, max } => in_range(&plain_values(), [min, max], kind)?,
@@ -96,7 +93,7 @@ fn some_rows(rows: &[Json]) -> Option<Offense> {
 /// Checks that the result is the single value `expected`, or the rows in the list `expected` in the same order. A
 /// missing value counts as 0, like a counter that was never incremented.
 fn equals(rows: &[Json], expected: &Json) -> Option<Offense> {
-    let expected_rows = expected.as_array().map_or(std::slice::from_ref(expected), Vec::as_slice);
+    let expected_rows = one_or_many(expected);
     let is_missing_zero = values(rows).next().is_none() && canonical(expected) == canonical(&Json::from(0));
     let is_equal = is_missing_zero || rows.iter().map(canonical).eq(expected_rows.iter().map(canonical));
     (!is_equal).then(|| (Mismatch::NotEqual { actual: sample(rows), expected: display(expected) }, Vec::new()))
@@ -137,14 +134,10 @@ fn compare_numbers(text: &str, limit: &Number) -> Option<Ordering> {
 
 /// Checks that no value occurs twice. Null values are ignored, as in a unique index.
 fn unique(rows: &[Json]) -> Option<Offense> {
-    let mut counts: BTreeMap<String, usize> = BTreeMap::new();
-    for value in values(rows) {
-        *counts.entry(canonical_id(&to_plain_text(value))).or_default() += 1;
-    }
+    let id_of = |value: &Json| canonical_id(&to_plain_text(value));
+    let mut counts = count_values(rows, id_of);
     let duplicates: Vec<(&Json, usize)> = values(rows)
-        .filter_map(|value| {
-            Some((value, counts.remove(&canonical_id(&to_plain_text(value))).filter(|count| *count > 1)?))
-        })
+        .filter_map(|value| Some((value, counts.remove(&id_of(value)).filter(|count| *count > 1)?)))
         .collect();
     let first_identifiers = identifiers(duplicates.first()?.0);
     Some((
@@ -179,10 +172,7 @@ pub(super) fn same_rows(
 
 /// Returns the values of `rows` that remain after each value of `other_rows` has removed one equal value.
 fn subtract<'r>(rows: &'r [Json], other_rows: &[Json]) -> Vec<&'r Json> {
-    let mut counts: BTreeMap<String, usize> = BTreeMap::new();
-    for value in values(other_rows) {
-        *counts.entry(canonical(value)).or_default() += 1;
-    }
+    let mut counts = count_values(other_rows, canonical);
     let is_unmatched = |value: &&Json| match counts.get_mut(&canonical(value)) {
         Some(count) if *count > 0 => {
             *count -= 1;
@@ -191,6 +181,15 @@ fn subtract<'r>(rows: &'r [Json], other_rows: &[Json]) -> Vec<&'r Json> {
         _ => true,
     };
     values(rows).filter(is_unmatched).collect()
+}
+
+/// Counts the values of `rows` that have the same key.
+fn count_values(rows: &[Json], key_of: fn(&Json) -> String) -> BTreeMap<String, usize> {
+    let mut counts = BTreeMap::new();
+    for value in values(rows) {
+        *counts.entry(key_of(value)).or_default() += 1;
+    }
+    counts
 }
 
 /// Returns the IDs in a result. Returns an error if a row has several columns.

@@ -2,15 +2,11 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
-use netsplit_core::config::application::Application;
-use netsplit_core::config::application::action_record::ActionRecord;
-use netsplit_core::config::application::actions::Action;
-use netsplit_core::config::application::checks::Check;
-
 use crate::application::actions::exported_names;
+use crate::config_types::{Action, ActionRecord, Application, Check};
 use crate::requests::protocol::sql::Dialect;
 use crate::requests::protocol::statements::leading_keywords;
-use crate::requests::values::to_plain_text;
+use crate::requests::to_plain_text;
 
 const DELETING_REDIS_COMMANDS: [&str; 8] = ["DEL", "UNLINK", "GETDEL", "HDEL", "LREM", "SREM", "ZREM", "XDEL"];
 

@@ -3,20 +3,18 @@
 use std::collections::{BTreeMap, BTreeSet};
 use std::time::Duration;
 
-use netsplit_core::config::application::Application;
-use netsplit_core::config::application::action_record::PlannedAction;
-use netsplit_core::config::application::actions::Action;
-use netsplit_core::config::application::checks::{Check, Condition};
 use netsplit_diagnosis::checks::describe::code;
 use netsplit_diagnosis::guesses;
 use netsplit_diagnosis::records::checks::{Assumption, Inconclusive};
 
+use super::context::CheckContext;
 use super::deletes::{Deleters, is_write};
 use super::ids::IdLedger;
+use super::no_data;
 use super::page_limit::{PageLimit, Suspicion};
 use super::query::Reply;
 use super::session::Session;
-use crate::application::checks::context::CheckContext;
+use crate::config_types::{Action, Application, Check, Condition, PlannedAction};
 
 /// The state that shows whether a different guess would have changed the result of a rule.
 pub(super) struct Doubts {
@@ -87,7 +85,7 @@ impl Doubts {
             code(&self.last_query),
             guesses::PAGING_ADVICE
         );
-        Some(Inconclusive::NoData { reason, redis_keys: Vec::new() })
+        Some(no_data(reason))
     }
 
     /// Returns the guess that no other action deletes IDs, if the IDs in `present` would otherwise satisfy the rule.

@@ -4,7 +4,9 @@ use std::collections::BTreeSet;
 use std::sync::Arc;
 
 use futures::future::LocalBoxFuture;
-use netsplit_core::config::application::checks::{Check, Condition};
+use netsplit_core::config::application::checks::Condition::{
+    Contains, Equals, InRange, SameAs, SomeRows, Succeeds, Unique,
+};
 use netsplit_diagnosis::records::checks::{
     Assumption, CheckKind, Inconclusive, Mismatch, Observation, Subject, forget_guesses, record_guess,
 };
@@ -14,6 +16,7 @@ use tokio::sync::Mutex;
 
 use super::alignment::{align, has_other_fields};
 use super::conditions::{self, Offense};
+use super::context::CheckContext;
 use super::deletes::Deleters;
 use super::doubts::Doubts;
 use super::evidence::{self, Evidence, Weight};
@@ -24,13 +27,11 @@ use super::rows::{Presence, Rows, Shape};
 use super::session::Session;
 use super::sources::{KeySource, Sources};
 use super::tally::{Next, Tally};
-use super::{ErrorKind, Evaluate, Evaluation, EvaluationError, Outcome, View, keys, nulls};
+use super::{ErrorKind, Evaluate, Evaluation, EvaluationError, Outcome, Result, View, keys, nulls};
 use crate::application::actions::Login;
-use crate::application::checks::context::CheckContext;
+use crate::config_types::Check;
 use crate::exec::ExecOutput;
-use crate::requests::conventions::Sender;
-use crate::requests::values::{excerpt, to_plain_text};
-use crate::requests::{KeyError, ServiceClient, ServiceDirectory};
+use crate::requests::{KeyError, Sender, ServiceClient, ServiceDirectory, excerpt, to_plain_text};
 
 /// The number of lines at the end of each output stream that a finding quotes.
 const MAX_OUTPUT_LINES: usize = 8;
@@ -66,14 +67,11 @@ struct Comparison {
 impl Evaluate for Evaluator<'_> {
     fn evaluate(&mut self) -> LocalBoxFuture<'_, Evaluation> {
         let time_limit = self.check.evaluation_timeout();
-        let timeout_error = move |_| {
-            Err(EvaluationError::undecided(format!(
-                "the evaluation did not finish within {}",
-                humantime::format_duration(time_limit)
-            )))
-        };
         Box::pin(async move {
-            let evaluation = tokio::time::timeout(time_limit, self.evaluate_all()).await.unwrap_or_else(timeout_error);
+            let evaluation = tokio::time::timeout(time_limit, self.evaluate_all()).await.unwrap_or_else(|_| {
+                let limit = humantime::format_duration(time_limit);
+                Err(EvaluationError::undecided(format!("the evaluation did not finish within {limit}")))
+            });
             self.record_guesses(&evaluation);
             evaluation
         })
@@ -86,7 +84,7 @@ impl Evaluate for Evaluator<'_> {
     fn missing_evidence(&self) -> Option<Inconclusive> {
         match &self.ledger {
             Some(_) if !self.session.context.case.runs_actions() => None,
-            Some(ledger) if !self.evidence.has_data() => Some(ledger.explain_lack_of_ids()),
+            Some(ledger) if !self.evidence.has_data => Some(ledger.explain_lack_of_ids()),
             Some(ledger) => ledger.find_repeated_id(),
             None if self.kind == CheckKind::Sometimes => None,
             None => self.evidence.find_gap(self.check).or_else(|| self.doubts.find_gap(self.check.condition())),
@@ -184,7 +182,7 @@ impl<'c> Evaluator<'c> {
     }
 
     /// Returns the keys of `for_each`, or a single `None` if the check has no keys.
-    async fn list_keys(&mut self) -> Result<Vec<Option<Json>>, EvaluationError> {
+    async fn list_keys(&mut self) -> Result<Vec<Option<Json>>> {
         let keys = match &self.sources.keys {
             KeySource::None => return Ok(vec![None]),
             KeySource::Fixed(keys) => keys.clone(),
@@ -221,15 +219,15 @@ impl<'c> Evaluator<'c> {
             let lacks_data = weight == Weight::NotList
                 || (weight == Weight::Absent || !rows.empty_redis_keys.is_empty())
                     && !self.check.allow_missing
-                    && !self.evidence.has_data();
+                    && !self.evidence.has_data;
             offense = offense.or(lacks_data.then(|| (Mismatch::NoRows, Vec::new())));
-        } else if let Some(message) = possible_mistake.filter(|_| offense.is_some() && !self.evidence.has_data()) {
+        } else if let Some(message) = possible_mistake.filter(|_| offense.is_some() && !self.evidence.has_data) {
             return Err(reply.error(ErrorKind::Suspect, message));
         }
-        let is_best_so_far = weight == Weight::Data || !self.evidence.has_data() && rows.presence == Presence::Empty;
+        let is_best_so_far = weight == Weight::Data || !self.evidence.has_data && rows.presence == Presence::Empty;
         if is_best_so_far || self.shows_offense {
             self.shows_offense = offense.is_some();
-            self.view.sample = Some(if self.check.condition() == Condition::Succeeds {
+            self.view.sample = Some(if self.check.condition() == Succeeds {
                 reply.describe_status()
             } else {
                 conditions::describe_sample(self.check.condition(), &rows)
@@ -246,7 +244,7 @@ impl<'c> Evaluator<'c> {
         Ok(if is_ambiguous { Outcome::FailsUnlessDisturbed(observation) } else { Outcome::Fails(observation) })
     }
 
-    async fn compare(&mut self, node: Option<&Arc<str>>, key: Option<&Json>) -> Result<Comparison, EvaluationError> {
+    async fn compare(&mut self, node: Option<&Arc<str>>, key: Option<&Json>) -> Result<Comparison> {
         let condition = self.check.condition();
         let event_count = self.session.context.with_history(<[_]>::len);
         let query_start = event_count as u64;
@@ -255,27 +253,26 @@ impl<'c> Evaluator<'c> {
         }
         let reply = self.sources.own.send(&mut self.session, node, key).await?;
         let mut comparison = compare_status(self.check, reply)?;
-        if comparison.offense.is_none() && condition == Condition::Succeeds && !self.evidence.has_data() {
+        if comparison.offense.is_none() && condition == Succeeds && !self.evidence.has_data {
             self.sources.own.reject_fallback_page(&mut self.session, &comparison.reply, key).await?;
         }
-        if comparison.offense.is_some() || condition == Condition::Succeeds {
+        if comparison.offense.is_some() || condition == Succeeds {
             return Ok(comparison);
         }
         let reply = &comparison.reply;
         let rows = self.read_rows(reply, key, Some(event_count)).await?;
         comparison.weight = evidence::weigh(condition, &rows, key.is_some());
-        comparison.possible_mistake =
-            self.sources.own.describe_miss(reply, &rows).filter(|_| condition != Condition::SomeRows);
+        comparison.possible_mistake = self.sources.own.describe_miss(reply, &rows).filter(|_| condition != SomeRows);
         let unfit = |message| reply.error(ErrorKind::Unfit, message);
         if !self.check.allow_missing && self.kind != CheckKind::Sometimes {
             let assumption = nulls::interpret(condition, self.kind, &reply.content, &rows).map_err(unfit)?;
             // An application may create its data after the first evaluations.
             self.session
                 .assumptions
-                .extend(assumption.filter(|_| self.evidence.has_data() || rows.presence == Presence::Values));
+                .extend(assumption.filter(|_| self.evidence.has_data || rows.presence == Presence::Values));
         }
         comparison.offense = match (condition, &mut self.ledger) {
-            (Condition::SameAs(_), _) => return self.compare_with_other(Comparison { rows, ..comparison }, key).await,
+            (SameAs(_), _) => return self.compare_with_other(Comparison { rows, ..comparison }, key).await,
             (_, Some(ledger)) => {
                 self.session.context.with_history(|events| ledger.update(events));
                 ledger.excuse(&self.session.context.excused_completions());
@@ -288,7 +285,7 @@ impl<'c> Evaluator<'c> {
                 let mismatch = ledger.compare(query_start, &ids);
                 if mismatch.is_some() {
                     // Page 1 of a short list is empty if the server counts from 0.
-                    let is_short = rows.items.len() < MIN_ROWS && self.sources.own.guesses_first_page();
+                    let is_short = rows.items.len() < MIN_ROWS && self.sources.own.paging.guesses_first_page();
                     self.session.assumptions.extend(is_short.then_some(Assumption::ListIsComplete));
                     self.session.assumptions.extend(ledger.doubtful_acknowledgment(query_start, &ids));
                 }
@@ -298,15 +295,15 @@ impl<'c> Evaluator<'c> {
                 });
                 mismatch.map(|mismatch| (mismatch, Vec::new()))
             }
-            (Condition::Equals(expected), _) => {
+            (Equals(expected), _) => {
                 let expected =
                     self.sources.expected_value(&mut self.session, key).await?.unwrap_or_else(|| expected.clone());
-                conditions::find_offense(self.check, Condition::Equals(&expected), self.kind, &rows).map_err(unfit)?
+                conditions::find_offense(self.check, Equals(&expected), self.kind, &rows).map_err(unfit)?
             }
             _ => conditions::find_offense(self.check, condition, self.kind, &rows).map_err(unfit)?,
         };
         // A write between two pages can make a row appear twice or not at all.
-        let depends_on_order = matches!(condition, Condition::Unique | Condition::Contains(_) | Condition::Equals(_));
+        let depends_on_order = matches!(condition, Unique | Contains(_) | Equals(_));
         if comparison.offense.is_some() && rows.is_paged && depends_on_order {
             self.require_same_rows(reply, &rows, key).await?;
         }
@@ -316,12 +313,7 @@ impl<'c> Evaluator<'c> {
     /// Reads all pages. For `contains`, the rows of the remaining users are added.
     ///
     /// `query_start` is the length of the history when the query started, or `None` if the query is a repetition.
-    async fn read_rows(
-        &mut self,
-        reply: &Reply,
-        key: Option<&Json>,
-        query_start: Option<usize>,
-    ) -> Result<Rows, EvaluationError> {
+    async fn read_rows(&mut self, reply: &Reply, key: Option<&Json>, query_start: Option<usize>) -> Result<Rows> {
         let mut add_list = |session: &Session<'_>, rows: &Rows| {
             if let Some(query_start) = query_start
                 && key.is_none()
@@ -333,12 +325,11 @@ impl<'c> Evaluator<'c> {
 
         let own = &self.sources.own;
         let mut rows = own.read_pages(&mut self.session, reply, key).await?;
-        let needs_list =
-            matches!(self.check.condition(), Condition::Unique | Condition::Contains(_) | Condition::InRange { .. });
+        let needs_list = matches!(self.check.condition(), Unique | Contains(_) | InRange { .. });
         if needs_list && rows.shape == Shape::Single {
             rows = rows.packed_list().unwrap_or(rows);
         }
-        if matches!(self.check.condition(), Condition::Contains(_) | Condition::InRange { .. }) {
+        if matches!(self.check.condition(), Contains(_) | InRange { .. }) {
             rows.flatten();
         }
         add_list(&self.session, &rows);
@@ -358,12 +349,7 @@ impl<'c> Evaluator<'c> {
         Ok(rows)
     }
 
-    async fn require_same_rows(
-        &mut self,
-        reply: &Reply,
-        rows: &Rows,
-        key: Option<&Json>,
-    ) -> Result<(), EvaluationError> {
+    async fn require_same_rows(&mut self, reply: &Reply, rows: &Rows, key: Option<&Json>) -> Result<()> {
         if self.ledger.is_some() {
             self.session.user = 0;
         }
@@ -372,11 +358,7 @@ impl<'c> Evaluator<'c> {
     }
 
     /// Compares the rows with the result of the `same_as` query on each of its replicas.
-    async fn compare_with_other(
-        &mut self,
-        mut comparison: Comparison,
-        key: Option<&Json>,
-    ) -> Result<Comparison, EvaluationError> {
+    async fn compare_with_other(&mut self, mut comparison: Comparison, key: Option<&Json>) -> Result<Comparison> {
         let other = self.sources.other.clone().expect("a `same_as` check has a second query");
         if !self.session.sender.is_current() {
             return self.compare_with_any(comparison, &other, &other.nodes, key).await;
@@ -405,7 +387,7 @@ impl<'c> Evaluator<'c> {
         other: &Source,
         nodes: &[Option<Arc<str>>],
         key: Option<&Json>,
-    ) -> Result<Comparison, EvaluationError> {
+    ) -> Result<Comparison> {
         let rows = &comparison.rows;
         // The second query runs even after a cache miss, so that a mistake in that query is reported.
         let (other_reply, other_rows) = other.read_any(&mut self.session, nodes, key).await?;
@@ -452,18 +434,18 @@ fn remove_dead_nodes(nodes: &mut Vec<Option<Arc<str>>>, context: &CheckContext) 
 }
 
 fn changed_error(reply: &Reply) -> EvaluationError {
-    reply.error(ErrorKind::Undecided, "the results changed during the comparison".to_owned())
+    reply.error(ErrorKind::Undecided, "the results changed during the comparison")
 }
 
 /// Compares the status of a reply with the expected status, if the check has one.
-fn compare_status(check: &Check, reply: Reply) -> Result<Comparison, EvaluationError> {
+fn compare_status(check: &Check, reply: Reply) -> Result<Comparison> {
     let status = reply.status.code();
     if check.skip_status.iter().flatten().any(|skipped| i32::from(*skipped) == status) {
         return Err(reply.status_error(ErrorKind::Unavailable));
     }
     let is_expected = match check.status {
         Some(expected) => i32::from(expected) == status,
-        None => reply.status.is_success() || check.condition() != Condition::Succeeds,
+        None => reply.status.is_success() || check.condition() != Succeeds,
     };
     let mismatch = match &reply.status {
         Status::Http(response) if !is_expected => {

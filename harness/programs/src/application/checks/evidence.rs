@@ -5,12 +5,13 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
-use netsplit_core::config::application::checks::{Check, Condition, Keys};
 use netsplit_diagnosis::checks::describe::code;
 use netsplit_diagnosis::records::checks::Inconclusive;
 use serde_json::Value as Json;
 
+use super::no_data;
 use super::rows::{Presence, Rows, Shape};
+use crate::config_types::{Check, Condition, Keys};
 
 /// What one result proves about a rule. A later variant replaces an earlier one.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
@@ -69,7 +70,7 @@ pub(super) struct Evidence {
     empty_redis_keys: BTreeSet<String>,
     /// Whether each key of a command such as `MGET` has existed.
     named_rows: BTreeMap<String, bool>,
-    has_data: bool,
+    pub(super) has_data: bool,
 }
 
 impl Evidence {
@@ -90,10 +91,6 @@ impl Evidence {
         }
     }
 
-    pub(super) fn has_data(&self) -> bool {
-        self.has_data
-    }
-
     /// Returns the reason if the results are not enough for a pass.
     pub(super) fn find_gap(&self, check: &Check) -> Option<Inconclusive> {
         let condition = check.condition();
@@ -108,7 +105,7 @@ impl Evidence {
         let needs_every_key = !check.allow_missing && !is_comparison;
         if let Some((name, _)) = self.named_rows.iter().find(|(_, exists)| needs_every_key && !**exists) {
             let reason = format!("{} never existed. Check the query, or set `allow_missing = true`", code(name));
-            return Some(Inconclusive::NoData { reason, redis_keys: Vec::new() });
+            return Some(no_data(reason));
         }
         // A misspelled key in a list looks empty, and the data of the other keys must not cover for it.
         let has_listed_keys = matches!(check.for_each, Some(Keys::List(_))) && !check.allow_missing;

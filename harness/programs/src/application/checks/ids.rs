@@ -11,12 +11,13 @@ use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
 
 use netsplit_checker::{Actor, Event, Kind};
-use netsplit_core::config::application::action_record::ActionRecord;
 use netsplit_diagnosis::checks::describe::code;
 use netsplit_diagnosis::records::checks::{Assumption, Inconclusive, Mismatch, Sample};
 
 use super::deletes::{Aim, Deleters};
+use super::no_data;
 use super::typed::canonical_id;
+use crate::config_types::ActionRecord;
 
 /// The minimum number of missing IDs that suggests a mistake in the query, if no ID at all is found.
 const MIN_MISSING_FOR_HINT: usize = 3;
@@ -34,6 +35,11 @@ struct IdOperation {
 }
 
 impl IdOperation {
+    /// Returns true if the operation was acknowledged before the event with `index`.
+    fn is_ok_before(&self, index: u64) -> bool {
+        self.outcome_before(index) == Some(Kind::Ok)
+    }
+
     fn outcome_before(&self, index: u64) -> Option<Kind> {
         self.completion.filter(|(completed_at, _)| *completed_at < index).map(|(_, kind)| kind)
     }
@@ -132,7 +138,7 @@ impl IdLedger {
             let is_final = |deletion: &&&IdOperation| {
                 self.deleters.is_explicit
                     && aim(deletion) == Aim::Certain
-                    && deletion.outcome_before(query_start) == Some(Kind::Ok)
+                    && deletion.is_ok_before(query_start)
                     && writers().all(|writer| writer.has_ended_before(deletion.invoked_at))
             };
             match creation.outcome_before(query_start)? {
@@ -173,7 +179,7 @@ impl IdLedger {
                      Send `{{unique}}` in the action and look for that value",
                     code(id)
                 );
-                return Some(Inconclusive::NoData { reason, redis_keys: Vec::new() });
+                return Some(no_data(reason));
             }
         }
         None
@@ -181,15 +187,12 @@ impl IdLedger {
 
     /// Explains why no result had to contain an ID.
     pub(super) fn explain_lack_of_ids(&self) -> Inconclusive {
-        if !self
-            .creations()
-            .any(|creation| creation.record.id.is_some() && creation.outcome_before(u64::MAX) == Some(Kind::Ok))
-        {
+        if !self.creations().any(|creation| creation.record.id.is_some() && creation.is_ok_before(u64::MAX)) {
             return Inconclusive::NothingAcknowledged(self.action.clone());
         }
         let reason =
             "every ID may have been deleted before the query. Lower the `weight` of the action that deletes".to_owned();
-        Inconclusive::NoData { reason, redis_keys: Vec::new() }
+        no_data(reason)
     }
 
     /// Returns the acknowledged or doubtful creations whose IDs are not in `present`.
@@ -205,7 +208,7 @@ impl IdLedger {
     /// Returns the actions that may have deleted an acknowledged ID that is not in `present`.
     pub(super) fn excusing_actions(&self, query_start: u64, present: &BTreeSet<String>) -> Vec<String> {
         let mut creations = self.absent_creations(query_start, present);
-        creations.retain(|creation| creation.outcome_before(query_start) == Some(Kind::Ok));
+        creations.retain(|creation| creation.is_ok_before(query_start));
         let is_excuse =
             |deletion: &&IdOperation| creations.iter().any(|creation| self.aim(deletion, creation) == Aim::Certain);
         let actions: BTreeSet<&str> =
@@ -216,7 +219,7 @@ impl IdLedger {
     /// Returns the guess that a response is a success, if only the IDs that are not in `present` got responses of its form.
     pub(super) fn doubtful_acknowledgment(&self, query_start: u64, present: &BTreeSet<String>) -> Option<Assumption> {
         let absent = self.absent_creations(query_start, present);
-        let acknowledged = self.creations().filter(|creation| creation.outcome_before(query_start) == Some(Kind::Ok));
+        let acknowledged = self.creations().filter(|creation| creation.is_ok_before(query_start));
         let (missing, found): (Vec<_>, Vec<_>) =
             acknowledged.partition(|creation| absent.iter().any(|other| other.invoked_at == creation.invoked_at));
         let form = |creation: &&IdOperation| without_numbers(&creation.record.format_response().unwrap_or_default());

@@ -2,8 +2,7 @@
 
 use serde_json::Value as Json;
 
-use crate::requests::integer_range::IntegerRange;
-use crate::requests::values::to_plain_text;
+use crate::requests::{IntegerRange, to_plain_text};
 
 /// The maximum number of keys of one check.
 const MAX_KEYS: usize = 1000;

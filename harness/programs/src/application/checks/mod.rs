@@ -37,15 +37,13 @@ use std::cell::Cell;
 use std::time::Duration;
 
 use futures::future::LocalBoxFuture;
-use netsplit_core::config::ProgramCluster;
-use netsplit_core::config::application::checks::DELAYED_WORK_TIME;
-use netsplit_diagnosis::records::checks::{Inconclusive, Observation};
+use netsplit_diagnosis::records::checks::{Inconclusive, Mismatch, Observation};
 use tokio::sync::Mutex;
 use toml::de::DeTable;
 
-use crate::application::checks::context::CheckContext;
-use crate::requests::conventions::Sender;
-use crate::requests::{ServiceClient, ServiceDirectory};
+use crate::config_types::{DELAYED_WORK_TIME, ProgramCluster};
+use crate::requests::{Sender, ServiceClient, ServiceDirectory};
+use context::CheckContext;
 pub(crate) use deletes::looks_like_deletion;
 use evaluator::Evaluator;
 use schedule::{Monitor, Timeline};
@@ -54,7 +52,10 @@ use schedule::{Monitor, Timeline};
 const MAX_CLIENTS: usize = 16;
 
 /// The result of evaluating a check once.
-type Evaluation = Result<Outcome, EvaluationError>;
+type Evaluation = Result<Outcome>;
+
+/// The result of a step of an evaluation.
+type Result<T, E = EvaluationError> = std::result::Result<T, E>;
 
 /// Whether the condition of a check holds.
 #[derive(Clone, Debug, PartialEq, Eq)]
@@ -125,6 +126,16 @@ trait Evaluate {
 
     /// Returns the reason if the evaluations so far have not examined enough data for a pass.
     fn missing_evidence(&self) -> Option<Inconclusive>;
+}
+
+/// Returns the result of a check that lacks data for `reason`.
+fn no_data(reason: String) -> Inconclusive {
+    Inconclusive::NoData { reason, redis_keys: Vec::new() }
+}
+
+/// Returns an observation that concerns no particular node, key or row.
+fn bare_observation(query: String, mismatch: Mismatch) -> Observation {
+    Observation { query, node: None, key: None, mismatch, identifiers: Vec::new() }
 }
 
 /// Makes the run wait for delayed work if the config has rules, unless the config file `document` sets `settle_time`.

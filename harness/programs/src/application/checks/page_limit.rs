@@ -7,9 +7,9 @@ use std::sync::Arc;
 use std::time::Duration;
 
 use netsplit_checker::{Event, Kind};
-use netsplit_core::config::application::action_record::ActionRecord;
 
-use crate::requests::values::to_plain_text;
+use crate::config_types::ActionRecord;
+use crate::requests::to_plain_text;
 
 /// The smallest plausible page, and the number of writes that must be absent from it.
 pub(super) const MIN_ROWS: usize = 5;

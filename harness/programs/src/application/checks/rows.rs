@@ -6,10 +6,8 @@ use std::str::Chars;
 use serde_json::Value as Json;
 
 use super::typed::unpack;
-use crate::requests::exact::parse_json;
 use crate::requests::protocol::sql::{ColumnType, QueryResult};
-use crate::requests::selector::{Pick, Selector};
-use crate::requests::values::to_plain_text;
+use crate::requests::{Pick, Selector, parse_json, to_plain_text};
 
 /// The Redis commands that return 0 for a key that does not exist.
 const COUNTING_COMMANDS: [&str; 15] = [
@@ -170,6 +168,11 @@ impl Rows {
         self.items.append(&mut other.items);
         self.is_paged |= other.is_paged;
         self.presence = self.presence.max(other.presence);
+    }
+
+    /// Returns each row as a list of its cells in the columns `names`.
+    pub(super) fn to_tuples(&self, names: &[String]) -> Vec<Json> {
+        self.items.iter().map(|row| names.iter().map(|name| row[name].clone()).collect()).collect()
     }
 
     /// Returns the elements if the result is one value that holds a list, such as a Redis string with JSON.

@@ -15,14 +15,14 @@ use std::cell::Cell;
 use std::time::Duration;
 
 use futures::future::try_join_all;
-use netsplit_core::config::application::checks::{Check, MAX_SETTLE_EXTENSION};
 use netsplit_diagnosis::checks::describe::code;
 use netsplit_diagnosis::records::checks::{
     CheckKind, CheckRecord, CheckViolation, Inconclusive, Mismatch, Observation, record_check,
 };
 use tokio::time::{Instant, sleep, sleep_until};
 
-use super::{ErrorKind, Evaluate, EvaluationError, Outcome, View};
+use super::{ErrorKind, Evaluate, EvaluationError, Outcome, View, bare_observation, no_data};
+use crate::config_types::{Check, MAX_SETTLE_EXTENSION};
 
 /// The delay before the `eventually` checks that hold are evaluated again.
 const CONFIRMATION_DELAY: Duration = Duration::from_secs(5);
@@ -313,7 +313,7 @@ impl<'c> Monitor<'c> {
             "no fault explains why its query failed with {}. If this is intended, list the response in `unknown`",
             code(error)
         );
-        Some(Inconclusive::NoData { reason, redis_keys: Vec::new() })
+        Some(no_data(reason))
     }
 
     /// Evaluates an `always` or `sometimes` check on the final state.
@@ -410,11 +410,7 @@ impl<'c> Monitor<'c> {
                         && self.has_worked
                         && !matches!(kind, ErrorKind::Undecided | ErrorKind::Unfit | ErrorKind::Suspect) =>
                 {
-                    let mismatch = Mismatch::Unavailable(message);
-                    self.fail(
-                        timeline,
-                        Observation { query, node: None, key: None, mismatch, identifiers: Vec::new() },
-                    );
+                    self.fail(timeline, bare_observation(query, Mismatch::Unavailable(message)));
                 }
                 Err(error) if is_late || self.is_hopeless(&error, waiting_time) => self.give_up(error),
                 Err(_) => {}

@@ -11,17 +11,17 @@ use netsplit_runtime::net::call::CallError::{Lost, NotSent, Refused};
 use tokio::sync::Mutex;
 use tokio::time::sleep;
 
+use super::context::CheckContext;
 use super::query::{KEY_PLACEHOLDER, Reply, Status};
 use super::rows::Content;
-use super::{ErrorKind, EvaluationError};
+use super::{ErrorKind, EvaluationError, Result};
 use crate::application::actions::Login;
-use crate::application::checks::context::CheckContext;
 use crate::exec::{self, ExecError};
 use crate::requests::command::CommandTemplate;
-use crate::requests::conventions::Sender;
-use crate::requests::pages::Page;
-use crate::requests::values::to_plain_text;
-use crate::requests::{Credentials, PreparedRequest, RequestTemplate, Response, SendError, ServiceClient, Values};
+use crate::requests::{
+    Credentials, Page, PreparedRequest, RequestTemplate, Response, SendError, Sender, ServiceClient, Values,
+    to_plain_text,
+};
 
 /// The number of times that a request is repeated after status 429, and the longest wait before a repetition.
 const MAX_THROTTLED_ATTEMPTS: u32 = 3;
@@ -69,7 +69,7 @@ pub(super) struct Session<'c> {
 }
 
 impl Session<'_> {
-    pub(super) async fn credentials(&mut self, page: &Page, key: &Values) -> Result<Credentials, EvaluationError> {
+    pub(super) async fn credentials(&mut self, page: &Page, key: &Values) -> Result<Credentials> {
         let credentials = self.logins[self.user].credentials().await;
         let credentials =
             credentials.map_err(|error| EvaluationError::undecided(format!("the setup failed: {error}")))?;
@@ -111,7 +111,7 @@ impl Session<'_> {
         node: &Arc<str>,
         page: &Page,
         key: &Values,
-    ) -> Result<Reply, EvaluationError> {
+    ) -> Result<Reply> {
         let mut has_replaced_login = false;
         let mut throttled_count = 0;
         loop {
@@ -171,7 +171,7 @@ impl Session<'_> {
         command: &CommandTemplate,
         node: Option<&Arc<str>>,
         key: &Values,
-    ) -> Result<Reply, EvaluationError> {
+    ) -> Result<Reply> {
         let values = self.credentials(&Page::default(), key).await?.values;
         let query = command.summary(&values).map_err(EvaluationError::undecided)?;
         let request = command.render(&values, self.timeout).map_err(EvaluationError::undecided)?;

@@ -4,14 +4,13 @@ use std::collections::BTreeSet;
 use std::rc::Rc;
 use std::sync::Arc;
 
-use netsplit_core::config::application::Application;
-use netsplit_core::config::application::checks::{Check, Condition, Keys};
 use serde_json::Value as Json;
 
 use super::query::{KEY_PLACEHOLDER, QueryKeys, Source, key_values};
 use super::session::Session;
 use super::{EvaluationError, keys};
 use crate::application::actions::{BUILT_IN_VALUES, exported_names, shared_value_names};
+use crate::config_types::{Application, Check, Condition, Keys};
 use crate::requests::pages::{self, Page};
 use crate::requests::template::{self, Scope, Template, TemplateParser, Unfilled};
 use crate::requests::{KeyError, ServiceDirectory};

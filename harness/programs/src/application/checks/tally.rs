@@ -3,9 +3,9 @@
 //! One key on one replica can break a rule, or satisfy a `sometimes` condition. A rule holds only if every key was
 //! evaluated on every replica.
 
-use netsplit_diagnosis::records::checks::{CheckKind, Mismatch, Observation};
+use netsplit_diagnosis::records::checks::{CheckKind, Mismatch};
 
-use super::{ErrorKind, Evaluation, EvaluationError, Outcome};
+use super::{ErrorKind, Evaluation, EvaluationError, Outcome, bare_observation};
 
 /// The results so far.
 pub(super) struct Tally {
@@ -58,25 +58,23 @@ impl Tally {
             (Some(Outcome::Holds), Some(error)) if self.is_thorough || self.kind == CheckKind::Eventually => Err(error),
             (Some(outcome), _) => Ok(outcome),
             (None, Some(error)) => Err(error),
-            (None, None) if self.kind == CheckKind::Sometimes => Ok(Outcome::Fails(no_rows())),
+            (None, None) if self.kind == CheckKind::Sometimes => {
+                Ok(Outcome::Fails(Box::new(bare_observation(String::new(), Mismatch::NoRows))))
+            }
             (None, None) => Ok(Outcome::Holds),
         }
     }
 }
 
-fn no_rows() -> Box<Observation> {
-    Box::new(Observation {
-        query: String::new(),
-        node: None,
-        key: None,
-        mismatch: Mismatch::NoRows,
-        identifiers: Vec::new(),
-    })
-}
-
 #[cfg(test)]
 mod tests {
+    use netsplit_diagnosis::records::checks::Observation;
+
     use super::*;
+
+    fn no_rows() -> Box<Observation> {
+        Box::new(bare_observation(String::new(), Mismatch::NoRows))
+    }
 
     #[test]
     fn an_error_for_one_key_neither_hides_a_later_key_nor_passes() {

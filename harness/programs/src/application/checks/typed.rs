@@ -7,8 +7,7 @@ use serde_json::Value as Json;
 use time::format_description::well_known::{Iso8601, Rfc2822};
 use time::{Date, OffsetDateTime, PrimitiveDateTime};
 
-use crate::requests::exact::{Decimal, parse_json};
-use crate::requests::values::to_plain_text;
+use crate::requests::{Decimal, parse_json, to_plain_text};
 
 /// The maximum depth to which strings that contain JSON are parsed.
 const MAX_DEPTH: usize = 16;

@@ -6,13 +6,13 @@ mod tests;
 use std::collections::BTreeMap;
 use std::time::Duration;
 
-use netsplit_core::config::application::checks::{Check, Condition};
 use netsplit_diagnosis::checks::{anomaly_name, checker_name};
 use netsplit_diagnosis::records::checks::CheckKind;
 use serde_json::Value as Json;
 
 use super::sources::Sources;
 use crate::application::actions;
+use crate::config_types::{Check, Condition};
 use crate::requests::ServiceDirectory;
 use crate::suggestions::unknown_name_message;
 use crate::view::{ClusterView, ValidationError, new_error};

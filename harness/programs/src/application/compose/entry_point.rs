@@ -3,7 +3,8 @@
 use std::collections::BTreeMap;
 
 use netsplit_compose::Project;
-use netsplit_core::config::application::service::{Port, Service};
+
+use crate::config_types::{Port, Service};
 
 /// The ports of FTP, SSH, mail, DNS, LDAP, TLS, MQTT and debuggers, which an application may publish in addition to its
 /// HTTP port.

@@ -5,7 +5,6 @@ use std::path::Path;
 use std::time::Duration;
 
 use netsplit_compose::{self as compose, Condition, Container, Diagnostic, Project, Restart, paths};
-use netsplit_core::config::application::service::{HealthCheck, Port, RestartPolicy, Service, StartCondition};
 use netsplit_core::plan::to_millis;
 
 use super::failure::{BrokenService, Failure};
@@ -14,6 +13,7 @@ use super::settings::{ComposeKeys, Override};
 use super::shell::provide_extended_shell;
 use super::warnings::Warnings;
 use crate::application::images;
+use crate::config_types::{HealthCheck, Port, RestartPolicy, Service, StartCondition};
 
 /// Docker's default for both the interval and the timeout of a health check.
 const DEFAULT_HEALTH_CHECK_TIME: Duration = Duration::from_secs(30);
@@ -27,16 +27,12 @@ const SIGNAL_NAMES: &str = "HUP INT QUIT ILL TRAP ABRT BUS FPE KILL USR1 SEGV US
 
 /// Converts the services of one project, and collects the warnings about them.
 pub(super) struct Lowering<'a> {
-    project: &'a Project,
-    settings: &'a ComposeKeys,
+    pub(super) project: &'a Project,
+    pub(super) settings: &'a ComposeKeys,
     pub(super) warnings: Warnings,
 }
 
-impl<'a> Lowering<'a> {
-    pub(super) fn new(project: &'a Project, settings: &'a ComposeKeys) -> Lowering<'a> {
-        Lowering { project, settings, warnings: Warnings::default() }
-    }
-
+impl Lowering<'_> {
     /// Returns the service called `name`, and its program unless it uses a supported image.
     pub(super) fn lower(&mut self, name: &str) -> Result<(Service, Option<LocalProgram>), Failure> {
         let (project, settings) = (self.project, self.settings);

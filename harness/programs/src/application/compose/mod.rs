@@ -29,14 +29,14 @@ use std::collections::{BTreeMap, BTreeSet};
 use std::path::{Path, PathBuf};
 
 pub use netsplit_compose::{Diagnostic, SECRET_PREFIX};
-use netsplit_compose::{Location, Options, Project, Variables, format_names, paths};
-use netsplit_core::config::MAX_NODES;
-use netsplit_core::config::application::service::Service;
+use netsplit_compose::{Location, Options, Project, Result, Variables, VolumeSource, format_names, paths};
 
 pub use self::failure::{Failure, LikelyFix};
 use self::lowering::Lowering;
 pub use self::program::LocalProgram;
 use self::settings::ComposeKeys;
+use self::warnings::Warnings;
+use crate::config_types::{MAX_NODES, Service};
 use crate::untrusted::sanitize;
 
 /// The top-level keys of a config that this module reads. A plan does not store them.
@@ -77,7 +77,7 @@ pub struct ComposeServices {
 
 impl ComposeServices {
     /// Fails with the error of the first service that cannot run. The message also names the other such services.
-    pub(crate) fn require_all(self) -> Result<ComposeServices, Diagnostic> {
+    pub(crate) fn require_all(self) -> Result<ComposeServices> {
         let Some(mut error) = self.failures.values().next().map(|failure| failure.error.clone()) else {
             return Ok(self);
         };
@@ -91,12 +91,12 @@ impl ComposeServices {
 
 /// Reads the Compose project of a config, which has the path `config_path` and the content `config_text`. The result is
 /// empty if the config has no key `compose`.
-pub fn load(config_path: &Path, config_text: &str) -> Result<ComposeServices, Diagnostic> {
+pub fn load(config_path: &Path, config_text: &str) -> Result<ComposeServices> {
     load_with_variables(config_path, config_text, &process_variables)
 }
 
 /// Returns the Compose files that `docker compose` would use in `directory`. The result is empty if there are none.
-pub fn discover_files(directory: &Path) -> Result<Vec<PathBuf>, Diagnostic> {
+pub fn discover_files(directory: &Path) -> Result<Vec<PathBuf>> {
     netsplit_compose::discover_files(directory, &process_variables()).map_err(for_display)
 }
 
@@ -109,7 +109,7 @@ fn load_with_variables(
     config_path: &Path,
     config_text: &str,
     variables: &dyn Fn() -> Variables,
-) -> Result<ComposeServices, Diagnostic> {
+) -> Result<ComposeServices> {
     let Some(settings) = ComposeKeys::parse(config_path, config_text).map_err(for_display)? else {
         return Ok(ComposeServices::default());
     };
@@ -122,7 +122,7 @@ fn load_with_variables(
     Ok(result)
 }
 
-fn load_project(settings: &ComposeKeys, variables: Variables) -> Result<ComposeServices, Diagnostic> {
+fn load_project(settings: &ComposeKeys, variables: Variables) -> Result<ComposeServices> {
     let options = Options {
         files: settings.files(&variables)?,
         profiles: settings.profiles.clone(),
@@ -139,14 +139,11 @@ fn load_project(settings: &ComposeKeys, variables: Variables) -> Result<ComposeS
     check_node_count(&project)?;
     alias_extra_hosts(&mut project);
     let mut result = ComposeServices { warnings: project.warnings.clone(), ..ComposeServices::default() };
-    let mut lowering = Lowering::new(&project, settings);
+    let mut lowering = Lowering { project: &project, settings, warnings: Warnings::default() };
     for (name, definition) in &project.services {
         match lowering.lower(name) {
             Ok((service, program)) => {
-                for (target, _) in definition
-                    .volumes
-                    .iter()
-                    .filter(|(_, volume)| volume.source == netsplit_compose::VolumeSource::Tmpfs)
+                for (target, _) in definition.volumes.iter().filter(|(_, volume)| volume.source == VolumeSource::Tmpfs)
                 {
                     result
                         .tmpfs
@@ -185,7 +182,7 @@ fn share_builds(project: &mut Project) {
 }
 
 /// Rejects a project with too many containers. The error points to the service with the most replicas.
-fn check_node_count(project: &Project) -> Result<(), Diagnostic> {
+fn check_node_count(project: &Project) -> Result<()> {
     let total: u64 = project.services.values().map(|service| u64::from(service.replicas)).sum();
     match project.services.iter().max_by_key(|(_, service)| service.replicas) {
         Some((name, service)) if total > MAX_NODES => Err(service.replicas_location.diagnostic(format!(

@@ -8,9 +8,9 @@ use std::path::{Path, PathBuf};
 
 use netsplit_compose::paths::{file_name, join_in_container};
 use netsplit_compose::{BuildOutput, Container};
-use netsplit_core::config::find_installed_program;
 
 use crate::application::services::PACKAGE_BIN_DIRS;
+use crate::config_types::find_installed_program;
 use crate::executable::is_executable;
 use crate::untrusted;
 

@@ -3,12 +3,13 @@
 use std::collections::{BTreeMap, BTreeSet};
 use std::path::{Path, PathBuf};
 
-use netsplit_compose::{Build, Diagnostic, Location, Project, Service, Variables, paths, split_command};
+use netsplit_compose::{Build, Diagnostic, Location, Project, Result, Service, Variables, paths, split_command};
 use toml::Spanned;
 use toml::de::{DeTable, DeValue};
 
 use super::{KEYS, format_names, override_header};
 use crate::suggestions::{did_you_mean, unknown_name_message};
+use crate::untrusted::line_at;
 
 const OVERRIDE_KEYS: [&str; 7] = ["build", "command", "environment", "image", "replicas", "skip", "working_dir"];
 
@@ -51,7 +52,7 @@ struct Config<'a> {
 
 impl ComposeKeys {
     /// Returns `None` if the config names no Compose file. Syntax errors are left to the parser of the whole config.
-    pub(super) fn parse(path: &Path, text: &str) -> Result<Option<ComposeKeys>, Diagnostic> {
+    pub(super) fn parse(path: &Path, text: &str) -> Result<Option<ComposeKeys>> {
         let Ok(document) = DeTable::parse(text).map(Spanned::into_inner) else { return Ok(None) };
         let Some((key, entry)) = KEYS.iter().find_map(|key| Some((key, document.get(*key)?))) else { return Ok(None) };
         let directory = path.parent().filter(|parent| *parent != Path::new("")).unwrap_or(Path::new("."));
@@ -82,7 +83,7 @@ impl ComposeKeys {
     }
 
     /// Returns the Compose files in the order in which they are merged.
-    pub(super) fn files(&self, variables: &Variables) -> Result<Vec<PathBuf>, Diagnostic> {
+    pub(super) fn files(&self, variables: &Variables) -> Result<Vec<PathBuf>> {
         let files = match &self.paths[..] {
             [path] if !self.is_file_list && path.is_dir() => netsplit_compose::discover_files(path, variables)?,
             [path] if !self.is_file_list => netsplit_compose::with_override_file(path.clone()),
@@ -106,7 +107,7 @@ impl ComposeKeys {
     }
 
     /// Checks that the profiles and the overridden services exist in `project`.
-    pub(super) fn check_names(&self, project: &Project) -> Result<(), Diagnostic> {
+    pub(super) fn check_names(&self, project: &Project) -> Result<()> {
         if let Some(name) = self.profiles.iter().find(|name| *name != "*" && !project.profiles.contains(*name)) {
             let fix = if project.profiles.is_empty() {
                 "remove it, because the Compose file has no profiles".to_owned()
@@ -151,38 +152,38 @@ impl ComposeKeys {
 
 impl<'a> Config<'a> {
     fn location(&self, entry: Entry<'_>) -> Location {
-        Location::new(self.path, 1 + self.text.get(..entry.span().start).unwrap_or_default().matches('\n').count())
+        Location::new(self.path, line_at(self.text, entry.span().start))
     }
 
     fn error(&self, entry: Entry<'_>, message: impl Into<String>) -> Diagnostic {
         self.location(entry).diagnostic(message)
     }
 
-    fn table(&self, entry: Entry<'a>, message: &str) -> Result<&'a DeTable<'a>, Diagnostic> {
+    fn table(&self, entry: Entry<'a>, message: &str) -> Result<&'a DeTable<'a>> {
         entry.get_ref().as_table().ok_or_else(|| self.error(entry, message))
     }
 
-    fn string(&self, entry: Entry<'_>, key: &str) -> Result<String, Diagnostic> {
+    fn string(&self, entry: Entry<'_>, key: &str) -> Result<String> {
         let text = entry.get_ref().as_str().map(str::to_owned);
         text.ok_or_else(|| self.error(entry, format!("expected a string in quotes for `{key}`")))
     }
 
     /// Converts a string or a list of strings.
-    fn strings(&self, entry: Entry<'_>, key: &str) -> Result<Vec<String>, Diagnostic> {
+    fn strings(&self, entry: Entry<'_>, key: &str) -> Result<Vec<String>> {
         match entry.get_ref().as_array() {
             Some(items) => items.iter().map(|item| self.string(item, key)).collect(),
             None => Ok(vec![self.string(entry, key)?]),
         }
     }
 
-    fn existing_directory(&self, entry: Entry<'_>, key: &str) -> Result<PathBuf, Diagnostic> {
+    fn existing_directory(&self, entry: Entry<'_>, key: &str) -> Result<PathBuf> {
         let name = self.string(entry, key)?;
         Some(paths::join(self.directory, &name)).filter(|path| path.is_dir()).ok_or_else(|| {
             self.error(entry, format!("`{name}` is not a directory; give a path relative to the config file"))
         })
     }
 
-    fn parse_override(&self, entry: Entry<'a>) -> Result<Override, Diagnostic> {
+    fn parse_override(&self, entry: Entry<'a>) -> Result<Override> {
         let mut table = Override { location: self.location(entry), ..Override::default() };
         for (key, entry) in self.table(entry, "`override` needs one table per service, such as `[override.web]`")? {
             let (key, value) = (key.get_ref().as_ref(), entry.get_ref());
@@ -207,7 +208,7 @@ impl<'a> Config<'a> {
     }
 
     /// Converts a list of words, or a string. A string with shell syntax runs in a shell.
-    fn parse_command(&self, entry: Entry<'_>) -> Result<Vec<String>, Diagnostic> {
+    fn parse_command(&self, entry: Entry<'_>) -> Result<Vec<String>> {
         let words = match entry.get_ref().as_str() {
             None => self.strings(entry, "command")?,
             Some(text) => match split_command(text) {
@@ -221,7 +222,7 @@ impl<'a> Config<'a> {
         Ok(words)
     }
 
-    fn parse_environment(&self, entry: Entry<'a>) -> Result<Variables, Diagnostic> {
+    fn parse_environment(&self, entry: Entry<'a>) -> Result<Variables> {
         let mut variables = Variables::new();
         for (name, entry) in self.table(entry, "`environment` must be a table, such as { DEBUG = \"1\" }")? {
             let value = match entry.get_ref() {

@@ -8,9 +8,9 @@ use std::path::{Path, PathBuf};
 
 use netsplit_compose::paths::{file_name, strip_directory};
 use netsplit_compose::{Diagnostic, Location, Project, VolumeSource};
-use netsplit_core::config::application::service::{Service, SharedVolume};
 
 use super::{display_path, format_names};
+use crate::config_types::{Service, SharedVolume};
 
 /// The mount points that a link cannot replace, because a node needs their contents.
 const SYSTEM_DIRECTORIES: &str = "/ /bin /dev /dev/shm /etc /etc/ssl /etc/ssl/certs /home /lib /node /opt /run /sbin \

@@ -4,8 +4,8 @@
 
 use netsplit_compose::Container;
 use netsplit_compose::paths::join_in_container;
-use netsplit_core::config::find_installed_program;
 
+use crate::config_types::find_installed_program;
 use crate::untrusted;
 
 /// Syntax that works in Alpine's shell but not in Debian's.

@@ -3,13 +3,12 @@
 use std::collections::BTreeMap;
 use std::path::Path;
 
-use netsplit_core::config::application::command::UserCommand;
-use netsplit_core::config::application::service::{Service, StartCondition};
 use serde::Deserialize;
 use toml::Spanned;
 use toml::de::{DeTable, DeValue, ValueDeserializer};
 
 use super::{ImageError, apply};
+use crate::config_types::{Service, StartCondition, UserCommand};
 use crate::suggestions::explain_toml_error;
 
 /// The byte offset of a key in the config file, and a message.

@@ -3,11 +3,10 @@
 use std::path::{Path, PathBuf};
 use std::process::{Command, Stdio};
 
-use netsplit_core::config::application::service::Service;
-use netsplit_core::config::find_installed_program;
 use netsplit_platform::between_runs;
 
 use super::{Image, Reference, SCRIPT_DIR};
+use crate::config_types::{Service, find_installed_program};
 use crate::untrusted::sanitize;
 
 /// The maximum length of an image reference in a message.

@@ -23,11 +23,10 @@ mod tests;
 
 use std::path::Path;
 
-use netsplit_core::config::application::service::Service;
-
 pub use self::installed::{NotInstalledError, describe_installed, program_dirs, require_installed};
 use self::reference::Reference;
 use self::setup::Setup;
+use crate::config_types::Service;
 
 /// The supported images.
 const IMAGES: &[&Image] = &[
@@ -82,7 +81,7 @@ struct Image {
 #[non_exhaustive]
 pub enum ImageError {
     /// netsplit has no replacement for the image.
-    #[error("the image `{0}` is not supported; use one of {names}, or give a `command`", names = name_list())]
+    #[error("the image `{0}` is not supported; use one of {names}, or give a `command`", names = supported_names().join(", "))]
     Unsupported(String),
     /// The image refuses to start without a password.
     #[error("the image needs a password; set `{variable}` in `environment`, or set `{}={}`", alternative.0, alternative.1)]
@@ -154,10 +153,6 @@ pub(crate) fn secrets_from_files(service: &Service, project_dir: &Path) -> Vec<(
         }
     }
     secrets
-}
-
-fn name_list() -> String {
-    supported_names().join(", ")
 }
 
 /// Completes a service that has an `image`, and returns warnings about the settings that have no effect.

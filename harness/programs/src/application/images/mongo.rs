@@ -2,9 +2,8 @@
 
 use std::fmt::Write;
 
-use netsplit_core::config::find_installed_program;
-
 use super::{Image, ImageError, Setup};
+use crate::config_types::find_installed_program;
 
 pub(super) const MONGO: Image = Image {
     name: "mongo",

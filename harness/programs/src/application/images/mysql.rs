@@ -3,9 +3,8 @@
 use std::fmt::Write;
 use std::path::Path;
 
-use netsplit_core::config::application::service::{DatabaseAccess, DatabaseProtocol};
-
 use super::{Image, ImageError, SCRIPT_DIR, Setup};
+use crate::config_types::{DatabaseAccess, DatabaseProtocol};
 
 pub(super) const MYSQL: Image = Image {
     name: "mysql",
@@ -185,13 +184,18 @@ fn include_directives(setup: &Setup<'_>) -> String {
     let is_option_path = |path: &&String| {
         ["/etc/my.cnf", "/etc/my.cnf.d", "/etc/mysql"].iter().any(|prefix| Path::new(path).starts_with(prefix))
     };
-    let mut directives = String::new();
-    for path in setup.service.mounts.keys().chain(setup.service.files.keys()).filter(is_option_path) {
+    let to_directive = |path: &String| {
         if setup.host_path(path).is_some_and(|source| source.is_dir()) {
-            writeln!(directives, "!includedir {path}").expect("writing to a string succeeds");
-        } else if Path::new(path).extension().is_some_and(|extension| extension == "cnf") {
-            writeln!(directives, "!include {path}").expect("writing to a string succeeds");
+            return Some(format!("!includedir {path}\n"));
         }
-    }
-    directives
+        (Path::new(path).extension()? == "cnf").then(|| format!("!include {path}\n"))
+    };
+    setup
+        .service
+        .mounts
+        .keys()
+        .chain(setup.service.files.keys())
+        .filter(is_option_path)
+        .filter_map(to_directive)
+        .collect()
 }

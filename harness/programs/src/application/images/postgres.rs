@@ -1,8 +1,7 @@
 //! The `postgres` image.
 
-use netsplit_core::config::application::service::{DatabaseAccess, DatabaseProtocol, HealthCheck};
-
 use super::{Image, ImageError, Setup};
+use crate::config_types::{DatabaseAccess, DatabaseProtocol, HealthCheck};
 
 pub(super) const POSTGRES: Image = Image {
     name: "postgres",

@@ -2,9 +2,8 @@
 
 use std::path::Path;
 
-use netsplit_core::config::application::service::{DatabaseAccess, DatabaseProtocol};
-
 use super::{Image, ImageError, Setup};
+use crate::config_types::{DatabaseAccess, DatabaseProtocol};
 
 pub(super) const REDIS: Image = Image {
     name: "redis",

@@ -3,10 +3,9 @@
 use std::fmt::Write;
 use std::path::{Path, PathBuf};
 
-use netsplit_core::config::application::service::{Port, Service};
-
 use super::command_line::{self, ENTRY_SCRIPT};
 use super::{ImageError, Reference, SCRIPT_DIR};
+use crate::config_types::{Port, Service};
 use crate::untrusted::{self, shell_quote};
 
 /// The maximum size of a secret or a config file that is read to find the server's settings.
@@ -46,7 +45,6 @@ impl<'a> Setup<'a> {
             Some(entrypoint) => find(&[entrypoint, &service.command].concat())
                 .or_else(|| find(&service.command).filter(|_| !service.ports.is_empty())),
         };
-        let (script_variables, warnings) = Default::default();
         let has_custom_entrypoint = entrypoint.is_some();
         let mut setup = Setup {
             service,
@@ -54,8 +52,8 @@ impl<'a> Setup<'a> {
             project_dir,
             server_arguments,
             has_custom_entrypoint,
-            script_variables,
-            warnings,
+            script_variables: String::new(),
+            warnings: Vec::new(),
         };
         setup.remove_data_mounts();
         if reference.is_bitnami {

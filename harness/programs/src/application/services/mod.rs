@@ -13,12 +13,11 @@ mod validation;
 
 use std::time::Duration;
 
-use netsplit_core::config::ProgramCluster;
-use netsplit_core::config::application::lookup::ServiceInfo;
-use netsplit_core::config::application::service::{Port, Service};
 pub(crate) use search_path::PACKAGE_BIN_DIRS;
 use toml::Spanned;
 use toml::de::{DeTable, DeValue};
+
+use crate::config_types::{Port, ProgramCluster, Service, ServiceInfo};
 
 /// The simulated time that services have to start if the config does not set `startup_timeout`.
 const DEFAULT_STARTUP_LIMIT: Duration = Duration::from_mins(2);

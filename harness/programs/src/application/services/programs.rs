@@ -2,11 +2,8 @@
 
 use std::path::{Path, PathBuf};
 
-use netsplit_core::config::Mounts;
-use netsplit_core::config::application::service::Service;
-use netsplit_core::config::node_program::NodeProgram;
-
 use crate::application::images;
+use crate::config_types::{Mounts, NodeProgram, Service};
 use crate::view::ClusterView;
 
 impl ClusterView<'_> {

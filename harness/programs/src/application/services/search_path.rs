@@ -7,9 +7,7 @@
 use std::collections::BTreeSet;
 use std::path::{Path, PathBuf};
 
-use netsplit_core::config::application::service::Service;
-use netsplit_core::config::{Mounts, find_installed_program};
-
+use crate::config_types::{Mounts, Service, find_installed_program};
 use crate::view::ClusterView;
 
 /// The directories that end every `PATH`.

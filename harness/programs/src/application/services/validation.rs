@@ -2,11 +2,10 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
-use netsplit_core::config::MAX_NODES;
-use netsplit_core::config::application::service::{Service, StartCondition};
 use netsplit_nemesis::CLIENTS;
 use netsplit_nemesis::target::{LEADER, NEXT_LEADER, RECEIVER, SENDER};
 
+use crate::config_types::{MAX_NODES, Service, StartCondition};
 use crate::view::{ClusterView, ValidationError, new_error};
 
 /// The maximum length of a service name. With a replica's number, the name still fits into a DNS label.
@@ -38,10 +37,10 @@ impl ClusterView<'_> {
         }
         if !services.is_empty() && self.real_time {
             let reason = "services from a Compose file or an image need simulated time; remove `real_time`";
-            return Some(new_error("real_time", reason.into()));
+            return Some(new_error("real_time", reason));
         }
         if !services.is_empty() && self.maelstrom.is_some() {
-            return Some(new_error("maelstrom", "`[maelstrom]` cannot be combined with such services".into()));
+            return Some(new_error("maelstrom", "`[maelstrom]` cannot be combined with such services"));
         }
         let reason = match (&self.application.client_service, self.client_service()) {
             (Some(host), None) => self.unknown_service_message(host),

@@ -4,10 +4,8 @@ use std::collections::{BTreeMap, BTreeSet};
 use std::io::{self, Read};
 use std::path::{Path, PathBuf};
 
-use netsplit_core::config::ProgramCluster;
-use netsplit_core::config::application::test_commands::{TestCommand, TestCommandKind, TestCommands};
-
 use super::MAX_COMMANDS;
+use crate::config_types::{ProgramCluster, TestCommand, TestCommandKind, TestCommands};
 use crate::untrusted;
 
 /// The prefix of the files and directories in a template that are not commands.

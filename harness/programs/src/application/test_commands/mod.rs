@@ -11,7 +11,6 @@ mod tests;
 
 use std::time::Duration;
 
-use netsplit_core::config::application::recovery::RecoverySettings;
 use netsplit_core::config::application::test_commands::{
     TEST_COMMANDS_WORKLOAD, TestCommand, TestCommandKind as Kind, TestCommands,
 };
@@ -22,7 +21,8 @@ use netsplit_workloads::{Op, PlannedOp, Script, Workload, WorkloadShape};
 use rand::Rng;
 use rand::seq::IndexedRandom;
 
-use crate::placeholder_client::placeholder_client;
+use crate::config_types::RecoverySettings;
+use crate::placeholder_client::PLACEHOLDER_WORKLOAD;
 use crate::view::{ClusterView, ValidationError, new_error};
 pub(crate) use discovery::discover;
 
@@ -37,12 +37,7 @@ pub(crate) static WORKLOAD: Workload = Workload {
     name: TEST_COMMANDS_WORKLOAD,
     about: "run the Antithesis test commands in the config's `[test_commands]` directory",
     needs: &[Offer::Other(TEST_COMMANDS_WORKLOAD)],
-    generate: |_, shape| vec![Script::new(); shape.clients],
-    setup: |_| Vec::new(),
-    finale: |_| Vec::new(),
-    client: placeholder_client,
-    checkers: |_| Vec::new(),
-    pure: |_| false,
+    ..PLACEHOLDER_WORKLOAD
 };
 
 impl ClusterView<'_> {
@@ -59,16 +54,16 @@ impl ClusterView<'_> {
         }
         if application.wait_for_setup_complete && application.assertions == Some(false) {
             let reason = "`wait_for_setup_complete` needs the output of the SDK; remove `assertions = false`";
-            return Some(new_error("wait_for_setup_complete", reason.into()));
+            return Some(new_error("wait_for_setup_complete", reason));
         }
         if self.start.is_zero() && (application.wait_for_setup_complete || application.test_commands.is_some()) {
             let reason = "`startup_timeout` is 0, which leaves no time for `setup_complete` or a `first_` command";
-            return Some(new_error("startup_timeout", reason.into()));
+            return Some(new_error("startup_timeout", reason));
         }
         let has_recovery_bounds = application.recovery.as_ref().is_some_and(|r| *r != RecoverySettings::default());
         if has_recovery_bounds && application.test_commands.is_some() && self.workloads().len() == 1 {
             let reason = "`[recovery]` does not apply to test commands; check the recovery in an `eventually_` command";
-            return Some(new_error("recovery", reason.into()));
+            return Some(new_error("recovery", reason));
         }
         let (key, reason) = self.validate_test_commands(application.test_commands.as_ref()?).err()?;
         Some(new_error(&format!("test_commands.{key}"), reason))

@@ -8,7 +8,7 @@ use bytes::Bytes;
 use flate2::read::{DeflateDecoder, MultiGzDecoder, ZlibDecoder};
 
 use super::framing::{MAX_RESPONSE_BYTES, WireError};
-use crate::requests::values::excerpt;
+use crate::requests::excerpt;
 
 /// The maximum number of codings that are applied to one body.
 const MAX_CODINGS: usize = 4;

@@ -46,16 +46,20 @@ pub(super) trait Transport: AsyncRead + AsyncWrite + Unpin {}
 impl<S: AsyncRead + AsyncWrite + Unpin> Transport for S {}
 
 /// A connection that reads at most [`MAX_RESPONSE_BYTES`] for each request.
-pub(super) struct BufferedConnection<S> {
-    stream: S,
+pub(super) struct BufferedConnection {
+    stream: Box<dyn Transport>,
     read_buffer: BytesMut,
     /// The number of bytes that can still be read before the current response exceeds the size limit.
     remaining_response_bytes: usize,
 }
 
-impl<S: Transport> BufferedConnection<S> {
-    pub(super) fn new(stream: S) -> BufferedConnection<S> {
-        BufferedConnection { stream, read_buffer: BytesMut::new(), remaining_response_bytes: MAX_RESPONSE_BYTES }
+impl BufferedConnection {
+    pub(super) fn new(stream: impl Transport + 'static) -> BufferedConnection {
+        BufferedConnection {
+            stream: Box::new(stream),
+            read_buffer: BytesMut::new(),
+            remaining_response_bytes: MAX_RESPONSE_BYTES,
+        }
     }
 
     /// Sends a request, and resets the size limit for its response.

@@ -1,17 +1,14 @@
 //! Decides the outcome of a table's HTTP request from its response.
 
-use netsplit_core::config::ClientVersion;
 use netsplit_core::recording::error_kinds::{ErrorKind, record_error_kind};
 use netsplit_runtime::net::call::CallError;
 use serde_json::Value as Json;
 
-use crate::requests::HttpResponse;
-use crate::requests::conventions::Sender;
-use crate::requests::outcome::{
-    AttemptResult, RequestPurpose, ResponseClass, ResponseInterpreter, WriteEffect, reports_deferral,
+use crate::config_types::ClientVersion;
+use crate::requests::{
+    AttemptError, AttemptResult, HttpResponse, RedirectTarget, RequestPurpose, ResponseClass, ResponseInterpreter,
+    Sender, WriteEffect, excerpt, parse_embedded_json, reports_deferral,
 };
-use crate::requests::route::{AttemptError, RedirectTarget};
-use crate::requests::values::{excerpt, parse_embedded_json};
 
 /// The texts that Python, Ruby, Go and JavaScript print for the result of a function that returns nothing.
 const PRINTED_NULLS: &[&str] = &["None", "nil", "<nil>", "undefined"];
@@ -32,11 +29,6 @@ fn classify_status(response: &HttpResponse, interpreter: &ResponseInterpreter<'_
     }
 }
 
-/// Returns the target of `response` if it is a redirect.
-pub(crate) fn redirect_target(response: &HttpResponse) -> Option<RedirectTarget> {
-    response.redirect_location().map(RedirectTarget::parse)
-}
-
 /// Decides the outcome of a request from its response.
 pub(crate) fn interpret(interpreter: &ResponseInterpreter<'_>, response: &HttpResponse) -> AttemptResult {
     let ResponseInterpreter { request, purpose: intent, .. } = *interpreter;
@@ -45,7 +37,7 @@ pub(crate) fn interpret(interpreter: &ResponseInterpreter<'_>, response: &HttpRe
     let reason = format!("{status} {}", excerpt(&text));
     let configured_class = interpreter.configured_class(Some(status), &text);
     let class = configured_class.unwrap_or_else(|| classify_status(response, interpreter));
-    let location = redirect_target(response);
+    let location = response.redirect_location().map(RedirectTarget::parse);
     if status >= 500 && configured_class.is_none() {
         record_error_kind(ErrorKind::ServerError(status), CallError::Lost(reason.clone()));
     }

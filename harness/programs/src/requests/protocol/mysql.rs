@@ -3,15 +3,14 @@
 //! Sources: the MySQL documentation, "Client/Server Protocol" and "Server Error Message Reference".
 
 use bytes::{Buf, BufMut, Bytes, BytesMut};
-use netsplit_core::config::request_config::Login;
 use serde_json::Value as Json;
 use sha1::{Digest, Sha1};
 
-use super::framing::{BufferedConnection, Transport, WireError};
+use super::framing::{BufferedConnection, WireError};
 use super::sql::{Columns, Dialect, ErrorClass, QueryError, QueryResult, to_number_if_exact};
 use super::statements::leading_keywords;
-use crate::requests::exact::decode_bytes;
-use crate::requests::values::excerpt;
+use crate::config_types::Login;
+use crate::requests::{decode_bytes, excerpt};
 
 /// `LONG_PASSWORD`, `PROTOCOL_41`, `TRANSACTIONS`, `SECURE_CONNECTION`, `MULTI_STATEMENTS`, `MULTI_RESULTS` and
 /// `PLUGIN_AUTH`. `FOUND_ROWS` is off, so that `SET v = IF(v = old, new, v)` counts a row only if it changed.
@@ -55,10 +54,7 @@ fn classify_error(code: u16, sqlstate: &str) -> ErrorClass {
 }
 
 /// Starts a session in autocommit mode. A non-empty password requires the `mysql_native_password` plugin.
-pub(super) async fn log_in(
-    connection: &mut BufferedConnection<impl Transport>,
-    login: &Login,
-) -> Result<(), QueryError> {
+pub(super) async fn log_in(connection: &mut BufferedConnection, login: &Login) -> Result<(), QueryError> {
     let user = login.user.as_deref().unwrap_or("root");
     let password = login.password.as_deref().unwrap_or_default();
     let database = login.database.as_deref().filter(|name| !name.is_empty());
@@ -114,7 +110,7 @@ fn native_password_proof(password: &str, salt: &[u8]) -> Vec<u8> {
 
 /// Runs a query, which may consist of several statements or call a procedure.
 pub(super) async fn query(
-    connection: &mut BufferedConnection<impl Transport>,
+    connection: &mut BufferedConnection,
     sql: &str,
     columns: Columns,
 ) -> Result<QueryResult, QueryError> {
@@ -159,7 +155,7 @@ enum ResultContent {
 /// Reads one result and the status flags that follow it. With [`Columns::All`], a result set also replaces the rows in
 /// `result`.
 async fn read_result(
-    connection: &mut BufferedConnection<impl Transport>,
+    connection: &mut BufferedConnection,
     columns: Columns,
     result: &mut QueryResult,
 ) -> Result<(ResultContent, u16), QueryError> {
@@ -197,11 +193,7 @@ async fn read_result(
     }
 }
 
-async fn send_packet(
-    connection: &mut BufferedConnection<impl Transport>,
-    sequence_id: u8,
-    body: &[u8],
-) -> Result<(), QueryError> {
+async fn send_packet(connection: &mut BufferedConnection, sequence_id: u8, body: &[u8]) -> Result<(), QueryError> {
     let length = u32::try_from(body.len()).ok().filter(|length| *length < MAX_PACKET_BYTES);
     let length = length.ok_or_else(|| QueryError::Client("the query exceeds the limit of 16 MiB".into()))?;
     Ok(connection.send(&[&length.to_le_bytes()[..3], &[sequence_id], body].concat()).await?)
@@ -209,7 +201,7 @@ async fn send_packet(
 
 /// Reads the next packet. Returns an `Err` for an error packet. Multi-packet payloads are not reassembled, because they
 /// always exceed the response size limit.
-async fn receive_packet(connection: &mut BufferedConnection<impl Transport>) -> Result<Bytes, QueryError> {
+async fn receive_packet(connection: &mut BufferedConnection) -> Result<Bytes, QueryError> {
     let length = connection.read_bytes(4).await?.get_u32_le() & MAX_PACKET_BYTES;
     let body = connection.read_bytes(length as usize).await?.freeze();
     if body.starts_with(&[ERROR_MARKER]) { Err(parse_server_error(body.slice(1..))) } else { Ok(body) }

@@ -7,18 +7,17 @@ use std::io;
 
 use bytes::{Buf, BytesMut};
 use fallible_iterator::FallibleIterator;
-use netsplit_core::config::request_config::Login;
 use postgres_protocol::authentication::md5_hash;
 use postgres_protocol::authentication::sasl::SCRAM_SHA_256;
 use postgres_protocol::message::backend::{DataRowBody, ErrorResponseBody, Message};
 use postgres_protocol::message::frontend;
 use serde_json::Value as Json;
 
-use super::framing::{BufferedConnection, Transport, WireError};
+use super::framing::{BufferedConnection, WireError};
 use super::scram;
 use super::sql::{ColumnType, Columns, ErrorClass, QueryError, QueryResult, to_number_if_exact};
-use crate::requests::exact::decode_bytes;
-use crate::requests::values::excerpt;
+use crate::config_types::Login;
+use crate::requests::{decode_bytes, excerpt};
 
 /// The default user and the default database.
 const DEFAULT_NAME: &str = "postgres";
@@ -66,10 +65,7 @@ fn classify_error(sqlstate: &str) -> ErrorClass {
 }
 
 /// Starts a session with the `trust`, `password`, `md5` or `scram-sha-256` authentication method.
-pub(super) async fn log_in(
-    connection: &mut BufferedConnection<impl Transport>,
-    login: &Login,
-) -> Result<(), QueryError> {
+pub(super) async fn log_in(connection: &mut BufferedConnection, login: &Login) -> Result<(), QueryError> {
     let user = login.user.as_deref().unwrap_or(DEFAULT_NAME);
     let database = login.database.as_deref().unwrap_or(DEFAULT_NAME);
     let missing_password_error =
@@ -109,7 +105,7 @@ pub(super) async fn log_in(
 
 /// Runs a query, which may consist of several statements.
 pub(super) async fn query(
-    connection: &mut BufferedConnection<impl Transport>,
+    connection: &mut BufferedConnection,
     sql: &str,
     columns: Columns,
 ) -> Result<QueryResult, QueryError> {
@@ -119,7 +115,7 @@ pub(super) async fn query(
 
 /// Encodes a frontend message with `encode` and sends the message.
 async fn send(
-    connection: &mut BufferedConnection<impl Transport>,
+    connection: &mut BufferedConnection,
     encode: impl FnOnce(&mut BytesMut) -> io::Result<()>,
 ) -> Result<(), QueryError> {
     let mut message = BytesMut::new();
@@ -128,7 +124,7 @@ async fn send(
 }
 
 /// Reads and parses the next backend message.
-async fn receive(connection: &mut BufferedConnection<impl Transport>) -> Result<Message, WireError> {
+async fn receive(connection: &mut BufferedConnection) -> Result<Message, WireError> {
     // The length is checked here because `Message::parse` allocates as much memory as the header announces.
     let length = (&connection.peek(5).await?[1..]).get_u32() as usize;
     let mut frame = connection.read_bytes(length.max(4).saturating_add(1)).await?;
@@ -140,10 +136,7 @@ fn invalid_message(error: impl std::fmt::Display) -> WireError {
 }
 
 /// Reads messages until the server is ready for the next query.
-async fn read_results(
-    connection: &mut BufferedConnection<impl Transport>,
-    columns: Columns,
-) -> Result<QueryResult, QueryError> {
+async fn read_results(connection: &mut BufferedConnection, columns: Columns) -> Result<QueryResult, QueryError> {
     let (mut result, mut statement_error) = (QueryResult::default(), None);
     // The type OID of the first column and the rows read so far, if the current statement returns rows.
     let mut current_result_set: Option<(u32, Vec<Json>)> = None;

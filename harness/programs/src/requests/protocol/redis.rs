@@ -5,17 +5,18 @@ use std::sync::Arc;
 use std::time::Duration;
 
 use bytes::BytesMut;
-use netsplit_core::config::request_config::Login;
+use netsplit_runtime::net::Net;
 use netsplit_runtime::net::call::CallError;
-use netsplit_runtime::net::{Net, Stream};
 use netsplit_runtime::redis::encode_request;
 use tokio::time::{Instant, timeout_at};
 
 use super::framing::{BufferedConnection, WireError};
 use super::resp::{Reply, read_reply};
-use crate::requests::outcome::{AttemptResult, RequestPurpose, ResponseInterpreter};
-use crate::requests::route::{AttemptError, RedirectTarget};
-use crate::requests::values::{excerpt, to_plain_text, undecodable_response_error};
+use crate::config_types::Login;
+use crate::requests::{
+    AttemptError, AttemptResult, RedirectTarget, RequestPurpose, ResponseInterpreter, excerpt, to_plain_text,
+    undecodable_response_error,
+};
 
 /// Commands that reply with 0 after a successful write, because they count only new entries or return the previous bit.
 const ZERO_REPLY_SUCCESS_COMMANDS: &[&str] = &["HSET", "SADD", "ZADD", "SETBIT"];
@@ -86,7 +87,7 @@ pub(crate) struct Client {
     port: u16,
     login: Login,
     request_timeout: Duration,
-    connections: BTreeMap<Arc<str>, BufferedConnection<Stream>>,
+    connections: BTreeMap<Arc<str>, BufferedConnection>,
 }
 
 impl Client {
@@ -119,7 +120,7 @@ impl Client {
     }
 
     /// Opens a connection, authenticates and selects the database.
-    async fn connect(&self, node: &Arc<str>, expires_at: Instant) -> Result<BufferedConnection<Stream>, CallError> {
+    async fn connect(&self, node: &Arc<str>, expires_at: Instant) -> Result<BufferedConnection, CallError> {
         let mut connection = BufferedConnection::new(self.net.connect(node, self.port, self.request_timeout).await?);
         let Login { user, password, database } = &self.login;
         let [user, password, database] = [user, password, database].map(|field| field.as_deref().unwrap_or_default());
@@ -144,7 +145,7 @@ impl Client {
 
 /// Sends a command and reads its reply.
 async fn send_command(
-    connection: &mut BufferedConnection<Stream>,
+    connection: &mut BufferedConnection,
     command_words: &[impl AsRef<[u8]>],
 ) -> Result<Reply, WireError> {
     let mut request = BytesMut::new();

@@ -5,15 +5,14 @@
 
 use serde_json::Value as Json;
 
-use super::framing::{BufferedConnection, MAX_DEPTH, MAX_ELEMENTS, Transport, WireError};
-use crate::requests::exact::decode_bytes;
-use crate::requests::values::excerpt;
+use super::framing::{BufferedConnection, MAX_DEPTH, MAX_ELEMENTS, WireError};
+use crate::requests::{decode_bytes, excerpt};
 
 /// A reply as JSON, or the server's error message.
 pub(crate) type Reply = Result<Json, String>;
 
 /// Reads one complete reply.
-pub(super) async fn read_reply(connection: &mut BufferedConnection<impl Transport>) -> Result<Reply, WireError> {
+pub(super) async fn read_reply(connection: &mut BufferedConnection) -> Result<Reply, WireError> {
     // A stack of the partially read arrays and their declared lengths, outermost first.
     let mut open_arrays: Vec<(Vec<Json>, usize)> = Vec::new();
     let mut first_nested_error = None;

@@ -5,19 +5,20 @@ use std::collections::BTreeMap;
 use std::sync::Arc;
 use std::time::Duration;
 
+use netsplit_runtime::net::Net;
 use netsplit_runtime::net::call::CallError;
-use netsplit_runtime::net::{Net, Stream};
 use serde_json::Value as Json;
 use tokio::time::timeout;
 
 use super::framing::{BufferedConnection, MAX_ELEMENTS, WireError};
 use super::statements::may_commit_before_failing;
 use super::{mysql, postgres};
-use crate::requests::outcome::{AttemptResult, RequestPurpose, ResponseInterpreter, WriteEffect};
-use crate::requests::route::AttemptError;
-use crate::requests::values::{to_plain_text, undecodable_response_error, unreadable_response_error};
+use crate::config_types::Login;
+use crate::requests::{
+    AttemptError, AttemptResult, RequestPurpose, ResponseInterpreter, WriteEffect, to_plain_text,
+    undecodable_response_error, unreadable_response_error,
+};
 pub(crate) use netsplit_core::config::request::Dialect;
-use netsplit_core::config::request_config::Login;
 
 /// The results of one query, which may consist of several statements.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
@@ -119,7 +120,7 @@ pub(crate) struct Client {
     login: Login,
     request_timeout: Duration,
     columns: Columns,
-    connections: BTreeMap<Arc<str>, BufferedConnection<Stream>>,
+    connections: BTreeMap<Arc<str>, BufferedConnection>,
 }
 
 impl Client {
@@ -148,7 +149,11 @@ impl Client {
                 let mut connection = BufferedConnection::new(
                     stream.map_err(|error| QueryFailure { attempt_error: error.into(), message: None })?,
                 );
-                log_in(dialect, &mut connection, &self.login).await.map_err(to_failure)?;
+                let login_result = match dialect {
+                    Dialect::Postgres => postgres::log_in(&mut connection, &self.login).await,
+                    Dialect::Mysql => mysql::log_in(&mut connection, &self.login).await,
+                };
+                login_result.map_err(to_failure)?;
                 connection
             };
             let mut results = Vec::new();
@@ -178,20 +183,9 @@ impl Client {
     }
 }
 
-async fn log_in(
-    dialect: Dialect,
-    connection: &mut BufferedConnection<Stream>,
-    login: &Login,
-) -> Result<(), QueryError> {
-    match dialect {
-        Dialect::Postgres => postgres::log_in(connection, login).await,
-        Dialect::Mysql => mysql::log_in(connection, login).await,
-    }
-}
-
 async fn run_query(
     dialect: Dialect,
-    connection: &mut BufferedConnection<Stream>,
+    connection: &mut BufferedConnection,
     sql: &str,
     columns: Columns,
 ) -> Result<QueryResult, QueryError> {
@@ -206,12 +200,15 @@ impl QueryError {
     /// error occurred.
     pub(super) fn into_failure(self, dialect: Dialect, queries: &[String], sent_count: usize) -> QueryFailure {
         let reason = self.to_string();
-        let (class, message, indeterminate_error) = match self {
-            QueryError::Server(message, class) => (class, Some(message), CallError::Lost(reason.clone())),
-            QueryError::Client(_) | QueryError::Wire(WireError::Closed | WireError::Io(_)) => {
-                (ErrorClass::Unknown, None, CallError::Lost(reason.clone()))
+        let indeterminate_error = match &self {
+            QueryError::Wire(error) if !matches!(error, WireError::Closed | WireError::Io(_)) => {
+                undecodable_response_error(error)
             }
-            QueryError::Wire(error) => (ErrorClass::Unknown, None, undecodable_response_error(&error)),
+            _ => CallError::Lost(reason.clone()),
+        };
+        let (class, message) = match self {
+            QueryError::Server(message, class) => (class, Some(message)),
+            _ => (ErrorClass::Unknown, None),
         };
         let attempt_error = match class {
             _ if sent_count == 0 => AttemptError::Unavailable(CallError::NotSent(reason)),

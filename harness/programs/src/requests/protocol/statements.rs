@@ -1,5 +1,6 @@
 //! A minimal SQL scanner that finds quotes, comments and the first keyword of each statement.
 
+use self::SqlState::{Code, Comment, Quoted};
 use super::sql::Dialect;
 
 /// The lexical state at a position in SQL text.
@@ -21,39 +22,39 @@ pub(crate) enum SqlState {
 pub(crate) fn scan_sql(sql: &str, dialect: Dialect, mut visit_code: impl FnMut(&str)) -> (SqlState, bool) {
     let is_mysql = dialect == Dialect::Mysql;
     let is_word_char = |character: char| character.is_alphanumeric() || character == '_';
-    let (mut state, mut dollar_tag, mut offset) = (SqlState::Code, None, 0);
+    let (mut state, mut dollar_tag, mut offset) = (Code, None, 0);
     while let Some(character) = sql[offset..].chars().next() {
         let (before, rest) = sql.split_at(offset);
         let mut length = character.len_utf8();
         match (state, dollar_tag) {
             (_, Some(tag)) if rest.starts_with(tag) => {
-                (state, dollar_tag, length) = (SqlState::Code, None, str::len(tag));
+                (state, dollar_tag, length) = (Code, None, str::len(tag));
             }
-            (SqlState::Code, None) if character == '$' && !is_mysql && !before.ends_with(is_word_char) => {
+            (Code, None) if character == '$' && !is_mysql && !before.ends_with(is_word_char) => {
                 if let Some(after) = rest[1..].trim_start_matches(is_word_char).strip_prefix('$') {
                     length = rest.len() - after.len();
                     dollar_tag = Some(&rest[..length]);
                 }
             }
-            (SqlState::Code, _) if matches!(character, '\'' | '"') || is_mysql && character == '`' => {
+            (Code, _) if matches!(character, '\'' | '"') || is_mysql && character == '`' => {
                 let has_e_prefix = before.strip_suffix(['e', 'E']).is_some_and(|text| !text.ends_with(is_word_char));
                 let has_backslash_escapes = if is_mysql { character != '`' } else { character == '\'' && has_e_prefix };
-                state = SqlState::Quoted { quote: character, has_backslash_escapes };
+                state = Quoted { quote: character, has_backslash_escapes };
             }
-            (SqlState::Code, _) if rest.starts_with("/*") => (state, length) = (SqlState::Comment("*/"), 2),
-            (SqlState::Code, _)
+            (Code, _) if rest.starts_with("/*") => (state, length) = (Comment("*/"), 2),
+            (Code, _)
                 if rest.strip_prefix("--").is_some_and(|text| !is_mysql || text.starts_with(char::is_whitespace))
                     || is_mysql && character == '#' =>
             {
-                state = SqlState::Comment("\n");
+                state = Comment("\n");
             }
-            (SqlState::Quoted { has_backslash_escapes: true, .. }, _) if character == '\\' => {
+            (Quoted { has_backslash_escapes: true, .. }, _) if character == '\\' => {
                 length += rest[1..].chars().next().map_or(0, char::len_utf8);
             }
-            (SqlState::Quoted { quote, .. }, _) if character == quote && rest[1..].starts_with(quote) => length = 2,
-            (SqlState::Quoted { quote, .. }, _) if character == quote => state = SqlState::Code,
-            (SqlState::Comment(end), _) if rest.starts_with(end) => (state, length) = (SqlState::Code, end.len()),
-            (SqlState::Code, None) => visit_code(rest),
+            (Quoted { quote, .. }, _) if character == quote && rest[1..].starts_with(quote) => length = 2,
+            (Quoted { quote, .. }, _) if character == quote => state = Code,
+            (Comment(end), _) if rest.starts_with(end) => (state, length) = (Code, end.len()),
+            (Code, None) => visit_code(rest),
             _ => {}
         }
         offset += length;

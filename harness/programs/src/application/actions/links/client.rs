@@ -14,14 +14,10 @@ use std::sync::Arc;
 
 use futures::future::{LocalBoxFuture, try_join_all};
 use netsplit_checker::Value;
-use netsplit_core::config::application::action_record::PlannedAction;
-use netsplit_core::config::application::actions::Action;
-use netsplit_core::config::application::links::Links;
-use netsplit_core::config::{Behavior, ProgramCluster};
 use netsplit_core::deployment::ClientRun;
 use netsplit_core::recording::error_kinds::{ErrorKind, record_error_kind};
 use netsplit_runtime::net::Net;
-use netsplit_runtime::net::call::CallError;
+use netsplit_runtime::net::call::CallError::{self, Lost, NotSent, Refused};
 use netsplit_runtime::node::rng::labeled_rng;
 use netsplit_runtime::system::Offer;
 use netsplit_workloads::{Client, Invocation, Op, Workload};
@@ -33,10 +29,8 @@ use crate::application::actions::client::ActionClient;
 use crate::application::actions::outcome::{Attempt, Effect, Handling};
 use crate::application::actions::random_values::{RandomNumbers, generate_built_in_values, generate_values};
 use crate::application::actions::run_state::{RunState, SETUP_CLIENT};
-use crate::requests::conventions::find_listed;
-use crate::requests::outcome::ResponseClass;
-use crate::requests::values::{excerpt, to_plain_text};
-use crate::requests::{HttpResponse, Values};
+use crate::config_types::{Action, Behavior, Links, PlannedAction, ProgramCluster};
+use crate::requests::{HttpResponse, ResponseClass, Values, excerpt, find_listed, to_plain_text};
 
 /// The statuses with which services usually refuse an alias that is taken.
 const TAKEN_STATUSES: [i64; 3] = [400, CONFLICT_STATUS, 422];
@@ -140,7 +134,7 @@ impl Client for LinkClient {
                     self.state.links.cleared.borrow_mut().insert(op.key().to_owned());
                     Ok(response)
                 }
-                (name, _) => Err(CallError::NotSent(format!("`{name}` needs a link that has been created"))),
+                (name, _) => Err(NotSent(format!("`{name}` needs a link that has been created"))),
             }
         })
     }
@@ -193,13 +187,13 @@ impl LinkClient {
                     "The code is {} instead of the alias. Check the name of the field that has `{{code}}`, and `capture.code`",
                     excerpt(&code_of(&link))
                 );
-                CallError::Refused(self.describe_with("claim", &advice))
+                Refused(self.describe_with("claim", &advice))
             }
             Err(error) if self.is_refusal(&error, &TAKEN_STATUSES) => error,
             Err(error) => return Err(error),
         };
 
-        let was_accepted = self.actions.last_attempt.as_ref().is_some_and(|a| a.handling == Handling::Acknowledged);
+        let was_accepted = self.last_attempt().is_some_and(|a| a.handling == Handling::Acknowledged);
         // The read may be stale, so it proves a refusal wrong only if no other request can have taken the alias.
         let is_unfounded = self.says_taken() && self.state.links.owner_counts.borrow()[&alias] == 1;
         match self.resolve(node, with_code(alias)).await {
@@ -216,14 +210,14 @@ impl LinkClient {
         let names_alias = |response: &HttpResponse| {
             [response.header("location").unwrap_or_default(), &response.text()].iter().any(|text| text.contains(&alias))
         };
-        if self.actions.last_attempt.as_ref().and_then(Attempt::http_response).is_some_and(names_alias) {
+        if self.last_response().is_some_and(names_alias) {
             return Ok(op.value());
         }
 
         let reason =
             self.describe_with("claim", "The alias does not resolve. Check the name of the field that has `{code}`");
         match self.resolve(node, with_code(alias)).await {
-            Ok(None) => Err(record_error_kind(ErrorKind::Unreadable, CallError::Lost(reason))),
+            Ok(None) => Err(record_error_kind(ErrorKind::Unreadable, Lost(reason))),
             _ => Ok(op.value()),
         }
     }
@@ -232,7 +226,7 @@ impl LinkClient {
     async fn change(&mut self, key: &str, node: &Arc<str>, op: &Op, link: Values) -> Result<Value, CallError> {
         let refusal = match self.write(key, node, op, link.clone()).await {
             Ok(_) => return Ok(op.value()),
-            Err(CallError::Refused(_)) if self.says_missing() => return Ok(Value::refused(Value::Nil)),
+            Err(Refused(_)) if self.says_missing() => return Ok(Value::refused(Value::Nil)),
             Err(error) if self.is_refusal(&error, &MISSING_STATUSES) => error,
             Err(error) => return Err(error),
         };
@@ -245,16 +239,23 @@ impl LinkClient {
 
     /// Returns the last response, if the plan takes a refusal at its word.
     fn trusted_response(&self) -> Option<&HttpResponse> {
-        self.actions.last_attempt.as_ref().filter(|_| self.trusts_refusals)?.http_response()
+        self.last_response().filter(|_| self.trusts_refusals)
+    }
+
+    fn last_attempt(&self) -> Option<&Attempt> {
+        self.actions.last_attempt.as_ref()
+    }
+
+    fn last_response(&self) -> Option<&HttpResponse> {
+        self.last_attempt()?.http_response()
     }
 
     /// Returns whether the last response says that an alias is taken. A listed text can also mean "try again".
     fn says_taken(&self) -> bool {
-        let texts = self.config.claim.iter().flat_map(Action::all_steps).flat_map(|step| &step.refused.texts);
-        let texts: Vec<String> = texts.cloned().collect();
+        let mut texts = self.config.claim.iter().flat_map(Action::all_steps).flat_map(|step| &step.refused.texts);
         self.trusted_response().is_some_and(|response| {
-            let listed = find_listed(&[(ResponseClass::None, &texts, &[])], None, &[&response.text()]);
-            i64::from(response.status) == CONFLICT_STATUS && listed.is_none()
+            let body = response.text();
+            i64::from(response.status) == CONFLICT_STATUS && !texts.any(|text| body.contains(text))
         })
     }
 
@@ -267,7 +268,7 @@ impl LinkClient {
         let is_expected = |attempt: &Attempt| {
             attempt.handling == Handling::ExpectedRefusal || attempt.status.is_some_and(|s| statuses.contains(&s))
         };
-        matches!(error, CallError::Refused(_)) && self.actions.last_attempt.as_ref().is_some_and(is_expected)
+        matches!(error, Refused(_)) && self.last_attempt().is_some_and(is_expected)
     }
 
     /// Sends the request `key` with the target of `op`. Returns its values if the response confirms the write.
@@ -280,7 +281,7 @@ impl LinkClient {
         })?;
 
         let step = self.state.definitions.links[key].steps.last().expect("an action has a step");
-        let may_be_error_page = self.actions.last_attempt.as_ref().is_some_and(|a| step.rules.may_be_error_page(a));
+        let may_be_error_page = self.last_attempt().is_some_and(|a| step.rules.may_be_error_page(a));
         let advice = if let Some(name) = &self.actions.record.missing_capture {
             format!("The response has no `{name}`. Correct `capture.{name}`, or list the response in `refused`")
         } else if may_be_error_page && step.captures.is_empty() {
@@ -288,7 +289,7 @@ impl LinkClient {
         } else {
             return Ok(values);
         };
-        Err(record_error_kind(ErrorKind::Unreadable, CallError::Lost(self.describe_with(key, &advice))))
+        Err(record_error_kind(ErrorKind::Unreadable, Lost(self.describe_with(key, &advice))))
     }
 
     /// Returns the target of a link, or `None` if the link does not exist.
@@ -308,7 +309,7 @@ impl LinkClient {
             }
         }
 
-        let error = result.err().unwrap_or_else(|| CallError::Lost(String::new()));
+        let error = result.err().unwrap_or_else(|| Lost(String::new()));
         let advice = "If the response means that the link does not exist, list it in `links.none`. If its body has \
                       the target, set `capture.url`";
         Err(self.explain("resolve", error, advice))
@@ -343,9 +344,8 @@ impl LinkClient {
             state: self.state.clone(),
             net: self.net.clone(),
             config: self.config.clone(),
-            keys_are_aliases: self.keys_are_aliases,
-            trusts_refusals: self.trusts_refusals,
             first_node: None,
+            ..*self
         }
     }
 
@@ -370,7 +370,7 @@ impl LinkClient {
 
     /// Classifies the error of the last request. Adds `advice` if the config does not explain the response.
     fn explain(&self, key: &str, error: CallError, advice: &str) -> CallError {
-        let attempt = self.actions.last_attempt.as_ref().filter(|attempt| {
+        let attempt = self.last_attempt().filter(|attempt| {
             attempt.handling == Handling::Acknowledged
                 || !attempt.is_listed && attempt.handling != Handling::ExpectedRefusal
         });
@@ -384,16 +384,15 @@ impl LinkClient {
             _ if attempt.shows_logout => "Check the login in `[setup]` and the credentials in `headers`",
             _ => advice,
         };
-        let has_no_effect = attempt.effect == Effect::None && matches!(error, CallError::Refused(_));
-        let to_error = if has_no_effect { CallError::Refused } else { CallError::Lost };
+        let has_no_effect = attempt.effect == Effect::None && matches!(error, Refused(_));
+        let to_error = if has_no_effect { Refused } else { Lost };
         record_error_kind(ErrorKind::Unreadable, to_error(self.describe_with(key, advice)))
     }
 
     /// Describes the last request and its response, followed by `advice`.
     fn describe_with(&self, key: &str, advice: &str) -> String {
         let record = &self.actions.record;
-        let response = self.actions.last_attempt.as_ref().and_then(Attempt::http_response);
-        let response = match response.and_then(HttpResponse::redirect_location) {
+        let response = match self.last_response().and_then(HttpResponse::redirect_location) {
             Some(location) => format!("a redirect to {}", excerpt(location)),
             None => record.display_response().unwrap_or_default(),
         };

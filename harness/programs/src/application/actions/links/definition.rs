@@ -3,10 +3,8 @@
 use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
 
-use netsplit_core::config::application::actions::Action;
-use netsplit_core::config::application::links::Links;
-
 use crate::application::actions::definition::{Definition, exported_names};
+use crate::config_types::{Action, Links};
 use crate::requests::ServiceDirectory;
 use crate::view::{ValidationError, new_error};
 
@@ -22,10 +20,10 @@ pub(in crate::application::actions) fn parse_requests(
     directory: &Arc<ServiceDirectory>,
 ) -> Result<BTreeMap<&'static str, Definition>, ValidationError> {
     if directory.cluster.application.api.is_some() {
-        return Err(new_error("api", "`api` and `[links]` both describe the requests; keep only one".into()));
+        return Err(new_error("api", "`api` and `[links]` both describe the requests; keep only one"));
     }
     if links.none.texts.iter().any(String::is_empty) {
-        return Err(new_error("links.none", "an empty text in `none` would match every response; remove it".into()));
+        return Err(new_error("links.none", "an empty text in `none` would match every response; remove it"));
     }
 
     let mut definitions = BTreeMap::new();
@@ -40,7 +38,7 @@ pub(in crate::application::actions) fn parse_requests(
         definitions.insert(key, definition);
     }
 
-    let resolving_node = last(&definitions["resolve"].steps).nodes().first();
+    let resolving_node = last(&definitions["resolve"].steps).task.nodes().first();
     let service = resolving_node.and_then(|node| directory.cluster.service_name_of(node));
     if let Some(service) = service.filter(|service| directory.cluster.client_service() != Some(service)) {
         let reason = format!("`links.resolve` goes to `{service}`; set `client_service = \"{service}\"`");

@@ -18,7 +18,6 @@ pub(crate) mod whole_api;
 use std::collections::BTreeMap;
 use std::time::Duration;
 
-use netsplit_core::config::application::links::Links;
 use netsplit_runtime::system::Offer;
 use netsplit_workloads::claim::CLAIM;
 use netsplit_workloads::lifecycle::LIFECYCLE;
@@ -28,6 +27,8 @@ use netsplit_workloads::retarget::{RETARGET, replace_updates_with_new_links};
 use netsplit_workloads::set::SET;
 use netsplit_workloads::{Op, Script, Workload, WorkloadShape};
 use rand_chacha::ChaCha8Rng;
+
+use crate::config_types::Links;
 
 pub(super) use client::KnownLinks;
 pub(crate) use client::create_client;

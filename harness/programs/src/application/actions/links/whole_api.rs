@@ -5,14 +5,13 @@
 
 use std::collections::BTreeMap;
 
-use netsplit_core::config::application::actions::Action;
-use netsplit_core::config::application::links::Links;
 use netsplit_runtime::system::Offer;
 use netsplit_workloads::link_api::quiet_sequences;
 use netsplit_workloads::op::in_planned_order;
 use netsplit_workloads::{Op, Script, quiet};
 
 use super::client::MISSING_STATUSES;
+use crate::config_types::{Action, Links};
 
 /// The start of a key that is an alias. The service chooses the code of every other key.
 pub(super) const ALIAS_PREFIX: &str = "alias";

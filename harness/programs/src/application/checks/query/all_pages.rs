@@ -6,12 +6,10 @@ use serde_json::Value as Json;
 use super::{Reply, Source, Status};
 use crate::application::checks::rows::{Presence, Rows, Shape};
 use crate::application::checks::session::Session;
-use crate::application::checks::{ErrorKind, EvaluationError};
-use crate::requests::HttpResponse;
-use crate::requests::exact::parse_json;
+use crate::application::checks::{ErrorKind, Result};
 use crate::requests::pages::{self, MAX_PAGES, Page};
 use crate::requests::protocol::framing::MAX_ELEMENTS;
-use crate::requests::selector::Selector;
+use crate::requests::{HttpResponse, Selector, parse_json};
 
 /// The statuses with which servers reject a page after the last one.
 const PAST_END_STATUSES: [u16; 5] = [400, 404, 410, 416, 422];
@@ -23,14 +21,14 @@ impl Source {
         session: &mut Session<'_>,
         first_reply: &Reply,
         key: Option<&Json>,
-    ) -> Result<Rows, EvaluationError> {
+    ) -> Result<Rows> {
         let mut rows = self.rows(first_reply, key)?;
         if !self.needs_all_pages || !session.sender.is_current() {
             return Ok(rows);
         }
         if first_reply.content.is_partial_scan() {
             let message = "the scan returned only a part of its result; use KEYS, SMEMBERS, HGETALL or ZRANGE";
-            return Err(first_reply.error(ErrorKind::Undecided, message.to_owned()));
+            return Err(first_reply.error(ErrorKind::Undecided, message));
         }
         let Status::Http(first_response) = &first_reply.status else { return Ok(rows) };
         if rows.shape == Shape::Single {
@@ -61,11 +59,6 @@ impl Source {
         Ok(all_rows)
     }
 
-    /// Returns whether a server that counts its pages from 0 would explain a short list.
-    pub(in crate::application::checks) fn guesses_first_page(&self) -> bool {
-        self.paging.guesses_first_page()
-    }
-
     /// Appends the pages after `first_reply` to `rows`. Returns the number of records on all of these pages.
     async fn append_later_pages(
         &self,
@@ -73,8 +66,8 @@ impl Source {
         first_reply: &Reply,
         key: Option<&Json>,
         rows: &mut Rows,
-    ) -> Result<usize, EvaluationError> {
-        let undecided = |message: &str| first_reply.error(ErrorKind::Undecided, message.to_owned());
+    ) -> Result<usize> {
+        let undecided = |message: &str| first_reply.error(ErrorKind::Undecided, message);
         let mut page = self.paging.first();
         let mut last_reply = None;
         let mut row_count = rows.items.len();

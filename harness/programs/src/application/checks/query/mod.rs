@@ -4,28 +4,22 @@ mod all_pages;
 
 use std::sync::Arc;
 
-use netsplit_core::config::application::checks::Query;
-use netsplit_core::config::application::command::UserCommand;
-use netsplit_core::config::application::request::RequestKeys;
-use netsplit_core::config::request_config::Matchers;
 use netsplit_diagnosis::checks::describe::code;
 use netsplit_diagnosis::records::checks::Assumption;
 use serde_json::Value as Json;
 
 use super::rows::{Content, Presence, Rows};
 use super::session::Session;
-use super::{ErrorKind, EvaluationError, conditions};
+use super::{ErrorKind, EvaluationError, Result, conditions};
 use crate::application::actions::shared_value_names;
+use crate::config_types::{Matchers, Query, RequestKeys, UserCommand};
 use crate::exec::ExecOutput;
-use crate::requests::command::CommandTemplate;
-use crate::requests::conventions::find_listed;
-use crate::requests::exact::decode_bytes;
-use crate::requests::outcome::{ResponseClass, has_failure_flag, has_graphql_errors, is_error_envelope, is_html_page};
 use crate::requests::pages::{self, Page, Paging};
-use crate::requests::selector::Selector;
-use crate::requests::template::TemplateParser;
-use crate::requests::values::{excerpt_with_ellipsis, to_plain_text};
-use crate::requests::{HttpResponse, KeyError, RequestTemplate, ServiceDirectory, Values};
+use crate::requests::{
+    HttpResponse, KeyError, ResponseClass, Selector, ServiceDirectory, Task, TemplateParser, Values, decode_bytes,
+    excerpt_with_ellipsis, find_listed, has_failure_flag, has_graphql_errors, is_error_envelope, is_html_page,
+    to_plain_text,
+};
 
 /// The name of the placeholder for the current key of `for_each`.
 pub(super) const KEY_PLACEHOLDER: &str = "key";
@@ -68,7 +62,7 @@ pub(super) struct Source {
     task: Task,
     /// The config key `value`, as it was typed and parsed.
     selector: Option<(String, Selector)>,
-    paging: Paging,
+    pub(super) paging: Paging,
     needs_all_pages: bool,
     /// Whether the exit status of the command is the whole result, so that its error messages do not matter.
     trusts_exit_status: bool,
@@ -78,11 +72,6 @@ pub(super) struct Source {
     pub(super) nodes: Vec<Option<Arc<str>>>,
     /// Whether the result can depend on the current key.
     pub(super) uses_key: bool,
-}
-
-enum Task {
-    Request(Box<RequestTemplate>),
-    Command(CommandTemplate),
 }
 
 /// The response to a query, before its status is interpreted.
@@ -111,18 +100,13 @@ impl Source {
     ) -> Result<Source, KeyError> {
         let selector = keys.value.map(|text| Ok((text.to_owned(), parse_selector("value", text)?))).transpose()?;
         let earlier_count = parser.placeholders.len();
-        let (nodes, task) = match keys.run {
-            Some(_) if keys.request.has_request() => {
-                return Err(KeyError::new("run", "a check has either `run` or a request; keep only one"));
-            }
-            Some(command) => {
-                let command = CommandTemplate::parse(command, &keys.request, directory, parser)?;
-                (command.nodes.clone(), Task::Command(command))
-            }
-            None => {
-                let request = RequestTemplate::parse(&keys.request, directory, parser)?;
-                (Some(request.nodes().to_vec()), Task::Request(Box::new(request)))
-            }
+        if keys.run.is_some() && keys.request.has_request() {
+            return Err(KeyError::new("run", "a check has either `run` or a request; keep only one"));
+        }
+        let task = Task::parse(keys.run, &keys.request, directory, parser)?;
+        let nodes = match &task {
+            Task::Command(command) if command.nodes.is_none() => vec![None],
+            _ => task.nodes().iter().cloned().map(Some).collect(),
         };
         let uses =
             |name: &str| parser.placeholders[earlier_count..].iter().any(|(_, placeholder)| placeholder.key == name);
@@ -146,7 +130,7 @@ impl Source {
             paging,
             skipped: keys.skipped.map(Matchers::clone),
             expected_status: keys.status,
-            nodes: nodes.map_or_else(|| vec![None], |nodes| nodes.into_iter().map(Some).collect()),
+            nodes,
             uses_key: keys.run.is_some()
                 || uses(KEY_PLACEHOLDER)
                 || keys.value.is_some_and(|text| text.contains("{key}")),
@@ -159,7 +143,7 @@ impl Source {
         session: &mut Session<'_>,
         node: Option<&Arc<str>>,
         key: Option<&Json>,
-    ) -> Result<Reply, EvaluationError> {
+    ) -> Result<Reply> {
         self.send_page(session, node, key, &self.paging.first()).await
     }
 
@@ -169,7 +153,7 @@ impl Source {
         node: Option<&Arc<str>>,
         key: Option<&Json>,
         page: &Page,
-    ) -> Result<Reply, EvaluationError> {
+    ) -> Result<Reply> {
         let reply = match &self.task {
             Task::Command(command) => session.run(command, node, &key_values(key)).await?,
             Task::Request(request) => {
@@ -220,7 +204,7 @@ impl Source {
         session: &mut Session<'_>,
         reply: &Reply,
         key: Option<&Json>,
-    ) -> Result<(), EvaluationError> {
+    ) -> Result<()> {
         let Status::Http(response) = &reply.status else { return Ok(()) };
         let Some(url) = response.url().filter(|url| !["/", "/index.html"].contains(&url.path())) else { return Ok(()) };
         if !session.sender.is_current() || !reply.status.is_success() || !is_html_page(&response.text()) {
@@ -232,7 +216,7 @@ impl Source {
             Ok(Reply { status: Status::Http(other), .. })
                 if (other.status, &other.body) == (response.status, &response.body) =>
             {
-                Err(reply.error(ErrorKind::Undecided, "an unknown URL gets the same page; check the URL".to_owned()))
+                Err(reply.error(ErrorKind::Undecided, "an unknown URL gets the same page; check the URL"))
             }
             _ => Ok(()),
         }
@@ -244,7 +228,7 @@ impl Source {
         session: &mut Session<'_>,
         nodes: &[Option<Arc<str>>],
         key: Option<&Json>,
-    ) -> Result<(Reply, Rows), EvaluationError> {
+    ) -> Result<(Reply, Rows)> {
         let mut result = Err(no_replica_error());
         for node in nodes {
             result = match self.send(session, node.as_ref(), key).await {
@@ -259,13 +243,13 @@ impl Source {
     }
 
     /// Returns the rows of one reply, or an error if its status is not a success. A 404 response for a key has no rows.
-    fn rows(&self, reply: &Reply, key: Option<&Json>) -> Result<Rows, EvaluationError> {
+    fn rows(&self, reply: &Reply, key: Option<&Json>) -> Result<Rows> {
         match (&reply.status, reply.status.code()) {
             (status, code) if status.is_success() || self.expected_status.map(i32::from) == Some(code) => {}
             (Status::Http(_), 404 | 410) if key.is_some() => return Ok(Rows::default()),
             (Status::Exit(output), 1) if output.stdout.is_empty() && output.stderr.is_empty() => {
                 let message = "exit status 1 and no output; if this means no rows, as with grep, append `|| true`";
-                return Err(reply.error(ErrorKind::Failed, message.to_owned()));
+                return Err(reply.error(ErrorKind::Failed, message));
             }
             (Status::Exit(_), _) | (_, 408 | 500..) => return Err(reply.status_error(ErrorKind::Failed)),
             (_, 401 | 403) => return Err(reply.status_error(ErrorKind::Undecided)),
@@ -395,8 +379,8 @@ impl Reply {
         }
     }
 
-    pub(super) fn error(&self, kind: ErrorKind, message: String) -> EvaluationError {
-        EvaluationError { kind, query: self.query.clone(), message }
+    pub(super) fn error(&self, kind: ErrorKind, message: impl Into<String>) -> EvaluationError {
+        EvaluationError { kind, query: self.query.clone(), message: message.into() }
     }
 
     pub(super) fn status_error(&self, kind: ErrorKind) -> EvaluationError {

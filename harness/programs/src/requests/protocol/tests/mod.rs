@@ -14,7 +14,7 @@ use futures::FutureExt;
 use netsplit_core::config::ClientVersion;
 use netsplit_core::config::request::Request;
 use netsplit_runtime::net::call::CallError;
-use tokio::io::{AsyncRead, Join, ReadBuf, Sink};
+use tokio::io::{AsyncRead, ReadBuf};
 
 use super::framing::BufferedConnection;
 use crate::requests::outcome::{AttemptResult, RequestPurpose, ResponseInterpreter};
@@ -37,7 +37,7 @@ impl AsyncRead for ScriptedServer {
 }
 
 /// Creates a connection to a mock server that sends `bytes` in segments of a fixed size.
-fn scripted_connection(bytes: &[u8], segment_size: usize) -> BufferedConnection<Join<ScriptedServer, Sink>> {
+fn scripted_connection(bytes: &[u8], segment_size: usize) -> BufferedConnection {
     BufferedConnection::new(tokio::io::join(
         ScriptedServer { bytes: Bytes::copy_from_slice(bytes), segment_size },
         tokio::io::sink(),
